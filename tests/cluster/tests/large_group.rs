@@ -79,8 +79,10 @@ async fn everybody_learns(actors: &mut [Actor], event: &Event) {
         match heard {
             Some(heard) => assert_eq!(heard, *event, "{}", actor.name()),
             None => {
+                // As a client does. The whole history names ten thousand people.
+                let known = Seq::new(event.seq.get() - 1);
                 eventually("the event in the history", async || {
-                    actor.history(event.conversation_id).await.contains(event).then_some(())
+                    actor.history_after(event.conversation_id, known).await.contains(event).then_some(())
                 })
                 .await;
             }

@@ -189,7 +189,11 @@ impl Actor {
 
     /// A conversation from its first event that this user may read to its last.
     pub async fn history(&mut self, conversation_id: ConversationId) -> Vec<Event> {
-        let (mut events, mut after) = (Vec::<Event>::new(), Seq::ZERO);
+        self.history_after(conversation_id, Seq::ZERO).await
+    }
+
+    pub async fn history_after(&mut self, conversation_id: ConversationId, mut after: Seq) -> Vec<Event> {
+        let mut events = Vec::<Event>::new();
         loop {
             let query = HistoryQuery { conversation_id, after_seq: Some(after), before_seq: None, limit: None };
             let page = match self.call(Command::History(query)).await {
