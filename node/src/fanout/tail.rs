@@ -4,6 +4,7 @@
 //! - Each mailbox slot has an ordered stream. What was sent and not acknowledged is remembered by id only. A stream that
 //!   fails or does not keep up falls *behind*: it is fed from the store, page by page, until it has caught up with the
 //!   head. Nothing is ever held in memory for it, and the others do not wait.
+//! - Streams mostly fall behind together. They take turns at reading, and a page feeds all that wait for a part of it.
 //! - The cursor is the id up to which every stream has acknowledged everything.
 
 use std::{
@@ -38,6 +39,7 @@ pub struct SendId {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Purpose {
     Head,
+    /// For this stream, and for whichever others can use the page.
     Stream(Slot),
 }
 
@@ -88,6 +90,10 @@ pub struct Tail {
     /// One beyond the head, while the log is read from there.
     unread: Option<EventId>,
     streams: HashMap<Slot, Stream>,
+    /// The streams that wait for a page, the longest first.
+    hungry: VecDeque<Slot>,
+    /// The page that is being read for the first of them.
+    ordered: Option<OrderedPage>,
     cursor: EventId,
     sends: u64,
     head_pauses: u32,
@@ -99,6 +105,13 @@ enum Reading {
     Once,
     /// More was committed since the read was asked for.
     Again,
+}
+
+#[derive(Clone, Copy)]
+struct OrderedPage {
+    after: EventId,
+    /// As it was when the read was asked for: all of the log up to it is visible to the read.
+    head: EventId,
 }
 
 #[derive(Default)]
@@ -146,10 +159,8 @@ enum Catching {
     Paused,
     /// For what is unacknowledged to be settled.
     Waiting,
-    /// `head` as it was when the read was asked for: all of the log up to it is visible to the read.
-    Reading {
-        head: EventId,
-    },
+    /// For a page: it is among [`Tail::hungry`].
+    Hungry,
 }
 
 impl Tail {
@@ -162,6 +173,8 @@ impl Tail {
             reading: Reading::No,
             unread: None,
             streams: HashMap::new(),
+            hungry: VecDeque::new(),
+            ordered: None,
             cursor: taken.mailbox_cursor,
             sends: 0,
             head_pauses: 0,
@@ -193,7 +206,7 @@ impl Tail {
     pub fn page(&mut self, purpose: Purpose, entries: Vec<LogEntry>, effects: &mut Vec<Effect>) {
         match purpose {
             Purpose::Head => self.head_page(entries, effects),
-            Purpose::Stream(to) => self.stream_page(to, entries, effects),
+            Purpose::Stream(_) => self.stream_page(entries, effects),
         }
     }
 
@@ -203,15 +216,25 @@ impl Tail {
                 self.head_pauses += 1;
                 effects.push(Effect::Pause { slot: self.slot, purpose, number: self.head_pauses });
             }
-            Purpose::Stream(to) => self.pause(to, effects),
+            Purpose::Stream(to) => {
+                self.ordered = None;
+                self.hungry.retain(|other| *other != to);
+                self.pause(to, effects);
+                self.order_page(effects);
+            }
         }
     }
 
+    fn behind(&mut self, to: Slot) -> Option<&mut Behind> {
+        self.streams.get_mut(&to)?.behind.as_mut()
+    }
+
     fn pause(&mut self, to: Slot, effects: &mut Vec<Effect>) {
-        if let Some(behind) = self.streams.get_mut(&to).and_then(|stream| stream.behind.as_mut()) {
+        let slot = self.slot;
+        if let Some(behind) = self.behind(to) {
             behind.state = Catching::Paused;
             behind.pauses += 1;
-            effects.push(Effect::Pause { slot: self.slot, purpose: Purpose::Stream(to), number: behind.pauses });
+            effects.push(Effect::Pause { slot, purpose: Purpose::Stream(to), number: behind.pauses });
         }
     }
 
@@ -223,18 +246,17 @@ impl Tail {
             }
             Purpose::Head => {}
             // Of an earlier pause, where the number is another: this one has a timer of its own.
-            Purpose::Stream(to)
-                if self.streams.get(&to).and_then(|s| s.behind.as_ref()).is_some_and(|b| b.pauses == number) =>
-            {
-                self.resume_stream(to, effects);
+            Purpose::Stream(to) => {
+                if self.behind(to).is_some_and(|behind| behind.pauses == number) {
+                    self.resume_stream(to, effects);
+                }
             }
-            Purpose::Stream(_) => {}
         }
     }
 
     /// The owner of `to` may be another now: no reason to wait longer.
     pub fn resume_stream(&mut self, to: Slot, effects: &mut Vec<Effect>) {
-        if self.streams.get(&to).and_then(|s| s.behind.as_ref()).is_some_and(|b| b.state == Catching::Paused) {
+        if self.behind(to).is_some_and(|behind| behind.state == Catching::Paused) {
             self.read_stream(to, effects);
         }
     }
@@ -369,30 +391,52 @@ impl Tail {
     }
 
     fn read_stream(&mut self, to: Slot, effects: &mut Vec<Effect>) {
-        let head = self.head;
-        if let Some(behind) = self.streams.get_mut(&to).and_then(|stream| stream.behind.as_mut()) {
-            behind.state = Catching::Reading { head };
-            effects.push(Effect::Read { slot: self.slot, purpose: Purpose::Stream(to), after: behind.after });
+        if let Some(behind) = self.behind(to) {
+            behind.state = Catching::Hungry;
+            self.hungry.push_back(to);
+            self.order_page(effects);
         }
     }
 
-    fn stream_page(&mut self, to: Slot, entries: Vec<LogEntry>, effects: &mut Vec<Effect>) {
-        let Some(behind) = self.streams.get_mut(&to).and_then(|stream| stream.behind.as_mut()) else { return };
-        let Catching::Reading { head } = behind.state else { return };
-        let last_page = entries.len() < PAGE_ENTRIES as usize;
-        let last = entries.last().map_or(behind.after, LogEntry::id);
-        behind.scanned = if last_page { last.max(head) } else { last };
-        let items = by_mailbox_slot(entries, self.slots).remove(&to).unwrap_or_default();
-        if !items.is_empty() {
-            behind.state = Catching::Waiting;
-            return self.send_now(to, items, effects);
+    fn order_page(&mut self, effects: &mut Vec<Effect>) {
+        if self.ordered.is_none()
+            && let Some(&to) = self.hungry.front()
+            && let Some(&mut Behind { after, .. }) = self.behind(to)
+        {
+            self.ordered = Some(OrderedPage { after, head: self.head });
+            effects.push(Effect::Read { slot: self.slot, purpose: Purpose::Stream(to), after });
         }
-        behind.after = behind.scanned;
-        if behind.after >= self.head {
-            self.streams.remove(&to);
-        } else {
-            self.read_stream(to, effects);
+    }
+
+    fn stream_page(&mut self, entries: Vec<LogEntry>, effects: &mut Vec<Effect>) {
+        let Some(page) = self.ordered.take() else { return };
+        let last = entries.last().map_or(page.after, LogEntry::id);
+        let scanned = if entries.len() < PAGE_ENTRIES as usize { last.max(page.head) } else { last };
+        let mut addressed = by_mailbox_slot(entries, self.slots);
+        let mut still_hungry = Vec::new();
+        for to in std::mem::take(&mut self.hungry) {
+            let Some(behind) = self.behind(to) else { continue };
+            if !(page.after..=scanned).contains(&behind.after) {
+                self.hungry.push_back(to);
+                continue;
+            }
+            behind.scanned = scanned;
+            let mut items = addressed.remove(&to).unwrap_or_default();
+            items.retain(|item| item.entry.id() > behind.after);
+            if !items.is_empty() {
+                behind.state = Catching::Waiting;
+                self.send_now(to, items, effects);
+                continue;
+            }
+            behind.after = scanned;
+            if scanned >= self.head {
+                self.streams.remove(&to);
+            } else {
+                still_hungry.push(to);
+            }
         }
+        self.hungry.extend(still_hungry);
+        self.order_page(effects);
         self.advance_cursor(effects);
     }
 

@@ -87,6 +87,7 @@ struct World {
     /// Per mailbox slot: the last id taken on the stream, and all ids in the order in which they were first seen.
     mailboxes: BTreeMap<Slot, (Option<EventId>, Vec<EventId>)>,
     cursor: EventId,
+    pages_read: usize,
 }
 
 impl World {
@@ -107,6 +108,7 @@ impl World {
             under_way: VecDeque::new(),
             mailboxes: BTreeMap::new(),
             cursor: zero,
+            pages_read: 0,
         }
     }
 
@@ -176,6 +178,7 @@ impl World {
                 Fate::Good => {
                     let page =
                         self.log.iter().filter(|e| e.id() > after).take(PAGE_ENTRIES as usize).cloned().collect();
+                    self.pages_read += 1;
                     self.tail.page(purpose, page, &mut effects);
                 }
                 Fate::Bad => self.tail.read_failed(purpose, &mut effects),
@@ -264,6 +267,34 @@ fn a_stream_that_does_not_keep_up_is_fed_from_the_log_and_the_others_do_not_wait
     assert_eq!(world.tail.oldest_unacknowledged().map(|event| event < world.log[0].id()), Some(true));
     world.heal();
     assert_eq!((world.tail.streams_behind(), world.tail.oldest_unacknowledged()), (0, None));
+}
+
+/// Every stream has failed, each from another entry of the log on.
+fn all_streams_behind(entries_of_each: u8) -> World {
+    let mut world = World::new();
+    for receiver in 0..60 {
+        world.commit(entries_of_each, receiver, Told::Yes);
+    }
+    while matches!(world.under_way.front(), Some(Effect::Send { .. })) {
+        world.settle(0, Fate::Bad);
+    }
+    assert!(world.tail.streams_behind() >= 12);
+    world
+}
+
+#[test]
+fn streams_that_are_behind_together_share_a_page() {
+    let mut world = all_streams_behind(2);
+    world.heal();
+    assert_eq!(world.pages_read, 1);
+}
+
+#[test]
+fn a_page_feeds_no_stream_that_would_skip_entries_by_it() {
+    let mut world = all_streams_behind(30);
+    // Who is least behind reads first.
+    world.under_way.make_contiguous().reverse();
+    world.heal();
 }
 
 #[test]

@@ -181,7 +181,9 @@ impl Found {
                     then.collect()
                 } else {
                     let sender = event.record.sender;
+                    // All members are loaded where the group became large on this page, and most events mention nobody.
                     let mentioned = then.filter(|user| *user != sender && self.mentioned.contains(user));
+                    let mentioned = mentioned.take(self.mentioned.len());
                     self.sender_is_member.then_some(sender).into_iter().chain(mentioned).collect()
                 };
                 let stays = now.into_iter().filter(|user| !changing.iter().any(|it| it.user == *user));
