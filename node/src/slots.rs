@@ -23,11 +23,14 @@ use crate::{
     fanout::FanoutHandle,
     mailbox::MailboxHandle,
     metrics as names,
-    store::{Consumer, Stamp, Store, StoreError, Writer},
+    store::{Consumer, Stamp, Store, StoreError, TakenSlot, Writer},
     webhooks::WebhooksHandle,
 };
 
-/// Migrations, partitions and the fence of all slots of a store.
+/// Slots of a store that are taken over together. They serve while the next ones are taken, and however many there are, each step fits into
+/// its time.
+const TAKEN_AT_ONCE: usize = 128;
+/// Migrations, partitions and the fence of so many slots.
 const TAKE_TIMEOUT: Duration = Duration::from_secs(60);
 /// The same where no slot waits for it.
 const PREPARE_AHEAD_TIMEOUT: Duration = Duration::from_secs(2);
@@ -163,11 +166,9 @@ impl Keeper {
         }
         metrics::gauge!(names::SLOTS_OWNED).set(wanted.len() as f64);
 
-        let lost: Vec<(Slot, Serving)> =
-            held.iter().filter(|(slot, serving)| wanted.get(slot) != Some(serving)).map(|(&s, &v)| (s, v)).collect();
+        let lost: Vec<(Slot, Serving)> = held.extract_if(|slot, serving| wanted.get(slot) != Some(serving)).collect();
+        self.table.set(held);
         for (slot, serving) in &lost {
-            held.remove(slot);
-            self.table.set(held);
             if let Some(lane) = self.lanes.of(serving.store, *slot) {
                 lane.close(*slot);
             }
@@ -184,26 +185,14 @@ impl Keeper {
         }
         let started = Instant::now();
         let stamp = Stamp { cluster: map.cluster(), slots: map.slot_count() };
-        let takes = missing.iter().map(|(id, slots)| {
-            let first_use = !prepared.contains(id);
-            let taking = async move {
-                let store =
-                    self.stores.get(id).ok_or(StoreError::Unreadable("no [stores] entry for a store of the map"))?;
-                let taking = async {
-                    if first_use {
-                        store.prepare(stamp).await?;
-                    }
-                    store.take_slots(slots).await
-                };
-                // A store that hangs must not keep the others' slots closed for ever.
-                timeout(TAKE_TIMEOUT, taking).await.unwrap_or(Err(StoreError::Unavailable(None)))
-            };
-            async move { (*id, slots, taking.await) }
-        });
+        missing.values_mut().for_each(|slots| slots.sort_unstable());
         // Each store's are opened as soon as they are taken over, whatever the others do.
-        let mut takes: FuturesUnordered<_> = takes.collect();
+        let mut takes: FuturesUnordered<_> = missing
+            .iter()
+            .map(|(&store, slots)| self.take_some(store, slots, (!prepared.contains(&store)).then_some(stamp)))
+            .collect();
         let mut complete = true;
-        while let Some((store, slots, taken)) = takes.next().await {
+        while let Some(Portion { store, wanted, taken, rest }) = takes.next().await {
             let taken = match taken {
                 Ok(taken) => taken,
                 Err(error @ (StoreError::Foreign(_) | StoreError::Migration(_))) => {
@@ -219,7 +208,7 @@ impl Keeper {
                 }
             };
             prepared.insert(store);
-            tracing::info!(%store, slots = taken.len(), wanted = slots.len(), took = ?started.elapsed(), "took slots over");
+            tracing::info!(%store, slots = taken.len(), wanted, left = rest.len(), took = ?started.elapsed(), "took slots over");
             for taken in taken {
                 self.mailboxes.open(taken.slot, taken.epoch, store);
                 self.fanout.open(taken, store);
@@ -233,7 +222,34 @@ impl Keeper {
                 held.insert(taken.slot, Serving { store, epoch: taken.epoch });
             }
             self.table.set(held);
+            if !rest.is_empty() {
+                takes.push(self.take_some(store, rest, None));
+            }
         }
         Ok(complete)
     }
+
+    /// Takes the first of these slots over. With a stamp, the store is prepared before.
+    async fn take_some<'a>(&self, id: StoreId, slots: &'a [(Slot, Epoch)], stamp: Option<Stamp>) -> Portion<'a> {
+        let (now, rest) = slots.split_at(slots.len().min(TAKEN_AT_ONCE));
+        let taking = async {
+            let store =
+                self.stores.get(&id).ok_or(StoreError::Unreadable("no [stores] entry for a store of the map"))?;
+            if let Some(stamp) = stamp {
+                store.prepare(stamp).await?;
+            }
+            store.take_slots(now).await
+        };
+        // A store that hangs must not keep the others' slots closed for ever.
+        let taken = timeout(TAKE_TIMEOUT, taking).await.unwrap_or(Err(StoreError::Unavailable(None)));
+        Portion { store: id, wanted: now.len(), taken, rest }
+    }
+}
+
+/// One step of a take-over in a store.
+struct Portion<'a> {
+    store: StoreId,
+    wanted: usize,
+    taken: Result<Vec<TakenSlot>, StoreError>,
+    rest: &'a [(Slot, Epoch)],
 }

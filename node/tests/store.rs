@@ -137,6 +137,24 @@ async fn partitions_of_many_slots_are_in_groups_and_those_that_are_there_stay() 
 }
 
 #[tokio::test]
+async fn nodes_make_partitions_at_the_same_time_even_of_the_same_slots() {
+    let cluster = Cluster::builder().start_servers().await;
+    let many = Stamp { slots: SlotCount::try_from(512).expect("a power of two"), ..stamp() };
+    let take = async |node: u16| {
+        let store = Store::new(StoreId::new(1), &cluster.dsn(1), writer(node.into(), 1), 2).expect("a sound DSN");
+        store.prepare(many).await.expect("the store is ours");
+        // In each of four groups one slot of its own, and one that all want.
+        let slots = (0..4).flat_map(|group| [group * 64 + node, group * 64 + 9]);
+        let wanted: Vec<_> = slots.map(|slot| (Slot::new(slot), Epoch::new(node.into()))).collect();
+        store.take_slots(&wanted).await.expect("nobody is in another's way").len()
+    };
+    let (_, _, newest) = tokio::join!(take(1), take(2), take(3));
+    assert_eq!(newest, 8);
+    let leaves = "SELECT count(*) FROM pg_partition_tree('event') WHERE isleaf AND level = 2";
+    assert_eq!(cluster.sql(1).await.query_one(leaves, &[]).await.expect("the store answers").get::<_, i64>(0), 16);
+}
+
+#[tokio::test]
 async fn logs_end_where_they_do_and_a_slot_that_is_elsewhere_has_none() {
     let cluster = Cluster::builder().start_servers().await;
     let mut owner = Owner::take(&cluster, writer(1, 1), 1).await;

@@ -21,6 +21,7 @@ mod look_up;
 mod meter;
 mod moves;
 mod notices;
+mod partitions;
 mod planned;
 mod profiles;
 mod record;

@@ -1,11 +1,10 @@
-//! Migrations, the store's stamp, and the partitions of slots.
+//! Migrations, and the store's stamp.
 
 use refinery_core::{Migration, Runner};
-use tertulia_shard_map::Slot;
 use tokio_postgres::Client;
 use uuid::Uuid;
 
-use super::{Stamp, Store, StoreError, column, slot_column};
+use super::{Stamp, Store, StoreError, column};
 use crate::known_faults::{FENCE_BY_JOIN, KnownFault};
 
 macro_rules! migrations {
@@ -24,20 +23,15 @@ const FIRST_RELEASE: i32 = 4;
 const LATER: &str = "tertulia_schema_history";
 
 /// Serialises migrations and the making of partitions among all nodes: "tertulia" in ASCII.
-const SCHEMA_LOCK: i64 = 0x7465_7274_756c_6961;
+pub(super) const SCHEMA_LOCK: i64 = 0x7465_7274_756c_6961;
 
 /// Others may be at it, and each of their steps takes its time.
-const PATIENTLY: &str = "SET statement_timeout = '60s'";
+pub(super) const PATIENTLY: &str = "SET statement_timeout = '60s'";
 const LOCK: &str = "SELECT pg_advisory_lock($1)";
 const STAMP: &str =
     "INSERT INTO store_identity (cluster_id, store_id, slots) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING";
 const UNLOCK: &str = "SELECT pg_advisory_unlock($1)";
 const READ_STAMP: &str = "SELECT cluster_id, store_id, slots FROM store_identity";
-/// Of a slot that an earlier version made, some may be missing. By primary key of slot_fence.
-const MISSING_SLOTS: &str = "SELECT want.slot FROM unnest($1::int[]) AS want (slot) \
-     WHERE NOT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = want.slot) \
-        OR EXISTS (SELECT 1 FROM slot_leaves(ARRAY[want.slot]) AS leaf WHERE to_regclass(leaf) IS NULL)";
-const CREATE_SLOT: &str = "SELECT create_slot($1)";
 
 /// Later migrations only add, and leave what nodes of the release before call: a store may be ahead of a node.
 pub(super) async fn migrate(client: &mut Client) -> Result<(), refinery_core::Error> {
@@ -78,24 +72,7 @@ impl Store {
         }
     }
 
-    /// Makes the partitions of these slots where they are missing.
-    pub(super) async fn ensure_partitions(&self, slots: &[Slot]) -> Result<(), StoreError> {
-        let wanted: Vec<i32> = slots.iter().copied().map(slot_column).collect();
-        if self.reader().await?.query(MISSING_SLOTS, &[&wanted]).await?.is_empty() {
-            return Ok(());
-        }
-        let client = self.connect("schema").await?;
-        client.batch_execute(PATIENTLY).await?;
-        self.lock_schema(&client).await?;
-        let create = client.prepare(CREATE_SLOT).await?;
-        // Autocommit, one slot each: a crash in between leaves whole slots and missing slots, nothing half-made.
-        for row in client.query(MISSING_SLOTS, &[&wanted]).await? {
-            client.execute(&create, &[&row.try_get::<_, i32>(0)?]).await?;
-        }
-        Ok(())
-    }
-
-    /// One at a time makes, attaches, detaches or drops partitions. Held by the connection, until it ends or unlocks.
+    /// Keeps all others from making, attaching, detaching or dropping partitions. Held by the connection, until it ends or unlocks.
     pub(super) async fn lock_schema(&self, client: &Client) -> Result<(), StoreError> {
         client.execute(LOCK, &[&SCHEMA_LOCK]).await?;
         // One that freezes meanwhile keeps the others waiting for so long, and is cut off then.

@@ -1,0 +1,53 @@
+//! Makes the partitions of slots.
+//!
+//! Postgres syncs each new index to the disk by itself, so most of the time goes into waiting. Slots of different groups are attached to
+//! different parents (`slot_parent`), and are made at the same time: by several connections, and by all nodes.
+
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use tertulia_shard_map::Slot;
+
+use super::{
+    Store, StoreError,
+    schema::{PATIENTLY, SCHEMA_LOCK},
+    slot_column,
+};
+
+/// As `slot_parent` has it.
+const SLOTS_OF_GROUP: i32 = 64;
+/// Each on a connection of its own.
+const GROUPS_AT_ONCE: usize = 4;
+/// With the number of a group, the advisory lock of whoever makes a slot of it: "slot" in ASCII.
+const GROUP_LOCK: i32 = 0x736c_6f74;
+
+/// Of a slot that an earlier version made, some may be missing. By primary key of slot_fence.
+const MISSING_SLOTS: &str = "SELECT want.slot FROM unnest($1::int[]) AS want (slot) \
+     WHERE NOT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = want.slot) \
+        OR EXISTS (SELECT 1 FROM slot_leaves(ARRAY[want.slot]) AS leaf WHERE to_regclass(leaf) IS NULL) \
+     ORDER BY want.slot";
+
+impl Store {
+    /// Makes the partitions of these slots where they are missing.
+    pub(super) async fn ensure_partitions(&self, slots: &[Slot]) -> Result<(), StoreError> {
+        let wanted: Vec<i32> = slots.iter().copied().map(slot_column).collect();
+        let missing = self.reader().await?.query(MISSING_SLOTS, &[&wanted]).await?;
+        let missing = missing.iter().map(|row| row.try_get(0)).collect::<Result<Vec<i32>, _>>()?;
+        let groups = missing.chunk_by(|a, b| a / SLOTS_OF_GROUP == b / SLOTS_OF_GROUP);
+        let making: Vec<_> = groups.map(|slots| self.make_partitions(slots)).collect();
+        stream::iter(making).buffer_unordered(GROUPS_AT_ONCE).try_collect().await
+    }
+
+    /// One transaction and one round trip for each slot: a crash leaves nothing half-made, and a node that freezes holds no lock.
+    async fn make_partitions(&self, slots: &[i32]) -> Result<(), StoreError> {
+        let client = self.connect("schema").await?;
+        client.batch_execute(PATIENTLY).await?;
+        for slot in slots {
+            let group = slot / SLOTS_OF_GROUP;
+            let create = format!(
+                "SELECT pg_advisory_xact_lock_shared({SCHEMA_LOCK}); SELECT pg_advisory_xact_lock({GROUP_LOCK}, {group}); \
+                 SELECT create_slot({slot})"
+            );
+            client.batch_execute(&create).await?;
+        }
+        Ok(())
+    }
+}
