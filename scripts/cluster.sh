@@ -6,22 +6,26 @@
 READY_SECONDS=60
 # As systemd and Kubernetes have it: above the longest drain.
 STOP_SECONDS=60
-# Postgres writes out everything first: thousands of files after a cluster was made.
-POSTGRES_STOP_SECONDS=90
+# Postgres syncs every file that has changed first: some forty for each slot after a cluster was made.
+POSTGRES_STOP_SECONDS=600
 # A log above this size is put aside (one older copy is kept) when its process starts.
 LOG_BYTES_MAX=$((64 * 1024 * 1024))
 
 # --- one process -----------------------------------------------------------------------------------------------------
 
 # A pid file holds the pid and the process's start time, so that a reused pid is never taken for ours.
-start_time() { sed 's/.*) //' "/proc/$1/stat" 2>/dev/null | cut -d' ' -f20; }
+# Asked many times a second while something starts or stops, so without starting a program. A zombie has none.
+start_time() {
+    local stat fields
+    read -r stat 2>/dev/null <"/proc/$1/stat" || return 0
+    read -ra fields <<<"${stat##*) }"
+    [[ ${fields[0]} == Z ]] || printf '%s\n' "${fields[19]}"
+}
 
 pid_of() {
     local pid started
     { read -r pid && read -r started; } 2>/dev/null <"$DATA/run/$1.pid" || return 1
     [[ -n $started && $(start_time "$pid") == "$started" ]] || return 1
-    # A zombie keeps its start time but is gone.
-    ! grep -qs '^State:.Z' "/proc/$pid/status" || return 1
     printf '%s' "$pid"
 }
 
@@ -53,17 +57,17 @@ wait_until() {
 # takes_connections PORT: whether anybody on this machine does there.
 takes_connections() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 
-# http_ok HOST:PORT PATH [TEXT]: whether a GET is answered with 200, and with TEXT in the answer. No curl needed.
-http_ok() {
-    local answer
-    answer=$(
-        exec 2>/dev/null
-        exec 3<>"/dev/tcp/${1%:*}/${1##*:}" || exit 1
-        printf 'GET %s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n' "$2" "$1" >&3
-        timeout 5 cat <&3
-    ) || return 1
-    [[ $answer == "HTTP/1.1 200"*"${3-}"* ]]
-}
+# http_get HOST:PORT PATH: prints the answer, with its head. No curl needed.
+http_get() (
+    exec 2>/dev/null
+    exec 3<>"/dev/tcp/${1%:*}/${1##*:}" || exit 1
+    printf 'GET %s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n' "$2" "$1" >&3
+    IFS= read -rt 5 -d '' answer <&3 || true
+    printf '%s' "$answer"
+)
+
+# http_ok HOST:PORT PATH [TEXT]: whether a GET is answered with 200, and with TEXT in the answer.
+http_ok() { [[ $(http_get "$1" "$2") == "HTTP/1.1 200"*"${3-}"* ]]; }
 
 # stop_process NAME [SIGNAL]: asks, waits, and kills what does not go.
 stop_process() {
@@ -156,6 +160,23 @@ is_ready() {
             ;;
         *) http_ok "${ADDRESS[$1]}" /health/ready ;;
     esac
+}
+
+# slots_missing NODE: how many of its slots it has not taken over yet. Fails where it does not say that there are any.
+slots_missing() { [[ $(http_get "${ADDRESS[$1]}" /health/ready) =~ ([0-9]+)" of "[0-9]+" slots" ]] && say "${BASH_REMATCH[1]}"; }
+
+# has_fewer_missing NODE COUNT
+has_fewer_missing() {
+    local missing
+    if missing=$(slots_missing "$1"); then ((missing < $2)); else is_ready "$1"; fi
+}
+
+# wait_for_slots NODE: for as long as it gets on. To make the tables of thousands of slots takes minutes.
+wait_for_slots() {
+    local missing=1000000
+    while wait_until "$(process_of "$1")" has_fewer_missing "$1" "$missing" && missing=$(slots_missing "$1"); do
+        say "$1 has $missing slots left to take over"
+    done
 }
 
 # reaches_all ROUTER: whether it is connected to every node that owns slots.
