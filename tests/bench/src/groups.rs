@@ -1,5 +1,7 @@
 //! Groups in which two people chat, and all others are away.
 
+use std::time::Duration;
+
 use anyhow::{Context as _, bail};
 use tertulia_bench::connection::Session;
 use tertulia_shard_map::{ConversationId, DevName, Seq, UserId};
@@ -7,9 +9,16 @@ use tertulia_wire::{
     client::{Command, CreateConversation, MembersChange, Outbound, Reply},
     limits::GROUP_CHANGE_USERS_MAX,
 };
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
+use tokio_postgres::NoTls;
 
 use crate::load::MESSAGE_LIMIT;
+
+const DELIVERED_WITHIN: Duration = Duration::from_secs(600);
+const LOOK_EVERY: Duration = Duration::from_millis(250);
+/// Whether fan-out has yet to come to the end of some slot's log.
+const IS_BEHIND: &str = "SELECT EXISTS (SELECT 1 FROM slot_ends(ARRAY(SELECT slot FROM slot_fence WHERE node <> 0)) \
+     WHERE last_entry IS NOT NULL AND (mailbox_cursor IS NULL OR mailbox_cursor < last_entry))";
 
 /// A new group.
 #[derive(Debug, Clone, Copy)]
@@ -36,6 +45,21 @@ pub async fn create(session: &mut Session, peer: UserId, name: &str, members: u3
         group = acked(session, Command::AddMembers(add)).await?;
     }
     Ok(group)
+}
+
+/// Waits until all members have their groups in their mailboxes. That work is no part of what a message costs.
+pub async fn delivered(stores: &[String]) -> anyhow::Result<()> {
+    let waiting = async {
+        for dsn in stores {
+            let (client, connection) = tokio_postgres::connect(dsn, NoTls).await.with_context(|| dsn.clone())?;
+            tokio::spawn(connection);
+            while client.query_one(IS_BEHIND, &[]).await?.try_get(0)? {
+                sleep(LOOK_EVERY).await;
+            }
+        }
+        Ok(())
+    };
+    timeout(DELIVERED_WITHIN, waiting).await.context("the members' mailboxes do not get their groups")?
 }
 
 async fn acked(session: &mut Session, command: Command) -> anyhow::Result<Group> {

@@ -107,19 +107,23 @@ pub async fn run(options: &Options) -> anyhow::Result<LoadReport> {
         let opening = of_side.map(|(router, user)| Session::open(*router, format, user));
         stream::iter(opening).buffered(OPENING_AT_ONCE).try_collect().await.context("opening the sessions")
     };
-    let mut sessions = open(Side::A).await?;
     let groups = match options.members {
-        None => vec![None; sessions.len()],
+        None => vec![None; options.pairs as usize],
         Some(members) => {
+            let (mut sessions, began) = (open(Side::A).await?, Instant::now());
             let peers = users.iter().skip(1).step_by(2).map(|(_, user)| user.user.user_id);
             let create = sessions.iter_mut().zip(peers).zip(0..).map(|((session, peer), pair)| async move {
                 groups::create(session, peer, &format!("group-{run:08x}-{pair}"), members).await.map(Some)
             });
             let created = stream::iter(create).buffered(OPENING_AT_ONCE).try_collect().await;
-            created.context("making the groups")?
+            let created = created.context("making the groups")?;
+            drop(sessions);
+            groups::delivered(&options.stores).await?;
+            eprintln!("all members have their groups after {:.1?}", began.elapsed());
+            created
         }
     };
-    let others = open(Side::B).await?;
+    let (sessions, others) = (open(Side::A).await?, open(Side::B).await?);
 
     let start = Instant::now() + WARM_UP;
     let window = Window { start, end: start + options.duration() };

@@ -65,7 +65,10 @@ pub struct Options {
     /// With --reads: first put N conversations of that length into the stores, past the cluster, and read in them.
     #[arg(long, value_name = "N", requires = "reads", requires = "stores", value_parser = clap::value_parser!(u32).range(1..))]
     old: Option<u32>,
-    /// With --old: where the stores are, as libpq has it; repeat it.
+    /// With --reads: what is read.
+    #[arg(long, value_enum, default_value = "both", requires = "reads")]
+    read: reads::Wanted,
+    /// With --old and --members: where the stores are, as libpq has it; repeat it.
     #[arg(long = "store", value_name = "DSN")]
     stores: Vec<String>,
     /// Each pair chats in a group of N, whose others are away.

@@ -28,6 +28,16 @@ const PAGE: u32 = 50;
 /// One read in so many is of the whole mailbox.
 const MAILBOX_EVERY: u64 = 10;
 
+#[derive(Debug, Clone, Copy, clap::ValueEnum)]
+pub enum Wanted {
+    /// Old pages of the conversation.
+    Pages,
+    /// The whole mailbox, as a new device syncs it.
+    Mailbox,
+    /// Pages, and now and then the mailbox.
+    Both,
+}
+
 /// What all readers write into; one thread, so no lock.
 pub struct Tally {
     pub reads: u64,
@@ -87,7 +97,7 @@ pub async fn run(options: &Options, messages: u32) -> anyhow::Result<ReadReport>
     let end = start + options.duration();
     let read_us = Histogram::new_with_bounds(1, 120_000_000, 3)?;
     let tally = Rc::new(RefCell::new(Tally { reads: 0, errors: 0, read_us }));
-    let read = |reader: Reader| tokio::task::spawn_local(reader.read((start, end), tally.clone()));
+    let read = |reader: Reader| tokio::task::spawn_local(reader.read(options.read, (start, end), tally.clone()));
     let tasks: Vec<_> = readers.into_iter().map(read).collect();
     tokio::time::sleep_until(start.into()).await;
     let cpu_before = processes.cpu()?;
@@ -133,13 +143,16 @@ async fn fill(
 
 impl Reader {
     /// The next read begins when the last one is answered.
-    async fn read(mut self, (start, end): (Instant, Instant), tally: Rc<RefCell<Tally>>) {
+    async fn read(mut self, wanted: Wanted, (start, end): (Instant, Instant), tally: Rc<RefCell<Tally>>) {
         for number in u64::from(self.index).. {
             let asked = Instant::now();
             if asked >= end {
                 return;
             }
-            let read = if number % MAILBOX_EVERY == 0 { self.mailbox().await } else { self.page().await };
+            let read = match (wanted, number % MAILBOX_EVERY) {
+                (Wanted::Mailbox, _) | (Wanted::Both, 0) => self.mailbox().await,
+                (Wanted::Pages | Wanted::Both, _) => self.page().await,
+            };
             let tally = &mut *tally.borrow_mut();
             if let Err(error) = read {
                 tally.errors += 1;

@@ -239,6 +239,8 @@ async fn the_bench_has_groups_old_conversations_and_sessions_that_come_back() {
     let reads = bench(&cluster, &["--reads", "120", "--old", "6", "--pairs", "3"]).await;
     assert!(reads["reads"].as_u64() > Some(10), "{reads}");
     assert_eq!(reads["errors"], 0, "{reads}");
+    let syncs = bench(&cluster, &["--reads", "2", "--read", "mailbox", "--old", "3", "--pairs", "3"]).await;
+    assert!(syncs["reads"].as_u64() > Some(10), "{syncs}");
     let verified = cluster.ctl(&["verify"]);
     assert!(verified.status.success(), "as the cluster would have written them: {}", stdout(&verified));
 
