@@ -1,6 +1,8 @@
 //! The edge router: terminates clients' WebSockets and routes each command to the node that owns its slot.
 //!
-//! - [`edge`]: the client port, from the accept loop to the WebSocket handshake
+//! - [`edge`]: the client port: its accept loop and its routes
+//! - [`admission`]: who may connect, and who is to come again later
+//! - [`handshake`]: how a request becomes a WebSocket
 //! - [`session`]: one client each; a pure core and its driver
 //! - [`socketio`]: the same for clients that speak Socket.IO
 //! - [`commands`]: what each command means, whichever way it came
@@ -16,14 +18,18 @@
 //!
 //! Deliberately absent: state that outlives the process. A router can be killed at any time and loses nothing.
 
+pub mod admission;
 pub mod attachments;
 pub mod auth;
+mod clock;
 pub mod commands;
 pub mod edge;
+pub mod handshake;
 pub mod holders;
 pub mod limits;
 pub mod metrics;
 pub mod origin;
+mod page;
 mod process;
 mod rest;
 pub mod session;

@@ -4,8 +4,6 @@
 use metrics::{Unit, counter, describe_counter, describe_gauge, describe_histogram};
 use tertulia_wire::client::{ErrorCode, Reply};
 
-use crate::edge::Reason;
-
 /// The type of the command that is counted there.
 pub const SEND: &str = "dm:send";
 /// An alert looks at who is refused.
@@ -94,12 +92,6 @@ pub fn describe() {
     // What alerts look at is there from the start, so that the first error is a step from 0.
     counter!(ACCEPT_ERRORS).increment(0);
     counter!(PUSHES_DROPPED).increment(0);
-    for reason in [Reason::Full, Reason::Address] {
-        counter!(CONNECTIONS_REFUSED, "reason" => reason.as_str()).increment(0);
-    }
-    for reason in [Reason::Full, Reason::Address, Reason::Pace] {
-        counter!(HANDSHAKES, "outcome" => reason.as_str()).increment(0);
-    }
     counter!(COMMANDS, "type" => HELLO, "status" => ErrorCode::Unauthorized.as_str()).increment(0);
     for code in [ErrorCode::Internal, ErrorCode::Overloaded, ErrorCode::Unavailable] {
         counter!(MESSAGES_SENT, "status" => code.as_str()).increment(0);

@@ -28,9 +28,10 @@ use tokio::{
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{
+    admission::{self, Admission, AdmissionLimits},
     attachments::Attachments,
     auth::{ApiKeys, Verifier, dev::DevSigner},
-    edge::{self, Admission, AdmissionLimits, Closing, Web},
+    edge::{self, Closing, Web},
     holders::Holders,
     limits::Limits,
     metrics,
@@ -77,6 +78,7 @@ pub async fn start(
     (supervisor, neighbours): (&Supervisor, Neighbours),
 ) -> anyhow::Result<Listening> {
     metrics::describe();
+    admission::count_from_zero();
     let auth = &config.auth;
     let (key, file) = ("auth.public_key_file", &auth.public_key_file);
     let verifier = Verifier::new(&read(key, file)?, &auth.issuer).map_err(|error| Unusable::file(key, file, error))?;

@@ -12,8 +12,8 @@ use super::{
     storage::{Page, StorageError},
 };
 use crate::{
+    clock::unix_ms,
     metrics::{SWEEPS, UPLOADS_SWEPT},
-    session::unix_ms,
 };
 
 const DELETIONS_AT_ONCE: usize = 4;

@@ -1,4 +1,4 @@
-//! The accept loop and the HTTP/1 connections, with deadlines on everything a peer can delay, and [admission](super::admission)
+//! The accept loop and the HTTP/1 connections, with deadlines on everything a peer can delay, and [admission](crate::admission)
 //! before anything is done for it.
 
 use std::{
@@ -26,11 +26,9 @@ use tokio::{
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use tower::ServiceExt;
 
-use super::{
-    admission::{Admission, Moment, Permit, Refused},
-    handshake::has_token,
-};
 use crate::{
+    admission::{Admission, ConnectionPermit, Moment, Permit, Refused},
+    handshake::has_token,
     limits::{Deed, Limits},
     metrics::{ACCEPT_ERRORS, CONNECTIONS_REFUSED, HANDSHAKES},
     rest::{self, Problem},
@@ -38,13 +36,6 @@ use crate::{
 
 /// A request's body, its answer and everything between must be done by then. Upgraded connections are not counted.
 const REQUEST: Duration = Duration::from_secs(15);
-
-/// What admission counts for a request's connection. Found in its extensions; whoever upgrades the connection keeps it.
-#[derive(Clone)]
-pub struct ConnectionPermit {
-    _connection: Arc<Permit>,
-    _client: Option<Arc<Permit>>,
-}
 
 /// The two steps in which a port is closed.
 #[derive(Clone, Default)]
@@ -145,7 +136,7 @@ impl Edge {
             }
         };
         let mut request: Request = request.map(Body::new);
-        request.extensions_mut().insert(ConnectionPermit { _connection: connection, _client: client });
+        request.extensions_mut().insert(ConnectionPermit::new(connection, client));
         match timeout(REQUEST, self.app.clone().oneshot(request)).await {
             Ok(response) => response,
             Err(_) => Ok(Problem::new(ErrorCode::Unavailable, "there was no answer in time").into_response()),

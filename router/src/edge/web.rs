@@ -12,14 +12,17 @@ use axum::{
 use serde::{Deserialize, Serialize};
 use tertulia_runtime::{health::Findings, telemetry::Metrics};
 use tertulia_shard_map::{DevName, UserId};
+use tertulia_wire::limits::CLIENT_FRAME_BYTES;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
-use super::{handshake::websocket, page::ASSETS};
 use crate::{
     auth::{ApiKeys, dev::DevSigner},
+    clock::unix_ms,
+    handshake::{Handshake, goes_on, handshake},
     metrics::HELD_BYTES,
+    page::ASSETS,
     rest, routing,
-    session::{Sessions, unix_ms},
+    session::Sessions,
     socketio,
 };
 
@@ -63,6 +66,16 @@ pub fn app(web: Web) -> Router {
     // Their own limits stand: they are laid on below this one.
     app = app.merge(rest::router(api)).fallback(rest::nothing_here);
     app.layer(DefaultBodyLimit::max(BODY_BYTES)).with_state(web)
+}
+
+async fn websocket(State(web): State<Web>, request: Request) -> Response {
+    let Handshake { client, response, upgrading } = match goes_on(&web.draining).and_then(|()| handshake(request)) {
+        Ok(handshake) => handshake,
+        Err(refused) => return refused.into_response(),
+    };
+    let sessions = web.sessions.clone();
+    web.tasks.spawn(upgrading.run(CLIENT_FRAME_BYTES, move |socket| sessions.run(socket, client)));
+    response
 }
 
 fn socket_io(web: &Web) -> Router<Web> {

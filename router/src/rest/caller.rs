@@ -19,9 +19,9 @@ use super::{
 };
 use crate::{
     auth::{Identity, TokenError},
+    clock::unix_ms,
     commands::Caller,
     holders::Holders,
-    session::unix_ms,
 };
 
 /// The sender of what the app itself says: 26 zeros.

@@ -49,7 +49,7 @@ use self::{
 };
 use crate::{
     auth::ApiKeys,
-    edge::trace_of,
+    handshake::trace_of,
     limits::Allowance,
     metrics::{REST_LATENCY, REST_REQUESTS},
     routing::Routes,

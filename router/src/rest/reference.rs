@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 use axum::{Router, http::HeaderMap, routing::get};
 use tertulia_pages::Asset;
 
-use crate::edge::asset;
+use crate::page::asset;
 
 static ASSETS: LazyLock<[(&str, Asset); 3]> = LazyLock::new(|| {
     [

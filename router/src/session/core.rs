@@ -34,11 +34,11 @@ use super::{
     lanes::{Lanes, Ticket},
     marks::{Flight, Marks},
     meter::Meter,
-    pushes::unix_ms,
 };
 use crate::{
     attachments::Attachments,
     auth::{Identity, Verifier},
+    clock::unix_ms,
     commands::{Asked, Caller, Routed, Work, overloaded},
     holders::Holders,
     limits::Limits,

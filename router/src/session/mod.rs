@@ -32,7 +32,7 @@ pub use self::{
     mailslot::{Mailslot, Pushed, SignedIn, Taken},
     meter::Meter,
     perform::{begin, perform},
-    pushes::{RouterInbox, unix_ms},
+    pushes::RouterInbox,
     registry::Registry,
     sessions::{Client, Sessions},
     trace::SessionTrace,

@@ -3,8 +3,6 @@
 //! Runs inline in the reader of a node's connection, so nothing here waits. Each item is decoded once, and encoded once
 //! per format however many sessions get it.
 
-use std::time::{SystemTime, UNIX_EPOCH};
-
 use bytes::Bytes;
 use tertulia_runtime::{
     PeerName,
@@ -27,6 +25,7 @@ use super::{
 };
 use crate::{
     attachments::Receipts,
+    clock::unix_ms,
     commands::{presence_state, profile},
     metrics::{DELIVERY_LATENCY, EPHEMERAL_DROPPED, PUSHES, PUSHES_DROPPED, PUSHES_UNREADABLE},
     routing::Offers,
@@ -209,7 +208,3 @@ fn event_push(record: &EventRecord, receipts: Option<&Receipts>) -> Push {
 
 /// An envelope without its text is rarely larger; where it is, the buffer grows.
 const ENVELOPE_BYTES_MOST: usize = 400;
-
-pub fn unix_ms() -> i64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_millis() as i64)
-}

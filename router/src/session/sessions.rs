@@ -17,11 +17,11 @@ use super::{
     lanes::Ticket,
     mailslot::Mailslot,
     perform::{begin, perform},
-    pushes::unix_ms,
     registry::Registry,
     trace::SessionTrace,
 };
 use crate::{
+    clock::unix_ms,
     limits::Turnstile,
     metrics::{ACTIVE_CONNECTIONS, SESSIONS_CLOSED},
     routing::Routes,

@@ -14,7 +14,7 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use super::{Skin, link::Link, transport::Transport};
 use crate::{
-    edge::{self, Upgrade},
+    handshake::{self, Upgrade},
     metrics::HANDSHAKES,
 };
 
@@ -40,7 +40,7 @@ pub(crate) fn connect(
         metrics::counter!(HANDSHAKES, "outcome" => "socket_io").increment(1);
         return (StatusCode::BAD_REQUEST, Json(refused)).into_response();
     }
-    let Upgrade { connection, permit, bearer, trace, response } = match edge::upgrade(&mut request, draining) {
+    let Upgrade { connection, permit, bearer, trace, response } = match handshake::upgrade(&mut request, draining) {
         Ok(upgrade) => upgrade,
         Err(refused) => return refused.into_response(),
     };
@@ -49,7 +49,7 @@ pub(crate) fn connect(
     let query = query(request.uri());
     let skin = skin.clone();
     tasks.spawn(async move {
-        if let Some((stream, ahead)) = edge::stream(connection).await {
+        if let Some((stream, ahead)) = handshake::stream(connection).await {
             skin.serve(Transport::new(stream, ahead, link.clone(), permit), link, query);
         }
     });

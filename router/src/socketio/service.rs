@@ -25,7 +25,7 @@ use super::{
 };
 use crate::{
     commands::internal,
-    edge::READ_BUFFER_BYTES,
+    handshake::READ_BUFFER_BYTES,
     session::{Policy, Sessions},
 };
 

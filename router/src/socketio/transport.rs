@@ -17,7 +17,7 @@ use tokio::{
 };
 
 use super::link::{Link, Reading};
-use crate::edge::ConnectionPermit;
+use crate::admission::ConnectionPermit;
 
 pub(super) struct Transport {
     stream: TcpStream,

@@ -4,8 +4,12 @@ use std::{io, net::SocketAddr, time::Instant};
 
 use axum::{Router, extract::Request, response::IntoResponse, routing::any};
 use futures_util::{SinkExt, StreamExt};
-use tertulia_router::edge::{Admission, AdmissionLimits, Closing, Handshake, handshake, serve};
 use tertulia_router::limits::Limits;
+use tertulia_router::{
+    admission::{Admission, AdmissionLimits},
+    edge::{Closing, serve},
+    handshake::{Handshake, handshake},
+};
 use tokio::{
     net::{TcpListener, TcpStream},
     task::JoinHandle,

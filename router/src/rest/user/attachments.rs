@@ -10,6 +10,7 @@ use utoipa::ToSchema;
 
 use crate::{
     attachments::{Attachments, Link, Upload, Wanted},
+    clock::unix_ms,
     limits::{Action, Deed},
     rest::{
         Problem,
@@ -19,7 +20,6 @@ use crate::{
         params::{AttachmentPath, FilePath},
         schemas,
     },
-    session::unix_ms,
 };
 
 /// A file that is about to be uploaded.

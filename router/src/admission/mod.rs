@@ -22,7 +22,10 @@ use self::{
     origins::Origins,
     pace::{ComeAgain, Pace},
 };
-use crate::origin::Origin;
+use crate::{
+    metrics::{CONNECTIONS_REFUSED, HANDSHAKES},
+    origin::Origin,
+};
 
 /// After a refusal for want of room a client comes again between this and twice this: when others leave is not known.
 const ROOM_WAIT: Duration = Duration::from_secs(5);
@@ -69,6 +72,29 @@ pub struct Moment {
 impl Moment {
     pub fn read() -> Self {
         Self { now: Instant::now(), dice: rand::random() }
+    }
+}
+
+/// What admission counts for a request's connection. Found in its extensions; whoever upgrades the connection keeps it.
+#[derive(Clone)]
+pub struct ConnectionPermit {
+    _connection: Arc<Permit>,
+    _client: Option<Arc<Permit>>,
+}
+
+impl ConnectionPermit {
+    pub(crate) const fn new(connection: Arc<Permit>, client: Option<Arc<Permit>>) -> Self {
+        Self { _connection: connection, _client: client }
+    }
+}
+
+/// Alerts look at refusals, and the first one has to be a step from 0.
+pub(crate) fn count_from_zero() {
+    for reason in [Reason::Full, Reason::Address] {
+        metrics::counter!(CONNECTIONS_REFUSED, "reason" => reason.as_str()).increment(0);
+    }
+    for reason in [Reason::Full, Reason::Address, Reason::Pace] {
+        metrics::counter!(HANDSHAKES, "outcome" => reason.as_str()).increment(0);
     }
 }
 

@@ -5,7 +5,7 @@
 
 use axum::{
     body::Body,
-    extract::{Request, State},
+    extract::Request,
     http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header},
     response::{IntoResponse, Response},
 };
@@ -20,8 +20,7 @@ use tokio_tungstenite::{
 };
 use tokio_util::sync::CancellationToken;
 
-use super::{accept::ConnectionPermit, web::Web};
-use crate::{metrics::HANDSHAKES, session::Client};
+use crate::{admission::ConnectionPermit, metrics::HANDSHAKES, session::Client};
 
 /// Allocated per session for as long as it lives, and filled with zeros before each read: small, and large enough for almost every frame.
 pub(crate) const READ_BUFFER_BYTES: usize = 1024;
@@ -76,16 +75,6 @@ pub struct Upgrading {
     permit: Option<ConnectionPermit>,
 }
 
-pub(super) async fn websocket(State(web): State<Web>, request: Request) -> Response {
-    let Handshake { client, response, upgrading } = match goes_on(&web.draining).and_then(|()| handshake(request)) {
-        Ok(handshake) => handshake,
-        Err(refused) => return refused.into_response(),
-    };
-    let sessions = web.sessions.clone();
-    web.tasks.spawn(upgrading.run(limits::CLIENT_FRAME_BYTES, move |socket| sessions.run(socket, client)));
-    response
-}
-
 /// Checks a handshake of the native skin; an `Err` is to be the answer to a bad one.
 pub fn handshake(mut request: Request) -> Result<Handshake, Refused> {
     let format = tokens(request.headers(), header::SEC_WEBSOCKET_PROTOCOL).find_map(Format::from_subprotocol);
@@ -104,7 +93,8 @@ pub(crate) fn upgrade(request: &mut Request, draining: &CancellationToken) -> Re
     accept(request)
 }
 
-fn goes_on(draining: &CancellationToken) -> Result<(), Refused> {
+/// Refuses where the router is stopping.
+pub(crate) fn goes_on(draining: &CancellationToken) -> Result<(), Refused> {
     if draining.is_cancelled() {
         return Err(refused(StatusCode::SERVICE_UNAVAILABLE, "draining", "this router stops; use another"));
     }
@@ -246,7 +236,7 @@ fn tokens(headers: &HeaderMap, name: HeaderName) -> impl Iterator<Item = &str> {
         .map(str::trim)
 }
 
-pub(super) fn has_token(headers: &HeaderMap, name: HeaderName, token: &str) -> bool {
+pub(crate) fn has_token(headers: &HeaderMap, name: HeaderName, token: &str) -> bool {
     tokens(headers, name).any(|it| it.eq_ignore_ascii_case(token))
 }
 

@@ -22,7 +22,7 @@ macro_rules! assets {
 /// All of `page/` but its tests, and the client that it is written with; a test fails where a file is not listed.
 pub static ASSETS: LazyLock<Vec<Asset>> = LazyLock::new(|| {
     let page = assets! {
-        under "", from "../../page/":
+        under "", from "../page/":
         "index.html",
         "app.js",
         "favicon.svg",
@@ -60,7 +60,7 @@ pub static ASSETS: LazyLock<Vec<Asset>> = LazyLock::new(|| {
         "view/words.js",
     };
     let client = assets! {
-        under "tertulia-client/", from "../../../client/typescript/src/":
+        under "tertulia-client/", from "../../client/typescript/src/":
         "client/blocks.js",
         "client/client.js",
         "client/connection.js",
