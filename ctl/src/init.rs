@@ -33,23 +33,23 @@ pub async fn run(config: &Config, args: &InitArgs) -> anyhow::Result<()> {
     nodes.close().await;
     let outcome = outcome?;
     output::print(|out| match outcome {
-        Outcome::Made(cluster) => writeln!(out, "made cluster {cluster}"),
-        Outcome::Existed(cluster) => writeln!(out, "already initialised, as cluster {cluster}: nothing to do"),
+        Initialisation::Made(cluster) => writeln!(out, "made cluster {cluster}"),
+        Initialisation::Existed(cluster) => writeln!(out, "already initialised, as cluster {cluster}: nothing to do"),
     })
 }
 
-enum Outcome {
+enum Initialisation {
     Made(ClusterId),
     Existed(ClusterId),
 }
 
-async fn initialise(nodes: &Nodes, adopts: bool, deadline: Instant) -> anyhow::Result<Outcome> {
+async fn initialise(nodes: &Nodes, adopts: bool, deadline: Instant) -> anyhow::Result<Initialisation> {
     let first = nodes.ids().next().context("the configuration has no nodes")?;
     let mut asked = false;
     loop {
         let problem = match survey(nodes).await {
-            Survey::Initialised(cluster) if asked => return Ok(Outcome::Made(cluster)),
-            Survey::Initialised(cluster) => return Ok(Outcome::Existed(cluster)),
+            Survey::Initialised(cluster) if asked => return Ok(Initialisation::Made(cluster)),
+            Survey::Initialised(cluster) => return Ok(Initialisation::Existed(cluster)),
             Survey::Away(node, error) => format!("node-{node}: {error}"),
             Survey::Empty { older: Some(node) } if adopts => {
                 bail!("node-{node} is of an earlier release, which cannot adopt stores: upgrade it first")
@@ -60,11 +60,11 @@ async fn initialise(nodes: &Nodes, adopts: bool, deadline: Instant) -> anyhow::R
                 let (call, limit) =
                     if adopts { (Call::Adopt, ADOPT_LIMIT) } else { (Call::Initialise, INITIALISE_LIMIT) };
                 match nodes.call(first, call, limit).await {
-                    Ok(Answer::Initialise { cluster }) => return Ok(Outcome::Made(cluster)),
+                    Ok(Answer::Initialise { cluster }) => return Ok(Initialisation::Made(cluster)),
                     Ok(_) => bail!("node-{first} gives an answer that is not one"),
                     Err(CallError::Refused(refusal)) if !refusal.is_transient() => match survey(nodes).await {
                         // By an earlier try, whose answer was lost.
-                        Survey::Initialised(cluster) => return Ok(Outcome::Made(cluster)),
+                        Survey::Initialised(cluster) => return Ok(Initialisation::Made(cluster)),
                         _ => bail!("node-{first} refuses: {refusal}"),
                     },
                     Err(error) => format!("node-{first}: {error}"),

@@ -1,6 +1,6 @@
 //! Offers what is due to a queue. One offer at a time, so that a Redis that is away or slow keeps nobody waiting but whoever offers.
 
-use tertulia_queue::{Job, OFFER_MAX, Producer, QueueError, QueueName, Standing};
+use tertulia_queue::{Job, JobStatus, OFFER_MAX, Producer, QueueError, QueueName};
 use tertulia_runtime::tasks::{Supervisor, TaskSpec};
 use tokio::sync::mpsc;
 
@@ -18,16 +18,16 @@ pub struct Offered<T> {
 }
 
 /// What became of an offer.
-pub struct Outcome<T> {
+pub struct OfferOutcome<T> {
     pub offered: Vec<T>,
     /// In the same order; `None` where the queue did not take them.
-    pub standings: Option<Vec<Standing>>,
+    pub statuses: Option<Vec<JobStatus>>,
 }
 
 /// What an offer came to.
 pub enum Ended<T> {
     /// Where each stands.
-    Standing(Vec<(T, Standing)>),
+    Queued(Vec<(T, JobStatus)>),
     /// All are to be offered again, not before then.
     NotTaken { offered: Vec<T>, again_ms: i64 },
 }
@@ -48,7 +48,7 @@ impl<T: Send + Sync + 'static> Offers<T> {
         what: Offered<T>,
         redis: redis::Client,
         supervisor: &Supervisor,
-    ) -> (Self, mpsc::Receiver<Outcome<T>>) {
+    ) -> (Self, mpsc::Receiver<OfferOutcome<T>>) {
         let (sender, mut due) = mpsc::channel::<Vec<T>>(1);
         let (outcomes, told) = mpsc::channel(1);
         let (producer, stop) = (Producer::new(redis, what.queue), supervisor.token());
@@ -64,10 +64,10 @@ impl<T: Send + Sync + 'static> Offers<T> {
                     () = stop.cancelled() => return Ok(()),
                     outcome = producer.offer(&jobs) => outcome,
                 };
-                let standings = match outcome {
-                    Ok(standings) => {
+                let statuses = match outcome {
+                    Ok(statuses) => {
                         metrics::counter!(what.offered_total).increment(jobs.len() as u64);
-                        Some(standings)
+                        Some(statuses)
                     }
                     Err(error) => {
                         metrics::counter!(what.failures_total).increment(1);
@@ -78,7 +78,7 @@ impl<T: Send + Sync + 'static> Offers<T> {
                         None
                     }
                 };
-                if outcomes.send(Outcome { offered, standings }).await.is_err() {
+                if outcomes.send(OfferOutcome { offered, statuses }).await.is_err() {
                     return Ok(());
                 }
             }
@@ -97,11 +97,11 @@ impl<T: Send + Sync + 'static> Offers<T> {
     }
 
     /// What the last offer came to.
-    pub fn ended(&mut self, outcome: Outcome<T>, now_ms: i64) -> Ended<T> {
+    pub fn ended(&mut self, outcome: OfferOutcome<T>, now_ms: i64) -> Ended<T> {
         self.is_offering = false;
-        let Outcome { offered, standings } = outcome;
-        match standings {
-            Some(standings) => Ended::Standing(offered.into_iter().zip(standings).collect()),
+        let OfferOutcome { offered, statuses } = outcome;
+        match statuses {
+            Some(statuses) => Ended::Queued(offered.into_iter().zip(statuses).collect()),
             None => {
                 self.from_ms = now_ms + PAUSE_MS;
                 Ended::NotTaken { offered, again_ms: self.from_ms }

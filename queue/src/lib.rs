@@ -25,7 +25,7 @@ use std::{fmt, str::FromStr, time::Duration};
 pub use backoff::backoff;
 pub use consumer::{Consumer, Failed, Taken};
 pub use operator::{Depth, JobState, KnownJob, Operator};
-pub use producer::{Job, Producer, Standing};
+pub use producer::{Job, JobStatus, Producer};
 
 /// Longest id of a job, in bytes.
 pub const JOB_ID_BYTES_MAX: usize = 128;

@@ -12,7 +12,7 @@ pub struct Job {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Standing {
+pub enum JobStatus {
     ToDo,
     /// Done, not needed, or a dead letter.
     Final,
@@ -30,7 +30,7 @@ impl Producer {
 
     /// Where each of at most [`OFFER_MAX`] jobs stands, in their order; those that are new are to do from now on. An error
     /// means that some may be.
-    pub async fn offer(&self, jobs: &[Job]) -> Result<Vec<Standing>, QueueError> {
+    pub async fn offer(&self, jobs: &[Job]) -> Result<Vec<JobStatus>, QueueError> {
         debug_assert!(jobs.len() <= OFFER_MAX, "an offer has at most {OFFER_MAX} jobs");
         debug_assert!(FINAL_KEPT < JOB_KEPT, "a job outlives the memory of its end");
         let (of_jobs, of_finals) = (self.queue.jobs(), self.queue.finals());
@@ -48,6 +48,6 @@ impl Producer {
                 }
             })
             .await?;
-        Ok(answers.into_iter().map(|is_final| if is_final == 1 { Standing::Final } else { Standing::ToDo }).collect())
+        Ok(answers.into_iter().map(|is_final| if is_final == 1 { JobStatus::Final } else { JobStatus::ToDo }).collect())
     }
 }

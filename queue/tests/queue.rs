@@ -5,7 +5,7 @@
 use std::{collections::HashSet, time::Duration};
 
 use tertulia_queue::{
-    Consumer, Depth, Failed, Job, JobState, Operator, Producer, QueueError, QueueName, Rules, Standing, Taken, backoff,
+    Consumer, Depth, Failed, Job, JobState, JobStatus, Operator, Producer, QueueError, QueueName, Rules, Taken, backoff,
 };
 use tertulia_test_support::{Cluster, Member, eventually};
 
@@ -55,7 +55,7 @@ async fn a_job_is_taken_once_however_often_it_is_offered_and_is_final_when_it_is
     assert!(one_worker.take(10).await.unwrap().is_empty(), "a queue that never was is empty");
     let jobs = [job("a"), job("b")];
     for _ in 0..3 {
-        assert_eq!(producer.offer(&jobs).await.unwrap(), [Standing::ToDo; 2]);
+        assert_eq!(producer.offer(&jobs).await.unwrap(), [JobStatus::ToDo; 2]);
     }
     let taken = one_worker.take(10).await.unwrap();
     let seen: Vec<(&str, &[u8], u32)> =
@@ -63,7 +63,7 @@ async fn a_job_is_taken_once_however_often_it_is_offered_and_is_final_when_it_is
     assert_eq!(seen, [("a", b"what a is".as_slice(), 1), ("b", b"what b is".as_slice(), 1)]);
     assert!(other.take(10).await.unwrap().is_empty());
     one_worker.finish(&taken[0]).await.unwrap();
-    assert_eq!(producer.offer(&jobs).await.unwrap(), [Standing::Final, Standing::ToDo]);
+    assert_eq!(producer.offer(&jobs).await.unwrap(), [JobStatus::Final, JobStatus::ToDo]);
     assert!(other.take(10).await.unwrap().is_empty());
 }
 
@@ -94,7 +94,7 @@ async fn what_fails_is_tried_again_later_and_after_its_attempts_is_a_dead_letter
     assert_eq!(worker.fail(&last, "no, and no again", Duration::ZERO).await.unwrap(), Failed::Dead { forgotten: 0 });
     assert_eq!(
         producer.offer(&[job("a")]).await.unwrap(),
-        [Standing::Final],
+        [JobStatus::Final],
         "it is not done behind the operator's back"
     );
 
@@ -111,7 +111,7 @@ async fn what_fails_is_tried_again_later_and_after_its_attempts_is_a_dead_letter
     assert_eq!(worker.give_up(&again, "never").await.unwrap(), Failed::Dead { forgotten: 0 });
     operator.discard("a").await.unwrap();
     assert!(operator.dead(10).await.unwrap().is_empty());
-    assert_eq!(producer.offer(&[job("a")]).await.unwrap(), [Standing::Final]);
+    assert_eq!(producer.offer(&[job("a")]).await.unwrap(), [JobStatus::Final]);
     assert_eq!(operator.depth().await.unwrap(), Depth::default());
     for gone in [operator.retry("a").await, operator.discard("a").await, operator.show("b").await.map(drop)] {
         assert!(matches!(gone, Err(QueueError::NoSuchJob)), "{gone:?}");
@@ -131,7 +131,7 @@ async fn the_oldest_dead_letters_make_room_for_new_ones() {
     }
     assert_eq!(operator.dead_ids().await.unwrap(), ["2", "3", "4"]);
     assert!(matches!(operator.show("1").await, Err(QueueError::NoSuchJob)));
-    assert_eq!(producer.offer(&[job("1")]).await.unwrap(), [Standing::Final], "nobody does it once more");
+    assert_eq!(producer.offer(&[job("1")]).await.unwrap(), [JobStatus::Final], "nobody does it once more");
 }
 
 #[tokio::test]
@@ -159,12 +159,12 @@ async fn a_job_that_redis_forgets_while_it_is_done_in_parts_is_done_to_the_end()
     run(&client, &["FLUSHALL"]).await;
     worker.part_is_done(&taken, "phone").await.unwrap();
     assert_eq!(worker.fail(&taken, "the tablet was busy", Duration::ZERO).await.unwrap(), Failed::NotMine);
-    assert_eq!(producer.offer(&[job("a")]).await.unwrap(), [Standing::ToDo]);
+    assert_eq!(producer.offer(&[job("a")]).await.unwrap(), [JobStatus::ToDo]);
     let again = one(&worker).await;
     assert_eq!((again.payload.as_slice(), again.attempts), (b"what a is".as_slice(), 1));
     assert!(worker.parts_done(&again).await.unwrap().contains("phone"), "it is not told twice");
     worker.finish(&again).await.unwrap();
-    assert_eq!(producer.offer(&[job("a")]).await.unwrap(), [Standing::Final]);
+    assert_eq!(producer.offer(&[job("a")]).await.unwrap(), [JobStatus::Final]);
 }
 
 #[tokio::test]
@@ -210,7 +210,7 @@ async fn what_a_dead_worker_had_is_anothers_and_a_late_one_changes_nothing() {
     .await;
     assert_eq!(dead.fail(&had[0], "late", Duration::ZERO).await.unwrap(), Failed::NotMine);
     dead.finish(&had[1]).await.unwrap();
-    assert_eq!(producer.offer(&jobs[..2]).await.unwrap(), [Standing::Final; 2]);
+    assert_eq!(producer.offer(&jobs[..2]).await.unwrap(), [JobStatus::Final; 2]);
 }
 
 #[tokio::test]
@@ -245,7 +245,7 @@ async fn a_redis_that_is_flushed_or_killed_costs_lateness_only() {
     cluster.flush_redis().await.unwrap();
     assert!(worker.take(10).await.unwrap().is_empty());
     // Whoever offers does so until it has heard the end.
-    assert_eq!(producer.offer(&[job("b")]).await.unwrap(), [Standing::ToDo]);
+    assert_eq!(producer.offer(&[job("b")]).await.unwrap(), [JobStatus::ToDo]);
     assert_eq!(one(&worker).await.id, "b");
 
     cluster.kill(Member::Redis);
@@ -270,7 +270,7 @@ async fn a_full_redis_takes_no_more_jobs_and_ends_those_that_are_there() {
     let second = one(&worker).await;
     worker.finish(&second).await.unwrap();
     run(&client, &["CONFIG", "SET", "maxmemory", "0"]).await;
-    let standings = producer.offer(&[job("a"), job("b"), job("c")]).await.unwrap();
-    assert_eq!(standings, [Standing::Final, Standing::Final, Standing::ToDo]);
+    let statuses = producer.offer(&[job("a"), job("b"), job("c")]).await.unwrap();
+    assert_eq!(statuses, [JobStatus::Final, JobStatus::Final, JobStatus::ToDo]);
     assert_eq!(one(&worker).await.id, "c");
 }

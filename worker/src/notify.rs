@@ -26,7 +26,7 @@ use crate::{
     holders::Holders,
     jobs::Done,
     metrics as names,
-    push::{self, Outcome, Target, body::preview, fcm::Fcm, webpush::WebPush},
+    push::{self, PushOutcome, Target, body::preview, fcm::Fcm, webpush::WebPush},
     recent::Recent,
 };
 
@@ -160,24 +160,24 @@ impl Notifier {
         };
         let mut ended = None;
         match outcome {
-            Outcome::Sent => count("sent"),
-            Outcome::InvalidToken => {
+            PushOutcome::Sent => count("sent"),
+            PushOutcome::InvalidToken => {
                 count("invalid_token");
                 if let Err(Ended(done)) = self.deactivate(user, device, "the push service does not know it").await {
                     return Some(done);
                 }
             }
-            Outcome::Rejected { why } => {
+            PushOutcome::Rejected { why } => {
                 count("rejected");
                 return Some(Done::Never { why });
             }
-            Outcome::Refused { why } => {
+            PushOutcome::Refused { why } => {
                 count("refused");
                 tracing::debug!(%device, why, "a browser's push service refuses a notification");
                 ended = Some(Done::Finished("refused"));
             }
-            Outcome::Busy => return Some(Done::Busy("too many browsers are being told")),
-            Outcome::Retry { after, why } => {
+            PushOutcome::Busy => return Some(Done::Busy("too many browsers are being told")),
+            PushOutcome::Retry { after, why } => {
                 count("again");
                 return Some(Done::Again { why, not_before: after.unwrap_or_default() });
             }

@@ -10,7 +10,7 @@ use tertulia_test_support::{
     fcm::{Behaviour, Sent},
 };
 use tertulia_worker::push::{
-    Notification, Outcome, Platform, Target,
+    Notification, Platform, PushOutcome, Target,
     fcm::{Fcm, FcmSettings},
 };
 
@@ -62,16 +62,21 @@ fn notification() -> Notification {
     }
 }
 
-fn later(outcome: Outcome) -> (Option<Duration>, String) {
+fn later(outcome: PushOutcome) -> (Option<Duration>, String) {
     match outcome {
-        Outcome::Retry { after, why } => (after, why),
+        PushOutcome::Retry { after, why } => (after, why),
         other => panic!("{other:?} is not for later"),
     }
 }
 
 async fn arrives(platform: Platform) -> Sent {
     let (fcm, client) = patient().await;
-    assert_eq!(client.send(&target(platform, "token-1"), &notification()).await, Outcome::Sent, "{:?}", fcm.refusals());
+    assert_eq!(
+        client.send(&target(platform, "token-1"), &notification()).await,
+        PushOutcome::Sent,
+        "{:?}",
+        fcm.refusals()
+    );
     let sent = fcm.wait_for(1, DEADLINE).await.remove(0);
     let Notification { conversation, event, title, body, image, .. } = notification();
     assert_eq!((sent.title.as_str(), sent.body.as_str(), &sent.image), (&*title, &*body, &image));
@@ -100,7 +105,7 @@ async fn an_app_on_android_that_draws_notifications_gets_all_it_needs_as_data() 
     let fcm = FakeFcm::start().await;
     let settings = FcmSettings { android: AndroidMessages::Data, ..settings(&fcm, PATIENT) };
     let client = Fcm::new(settings).expect("the settings are good");
-    assert_eq!(client.send(&phone("token-1"), &notification()).await, Outcome::Sent, "{:?}", fcm.refusals());
+    assert_eq!(client.send(&phone("token-1"), &notification()).await, PushOutcome::Sent, "{:?}", fcm.refusals());
     let sent = fcm.wait_for(1, DEADLINE).await.remove(0);
     let Notification { title, body, image, .. } = notification();
     assert_eq!((&sent.data["title"], &sent.data["body"], sent.data.get("image")), (&title, &body, image.as_ref()));
@@ -128,7 +133,7 @@ async fn many_at_once_share_one_access_token() {
         let client = client.clone();
         async move { client.send(&phone(&format!("token-{nth}")), &notification()).await }
     });
-    assert!(join_all(sends).await.iter().all(|outcome| *outcome == Outcome::Sent));
+    assert!(join_all(sends).await.iter().all(|outcome| *outcome == PushOutcome::Sent));
     assert_eq!((fcm.wait_for(50, DEADLINE).await.len(), fcm.grants()), (50, 1));
 }
 
@@ -140,18 +145,18 @@ async fn access_tokens_that_are_refused_at_once_are_not_asked_for_without_end() 
     let (_, why) = later(client.send(&phone("token"), &notification()).await);
     assert_eq!((why.as_str(), fcm.grants()), ("a new access token is refused", 2));
     fcm.set_access_life(Duration::from_secs(3600));
-    assert_eq!(client.send(&phone("token"), &notification()).await, Outcome::Sent);
+    assert_eq!(client.send(&phone("token"), &notification()).await, PushOutcome::Sent);
     assert_eq!((fcm.grants(), fcm.attempts("token")), (3, 3));
 }
 
 #[tokio::test]
 async fn an_access_token_that_fcm_refuses_is_replaced_once_for_all() {
     let (fcm, client) = patient().await;
-    assert_eq!(client.send(&phone("token"), &notification()).await, Outcome::Sent);
+    assert_eq!(client.send(&phone("token"), &notification()).await, PushOutcome::Sent);
     fcm.expire_tokens();
     let (target, notification) = (phone("token"), notification());
     let outcomes = join_all((0..20).map(|_| client.send(&target, &notification))).await;
-    assert!(outcomes.iter().all(|outcome| *outcome == Outcome::Sent), "{outcomes:?}");
+    assert!(outcomes.iter().all(|outcome| *outcome == PushOutcome::Sent), "{outcomes:?}");
     assert_eq!((fcm.sent().len(), fcm.grants()), (21, 2));
 }
 
@@ -162,11 +167,11 @@ async fn tokens_that_fcm_disowns_are_invalid_and_others_are_not() {
     fcm.disown("malformed");
     fcm.mismatch("of another app");
     for token in ["gone", "malformed"] {
-        assert_eq!(client.send(&phone(token), &notification()).await, Outcome::InvalidToken, "{token}");
+        assert_eq!(client.send(&phone(token), &notification()).await, PushOutcome::InvalidToken, "{token}");
     }
     let of_another_app = client.send(&phone("of another app"), &notification()).await;
-    assert!(matches!(of_another_app, Outcome::Retry { .. }), "an operator's mistake: {of_another_app:?}");
-    assert_eq!(client.send(&phone("good"), &notification()).await, Outcome::Sent);
+    assert!(matches!(of_another_app, PushOutcome::Retry { .. }), "an operator's mistake: {of_another_app:?}");
+    assert_eq!(client.send(&phone("good"), &notification()).await, PushOutcome::Sent);
     assert_eq!(fcm.sent().len(), 1);
 }
 
@@ -176,11 +181,11 @@ async fn a_message_that_is_refused_for_its_text_does_not_cost_the_token() {
     let mut wrong = notification();
     wrong.image = Some("http://cdn.test/plain.png".to_owned());
     let outcome = client.send(&phone("token"), &wrong).await;
-    assert_eq!(outcome, Outcome::Rejected { why: "400 INVALID_ARGUMENT at message.notification.image".to_owned() });
+    assert_eq!(outcome, PushOutcome::Rejected { why: "400 INVALID_ARGUMENT at message.notification.image".to_owned() });
     wrong = notification();
     wrong.body = "x".repeat(5000);
     let outcome = client.send(&phone("token"), &wrong).await;
-    assert_eq!(outcome, Outcome::Rejected { why: "400 INVALID_ARGUMENT at message".to_owned() });
+    assert_eq!(outcome, PushOutcome::Rejected { why: "400 INVALID_ARGUMENT at message".to_owned() });
     assert_eq!((fcm.refusals().len(), fcm.attempts("token")), (2, 2));
 }
 
@@ -191,7 +196,7 @@ async fn too_many_requests_wait_as_long_as_fcm_says() {
     let (after, why) = later(client.send(&phone("token"), &notification()).await);
     assert_eq!((after, why.as_str()), (Some(Duration::from_secs(17)), "429 QUOTA_EXCEEDED"));
     fcm.behave(Behaviour::Well);
-    assert_eq!(client.send(&phone("token"), &notification()).await, Outcome::Sent);
+    assert_eq!(client.send(&phone("token"), &notification()).await, PushOutcome::Sent);
 }
 
 #[tokio::test]
@@ -209,14 +214,14 @@ async fn trouble_at_fcm_is_for_later() {
         assert_eq!((after, why.as_str()), (None, expected), "{behaviour:?}");
     }
     fcm.behave(Behaviour::Well);
-    assert_eq!(client.send(&phone("token"), &notification()).await, Outcome::Sent);
+    assert_eq!(client.send(&phone("token"), &notification()).await, PushOutcome::Sent);
     assert_eq!((fcm.attempts("token"), fcm.grants()), (6, 1));
 }
 
 /// An impatient client may be late by itself, on a loaded machine.
 async fn sends_again(client: &Fcm) {
     eventually("for FCM to take it", async || {
-        (client.send(&phone("token"), &notification()).await == Outcome::Sent).then_some(())
+        (client.send(&phone("token"), &notification()).await == PushOutcome::Sent).then_some(())
     })
     .await;
 }
@@ -238,13 +243,13 @@ async fn nobody_waits_longer_than_the_timeout() {
 #[tokio::test]
 async fn fcm_that_is_down_is_for_later_and_comes_back() {
     let (fcm, client) = patient().await;
-    assert_eq!(client.send(&phone("token"), &notification()).await, Outcome::Sent);
+    assert_eq!(client.send(&phone("token"), &notification()).await, PushOutcome::Sent);
     fcm.behave(Behaviour::Down);
     for _ in 0..3 {
         later(client.send(&phone("token"), &notification()).await);
     }
     fcm.behave(Behaviour::Well);
-    assert_eq!(client.send(&phone("token"), &notification()).await, Outcome::Sent);
+    assert_eq!(client.send(&phone("token"), &notification()).await, PushOutcome::Sent);
     assert_eq!(fcm.sent().len(), 2);
 }
 
@@ -252,7 +257,7 @@ async fn fcm_that_is_down_is_for_later_and_comes_back() {
 async fn where_nobody_listens_it_is_for_later() {
     let fcm = FakeFcm::start().await;
     let client = client(&fcm, PATIENT);
-    assert_eq!(client.send(&phone("token"), &notification()).await, Outcome::Sent);
+    assert_eq!(client.send(&phone("token"), &notification()).await, PushOutcome::Sent);
     drop(fcm);
     eventually("for the port to be closed", async || {
         let (after, why) = later(client.send(&phone("token"), &notification()).await);
@@ -279,7 +284,7 @@ async fn without_an_access_token_nothing_is_sent() {
     assert_eq!(after, Some(Duration::from_secs(9)));
     assert_eq!((fcm.attempts("token"), fcm.grants()), (0, 0));
     fcm.behave_for_access(Behaviour::Well);
-    assert_eq!(client.send(&phone("token"), &notification()).await, Outcome::Sent);
+    assert_eq!(client.send(&phone("token"), &notification()).await, PushOutcome::Sent);
 }
 
 #[tokio::test]

@@ -15,7 +15,7 @@ use tertulia_runtime::config::Domain;
 use tertulia_shard_map::{ConversationId, EventId, Seq};
 use tertulia_test_support::DEADLINE;
 use tertulia_worker::push::{
-    Notification, Outcome, Platform, Target,
+    Notification, Platform, PushOutcome, Target,
     webpush::{PrivateHosts, WebPush, WebPushError, WebPushSettings},
 };
 use tokio::{net::TcpListener, sync::mpsc};
@@ -80,7 +80,7 @@ fn notification() -> Notification {
     }
 }
 
-async fn outcome(status: u16, retry_after: Option<&'static str>) -> Outcome {
+async fn outcome(status: u16, retry_after: Option<&'static str>) -> PushOutcome {
     let status = StatusCode::from_u16(status).expect("a status");
     let (address, _requests) = service(status, retry_after).await;
     client(PrivateHosts::Allow).send(&browser(&format!("http://{address}/send/1")), &notification()).await
@@ -98,10 +98,10 @@ async fn a_service_that_never_answers_takes_only_so_much_room() {
     let _asked = silent.accept().await.expect("it is asked");
     let (address, mut requests) = service(StatusCode::CREATED, None).await;
     let well = browser(&format!("http://{address}/send/1"));
-    assert_eq!(client.send(&well, &notification()).await, Outcome::Busy);
+    assert_eq!(client.send(&well, &notification()).await, PushOutcome::Busy);
     hanging.abort();
     let _aborted = hanging.await;
-    assert_eq!(client.send(&well, &notification()).await, Outcome::Sent);
+    assert_eq!(client.send(&well, &notification()).await, PushOutcome::Sent);
     assert!(requests.recv().await.is_some() && requests.try_recv().is_err(), "it was asked once");
 }
 
@@ -110,7 +110,7 @@ async fn a_push_service_learns_who_sends_and_not_what() {
     let (address, mut requests) = service(StatusCode::CREATED, None).await;
     let client = client(PrivateHosts::Allow);
     let endpoint = format!("http://{address}/send/1");
-    assert_eq!(client.send(&browser(&endpoint), &notification()).await, Outcome::Sent);
+    assert_eq!(client.send(&browser(&endpoint), &notification()).await, PushOutcome::Sent);
 
     let (headers, body) = requests.recv().await.unwrap();
     let value = |name: &str| headers[name].to_str().unwrap();
@@ -137,15 +137,15 @@ fn key_of(base64: &str) -> DecodingKey {
 
 #[tokio::test]
 async fn answers_decide_what_becomes_of_the_subscription() {
-    let later = |after_s: Option<u64>, why: &str| Outcome::Retry {
+    let later = |after_s: Option<u64>, why: &str| PushOutcome::Retry {
         after: after_s.map(Duration::from_secs),
         why: why.to_owned(),
     };
-    let refused = |why: &str| Outcome::Refused { why: why.to_owned() };
+    let refused = |why: &str| PushOutcome::Refused { why: why.to_owned() };
     for (status, retry_after, expected) in [
-        (201, None, Outcome::Sent),
-        (404, None, Outcome::InvalidToken),
-        (410, None, Outcome::InvalidToken),
+        (201, None, PushOutcome::Sent),
+        (404, None, PushOutcome::InvalidToken),
+        (410, None, PushOutcome::InvalidToken),
         (403, None, refused("403")),
         (406, Some("5"), later(Some(5), "406")),
         (413, None, refused("413")),
@@ -165,7 +165,7 @@ async fn a_picture_whose_address_leaves_no_room_is_left_out() {
     // Each takes two bytes in JSON.
     let image = Some(format!("https://{}", "\"".repeat(1_992)));
     let outcome = client(PrivateHosts::Allow).send(&browser, &Notification { image, ..notification() }).await;
-    assert_eq!(outcome, Outcome::Sent);
+    assert_eq!(outcome, PushOutcome::Sent);
     let (_, body) = requests.recv().await.unwrap();
     assert!(body.len() < 1024, "{} bytes", body.len());
 }
@@ -178,7 +178,7 @@ async fn private_hosts_are_not_asked() {
     let by_port = format!("http://127.0.0.1:{port}");
     for origin in [by_port.as_str(), "https://127.0.0.1", "https://localhost"] {
         let outcome = client.send(&browser(&format!("{origin}/send/1")), &notification()).await;
-        assert_eq!(outcome, Outcome::InvalidToken, "{origin}");
+        assert_eq!(outcome, PushOutcome::InvalidToken, "{origin}");
     }
     assert!(requests.try_recv().is_err());
 }
@@ -189,7 +189,7 @@ async fn who_is_no_push_service_is_not_asked() {
     let services = vec![domain("push.test")];
     let client = WebPush::new(WebPushSettings { services, ..settings(PrivateHosts::Allow) }).expect("they are good");
     let outcome = client.send(&browser(&format!("http://{address}/send/1")), &notification()).await;
-    assert_eq!(outcome, Outcome::InvalidToken);
+    assert_eq!(outcome, PushOutcome::InvalidToken);
     assert!(requests.try_recv().is_err());
 }
 
@@ -199,7 +199,7 @@ async fn what_is_no_subscription_is_an_invalid_token() {
     let off_curve = browser("https://push.test/1").token.replace(&BROWSER_KEY[1..40], &"A".repeat(39));
     for token in ["token-1", "{}", &off_curve] {
         let target = Target { device: "d".to_owned(), platform: Platform::Web, token: token.to_owned() };
-        assert_eq!(client.send(&target, &notification()).await, Outcome::InvalidToken, "{token}");
+        assert_eq!(client.send(&target, &notification()).await, PushOutcome::InvalidToken, "{token}");
     }
 }
 

@@ -16,7 +16,7 @@ use crate::types::{
     SearchHit, TertuliaError,
 };
 
-pub(crate) type Outcome<T> = Result<T, TertuliaError>;
+pub(crate) type Fallible<T> = Result<T, TertuliaError>;
 
 /// Where tokens come from: the app's own back end. Called on a thread that may wait.
 #[uniffi::export(with_foreign)]
@@ -25,11 +25,11 @@ pub trait TokenProvider: Send + Sync {
     fn token(&self, renew: bool) -> Option<String>;
 }
 
-pub(crate) fn id<T: FromStr>(text: &str) -> Outcome<T> {
+pub(crate) fn id<T: FromStr>(text: &str) -> Fallible<T> {
     text.parse().map_err(|_| TertuliaError::NotHere { reason: format!("{text:?} is not an id") })
 }
 
-pub(crate) fn ids(texts: &[String]) -> Outcome<Vec<UserId>> {
+pub(crate) fn ids(texts: &[String]) -> Fallible<Vec<UserId>> {
     texts.iter().map(|text| id(text)).collect()
 }
 
@@ -40,7 +40,7 @@ pub struct TertuliaClient(pub(crate) Client);
 impl TertuliaClient {
     /// Opens the user's database. It does not connect before `foreground` or `background`.
     #[uniffi::constructor]
-    pub fn open(options: ClientOptions, tokens: Arc<dyn TokenProvider>) -> Outcome<Arc<Self>> {
+    pub fn open(options: ClientOptions, tokens: Arc<dyn TokenProvider>) -> Fallible<Arc<Self>> {
         let user = id(&options.user_id)?;
         let ClientOptions {
             database,
@@ -121,142 +121,142 @@ impl TertuliaClient {
 
     /// The newest first; `after_id` continues after the last one of a page.
     #[uniffi::method(default(after_id = None, limit = 50))]
-    pub fn conversations(&self, after_id: Option<String>, limit: u32) -> Outcome<Vec<Conversation>> {
+    pub fn conversations(&self, after_id: Option<String>, limit: u32) -> Fallible<Vec<Conversation>> {
         let after = after_id.map(|text| id(&text).and_then(|id| Ok(self.0.conversation(id)?))).transpose()?.flatten();
         Ok(self.0.conversations(after.as_ref(), limit)?.into_iter().map(Conversation::from).collect())
     }
 
-    pub fn conversation(&self, conversation_id: String) -> Outcome<Option<Conversation>> {
+    pub fn conversation(&self, conversation_id: String) -> Fallible<Option<Conversation>> {
         Ok(self.0.conversation(id(&conversation_id)?)?.map(Conversation::from))
     }
 
     /// Events before `before_seq`, or the newest ones and what is not sent yet; ascending.
     #[uniffi::method(default(before_seq = None, limit = 50))]
-    pub fn messages(&self, conversation_id: String, before_seq: Option<u64>, limit: u32) -> Outcome<Vec<Message>> {
+    pub fn messages(&self, conversation_id: String, before_seq: Option<u64>, limit: u32) -> Fallible<Vec<Message>> {
         let messages = self.0.messages(id(&conversation_id)?, before_seq.map(Seq::new), limit)?;
         Ok(messages.into_iter().map(Message::from).collect())
     }
 
-    pub fn message(&self, message_id: i64) -> Outcome<Option<Message>> {
+    pub fn message(&self, message_id: i64) -> Fallible<Option<Message>> {
         Ok(self.0.message(MessageId(message_id))?.map(Message::from))
     }
 
     /// Messages with all of these words, the newest first.
     #[uniffi::method(default(limit = 50))]
-    pub fn search(&self, words: String, limit: u32) -> Outcome<Vec<SearchHit>> {
+    pub fn search(&self, words: String, limit: u32) -> Fallible<Vec<SearchHit>> {
         let hits = self.0.search(&words, limit)?.into_iter();
         Ok(hits.map(|hit| SearchHit { message: hit.message.into(), excerpt: hit.excerpt }).collect())
     }
 
     /// Unread messages of all conversations: what a badge shows.
-    pub fn unread(&self) -> Outcome<u64> {
+    pub fn unread(&self) -> Fallible<u64> {
         Ok(self.0.unread()?)
     }
 
-    pub fn name_of(&self, user_id: String) -> Outcome<Option<String>> {
+    pub fn name_of(&self, user_id: String) -> Fallible<Option<String>> {
         Ok(self.0.name_of(id(&user_id)?)?)
     }
 
     /// Users who are known by this name; case does not matter.
-    pub fn users_named(&self, name: String) -> Outcome<Vec<String>> {
+    pub fn users_named(&self, name: String) -> Fallible<Vec<String>> {
         Ok(self.0.users_named(&name)?.iter().map(ToString::to_string).collect())
     }
 
     /// How much waits to be sent.
-    pub fn waiting(&self) -> Outcome<u64> {
+    pub fn waiting(&self) -> Fallible<u64> {
         Ok(self.0.waiting()?)
     }
 
-    pub fn failed(&self) -> Outcome<Vec<FailedCommand>> {
+    pub fn failed(&self) -> Fallible<Vec<FailedCommand>> {
         Ok(self.0.failed()?.into_iter().map(FailedCommand::from).collect())
     }
 
     /// The direct conversation with a user, whether it exists or not.
-    pub fn direct(&self, user_id: String) -> Outcome<String> {
+    pub fn direct(&self, user_id: String) -> Fallible<String> {
         Ok(self.0.direct(id(&user_id)?).to_string())
     }
 
     // --- what the user says ---
 
     /// Keeps a message, shows it as pending, and sends it as soon as it can be. Its id on this device.
-    pub fn send(&self, conversation_id: String, text: String) -> Outcome<i64> {
+    pub fn send(&self, conversation_id: String, text: String) -> Fallible<i64> {
         Ok(self.0.send(id(&conversation_id)?, &text)?.0)
     }
 
     /// The same, to a user: the first message begins the conversation.
-    pub fn send_to(&self, user_id: String, text: String) -> Outcome<i64> {
+    pub fn send_to(&self, user_id: String, text: String) -> Fallible<i64> {
         Ok(self.0.send_to(id(&user_id)?, &text)?.0)
     }
 
     /// The same with files, mentions, or as an answer.
-    pub fn send_message(&self, conversation_id: String, message: MessageDraft) -> Outcome<i64> {
+    pub fn send_message(&self, conversation_id: String, message: MessageDraft) -> Fallible<i64> {
         Ok(self.0.send_message(id(&conversation_id)?, message.read()?)?.0)
     }
 
-    pub fn send_message_to(&self, user_id: String, message: MessageDraft) -> Outcome<i64> {
+    pub fn send_message_to(&self, user_id: String, message: MessageDraft) -> Fallible<i64> {
         Ok(self.0.send_message_to(id(&user_id)?, message.read()?)?.0)
     }
 
     /// New text for a message of one's own; what else it has stays.
-    pub fn edit(&self, message_id: i64, text: String) -> Outcome<()> {
+    pub fn edit(&self, message_id: i64, text: String) -> Fallible<()> {
         Ok(self.0.edit(MessageId(message_id), &text)?)
     }
 
     /// For everybody, for good.
-    pub fn delete(&self, message_id: i64) -> Outcome<()> {
+    pub fn delete(&self, message_id: i64) -> Fallible<()> {
         Ok(self.0.delete(MessageId(message_id))?)
     }
 
     #[uniffi::method(default(remove = false))]
-    pub fn react(&self, message_id: i64, emoji: String, remove: bool) -> Outcome<()> {
+    pub fn react(&self, message_id: i64, emoji: String, remove: bool) -> Fallible<()> {
         let change = if remove { ReactionChange::Remove } else { ReactionChange::Add };
         Ok(self.0.react(MessageId(message_id), &emoji, change)?)
     }
 
     /// What `retry` and `withdraw` want, of a message that is not sent.
-    pub fn order_of(&self, message_id: i64) -> Outcome<Option<i64>> {
+    pub fn order_of(&self, message_id: i64) -> Fallible<Option<i64>> {
         Ok(self.0.order_of(MessageId(message_id))?.map(|order| order.0))
     }
 
     /// Says again what failed.
-    pub fn retry(&self, order: i64) -> Outcome<bool> {
+    pub fn retry(&self, order: i64) -> Fallible<bool> {
         Ok(self.0.retry(Order(order))?)
     }
 
     /// Takes back what failed, with its message.
-    pub fn withdraw(&self, order: i64) -> Outcome<bool> {
+    pub fn withdraw(&self, order: i64) -> Fallible<bool> {
         Ok(self.0.withdraw(Order(order))?)
     }
 
     // --- groups ---
 
     /// Makes a group, also without a network. Its id.
-    pub fn create_group(&self, name: String, member_ids: Vec<String>) -> Outcome<String> {
+    pub fn create_group(&self, name: String, member_ids: Vec<String>) -> Fallible<String> {
         Ok(self.0.create_group(&name, ids(&member_ids)?)?.to_string())
     }
 
-    pub fn rename_group(&self, conversation_id: String, name: String) -> Outcome<()> {
+    pub fn rename_group(&self, conversation_id: String, name: String) -> Fallible<()> {
         Ok(self.0.rename_group(id(&conversation_id)?, &name)?)
     }
 
-    pub fn add_members(&self, conversation_id: String, member_ids: Vec<String>) -> Outcome<()> {
+    pub fn add_members(&self, conversation_id: String, member_ids: Vec<String>) -> Fallible<()> {
         Ok(self.0.add_members(id(&conversation_id)?, ids(&member_ids)?)?)
     }
 
-    pub fn remove_members(&self, conversation_id: String, member_ids: Vec<String>) -> Outcome<()> {
+    pub fn remove_members(&self, conversation_id: String, member_ids: Vec<String>) -> Fallible<()> {
         Ok(self.0.remove_members(id(&conversation_id)?, ids(&member_ids)?)?)
     }
 
-    pub fn set_role(&self, conversation_id: String, user_id: String, role: MemberRole) -> Outcome<()> {
+    pub fn set_role(&self, conversation_id: String, user_id: String, role: MemberRole) -> Fallible<()> {
         Ok(self.0.set_role(id(&conversation_id)?, id(&user_id)?, role.into())?)
     }
 
-    pub fn leave_group(&self, conversation_id: String) -> Outcome<()> {
+    pub fn leave_group(&self, conversation_id: String) -> Fallible<()> {
         Ok(self.0.leave_group(id(&conversation_id)?)?)
     }
 
     /// From the server.
-    pub fn members(&self, conversation_id: String) -> Outcome<Vec<Member>> {
+    pub fn members(&self, conversation_id: String) -> Fallible<Vec<Member>> {
         let members = self.0.members(id(&conversation_id)?)?.into_iter().map(|it| Member {
             user_id: it.user.to_string(),
             role: it.role.into(),
@@ -269,46 +269,46 @@ impl TertuliaClient {
     // --- what the user looks at ---
 
     /// The conversation is on screen.
-    pub fn show(&self, conversation_id: String) -> Outcome<()> {
+    pub fn show(&self, conversation_id: String) -> Fallible<()> {
         self.0.show(id(&conversation_id)?);
         Ok(())
     }
 
-    pub fn hide(&self, conversation_id: String) -> Outcome<()> {
+    pub fn hide(&self, conversation_id: String) -> Fallible<()> {
         self.0.hide(id(&conversation_id)?);
         Ok(())
     }
 
     /// Names of these users are asked for, where they are not known; `ConversationList` follows.
-    pub fn meet(&self, user_ids: Vec<String>) -> Outcome<()> {
+    pub fn meet(&self, user_ids: Vec<String>) -> Fallible<()> {
         self.0.meet(ids(&user_ids)?);
         Ok(())
     }
 
     /// Fetches what comes before the oldest event that is here; a change of the conversation follows.
-    pub fn load_older(&self, conversation_id: String) -> Outcome<()> {
+    pub fn load_older(&self, conversation_id: String) -> Fallible<()> {
         self.0.load_older(id(&conversation_id)?);
         Ok(())
     }
 
     /// The user has seen everything up to this event.
-    pub fn see(&self, conversation_id: String, seq: u64) -> Outcome<()> {
+    pub fn see(&self, conversation_id: String, seq: u64) -> Fallible<()> {
         Ok(self.0.see(id(&conversation_id)?, Seq::new(seq))?)
     }
 
     /// Say it again every few seconds while it lasts.
-    pub fn typing(&self, conversation_id: String, is_typing: bool) -> Outcome<()> {
+    pub fn typing(&self, conversation_id: String, is_typing: bool) -> Fallible<()> {
         self.0.typing(id::<ConversationId>(&conversation_id)?, is_typing);
         Ok(())
     }
 
     /// From now on `Presence` tells of these users.
-    pub fn watch(&self, user_ids: Vec<String>) -> Outcome<()> {
+    pub fn watch(&self, user_ids: Vec<String>) -> Fallible<()> {
         self.0.watch(ids(&user_ids)?);
         Ok(())
     }
 
-    pub fn unwatch(&self, user_ids: Vec<String>) -> Outcome<()> {
+    pub fn unwatch(&self, user_ids: Vec<String>) -> Fallible<()> {
         self.0.unwatch(ids(&user_ids)?);
         Ok(())
     }
@@ -320,19 +320,19 @@ impl TertuliaClient {
         name: Option<String>,
         avatar_url: Option<String>,
         shares_presence: Option<bool>,
-    ) -> Outcome<Profile> {
+    ) -> Fallible<Profile> {
         Ok(self.0.set_profile(ProfileChange { name, avatar_url, shares_presence })?.into())
     }
 
-    pub fn blocked(&self) -> Outcome<Vec<String>> {
+    pub fn blocked(&self) -> Fallible<Vec<String>> {
         Ok(self.0.blocked()?.iter().map(ToString::to_string).collect())
     }
 
-    pub fn block(&self, user_id: String) -> Outcome<()> {
+    pub fn block(&self, user_id: String) -> Fallible<()> {
         Ok(self.0.block(id(&user_id)?)?)
     }
 
-    pub fn unblock(&self, user_id: String) -> Outcome<()> {
+    pub fn unblock(&self, user_id: String) -> Fallible<()> {
         Ok(self.0.unblock(id(&user_id)?)?)
     }
 }
@@ -344,7 +344,7 @@ pub struct Changes(Mutex<tertulia_client::Changes>);
 #[uniffi::export]
 impl Changes {
     /// The next change; waits so long at most. None where nothing came.
-    pub fn next(&self, timeout_ms: u64) -> Outcome<Option<ChangeEvent>> {
+    pub fn next(&self, timeout_ms: u64) -> Fallible<Option<ChangeEvent>> {
         let mut changes = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         match changes.next_within(Duration::from_millis(timeout_ms)) {
             Ok(event) => Ok(event.map(ChangeEvent::from)),

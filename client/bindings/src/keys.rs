@@ -4,7 +4,7 @@ use std::path::Path;
 
 use tertulia_client::{Client, DeviceState, KnownDevice};
 
-use crate::client::{Outcome, TertuliaClient, id};
+use crate::client::{Fallible, TertuliaClient, id};
 
 /// What is known of a user's identity.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, uniffi::Enum)]
@@ -59,60 +59,60 @@ impl From<KnownDevice> for KeyDevice {
 /// Of that, what was encrypted already goes out as it is, and nobody can read it who has not got its key before. Not to be called
 /// while a client has the database open.
 #[uniffi::export]
-pub fn forget_keys(database: String, user_id: String) -> Outcome<()> {
+pub fn forget_keys(database: String, user_id: String) -> Fallible<()> {
     Ok(Client::forget_keys(Path::new(&database), id(&user_id)?)?)
 }
 
 #[uniffi::export]
 impl TertuliaClient {
     /// Whether texts of the conversation are encrypted from now on.
-    pub fn set_encrypted(&self, conversation_id: String, encrypted: bool) -> Outcome<()> {
+    pub fn set_encrypted(&self, conversation_id: String, encrypted: bool) -> Fallible<()> {
         Ok(self.0.set_encrypted(id(&conversation_id)?, encrypted)?)
     }
 
     /// The same of the direct conversation with a user, which need not exist. Its id.
-    pub fn set_encrypted_with(&self, user_id: String, encrypted: bool) -> Outcome<String> {
+    pub fn set_encrypted_with(&self, user_id: String, encrypted: bool) -> Fallible<String> {
         Ok(self.0.set_encrypted_with(id(&user_id)?, encrypted)?.to_string())
     }
 
     /// The devices of a user; of one's own those besides this one, which `device_id` names.
-    pub fn key_devices(&self, user_id: String) -> Outcome<Vec<KeyDevice>> {
+    pub fn key_devices(&self, user_id: String) -> Fallible<Vec<KeyDevice>> {
         Ok(self.0.devices(id(&user_id)?)?.into_iter().map(KeyDevice::from).collect())
     }
 
     /// Fails where others cannot encrypt for this device, with the reason: `limit_reached`, say, where the user has too many devices.
     /// `key_devices` and `forget_key_device` work nevertheless; once one is removed, this one is added.
-    pub fn keys_published(&self) -> Outcome<()> {
+    pub fn keys_published(&self) -> Fallible<()> {
         Ok(self.0.keys_published()?)
     }
 
     /// Takes one of one's own devices out: it gets no keys any more. Where it is this one, its keys are erased here too.
-    pub fn forget_key_device(&self, device_id: String) -> Outcome<()> {
+    pub fn forget_key_device(&self, device_id: String) -> Fallible<()> {
         Ok(self.0.forget_device(id(&device_id)?)?)
     }
 
     /// 60 digits to be compared with the other user's.
-    pub fn safety_number(&self, user_id: String) -> Outcome<String> {
+    pub fn safety_number(&self, user_id: String) -> Fallible<String> {
         Ok(self.0.safety_number(id(&user_id)?)?.to_string())
     }
 
     /// The other user has read this number out, and it is the same here.
-    pub fn verify(&self, user_id: String, number: String) -> Outcome<()> {
+    pub fn verify(&self, user_id: String, number: String) -> Fallible<()> {
         Ok(self.0.verify(id(&user_id)?, &number)?)
     }
 
     /// Whether that is so, and the number is still the same.
-    pub fn is_verified(&self, user_id: String) -> Outcome<bool> {
+    pub fn is_verified(&self, user_id: String) -> Fallible<bool> {
         Ok(self.0.is_verified(id(&user_id)?)?)
     }
 
     /// Takes that back, and the warning that the number is another one now.
-    pub fn unverify(&self, user_id: String) -> Outcome<()> {
+    pub fn unverify(&self, user_id: String) -> Fallible<()> {
         Ok(self.0.unverify(id(&user_id)?)?)
     }
 
     /// As far as it is known here: nobody is asked.
-    pub fn verification(&self, user_id: String) -> Outcome<Verification> {
+    pub fn verification(&self, user_id: String) -> Fallible<Verification> {
         Ok(match self.0.verification(id(&user_id)?)? {
             tertulia_client::Verification::Unverified => Verification::Unverified,
             tertulia_client::Verification::Verified => Verification::Verified,
@@ -121,22 +121,22 @@ impl TertuliaClient {
     }
 
     /// Begins a backup of keys, in place of any other. What is given back opens it, and is nowhere else: it is to be written down.
-    pub fn create_backup(&self) -> Outcome<String> {
+    pub fn create_backup(&self) -> Fallible<String> {
         Ok(self.0.create_backup()?.to_string())
     }
 
     /// Whether the server has a backup, which another one would replace.
-    pub fn has_backup(&self) -> Outcome<bool> {
+    pub fn has_backup(&self) -> Fallible<bool> {
         Ok(self.0.has_backup()?)
     }
 
     /// How many keys of this device are not in the backup yet. None where they go to no backup.
-    pub fn not_in_backup(&self) -> Outcome<Option<u64>> {
+    pub fn not_in_backup(&self) -> Fallible<Option<u64>> {
         Ok(self.0.not_in_backup()?)
     }
 
     /// Takes keys from the backup. How many were not here.
-    pub fn restore_backup(&self, recovery_key: String) -> Outcome<u64> {
+    pub fn restore_backup(&self, recovery_key: String) -> Fallible<u64> {
         Ok(self.0.restore_backup(&recovery_key)?)
     }
 }

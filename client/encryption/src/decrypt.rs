@@ -41,7 +41,7 @@ struct Encrypted {
     algorithm: Option<String>,
 }
 
-enum Outcome {
+enum Decryption {
     Plain(String),
     /// The session is not here, or not from this message on.
     NoKey(String, DeviceAddress),
@@ -97,16 +97,16 @@ impl Encryption {
         let mut sessions: BTreeMap<(String, DeviceAddress), Inbound> = BTreeMap::new();
         for row in &rows {
             match self.open_row(&transaction, row, &mut sessions, now_ms)? {
-                Outcome::Plain(content) => {
+                Decryption::Plain(content) => {
                     transaction.prepare_cached(DECRYPTED)?.execute((row.id, content))?;
                 }
-                Outcome::NoKey(session_id, owner) => {
+                Decryption::NoKey(session_id, owner) => {
                     let origin = Origin { owner, conversation: row.conversation };
                     self.is_missing(&transaction, &session_id, origin, now_ms)?;
                     let state = DecryptState::KeyMissing.column();
                     transaction.prepare_cached(NOT_DECRYPTED)?.execute((row.id, state))?;
                 }
-                Outcome::Wrong => {
+                Decryption::Wrong => {
                     let state = DecryptState::Failed.column();
                     transaction.prepare_cached(NOT_DECRYPTED)?.execute((row.id, state))?;
                 }
@@ -124,13 +124,13 @@ impl Encryption {
         row: &Encrypted,
         sessions: &mut BTreeMap<(String, DeviceAddress), Inbound>,
         now_ms: i64,
-    ) -> Result<Outcome, EncryptionError> {
+    ) -> Result<Decryption, EncryptionError> {
         let (Some(ciphertext), Some(tag), Some(session_id)) = (&row.ciphertext, &row.tag, &row.key_version) else {
-            return Ok(Outcome::Wrong);
+            return Ok(Decryption::Wrong);
         };
         let message =
             MegolmMessage::from_base64(ciphertext).ok().filter(|_| row.algorithm.as_deref() == Some(ALGORITHM));
-        let (Some(message), Ok(device)) = (message, tag.parse::<KeyDeviceId>()) else { return Ok(Outcome::Wrong) };
+        let (Some(message), Ok(device)) = (message, tag.parse::<KeyDeviceId>()) else { return Ok(Decryption::Wrong) };
         let owner = DeviceAddress { user: row.sender, device };
         if owner == self.address() {
             self.meets_own(transaction, (session_id, message.message_index()), row.conversation, now_ms)?;
@@ -138,26 +138,26 @@ impl Encryption {
         let name = (session_id.clone(), owner);
         if !sessions.contains_key(&name) {
             let Some(inbound) = self.inbound(transaction, session_id, owner)? else {
-                return Ok(Outcome::NoKey(session_id.clone(), owner));
+                return Ok(Decryption::NoKey(session_id.clone(), owner));
             };
             sessions.insert(name.clone(), inbound);
         }
-        let Some(inbound) = sessions.get_mut(&name) else { return Ok(Outcome::Wrong) };
+        let Some(inbound) = sessions.get_mut(&name) else { return Ok(Decryption::Wrong) };
         if inbound.origin.conversation != row.conversation {
-            return Ok(Outcome::Wrong);
+            return Ok(Decryption::Wrong);
         }
         let opened = match inbound.session.decrypt(&message) {
             Ok(opened) => opened,
-            Err(DecryptionError::UnknownMessageIndex(..)) => return Ok(Outcome::NoKey(session_id.clone(), owner)),
-            Err(_) => return Ok(Outcome::Wrong),
+            Err(DecryptionError::UnknownMessageIndex(..)) => return Ok(Decryption::NoKey(session_id.clone(), owner)),
+            Err(_) => return Ok(Decryption::Wrong),
         };
         let plaintext: Option<Plaintext> = serde_json::from_slice(&opened.plaintext).ok();
         let Some(plaintext) = plaintext.filter(|plaintext| row.is(plaintext, owner)) else {
-            return Ok(Outcome::Wrong);
+            return Ok(Decryption::Wrong);
         };
         let digest = digest(&SHA256, &opened.plaintext);
         let is_first = is_only(transaction, session_id, owner, opened.message_index, digest.as_ref())?;
-        Ok(if is_first { Outcome::Plain(plaintext.content) } else { Outcome::Wrong })
+        Ok(if is_first { Decryption::Plain(plaintext.content) } else { Decryption::Wrong })
     }
 }
 

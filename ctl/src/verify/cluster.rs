@@ -7,7 +7,7 @@ use tertulia_shard_map::{ShardMap, Slot, StoreId};
 use tokio::time::Instant;
 
 use super::{
-    fence::{Standing, compare},
+    fence::{FenceStatus, compare},
     store::{Snapshot, Store, Way},
 };
 use crate::nodes::Nodes;
@@ -84,7 +84,7 @@ impl<'a> Cluster<'a> {
     /// Some rows of a slot as of now. `None` where it is elsewhere by now, or its store does not answer.
     pub async fn glance(&self, slot: Slot) -> Option<Snapshot<'_>> {
         let snapshot = self.store_of(slot).ok()?.glance(slot).await.ok()??;
-        if compare(&snapshot.fence, &self.map, slot) == Standing::Fits {
+        if compare(&snapshot.fence, &self.map, slot) == FenceStatus::Fits {
             return Some(snapshot);
         }
         drop(snapshot.end().await);

@@ -16,36 +16,38 @@ pub struct StoredFence {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Standing {
+pub enum FenceStatus {
     /// As the map says, or not that far yet.
     Fits,
     /// This map is old, or the fence wrong.
     Ahead(String),
 }
 
-pub fn compare(fence: &StoredFence, map: &ShardMap, slot: Slot) -> Standing {
+pub fn compare(fence: &StoredFence, map: &ShardMap, slot: Slot) -> FenceStatus {
     let entry = map.slot(slot);
     let (stored, known) = (fence.epoch, entry.epoch);
     if stored > known {
-        return Standing::Ahead(format!("the fence is at epoch {stored}, the map at {known}"));
+        return FenceStatus::Ahead(format!("the fence is at epoch {stored}, the map at {known}"));
     }
     if stored < known || stored == Epoch::ZERO {
-        return Standing::Fits;
+        return FenceStatus::Fits;
     }
     let is_sealed = entry.sealed_by.is_some();
     if fence.sealed != is_sealed {
         let (in_store, in_map) = (seal(fence.sealed), seal(is_sealed));
-        return Standing::Ahead(format!("at epoch {known} the slot is {in_store} in the store, {in_map} in the map"));
+        return FenceStatus::Ahead(format!(
+            "at epoch {known} the slot is {in_store} in the store, {in_map} in the map"
+        ));
     }
     // To seal a slot leaves its owner in the fence as it was.
     let owner = map.owner(slot).map_or((0, Incarnation::ZERO), |owner| (owner.node.get().into(), owner.incarnation));
     if !is_sealed && (fence.node, fence.incarnation) != owner {
-        return Standing::Ahead(format!(
+        return FenceStatus::Ahead(format!(
             "epoch {known} is of node-{}, start {}, in the store, and of node-{}, start {}, in the map",
             fence.node, fence.incarnation, owner.0, owner.1
         ));
     }
-    Standing::Fits
+    FenceStatus::Fits
 }
 
 const fn seal(is_sealed: bool) -> &'static str {
@@ -68,9 +70,9 @@ mod tests {
     fn a_fence_fits_where_it_is_the_maps_or_older() {
         let map = map();
         let fits = fence(&map);
-        assert_eq!(compare(&fits, &map, SLOT), Standing::Fits);
+        assert_eq!(compare(&fits, &map, SLOT), FenceStatus::Fits);
         let older = StoredFence { epoch: Epoch::ZERO, node: 7, incarnation: Incarnation::new(9), sealed: true };
-        assert_eq!(compare(&older, &map, SLOT), Standing::Fits);
+        assert_eq!(compare(&older, &map, SLOT), FenceStatus::Fits);
     }
 
     #[test]
@@ -84,7 +86,7 @@ mod tests {
             StoredFence { sealed: true, ..fits },
         ];
         for fence in wrong {
-            assert!(matches!(compare(&fence, &map, SLOT), Standing::Ahead(_)), "{fence:?}");
+            assert!(matches!(compare(&fence, &map, SLOT), FenceStatus::Ahead(_)), "{fence:?}");
         }
     }
 }

@@ -37,10 +37,10 @@ use tokio::time::{Instant, sleep};
 use self::{
     check::{Check, Findings, Violation},
     cluster::Cluster,
-    fence::{Standing, compare},
+    fence::{FenceStatus, compare},
     log::Volume,
     mailboxes::Mailboxes,
-    report::{Outcome, Report, Skipped, Why},
+    report::{InvariantStatus, Report, Skipped, Why},
     store::{Snapshot, Way},
 };
 use crate::{
@@ -112,9 +112,9 @@ pub async fn run(config: &Config, args: &VerifyArgs) -> anyhow::Result<ExitCode>
             output::print(|out| report.write(out))?;
         }
         Ok(match report.outcome() {
-            Outcome::Holds => ExitCode::SUCCESS,
-            Outcome::Violated => ExitCode::FAILURE,
-            Outcome::Incomplete => ExitCode::from(EXIT_INCOMPLETE),
+            InvariantStatus::Holds => ExitCode::SUCCESS,
+            InvariantStatus::Violated => ExitCode::FAILURE,
+            InvariantStatus::Incomplete => ExitCode::from(EXIT_INCOMPLETE),
         })
     })
     .await
@@ -240,8 +240,8 @@ impl<'a> Verification<'a> {
         let snapshot = self.cluster.store_of(slot).ok()?.snapshot_of_standby(slot).await?;
         let mut found = self.findings.part();
         let read = match compare(&snapshot.fence, &self.cluster.map, slot) {
-            Standing::Fits => check(&snapshot, &self.cluster, &mut self.mailboxes, &mut found).await.ok(),
-            Standing::Ahead(_) => None,
+            FenceStatus::Fits => check(&snapshot, &self.cluster, &mut self.mailboxes, &mut found).await.ok(),
+            FenceStatus::Ahead(_) => None,
         };
         let ended = snapshot.end().await;
         if let Some(volume) = read
@@ -285,11 +285,11 @@ impl<'a> Verification<'a> {
                 }
                 Err(error) => return unreadable(&error),
             };
-            let standing = compare(&snapshot.fence, &self.cluster.map, slot);
+            let status = compare(&snapshot.fence, &self.cluster.map, slot);
             let mut found = self.findings.part();
-            let read = match standing {
-                Standing::Fits => Some(check(&snapshot, &self.cluster, &mut self.mailboxes, &mut found).await),
-                Standing::Ahead(what) => {
+            let read = match status {
+                FenceStatus::Fits => Some(check(&snapshot, &self.cluster, &mut self.mailboxes, &mut found).await),
+                FenceStatus::Ahead(what) => {
                     fenced = Some(what);
                     None
                 }

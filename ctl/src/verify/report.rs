@@ -16,7 +16,7 @@ use crate::{copies::Short, output::grouped};
 /// How it ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum Outcome {
+pub enum InvariantStatus {
     Holds,
     Violated,
     /// What was read holds; not everything could be read.
@@ -61,14 +61,14 @@ pub struct Report {
 }
 
 impl Report {
-    pub fn outcome(&self) -> Outcome {
+    pub fn outcome(&self) -> InvariantStatus {
         let is_unread = |it: &Skipped| matches!(it.why, Why::Unreadable(_));
         if self.findings.violations() > 0 && !self.has_accepted {
-            Outcome::Violated
+            InvariantStatus::Violated
         } else if self.lagging.not_checked > 0 || self.skipped.iter().any(is_unread) {
-            Outcome::Incomplete
+            InvariantStatus::Incomplete
         } else {
-            Outcome::Holds
+            InvariantStatus::Holds
         }
     }
 
@@ -119,16 +119,16 @@ impl Report {
         self.write_violations(out)?;
         self.write_notes(out)?;
         match self.outcome() {
-            Outcome::Holds if self.has_accepted => {
+            InvariantStatus::Holds if self.has_accepted => {
                 writeln!(
                     out,
                     "{} violations are accepted: from now on they do not count",
                     grouped(self.findings.violations())
                 )
             }
-            Outcome::Holds => writeln!(out, "everything holds"),
-            Outcome::Violated => writeln!(out, "{} violations", grouped(self.findings.violations())),
-            Outcome::Incomplete => writeln!(out, "everything that could be read holds; not everything could"),
+            InvariantStatus::Holds => writeln!(out, "everything holds"),
+            InvariantStatus::Violated => writeln!(out, "{} violations", grouped(self.findings.violations())),
+            InvariantStatus::Incomplete => writeln!(out, "everything that could be read holds; not everything could"),
         }
     }
 
@@ -249,7 +249,7 @@ mod tests {
         report.findings.add(violation());
         report.findings.add(violation());
         let text = text(&report);
-        assert_eq!(report.outcome(), Outcome::Violated);
+        assert_eq!(report.outcome(), InvariantStatus::Violated);
         assert!(text.contains("seqs: 2 violations, the first 1\n"), "{text}");
         let place = "  store 1 slot 17 conversation 00000000000000000000000001: seq 4 where 3 is due\n";
         assert!(text.contains(place) && text.ends_with("2 violations\n"), "{text}");
@@ -270,11 +270,11 @@ mod tests {
             why: Why::Unreadable("it does not answer".to_owned()),
         };
         let mut report = Report { skipped: vec![moved], ..report() };
-        assert_eq!(report.outcome(), Outcome::Holds);
+        assert_eq!(report.outcome(), InvariantStatus::Holds);
         assert!(text(&report).contains("slot 3 moved away while it was read"));
         assert_eq!(report.json()["skipped"][0], json!({"store": 1, "slot": 3, "why": "moved_away"}));
         report.skipped.extend([away(4), away(5)]);
-        assert_eq!(report.outcome(), Outcome::Incomplete);
+        assert_eq!(report.outcome(), InvariantStatus::Incomplete);
         assert!(text(&report).contains("store 2: 2 slots not checked: it does not answer\n"));
     }
 }

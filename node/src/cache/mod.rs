@@ -103,7 +103,7 @@ enum Kind {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Outcome {
+enum CacheLookup {
     Hit,
     Shared,
     Miss,
@@ -112,18 +112,18 @@ enum Outcome {
     Skipped,
 }
 
-fn count(kind: Kind, outcome: Outcome) {
+fn count(kind: Kind, outcome: CacheLookup) {
     let kind = match kind {
         Kind::Page => "page",
         Kind::Profile => "profile",
     };
     let outcome = match outcome {
-        Outcome::Hit => "hit",
-        Outcome::Shared => "shared",
-        Outcome::Miss => "miss",
-        Outcome::Stale => "stale",
-        Outcome::Invalid => "invalid",
-        Outcome::Skipped => "skipped",
+        CacheLookup::Hit => "hit",
+        CacheLookup::Shared => "shared",
+        CacheLookup::Miss => "miss",
+        CacheLookup::Stale => "stale",
+        CacheLookup::Invalid => "invalid",
+        CacheLookup::Skipped => "skipped",
     };
     metrics::counter!(names::CACHE_REQUESTS_TOTAL, "kind" => kind, "outcome" => outcome).increment(1);
 }

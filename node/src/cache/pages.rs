@@ -18,7 +18,7 @@ use tertulia_wire::{
 };
 
 use super::{
-    Kind, Outcome, codec, count,
+    CacheLookup, Kind, codec, count,
     flights::{Flights, Lead, Turn},
     shelf::{Away, Lying, Shelf},
 };
@@ -84,7 +84,7 @@ impl Pages {
             let Some(page) = follow.landed(FLIGHT_PATIENCE).await else { break };
             match judge(at, read, &page).await? {
                 Verdict::Answer(answer) => {
-                    count(Kind::Page, Outcome::Shared);
+                    count(Kind::Page, CacheLookup::Shared);
                     return Ok(Some(answer));
                 }
                 Verdict::MayNotRead => return Ok(None),
@@ -92,7 +92,7 @@ impl Pages {
                 Verdict::Unfit => break,
             }
         }
-        count(Kind::Page, Outcome::Skipped);
+        count(Kind::Page, CacheLookup::Skipped);
         Ok(at.store.history(at.slot, at.epoch, read).await?.map(|found| found.page))
     }
 
@@ -109,7 +109,7 @@ impl Pages {
             match judge(at, read, &known).await? {
                 Verdict::Answer(answer) => {
                     lead.land(Arc::new(known));
-                    count(Kind::Page, Outcome::Hit);
+                    count(Kind::Page, CacheLookup::Hit);
                     return Ok(Some(answer));
                 }
                 // Others may: each is judged for itself.
@@ -117,8 +117,8 @@ impl Pages {
                     lead.land(Arc::new(known));
                     return Ok(None);
                 }
-                Verdict::Stale => outcome = Outcome::Stale,
-                Verdict::Unfit => outcome = Outcome::Skipped,
+                Verdict::Stale => outcome = CacheLookup::Stale,
+                Verdict::Unfit => outcome = CacheLookup::Skipped,
             }
         }
         count(Kind::Page, outcome);
@@ -133,15 +133,15 @@ impl Pages {
         Ok(Some(found.page))
     }
 
-    async fn look_up(&self, key: &PageKey, name: &str) -> (Option<Page>, Outcome) {
+    async fn look_up(&self, key: &PageKey, name: &str) -> (Option<Page>, CacheLookup) {
         match self.shelf.get(name).await {
             Ok(Lying::Value(bytes)) => match codec::decode(name, &bytes).filter(|page: &Page| page.is_sound(key)) {
-                Some(page) => (Some(page), Outcome::Hit),
-                None => (None, Outcome::Invalid),
+                Some(page) => (Some(page), CacheLookup::Hit),
+                None => (None, CacheLookup::Invalid),
             },
-            Ok(Lying::Foreign) => (None, Outcome::Invalid),
-            Ok(Lying::Nothing) => (None, Outcome::Miss),
-            Err(Away) => (None, Outcome::Skipped),
+            Ok(Lying::Foreign) => (None, CacheLookup::Invalid),
+            Ok(Lying::Nothing) => (None, CacheLookup::Miss),
+            Err(Away) => (None, CacheLookup::Skipped),
         }
     }
 }

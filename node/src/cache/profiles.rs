@@ -14,7 +14,7 @@ use tertulia_shard_map::{Epoch, Slot, UserId};
 use tertulia_wire::cluster::ProfileRecord;
 
 use super::{
-    Kind, Outcome, codec, count,
+    CacheLookup, Kind, codec, count,
     flights::{Flights, Turn},
     pages::At,
     shelf::{Away, Lying, Shelf},
@@ -48,14 +48,14 @@ impl Profiles {
         match self.flights.join(&users) {
             Turn::Lead(lead) => {
                 let kept = self.look_up(at, &users).await;
-                let found = self.complete(at, &users, kept, Outcome::Hit).await?;
+                let found = self.complete(at, &users, kept, CacheLookup::Hit).await?;
                 lead.land(Arc::new(found.clone()));
                 Ok(found)
             }
             Turn::Follow(follow) => {
                 let landed = follow.landed(FLIGHT_PATIENCE).await;
                 let kept = landed.iter().flat_map(|landed| landed.iter()).map(|it| (it.user, it.clone())).collect();
-                self.complete(at, &users, kept, Outcome::Shared).await
+                self.complete(at, &users, kept, CacheLookup::Shared).await
             }
         }
     }
@@ -67,7 +67,7 @@ impl Profiles {
             let is_known = |user: &UserId| versions.known(at.slot, at.epoch, *user).is_some();
             users.iter().copied().filter(is_known).collect()
         };
-        (0..users.len() - asked.len()).for_each(|_| count(Kind::Profile, Outcome::Miss));
+        (0..users.len() - asked.len()).for_each(|_| count(Kind::Profile, CacheLookup::Miss));
         let names: Vec<String> = asked.iter().map(|user| name(*user)).collect();
         let lying = join_all(names.iter().map(|name| self.shelf.get(name))).await;
         let mut kept = HashMap::new();
@@ -78,11 +78,11 @@ impl Profiles {
                         kept.insert(user, record);
                         continue;
                     }
-                    Some(_) | None => Outcome::Invalid,
+                    Some(_) | None => CacheLookup::Invalid,
                 },
-                Ok(Lying::Foreign) => Outcome::Invalid,
-                Ok(Lying::Nothing) => Outcome::Miss,
-                Err(Away) => Outcome::Skipped,
+                Ok(Lying::Foreign) => CacheLookup::Invalid,
+                Ok(Lying::Nothing) => CacheLookup::Miss,
+                Err(Away) => CacheLookup::Skipped,
             };
             count(Kind::Profile, outcome);
         }
@@ -95,7 +95,7 @@ impl Profiles {
         at: At<'_>,
         users: &[UserId],
         mut kept: HashMap<UserId, ProfileRecord>,
-        outcome: Outcome,
+        outcome: CacheLookup,
     ) -> Result<Vec<ProfileRecord>, StoreError> {
         let missing: Vec<UserId> = users.iter().copied().filter(|user| !kept.contains_key(user)).collect();
         // Ownership first: what is known afterwards was committed by whoever was the owner then.
@@ -113,7 +113,7 @@ impl Profiles {
             stale
         };
         kept.iter().for_each(|_| count(Kind::Profile, outcome));
-        changed.iter().for_each(|_| count(Kind::Profile, Outcome::Stale));
+        changed.iter().for_each(|_| count(Kind::Profile, CacheLookup::Stale));
         if !changed.is_empty() {
             found.extend(self.load(at, &changed).await?);
         }

@@ -77,7 +77,7 @@ struct Inner {
 /// What became of a change.
 #[derive(Serialize)]
 #[serde(rename_all = "snake_case")]
-enum Outcome {
+enum ChangeAnswer {
     /// The map's from which on it holds.
     Version(u64),
     Reason(String),
@@ -164,7 +164,7 @@ async fn state(Part(console): Part<Console>) -> Response {
 async fn operator(Part(console): Part<Console>, headers: HeaderMap) -> Response {
     match console.inner.guard.admit(&headers) {
         Ok(()) => StatusCode::NO_CONTENT.into_response(),
-        Err(denied) => answer(denied.status(), Outcome::Reason(denied.to_string())),
+        Err(denied) => answer(denied.status(), ChangeAnswer::Reason(denied.to_string())),
     }
 }
 
@@ -174,20 +174,20 @@ async fn change(
     body: Result<Json<Wanted>, JsonRejection>,
 ) -> Response {
     if let Err(denied) = console.inner.guard.admit(&headers) {
-        return answer(denied.status(), Outcome::Reason(denied.to_string()));
+        return answer(denied.status(), ChangeAnswer::Reason(denied.to_string()));
     }
     let wanted = match body {
         Ok(Json(wanted)) => wanted,
-        Err(error) => return answer(error.status(), Outcome::Reason(error.body_text())),
+        Err(error) => return answer(error.status(), ChangeAnswer::Reason(error.body_text())),
     };
     match console.carry_out(wanted).await {
-        Ok(version) => answer(StatusCode::OK, Outcome::Version(version)),
+        Ok(version) => answer(StatusCode::OK, ChangeAnswer::Version(version)),
         Err(error) => {
             let status = match error {
                 NotDone::Refused(_) => StatusCode::CONFLICT,
                 NotDone::Unknown => StatusCode::SERVICE_UNAVAILABLE,
             };
-            answer(status, Outcome::Reason(error.to_string()))
+            answer(status, ChangeAnswer::Reason(error.to_string()))
         }
     }
 }

@@ -41,7 +41,7 @@ use crate::{
 use announce::{Announcer, Told};
 pub use backlog::Backlog;
 use outgoing::Outgoing;
-use tail::{Effect, Outcome, PAGE_ENTRIES, Purpose, SEND_BYTES_MAX, SendId, Tail};
+use tail::{Effect, PAGE_ENTRIES, Purpose, SEND_BYTES_MAX, SendId, SendOutcome, Tail};
 
 /// Longest time from a send to the commit of the inbox rows at its receiver.
 const DELIVER_DEADLINE: Duration = Duration::from_secs(10);
@@ -127,7 +127,7 @@ pub struct Fanout {
 }
 
 enum Done {
-    Sent(Vec<(SendId, Outcome)>),
+    Sent(Vec<(SendId, SendOutcome)>),
     Read {
         slot: Slot,
         epoch: Epoch,
@@ -410,8 +410,8 @@ impl Driver {
                 }
                 drop(steps);
                 let result = |place| match results.as_ref().and_then(|results| results.get(place)) {
-                    Some(StreamResult::Committed) => Outcome::Acknowledged,
-                    Some(StreamResult::Retry) | None => Outcome::Failed,
+                    Some(StreamResult::Committed) => SendOutcome::Acknowledged,
+                    Some(StreamResult::Retry) | None => SendOutcome::Failed,
                 };
                 Done::Sent(sends.into_iter().enumerate().map(|(place, id)| (id, result(place))).collect())
             })

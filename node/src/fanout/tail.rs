@@ -76,7 +76,7 @@ pub enum Effect {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Outcome {
+pub enum SendOutcome {
     Acknowledged,
     Failed,
 }
@@ -277,12 +277,12 @@ impl Tail {
         self.streams.values().filter(|stream| stream.behind.is_some()).count()
     }
 
-    pub fn settled(&mut self, id: SendId, outcome: Outcome, effects: &mut Vec<Effect>) {
+    pub fn settled(&mut self, id: SendId, outcome: SendOutcome, effects: &mut Vec<Effect>) {
         let Some(stream) = self.streams.get_mut(&id.to) else { return };
         // Not there: it was given up when an earlier one failed.
         let Some(sent) = stream.unacked.iter_mut().find(|sent| sent.number == id.number) else { return };
         match outcome {
-            Outcome::Acknowledged => {
+            SendOutcome::Acknowledged => {
                 sent.acknowledged = Ack::Done;
                 while stream.unacked.front().is_some_and(|sent| sent.acknowledged == Ack::Done) {
                     stream.entries -= stream.unacked.pop_front().map_or(0, |sent| sent.entries);
@@ -305,7 +305,7 @@ impl Tail {
                 }
                 self.advance_cursor(effects);
             }
-            Outcome::Failed => {
+            SendOutcome::Failed => {
                 let first = stream.unacked.front().map_or(sent_before(self.head), |sent| sent_before(sent.first));
                 stream.unacked.clear();
                 stream.entries = 0;

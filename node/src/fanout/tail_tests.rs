@@ -11,7 +11,7 @@ use tertulia_wire::{
     cluster::{ConversationView, DeliverEntry, DeliverEvent, DeliverStanding, Standing},
 };
 
-use super::tail::{Effect, Outcome, PAGE_ENTRIES, Purpose, SendId, Tail};
+use super::tail::{Effect, PAGE_ENTRIES, Purpose, SendId, SendOutcome, Tail};
 use crate::{
     append::Committed,
     entry::{LogEntry, Reach},
@@ -169,7 +169,7 @@ impl World {
                         if id.number % 2 == 0 {
                             self.receive(id, previous, &ids);
                         }
-                        Outcome::Failed
+                        SendOutcome::Failed
                     }
                 };
                 self.tail.settled(id, outcome, &mut effects);
@@ -190,10 +190,10 @@ impl World {
     }
 
     /// As a mailbox slot does: in the order of the stream, or not at all.
-    fn receive(&mut self, id: SendId, previous: Option<EventId>, ids: &[EventId]) -> Outcome {
+    fn receive(&mut self, id: SendId, previous: Option<EventId>, ids: &[EventId]) -> SendOutcome {
         let (last, seen) = self.mailboxes.entry(id.to).or_default();
         if previous.is_some() && *last != previous {
-            return Outcome::Failed;
+            return SendOutcome::Failed;
         }
         for event in ids {
             if !seen.contains(event) {
@@ -202,7 +202,7 @@ impl World {
             }
         }
         *last = ids.last().copied();
-        Outcome::Acknowledged
+        SendOutcome::Acknowledged
     }
 
     /// Everything works from now on.

@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use tertulia_queue::Standing;
+use tertulia_queue::JobStatus;
 use tertulia_shard_map::{Epoch, Slot, StoreId, UserId};
 use tokio::{
     sync::{mpsc, oneshot},
@@ -22,7 +22,7 @@ use super::{
 };
 use crate::{
     clock, metrics as names,
-    offers::{AT_ONCE, Ended, Offers, Outcome},
+    offers::{AT_ONCE, Ended, OfferOutcome, Offers},
     peers::Peers,
     store::Store,
 };
@@ -70,7 +70,7 @@ pub(super) struct DeskParts {
     pub facts: mpsc::Receiver<Vec<Fact>>,
     pub told: mpsc::UnboundedReceiver<Told>,
     pub offers: Offers<Due>,
-    pub outcomes: mpsc::Receiver<Outcome<Due>>,
+    pub outcomes: mpsc::Receiver<OfferOutcome<Due>>,
     pub stores: Arc<BTreeMap<StoreId, Store>>,
     pub peers: Peers,
     pub keepers: Arc<BTreeMap<StoreId, KeeperHandle>>,
@@ -141,10 +141,10 @@ impl Driver {
         }
     }
 
-    fn outcome(&mut self, outcome: Outcome<Due>) {
+    fn outcome(&mut self, outcome: OfferOutcome<Due>) {
         match self.offers.ended(outcome, clock::unix_ms()) {
-            Ended::Standing(standings) => {
-                for (due, _) in standings.iter().filter(|(_, standing)| *standing == Standing::Final) {
+            Ended::Queued(statuses) => {
+                for (due, _) in statuses.iter().filter(|(_, status)| *status == JobStatus::Final) {
                     self.desk.is_final(&due.item);
                 }
             }

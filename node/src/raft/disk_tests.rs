@@ -17,7 +17,7 @@ use super::{
     fixtures::genesis,
     log::LogStore,
     machine::Machine,
-    types::{Entry, LogId, Outcome, SnapshotMeta, State, StorageError, Types, Vote},
+    types::{Entry, EntryOutcome, LogId, SnapshotMeta, State, StorageError, Types, Vote},
 };
 
 const NODE: NodeId = NodeId::new(1);
@@ -59,7 +59,10 @@ async fn log_vote_and_map_survive_a_restart() {
         log.save_vote(&vote).await.unwrap();
         log.blocking_append([first_map(), entry(2, EntryPayload::Blank), entry(3, EntryPayload::Blank)]).await.unwrap();
         let outcomes = machine.apply([first_map()]).await.unwrap();
-        assert!(matches!(outcomes[..], [Outcome::Applied(version)] if version == MapVersion::new(1)), "{outcomes:?}");
+        assert!(
+            matches!(outcomes[..], [EntryOutcome::Applied(version)] if version == MapVersion::new(1)),
+            "{outcomes:?}"
+        );
         machine.get_snapshot_builder().await.build_snapshot().await.unwrap();
         log.purge(log_id(1, 1, 1)).await.unwrap();
         log.truncate(log_id(1, 1, 3)).await.unwrap();
@@ -102,7 +105,7 @@ async fn a_refused_change_is_an_outcome_and_leaves_the_map_alone() {
     let (_log, mut machine) = open(folder.path());
     let orphan = entry(1, EntryPayload::Normal(Change::RemoveNode { node: NODE }));
     let outcomes = machine.apply([orphan]).await.unwrap();
-    assert!(matches!(outcomes[..], [Outcome::Refused(_)]), "{outcomes:?}");
+    assert!(matches!(outcomes[..], [EntryOutcome::Refused(_)]), "{outcomes:?}");
     assert!(machine.map().borrow().is_none());
     assert_eq!(machine.applied_state().await.unwrap().0, Some(log_id(1, 1, 1)));
 }

@@ -12,7 +12,7 @@ use tokio::sync::watch;
 use super::{
     disk::{Disk, DiskError, StoredSnapshot},
     history::{AppliedChange, History},
-    types::{Entry, LogId, Membership, Outcome, Snapshot, SnapshotMeta, State, StorageError, Types},
+    types::{Entry, EntryOutcome, LogId, Membership, Snapshot, SnapshotMeta, State, StorageError, Types},
 };
 use crate::clock;
 
@@ -68,7 +68,7 @@ impl Machine {
         self.published.clone()
     }
 
-    fn apply_change(&mut self, index: u64, change: &Change) -> Outcome {
+    fn apply_change(&mut self, index: u64, change: &Change) -> EntryOutcome {
         let before = self.applied.state.map.as_deref();
         let starts = matches!(change, Change::NodeStarted { node, .. } if *node == self.node);
         self.is_current |= starts && Some(index) > self.found;
@@ -78,9 +78,9 @@ impl Machine {
                 let at_ms = self.is_current.then(clock::unix_ms);
                 self.history.add(AppliedChange { version, at_ms, told: change.tell(before) });
                 self.applied.state.map = Some(Arc::new(map));
-                Outcome::Applied(version)
+                EntryOutcome::Applied(version)
             }
-            Err(refused) => Outcome::Refused(refused),
+            Err(refused) => EntryOutcome::Refused(refused),
         }
     }
 
@@ -114,7 +114,7 @@ impl RaftStateMachine<Types> for Machine {
         Ok((self.applied.last, self.applied.membership.clone()))
     }
 
-    async fn apply<I>(&mut self, entries: I) -> Result<Vec<Outcome>, StorageError>
+    async fn apply<I>(&mut self, entries: I) -> Result<Vec<EntryOutcome>, StorageError>
     where
         I: IntoIterator<Item = Entry> + OptionalSend,
         I::IntoIter: OptionalSend,
@@ -123,11 +123,11 @@ impl RaftStateMachine<Types> for Machine {
         for entry in entries {
             self.applied.last = Some(entry.log_id);
             outcomes.push(match entry.payload {
-                EntryPayload::Blank => Outcome::NoChange,
+                EntryPayload::Blank => EntryOutcome::NoChange,
                 EntryPayload::Normal(change) => self.apply_change(entry.log_id.index, &change),
                 EntryPayload::Membership(membership) => {
                     self.applied.membership = Membership::new(Some(entry.log_id), membership);
-                    Outcome::NoChange
+                    EntryOutcome::NoChange
                 }
             });
         }

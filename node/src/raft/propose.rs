@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::{
     Leadership, Raft,
-    types::{Outcome, RaftNodeId, node_id},
+    types::{EntryOutcome, RaftNodeId, node_id},
 };
 
 /// How long a leader waits for a quorum before it says that the outcome is unknown.
@@ -65,9 +65,9 @@ impl Raft {
         let written = timeout(COMMIT_TIMEOUT, self.inner.raft.client_write(change)).await;
         match written.map_err(|_| ProposeError::Timeout)? {
             Ok(response) => match response.data {
-                Outcome::Applied(version) => Ok(version),
-                Outcome::Refused(refused) => Err(ProposeError::Refused(refused)),
-                Outcome::NoChange => unreachable!("an entry that carries a change has another outcome"),
+                EntryOutcome::Applied(version) => Ok(version),
+                EntryOutcome::Refused(refused) => Err(ProposeError::Refused(refused)),
+                EntryOutcome::NoChange => unreachable!("an entry that carries a change has another outcome"),
             },
             Err(RaftError::APIError(ClientWriteError::ForwardToLeader(forward))) => {
                 Err(self.not_leader(forward.leader_id))

@@ -10,7 +10,7 @@ openraft::declare_raft_types!(
     /// Entries carry a [`Change`], the state is the map, a node is its cluster address.
     pub(super) Types:
         D = Change,
-        R = Outcome,
+        R = EntryOutcome,
         NodeId = RaftNodeId,
         Node = BasicNode,
         Entry = openraft::Entry<Types>,
@@ -34,7 +34,7 @@ pub(super) struct State {
 
 /// What applying one log entry led to. A refused change is an ordinary outcome, the same on every node.
 #[derive(Debug, Clone, Serialize, Deserialize)]
-pub(super) enum Outcome {
+pub(super) enum EntryOutcome {
     Applied(MapVersion),
     Refused(ChangeRefused),
     /// The entry carried no change: a blank one, or a change of Raft's own membership.

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use tertulia_queue::Standing;
+use tertulia_queue::JobStatus;
 use tertulia_shard_map::{Epoch, EventId, Slot, StoreId, UserId};
 use tokio::{sync::mpsc, task::JoinSet, time::sleep};
 use tokio_util::sync::CancellationToken;
@@ -10,7 +10,7 @@ use tokio_util::sync::CancellationToken;
 use super::ledger::{Cursor, Due, Ledger, LedgerSettings, Lot, Reading};
 use crate::{
     clock, metrics as names,
-    offers::{AT_ONCE, Ended, Offers, Outcome},
+    offers::{AT_ONCE, Ended, OfferOutcome, Offers},
     slots::Lanes,
     store::{Consumer, MessagePage, Store, StoreError},
 };
@@ -37,7 +37,7 @@ pub(super) struct LedgerParts {
     pub told: mpsc::UnboundedReceiver<Told>,
     pub users: mpsc::Receiver<UserId>,
     pub offers: Offers<Due>,
-    pub outcomes: mpsc::Receiver<Outcome<Due>>,
+    pub outcomes: mpsc::Receiver<OfferOutcome<Due>>,
     pub stores: Arc<BTreeMap<StoreId, Store>>,
     pub lanes: Lanes,
 }
@@ -102,11 +102,11 @@ impl Driver {
         }
     }
 
-    fn outcome(&mut self, outcome: Outcome<Due>) {
+    fn outcome(&mut self, outcome: OfferOutcome<Due>) {
         match self.offers.ended(outcome, clock::unix_ms()) {
-            Ended::Standing(standings) => {
-                for (due, standing) in standings {
-                    if let (Due::Message(slot, message), Standing::Final) = (due, standing) {
+            Ended::Queued(statuses) => {
+                for (due, status) in statuses {
+                    if let (Due::Message(slot, message), JobStatus::Final) = (due, status) {
                         self.ledger.is_final(slot, message.event);
                     }
                 }

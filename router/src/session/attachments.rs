@@ -25,7 +25,7 @@ use tertulia_wire::{
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
-use super::{Detacher, Ended, Mailslot, Registry, Standing, presence};
+use super::{Detacher, Ended, Mailslot, ProfileFlags, Registry, presence};
 use crate::{
     metrics::{REATTACHED, WATCHES_RENEWED},
     routing::{Key, Routes, Verdict},
@@ -164,18 +164,18 @@ impl Reattachment {
     async fn attach(&self, mailslot: &Mailslot, user: UserId) -> Result<(), NotNow> {
         let attach = Attach { user, session: mailslot.id, name: None };
         let deadline = Instant::now() + ATTACH_TIMEOUT;
-        mailslot.ask_standing();
+        mailslot.ask_flags();
         match self.routes.attempt(Key::User(user), |_| Call::Attach(attach), deadline, None).await {
             (Verdict::Answered(Answer::Attach(attached)), Some(attachment)) => {
                 let (shares_presence, disabled) = (attached.profile.shares_presence, attached.profile.disabled);
-                mailslot.answer_standing(Standing { shares_presence, disabled });
+                mailslot.answer_flags(ProfileFlags { shares_presence, disabled });
                 mailslot.set_attached(attachment);
                 self.moved(mailslot);
                 Ok(())
             }
             // It ends by that.
             (Verdict::Refused(Refusal::NotAllowed(_)), Some(attachment)) => {
-                mailslot.set_standing(Standing { shares_presence: false, disabled: true });
+                mailslot.set_flags(ProfileFlags { shares_presence: false, disabled: true });
                 mailslot.set_attached(attachment);
                 Ok(())
             }

@@ -140,7 +140,7 @@ pub enum Job {
 
 /// What a session needs to know of its user's profile.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Standing {
+pub struct ProfileFlags {
     pub shares_presence: bool,
     pub disabled: bool,
 }
@@ -158,7 +158,7 @@ enum Phase {
         identity: Identity,
         /// What came meanwhile.
         waiting: Vec<Waiting>,
-        standing: Option<Standing>,
+        flags: Option<ProfileFlags>,
     },
     Active {
         identity: Identity,
@@ -289,18 +289,18 @@ impl Core {
     }
 
     /// The profile of the session's user changed elsewhere.
-    pub fn standing(&mut self, standing: Standing, effects: &mut Vec<Effect>) {
+    pub fn flags_changed(&mut self, flags: ProfileFlags, effects: &mut Vec<Effect>) {
         if matches!(self.phase, Phase::Closed) {
             return;
         }
-        if standing.disabled {
+        if flags.disabled {
             self.complain(None, ErrorReply::new(ErrorCode::Forbidden, DISABLED), effects);
             return self.close(CloseCode::Unauthorized, effects);
         }
         match &mut self.phase {
-            Phase::Active { shares_presence, .. } => *shares_presence = standing.shares_presence,
+            Phase::Active { shares_presence, .. } => *shares_presence = flags.shares_presence,
             // Newer than what the attach is about to say.
-            Phase::Attaching { standing: known, .. } => *known = Some(standing),
+            Phase::Attaching { flags: known, .. } => *known = Some(flags),
             Phase::AwaitHello { .. } | Phase::Closed => {}
         }
     }

@@ -19,7 +19,7 @@ use tertulia_wire::{
 };
 
 use super::{
-    core::Standing,
+    core::ProfileFlags,
     drain::Leave,
     watches::{TooManyWatched, Watches},
 };
@@ -48,12 +48,12 @@ struct State {
     leave: Option<Box<Leave>>,
     /// Whether there was one.
     is_leaving: bool,
-    standing: Option<Standing>,
+    flags: Option<ProfileFlags>,
     user: Option<SignedIn>,
     /// Few sessions have any.
     watches: Option<Box<Watches>>,
-    /// A standing came after the mailbox was asked for it: its answer, when it is looked at, is older.
-    standing_heard: bool,
+    /// Flags came after the mailbox was asked for them: its answer, when it is looked at, is older.
+    flags_heard: bool,
 }
 
 /// A session whose user is known.
@@ -76,7 +76,7 @@ pub enum Pushed {
 pub struct Taken {
     pub resync: Option<ResyncReason>,
     pub leave: Option<Box<Leave>>,
-    pub standing: Option<Standing>,
+    pub flags: Option<ProfileFlags>,
 }
 
 impl Mailslot {
@@ -203,24 +203,24 @@ impl Mailslot {
     }
 
     /// The profile of the session's user changed elsewhere.
-    pub fn set_standing(&self, standing: Standing) {
+    pub fn set_flags(&self, flags: ProfileFlags) {
         {
             let mut state = self.state();
-            state.standing = Some(standing);
-            state.standing_heard = true;
+            state.flags = Some(flags);
+            state.flags_heard = true;
         }
         self.waker.wake();
     }
 
     /// The mailbox's owner is about to be asked for it.
-    pub fn ask_standing(&self) {
-        self.state().standing_heard = false;
+    pub fn ask_flags(&self) {
+        self.state().flags_heard = false;
     }
 
     /// What the owner answered, unless it has said something newer since.
-    pub fn answer_standing(&self, standing: Standing) {
-        if !self.state().standing_heard {
-            self.set_standing(standing);
+    pub fn answer_flags(&self, flags: ProfileFlags) {
+        if !self.state().flags_heard {
+            self.set_flags(flags);
         }
     }
 
@@ -283,7 +283,7 @@ impl Mailslot {
         } else {
             None
         };
-        Taken { resync, leave: state.leave.take(), standing: state.standing.take() }
+        Taken { resync, leave: state.leave.take(), flags: state.flags.take() }
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
@@ -329,25 +329,25 @@ mod tests {
         let slot = mailslot(250);
         let mut out = VecDeque::new();
         slot.resync(ResyncReason::OwnerChanged);
-        let disabled = Standing { shares_presence: true, disabled: true };
-        slot.set_standing(disabled);
+        let disabled = ProfileFlags { shares_presence: true, disabled: true };
+        slot.set_flags(disabled);
         let taken = slot.take(0, &mut out);
-        assert_eq!((taken.resync, taken.standing), (None, Some(disabled)));
+        assert_eq!((taken.resync, taken.flags), (None, Some(disabled)));
         assert_eq!(slot.take(1, &mut out).resync, Some(ResyncReason::OwnerChanged));
     }
 
     #[test]
-    fn a_standing_that_was_pushed_is_newer_than_an_answer_that_was_asked_for_before() {
-        let standing = |shares_presence| Standing { shares_presence, disabled: false };
-        let take = |slot: &Mailslot| slot.take(0, &mut VecDeque::new()).standing;
+    fn flags_that_were_pushed_are_newer_than_an_answer_that_was_asked_for_before() {
+        let flags = |shares_presence| ProfileFlags { shares_presence, disabled: false };
+        let take = |slot: &Mailslot| slot.take(0, &mut VecDeque::new()).flags;
         let slot = mailslot(250);
-        slot.ask_standing();
-        slot.answer_standing(standing(false));
-        assert_eq!(take(&slot), Some(standing(false)));
-        slot.ask_standing();
-        slot.set_standing(standing(true));
-        slot.answer_standing(standing(false));
-        assert_eq!(take(&slot), Some(standing(true)));
+        slot.ask_flags();
+        slot.answer_flags(flags(false));
+        assert_eq!(take(&slot), Some(flags(false)));
+        slot.ask_flags();
+        slot.set_flags(flags(true));
+        slot.answer_flags(flags(false));
+        assert_eq!(take(&slot), Some(flags(true)));
     }
 
     #[test]
@@ -394,7 +394,7 @@ mod tests {
         slot.resync(ResyncReason::OwnerChanged);
         let mut out = VecDeque::new();
         let taken = slot.take(1000, &mut out);
-        assert!(taken.leave == Some(Box::new(leave)) && taken.standing.is_none());
+        assert!(taken.leave == Some(Box::new(leave)) && taken.flags.is_none());
         assert_eq!(taken.resync, Some(ResyncReason::OwnerChanged));
         let taken = slot.take(1000, &mut out);
         assert!(taken.leave.is_none() && taken.resync.is_none());

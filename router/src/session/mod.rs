@@ -24,7 +24,7 @@ mod watches;
 
 pub use self::{
     attachments::reattach,
-    core::{Core, Effect, Job, Now, Policy, Shared, Standing},
+    core::{Core, Effect, Job, Now, Policy, ProfileFlags, Shared},
     detaches::{Detacher, Ended, detach},
     drain::{Drain, Leave, let_go},
     held::{HeldBytes, HeldPermit},

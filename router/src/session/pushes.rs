@@ -19,7 +19,7 @@ use tertulia_wire::{
 };
 
 use super::{
-    core::Standing,
+    core::ProfileFlags,
     mailslot::{Mailslot, Pushed},
     registry::Registry,
 };
@@ -90,7 +90,7 @@ impl RouterInbox {
             PushItem::Presence(presence) if !mailslot.is_news(presence) => return,
             PushItem::Profile(record) => {
                 let (shares_presence, disabled) = (record.shares_presence, record.disabled);
-                mailslot.set_standing(Standing { shares_presence, disabled });
+                mailslot.set_flags(ProfileFlags { shares_presence, disabled });
                 if disabled {
                     return;
                 }

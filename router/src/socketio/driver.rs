@@ -227,8 +227,8 @@ where
             metrics::counter!(RESYNCS, "reason" => resync_name(reason)).increment(1);
             self.push(&Push::Resync(Resync { reason }));
         }
-        if let Some(standing) = taken.standing {
-            self.core.standing(standing, &mut self.effects);
+        if let Some(flags) = taken.flags {
+            self.core.flags_changed(flags, &mut self.effects);
             self.apply();
         }
         if let Some(leave) = taken.leave {

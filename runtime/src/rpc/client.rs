@@ -14,7 +14,7 @@ use tokio_util::sync::DropGuard;
 
 use super::{
     CallKind, Class,
-    counters::Outcome,
+    counters::CallEnd,
     link::{Link, Phase, Shared},
 };
 use crate::PeerName;
@@ -76,14 +76,14 @@ impl CallError {
         matches!(self, Self::Deadline | Self::Closed)
     }
 
-    const fn outcome(&self) -> Outcome {
+    const fn outcome(&self) -> CallEnd {
         match self {
-            Self::Unreachable => Outcome::Unreachable,
-            Self::Deadline => Outcome::Deadline,
-            Self::Closed => Outcome::Closed,
-            Self::TooManyInFlight => Outcome::TooMany,
-            Self::TooLarge => Outcome::TooLarge,
-            Self::Refused(_) => Outcome::Refused,
+            Self::Unreachable => CallEnd::Unreachable,
+            Self::Deadline => CallEnd::Deadline,
+            Self::Closed => CallEnd::Closed,
+            Self::TooManyInFlight => CallEnd::TooMany,
+            Self::TooLarge => CallEnd::TooLarge,
+            Self::Refused(_) => CallEnd::Refused,
         }
     }
 }
@@ -132,7 +132,7 @@ impl Client {
         let started = Instant::now();
         let counted = Counted { shared: &self.shared, kind, started, ended: false };
         let outcome = self.call_uncounted(call, started + options.deadline, options.trace).await;
-        counted.end(outcome.as_ref().err().map_or(Outcome::Answered, CallError::outcome));
+        counted.end(outcome.as_ref().err().map_or(CallEnd::Answered, CallError::outcome));
         outcome
     }
 
@@ -208,7 +208,7 @@ struct Counted<'a> {
 }
 
 impl Counted<'_> {
-    fn end(mut self, outcome: Outcome) {
+    fn end(mut self, outcome: CallEnd) {
         self.ended = true;
         self.shared.counters().call_ended(self.kind, outcome, self.started);
     }
@@ -217,7 +217,7 @@ impl Counted<'_> {
 impl Drop for Counted<'_> {
     fn drop(&mut self) {
         if !self.ended {
-            self.shared.counters().call_ended(self.kind, Outcome::Abandoned, self.started);
+            self.shared.counters().call_ended(self.kind, CallEnd::Abandoned, self.started);
         }
     }
 }

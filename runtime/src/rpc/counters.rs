@@ -85,7 +85,7 @@ call_kinds! {
 /// How a call ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
-pub(super) enum Outcome {
+pub(super) enum CallEnd {
     Answered,
     Refused,
     Unreachable,
@@ -96,7 +96,7 @@ pub(super) enum Outcome {
     Abandoned,
 }
 
-impl Outcome {
+impl CallEnd {
     const COUNT: usize = 8;
 
     const fn as_str(self) -> &'static str {
@@ -133,7 +133,7 @@ impl Side {
 /// The counters of one side of an endpoint.
 pub(super) struct Counters {
     side: Side,
-    calls: [[OnceLock<Counter>; Outcome::COUNT]; CallKind::COUNT],
+    calls: [[OnceLock<Counter>; CallEnd::COUNT]; CallKind::COUNT],
     seconds: [OnceLock<Histogram>; CallKind::COUNT],
 }
 
@@ -141,19 +141,19 @@ impl Counters {
     pub fn new(side: Side) -> Self {
         Self {
             side,
-            calls: [const { [const { OnceLock::new() }; Outcome::COUNT] }; CallKind::COUNT],
+            calls: [const { [const { OnceLock::new() }; CallEnd::COUNT] }; CallKind::COUNT],
             seconds: [const { OnceLock::new() }; CallKind::COUNT],
         }
     }
 
-    pub fn call_ended(&self, kind: CallKind, outcome: Outcome, started: Instant) {
+    pub fn call_ended(&self, kind: CallKind, outcome: CallEnd, started: Instant) {
         let side = self.side.as_str();
         self.calls[kind as usize][outcome as usize]
             .get_or_init(
                 || counter!(RPC_CALLS_TOTAL, "side" => side, "kind" => kind.as_str(), "outcome" => outcome.as_str()),
             )
             .increment(1);
-        if matches!(outcome, Outcome::Answered | Outcome::Refused) {
+        if matches!(outcome, CallEnd::Answered | CallEnd::Refused) {
             let elapsed: Duration = started.elapsed();
             self.seconds[kind as usize]
                 .get_or_init(|| histogram!(RPC_CALL_SECONDS, "side" => side, "kind" => kind.as_str()))

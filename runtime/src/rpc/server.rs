@@ -23,7 +23,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::{
     CLOSE_DRAIN, CONNECT_TIMEOUT, CONNECTIONS_MAX, CallKind, Class, QUEUE_BYTES_MAX, SERVED_IN_FLIGHT_MAX, close,
-    counters::{Counters, Outcome, Side},
+    counters::{CallEnd, Counters, Side},
     line::{In, Line, Out, Visitor},
     outbox::{Bound, Outbox, PushError},
     stream::{FrameReader, ReadFrameError, write_batches},
@@ -152,16 +152,16 @@ impl Responder {
 
     fn answer(&mut self, answer: Answer) {
         self.answered = true;
-        let outcome = if matches!(answer, Answer::Refused(_)) { Outcome::Refused } else { Outcome::Answered };
+        let outcome = if matches!(answer, Answer::Refused(_)) { CallEnd::Refused } else { CallEnd::Answered };
         let outcome = match self.connection.outbox.push(&Frame::Answer { id: self.id, answer }, Bound::Unlimited) {
             Ok(()) => outcome,
-            Err(PushError::Closed | PushError::Full) => Outcome::Closed,
+            Err(PushError::Closed | PushError::Full) => CallEnd::Closed,
             Err(PushError::Codec(error)) => {
                 tracing::error!(call = self.kind.as_str(), %error, "cannot encode an answer");
                 let refusal = Frame::Answer { id: self.id, answer: Answer::Refused(Refusal::Internal) };
                 match self.connection.outbox.push(&refusal, Bound::Unlimited) {
-                    Ok(()) => Outcome::TooLarge,
-                    Err(_) => Outcome::Closed,
+                    Ok(()) => CallEnd::TooLarge,
+                    Err(_) => CallEnd::Closed,
                 }
             }
         };

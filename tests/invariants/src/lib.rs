@@ -13,7 +13,7 @@ mod reads;
 mod violations;
 
 pub use inbox::{ExpectedRow, InboxRow, MailboxCheck, MemberRow, Mirror};
-pub use log::{ConversationCheck, Outcome, Sent, StoredEvent};
+pub use log::{ConversationCheck, SenderKnows, Sent, StoredEvent};
 pub use owner::{SlotCheck, Transaction};
 pub use reads::{ReaderCheck, check_own_read};
 pub use tertulia_wire::Invariant;

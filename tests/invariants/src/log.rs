@@ -9,7 +9,7 @@ use crate::{Invariant, Violations};
 
 /// What a client knows of something that it sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Outcome {
+pub enum SenderKnows {
     /// Acked, or seen in a push, which is as good.
     Acked {
         id: EventId,
@@ -23,7 +23,7 @@ pub enum Outcome {
 /// Something that a client sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Sent {
-    pub outcome: Outcome,
+    pub outcome: SenderKnows,
     /// Of the content, as the checker's caller makes it.
     pub content_hash: u64,
 }
@@ -102,15 +102,15 @@ impl ConversationCheck {
         };
         self.content(event, sent.content_hash);
         match sent.outcome {
-            Outcome::Acked { id, seq } if (id, seq) != (event.id, event.seq) => {
+            SenderKnows::Acked { id, seq } if (id, seq) != (event.id, event.seq) => {
                 violations.add(Invariant::SeqIsContiguous, || {
                     format!("{conversation}: acked as {seq} ({id}), stored as {} ({})", event.seq, event.id)
                 });
             }
-            Outcome::Refused => violations.add(Invariant::NothingIsInvented, || {
+            SenderKnows::Refused => violations.add(Invariant::NothingIsInvented, || {
                 format!("{conversation}: seq {} was refused to its sender", event.seq)
             }),
-            Outcome::Acked { .. } | Outcome::Unknown => {}
+            SenderKnows::Acked { .. } | SenderKnows::Unknown => {}
         }
     }
 
@@ -148,7 +148,7 @@ impl ConversationCheck {
         let conversation = self.conversation;
         let mut key = (UserId::from_u128(0), Box::<str>::default());
         for (sender, temp_id, sent) in sent {
-            let Outcome::Acked { seq, .. } = sent.outcome else { continue };
+            let SenderKnows::Acked { seq, .. } = sent.outcome else { continue };
             key.0 = sender;
             key.1 = temp_id.into();
             if !self.seen.contains_key(&key) {
@@ -187,11 +187,11 @@ mod tests {
     }
 
     fn acked(seq: u64) -> Sent {
-        let outcome = Outcome::Acked { id: EventId::from_u128(seq.into()), seq: Seq::new(seq) };
+        let outcome = SenderKnows::Acked { id: EventId::from_u128(seq.into()), seq: Seq::new(seq) };
         Sent { outcome, content_hash: 7 }
     }
 
-    const UNKNOWN: Sent = Sent { outcome: Outcome::Unknown, content_hash: 7 };
+    const UNKNOWN: Sent = Sent { outcome: SenderKnows::Unknown, content_hash: 7 };
 
     fn found(log: &[(StoredEvent<'_>, Option<Sent>)], rest: &[(&str, Sent)]) -> Vec<Invariant> {
         let (mut check, mut violations) = (ConversationCheck::new(CONVERSATION), Violations::default());
@@ -218,7 +218,7 @@ mod tests {
         assert_eq!(found(&[(event(1, "a"), None)], &[]), [Invariant::NothingIsInvented]);
         let altered = Sent { content_hash: 8, ..acked(1) };
         assert_eq!(found(&[(event(1, "a"), Some(altered))], &[]), [Invariant::NothingIsInvented]);
-        let refused = Sent { outcome: Outcome::Refused, content_hash: 7 };
+        let refused = Sent { outcome: SenderKnows::Refused, content_hash: 7 };
         assert_eq!(found(&[(event(1, "a"), Some(refused))], &[]), [Invariant::NothingIsInvented]);
     }
 

@@ -65,7 +65,7 @@ pub enum Message {
     },
     Delivered {
         id: tail::SendId,
-        outcome: tail::Outcome,
+        outcome: tail::SendOutcome,
     },
     /// A pause of fan-out is over.
     Resume {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use tertulia_node::{append::Request, store::NewEvent};
 use tertulia_shard_map::{MessageNo, ShardMap, Slot, UserId};
 use tertulia_test_invariants::{
-    ConversationCheck, ExpectedRow, InboxRow, Invariant, MailboxCheck, Mirror, Outcome, Sent, StoredEvent,
+    ConversationCheck, ExpectedRow, InboxRow, Invariant, MailboxCheck, Mirror, SenderKnows, Sent, StoredEvent,
 };
 use tertulia_wire::{EventKind, cluster};
 
@@ -20,7 +20,7 @@ impl World {
     pub(crate) fn check_acked(&mut self, slot: Slot) {
         let partition = self.named(slot);
         let is_lost = |said: &&Said| match said.state {
-            State::Acked(Outcome::Acked { id, seq }) if said.slot == slot => {
+            State::Acked(SenderKnows::Acked { id, seq }) if said.slot == slot => {
                 let event = partition.and_then(|partition| partition.event(said.conversation, seq));
                 event.is_none_or(|event| event.record.id != id)
             }

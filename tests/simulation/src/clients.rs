@@ -8,7 +8,7 @@ use std::{collections::BTreeMap, rc::Rc};
 use bytes::Bytes;
 use tertulia_node::append::Request;
 use tertulia_shard_map::{ConversationId, DirectPair, Seq, ShardMap, Slot, SlotCount, UserId};
-use tertulia_test_invariants::{Invariant, Outcome, Sent};
+use tertulia_test_invariants::{Invariant, SenderKnows, Sent};
 use tertulia_wire::cluster::{Action, Answer, Append, Appended, Authority, Mark, Marked, Refusal};
 
 use crate::{
@@ -62,7 +62,7 @@ pub struct Said {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum State {
     Open,
-    Acked(Outcome),
+    Acked(SenderKnows),
     Marked { delivered: Seq, read: Seq },
     Refused,
 }
@@ -113,7 +113,7 @@ impl Clients {
     /// The newest event of the conversation that somebody knows to be there.
     fn newest(&self, conversation: ConversationId) -> Option<Seq> {
         let seq = |said: &Said| match said.state {
-            State::Acked(Outcome::Acked { seq, .. }) if said.conversation == conversation => Some(seq),
+            State::Acked(SenderKnows::Acked { seq, .. }) if said.conversation == conversation => Some(seq),
             _ => None,
         };
         self.said.iter().filter_map(seq).max()
@@ -127,8 +127,8 @@ impl Said {
         let Action::Message { body } = &append.action else { return None };
         let outcome = match self.state {
             State::Acked(outcome) => outcome,
-            State::Refused => Outcome::Refused,
-            State::Open | State::Marked { .. } => Outcome::Unknown,
+            State::Refused => SenderKnows::Refused,
+            State::Open | State::Marked { .. } => SenderKnows::Unknown,
         };
         Some((append.sender, &append.temp_id, Sent { outcome, content_hash: content_hash(body) }))
     }
@@ -232,7 +232,7 @@ impl World {
             self.relay_reply(origin, slot, conversation, &reply);
         }
         let state = match reply {
-            Reply::Appended(Appended { id, seq, .. }) => State::Acked(Outcome::Acked { id, seq }),
+            Reply::Appended(Appended { id, seq, .. }) => State::Acked(SenderKnows::Acked { id, seq }),
             Reply::Marked(Marked { delivered, read }) => State::Marked { delivered, read },
             Reply::Refused(refusal) if refusal.is_transient() && origin.is_some() => return,
             Reply::Refused(refusal) if refusal.is_transient() => {

@@ -2,7 +2,7 @@
 //! its person's list, and in its `temp_id`.
 
 use tertulia_shard_map::{EventId, Seq};
-use tertulia_test_invariants::Outcome;
+use tertulia_test_invariants::SenderKnows;
 
 /// Memory of one record.
 pub const RECORD_BYTES: usize = size_of::<Record>();
@@ -116,13 +116,13 @@ impl Record {
         agreement
     }
 
-    pub fn outcome(&self) -> Outcome {
+    pub fn outcome(&self) -> SenderKnows {
         match self.state {
             State::Heard | State::Acked => {
-                Outcome::Acked { id: EventId::from_bytes(self.id), seq: Seq::new(self.seq.into()) }
+                SenderKnows::Acked { id: EventId::from_bytes(self.id), seq: Seq::new(self.seq.into()) }
             }
-            State::Refused => Outcome::Refused,
-            State::Open | State::Unclear => Outcome::Unknown,
+            State::Refused => SenderKnows::Refused,
+            State::Open | State::Unclear => SenderKnows::Unknown,
         }
     }
 }
@@ -139,14 +139,14 @@ mod tests {
     fn what_is_heard_first_binds_the_ack_and_the_reverse() {
         let mut records = Records::default();
         let number = records.begin(3, What::Message);
-        assert_eq!(records.get(number).unwrap().outcome(), Outcome::Unknown);
+        assert_eq!(records.get(number).unwrap().outcome(), SenderKnows::Unknown);
         assert_eq!(records.heard(number, id(7), Seq::new(2)), Agreement::Same);
         assert_eq!(records.acked(number, id(7), Seq::new(3)), Agreement::Differs);
         assert_eq!(records.acked(number, id(7), Seq::new(2)), Agreement::Same);
         assert_eq!(records.heard(number, id(8), Seq::new(2)), Agreement::Differs);
-        assert_eq!(records.get(number).unwrap().outcome(), Outcome::Acked { id: id(7), seq: Seq::new(2) });
+        assert_eq!(records.get(number).unwrap().outcome(), SenderKnows::Acked { id: id(7), seq: Seq::new(2) });
         records.refused(number, Certainty::Sure);
-        assert_eq!(records.get(number).unwrap().outcome(), Outcome::Acked { id: id(7), seq: Seq::new(2) });
+        assert_eq!(records.get(number).unwrap().outcome(), SenderKnows::Acked { id: id(7), seq: Seq::new(2) });
     }
 
     #[test]
@@ -156,7 +156,7 @@ mod tests {
         records.refused(sure, Certainty::Sure);
         records.refused(doubtful, Certainty::Doubtful);
         assert_eq!(records.heard(sure, id(1), Seq::new(1)), Agreement::WasRefused);
-        assert_eq!(records.get(doubtful).unwrap().outcome(), Outcome::Unknown);
+        assert_eq!(records.get(doubtful).unwrap().outcome(), SenderKnows::Unknown);
         assert_eq!(records.heard(doubtful, id(2), Seq::new(2)), Agreement::Same);
     }
 }

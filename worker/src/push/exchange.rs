@@ -4,7 +4,7 @@ use std::time::{Duration, SystemTime};
 
 use reqwest::{RequestBuilder, Response, StatusCode, header::RETRY_AFTER};
 
-use super::{Outcome, webpush::is_refused};
+use super::{PushOutcome, webpush::is_refused};
 
 /// Their answers have a few hundred bytes.
 const ANSWER_BYTES_MAX: usize = 64 * 1024;
@@ -51,7 +51,7 @@ impl From<reqwest::Error> for Broken {
     }
 }
 
-impl From<Broken> for Outcome {
+impl From<Broken> for PushOutcome {
     fn from(broken: Broken) -> Self {
         Self::Retry { after: None, why: broken.to_string() }
     }

@@ -69,7 +69,7 @@ impl fmt::Debug for Notification {
 
 /// What came of sending one notification to one device.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Outcome {
+pub enum PushOutcome {
     /// The service has it. Whether the device shows it is not known.
     Sent,
     /// The service will never take this token again.

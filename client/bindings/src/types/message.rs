@@ -3,7 +3,7 @@
 use tertulia_client::{ClientEventKind, Content, DecryptState, FileAttachment, ReactionChange, SendMessage};
 
 use super::MemberRole;
-use crate::client::{Outcome, id, ids};
+use crate::client::{Fallible, id, ids};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, uniffi::Enum)]
 pub enum MessageKind {
@@ -112,7 +112,7 @@ pub struct MessageDraft {
 }
 
 impl MessageDraft {
-    pub(crate) fn read(self) -> Outcome<SendMessage> {
+    pub(crate) fn read(self) -> Fallible<SendMessage> {
         Ok(SendMessage {
             content: self.text,
             reply_to: self.reply_to.as_deref().map(id).transpose()?,

@@ -17,7 +17,7 @@ pub struct Waiting {
 }
 
 /// What has become of one.
-enum Outcome {
+enum SealAttempt {
     Sealed(Command),
     /// Something is being asked first.
     Waits(Waiting),
@@ -69,9 +69,9 @@ impl Encrypter {
         while let Some(next) = waiting.next() {
             let order = next.order;
             match self.seal_one(next, store, now_ms) {
-                Ok(Outcome::Sealed(command)) => self.sealed.push((order, command)),
-                Ok(Outcome::Waits(next)) => self.waiting.push(next),
-                Ok(Outcome::Failed(order, failure)) => self.fail(order, failure),
+                Ok(SealAttempt::Sealed(command)) => self.sealed.push((order, command)),
+                Ok(SealAttempt::Waits(next)) => self.waiting.push(next),
+                Ok(SealAttempt::Failed(order, failure)) => self.fail(order, failure),
                 Err(error) => {
                     let reply = ErrorReply::new(ErrorCode::Internal, "the database cannot be written");
                     self.fail(order, SealFailure::Later(reply));
@@ -83,17 +83,17 @@ impl Encrypter {
         Ok(())
     }
 
-    fn seal_one(&mut self, waiting: Waiting, store: &mut Store, now_ms: i64) -> Result<Outcome, EncryptionError> {
+    fn seal_one(&mut self, waiting: Waiting, store: &mut Store, now_ms: i64) -> Result<SealAttempt, EncryptionError> {
         let Waiting { order, conversation, command } = &waiting;
         let members = match (peer_of(command), self.members_of(*conversation, store)?) {
             (_, Known::Members(members)) => members,
             (Some(peer), Known::Soon) if conversation.is_direct() => vec![self.encryption.user(), peer],
             (_, Known::Soon) if conversation.is_direct() => {
                 let error = ErrorReply::new(ErrorCode::Unavailable, "it is not known yet whom this is for");
-                return Ok(Outcome::Failed(*order, SealFailure::Later(error)));
+                return Ok(SealAttempt::Failed(*order, SealFailure::Later(error)));
             }
-            (_, Known::Soon) => return Ok(Outcome::Waits(waiting)),
-            (_, Known::Failed(failure)) => return Ok(Outcome::Failed(*order, failed(failure))),
+            (_, Known::Soon) => return Ok(SealAttempt::Waits(waiting)),
+            (_, Known::Failed(failure)) => return Ok(SealAttempt::Failed(*order, failed(failure))),
         };
         let members = if conversation.is_direct() {
             members
@@ -109,21 +109,21 @@ impl Encrypter {
             recipients.users
         };
         if !self.is_ready(&members, store, now_ms)? {
-            return Ok(Outcome::Waits(waiting));
+            return Ok(SealAttempt::Waits(waiting));
         }
         if let Some(peer) = self.nobody_reads(*conversation, &members, store)? {
             self.encryption.look_again(store.connection(), peer)?;
             let message = "the other user has no device yet that could read it";
             let error = ErrorReply::new(ErrorCode::Unavailable, message);
-            return Ok(Outcome::Failed(*order, SealFailure::Later(error)));
+            return Ok(SealAttempt::Failed(*order, SealFailure::Later(error)));
         }
         let sealed = self.encryption.seal(store.connection(), (*order, *conversation), command, &members, now_ms);
         match sealed {
-            Ok(command) => Ok(Outcome::Sealed(command)),
+            Ok(command) => Ok(SealAttempt::Sealed(command)),
             Err(SealError::Encryption(error)) => Err(error),
             Err(error @ (SealError::TooLong | SealError::NoText(_))) => {
                 let error = ErrorReply::new(ErrorCode::BadRequest, error.to_string());
-                Ok(Outcome::Failed(*order, SealFailure::Never(error)))
+                Ok(SealAttempt::Failed(*order, SealFailure::Never(error)))
             }
         }
     }

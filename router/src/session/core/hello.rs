@@ -43,7 +43,7 @@ impl Core {
         }
         let ticket = self.ticket();
         let received = now.instant;
-        self.phase = Phase::Attaching { hello: id, received, ticket, identity, waiting: Vec::new(), standing: None };
+        self.phase = Phase::Attaching { hello: id, received, ticket, identity, waiting: Vec::new(), flags: None };
         // First the session can be found here, then the mailbox is read: what arrives between is seen twice, not missed.
         effects.push(Effect::SignIn(user));
         let deadline = now.instant + self.shared.policy.hold;
@@ -93,7 +93,7 @@ impl Core {
     pub(super) fn attached(&mut self, outcome: Outcome, now: Now, effects: &mut Vec<Effect>) {
         let until = now.instant + self.shared.policy.hello_timeout;
         let attaching = std::mem::replace(&mut self.phase, Phase::AwaitHello { until, user: None });
-        let Phase::Attaching { hello, received, identity, waiting, standing, .. } = attaching else { return };
+        let Phase::Attaching { hello, received, identity, waiting, flags, .. } = attaching else { return };
         self.phase = Phase::AwaitHello { until, user: Some(identity.user) };
         let disabled = || ErrorReply::new(ErrorCode::Forbidden, DISABLED);
         let error = match outcome {
@@ -104,8 +104,8 @@ impl Core {
                 return self.turn_away(hello, disabled(), effects);
             }
             Outcome::Answered(Answer::Attach(mut attached)) => {
-                if let Some(standing) = standing {
-                    attached.profile.shares_presence = standing.shares_presence;
+                if let Some(flags) = flags {
+                    attached.profile.shares_presence = flags.shares_presence;
                 }
                 let welcome = self.welcome(identity, attached);
                 let after = now.instant.saturating_duration_since(received);

@@ -2,7 +2,7 @@
 
 use tertulia_node::{
     append::Committed,
-    fanout::tail::{Effect, Outcome, Purpose, SendId, Tail},
+    fanout::tail::{Effect, Purpose, SendId, SendOutcome, Tail},
 };
 use tertulia_shard_map::{Epoch, EventId, Slot};
 
@@ -61,7 +61,7 @@ impl World {
     }
 
     fn deliver(&mut self, at: Process, id: SendId, message: Message) {
-        self.tell_after(DELIVER_DEADLINE, at, Message::Delivered { id, outcome: Outcome::Failed });
+        self.tell_after(DELIVER_DEADLINE, at, Message::Delivered { id, outcome: SendOutcome::Failed });
         let map = self.process(at).and_then(|node| node.map.clone());
         if let Some(owner) = map.and_then(|map| map.owner(id.to))
             && self.weather.fate(&mut self.dice) != Fate::Lost
@@ -69,11 +69,11 @@ impl World {
             self.tell(Process { node: owner.node, incarnation: owner.incarnation }, message);
         }
         if self.has(KnownFault::CursorBeforeDelivery) {
-            self.delivered(at, id, Outcome::Acknowledged);
+            self.delivered(at, id, SendOutcome::Acknowledged);
         }
     }
 
-    pub(super) fn delivered(&mut self, at: Process, id: SendId, outcome: Outcome) {
+    pub(super) fn delivered(&mut self, at: Process, id: SendId, outcome: SendOutcome) {
         self.step(at, (id.from, id.epoch), |tail, effects| tail.settled(id, outcome, effects));
     }
 

@@ -7,7 +7,7 @@ use std::{
 };
 
 use tertulia_node::{
-    fanout::tail::{Addressed, Outcome, SendId},
+    fanout::tail::{Addressed, SendId, SendOutcome},
     mailbox::fold::{EventFacts, Folded, fold, is_told, stand},
 };
 use tertulia_shard_map::{ConversationId, Epoch, EventId, Seq, Slot, StoreId, UserId};
@@ -119,7 +119,7 @@ impl World {
     }
 
     fn fail(&mut self, by: Process, id: SendId) {
-        self.tell(by, Message::Delivered { id, outcome: Outcome::Failed });
+        self.tell(by, Message::Delivered { id, outcome: SendOutcome::Failed });
     }
 
     fn folder(&mut self, at: Process, store: StoreId) -> Option<&mut Folder> {
@@ -246,7 +246,7 @@ impl World {
                 }
                 for job in jobs {
                     if self.weather.fate(&mut self.dice) == Fate::Arrives {
-                        self.tell(job.by, Message::Delivered { id: job.id, outcome: Outcome::Acknowledged });
+                        self.tell(job.by, Message::Delivered { id: job.id, outcome: SendOutcome::Acknowledged });
                     }
                 }
                 self.fold_round(at, store);

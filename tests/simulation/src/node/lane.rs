@@ -61,11 +61,11 @@ struct UnderWay {
     entries: BTreeMap<Slot, Vec<LogEntry>>,
     previous: BTreeMap<Slot, EventId>,
     awaiting: Vec<(Command, Verdict)>,
-    outcome: Outcome,
+    outcome: CommitAttempt,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Outcome {
+enum CommitAttempt {
     /// The first attempt is under way.
     First,
     /// Nobody knows what became of an earlier attempt.
@@ -212,7 +212,7 @@ impl World {
         lane.back(later.into_iter());
         self.refuse(homeless, &Refusal::NotServing);
         let is_empty = batch.is_empty();
-        let under_way = UnderWay { batch: Rc::new(batch), entries, previous, awaiting, outcome: Outcome::First };
+        let under_way = UnderWay { batch: Rc::new(batch), entries, previous, awaiting, outcome: CommitAttempt::First };
         for (command, refusal) in rejected {
             self.refuse([command], &refusal);
         }
@@ -257,7 +257,7 @@ impl World {
             Answer::Unknown | Answer::NotCommitted(NotCommitted::LaneFenced) => {
                 lane.link.shut();
                 if let Some(under_way) = &mut lane.under_way {
-                    under_way.outcome = Outcome::Again;
+                    under_way.outcome = CommitAttempt::Again;
                 }
                 self.write_batch(at, store);
             }
@@ -282,9 +282,9 @@ impl World {
         let is_stale = self.has(KnownFault::StaleSeq);
         let Some(lane) = self.lane(at, store) else { return };
         match outcome {
-            Outcome::First if is_stale => {}
-            Outcome::First => lane.log.take_back(&batch, &previous),
-            Outcome::Again => {
+            CommitAttempt::First if is_stale => {}
+            CommitAttempt::First => lane.log.take_back(&batch, &previous),
+            CommitAttempt::Again => {
                 lane.log.forget(&batch);
                 self.have_log_read(at, store, &batch);
             }

@@ -14,8 +14,8 @@ use std::{
 use futures_util::{StreamExt, TryStreamExt, stream};
 use tertulia_shard_map::{EventId, Seq};
 use tertulia_test_invariants::{
-    ConversationCheck, ExpectedRow, InboxRow, Invariant, MailboxCheck, Mirror, Outcome, ReaderCheck, Sent, SlotCheck,
-    StoredEvent, Violations,
+    ConversationCheck, ExpectedRow, InboxRow, Invariant, MailboxCheck, Mirror, ReaderCheck, SenderKnows, Sent,
+    SlotCheck, StoredEvent, Violations,
 };
 use tokio::time::{Instant, sleep};
 
@@ -130,7 +130,7 @@ impl Check<'_> {
             let sent = |record: &Record| Sent { outcome: record.outcome(), content_hash: 0 };
             self.world.with_records(member, |records| {
                 let all = records.iter().enumerate().filter(|(_, record)| record.conversation == number);
-                let all = all.filter(|(_, record)| matches!(record.outcome(), Outcome::Acked { .. }));
+                let all = all.filter(|(_, record)| matches!(record.outcome(), SenderKnows::Acked { .. }));
                 acked.extend(all.map(|(place, record)| (user, self.world.temp_id(place), sent(record))));
             });
         }

@@ -243,7 +243,7 @@ impl Talk {
 #[cfg(test)]
 mod tests {
     use tertulia_shard_map::{ConversationId, Seq};
-    use tertulia_test_invariants::Outcome;
+    use tertulia_test_invariants::SenderKnows;
 
     use super::*;
     use crate::chat::Crowd;
@@ -305,7 +305,7 @@ mod tests {
         talk.next();
         assert!(!talk.failed(numbers[2], &error(ErrorCode::Conflict)));
         let outcomes = numbers.iter().map(|number| talk.world.record(0, *number).expect("begun").outcome());
-        assert_eq!(outcomes.collect::<Vec<_>>(), [Outcome::Refused, Outcome::Unknown, Outcome::Unknown]);
+        assert_eq!(outcomes.collect::<Vec<_>>(), [SenderKnows::Refused, SenderKnows::Unknown, SenderKnows::Unknown]);
         assert_eq!(talk.world.tally.all_unexpected().count, 3, "a plain message to a friend is never refused");
         assert_eq!(talk.world.unanswered(), 0);
     }

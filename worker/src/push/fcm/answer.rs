@@ -8,7 +8,7 @@
 use serde::Deserialize;
 
 use crate::push::{
-    Outcome,
+    PushOutcome,
     exchange::{Answer, TOO_MANY_WAIT},
 };
 
@@ -22,7 +22,7 @@ const NAME_BYTES_MAX: usize = 64;
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Verdict {
-    Final(Outcome),
+    Final(PushOutcome),
     /// The access token was refused; with another one the message may go.
     StaleAccess,
 }
@@ -97,11 +97,11 @@ fn is_name(text: &str) -> bool {
 
 pub(super) fn judge(answer: &Answer) -> Verdict {
     let status = answer.status.as_u16();
-    let later = |after, why: &str| Verdict::Final(Outcome::Retry { after, why: format!("{status} {why}") });
+    let later = |after, why: &str| Verdict::Final(PushOutcome::Retry { after, why: format!("{status} {why}") });
     match status {
         200 => {
             return match serde_json::from_slice(&answer.body) {
-                Ok(Accepted { name }) if !name.is_empty() => Verdict::Final(Outcome::Sent),
+                Ok(Accepted { name }) if !name.is_empty() => Verdict::Final(PushOutcome::Sent),
                 _ => later(None, "without a message's name"),
             };
         }
@@ -117,14 +117,14 @@ pub(super) fn judge(answer: &Answer) -> Verdict {
         (401, Ok(error)) if error.fcm_code() == "THIRD_PARTY_AUTH_ERROR" => return later(None, code),
         (401, _) => return Verdict::StaleAccess,
         (_, Err(_)) => return later(answer.retry_after, code),
-        (404, Ok(error)) if error.fcm_code() == "UNREGISTERED" => Outcome::InvalidToken,
+        (404, Ok(error)) if error.fcm_code() == "UNREGISTERED" => PushOutcome::InvalidToken,
         // The account lacks a role, the API is off, the project is another than the app's (SENDER_ID_MISMATCH): an operator's to mend, and
         // neither a message's fault nor a device's.
         (403 | 404, Ok(_)) => return later(answer.retry_after, code),
-        (400, Ok(error)) if error.blames_the_token() => Outcome::InvalidToken,
+        (400, Ok(error)) if error.blames_the_token() => PushOutcome::InvalidToken,
         (_, Ok(error)) => match error.fields().find(|field| is_name(field)) {
-            Some(field) => Outcome::Rejected { why: format!("{status} {code} at {field}") },
-            None => Outcome::Rejected { why: format!("{status} {code}") },
+            Some(field) => PushOutcome::Rejected { why: format!("{status} {code} at {field}") },
+            None => PushOutcome::Rejected { why: format!("{status} {code}") },
         },
     };
     Verdict::Final(verdict)
@@ -161,18 +161,18 @@ mod tests {
     }
 
     fn later(after_s: Option<u64>, why: &str) -> Verdict {
-        Verdict::Final(Outcome::Retry { after: after_s.map(Duration::from_secs), why: why.to_owned() })
+        Verdict::Final(PushOutcome::Retry { after: after_s.map(Duration::from_secs), why: why.to_owned() })
     }
 
     fn rejected(why: &str) -> Verdict {
-        Verdict::Final(Outcome::Rejected { why: why.to_owned() })
+        Verdict::Final(PushOutcome::Rejected { why: why.to_owned() })
     }
 
-    const INVALID: Verdict = Verdict::Final(Outcome::InvalidToken);
+    const INVALID: Verdict = Verdict::Final(PushOutcome::InvalidToken);
 
     #[test]
     fn a_message_with_a_name_is_sent() {
-        assert_eq!(judged(200, r#"{"name": "projects/p/messages/1"}"#), Verdict::Final(Outcome::Sent));
+        assert_eq!(judged(200, r#"{"name": "projects/p/messages/1"}"#), Verdict::Final(PushOutcome::Sent));
         for body in ["", "{}", "<html>sign in</html>", r#"{"name": ""}"#] {
             assert_eq!(judged(200, body), later(None, "200 without a message's name"));
         }

@@ -28,7 +28,7 @@ use self::{
     token::{AccessToken, TokenError, Tokens},
 };
 use super::{
-    Notification, Outcome, Target,
+    Notification, PushOutcome, Target,
     exchange::{Broken, exchange},
     http_url, is_scheme,
 };
@@ -119,7 +119,7 @@ impl Fcm {
     }
 
     /// Tries once, but for an access token that FCM no longer takes: then once more, with a new one.
-    pub async fn send(&self, target: &Target, notification: &Notification) -> Outcome {
+    pub async fn send(&self, target: &Target, notification: &Notification) -> PushOutcome {
         match tokio::time::timeout(self.0.timeout, self.0.deliver(target, notification)).await {
             Ok(Ok(outcome)) => outcome,
             Ok(Err(failure)) => failure.into(),
@@ -150,7 +150,7 @@ enum Failure {
     Encode,
 }
 
-impl From<Failure> for Outcome {
+impl From<Failure> for PushOutcome {
     fn from(failure: Failure) -> Self {
         let after = match &failure {
             Failure::Token(error) => error.retry_after(),
@@ -161,7 +161,7 @@ impl From<Failure> for Outcome {
 }
 
 impl Inner {
-    async fn deliver(&self, target: &Target, notification: &Notification) -> Result<Outcome, Failure> {
+    async fn deliver(&self, target: &Target, notification: &Notification) -> Result<PushOutcome, Failure> {
         let request = payload::request(target, notification, &self.app, SystemTime::now());
         let body = serde_json::to_vec(&request).map_err(|_| Failure::Encode)?;
         let access = self.tokens.get().await.map_err(Failure::Token)?;

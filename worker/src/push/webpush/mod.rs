@@ -40,7 +40,7 @@ use self::{
     vapid::Vapid,
 };
 use super::{
-    Notification, Outcome, Target,
+    Notification, PushOutcome, Target,
     data::Data,
     exchange::{Answer, Broken, TOO_MANY_WAIT, exchange},
     is_scheme,
@@ -148,8 +148,8 @@ impl WebPush {
     }
 
     /// Tries once. The target's token is its subscription.
-    pub async fn send(&self, target: &Target, notification: &Notification) -> Outcome {
-        let Ok(_room) = self.0.room.try_acquire() else { return Outcome::Busy };
+    pub async fn send(&self, target: &Target, notification: &Notification) -> PushOutcome {
+        let Ok(_room) = self.0.room.try_acquire() else { return PushOutcome::Busy };
         match tokio::time::timeout(self.0.timeout, self.0.deliver(target, notification)).await {
             Ok(outcome) => outcome,
             Err(_) => Broken::TimedOut.into(),
@@ -164,11 +164,11 @@ impl fmt::Debug for WebPush {
 }
 
 impl Inner {
-    async fn deliver(&self, target: &Target, notification: &Notification) -> Outcome {
-        let Some(subscription) = Subscription::parse(&target.token) else { return Outcome::InvalidToken };
+    async fn deliver(&self, target: &Target, notification: &Notification) -> PushOutcome {
+        let Some(subscription) = Subscription::parse(&target.token) else { return PushOutcome::InvalidToken };
         let is_allowed = self.private_hosts == PrivateHosts::Allow || reach::is_allowed(&subscription.endpoint);
         if !is_allowed || !reach::is_service(&subscription.endpoint, &self.services) {
-            return Outcome::InvalidToken;
+            return PushOutcome::InvalidToken;
         }
         let Ok(text) = self.text(notification, room_at(&subscription.endpoint)) else {
             return rejected("the message cannot be encoded");
@@ -179,13 +179,13 @@ impl Inner {
         // New ones for each message: that is what makes key and nonce of its encryption its own.
         let mut salt = [0; SALT_BYTES];
         let (Ok(()), Ok(own_key)) = (rand::fill(&mut salt), PrivateKey::generate(&ECDH_P256)) else {
-            return Outcome::Retry { after: None, why: "no randomness".to_owned() };
+            return PushOutcome::Retry { after: None, why: "no randomness".to_owned() };
         };
         let Ok(record) = encrypt(&text, &subscription.public_key, &subscription.auth, &own_key, salt) else {
-            return Outcome::InvalidToken;
+            return PushOutcome::InvalidToken;
         };
         let Ok(authorization) = self.vapid.authorization(&subscription.endpoint, SystemTime::now()) else {
-            return Outcome::Retry { after: None, why: "the VAPID token cannot be signed".to_owned() };
+            return PushOutcome::Retry { after: None, why: "the VAPID token cannot be signed".to_owned() };
         };
         let request = self
             .http
@@ -201,7 +201,7 @@ impl Inner {
         match exchange(request).await {
             Ok(answer) => judge(&answer),
             // What a user has registered is at fault, and never this cluster.
-            Err(Broken::Forbidden) => Outcome::InvalidToken,
+            Err(Broken::Forbidden) => PushOutcome::InvalidToken,
             Err(broken) => broken.into(),
         }
     }
@@ -235,23 +235,23 @@ fn room_at(endpoint: &Url) -> usize {
 }
 
 /// By the status only: what else is in an answer differs by service.
-fn judge(answer: &Answer) -> Outcome {
+fn judge(answer: &Answer) -> PushOutcome {
     let status = answer.status.as_u16();
-    let later = |after| Outcome::Retry { after, why: status.to_string() };
+    let later = |after| PushOutcome::Retry { after, why: status.to_string() };
     match status {
-        200..=202 => Outcome::Sent,
-        404 | 410 => Outcome::InvalidToken,
+        200..=202 => PushOutcome::Sent,
+        404 | 410 => PushOutcome::InvalidToken,
         // Microsoft's says so where it gets too much.
         406 | 429 => later(answer.retry_after.or(Some(TOO_MANY_WAIT))),
         408 | 500..=599 => later(answer.retry_after),
         // As where the browser has subscribed with a key that this cluster had before.
-        400..=499 => Outcome::Refused { why: status.to_string() },
+        400..=499 => PushOutcome::Refused { why: status.to_string() },
         _ => later(None),
     }
 }
 
-fn rejected(why: &str) -> Outcome {
-    Outcome::Rejected { why: why.to_owned() }
+fn rejected(why: &str) -> PushOutcome {
+    PushOutcome::Rejected { why: why.to_owned() }
 }
 
 #[cfg(test)]

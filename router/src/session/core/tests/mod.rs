@@ -111,9 +111,9 @@ impl Fixture {
         self.command(id, &Command::Send(send("hi")))
     }
 
-    fn standing(&mut self, standing: Standing) -> Vec<Effect> {
+    fn flags_changed(&mut self, flags: ProfileFlags) -> Vec<Effect> {
         let mut effects = Vec::new();
-        self.core.standing(standing, &mut effects);
+        self.core.flags_changed(flags, &mut effects);
         effects
     }
 
