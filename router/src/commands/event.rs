@@ -5,7 +5,7 @@ use tertulia_shard_map::{ConversationId, DirectPair, derived_group_id};
 use tertulia_wire::{
     MessageBody,
     client::{
-        Ack, BlockQuery, ClientEventKind, CreateConversation, DeleteMessage, EditMessage, ErrorReply, Event,
+        Ack, BlockQuery, ClientEventKind, CreateConversation, DeleteMessage, EditMessage, ErrorReply, Event, EventHead,
         FileAttachment, LeaveConversation, MembersChange, ReactToMessage, RenameConversation, Reply, RoleChange,
         SendMessage, SendTarget,
     },
@@ -97,7 +97,7 @@ fn ack(append: Append, body: Option<MessageBody>, appended: Appended) -> Reply {
 
 /// The same as [`Event::from_record`] makes of the stored event, without decoding the body that was just encoded.
 fn message_event(append: Append, body: MessageBody, appended: &Appended) -> Event {
-    let mut event = Event {
+    let mut event = Event::new(EventHead {
         id: appended.id,
         conversation_id: append.conversation,
         seq: appended.seq,
@@ -106,33 +106,8 @@ fn message_event(append: Append, body: MessageBody, appended: &Appended) -> Even
         sender_id: append.sender,
         created_at_ms: appended.created_at_ms,
         temp_id: append.temp_id,
-        content: body.content,
-        ciphertext: None,
-        nonce: None,
-        tag: None,
-        key_version: None,
-        algorithm: None,
-        reply_to: body.reply_to,
-        attachments: body.attachments.into_iter().map(FileAttachment::from).collect(),
-        mentions: body.mentions,
-        edited_at_ms: None,
-        deleted_at_ms: None,
-        reactions: Vec::new(),
-        message_id: None,
-        message_seq: None,
-        emoji: None,
-        change: None,
-        name: None,
-        members: Vec::new(),
-        became_large: false,
-    };
-    if let Some(encrypted) = body.encrypted {
-        event.ciphertext = Some(encrypted.ciphertext);
-        event.nonce = Some(encrypted.nonce);
-        event.tag = Some(encrypted.tag);
-        event.key_version = Some(encrypted.key_version);
-        event.algorithm = Some(encrypted.algorithm);
-    }
+    });
+    event.set_content(body);
     event
 }
 

@@ -8,7 +8,7 @@ use tertulia_bench::body::Bodies;
 use tertulia_client_engine::{Change, Place, TakenEvents};
 use tertulia_client_store::Store;
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, MessageNo, Rev, Seq, UserId};
-use tertulia_wire::client::{ClientEventKind, ConversationKind, ConversationRow, Event, Profile};
+use tertulia_wire::client::{ClientEventKind, ConversationKind, ConversationRow, Event, EventHead, Profile};
 
 /// Whose database it is.
 pub const USER: UserId = UserId::from_u128(1);
@@ -83,7 +83,7 @@ impl Conversation {
         if number.is_multiple_of(RARE_EVERY) {
             content = format!("{content} {RARE_WORD}");
         }
-        Event {
+        let head = EventHead {
             id,
             conversation_id: self.id,
             seq: Seq::new(self.last),
@@ -92,26 +92,8 @@ impl Conversation {
             sender_id: if number.is_multiple_of(OWN_EVERY) { USER } else { self.other },
             created_at_ms: at_ms,
             temp_id: id.to_string(),
-            content: Some(content),
-            ciphertext: None,
-            nonce: None,
-            tag: None,
-            key_version: None,
-            algorithm: None,
-            reply_to: None,
-            attachments: Vec::new(),
-            mentions: Vec::new(),
-            edited_at_ms: None,
-            deleted_at_ms: None,
-            reactions: Vec::new(),
-            message_id: None,
-            message_seq: None,
-            emoji: None,
-            change: None,
-            name: None,
-            members: Vec::new(),
-            became_large: false,
-        }
+        };
+        Event { content: Some(content), ..Event::new(head) }
     }
 }
 

@@ -269,6 +269,19 @@ pub struct Reactions {
     pub mine: bool,
 }
 
+/// What every [`Event`] has, of whichever kind.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct EventHead {
+    pub id: EventId,
+    pub conversation_id: ConversationId,
+    pub seq: Seq,
+    pub message_no: MessageNo,
+    pub kind: ClientEventKind,
+    pub sender_id: UserId,
+    pub created_at_ms: i64,
+    pub temp_id: String,
+}
+
 impl Event {
     /// The client's view of a stored event, whatever it is: one whose body this release cannot read is of an unknown kind to
     /// clients. So a log has no hole for them.
@@ -310,8 +323,8 @@ impl Event {
     }
 
     /// Without anything that the body says.
-    fn bare(record: &EventRecord) -> Self {
-        Self {
+    pub fn bare(record: &EventRecord) -> Self {
+        let head = EventHead {
             id: record.id,
             conversation_id: record.conversation,
             seq: record.seq,
@@ -320,6 +333,23 @@ impl Event {
             sender_id: record.sender,
             created_at_ms: record.created_at_ms,
             temp_id: record.temp_id.clone(),
+        };
+        let (message_id, message_seq) = record.target.map(|target| (target.id, target.seq)).unzip();
+        Self { message_id, message_seq, ..Self::new(head) }
+    }
+
+    /// With none of the fields that depend on the kind.
+    pub fn new(head: EventHead) -> Self {
+        let EventHead { id, conversation_id, seq, message_no, kind, sender_id, created_at_ms, temp_id } = head;
+        Self {
+            id,
+            conversation_id,
+            seq,
+            message_no,
+            kind,
+            sender_id,
+            created_at_ms,
+            temp_id,
             content: None,
             ciphertext: None,
             nonce: None,
@@ -332,8 +362,8 @@ impl Event {
             edited_at_ms: None,
             deleted_at_ms: None,
             reactions: Vec::new(),
-            message_id: record.target.map(|target| target.id),
-            message_seq: record.target.map(|target| target.seq),
+            message_id: None,
+            message_seq: None,
             emoji: None,
             change: None,
             name: None,
@@ -342,7 +372,8 @@ impl Event {
         }
     }
 
-    fn set_content(&mut self, body: MessageBody) {
+    /// Of a message or an edit.
+    pub fn set_content(&mut self, body: MessageBody) {
         self.content = body.content;
         if let Some(encrypted) = body.encrypted {
             self.ciphertext = Some(encrypted.ciphertext);

@@ -3,7 +3,7 @@
 use tertulia_client_engine::{Change, Order, Place, TakenEvents};
 use tertulia_client_store::{DecryptState, Draft, Store};
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, MessageNo, Seq, UserId};
-use tertulia_wire::client::{ClientEventKind, Command, EditMessage, Event, SendMessage};
+use tertulia_wire::client::{ClientEventKind, Command, EditMessage, Event, EventHead, SendMessage};
 use ulid::Ulid;
 
 use crate::{DeviceAddress, Encryption, Need, PickleKey, tests::server::Server};
@@ -100,7 +100,7 @@ impl Phone {
     }
 
     pub fn event(&self, of: ConversationId, command: &Command, seq: u64) -> Event {
-        let mut event = Event {
+        let mut event = Event::new(EventHead {
             id: EventId::from_u128(1_000 + u128::from(seq)),
             conversation_id: of,
             seq: Seq::new(seq),
@@ -109,26 +109,7 @@ impl Phone {
             sender_id: self.encryption.user(),
             created_at_ms: self.now_ms,
             temp_id: String::new(),
-            content: None,
-            ciphertext: None,
-            nonce: None,
-            tag: None,
-            key_version: None,
-            algorithm: None,
-            reply_to: None,
-            attachments: Vec::new(),
-            mentions: Vec::new(),
-            edited_at_ms: None,
-            deleted_at_ms: None,
-            reactions: Vec::new(),
-            message_id: None,
-            message_seq: None,
-            emoji: None,
-            change: None,
-            name: None,
-            members: Vec::new(),
-            became_large: false,
-        };
+        });
         match command.clone() {
             Command::Send(it) => {
                 (event.temp_id, event.content, event.ciphertext) = (it.temp_id, it.content, it.ciphertext);

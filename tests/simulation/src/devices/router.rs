@@ -9,9 +9,9 @@ use tertulia_shard_map::{ConversationId, DirectPair, Rev, Seq, SessionId, Slot, 
 use tertulia_wire::{
     EventRecord,
     client::{
-        Ack, ClientEventKind, Command, ConversationKind, ConversationRow, ErrorCode, ErrorReply, Event as ClientEvent,
-        HistoryFrom, HistoryPage, HistoryPages, HistoryQuery, NewMessage, Outbound, Profile, ProfileList, Push,
-        Receipt, Reply as ClientReply, Resync, ResyncReason, SendMessage, SessionLimits, SyncPage, SyncQuery, Welcome,
+        Ack, Command, ConversationKind, ConversationRow, ErrorCode, ErrorReply, Event as ClientEvent, HistoryFrom,
+        HistoryPage, HistoryPages, HistoryQuery, NewMessage, Outbound, Profile, ProfileList, Push, Receipt,
+        Reply as ClientReply, Resync, ResyncReason, SendMessage, SessionLimits, SyncPage, SyncQuery, Welcome,
     },
     cluster::{Action, Append, Appended, Authority, InboxRow, Mark, Marked},
 };
@@ -49,33 +49,13 @@ pub fn event_of(record: &EventRecord) -> ClientEvent {
     let is_sealed = number & SEALED != 0;
     let field = is_sealed.then(|| "simulated".to_owned());
     ClientEvent {
-        id: record.id,
-        conversation_id: record.conversation,
-        seq: record.seq,
-        message_no: record.message_no,
-        kind: ClientEventKind::Message,
-        sender_id: record.sender,
-        created_at_ms: record.created_at_ms,
-        temp_id: record.temp_id.clone(),
         content: text.clone().filter(|_| !is_sealed),
         ciphertext: text.filter(|_| is_sealed),
         nonce: field.clone(),
         tag: field.clone(),
         key_version: field.clone(),
         algorithm: field,
-        reply_to: None,
-        attachments: Vec::new(),
-        mentions: Vec::new(),
-        edited_at_ms: None,
-        deleted_at_ms: None,
-        reactions: Vec::new(),
-        message_id: None,
-        message_seq: None,
-        emoji: None,
-        change: None,
-        name: None,
-        members: Vec::new(),
-        became_large: false,
+        ..ClientEvent::bare(record)
     }
 }
 
