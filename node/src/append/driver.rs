@@ -131,6 +131,12 @@ pub async fn run(
         while let Ok(told) = control.try_recv() {
             committer.told(told, &cursors_waiting);
         }
+        if committer.lane.is_new()
+            && !committer.log.open_slots().is_empty()
+            && stop.run_until_cancelled(committer.open_ahead(&mut control, &cursors_waiting)).await.is_none()
+        {
+            committer.lane.close();
+        }
         while committer.backlog.len() + received.len() < settings.batch_max
             && let Ok(queued) = queue.try_recv()
         {

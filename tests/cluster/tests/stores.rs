@@ -1,9 +1,9 @@
 //! Stores that one node or all do not reach: who serves their slots, and what an operator is told.
 
-use std::fs;
+use std::{fs, time::Duration};
 
 use serde_json::Value;
-use tertulia_test_support::{Cluster, Member, SLOTS, SLOTS_RETURN, eventually, eventually_within};
+use tertulia_test_support::{Cluster, Member, SLOTS, SLOTS_RETURN, becomes, eventually, eventually_within};
 
 use crate::chatting::Chatting;
 
@@ -72,4 +72,19 @@ async fn a_store_takes_part_once_every_node_reaches_it() {
     let stores = cluster.ctl(&["stores", "--json"]);
     let lines: Value = serde_json::from_slice(&stores.stdout).unwrap();
     assert!(!stores.status.success() && lines.as_array().unwrap().iter().all(|it| it["answers"] == false), "{lines}");
+}
+
+#[tokio::test]
+async fn a_node_takes_many_slots_in_portions_and_opens_its_lane_before_anybody_writes() {
+    let cluster = Cluster::builder().nodes(1).routers(0).stores(1).slots(256).start_servers().await;
+    cluster.start(Member::Node(1));
+    cluster.initialise().await;
+    let sql = cluster.sql(1).await;
+    let count = async |query: &str| sql.query_one(query, &[]).await.map_or(0, |row| row.get::<_, i64>(0));
+    let all_taken = async || (count("SELECT count(*) FROM slot_fence WHERE node = 1").await == 256).then_some(());
+    eventually_within("three thousand tables", Duration::from_secs(180), all_taken).await;
+    cluster.wait_ready(Member::Node(1)).await;
+    assert_eq!(count("SELECT count(DISTINCT xmin::text) FROM slot_fence").await, 2, "transactions that took them");
+    becomes("open lanes", 1, async || count("SELECT count(*) FROM lane WHERE lane = 0 AND token > 0").await).await;
+    cluster.assert_no_errors();
 }

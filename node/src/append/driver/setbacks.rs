@@ -1,15 +1,18 @@
 //! What becomes of commands whose batch the store did not take, or of which nobody knows whether it did.
 
-use std::time::Duration;
+use std::{sync::atomic::AtomicUsize, time::Duration};
 
 use tertulia_shard_map::Slot;
 use tertulia_wire::cluster::Refusal;
-use tokio::time::{Instant, sleep};
+use tokio::{
+    sync::mpsc::UnboundedReceiver,
+    time::{Instant, sleep},
+};
 use tokio_util::sync::CancellationToken;
 
 use super::{Committer, RETRIES_COME_FOR, with_nothing, without};
 use crate::{
-    append::{Committed, backlog::Command, settle::answer_known},
+    append::{Committed, backlog::Command, handle::Control, settle::answer_known},
     clock,
     store::{AppendBatch, StoreError},
 };
@@ -77,6 +80,23 @@ impl Committer {
         }
         for slot in self.log.open_slots() {
             self.close_slot(slot);
+        }
+    }
+
+    /// With the first slots. A lane that opens reads the ends of all its logs: left to the first message, that takes seconds where there are
+    /// a thousand by then. Tried once, for a commit opens the lane too.
+    pub(super) async fn open_ahead(&mut self, control: &mut UnboundedReceiver<Control>, cursors_waiting: &AtomicUsize) {
+        if self.lane.reopen().await.is_err() {
+            return;
+        }
+        // These may have been taken over on another machine of the store, too.
+        while let Ok(told) = control.try_recv() {
+            self.told(told, cursors_waiting);
+        }
+        match self.find_loss().await {
+            Ok(None) => {}
+            Ok(Some(lost)) => self.tell_of_loss(lost),
+            Err(_) => self.lane.close(),
         }
     }
 

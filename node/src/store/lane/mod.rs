@@ -91,6 +91,16 @@ impl Lane {
         self.open.as_ref().is_some_and(|open| !open.client.is_closed())
     }
 
+    /// Whether nobody has tried to open it yet.
+    pub const fn is_new(&self) -> bool {
+        self.token == 0
+    }
+
+    /// Nothing is written until it is opened again.
+    pub fn close(&mut self) {
+        self.open = None;
+    }
+
     /// Opens the lane under a new token, on a new connection: waits for what the old one has in flight, after which that
     /// one can commit nothing more.
     pub async fn reopen(&mut self) -> Result<(), StoreError> {
