@@ -6,7 +6,7 @@
 READY_SECONDS=60
 # As systemd and Kubernetes have it: above the longest drain.
 STOP_SECONDS=60
-# Postgres syncs every file that has changed first: some forty for each slot after a cluster was made.
+# Postgres syncs every file that has changed first: some fifty for each slot after a cluster was made.
 POSTGRES_STOP_SECONDS=600
 # A log above this size is put aside (one older copy is kept) when its process starts.
 LOG_BYTES_MAX=$((64 * 1024 * 1024))
