@@ -95,6 +95,8 @@ async fn on_a_full_disk_a_phone_says_so_and_has_everything_once_there_is_room() 
     let said: BTreeSet<&String> = kept.iter().chain(&of_bea).collect();
     for (name, phone) in [("ana", &ana), ("bea", &bea)] {
         becomes(&format!("what {name} misses"), Vec::<String>::new(), async || {
+            // A phone whose disk was full before it had the conversation's row begins with the newest page: people scroll for the rest.
+            phone.client.load_older(conversation);
             let shown = phone.texts(conversation);
             said.iter()
                 .filter(|text| !shown.contains(text))
