@@ -2,7 +2,7 @@
 //!
 //! It runs on every node, and the Raft leader's is the one that works. What a move needs to go on is in the map and in the
 //! stores: another leader goes on from there. Two may drive at once, where one does not know yet that it is deposed; the
-//! marks in the target stop whichever is late (`migrations/V2__moves.sql`). Which changes are allowed, and when a move can
+//! marks in the target stop whichever is late (`migrations/functions.sql`). Which changes are allowed, and when a move can
 //! still be aborted, is the map's business ([`tertulia_shard_map::MoveStep`]).
 //!
 //! Failures: before the seal everything is tried again for [`driver::GIVE_UP_AFTER`], then the move is aborted. Sealed, there is

@@ -63,7 +63,7 @@ impl Store {
     pub async fn take_over(&self, from: ClusterId, stamp: Stamp) -> Result<Estate, StoreError> {
         let mut client = self.connect("adopt").await?;
         self.lock_schema(&client).await?;
-        schema::migrate(&mut client).await.map_err(StoreError::Migration)?;
+        schema::migrate(&mut client).await?;
         let rows = client.query(TAKE_OVER, &[&Uuid::from_bytes(stamp.cluster.to_bytes())]).await?;
         let moves = self.moves_of(from).await?;
         moves.unsubscribe().await?;

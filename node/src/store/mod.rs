@@ -1,5 +1,5 @@
 //! All SQL of the node, one file per family of tables. A [`Store`] is one Postgres database; a [`Lane`] one of its
-//! connections that writes, always through a function that checks the fence first (`migrations/V1__core.sql`).
+//! connections that writes, always through a function that checks the fence first (`migrations/functions.sql`).
 //!
 //! Writes go through lanes only. Reads that decide something carry the epoch and check it in their own snapshot; the
 //! other reads here are made by an owner about to write, whose write is fenced.

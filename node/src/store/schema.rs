@@ -1,8 +1,9 @@
-//! Migrations, and the store's stamp.
+//! Migrations, functions, and the store's stamp.
 
 use refinery_core::{Migration, Runner};
 use tokio_postgres::Client;
 use uuid::Uuid;
+use xxhash_rust::xxh3::xxh3_64;
 
 use super::{Stamp, Store, StoreError, column};
 use crate::known_faults::{FENCE_BY_JOIN, KnownFault};
@@ -12,10 +13,15 @@ macro_rules! migrations {
         [$(($name, include_str!(concat!("../../../migrations/", $name, ".sql")))),+]
     };
 }
-/// All of `migrations/`.
+/// All of `migrations/` but [`FUNCTIONS`].
 const MIGRATIONS: [(&str, &str); 7] = migrations!(
     "V1__core" "V2__moves" "V3__notifications" "V4__keys" "V5__claims" "V6__accepted_damage" "V7__groups_of_slots"
 );
+
+const FUNCTIONS: &str = include_str!("../../../migrations/functions.sql");
+/// The store's newest migration, and the hash of the file that its functions are from.
+const APPLIED: &str =
+    "SELECT max(version), obj_description('slot_parents'::regproc, 'pg_proc') FROM tertulia_schema_history";
 
 /// The newest migration of the first release. Its nodes do not start on a store whose list has others, and one of them may have to
 /// start again while the cluster is upgraded: so what came later has a list of its own.
@@ -33,8 +39,21 @@ const STAMP: &str =
 const UNLOCK: &str = "SELECT pg_advisory_unlock($1)";
 const READ_STAMP: &str = "SELECT cluster_id, store_id, slots FROM store_identity";
 
-/// Later migrations only add, and leave what nodes of the release before call: a store may be ahead of a node.
-pub(super) async fn migrate(client: &mut Client) -> Result<(), refinery_core::Error> {
+/// Later migrations only add, and leave what nodes of the release before call: a store may be ahead of a node, and keeps
+/// its functions then.
+pub(super) async fn migrate(client: &mut Client) -> Result<(), StoreError> {
+    apply_migrations(client).await.map_err(StoreError::Migration)?;
+    let applied = client.query_one(APPLIED, &[]).await?;
+    let is_ahead = applied.try_get::<_, i32>(0)? > MIGRATIONS.len() as i32;
+    let hash = format!("{:016x}", xxh3_64(FUNCTIONS.as_bytes()));
+    if !is_ahead && applied.try_get::<_, Option<&str>>(1)? != Some(&hash) {
+        // One query, and so one transaction.
+        client.batch_execute(&format!("{FUNCTIONS} COMMENT ON FUNCTION slot_parents IS '{hash}'")).await?;
+    }
+    Ok(())
+}
+
+async fn apply_migrations(client: &mut Client) -> Result<(), refinery_core::Error> {
     let all = MIGRATIONS.map(|(name, sql)| Migration::unapplied(name, sql));
     let all = all.into_iter().collect::<Result<Vec<_>, _>>()?;
     let (first, later): (Vec<_>, Vec<_>) = all.into_iter().partition(|migration| migration.version() <= FIRST_RELEASE);
@@ -53,7 +72,7 @@ impl Store {
         let mut client = self.connect("schema").await?;
         client.batch_execute(PATIENTLY).await?;
         self.lock_schema(&client).await?;
-        migrate(&mut client).await.map_err(StoreError::Migration)?;
+        migrate(&mut client).await?;
 
         if KnownFault::FenceByJoin.is_on() {
             client.batch_execute(FENCE_BY_JOIN).await?;
@@ -107,6 +126,7 @@ mod tests {
         let mut files: Vec<String> = std::fs::read_dir(folder)
             .unwrap()
             .map(|file| file.unwrap().file_name().into_string().unwrap().trim_end_matches(".sql").to_owned())
+            .filter(|name| name != "functions")
             .collect();
         files.sort_unstable();
         assert_eq!(files, MIGRATIONS.map(|(name, _)| name));

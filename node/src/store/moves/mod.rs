@@ -1,4 +1,4 @@
-//! A store as one end of a live move: what `node/src/moves` has done in it, by the functions of `migrations/V2__moves.sql`.
+//! A store as one end of a live move: what `node/src/moves` has done in it, by the functions of `migrations/functions.sql`.
 //!
 //! Rows are copied by Postgres's own logical replication, between a publication in the source and a subscription in the
 //! target. These go on whatever becomes of this process, so each is named after the move and its filling, and whoever

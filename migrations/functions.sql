@@ -1,0 +1,812 @@
+-- All functions of a store, as they are today. Nodes apply this file after the migrations, whenever it has changed: edit functions here,
+-- and tables in a new migration. The functions in earlier migrations are history.
+--
+-- Nodes of the release before go on calling what they know. So a function whose parameters change gets a new name, and the old one stays in
+-- the store, untouched, until a migration of the next release drops it. Only they call these: claim_keys.
+
+-- === Partitions ===
+
+-- The tables of which each slot has a partition. Making, moving, comparing and dropping a slot all go by this list.
+CREATE OR REPLACE FUNCTION slot_parents() RETURNS text[] LANGUAGE sql IMMUTABLE AS $$
+    SELECT ARRAY['conversation', 'member', 'event', 'reaction', 'inbox', 'block', 'profile', 'device', 'notice',
+                 'key_device', 'key_message', 'key_backup']
+$$;
+
+CREATE OR REPLACE FUNCTION slot_leaves(p_slots integer[]) RETURNS SETOF text LANGUAGE sql IMMUTABLE AS $$
+    SELECT format('%s_s%s', parent, slot) FROM unnest(p_slots) AS slot, unnest(slot_parents()) AS parent
+$$;
+
+-- Where a slot's partition of a table belongs: to the table, or, in a cluster of many slots, to a group of 64, which is itself a partition of it. To
+-- attach one, Postgres reads the bounds of all that its parent has, so without groups the time to make a store grows with the square of its slots.
+--
+-- A store that has partitions of a group's slots already keeps them as they are.
+CREATE OR REPLACE FUNCTION slot_parent(p_table text, p_slot integer) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+    first_slot integer := p_slot / 64 * 64;
+    grouped    text := p_table || '_g' || p_slot / 64;
+BEGIN
+    IF to_regclass(grouped) IS NOT NULL THEN
+        RETURN grouped;
+    END IF;
+    IF coalesce((SELECT slots FROM store_identity), 0) <= 256
+        OR EXISTS (SELECT 1 FROM generate_series(first_slot, first_slot + 63) AS s
+                   WHERE s <> p_slot AND to_regclass(p_table || '_s' || s) IS NOT NULL) THEN
+        RETURN p_table;
+    END IF;
+    EXECUTE format('CREATE TABLE %I (LIKE %I INCLUDING ALL) PARTITION BY LIST (slot)', grouped, p_table);
+    EXECUTE format('ALTER TABLE %I ATTACH PARTITION %I FOR VALUES IN (%s)', p_table, grouped,
+                   (SELECT string_agg(s::text, ', ') FROM generate_series(first_slot, first_slot + 63) AS s));
+    RETURN grouped;
+END $$;
+
+-- Makes a slot's leaves where they are missing: created standalone, then attached, which locks the parent only against
+-- other attachments.
+CREATE OR REPLACE FUNCTION create_slot(p_slot integer) RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+    parent text;
+    leaf   text;
+BEGIN
+    FOREACH parent IN ARRAY slot_parents() LOOP
+        leaf := parent || '_s' || p_slot;
+        CONTINUE WHEN to_regclass(leaf) IS NOT NULL;
+        EXECUTE format('CREATE TABLE %I (LIKE %I INCLUDING ALL)', leaf, parent);
+        IF parent = 'event' THEN
+            EXECUTE format('ALTER TABLE %I ADD PRIMARY KEY (conversation_id, seq)', leaf);
+            EXECUTE format('CREATE UNIQUE INDEX %I ON %I (conversation_id, sender_id, temp_id)', leaf || '_temp_id', leaf);
+            EXECUTE format('CREATE UNIQUE INDEX %I ON %I (id)', leaf || '_id', leaf);
+            EXECUTE format('CREATE INDEX %I ON %I (conversation_id, target_seq) WHERE target_seq IS NOT NULL',
+                           leaf || '_target', leaf);
+        ELSIF parent = 'member' THEN
+            EXECUTE format('CREATE INDEX %I ON %I (standing_id) WHERE standing_id IS NOT NULL', leaf || '_standing', leaf);
+            EXECUTE format('ALTER TABLE %I SET (fillfactor = 70)', leaf);
+        ELSIF parent IN ('inbox', 'key_device', 'key_message') THEN
+            EXECUTE format('ALTER TABLE %I SET (fillfactor = 70)', leaf);
+        END IF;
+        EXECUTE format('ALTER TABLE %I ATTACH PARTITION %I FOR VALUES IN (%s)', slot_parent(parent, p_slot), leaf, p_slot);
+    END LOOP;
+    INSERT INTO slot_fence (slot) VALUES (p_slot) ON CONFLICT DO NOTHING;
+END $$;
+
+-- === Owners and fences ===
+
+-- Opens or re-opens a lane: waits for the batch that the lane's old connection has in flight, and refuses all later ones
+-- of it. False where a newer incarnation or token has it.
+CREATE OR REPLACE FUNCTION open_lane(p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint) RETURNS boolean
+LANGUAGE plpgsql AS $$
+BEGIN
+    -- Against a taker that has locked the lanes it found: a lane that it did not see must not start before it is done.
+    PERFORM 1 FROM slot_fence f WHERE f.node = p_node ORDER BY f.slot FOR SHARE;
+    INSERT INTO lane AS l (node, lane, incarnation, token) VALUES (p_node, p_lane, p_incarnation, p_token)
+    ON CONFLICT (node, lane) DO UPDATE SET incarnation = excluded.incarnation, token = excluded.token
+        WHERE (l.incarnation, l.token) < (excluded.incarnation, excluded.token);
+    RETURN FOUND;
+END $$;
+
+-- Has whoever changes owners or seals wait, until the transaction ends, for all that could still write under the old ones:
+-- first the slots' fences (against another taker), then every lane of the owners found there. After this their batches in
+-- flight are over, and the next ones read the new epochs.
+CREATE OR REPLACE FUNCTION lock_owners(p_slots integer[]) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM 1 FROM slot_fence f WHERE f.slot = ANY (p_slots) ORDER BY f.slot FOR UPDATE;
+    PERFORM 1 FROM lane l
+        WHERE l.node IN (SELECT f.node FROM slot_fence f WHERE f.slot = ANY (p_slots))
+        ORDER BY l.node, l.lane FOR UPDATE;
+END $$;
+
+-- Changes the owner of slots. The order of the locks is what makes a deposed owner harmless: first the slots' fences
+-- (against another taker), then every lane of the owners found there (after this their batches in flight are over, and
+-- the next ones read the new epochs), then the change. Returns the slots that the taker owns now. Call it in autocommit
+-- only: a taker that freezes must not hold these locks.
+-- A higher epoch also ends a seal: a store that slots come back to has sealed them when they left.
+CREATE OR REPLACE FUNCTION take_slots(p_node bigint, p_incarnation bigint, p_slots integer[], p_epochs bigint[])
+RETURNS TABLE (slot integer) LANGUAGE plpgsql SET lock_timeout = '1500ms' AS $$
+#variable_conflict use_column
+BEGIN
+    PERFORM lock_owners(p_slots);
+    UPDATE slot_fence f SET epoch = want.epoch, node = p_node, incarnation = p_incarnation, sealed = false
+        FROM unnest(p_slots, p_epochs) AS want (slot, epoch)
+        WHERE f.slot = want.slot AND f.epoch < want.epoch;
+    RETURN QUERY SELECT f.slot FROM slot_fence f
+        JOIN unnest(p_slots, p_epochs) AS want (slot, epoch) ON f.slot = want.slot AND f.epoch = want.epoch
+        WHERE f.node = p_node AND f.incarnation = p_incarnation AND NOT f.sealed;
+END $$;
+
+-- The fence of every write. First the lane, FOR SHARE: from here to the commit no epoch of this owner's slots can change.
+-- Then the epochs, in a statement of its own, so with a snapshot taken after the lock was granted.
+-- SQLSTATEs: TT001 the lane was re-opened by another; TT002 (raised by append_events) a duplicate or a stale seq;
+-- TT003 slots that are not, or no longer, this owner's, listed in DETAIL.
+CREATE OR REPLACE FUNCTION check_fence(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[]
+) RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+    stale text;
+BEGIN
+    PERFORM 1 FROM lane l
+        WHERE l.node = p_node AND l.lane = p_lane AND l.incarnation = p_incarnation AND l.token = p_token FOR SHARE;
+    IF NOT FOUND THEN
+        RAISE EXCEPTION USING ERRCODE = 'TT001', MESSAGE = 'the lane was opened by another';
+    END IF;
+    SELECT string_agg(want.slot::text, ',') INTO stale
+        FROM unnest(p_slots, p_epochs) AS want (slot, epoch)
+        LEFT JOIN slot_fence f ON f.slot = want.slot AND f.epoch = want.epoch
+            AND f.node = p_node AND f.incarnation = p_incarnation AND NOT f.sealed
+        WHERE f.slot IS NULL;
+    IF stale IS NOT NULL THEN
+        RAISE EXCEPTION USING ERRCODE = 'TT003', MESSAGE = 'slots fenced', DETAIL = stale;
+    END IF;
+END $$;
+
+-- Where the logs of slots end, and where fan-out has come to; for who has just taken them. From the leaves: a new connection would
+-- first have to learn of all partitions of a parent.
+CREATE OR REPLACE FUNCTION slot_ends(p_slots integer[]) RETURNS TABLE (slot integer, last_entry uuid, mailbox_cursor uuid)
+LANGUAGE plpgsql STABLE AS $$
+BEGIN
+    FOREACH slot IN ARRAY p_slots LOOP
+        EXECUTE format('SELECT greatest((SELECT e.id FROM event_s%1$s e ORDER BY e.id DESC LIMIT 1), '
+                       '(SELECT m.standing_id FROM member_s%1$s m WHERE m.standing_id IS NOT NULL '
+                       'ORDER BY m.standing_id DESC LIMIT 1))', slot) INTO last_entry;
+        SELECT k.event_id INTO mailbox_cursor FROM slot_cursor k
+            WHERE k.slot = slot_ends.slot AND k.consumer = 'mailbox';
+        RETURN NEXT;
+    END LOOP;
+END $$;
+
+-- === Commits ===
+
+-- One group commit of the append path: conversations and members that are new or changed, events with what they do to
+-- earlier messages, members' standings, and cursors that moved. At most one row of each conversation, member and standing.
+-- The caller assigned ids and seqs from its memory; where that was stale, or an event is a duplicate, a unique index
+-- stops it and the whole batch is refused with TT002: the caller then looks closer. Call it in autocommit only.
+CREATE OR REPLACE FUNCTION append_events(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
+    c_slot integer[], c_id uuid[], c_kind smallint[], c_lo uuid[], c_hi uuid[], c_name text[], c_members bigint[],
+    c_large boolean[], c_by uuid[], c_at bigint[],
+    m_slot integer[], m_conversation uuid[], m_user uuid[], m_role smallint[], m_joined bigint[], m_left bigint[],
+    e_slot integer[], e_conversation uuid[], e_seq bigint[], e_id uuid[], e_message_no bigint[], e_kind smallint[],
+    e_sender uuid[], e_at bigint[], e_temp_id text[], e_hash bigint[], e_target_seq bigint[], e_target uuid[], e_body bytea[],
+    r_slot integer[], r_conversation uuid[], r_message_seq bigint[], r_user uuid[], r_emoji text[], r_add boolean[],
+    s_slot integer[], s_conversation uuid[], s_user uuid[], s_id uuid[], s_delivered bigint[], s_read bigint[],
+    s_read_message_no bigint[], s_blocks boolean[],
+    k_slot integer[], k_consumer text[], k_event uuid[]
+) RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+    inserted bigint;
+    x        record;
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
+    IF cardinality(c_slot) > 0 THEN
+        INSERT INTO conversation (slot, id, kind, direct_lo, direct_hi, name, members, large, created_by, created_at_ms)
+            SELECT * FROM unnest(c_slot, c_id, c_kind, c_lo, c_hi, c_name, c_members, c_large, c_by, c_at)
+            ON CONFLICT (slot, id) DO UPDATE SET
+                name = excluded.name, members = excluded.members, large = excluded.large,
+                created_by = excluded.created_by, created_at_ms = excluded.created_at_ms;
+    END IF;
+    IF cardinality(m_slot) > 0 THEN
+        INSERT INTO member (slot, conversation_id, user_id, role, joined_seq, left_seq)
+            SELECT * FROM unnest(m_slot, m_conversation, m_user, m_role, m_joined, m_left)
+            ON CONFLICT (slot, conversation_id, user_id) DO UPDATE SET
+                role = excluded.role, joined_seq = excluded.joined_seq, left_seq = excluded.left_seq;
+    END IF;
+    IF cardinality(e_slot) > 0 THEN
+        INSERT INTO event (slot, conversation_id, seq, id, message_no, kind, sender_id, created_at_ms, temp_id, payload_hash,
+                           target_seq, target_id, body)
+            SELECT * FROM unnest(e_slot, e_conversation, e_seq, e_id, e_message_no, e_kind, e_sender, e_at, e_temp_id, e_hash,
+                                 e_target_seq, e_target, e_body)
+            ON CONFLICT DO NOTHING;
+        GET DIAGNOSTICS inserted = ROW_COUNT;
+        IF inserted <> cardinality(e_slot) THEN
+            RAISE EXCEPTION USING ERRCODE = 'TT002', MESSAGE = 'a duplicate or a stale seq';
+        END IF;
+        -- Edits and deletions. On the leaf: an UPDATE through the parent would plan, and lock, every partition.
+        IF ARRAY[2, 3]::smallint[] && e_kind THEN
+            FOR x IN SELECT * FROM unnest(e_slot, e_conversation, e_kind, e_at, e_target_seq, e_body)
+                         AS e (slot, conversation, kind, at, target, body) WHERE e.kind IN (2, 3)
+            LOOP
+                IF x.kind = 2 THEN
+                    EXECUTE format('UPDATE event_s%s SET body = $3, edited_at_ms = $4 '
+                                   'WHERE conversation_id = $1 AND seq = $2 AND deleted_at_ms IS NULL', x.slot)
+                        USING x.conversation, x.target, x.body, x.at;
+                ELSE
+                    EXECUTE format('UPDATE event_s%s SET body = %L, deleted_at_ms = $3 '
+                                   'WHERE conversation_id = $1 AND seq = $2', x.slot, ''::bytea)
+                        USING x.conversation, x.target, x.at;
+                    EXECUTE format('UPDATE event_s%s SET body = %L '
+                                   'WHERE conversation_id = $1 AND target_seq = $2 AND kind = 2', x.slot, ''::bytea)
+                        USING x.conversation, x.target;
+                    EXECUTE format('DELETE FROM reaction_s%s WHERE conversation_id = $1 AND message_seq = $2', x.slot)
+                        USING x.conversation, x.target;
+                END IF;
+            END LOOP;
+        END IF;
+    END IF;
+    IF cardinality(r_slot) > 0 THEN
+        FOR x IN SELECT * FROM unnest(r_slot, r_conversation, r_message_seq, r_user, r_emoji, r_add)
+                     AS r (slot, conversation, message_seq, user_id, emoji, added)
+        LOOP
+            IF x.added THEN
+                INSERT INTO reaction (slot, conversation_id, message_seq, user_id, emoji)
+                    VALUES (x.slot, x.conversation, x.message_seq, x.user_id, x.emoji) ON CONFLICT DO NOTHING;
+            ELSE
+                EXECUTE format('DELETE FROM reaction_s%s '
+                               'WHERE conversation_id = $1 AND message_seq = $2 AND user_id = $3 AND emoji = $4', x.slot)
+                    USING x.conversation, x.message_seq, x.user_id, x.emoji;
+            END IF;
+        END LOOP;
+    END IF;
+    IF cardinality(s_slot) > 0 THEN
+        -- Never inserts: who has a standing is a member. Were it not so, the row would be one of a member long gone.
+        INSERT INTO member AS m (slot, conversation_id, user_id, role, joined_seq, left_seq, standing_id, delivered_seq,
+                                 read_seq, read_message_no, blocks_peer)
+            SELECT s.slot, s.conversation, s.user_id, 0, 1, 0, s.id, s.delivered, s.read, s.read_message_no, s.blocks
+            FROM unnest(s_slot, s_conversation, s_user, s_id, s_delivered, s_read, s_read_message_no, s_blocks)
+                AS s (slot, conversation, user_id, id, delivered, read, read_message_no, blocks)
+            ON CONFLICT (slot, conversation_id, user_id) DO UPDATE SET
+                standing_id = excluded.standing_id,
+                delivered_seq = greatest(m.delivered_seq, excluded.delivered_seq),
+                read_seq = greatest(m.read_seq, excluded.read_seq),
+                read_message_no = greatest(m.read_message_no, excluded.read_message_no),
+                blocks_peer = excluded.blocks_peer;
+    END IF;
+    IF cardinality(k_slot) > 0 THEN
+        INSERT INTO slot_cursor AS k (slot, consumer, event_id)
+            SELECT * FROM unnest(k_slot, k_consumer, k_event)
+            ON CONFLICT (slot, consumer) DO UPDATE SET event_id = excluded.event_id WHERE k.event_id < excluded.event_id;
+    END IF;
+END $$;
+
+-- One commit of the mailbox path: folded inbox rows, mirrored blocks, and profiles.
+CREATE OR REPLACE FUNCTION fold_inbox(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
+    i_slot integer[], i_user uuid[], i_conversation uuid[], i_peer uuid[], i_name text[], i_large boolean[],
+    i_joined bigint[], i_left bigint[], i_last_event uuid[], i_last_seq bigint[], i_last_message_no bigint[],
+    i_last_at bigint[], i_read_seq bigint[], i_read_message_no bigint[], i_others_delivered bigint[], i_others_read bigint[],
+    i_rev bigint[],
+    b_slot integer[], b_user uuid[], b_other uuid[], b_by_user boolean[], b_by_other boolean[],
+    u_slot integer[], u_id uuid[], u_name text[], u_own_name boolean[], u_avatar text[], u_shares boolean[],
+    u_disabled boolean[]
+) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
+    IF cardinality(i_slot) > 0 THEN
+        INSERT INTO inbox (slot, user_id, conversation_id, peer_id, name, large, joined_seq, left_seq, last_event_id, last_seq,
+                           last_message_no, last_at_ms, read_seq, read_message_no, others_delivered_seq, others_read_seq, rev)
+            SELECT * FROM unnest(i_slot, i_user, i_conversation, i_peer, i_name, i_large, i_joined, i_left, i_last_event,
+                                 i_last_seq, i_last_message_no, i_last_at, i_read_seq, i_read_message_no,
+                                 i_others_delivered, i_others_read, i_rev)
+            ON CONFLICT (slot, user_id, conversation_id) DO UPDATE SET
+                name = excluded.name, large = excluded.large, joined_seq = excluded.joined_seq,
+                left_seq = excluded.left_seq, last_event_id = excluded.last_event_id, last_seq = excluded.last_seq,
+                last_message_no = excluded.last_message_no, last_at_ms = excluded.last_at_ms,
+                read_seq = excluded.read_seq, read_message_no = excluded.read_message_no,
+                others_delivered_seq = excluded.others_delivered_seq, others_read_seq = excluded.others_read_seq,
+                rev = excluded.rev;
+    END IF;
+    IF cardinality(b_slot) > 0 THEN
+        INSERT INTO block (slot, user_id, other_id, by_user, by_other)
+            SELECT * FROM unnest(b_slot, b_user, b_other, b_by_user, b_by_other)
+            ON CONFLICT (slot, user_id, other_id) DO UPDATE SET by_user = excluded.by_user, by_other = excluded.by_other;
+    END IF;
+    IF cardinality(u_slot) > 0 THEN
+        INSERT INTO profile (slot, user_id, name, own_name, avatar_url, shares_presence, disabled)
+            SELECT * FROM unnest(u_slot, u_id, u_name, u_own_name, u_avatar, u_shares, u_disabled)
+            ON CONFLICT (slot, user_id) DO UPDATE SET
+                name = excluded.name, own_name = excluded.own_name, avatar_url = excluded.avatar_url,
+                shares_presence = excluded.shares_presence, disabled = excluded.disabled;
+    END IF;
+END $$;
+
+-- One commit of notifications: devices as they are from now on, and notices, merged: the mark only grows, and what is NULL
+-- stays as it is.
+CREATE OR REPLACE FUNCTION keep_notices(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
+    d_slot integer[], d_user uuid[], d_id uuid[], d_platform smallint[], d_state smallint[], d_token text[],
+    d_app_version text[], d_at bigint[],
+    n_slot integer[], n_user uuid[], n_conversation uuid[], n_handled bigint[], n_muted bigint[],
+    n_quiet_from smallint[], n_quiet_to smallint[], n_utc_offset smallint[]
+) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
+    IF cardinality(d_slot) > 0 THEN
+        INSERT INTO device AS d (slot, user_id, device_id, platform, state, token, app_version, registered_at_ms,
+                                 active_since_ms)
+            SELECT x.*, x.at FROM unnest(d_slot, d_user, d_id, d_platform, d_state, d_token, d_app_version, d_at)
+                AS x (slot, user_id, device_id, platform, state, token, app_version, at)
+            ON CONFLICT (slot, user_id, device_id) DO UPDATE SET
+                state = excluded.state, token = excluded.token, app_version = excluded.app_version,
+                registered_at_ms = excluded.registered_at_ms,
+                active_since_ms = CASE WHEN d.state = 1 THEN d.active_since_ms ELSE excluded.active_since_ms END;
+    END IF;
+    IF cardinality(n_slot) > 0 THEN
+        INSERT INTO notice AS n (slot, user_id, conversation_id, handled_seq, muted_until_ms, quiet_from, quiet_to,
+                                 utc_offset)
+            SELECT * FROM unnest(n_slot, n_user, n_conversation, n_handled, n_muted, n_quiet_from, n_quiet_to, n_utc_offset)
+            ON CONFLICT (slot, user_id, conversation_id) DO UPDATE SET
+                handled_seq = greatest(n.handled_seq, excluded.handled_seq),
+                muted_until_ms = coalesce(excluded.muted_until_ms, n.muted_until_ms),
+                quiet_from = coalesce(excluded.quiet_from, n.quiet_from),
+                quiet_to = coalesce(excluded.quiet_to, n.quiet_to),
+                utc_offset = coalesce(excluded.utc_offset, n.utc_offset);
+    END IF;
+END $$;
+
+-- === Moves ===
+
+CREATE OR REPLACE FUNCTION timeline() RETURNS integer LANGUAGE sql AS 'SELECT timeline_id FROM pg_control_checkpoint()';
+
+-- In the target: begins to fill the slots' partitions for a move, and returns the number of this filling. SQLSTATE TT004:
+-- a newer move has a slot, or this move is past it, or somebody owns a slot here.
+CREATE OR REPLACE FUNCTION begin_fill(p_move bigint, p_slots integer[], p_source_timeline integer) RETURNS integer
+LANGUAGE plpgsql AS $$
+DECLARE
+    number integer;
+BEGIN
+    INSERT INTO slot_move (slot, move_id, fill, filling, source_timeline, target_timeline)
+        SELECT s, 0, 0, false, 0, 0 FROM unnest(p_slots) AS s ORDER BY s ON CONFLICT DO NOTHING;
+    PERFORM 1 FROM slot_move m WHERE m.slot = ANY (p_slots) ORDER BY m.slot FOR UPDATE;
+    IF EXISTS (SELECT 1 FROM slot_move m WHERE m.slot = ANY (p_slots)
+                   AND (m.move_id > p_move OR (m.move_id = p_move AND NOT m.filling))) THEN
+        RAISE EXCEPTION USING ERRCODE = 'TT004', MESSAGE = 'the partitions are not this filling''s';
+    END IF;
+    IF EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = ANY (p_slots) AND f.node <> 0) THEN
+        RAISE EXCEPTION USING ERRCODE = 'TT004', MESSAGE = 'somebody owns a slot in the target';
+    END IF;
+    SELECT max(m.fill) + 1 INTO number FROM slot_move m WHERE m.slot = ANY (p_slots);
+    UPDATE slot_move SET move_id = p_move, fill = number, filling = true, source_timeline = p_source_timeline,
+        target_timeline = timeline() WHERE slot = ANY (p_slots);
+    -- An earlier filling's says nothing of this one.
+    DELETE FROM move_marker WHERE move_id = p_move;
+    RETURN number;
+END $$;
+
+-- In the target: holds the marks until the transaction ends, where they are this filling's. TT004 where they are not.
+CREATE OR REPLACE FUNCTION check_fill(p_move bigint, p_slots integer[], p_fill integer) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM 1 FROM slot_move m WHERE m.slot = ANY (p_slots) ORDER BY m.slot FOR UPDATE;
+    IF (SELECT count(*) FROM slot_move m
+            WHERE m.slot = ANY (p_slots) AND m.move_id = p_move AND m.fill = p_fill AND m.filling)
+        <> cardinality(p_slots) THEN
+        RAISE EXCEPTION USING ERRCODE = 'TT004', MESSAGE = 'the partitions are not this filling''s';
+    END IF;
+END $$;
+
+-- In the target: empty partitions for a slot. Emptied, not dropped: that would lock the parents.
+CREATE OR REPLACE FUNCTION empty_slot(p_move bigint, p_slot integer, p_fill integer) RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+    leaf text;
+BEGIN
+    PERFORM check_fill(p_move, ARRAY[p_slot], p_fill);
+    PERFORM create_slot(p_slot);
+    FOR leaf IN SELECT slot_leaves(ARRAY[p_slot]) LOOP
+        EXECUTE format('TRUNCATE %I', leaf);
+    END LOOP;
+    DELETE FROM slot_cursor WHERE slot = p_slot;
+END $$;
+
+-- In the target: the partitions are what they are, and nobody fills them any more.
+CREATE OR REPLACE FUNCTION close_fill(p_move bigint, p_slots integer[], p_fill integer) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM check_fill(p_move, p_slots, p_fill);
+    UPDATE slot_move SET filling = false WHERE slot = ANY (p_slots);
+END $$;
+
+-- In the source: the slots take no more writes. As take_slots, on behalf of the owners that the map names, and with the
+-- marker in the same transaction. Returns the slots that are sealed at these epochs. Call it in autocommit only.
+CREATE OR REPLACE FUNCTION seal_slots(p_move bigint, p_slots integer[], p_epochs bigint[]) RETURNS TABLE (slot integer)
+LANGUAGE plpgsql SET lock_timeout = '100ms' AS $$
+#variable_conflict use_column
+BEGIN
+    PERFORM lock_owners(p_slots);
+    UPDATE slot_fence f SET epoch = want.epoch, sealed = true
+        FROM unnest(p_slots, p_epochs) AS want (slot, epoch)
+        WHERE f.slot = want.slot AND f.epoch < want.epoch;
+    INSERT INTO move_marker (move_id) VALUES (p_move) ON CONFLICT DO NOTHING;
+    RETURN QUERY SELECT f.slot FROM slot_fence f
+        JOIN unnest(p_slots, p_epochs) AS want (slot, epoch) ON f.slot = want.slot AND f.epoch = want.epoch
+        WHERE f.sealed;
+END $$;
+
+-- In the store that a move leaves: nobody owns the slots here, and no driver of this move or an older one may fill them
+-- again. Returns the slots whose partitions are to go: those that a newer move has are left alone.
+CREATE OR REPLACE FUNCTION give_up_slots(p_move bigint, p_slots integer[]) RETURNS TABLE (slot integer) LANGUAGE plpgsql AS $$
+#variable_conflict use_column
+BEGIN
+    INSERT INTO slot_move (slot, move_id, fill, filling, source_timeline, target_timeline)
+        SELECT s, 0, 0, false, 0, 0 FROM unnest(p_slots) AS s ORDER BY s ON CONFLICT DO NOTHING;
+    PERFORM 1 FROM slot_move m WHERE m.slot = ANY (p_slots) ORDER BY m.slot FOR UPDATE;
+    UPDATE slot_move m SET move_id = p_move, filling = false WHERE m.slot = ANY (p_slots) AND m.move_id <= p_move;
+    UPDATE slot_fence f SET node = 0, incarnation = 0 FROM slot_move m
+        WHERE f.slot = m.slot AND m.slot = ANY (p_slots) AND m.move_id = p_move AND f.node <> 0;
+    DELETE FROM slot_cursor k USING slot_move m
+        WHERE k.slot = m.slot AND m.slot = ANY (p_slots) AND m.move_id = p_move;
+    DELETE FROM move_marker WHERE move_id = p_move;
+    RETURN QUERY SELECT m.slot FROM slot_move m WHERE m.slot = ANY (p_slots) AND m.move_id = p_move;
+END $$;
+
+-- === Comparing ===
+-- A unit is the rows of one table, slot and key (a conversation or a user), of events and reactions also of one block of 256 seqs. Of each:
+-- how many rows, and the sum of their hashes, which does not depend on their order.
+
+-- The column by which the rows of a table make units.
+CREATE OR REPLACE FUNCTION unit_key(p_parent text) RETURNS text LANGUAGE sql IMMUTABLE AS $$
+    SELECT CASE WHEN p_parent = 'conversation' THEN 'id'
+                WHEN p_parent IN ('member', 'event', 'reaction') THEN 'conversation_id' ELSE 'user_id' END
+$$;
+
+-- The column by which they make blocks; NULL where all rows of a key are one unit.
+CREATE OR REPLACE FUNCTION unit_seq(p_parent text) RETURNS text LANGUAGE sql IMMUTABLE AS $$
+    SELECT CASE p_parent WHEN 'event' THEN 'seq' WHEN 'reaction' THEN 'message_seq' END
+$$;
+
+-- Where the slots' data stand: every change after this is in changed_units of it.
+CREATE OR REPLACE FUNCTION slot_positions(p_slots integer[]) RETURNS TABLE (slot integer, event uuid, xid bigint)
+LANGUAGE plpgsql AS $$
+DECLARE
+    s integer;
+BEGIN
+    FOREACH s IN ARRAY p_slots LOOP
+        slot := s;
+        xid := pg_snapshot_xmin(pg_current_snapshot())::text::bigint;
+        EXECUTE format('SELECT id FROM event_s%s ORDER BY id DESC LIMIT 1', s) INTO event;
+        event := coalesce(event, '00000000-0000-0000-0000-000000000000');
+        RETURN NEXT;
+    END LOOP;
+END $$;
+
+CREATE OR REPLACE FUNCTION all_units(p_slots integer[])
+RETURNS TABLE (parent text, slot integer, key uuid, block bigint, rows bigint, hash numeric) LANGUAGE plpgsql AS $$
+DECLARE
+    s integer;
+BEGIN
+    FOREACH s IN ARRAY p_slots LOOP
+        RETURN QUERY EXECUTE (
+            SELECT string_agg(format('SELECT %1$L::text, %2$s, %3$s, %4$s / 256, count(*), sum(hashtextextended(t::text, 0)) '
+                                     'FROM %1$s_s%2$s t GROUP BY 3, 4', p, s, unit_key(p), coalesce(unit_seq(p), '0::bigint')),
+                              ' UNION ALL ')
+            FROM unnest(slot_parents()) AS p);
+    END LOOP;
+END $$;
+
+-- The units that may have changed since. Events by id; what an edit, a deletion or a reaction did to earlier ones, by their
+-- target; everything else by the transaction that wrote the row. Rows are deleted nowhere but there (append_events).
+CREATE OR REPLACE FUNCTION changed_units(p_slots integer[], p_events uuid[], p_xids bigint[])
+RETURNS TABLE (parent text, slot integer, key uuid, block bigint) LANGUAGE plpgsql AS $$
+DECLARE
+    x record;
+BEGIN
+    FOR x IN SELECT * FROM unnest(p_slots, p_events, p_xids) AS p (slot, event, xid) LOOP
+        RETURN QUERY EXECUTE format($q$
+            WITH new AS MATERIALIZED (SELECT conversation_id, seq, target_seq FROM event_s%1$s WHERE id > $1)
+            SELECT DISTINCT 'event', %1$s, conversation_id, seq / 256 FROM new
+            UNION SELECT 'event', %1$s, conversation_id, target_seq / 256 FROM new WHERE target_seq IS NOT NULL
+            UNION SELECT 'event', %1$s, e.conversation_id, e.seq / 256 FROM new JOIN event_s%1$s e
+                ON e.conversation_id = new.conversation_id AND e.target_seq = new.target_seq
+            UNION SELECT 'reaction', %1$s, conversation_id, target_seq / 256 FROM new WHERE target_seq IS NOT NULL
+        $q$, x.slot) || (
+            SELECT string_agg(format(' UNION SELECT %1$L, %2$s, %3$s, 0 FROM %1$s_s%2$s WHERE age(xmin) <= $2', p, x.slot, unit_key(p)), '')
+            FROM unnest(slot_parents()) AS p WHERE unit_seq(p) IS NULL)
+        USING x.event, age((x.xid % 4294967296)::text::xid);
+    END LOOP;
+END $$;
+
+-- Some units as they are now; one that is not there is missing from the result.
+CREATE OR REPLACE FUNCTION some_units(p_parents text[], p_slots integer[], p_keys uuid[], p_blocks bigint[])
+RETURNS TABLE (parent text, slot integer, key uuid, block bigint, rows bigint, hash numeric) LANGUAGE plpgsql AS $$
+DECLARE
+    x record;
+BEGIN
+    FOR x IN SELECT u.parent, u.slot, array_agg(u.key) AS keys, array_agg(u.block) AS blocks
+             FROM unnest(p_parents, p_slots, p_keys, p_blocks) AS u (parent, slot, key, block) GROUP BY u.parent, u.slot
+    LOOP
+        RETURN QUERY EXECUTE format(
+            CASE WHEN unit_seq(x.parent) IS NOT NULL THEN $q$
+                SELECT %1$L, %2$s, u.key, u.block, count(*), sum(hashtextextended(t::text, 0))
+                FROM unnest($1, $2) AS u (key, block) JOIN %1$s_s%2$s t
+                    ON t.conversation_id = u.key AND t.%3$s >= u.block * 256 AND t.%3$s < (u.block + 1) * 256
+                GROUP BY u.key, u.block
+            $q$ ELSE $q$
+                SELECT %1$L, %2$s, u.key, u.block, count(*), sum(hashtextextended(t::text, 0))
+                FROM unnest($1, $2) AS u (key, block) JOIN %1$s_s%2$s t ON t.slot = %2$s AND t.%3$s = u.key
+                GROUP BY u.key, u.block
+            $q$ END,
+            x.parent, x.slot, coalesce(unit_seq(x.parent), unit_key(x.parent)))
+            USING x.keys, x.blocks;
+    END LOOP;
+END $$;
+
+-- === Keys ===
+-- Those that write are called in autocommit only, each for many requests at once, and answer a row for each item in their order.
+-- Statements name the leaf: through the parent an UPDATE would plan, and lock, every partition.
+
+-- Places in the ring of a device: DEVICE_QUEUE_MAX of wire/src/limits.rs.
+CREATE OR REPLACE FUNCTION key_places() RETURNS bigint LANGUAGE sql IMMUTABLE AS 'SELECT 1000::bigint';
+
+-- Those that messages of one other user may have: DEVICE_QUEUE_OF_ONE_MAX there. Else anybody could keep everybody's from coming.
+CREATE OR REPLACE FUNCTION key_places_of_one() RETURNS bigint LANGUAGE sql IMMUTABLE AS 'SELECT 200::bigint';
+
+CREATE OR REPLACE FUNCTION key_place(p_position bigint) RETURNS smallint LANGUAGE sql IMMUTABLE AS
+    'SELECT (p_position % 1000)::smallint';
+
+-- The places of the positions after one, up to another.
+CREATE OR REPLACE FUNCTION key_places_between(p_after bigint, p_up_to bigint) RETURNS smallint[] LANGUAGE sql IMMUTABLE AS
+    'SELECT ARRAY(SELECT key_place(p) FROM generate_series(p_after + 1, p_up_to) AS p)';
+
+-- Devices as they are from now on, with more one-time keys (k_*, of the k_device-th device). What is NULL stays as it is.
+-- Outcomes: 0 done, 1 it is another device's id or was removed, 2 too many devices, 3 too many one-time keys.
+CREATE OR REPLACE FUNCTION put_key_devices(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
+    d_slot integer[], d_user uuid[], d_id uuid[], d_name text[], d_identity text[], d_signing text[], d_signature text[],
+    f_id text[], f_key text[], f_signature text[],
+    k_device bigint[], k_id text[], k_key text[], k_signature text[],
+    p_devices_max bigint, p_devices_ever_max bigint, p_keys_max bigint
+) RETURNS TABLE (outcome smallint, unclaimed integer) LANGUAGE plpgsql AS $$
+DECLARE
+    x              record;
+    old            key_device;
+    active         bigint;
+    ever           bigint;
+    new_ids        text[];
+    new_keys       text[];
+    new_signatures text[];
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
+    FOR x IN SELECT * FROM unnest(d_slot, d_user, d_id, d_name, d_identity, d_signing, d_signature, f_id, f_key, f_signature)
+                 WITH ORDINALITY AS d (slot, user_id, id, name, identity, signing, signature, f_id, f_key, f_signature, ord)
+                 ORDER BY d.ord
+    LOOP
+        unclaimed := 0;
+        EXECUTE format('SELECT * FROM key_device_s%1$s WHERE slot = %1$s AND user_id = $1 AND device_id = $2', x.slot)
+            INTO old USING x.user_id, x.id;
+        IF old.state IS NULL THEN
+            EXECUTE format('SELECT count(*) FILTER (WHERE state = 1), count(*) FROM key_device_s%1$s '
+                           'WHERE slot = %1$s AND user_id = $1', x.slot) INTO active, ever USING x.user_id;
+            outcome := CASE WHEN active >= p_devices_max OR ever >= p_devices_ever_max THEN 2 ELSE 0 END;
+        ELSE
+            outcome := CASE WHEN old.state <> 1 OR old.identity_key <> x.identity OR old.signing_key <> x.signing THEN 1
+                            ELSE 0 END;
+        END IF;
+        IF outcome = 0 THEN
+            SELECT coalesce(old.one_time_ids, '{}') || array_agg(k.id ORDER BY k.ord),
+                   coalesce(old.one_time_keys, '{}') || array_agg(k.key ORDER BY k.ord),
+                   coalesce(old.one_time_signatures, '{}') || array_agg(k.signature ORDER BY k.ord)
+                INTO new_ids, new_keys, new_signatures
+                FROM unnest(k_device, k_id, k_key, k_signature) WITH ORDINALITY AS k (device, id, key, signature, ord)
+                WHERE k.device = x.ord AND (old.state IS NULL
+                    OR k.id <> ALL (old.one_time_ids) AND k.id <> ALL (old.given_ids));
+            unclaimed := cardinality(new_ids);
+            IF unclaimed > p_keys_max AND unclaimed > coalesce(cardinality(old.one_time_ids), 0) THEN
+                outcome := 3;
+            END IF;
+        END IF;
+        IF outcome = 0 THEN
+            INSERT INTO key_device AS d (slot, user_id, device_id, state, name, identity_key, signing_key, signature,
+                                         fallback_id, fallback_key, fallback_signature, one_time_ids, one_time_keys,
+                                         one_time_signatures, given_ids, newest_position, acknowledged)
+                VALUES (x.slot, x.user_id, x.id, 1, x.name, x.identity, x.signing, x.signature, x.f_id, x.f_key,
+                        x.f_signature, new_ids, new_keys, new_signatures, '{}', 0, 0)
+                ON CONFLICT (slot, user_id, device_id) DO UPDATE SET
+                    name = coalesce(excluded.name, d.name), signature = excluded.signature,
+                    fallback_id = coalesce(excluded.fallback_id, d.fallback_id),
+                    fallback_key = coalesce(excluded.fallback_key, d.fallback_key),
+                    fallback_signature = coalesce(excluded.fallback_signature, d.fallback_signature),
+                    one_time_ids = excluded.one_time_ids, one_time_keys = excluded.one_time_keys,
+                    one_time_signatures = excluded.one_time_signatures;
+        END IF;
+        RETURN NEXT;
+    END LOOP;
+END $$;
+
+-- Devices that have no keys any more, get no messages, and do not come back.
+CREATE OR REPLACE FUNCTION remove_key_devices(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
+    d_slot integer[], d_user uuid[], d_id uuid[]
+) RETURNS TABLE (is_there boolean) LANGUAGE plpgsql AS $$
+DECLARE
+    x       record;
+    updated bigint;
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
+    FOR x IN SELECT * FROM unnest(d_slot, d_user, d_id) WITH ORDINALITY AS d (slot, user_id, id, ord) ORDER BY d.ord LOOP
+        EXECUTE format('UPDATE key_device_s%1$s SET state = 2, name = NULL, identity_key = %2$L, signing_key = %2$L, '
+                       'signature = %2$L, fallback_id = NULL, fallback_key = NULL, fallback_signature = NULL, '
+                       'one_time_ids = %3$L, one_time_keys = %3$L, one_time_signatures = %3$L, given_ids = %3$L, '
+                       'acknowledged = newest_position '
+                       'WHERE slot = %1$s AND user_id = $1 AND device_id = $2 AND state = 1', x.slot, '', '{}')
+            USING x.user_id, x.id;
+        GET DIAGNOSTICS updated = ROW_COUNT;
+        is_there := updated > 0;
+        IF is_there THEN
+            EXECUTE format('UPDATE key_message_s%1$s SET body = %2$L '
+                           'WHERE slot = %1$s AND user_id = $1 AND device_id = $2 AND body <> %2$L', x.slot, '')
+                USING x.user_id, x.id;
+        END IF;
+        RETURN NEXT;
+    END LOOP;
+END $$;
+
+-- Gives out a one-time key of each device, never to be given again. It is the fallback key where there is none, where the device is to be
+-- spared, or where its user has blocked the claimer, who does not notice. NULLs where there is neither. An id stays among those given for
+-- as long as an upload of it may be under way, which has p_remembered of them at most.
+CREATE OR REPLACE FUNCTION claim_keys_for(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
+    c_slot integer[], c_user uuid[], c_device uuid[], c_claimer uuid[], c_is_spared boolean[], p_remembered bigint
+) RETURNS TABLE (key_id text, key text, signature text, is_fallback boolean) LANGUAGE plpgsql AS $$
+DECLARE
+    x          record;
+    old        key_device;
+    is_blocked boolean;
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
+    FOR x IN SELECT * FROM unnest(c_slot, c_user, c_device, c_claimer, c_is_spared)
+                 WITH ORDINALITY AS c (slot, user_id, device_id, claimer, is_spared, ord) ORDER BY c.ord
+    LOOP
+        EXECUTE format('SELECT * FROM key_device_s%1$s '
+                       'WHERE slot = %1$s AND user_id = $1 AND device_id = $2 AND state = 1', x.slot)
+            INTO old USING x.user_id, x.device_id;
+        EXECUTE format('SELECT EXISTS (SELECT 1 FROM block_s%1$s WHERE slot = %1$s AND user_id = $1 AND other_id = $2 '
+                       'AND by_user)', x.slot) INTO is_blocked USING x.user_id, x.claimer;
+        is_fallback := x.is_spared OR is_blocked OR coalesce(cardinality(old.one_time_ids), 0) = 0;
+        IF is_fallback THEN
+            key_id := old.fallback_id; key := old.fallback_key; signature := old.fallback_signature;
+        ELSE
+            key_id := old.one_time_ids[1]; key := old.one_time_keys[1]; signature := old.one_time_signatures[1];
+            EXECUTE format('UPDATE key_device_s%1$s SET one_time_ids = one_time_ids[2:], one_time_keys = one_time_keys[2:], '
+                           'one_time_signatures = one_time_signatures[2:], given_ids = ($3 || given_ids)[1:$4] '
+                           'WHERE slot = %1$s AND user_id = $1 AND device_id = $2', x.slot)
+                USING x.user_id, x.device_id, key_id, p_remembered;
+        END IF;
+        RETURN NEXT;
+    END LOOP;
+END $$;
+
+-- Puts messages into the queues of devices. Outcomes: 0 done, 1 no such device, 2 the queue is full, or the sender's part of it. It waits where it is in the
+-- queue now: not where the user has blocked the sender.
+CREATE OR REPLACE FUNCTION send_key_messages(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
+    m_slot integer[], m_user uuid[], m_device uuid[], m_id uuid[], m_sender uuid[], m_sender_device uuid[], m_body text[],
+    m_at bigint[]
+) RETURNS TABLE (outcome smallint, waits boolean) LANGUAGE plpgsql AS $$
+DECLARE
+    x          record;
+    newest     bigint;
+    acked      bigint;
+    is_blocked boolean;
+    is_full    boolean;
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
+    FOR x IN SELECT * FROM unnest(m_slot, m_user, m_device, m_id, m_sender, m_sender_device, m_body, m_at)
+                 WITH ORDINALITY AS m (slot, user_id, device_id, id, sender, sender_device, body, at, ord) ORDER BY m.ord
+    LOOP
+        outcome := 0;
+        waits := false;
+        EXECUTE format('SELECT newest_position, acknowledged FROM key_device_s%1$s '
+                       'WHERE slot = %1$s AND user_id = $1 AND device_id = $2 AND state = 1', x.slot)
+            INTO newest, acked USING x.user_id, x.device_id;
+        IF newest IS NULL THEN
+            outcome := 1;
+            RETURN NEXT;
+            CONTINUE;
+        END IF;
+        EXECUTE format('SELECT EXISTS (SELECT 1 FROM block_s%1$s WHERE slot = %1$s AND user_id = $1 AND other_id = $2 '
+                       'AND by_user)', x.slot) INTO is_blocked USING x.user_id, x.sender;
+        IF NOT is_blocked THEN
+            EXECUTE format('SELECT EXISTS (SELECT 1 FROM key_message_s%1$s WHERE slot = %1$s AND user_id = $1 '
+                           'AND device_id = $2 AND place = ANY ($3) AND message_id = $4 AND sender_id = $5)', x.slot)
+                INTO waits USING x.user_id, x.device_id, key_places_between(acked, newest), x.id, x.sender;
+            is_full := newest - acked >= key_places();
+            IF NOT waits AND NOT is_full AND newest - acked >= key_places_of_one() AND x.sender <> x.user_id THEN
+                EXECUTE format('SELECT count(*) >= key_places_of_one() FROM key_message_s%1$s WHERE slot = %1$s AND user_id = $1 '
+                               'AND device_id = $2 AND place = ANY ($3) AND sender_id = $4', x.slot)
+                    INTO is_full USING x.user_id, x.device_id, key_places_between(acked, newest), x.sender;
+            END IF;
+            IF NOT waits AND is_full THEN
+                outcome := 2;
+            ELSIF NOT waits THEN
+                newest := newest + 1;
+                INSERT INTO key_message (slot, user_id, device_id, place, position, message_id, sender_id,
+                                         sender_device_id, body, created_at_ms)
+                    VALUES (x.slot, x.user_id, x.device_id, key_place(newest), newest, x.id, x.sender, x.sender_device,
+                            x.body, x.at)
+                    ON CONFLICT (slot, user_id, device_id, place) DO UPDATE SET
+                        position = excluded.position, message_id = excluded.message_id, sender_id = excluded.sender_id,
+                        sender_device_id = excluded.sender_device_id, body = excluded.body,
+                        created_at_ms = excluded.created_at_ms;
+                EXECUTE format('UPDATE key_device_s%1$s SET newest_position = $3 '
+                               'WHERE slot = %1$s AND user_id = $1 AND device_id = $2', x.slot)
+                    USING x.user_id, x.device_id, newest;
+                waits := true;
+            END IF;
+        END IF;
+        RETURN NEXT;
+    END LOOP;
+END $$;
+
+-- The devices have everything up to there: what waited is emptied.
+CREATE OR REPLACE FUNCTION acknowledge_key_messages(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
+    a_slot integer[], a_user uuid[], a_device uuid[], a_up_to bigint[]
+) RETURNS TABLE (is_there boolean) LANGUAGE plpgsql AS $$
+DECLARE
+    x      record;
+    newest bigint;
+    acked  bigint;
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
+    FOR x IN SELECT * FROM unnest(a_slot, a_user, a_device, a_up_to)
+                 WITH ORDINALITY AS a (slot, user_id, device_id, up_to, ord) ORDER BY a.ord
+    LOOP
+        EXECUTE format('SELECT newest_position, acknowledged FROM key_device_s%1$s '
+                       'WHERE slot = %1$s AND user_id = $1 AND device_id = $2 AND state = 1', x.slot)
+            INTO newest, acked USING x.user_id, x.device_id;
+        is_there := newest IS NOT NULL;
+        newest := least(newest, x.up_to);
+        IF is_there AND newest > acked THEN
+            EXECUTE format('UPDATE key_message_s%1$s SET body = %2$L '
+                           'WHERE slot = %1$s AND user_id = $1 AND device_id = $2 AND place = ANY ($3)', x.slot, '')
+                USING x.user_id, x.device_id, key_places_between(acked, newest);
+            EXECUTE format('UPDATE key_device_s%1$s SET acknowledged = $3 '
+                           'WHERE slot = %1$s AND user_id = $1 AND device_id = $2', x.slot)
+                USING x.user_id, x.device_id, newest;
+        END IF;
+        RETURN NEXT;
+    END LOOP;
+END $$;
+
+-- Headers of backups, and entries of the same or others, which requests (e_request) put all or none of. A row for each request, in
+-- the order of their numbers: whether there was room.
+CREATE OR REPLACE FUNCTION put_key_backups(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
+    h_slot integer[], h_user uuid[], h_body text[],
+    e_request bigint[], e_slot integer[], e_user uuid[], e_id text[], e_body text[], p_entries_max bigint
+) RETURNS TABLE (has_room boolean) LANGUAGE plpgsql AS $$
+DECLARE
+    x     record;
+    known bigint;
+    added bigint;
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
+    FOR x IN SELECT * FROM unnest(h_slot, h_user, h_body) WITH ORDINALITY AS h (slot, user_id, body, ord) ORDER BY h.ord LOOP
+        INSERT INTO key_backup (slot, user_id, entry_id, body, entries) VALUES (x.slot, x.user_id, '', x.body, 0)
+            ON CONFLICT (slot, user_id, entry_id) DO UPDATE SET body = excluded.body;
+    END LOOP;
+    FOR x IN SELECT e.slot, e.user_id, array_agg(e.id) AS ids, array_agg(e.body) AS bodies
+             FROM unnest(e_request, e_slot, e_user, e_id, e_body) AS e (request, slot, user_id, id, body)
+             GROUP BY e.request, e.slot, e.user_id ORDER BY e.request
+    LOOP
+        EXECUTE format('SELECT (SELECT entries FROM key_backup_s%1$s WHERE slot = %1$s AND user_id = $1 AND entry_id = %2$L), '
+                       'count(*) FROM unnest($2) AS i (id) WHERE NOT EXISTS (SELECT 1 FROM key_backup_s%1$s b '
+                       'WHERE b.slot = %1$s AND b.user_id = $1 AND b.entry_id = i.id)', x.slot, '')
+            INTO known, added USING x.user_id, x.ids;
+        has_room := coalesce(known, 0) + added <= p_entries_max;
+        IF has_room THEN
+            INSERT INTO key_backup (slot, user_id, entry_id, body, entries)
+                SELECT x.slot, x.user_id, e.id, e.body, 0 FROM unnest(x.ids, x.bodies) AS e (id, body)
+                ON CONFLICT (slot, user_id, entry_id) DO UPDATE SET body = excluded.body;
+            INSERT INTO key_backup AS b (slot, user_id, entry_id, body, entries) VALUES (x.slot, x.user_id, '', '', added)
+                ON CONFLICT (slot, user_id, entry_id) DO UPDATE SET entries = b.entries + excluded.entries;
+        END IF;
+        RETURN NEXT;
+    END LOOP;
+END $$;
+
+-- Empties headers of backups, and p_step of the entries after one. The last of these; NULL where there are no more.
+CREATE OR REPLACE FUNCTION empty_key_backups(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
+    b_slot integer[], b_user uuid[], b_after text[], p_step bigint
+) RETURNS TABLE (next_id text) LANGUAGE plpgsql AS $$
+DECLARE
+    x     record;
+    up_to text;
+    seen  bigint;
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
+    FOR x IN SELECT * FROM unnest(b_slot, b_user, b_after) WITH ORDINALITY AS b (slot, user_id, after, ord) ORDER BY b.ord LOOP
+        EXECUTE format('SELECT max(c.entry_id), count(*) FROM (SELECT entry_id FROM key_backup_s%1$s WHERE slot = %1$s '
+                       'AND user_id = $1 AND entry_id > $2 ORDER BY entry_id LIMIT $3) c', x.slot)
+            INTO up_to, seen USING x.user_id, x.after, p_step;
+        EXECUTE format('UPDATE key_backup_s%1$s SET body = %2$L WHERE slot = %1$s AND user_id = $1 '
+                       'AND (entry_id = %2$L OR entry_id > $2 AND entry_id <= $3) AND body <> %2$L', x.slot, '')
+            USING x.user_id, x.after, up_to;
+        next_id := CASE WHEN seen = p_step THEN up_to END;
+        RETURN NEXT;
+    END LOOP;
+END $$;
