@@ -1,26 +1,21 @@
 //! Writes what concerns keys: takes whatever queued, commits all of one kind in one round trip, and answers.
 
-use std::{
-    collections::BTreeMap,
-    mem::discriminant,
-    time::{Duration, Instant},
-};
+use std::{collections::BTreeMap, mem::discriminant, time::Instant};
 
 use tertulia_runtime::rpc::Responder;
 use tertulia_shard_map::{Epoch, Slot};
 use tertulia_wire::cluster::{Answer, KeysWrite, Refusal};
-use tokio::{sync::mpsc, time::sleep};
+use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 use super::claims::Claims;
 use crate::{
     clock,
     mailbox::MailboxHandle,
-    store::{KeyWriteRefused, KeysKept, Lane, StoreError},
+    store::{KeyWriteRefused, KeysKept, Lane, Recovery},
 };
 
 const AT_ONCE: usize = 64;
-const REOPEN_PAUSE: Duration = Duration::from_millis(500);
 
 pub(super) struct Work {
     pub slot: Slot,
@@ -89,31 +84,27 @@ impl Round {
         while !self.works.is_empty() {
             let slots: Vec<(Slot, Epoch)> = self.slots.iter().map(|(&slot, &epoch)| (slot, epoch)).collect();
             let writes: Vec<(Slot, &KeysWrite)> = self.works.iter().map(|it| (it.slot, &it.write)).collect();
-            match lane.write_keys(&slots, &writes, clock::unix_ms()).await {
+            let failure = match lane.write_keys(&slots, &writes, clock::unix_ms()).await {
                 Ok(kept) => {
-                    for (work, kept) in self.works.drain(..).zip(kept) {
-                        answer(work, kept, mailboxes);
-                    }
+                    self.works.drain(..).zip(kept).for_each(|(work, kept)| answer(work, kept, mailboxes));
+                    break;
                 }
-                Err(StoreError::SlotsFenced(fenced)) if !fenced.is_empty() => {
+                Err(failure) => failure,
+            };
+            match lane.recover(failure).await? {
+                // A claim that was committed takes other keys now, and those of the first are given to nobody.
+                Recovery::Repeat => {}
+                Recovery::Unreachable => {
+                    self.refuse_all(&Refusal::StoreUnavailable);
+                    lane.pause().await;
+                }
+                Recovery::Deposed(fenced) => {
                     self.slots.retain(|slot, _| !fenced.contains(slot));
                     for work in self.works.extract_if(.., |it| fenced.contains(&it.slot)) {
                         work.reply.refuse(Refusal::NotServing);
                     }
                 }
-                // The outcome is unknown. Doing the same again changes nothing where it was committed; but a claim takes other
-                // keys, and those of the first are given to nobody.
-                Err(StoreError::Unavailable(_) | StoreError::LaneFenced) => match lane.reopen().await {
-                    Ok(()) => {}
-                    Err(error @ StoreError::LaneFenced) => {
-                        return Err(anyhow::Error::new(error).context("a newer incarnation of this node runs"));
-                    }
-                    Err(_) => {
-                        self.refuse_all(&Refusal::StoreUnavailable);
-                        sleep(REOPEN_PAUSE).await;
-                    }
-                },
-                Err(error) => {
+                Recovery::Refused(error) => {
                     tracing::warn!(store = %lane.store_id(), error = %clock::chain(&error), "keys refused");
                     self.refuse_all(&Refusal::StoreUnavailable);
                 }

@@ -1,9 +1,6 @@
 //! Writes devices and notices: takes whatever queued, commits it in one round trip, and answers.
 
-use std::{
-    collections::{BTreeMap, HashMap, HashSet, btree_map::Entry},
-    time::Duration,
-};
+use std::collections::{BTreeMap, HashMap, HashSet, btree_map::Entry};
 
 use tertulia_runtime::rpc::Responder;
 use tertulia_shard_map::{ConversationId, DeviceId, Epoch, Slot, UserId, device_id};
@@ -11,19 +8,18 @@ use tertulia_wire::{
     cluster::{Answer, DeviceWork, Refusal, SetNotifications},
     limits::DEVICES_MAX,
 };
-use tokio::{sync::mpsc, time::sleep};
+use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 use super::{desk::Handled, driver::Told};
 use crate::{
     clock,
-    store::{DeviceState, Lane, NoticeBatch, StoreError, StoredDevice, WrittenNotice},
+    store::{DeviceState, Lane, NoticeBatch, Recovery, StoreError, StoredDevice, WrittenNotice},
 };
 
 /// What waits; beyond, clients are told `Overloaded`, and marks are noted later.
 const CHANNEL: usize = 4096;
 const AT_ONCE: usize = 512;
-const REOPEN_PAUSE: Duration = Duration::from_millis(500);
 
 pub(super) enum Work {
     Handled(Handled),
@@ -189,23 +185,15 @@ impl Round {
 
     async fn keep(&mut self, lane: &mut Lane, registered: Option<&mpsc::UnboundedSender<Told>>) -> anyhow::Result<()> {
         while !self.slots.is_empty() {
-            match lane.keep_notices(&self.batch()).await {
-                Ok(()) => break,
-                Err(StoreError::SlotsFenced(slots)) if !slots.is_empty() => {
-                    self.drop_slots(&slots.into_iter().collect(), &Refusal::NotServing);
+            let Err(failure) = lane.keep_notices(&self.batch()).await else { break };
+            match lane.recover(failure).await? {
+                Recovery::Repeat => {}
+                Recovery::Unreachable => {
+                    self.refuse(&Refusal::StoreUnavailable);
+                    lane.pause().await;
                 }
-                // The outcome is unknown; doing the same again changes nothing where it was committed.
-                Err(StoreError::Unavailable(_) | StoreError::LaneFenced) => match lane.reopen().await {
-                    Ok(()) => {}
-                    Err(error @ StoreError::LaneFenced) => {
-                        return Err(anyhow::Error::new(error).context("a newer incarnation of this node runs"));
-                    }
-                    Err(_) => {
-                        self.refuse(&Refusal::StoreUnavailable);
-                        sleep(REOPEN_PAUSE).await;
-                    }
-                },
-                Err(error) => {
+                Recovery::Deposed(slots) => self.drop_slots(&slots.into_iter().collect(), &Refusal::NotServing),
+                Recovery::Refused(error) => {
                     tracing::warn!(store = %lane.store_id(), error = %clock::chain(&error), "notices refused");
                     self.refuse(&Refusal::StoreUnavailable);
                     return Ok(());

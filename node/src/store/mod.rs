@@ -58,8 +58,8 @@ pub use history::{FoundHistory, HOT_HISTORY_STATEMENTS, OwnReaction, Sight as Re
 pub use inbox::{HOT_INBOX_STATEMENTS, HOT_LOAD_STATEMENTS, InboxKey, InboxPage, MailboxHead, StoredInboxRow};
 pub use keys::HOT_KEY_STATEMENTS;
 pub use lane::{
-    AppendBatch, DIRECT, FoldBatch, GROUP, KeyWriteRefused, KeysKept, Lane, LaneId, NewEvent, NoticeBatch,
-    WrittenConversation, WrittenKind, WrittenMember, WrittenReaction, WrittenStanding,
+    AppendBatch, DIRECT, FoldBatch, GROUP, KeyWriteRefused, KeysKept, Lane, LaneId, NewEvent, NoticeBatch, Recovery,
+    Superseded, WrittenConversation, WrittenKind, WrittenMember, WrittenReaction, WrittenStanding,
 };
 pub use log::both;
 pub use meter::{PoolUse, StoreMeter};

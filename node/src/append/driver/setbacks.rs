@@ -1,24 +1,18 @@
 //! What becomes of commands whose batch the store did not take, or of which nobody knows whether it did.
 
-use std::{sync::atomic::AtomicUsize, time::Duration};
+use std::sync::atomic::AtomicUsize;
 
 use tertulia_shard_map::Slot;
 use tertulia_wire::cluster::Refusal;
-use tokio::{
-    sync::mpsc::UnboundedReceiver,
-    time::{Instant, sleep},
-};
+use tokio::{sync::mpsc::UnboundedReceiver, time::Instant};
 use tokio_util::sync::CancellationToken;
 
 use super::{Committer, RETRIES_COME_FOR, with_nothing, without};
 use crate::{
     append::{Committed, backlog::Command, handle::Control, settle::answer_known},
     clock,
-    store::{AppendBatch, StoreError},
+    store::{AppendBatch, Recovery, StoreError},
 };
-
-const REOPEN_BACKOFF_MIN: Duration = Duration::from_millis(50);
-const REOPEN_BACKOFF_MAX: Duration = Duration::from_secs(2);
 
 impl Committer {
     pub(super) fn give_up(&self, commands: Vec<Command>) {
@@ -100,21 +94,13 @@ impl Committer {
         }
     }
 
-    /// False when asked to stop meanwhile.
+    /// After an unknown outcome. False when asked to stop meanwhile.
     pub(super) async fn reopen(&mut self, stop: &CancellationToken) -> anyhow::Result<bool> {
-        let mut backoff = REOPEN_BACKOFF_MIN;
-        loop {
-            match self.lane.reopen().await {
-                Ok(()) => return Ok(true),
-                Err(error @ StoreError::LaneFenced) => {
-                    return Err(anyhow::Error::new(error).context("a newer incarnation of this node runs"));
-                }
-                Err(_) => {}
-            }
-            tokio::select! {
-                () = stop.cancelled() => return Ok(false),
-                () = sleep(backoff) => backoff = (backoff * 2).min(REOPEN_BACKOFF_MAX),
+        while let Recovery::Unreachable = self.lane.recover(StoreError::Unavailable(None)).await? {
+            if stop.run_until_cancelled(self.lane.pause()).await.is_none() {
+                return Ok(false);
             }
         }
+        Ok(true)
     }
 }

@@ -6,17 +6,15 @@ use std::{
 };
 
 use tertulia_shard_map::{Epoch, Slot, UserId};
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::{Folder, FolderInputs};
 use crate::{
     clock,
-    store::{FoldBatch, StoreError},
+    store::{FoldBatch, Recovery},
 };
 
-const REOPEN_BACKOFF_MIN: Duration = Duration::from_millis(50);
-const REOPEN_BACKOFF_MAX: Duration = Duration::from_secs(2);
 /// A commit that takes longer, and is without a lane then, holds nothing up but itself.
 const PATIENCE: Duration = Duration::from_millis(500);
 
@@ -81,46 +79,31 @@ impl Folder {
     ) -> anyhow::Result<Committed> {
         let started = Instant::now();
         let patient_until = started + PATIENCE;
-        let mut backoff = REOPEN_BACKOFF_MIN;
-        loop {
-            match self.lane.fold(batch).await {
-                Ok(()) => {
-                    self.lane.store().meter().folded(batch.rows.len(), started.elapsed());
-                    return Ok(Committed::Yes);
-                }
-                Err(StoreError::SlotsFenced(slots)) if !slots.is_empty() => return Ok(Committed::Fenced(slots)),
-                // The outcome is unknown: fence the old connection off and do the same again, which changes nothing
-                // where it was committed.
-                Err(StoreError::Unavailable(_) | StoreError::LaneFenced) => {
-                    let reopening = self.lane.reopen();
-                    match inputs.give_back_during(reopening, patient_until, &mut self.broken).await {
-                        Ok(()) => match self.find_loss(batch).await {
-                            None => continue,
-                            Some((slot, epoch)) => {
-                                self.losses.found(slot, epoch);
-                                return Ok(Committed::Fenced(batch.slots.iter().map(|(slot, _)| *slot).collect()));
-                            }
-                        },
-                        Err(error @ StoreError::LaneFenced) => {
-                            return Err(anyhow::Error::new(error).context("a newer incarnation of this node runs"));
-                        }
-                        Err(_) => {}
+        while let Err(failure) = self.lane.fold(batch).await {
+            match inputs.give_back_during(self.lane.recover(failure), patient_until, &mut self.broken).await? {
+                Recovery::Repeat => {
+                    if let Some((slot, epoch)) = self.find_loss(batch).await {
+                        self.losses.found(slot, epoch);
+                        return Ok(Committed::Fenced(batch.slots.iter().map(|(slot, _)| *slot).collect()));
                     }
                 }
-                Err(error) => {
+                Recovery::Unreachable => {
+                    let pause = inputs.give_back_during(self.lane.pause(), patient_until, &mut self.broken);
+                    if stop.run_until_cancelled(pause).await.is_none() {
+                        return Ok(Committed::Refused);
+                    }
+                }
+                Recovery::Deposed(slots) => return Ok(Committed::Fenced(slots)),
+                Recovery::Refused(error) => {
                     tracing::warn!(store = %self.lane.store_id(), error = %clock::chain(&error), rows = batch.rows.len(), "fold refused");
                     return Ok(Committed::Refused);
                 }
             }
-            tokio::select! {
-                () = stop.cancelled() => return Ok(Committed::Refused),
-                () = inputs.give_back_during(sleep(backoff), patient_until, &mut self.broken) => backoff = (backoff * 2).min(REOPEN_BACKOFF_MAX),
-            }
         }
+        self.lane.store().meter().folded(batch.rows.len(), started.elapsed());
+        Ok(Committed::Yes)
     }
-}
 
-impl Folder {
     /// Another machine may have the store now, and lack rows that were committed: what the batch makes of them is not to be written there.
     async fn find_loss(&mut self, batch: &FoldBatch) -> Option<(Slot, Epoch)> {
         let mailboxes: BTreeSet<(Slot, UserId)> = batch.rows.iter().map(|(slot, user, _)| (*slot, *user)).collect();

@@ -5,8 +5,12 @@ mod append;
 mod fold;
 mod keys;
 mod notices;
+mod recovery;
 
-use std::{collections::HashMap, time::Instant};
+use std::{
+    collections::HashMap,
+    time::{Duration, Instant},
+};
 
 use tertulia_runtime::telemetry::{Recurring, Trouble};
 use tertulia_shard_map::{Epoch, Slot, StoreId};
@@ -20,6 +24,7 @@ pub use append::{
 pub use fold::FoldBatch;
 pub use keys::{KeyWriteRefused, KeysKept};
 pub use notices::NoticeBatch;
+pub use recovery::{Recovery, Superseded};
 
 use crate::clock;
 
@@ -62,6 +67,8 @@ pub struct Lane {
     token: i64,
     open: Option<Open>,
     unreached: Recurring,
+    /// Before the next attempt to reach the store.
+    pause: Duration,
 }
 
 struct Open {
@@ -76,7 +83,7 @@ struct Open {
 
 impl Lane {
     pub fn new(store: Store, id: LaneId) -> Self {
-        Self { store, id, token: 0, open: None, unreached: Recurring::default() }
+        Self { store, id, token: 0, open: None, unreached: Recurring::default(), pause: recovery::PAUSE_MIN }
     }
 
     pub fn store(&self) -> &Store {

@@ -1,0 +1,56 @@
+//! What every writer does after a write has failed.
+//!
+//! Where the outcome is unknown, nothing else may commit before that is settled: the lane is opened anew, which fences the old
+//! connection off, and the very same write is tried again.
+
+use std::time::Duration;
+
+use tertulia_shard_map::Slot;
+use tokio::time::{Sleep, sleep};
+
+use super::{Lane, StoreError};
+
+pub(super) const PAUSE_MIN: Duration = Duration::from_millis(50);
+const PAUSE_MAX: Duration = Duration::from_secs(2);
+
+/// How a writer goes on.
+#[derive(Debug)]
+pub enum Recovery {
+    /// The write may be committed or not, and the lane is open again: repeat it.
+    Repeat,
+    /// The same, but the store does not answer: repeat it after a [`pause`](Lane::pause).
+    Unreachable,
+    /// Nothing was written, because these slots belong to another owner or epoch.
+    Deposed(Vec<Slot>),
+    /// Nothing was written.
+    Refused(StoreError),
+}
+
+/// This process must end.
+#[derive(Debug, thiserror::Error)]
+#[error("a newer incarnation of this node runs")]
+pub struct Superseded;
+
+impl Lane {
+    pub async fn recover(&mut self, failure: StoreError) -> Result<Recovery, Superseded> {
+        match failure {
+            StoreError::SlotsFenced(slots) if !slots.is_empty() => Ok(Recovery::Deposed(slots)),
+            StoreError::Unavailable(_) | StoreError::LaneFenced => match self.reopen().await {
+                Ok(()) => {
+                    self.pause = PAUSE_MIN;
+                    Ok(Recovery::Repeat)
+                }
+                Err(StoreError::LaneFenced) => Err(Superseded),
+                Err(_) => Ok(Recovery::Unreachable),
+            },
+            refusal => Ok(Recovery::Refused(refusal)),
+        }
+    }
+
+    /// Twice as long each time, until the store is reached again.
+    pub fn pause(&mut self) -> Sleep {
+        let pause = self.pause;
+        self.pause = (pause * 2).min(PAUSE_MAX);
+        sleep(pause)
+    }
+}
