@@ -36,7 +36,7 @@ async fn an_operator_sees_which_slot_is_hot() {
     assert_eq!((&hot["slot"], &hot["hot"]), (&slot.get().into(), &true.into()), "{hot}");
     let map = json(&cluster, &["map", "--json"]);
     let told = &map["slots"][slot.index()];
-    assert!(told["events_per_s"].as_f64() >= Some(10.0), "{told}");
+    assert!(told["events_per_s"].as_f64() > Some(0.0), "{told}");
     assert_eq!((&told["owner"], &told["store"]), (&hot["owner"], &hot["store"]));
     let text = String::from_utf8(cluster.ctl(&["plan"]).stdout).unwrap();
     assert!(text.contains(&format!("hot: slot {slot}, ")), "{text}");

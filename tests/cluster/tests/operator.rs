@@ -188,7 +188,7 @@ async fn an_address_that_is_in_use_is_a_failure_and_no_wrong_configuration() {
 
 async fn bench(cluster: &Cluster, arguments: &[&str]) -> Value {
     let mut command = Command::new(tertulia_test_support::binary("tertulia-bench"));
-    command.arg("--data").arg(cluster.folder()).args(["--json", "-", "--seconds", "1"]).args(arguments);
+    command.arg("--data").arg(cluster.folder()).args(["--json", "-"]).args(arguments);
     for number in 1..=2 {
         command.args(["--router", &cluster.address(Member::Router(number)).to_string()]);
         command.args(["--store", &cluster.dsn(number)]);
@@ -197,14 +197,25 @@ async fn bench(cluster: &Cluster, arguments: &[&str]) -> Value {
     serde_json::from_str(&stdout(&output)).unwrap_or_else(|_| panic!("{}", String::from_utf8_lossy(&output.stderr)))
 }
 
+/// A run in which `counted` is above twenty. How long that takes is up to the machine.
+async fn bench_of_some(cluster: &Cluster, counted: &str, arguments: &[&str]) -> Value {
+    for seconds in ["1", "4", "16"] {
+        let report = bench(cluster, &[arguments, &["--seconds", seconds]].concat()).await;
+        assert_eq!(report["errors"], 0, "{report}");
+        if report[counted].as_u64() > Some(20) {
+            return report;
+        }
+    }
+    panic!("{arguments:?}: `{counted}` stays low")
+}
+
 #[tokio::test]
 async fn a_short_run_of_the_bench_finds_nothing_lost_and_reports_every_key() {
     let cluster = Cluster::builder().patient().start().await;
     cluster.write_pid_files();
     for arguments in [&["--pairs", "4"][..], &["--pairs", "4", "--rate", "40", "--format", "msgpack", "--bytes", "300"]]
     {
-        let report = bench(&cluster, arguments).await;
-        assert!(report["sent"].as_u64() > Some(20), "{report}");
+        let report = bench_of_some(&cluster, "sent", arguments).await;
         for key in ["acked", "delivered"] {
             assert_eq!(report[key], report["sent"], "{report}");
         }
@@ -222,7 +233,7 @@ async fn a_short_run_of_the_bench_finds_nothing_lost_and_reports_every_key() {
         let kinds = BTreeSet::from(["router", "node", "server", "postgres", "redis", "bench"]);
         assert_eq!(keys(&report["cpu_us_per_message"]), kinds);
     }
-    let idle = bench(&cluster, &["--idle", "40"]).await;
+    let idle = bench(&cluster, &["--idle", "40", "--seconds", "1"]).await;
     assert_eq!((&idle["opened"], &idle["still_connected"], &idle["errors"]), (&40.into(), &40.into(), &0.into()));
     assert!(idle["router_kb_per_session"].is_f64() && idle["node_kb_per_session"].is_f64());
     cluster.assert_no_errors();
@@ -232,19 +243,15 @@ async fn a_short_run_of_the_bench_finds_nothing_lost_and_reports_every_key() {
 async fn the_bench_has_groups_old_conversations_and_sessions_that_come_back() {
     let cluster = Cluster::builder().patient().start().await;
     cluster.write_pid_files();
-    let group = bench(&cluster, &["--pairs", "2", "--members", "1500"]).await;
-    assert!(group["sent"].as_u64() > Some(4), "{group}");
-    assert_eq!((&group["acked"], &group["errors"]), (&group["sent"], &0.into()), "{group}");
+    let group = bench_of_some(&cluster, "sent", &["--pairs", "2", "--members", "1500"]).await;
+    assert_eq!(group["acked"], group["sent"], "{group}");
 
-    let reads = bench(&cluster, &["--reads", "120", "--old", "6", "--pairs", "3"]).await;
-    assert!(reads["reads"].as_u64() > Some(10), "{reads}");
-    assert_eq!(reads["errors"], 0, "{reads}");
-    let syncs = bench(&cluster, &["--reads", "2", "--read", "mailbox", "--old", "3", "--pairs", "3"]).await;
-    assert!(syncs["reads"].as_u64() > Some(10), "{syncs}");
+    bench_of_some(&cluster, "reads", &["--reads", "120", "--old", "6", "--pairs", "3"]).await;
+    bench_of_some(&cluster, "reads", &["--reads", "2", "--read", "mailbox", "--old", "3", "--pairs", "3"]).await;
     let verified = cluster.ctl(&["verify"]);
     assert!(verified.status.success(), "as the cluster would have written them: {}", stdout(&verified));
 
-    let back = ["--idle", "41", "--all-routers", "--back", "--rate", "20", "--pairs", "4"];
+    let back = ["--idle", "41", "--seconds", "1", "--all-routers", "--back", "--rate", "20", "--pairs", "4"];
     let idle = bench(&cluster, &back).await;
     assert_eq!((&idle["still_connected"], &idle["errors"]), (&41.into(), &0.into()), "{idle}");
     assert!(idle["returned"]["seconds"].as_f64() > Some(0.0), "{idle}");
