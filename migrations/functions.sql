@@ -2,7 +2,7 @@
 -- and tables in a new migration. The functions in earlier migrations are history.
 --
 -- Nodes of the release before go on calling what they know. So a function whose parameters change gets a new name, and the old one stays in
--- the store, untouched, until a migration of the next release drops it. Only they call these: claim_keys.
+-- the store, untouched, until a migration of the next release drops it. Only they call these: append_events, fold_inbox, claim_keys.
 
 -- === Partitions ===
 
@@ -113,7 +113,7 @@ END $$;
 
 -- The fence of every write. First the lane, FOR SHARE: from here to the commit no epoch of this owner's slots can change.
 -- Then the epochs, in a statement of its own, so with a snapshot taken after the lock was granted.
--- SQLSTATEs: TT001 the lane was re-opened by another; TT002 (raised by append_events) a duplicate or a stale seq;
+-- SQLSTATEs: TT001 the lane was re-opened by another; TT002 (raised by commit_events) a duplicate or a stale seq;
 -- TT003 slots that are not, or no longer, this owner's, listed in DETAIL.
 CREATE OR REPLACE FUNCTION check_fence(
     p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[]
@@ -157,7 +157,7 @@ END $$;
 -- earlier messages, members' standings, and cursors that moved. At most one row of each conversation, member and standing.
 -- The caller assigned ids and seqs from its memory; where that was stale, or an event is a duplicate, a unique index
 -- stops it and the whole batch is refused with TT002: the caller then looks closer. Call it in autocommit only.
-CREATE OR REPLACE FUNCTION append_events(
+CREATE OR REPLACE FUNCTION commit_events(
     p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
     c_slot integer[], c_id uuid[], c_kind smallint[], c_lo uuid[], c_hi uuid[], c_name text[], c_members bigint[],
     c_large boolean[], c_by uuid[], c_at bigint[],
@@ -167,7 +167,8 @@ CREATE OR REPLACE FUNCTION append_events(
     r_slot integer[], r_conversation uuid[], r_message_seq bigint[], r_user uuid[], r_emoji text[], r_add boolean[],
     s_slot integer[], s_conversation uuid[], s_user uuid[], s_id uuid[], s_delivered bigint[], s_read bigint[],
     s_read_message_no bigint[], s_blocks boolean[],
-    k_slot integer[], k_consumer text[], k_event uuid[]
+    k_slot integer[], k_consumer text[], k_event uuid[],
+    c_settings bytea[]
 ) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
     inserted bigint;
@@ -175,11 +176,11 @@ DECLARE
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
     IF cardinality(c_slot) > 0 THEN
-        INSERT INTO conversation (slot, id, kind, direct_lo, direct_hi, name, members, large, created_by, created_at_ms)
-            SELECT * FROM unnest(c_slot, c_id, c_kind, c_lo, c_hi, c_name, c_members, c_large, c_by, c_at)
+        INSERT INTO conversation (slot, id, kind, direct_lo, direct_hi, name, members, large, created_by, created_at_ms, settings)
+            SELECT * FROM unnest(c_slot, c_id, c_kind, c_lo, c_hi, c_name, c_members, c_large, c_by, c_at, c_settings)
             ON CONFLICT (slot, id) DO UPDATE SET
                 name = excluded.name, members = excluded.members, large = excluded.large,
-                created_by = excluded.created_by, created_at_ms = excluded.created_at_ms;
+                created_by = excluded.created_by, created_at_ms = excluded.created_at_ms, settings = excluded.settings;
     END IF;
     IF cardinality(m_slot) > 0 THEN
         INSERT INTO member (slot, conversation_id, user_id, role, joined_seq, left_seq)
@@ -255,7 +256,7 @@ BEGIN
 END $$;
 
 -- One commit of the mailbox path: folded inbox rows, mirrored blocks, and profiles.
-CREATE OR REPLACE FUNCTION fold_inbox(
+CREATE OR REPLACE FUNCTION commit_mailboxes(
     p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
     i_slot integer[], i_user uuid[], i_conversation uuid[], i_peer uuid[], i_name text[], i_large boolean[],
     i_joined bigint[], i_left bigint[], i_last_event uuid[], i_last_seq bigint[], i_last_message_no bigint[],
@@ -263,23 +264,25 @@ CREATE OR REPLACE FUNCTION fold_inbox(
     i_rev bigint[],
     b_slot integer[], b_user uuid[], b_other uuid[], b_by_user boolean[], b_by_other boolean[],
     u_slot integer[], u_id uuid[], u_name text[], u_own_name boolean[], u_avatar text[], u_shares boolean[],
-    u_disabled boolean[]
+    u_disabled boolean[],
+    i_fields bytea[], u_fields bytea[]
 ) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
     IF cardinality(i_slot) > 0 THEN
         INSERT INTO inbox (slot, user_id, conversation_id, peer_id, name, large, joined_seq, left_seq, last_event_id, last_seq,
-                           last_message_no, last_at_ms, read_seq, read_message_no, others_delivered_seq, others_read_seq, rev)
+                           last_message_no, last_at_ms, read_seq, read_message_no, others_delivered_seq, others_read_seq, rev,
+                           fields)
             SELECT * FROM unnest(i_slot, i_user, i_conversation, i_peer, i_name, i_large, i_joined, i_left, i_last_event,
                                  i_last_seq, i_last_message_no, i_last_at, i_read_seq, i_read_message_no,
-                                 i_others_delivered, i_others_read, i_rev)
+                                 i_others_delivered, i_others_read, i_rev, i_fields)
             ON CONFLICT (slot, user_id, conversation_id) DO UPDATE SET
                 name = excluded.name, large = excluded.large, joined_seq = excluded.joined_seq,
                 left_seq = excluded.left_seq, last_event_id = excluded.last_event_id, last_seq = excluded.last_seq,
                 last_message_no = excluded.last_message_no, last_at_ms = excluded.last_at_ms,
                 read_seq = excluded.read_seq, read_message_no = excluded.read_message_no,
                 others_delivered_seq = excluded.others_delivered_seq, others_read_seq = excluded.others_read_seq,
-                rev = excluded.rev;
+                rev = excluded.rev, fields = excluded.fields;
     END IF;
     IF cardinality(b_slot) > 0 THEN
         INSERT INTO block (slot, user_id, other_id, by_user, by_other)
@@ -287,11 +290,11 @@ BEGIN
             ON CONFLICT (slot, user_id, other_id) DO UPDATE SET by_user = excluded.by_user, by_other = excluded.by_other;
     END IF;
     IF cardinality(u_slot) > 0 THEN
-        INSERT INTO profile (slot, user_id, name, own_name, avatar_url, shares_presence, disabled)
-            SELECT * FROM unnest(u_slot, u_id, u_name, u_own_name, u_avatar, u_shares, u_disabled)
+        INSERT INTO profile (slot, user_id, name, own_name, avatar_url, shares_presence, disabled, fields)
+            SELECT * FROM unnest(u_slot, u_id, u_name, u_own_name, u_avatar, u_shares, u_disabled, u_fields)
             ON CONFLICT (slot, user_id) DO UPDATE SET
                 name = excluded.name, own_name = excluded.own_name, avatar_url = excluded.avatar_url,
-                shares_presence = excluded.shares_presence, disabled = excluded.disabled;
+                shares_presence = excluded.shares_presence, disabled = excluded.disabled, fields = excluded.fields;
     END IF;
 END $$;
 
@@ -467,7 +470,7 @@ BEGIN
 END $$;
 
 -- The units that may have changed since. Events by id; what an edit, a deletion or a reaction did to earlier ones, by their
--- target; everything else by the transaction that wrote the row. Rows are deleted nowhere but there (append_events).
+-- target; everything else by the transaction that wrote the row. Rows are deleted nowhere but there (commit_events).
 CREATE OR REPLACE FUNCTION changed_units(p_slots integer[], p_events uuid[], p_xids bigint[])
 RETURNS TABLE (parent text, slot integer, key uuid, block bigint) LANGUAGE plpgsql AS $$
 DECLARE

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use tertulia_shard_map::{EventId, UserId};
 use tertulia_wire::{
-    EventKind,
+    EventKind, MessageBody,
     cluster::{DeliverEntry, Membership, Recipient},
     decode_message,
 };
@@ -49,15 +49,22 @@ impl LogEntry {
     }
 }
 
-/// Whom an event mentions, each once, members or not.
-pub fn mentions(kind: EventKind, body: &[u8]) -> Vec<UserId> {
+/// Whom a message mentions.
+#[derive(Default)]
+pub struct Mentions {
+    /// Each once, members or not.
+    pub users: Vec<UserId>,
+    pub all: bool,
+}
+
+pub fn mentions(kind: EventKind, body: &[u8]) -> Mentions {
     if kind != EventKind::Message {
-        return Vec::new();
+        return Mentions::default();
     }
-    let mut users = decode_message(body).map(|body| body.mentions).unwrap_or_default();
+    let MessageBody { mentions: mut users, mentions_all: all, .. } = decode_message(body).unwrap_or_default();
     users.sort_unstable();
     users.dedup();
-    users
+    Mentions { users, all }
 }
 
 /// Recipients whose membership the entry does not change.

@@ -78,6 +78,7 @@ impl Owner {
                 members: 2,
                 created_by: ANA,
                 created_at_ms: 1,
+                settings: Default::default(),
             }],
             members: [ANA, BEA].map(member).into(),
             events: seqs.into_iter().map(event).collect(),
@@ -113,6 +114,22 @@ async fn events_in(cluster: &Cluster) -> i64 {
 }
 
 /// In a cluster of many slots they are in groups: to attach one, Postgres reads the bounds of all that its parent has.
+#[tokio::test]
+async fn other_functions_are_replaced_unless_the_store_is_of_a_later_release() {
+    let cluster = Cluster::builder().start_servers().await;
+    let store = Owner::take(&cluster, writer(1, 1), 1).await.store;
+    let sql = cluster.sql(1).await;
+    let are_replaced = async || -> bool {
+        sql.batch_execute("DROP FUNCTION commit_events; COMMENT ON FUNCTION slot_parents IS 'other'").await.unwrap();
+        store.prepare(stamp()).await.unwrap();
+        sql.query_one("SELECT to_regproc('commit_events') IS NOT NULL", &[]).await.unwrap().get(0)
+    };
+    assert!(are_replaced().await);
+    let later = "INSERT INTO tertulia_schema_history SELECT 99, name, applied_on, checksum FROM tertulia_schema_history LIMIT 1";
+    sql.batch_execute(later).await.unwrap();
+    assert!(!are_replaced().await);
+}
+
 #[tokio::test]
 async fn partitions_of_many_slots_are_in_groups_and_those_that_are_there_stay() {
     let cluster = Cluster::builder().start_servers().await;

@@ -106,6 +106,7 @@ impl Owner {
             members: 1,
             created_by: ANA,
             created_at_ms: 1,
+            settings: Default::default(),
         };
         let mut batch = AppendBatch {
             slots: vec![(SLOT, EPOCH)],
@@ -276,7 +277,14 @@ impl Drop for Owner {
 }
 
 fn profile(user: UserId, name: &str, disabled: bool) -> ProfileRecord {
-    ProfileRecord { user, name: Some(name.to_owned()), avatar_url: None, shares_presence: true, disabled }
+    ProfileRecord {
+        user,
+        name: Some(name.to_owned()),
+        avatar_url: None,
+        shares_presence: true,
+        disabled,
+        fields: Default::default(),
+    }
 }
 
 fn latest(reader: Reader) -> HistoryRead {

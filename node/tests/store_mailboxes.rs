@@ -61,6 +61,7 @@ fn direct_row(peer: UserId, last_seq: u64, last_at_ms: i64) -> InboxRow {
         read_message_no: MessageNo::new(1),
         others_delivered_seq: Seq::new(3),
         others_read_seq: Seq::new(2),
+        fields: Default::default(),
     }
 }
 
@@ -207,6 +208,7 @@ fn profile(shares_presence: bool, name_from: NameFrom) -> StoredProfile {
         avatar_url: Some("https://example.org/ana.png".into()),
         shares_presence,
         disabled: true,
+        fields: Default::default(),
     };
     StoredProfile { record, name_from }
 }

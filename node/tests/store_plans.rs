@@ -2,7 +2,7 @@
 
 use tertulia_node::store::{
     HOT_CONVERSATION_STATEMENTS, HOT_DUPLICATE_STATEMENTS, HOT_HISTORY_STATEMENTS, HOT_INBOX_STATEMENTS,
-    HOT_KEY_STATEMENTS, HOT_LOAD_STATEMENTS, HOT_NOTICE_STATEMENTS, PLANNING, of_slot,
+    HOT_KEY_STATEMENTS, HOT_LOAD_STATEMENTS, HOT_NOTICE_STATEMENTS, HOT_THREAD_STATEMENTS, PLANNING, of_slot,
 };
 use tertulia_test_support::Cluster;
 use tokio_postgres::Client;
@@ -25,6 +25,8 @@ async fn check(sql: &Client, name: &str, explain: &str) {
     assert!(!scans.is_empty(), "{name}: {plan:#?}");
     for scan in scans {
         assert!(scan.contains("Index") && scan.contains("_s5"), "{name}: {scan}");
+        // Replies are found by their first message, not by a walk through the log.
+        assert!(!scan.contains("event_s5 y") || scan.contains("event_s5_target"), "{name}: {scan}");
     }
 }
 
@@ -37,12 +39,20 @@ async fn whatever_is_asked_of_a_slot() {
     for (name, value) in PLANNING {
         sql.batch_execute(&format!("SET {name} = {value}")).await.expect("a setting");
     }
-    let reads = [&HOT_HISTORY_STATEMENTS[..], &HOT_INBOX_STATEMENTS, &HOT_NOTICE_STATEMENTS, &HOT_KEY_STATEMENTS];
+    let reads = [
+        &HOT_HISTORY_STATEMENTS[..],
+        &HOT_INBOX_STATEMENTS,
+        &HOT_NOTICE_STATEMENTS,
+        &HOT_KEY_STATEMENTS,
+        &HOT_THREAD_STATEMENTS,
+    ];
     let loads = [&HOT_CONVERSATION_STATEMENTS[..], &HOT_DUPLICATE_STATEMENTS, &HOT_LOAD_STATEMENTS];
     for (name, statement) in [reads.concat(), loads.concat()].concat() {
         let rest: &[&str] = match name {
             "history after" | "history before" => &[ID, ID, "0", "7", "50"],
             "history batch" => &[IDS, ID, "0", "'{7}'", "50", "1000"],
+            "thread" => &[ID, ID, "0", "7", "50", ID],
+            "threads" => &[ID, ID, "0", "'{1}'", "'{2}'", "0", "100", "50"],
             "sync" => &[ID, "1", "10"],
             "inbox from the top" => &[ID, "10"],
             "inbox below" => &[ID, "1", ID, "10"],

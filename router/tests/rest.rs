@@ -45,6 +45,7 @@ fn row(number: u128, last_at_ms: i64) -> InboxRow {
         read_message_no: MessageNo::new(7),
         others_delivered_seq: seq,
         others_read_seq: seq,
+        fields: Default::default(),
     }
 }
 

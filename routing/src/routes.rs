@@ -11,8 +11,11 @@ use tertulia_runtime::{
     rpc::{CallOptions, Client},
     telemetry::{Recurring, Trouble},
 };
-use tertulia_shard_map::{ConversationId, Epoch, MapVersion, NodeId, ShardMap, Slot, SlotCount, UserId};
-use tertulia_wire::{Trace, cluster::Call};
+use tertulia_shard_map::{ConversationId, Epoch, Level, MapVersion, NodeId, ShardMap, Slot, SlotCount, UserId};
+use tertulia_wire::{
+    Trace,
+    cluster::{Call, Refusal},
+};
 use tokio::{
     sync::watch,
     time::{Instant, sleep, timeout_at},
@@ -147,6 +150,10 @@ impl Routes {
         Some(by_slot)
     }
 
+    pub fn level(&self) -> Level {
+        self.table.load().map.as_ref().map_or(Level::ZERO, |map| map.level())
+    }
+
     pub fn version(&self) -> MapVersion {
         self.table.load().map.as_ref().map_or(MapVersion::ZERO, |map| map.version())
     }
@@ -223,12 +230,18 @@ impl Routes {
             Ok(target) => target,
             Err(reason) => return (Verdict::Hold { reason, newer: None }, None),
         };
+        let call = call(target.slot);
+        let level = call.level();
+        if level > Level::ZERO && level > self.level() {
+            let why = format!("this needs a cluster of level {level}: its upgrade is not complete");
+            return (Verdict::Refused(Refusal::NotAllowed(why)), None);
+        }
         let left = deadline.saturating_duration_since(Instant::now());
         let options = CallOptions::within(left).traced(trace);
         let verdict = tokio::select! {
             // The call first: callers rely on the order in which it is polled.
             biased;
-            outcome = target.client.call(call(target.slot), options) => judge(outcome, target.attachment.epoch),
+            outcome = target.client.call(call, options) => judge(outcome, target.attachment.epoch),
             () = self.moves(key, Some(target.attachment)) => Verdict::Hold { reason: HoldReason::Moved, newer: None },
         };
         self.tell(&verdict, target.attachment.node);

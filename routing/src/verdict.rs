@@ -143,7 +143,14 @@ mod tests {
     fn an_attachment_to_a_deposed_owner_is_none() {
         let attached = |epoch| {
             let user = UserId::from_u128(1);
-            let profile = ProfileRecord { user, name: None, avatar_url: None, shares_presence: true, disabled: false };
+            let profile = ProfileRecord {
+                user,
+                name: None,
+                avatar_url: None,
+                shares_presence: true,
+                disabled: false,
+                fields: Default::default(),
+            };
             let (rev, in_large_group) = (Rev::ZERO, false);
             judge(Ok(Answer::Attach(Attached { rev, in_large_group, profile, epoch })), EPOCH)
         };

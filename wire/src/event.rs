@@ -3,7 +3,13 @@
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
+use tertulia_shard_map::{ConversationId, EventId, Level, MessageNo, Seq, UserId};
+
+use crate::{
+    Custom, Open,
+    client::{ConversationSettings, ForwardedFrom, Replies},
+    cluster::OPEN_FIELDS,
+};
 
 /// What an event is. Its number is stored and sent, and never changes its meaning.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -26,6 +32,8 @@ pub enum EventKind {
     Left,
     /// Body: a [`GroupBody`] with the member and the new role.
     RoleChanged,
+    /// A conversation's own fields changed. Body: a [`GroupBody`] with its settings as they are now. Since level 2.
+    Updated,
     /// Of a later release. It has its place in the log, and is stored, delivered and shown as it came.
     Later(LaterKind),
 }
@@ -36,7 +44,7 @@ pub struct LaterKind(u8);
 
 impl EventKind {
     /// Those that this release knows. The first has number 1, and so on.
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 10] = [
         Self::Message,
         Self::Edit,
         Self::Delete,
@@ -46,7 +54,16 @@ impl EventKind {
         Self::Joined,
         Self::Left,
         Self::RoleChanged,
+        Self::Updated,
     ];
+
+    /// Whether no direct conversation has it.
+    pub const fn is_of_groups(self) -> bool {
+        match self {
+            Self::Created | Self::Renamed | Self::Joined | Self::Left | Self::RoleChanged => true,
+            Self::Message | Self::Edit | Self::Delete | Self::Reaction | Self::Updated | Self::Later(_) => false,
+        }
+    }
 
     /// Whether it advances `message_no`, and so `unread`.
     pub const fn counts_as_message(self) -> bool {
@@ -66,6 +83,7 @@ impl From<EventKind> for u8 {
             EventKind::Joined => 7,
             EventKind::Left => 8,
             EventKind::RoleChanged => 9,
+            EventKind::Updated => 10,
             EventKind::Later(LaterKind(number)) => number,
         }
     }
@@ -123,7 +141,7 @@ pub struct EventRecord {
     pub temp_id: String,
     /// As its kind says; empty where the content was deleted.
     pub body: Bytes,
-    /// The message that an edit, a deletion or a reaction is about.
+    /// The message that an edit, a deletion or a reaction is about; of a reply in a thread, the first message of that.
     pub target: Option<Target>,
     /// What later events made of a message, at the time of the read. `None` where nothing happened, and in live events.
     pub since: Option<Box<Since>>,
@@ -143,6 +161,9 @@ pub struct Since {
     pub deleted_at_ms: Option<i64>,
     /// In order of the emoji.
     pub reactions: Vec<ReactionCount>,
+    /// Of the first message of a thread. Since level 2.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replies: Option<Replies>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -167,6 +188,29 @@ pub struct MessageBody {
     /// Users whom the sender wants to be told.
     #[serde(rename = "m", default, skip_serializing_if = "Vec::is_empty")]
     pub mentions: Vec<UserId>,
+    #[serde(rename = "l", default, skip_serializing_if = "std::ops::Not::not")]
+    pub mentions_all: bool,
+    #[serde(rename = "f", default, skip_serializing_if = "Option::is_none")]
+    pub forwarded_from: Option<ForwardedFrom>,
+    #[serde(rename = "x", default, skip_serializing_if = "Option::is_none")]
+    pub custom: Option<Custom>,
+}
+
+impl MessageBody {
+    /// The lowest level at which routers show all of it.
+    pub const fn level(&self) -> Level {
+        let Self {
+            content: _,
+            encrypted: _,
+            reply_to: _,
+            attachments: _,
+            mentions: _,
+            mentions_all,
+            forwarded_from,
+            custom,
+        } = self;
+        if *mentions_all || forwarded_from.is_some() || custom.is_some() { OPEN_FIELDS } else { Level::ZERO }
+    }
 }
 
 /// What is known of a file beside the message; the bytes are elsewhere.
@@ -187,6 +231,9 @@ pub struct Attachment {
     pub height: Option<u32>,
     #[serde(rename = "d", default, skip_serializing_if = "Option::is_none")]
     pub duration_ms: Option<u64>,
+    /// Of a forwarded file, which may be another user's: the receipt that a router has checked.
+    #[serde(rename = "r", default, skip_serializing_if = "Option::is_none")]
+    pub receipt: Option<String>,
 }
 
 /// A reaction, or the end of one.
@@ -206,7 +253,7 @@ pub enum ReactionChange {
     Remove,
 }
 
-/// A change of a group: of its name, or of some members.
+/// A change of a group: of its name, of some members, or of its settings.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GroupBody {
     #[serde(rename = "n", default, skip_serializing_if = "Option::is_none")]
@@ -216,6 +263,14 @@ pub struct GroupBody {
     /// With this event the group has become larger than `fanout_limit`, for good.
     #[serde(rename = "l", default, skip_serializing_if = "std::ops::Not::not")]
     pub became_large: bool,
+    /// Of an update: all of them, and the names of those that it changed.
+    #[serde(rename = "s", default, skip_serializing_if = "Open::is_empty")]
+    pub settings: Open<ConversationSettings>,
+    #[serde(rename = "c", default, skip_serializing_if = "Vec::is_empty")]
+    pub changed: Vec<String>,
+    /// For those who join: the newest update before.
+    #[serde(rename = "q", default, skip_serializing_if = "Option::is_none")]
+    pub settings_seq: Option<Seq>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -256,14 +311,14 @@ pub enum BodyError {
 /// First byte of a stored body; the rest is a MessagePack map with the one-letter keys of the body's type.
 const FORMAT: u8 = 1;
 
-fn encode<T: Serialize>(body: &T, bytes_expected: usize) -> Bytes {
+pub(crate) fn encode<T: Serialize>(body: &T, bytes_expected: usize) -> Bytes {
     let mut bytes = Vec::with_capacity(bytes_expected);
     bytes.push(FORMAT);
     rmp_serde::encode::write_named(&mut bytes, body).expect("plain fields always encode into memory");
     bytes.into()
 }
 
-fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, BodyError> {
+pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, BodyError> {
     match bytes.split_first() {
         None => Err(BodyError::Empty),
         Some((&FORMAT, rest)) => Ok(rmp_serde::from_slice(rest)?),
@@ -337,6 +392,7 @@ mod tests {
             width: Some(4),
             height: None,
             duration_ms: None,
+            receipt: None,
         };
         let user = UserId::from_u128(3);
         let body = MessageBody { attachments: vec![attachment], mentions: vec![user], ..MessageBody::default() };
@@ -351,7 +407,7 @@ mod tests {
         assert_eq!(decode_reaction(golden).unwrap(), reaction);
 
         let members = vec![GroupMember { user, role: Role::Owner }];
-        let group = GroupBody { name: Some("us".into()), members, became_large: true };
+        let group = GroupBody { name: Some("us".into()), members, became_large: true, ..GroupBody::default() };
         let golden =
             b"\x01\x83\xa1n\xa2us\xa1u\x91\x82\xa1u\xc4\x10\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\x03\xa1r\x02\xa1l\xc3";
         assert_eq!(encode_group(&group).escape_ascii().to_string(), golden.escape_ascii().to_string());
@@ -381,6 +437,7 @@ mod tests {
                 (7, EventKind::Joined),
                 (8, EventKind::Left),
                 (9, EventKind::RoleChanged),
+                (10, EventKind::Updated),
             ]
         );
         assert!(numbers.into_iter().all(|(number, kind)| EventKind::from(number) == kind));
@@ -389,7 +446,7 @@ mod tests {
 
     #[test]
     fn a_kind_of_a_later_release_goes_on_as_it_came() {
-        for number in (10..=u8::MAX).chain([0]) {
+        for number in (11..=u8::MAX).chain([0]) {
             let kind = EventKind::from(number);
             assert!(matches!(kind, EventKind::Later(_)) && !kind.counts_as_message());
             assert_eq!(rmp_serde::to_vec(&kind).unwrap(), rmp_serde::to_vec(&number).unwrap());

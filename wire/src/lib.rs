@@ -5,13 +5,16 @@
 
 pub mod client;
 pub mod cluster;
+mod custom;
 mod event;
 pub mod holders;
 mod invariant;
 mod jobs;
 pub mod limits;
+mod open;
 mod trace;
 
+pub use custom::Custom;
 pub use event::{
     Attachment, BodyError, Encrypted, EventKind, EventRecord, GroupBody, GroupMember, LaterKind, MessageBody,
     ReactionBody, ReactionChange, ReactionCount, Role, Since, Target, decode_group, decode_message, decode_reaction,
@@ -19,4 +22,5 @@ pub use event::{
 };
 pub use invariant::Invariant;
 pub use jobs::{JobError, PushJob, WebhookEvent, WebhookJob, decode_job, encode_job};
+pub use open::Open;
 pub use trace::{InvalidTrace, SpanId, Trace, TraceId};

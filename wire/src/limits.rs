@@ -114,6 +114,24 @@ client_limits! {
     /// Most entries in one page of a backup, and what a query without `limit` gets.
     BACKUP_PAGE_MAX: u32 = 200;
     BACKUP_PAGE_DEFAULT: u32 = 100;
+    /// Largest `custom`, in bytes of JSON without spaces, and how deep its objects and lists may be nested.
+    CUSTOM_BYTES: usize = 4096;
+    CUSTOM_DEPTH_MAX: usize = 8;
+    /// Longest description of a group, in bytes of UTF-8.
+    DESCRIPTION_BYTES: usize = 2048;
+    /// Longest draft, in bytes of UTF-8.
+    DRAFT_BYTES: usize = 4096;
+    /// Most pinned messages of a conversation.
+    PINS_MAX: usize = 50;
+    /// Most invitations of a group that have not expired.
+    INVITATIONS_MAX: usize = 20;
+    /// Shortest and longest code of an invitation, in bytes.
+    INVITATION_CODE_BYTES_MIN: usize = 16;
+    INVITATION_CODE_BYTES: usize = 128;
+    /// Most threads in a `thread:list`, and most of a conversation for which a user's read mark is kept.
+    THREADS_MAX: usize = 50;
+    /// A `thread:list` has threads with a reply among so many of the newest events.
+    THREADS_EVENTS_MAX: u32 = 10_000;
 }
 
 /// Longest text of an error reply, in bytes, without the `…` that marks a cut.
@@ -138,3 +156,7 @@ const _: () = assert!(
     "what is asked of one owner must fit into a cluster frame"
 );
 const _: () = assert!(TOKEN_BYTES < CLIENT_FRAME_BYTES, "a hello must fit into a frame");
+const _: () = assert!(
+    SYNC_PAGE_MAX as usize * (2 * DRAFT_BYTES + CUSTOM_BYTES + 80 * THREADS_MAX + 2048) < SERVER_FRAME_BYTES,
+    "a page of rows must fit into a frame with all that is kept"
+);

@@ -66,7 +66,7 @@ impl Notifier {
     async fn attempt(&self, taken: &Taken, job: PushJob) -> Result<Done, Ended> {
         let message = self.message(job).await?;
         let body = decode_message(&message.body).map_err(|_| finished("unreadable"))?;
-        let mentioned = body.mentions.contains(&job.user);
+        let mentioned = body.mentions_all || body.mentions.contains(&job.user);
         let PushJob { user, conversation, seq, event, trace } = job;
         let (sender, revived) = (message.sender, taken.is_revived);
         let read = NotificationRead { user, conversation, seq, sender, mentioned, revived };
@@ -315,6 +315,7 @@ mod tests {
             width: None,
             height: None,
             duration_ms: None,
+            receipt: None,
         };
         assert_eq!(text(&MessageBody { attachments: vec![file], ..body(None) }), "📎 gato.jpg");
         assert_eq!(text(&body(Some(" \n"))), NEW_MESSAGE);

@@ -7,13 +7,13 @@ use std::{
 };
 
 use tertulia_client::{
-    Client, ConversationId, MessageId, Options, Order, PickleKey, ProfileChange, Reachability, ReactionChange, Seq,
-    Stage, Trust, UserId,
+    Client, ConversationId, Custom, MessageId, Options, Order, PickleKey, ProfileChange, Reachability, ReactionChange,
+    Seq, Stage, Trust, UserId,
 };
 
 use crate::types::{
-    ChangeEvent, ClientOptions, Conversation, FailedCommand, Member, MemberRole, Message, MessageDraft, Profile,
-    SearchHit, TertuliaError,
+    ChangeEvent, ClientOptions, Conversation, ConversationChange, FailedCommand, KeptChange, Member, MemberRole,
+    Message, MessageDraft, Profile, SearchHit, TertuliaError, ThreadSummary, WhoAddsMe,
 };
 
 pub(crate) type Fallible<T> = Result<T, TertuliaError>;
@@ -31,6 +31,12 @@ pub(crate) fn id<T: FromStr>(text: &str) -> Fallible<T> {
 
 pub(crate) fn ids(texts: &[String]) -> Fallible<Vec<UserId>> {
     texts.iter().map(|text| id(text)).collect()
+}
+
+pub(crate) fn custom(json: Option<String>) -> Fallible<Option<Custom>> {
+    let refused =
+        |error| TertuliaError::Refused { code: "bad_request".to_owned(), reason: format!("`custom`: {error}") };
+    json.map(|json| json.parse().map_err(refused)).transpose()
 }
 
 #[derive(Debug, uniffi::Object)]
@@ -202,6 +208,11 @@ impl TertuliaClient {
         Ok(self.0.edit(MessageId(message_id), &text)?)
     }
 
+    /// Sends a message on to a conversation, without uploading its files again. The new one's id on this device.
+    pub fn forward(&self, message_id: i64, conversation_id: String) -> Fallible<i64> {
+        Ok(self.0.forward(MessageId(message_id), id(&conversation_id)?)?.0)
+    }
+
     /// For everybody, for good.
     pub fn delete(&self, message_id: i64) -> Fallible<()> {
         Ok(self.0.delete(MessageId(message_id))?)
@@ -266,6 +277,46 @@ impl TertuliaClient {
         Ok(members.collect())
     }
 
+    /// Makes an invitation. Its code, for `join_group`.
+    pub fn invite(&self, conversation_id: String, expires_at_ms: i64) -> Fallible<String> {
+        Ok(self.0.invite(id(&conversation_id)?, expires_at_ms)?)
+    }
+
+    /// An open group, or any with the code of an invitation.
+    #[uniffi::method(default(code = None))]
+    pub fn join_group(&self, conversation_id: String, code: Option<String>) -> Fallible<()> {
+        Ok(self.0.join_group(id(&conversation_id)?, code)?)
+    }
+
+    // --- any conversation ---
+
+    /// Changes what all members share.
+    pub fn update_conversation(&self, conversation_id: String, change: ConversationChange) -> Fallible<()> {
+        Ok(self.0.update_conversation(id(&conversation_id)?, change.read()?)?)
+    }
+
+    /// Changes how this user keeps it, on all devices. The draft of an encrypted conversation stays on this one.
+    pub fn keep(&self, conversation_id: String, change: KeptChange) -> Fallible<()> {
+        Ok(self.0.keep(id(&conversation_id)?, change.read()?)?)
+    }
+
+    /// The replies under a message, as `messages` has them.
+    #[uniffi::method(default(before_seq = None, limit = 50))]
+    pub fn replies(&self, message_id: i64, before_seq: Option<u64>, limit: u32) -> Fallible<Vec<Message>> {
+        let replies = self.0.replies(MessageId(message_id), before_seq.map(Seq::new), limit)?;
+        Ok(replies.into_iter().map(Message::from).collect())
+    }
+
+    /// From the server: those in which this user has written.
+    pub fn threads(&self, conversation_id: String) -> Fallible<Vec<ThreadSummary>> {
+        Ok(self.0.threads(id(&conversation_id)?)?.into_iter().map(ThreadSummary::from).collect())
+    }
+
+    /// The user has seen all replies under this message that are here.
+    pub fn see_thread(&self, message_id: i64) -> Fallible<()> {
+        Ok(self.0.see_thread(MessageId(message_id))?)
+    }
+
     // --- what the user looks at ---
 
     /// The conversation is on screen.
@@ -314,14 +365,22 @@ impl TertuliaClient {
     }
 
     /// What is left out stays as it is; an empty `avatar_url` is none.
-    #[uniffi::method(default(name = None, avatar_url = None, shares_presence = None))]
+    #[uniffi::method(default(name = None, avatar_url = None, shares_presence = None, who_adds_me = None, custom = None))]
     pub fn set_profile(
         &self,
         name: Option<String>,
         avatar_url: Option<String>,
         shares_presence: Option<bool>,
+        who_adds_me: Option<WhoAddsMe>,
+        custom: Option<String>,
     ) -> Fallible<Profile> {
-        Ok(self.0.set_profile(ProfileChange { name, avatar_url, shares_presence })?.into())
+        let custom = self::custom(custom)?;
+        Ok(self.0.set_profile(ProfileChange { name, avatar_url, shares_presence, who_adds_me, custom })?.into())
+    }
+
+    /// From the server.
+    pub fn profile(&self, user_id: String) -> Fallible<Option<Profile>> {
+        Ok(self.0.profile(id(&user_id)?)?.map(Profile::from))
     }
 
     pub fn blocked(&self) -> Fallible<Vec<String>> {

@@ -12,8 +12,9 @@ mod types;
 pub use client::{Changes, TertuliaClient, TokenProvider};
 pub use keys::{KeyDevice, KeyDeviceState, Verification, forget_keys};
 pub use types::{
-    Attachment, ChangeEvent, ClientOptions, ConnectionState, Conversation, FailedCommand, Member, MemberRole, Message,
-    MessageDraft, MessageKind, MessageStatus, Profile, ReactionCount, SearchHit, TertuliaError,
+    Attachment, ChangeEvent, ClientOptions, ConnectionState, Conversation, ConversationChange, ConversationSettings,
+    FailedCommand, Invitation, Kept, KeptChange, Member, MemberRole, Message, MessageDraft, MessageKind, MessageStatus,
+    PinnedMessage, Profile, ReactionCount, Replies, SearchHit, TertuliaError, ThreadSummary, WhoAddsMe,
 };
 
 uniffi::setup_scaffolding!("tertulia");

@@ -3,14 +3,18 @@
 mod conversation;
 mod event;
 mod message;
+mod settings;
+mod thread;
 
 use std::io::ErrorKind;
 
 use tertulia_client::{ClientError, EncryptionError};
 
-pub use conversation::{Conversation, FailedCommand, Member, MemberRole, Profile, SearchHit};
+pub use conversation::{Conversation, FailedCommand, Member, MemberRole, Profile, SearchHit, WhoAddsMe};
 pub use event::{ChangeEvent, ConnectionState};
 pub use message::{Attachment, Message, MessageDraft, MessageKind, MessageStatus, ReactionCount};
+pub use settings::{ConversationChange, ConversationSettings, Invitation, Kept, KeptChange, PinnedMessage};
+pub use thread::{Replies, ThreadSummary};
 
 /// How a client is opened.
 #[derive(Clone, uniffi::Record)]

@@ -2,8 +2,8 @@
 
 use tertulia_shard_map::{ConversationId, Rev, Seq, UserId};
 use tertulia_wire::client::{
-    BlockChanged, Command, CommandId, ConversationRow, ErrorReply, Event, PresenceState, Profile, Receipt, Reply,
-    TypingState,
+    BlockChanged, Command, CommandId, ConversationRow, ConversationSettings, ErrorReply, Event, KeptConversation,
+    PresenceState, Profile, Receipt, Reply, TypingState,
 };
 
 use crate::Order;
@@ -68,6 +68,12 @@ pub enum Change {
         error: ErrorReply,
     },
     Profiles(Vec<Profile>),
+    /// Of these two the newest counts.
+    Settings {
+        conversation: ConversationId,
+        settings: Box<ConversationSettings>,
+    },
+    Kept(KeptConversation),
 }
 
 /// Events of a conversation, ascending and without a hole.

@@ -12,6 +12,7 @@ use crate::{
     marks::Marks,
     outbox::{Order, Outbox},
     people::People,
+    refresh::Refresh,
     repair::{Query, Repair},
     window::Window,
 };
@@ -39,6 +40,7 @@ pub(crate) enum Asked {
     Mark(ConversationId),
     Profiles,
     OwnProfile,
+    Settings,
     Presence,
     Ephemeral,
     App(Ticket),
@@ -58,6 +60,7 @@ pub struct Engine {
     pub(crate) outbox: Outbox,
     pub(crate) marks: Marks,
     pub(crate) people: People,
+    pub(crate) refresh: Refresh,
     /// Something is done about keys that a flush waits for.
     keys_underway: bool,
 }
@@ -92,6 +95,7 @@ impl Engine {
             outbox: Outbox::load(loaded.outbox),
             marks: Marks::default(),
             people: People::new(loaded.profiles),
+            refresh: Refresh::load(&loaded.conversations),
             keys_underway: false,
             windows,
         };
@@ -120,6 +124,7 @@ impl Engine {
             && self.repair.is_empty()
             && self.marks.is_empty()
             && self.people.is_settled()
+            && self.refresh.is_settled()
             && !self.keys_underway
             && self.pages_asked() == 0
             && !self.asked.values().any(|asked| matches!(asked, Asked::Mark(_)))
@@ -128,9 +133,15 @@ impl Engine {
     /// When [`Input::Woken`] is due.
     pub fn wakes_at(&self) -> Option<Moment> {
         let waits = if self.link.is_online() {
-            [self.inbox.due_at(), self.repair.due_at(), self.outbox.due_at(), self.marks.due_at()]
+            [
+                self.inbox.due_at(),
+                self.repair.due_at(),
+                self.outbox.due_at(),
+                self.marks.due_at(),
+                self.refresh.due_at(),
+            ]
         } else {
-            [None; 4]
+            [None; 5]
         };
         waits.into_iter().chain([self.link.due_at()]).flatten().min()
     }
@@ -194,6 +205,7 @@ impl Engine {
             self.fetch_what_is_due(step);
             self.mark_what_is_due(step);
             self.learn_names(step);
+            self.refresh_what_is_due(step);
         }
     }
 
@@ -223,6 +235,7 @@ impl Engine {
             Asked::Mark(conversation) => self.marked(conversation, reply, step),
             Asked::Profiles => self.learned(reply, step),
             Asked::OwnProfile => self.own_profile(reply, step),
+            Asked::Settings => self.refreshed(reply, step),
             Asked::Presence => Self::present(reply, step),
             Asked::Probe | Asked::Ephemeral => {}
             Asked::App(ticket) => Self::answered_app(ticket, reply, step),
@@ -249,6 +262,7 @@ impl Engine {
                 step.tell(Notice::OwnProfile(profile));
             }
             Push::BlockChanged(block) => step.tell(Notice::Block(block)),
+            Push::Kept(kept) => step.changes.push(Change::Kept(kept)),
             Push::KeysWaiting(_) => step.tell(Notice::KeysWaiting),
             Push::Resync(resync) => self.resync(resync.reason, step),
             Push::GoAway(goaway) => {
@@ -299,6 +313,7 @@ impl Engine {
         self.marks.unanswered(&self.windows);
         self.repair.unanswered(&self.windows);
         self.people.unanswered();
+        self.refresh.unanswered();
     }
 }
 

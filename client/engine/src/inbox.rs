@@ -146,6 +146,7 @@ impl Engine {
             self.repair.consider(window);
             self.marks.consider(window);
             self.people.meets(row.peer_id);
+            self.refresh.consider(row);
         }
         self.inbox.rev = page.rev;
         step.changes.push(Change::Rows { rows: page.conversations, rev: page.rev });
@@ -179,6 +180,7 @@ impl Engine {
     fn doubt(&mut self, step: &mut Step<'_>) {
         self.inbox.rev = Rev::ZERO;
         step.changes.push(Change::ForgetRows);
+        self.refresh.forget();
         self.asked.retain(|_, asked| !matches!(asked, Asked::History(..) | Asked::HistoryBatch(_)));
         self.windows.values_mut().for_each(Window::doubt);
         self.repair.unanswered(&self.windows);

@@ -25,6 +25,7 @@ mod loaded;
 mod marks;
 mod outbox;
 mod people;
+mod refresh;
 mod repair;
 #[cfg(test)]
 mod tests;

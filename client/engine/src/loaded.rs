@@ -36,6 +36,9 @@ pub struct LoadedConversation {
     pub read: Seq,
     /// What the user has seen.
     pub seen: Seq,
+    /// `seq` of the settings that are held, and of those that a row has named last.
+    pub settings: Seq,
+    pub told_settings: Seq,
 }
 
 #[derive(Debug, Clone, PartialEq)]

@@ -98,8 +98,10 @@ impl Outbox {
         first.into_iter().chain(held).min()
     }
 
+    /// In place of another one with its `temp_id`: a change of kept state, which includes the one before.
     pub fn add(&mut self, command: OutboxCommand) {
         if !self.entries.contains_key(&command.order) {
+            self.seen(command.conversation, &command.temp_id);
             self.put(command, 0);
         }
     }
@@ -270,6 +272,10 @@ impl Engine {
                     self.outbox.withdraw(order);
                     step.changes.push(Change::Acked { order, event: Box::new(ack.message) });
                 }
+            }
+            Reply::Kept(kept) => {
+                self.outbox.withdraw(order);
+                step.changes.extend([Change::Kept(kept), Change::Settled { order }]);
             }
             Reply::Error(error) if error.retryable => self.say_again(order, error, step),
             Reply::Error(error) if error.code == ErrorCode::NoChange => {

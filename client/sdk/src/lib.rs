@@ -49,10 +49,11 @@ pub use tertulia_client_store::{
 };
 pub use tertulia_shard_map::{ConversationId, EventId, KeyDeviceId, Seq, UserId};
 pub use tertulia_wire::{
-    ReactionChange,
+    Custom, ReactionChange,
     client::{
-        BlockChanged, ClientEventKind, ConversationKind, ErrorCode, ErrorReply, FileAttachment, PresenceState, Profile,
-        ProfileChange, Reactions, RoleName, SendMessage,
+        BlockChanged, ClientEventKind, ConversationChange, ConversationKind, ConversationSettings, ErrorCode,
+        ErrorReply, FileAttachment, ForwardedFrom, Invitation, Kept, KeptChange, Pin, PresenceState, Profile,
+        ProfileChange, Reactions, Replies, RoleName, SendMessage, SettingsChange, ThreadMark, ThreadSummary, WhoAddsMe,
     },
 };
 pub use tls::Trust;

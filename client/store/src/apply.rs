@@ -1,13 +1,13 @@
-//! What edits, deletions and reactions do to their messages.
+//! What edits, deletions, reactions and replies in threads do to their messages.
 //!
 //! Applying live events to what a page of history gave ends as a newer page of history would have it: a change that a page has
 //! applied already, at or below the page's `last_seq`, is not applied again.
 
 use rusqlite::Transaction;
-use tertulia_shard_map::{ConversationId, Seq, UserId};
+use tertulia_shard_map::{ConversationId, EventId, Seq, UserId};
 use tertulia_wire::{
     ReactionChange,
-    client::{ClientEventKind, Event, Reactions},
+    client::{ClientEventKind, Event, Reactions, Replies},
 };
 
 use crate::{
@@ -23,12 +23,14 @@ const ERASE_EDITS: &str = "UPDATE messages SET content = NULL, ciphertext = NULL
 
 /// Later changes that are held, of messages that came after them: from a page of what is before.
 const LATER_CHANGES: &str = "SELECT seq, kind, sender_id, created_at_ms, content, ciphertext, nonce, tag, key_version, algorithm, \
-        reply_to, extra, target_seq \
+        reply_to, extra, target_seq, event_id \
     FROM messages WHERE conversation_id = ?1 AND target_seq BETWEEN ?2 AND ?3 AND seq > ?4 AND seq <= ?5 ORDER BY seq";
 
 /// What changes a message.
 #[derive(Debug)]
 pub struct Alteration {
+    pub id: EventId,
+    pub sender: UserId,
     pub seq: Seq,
     pub target: Seq,
     pub kind: ClientEventKind,
@@ -36,15 +38,17 @@ pub struct Alteration {
     pub at_ms: i64,
     pub content: Option<String>,
     pub sealed: Sealed,
-    pub reply_to: Option<tertulia_shard_map::EventId>,
+    pub reply_to: Option<EventId>,
     pub extra: Extra,
 }
 
 impl Alteration {
     /// `None` of an event that changes no message.
     pub fn of(event: &Event, user: UserId) -> Option<Self> {
-        let target = event.message_seq?;
+        let target = event.message_seq.or(event.thread_seq)?;
         Some(Self {
+            id: event.id,
+            sender: event.sender_id,
             seq: event.seq,
             target,
             kind: event.kind,
@@ -53,13 +57,7 @@ impl Alteration {
             content: event.content.clone(),
             sealed: Sealed::of(event),
             reply_to: event.reply_to,
-            extra: Extra {
-                attachments: event.attachments.clone(),
-                mentions: event.mentions.clone(),
-                emoji: event.emoji.clone(),
-                change: event.change,
-                ..Extra::default()
-            },
+            extra: Extra::of(event),
         })
     }
 
@@ -81,24 +79,35 @@ impl Alteration {
     }
 
     fn change(self, message: &mut Changing) {
+        let Extra { thread, replies, .. } = message.extra;
         match self.kind {
             ClientEventKind::Edit => {
                 message.decrypt_state =
                     if self.sealed.ciphertext.is_some() { DecryptState::Waiting } else { DecryptState::NotEncrypted };
                 (message.content, message.sealed, message.reply_to) = (self.content, self.sealed, self.reply_to);
-                message.extra.attachments = self.extra.attachments;
-                message.extra.mentions = self.extra.mentions;
+                let reactions = std::mem::take(&mut message.extra.reactions);
+                message.extra = Extra { reactions, thread, replies, ..self.extra };
                 message.edited_at_ms = Some(self.at_ms);
             }
             ClientEventKind::Delete => {
                 (message.content, message.sealed, message.reply_to) = (None, Sealed::default(), None);
-                (message.decrypt_state, message.extra) = (DecryptState::NotEncrypted, Extra::default());
+                (message.decrypt_state, message.extra) =
+                    (DecryptState::NotEncrypted, Extra { thread, replies, ..Extra::default() });
                 message.deleted_at_ms = Some(self.at_ms);
             }
             ClientEventKind::Reaction => {
                 if let Some(emoji) = &self.extra.emoji {
                     react(&mut message.extra.reactions, emoji, self.extra.change, self.is_mine);
                 }
+            }
+            ClientEventKind::Message => {
+                message.extra.replies = Some(Replies {
+                    count: replies.map_or(0, |it| it.count) + 1,
+                    last_id: self.id,
+                    last_seq: self.seq,
+                    last_sender_id: self.sender,
+                    last_at_ms: self.at_ms,
+                });
             }
             _ => {}
         }
@@ -140,6 +149,8 @@ pub fn catch_up(
     let values = (Id(conversation), count(first), count(last), count(as_of), count(held));
     let read = |row: &rusqlite::Row<'_>| {
         Ok(Alteration {
+            id: row.get::<_, Id<EventId>>(13)?.0,
+            sender: row.get::<_, Id<UserId>>(2)?.0,
             seq: row.get::<_, Count>(0)?.into(),
             kind: crate::message::kind_of(row.get(1)?)?,
             is_mine: row.get::<_, Id<UserId>>(2)?.0 == user,

@@ -5,14 +5,18 @@ use std::collections::BTreeSet;
 use rusqlite::{Transaction, TransactionBehavior, named_params};
 use tertulia_client_engine::{Change, Order, Place, TakenEvents};
 use tertulia_shard_map::{ConversationId, Rev, Seq, UserId};
-use tertulia_wire::client::{ClientEventKind, ConversationKind, ConversationRow, ErrorReply, Event, Profile, Receipt};
+use tertulia_wire::client::{
+    ClientEventKind, ConversationKind, ConversationRow, ConversationSettings, ErrorReply, Event, KeptConversation,
+    Profile, Receipt,
+};
 
 use crate::{
     Store, StoreError,
     apply::{Alteration, catch_up},
+    kept,
     message::{FAILED, put},
     outbox::SAID_AT,
-    sql::{Count, Id, count},
+    sql::{Count, Id, Json, count},
 };
 
 /// What a commit has changed, for whoever shows it.
@@ -85,10 +89,12 @@ pub(crate) const fn kind_column(kind: ConversationKind) -> i64 {
 }
 
 const ROW: &str = "INSERT INTO conversations (conversation_id, kind, peer_id, name, listed, joined_seq, left_seq, last_seq, newest_at_ms, \
-        last_message_no, read_message_no, others_delivered_seq, others_read_seq, told_seq, told_id) \
-    VALUES (:id, :kind, :peer, :name, 1, :joined, :left, :last, :newest_at_ms, :last_message_no, :read_message_no, :delivered, :read, :last, :last_id) \
+        last_message_no, read_message_no, others_delivered_seq, others_read_seq, told_seq, told_id, told_settings_seq, kept) \
+    VALUES (:id, :kind, :peer, :name, 1, :joined, :left, :last, :newest_at_ms, :last_message_no, :read_message_no, :delivered, :read, :last, :last_id, \
+        :settings_seq, :kept) \
     ON CONFLICT (conversation_id) DO UPDATE SET kind = excluded.kind, peer_id = excluded.peer_id, name = excluded.name, listed = 1, \
-        doubted = 0, told_seq = excluded.told_seq, told_id = excluded.told_id, \
+        doubted = 0, told_seq = excluded.told_seq, told_id = excluded.told_id, told_settings_seq = excluded.told_settings_seq, \
+        kept = CASE WHEN excluded.kept ->> 'version' > coalesce(kept ->> 'version', 0) THEN excluded.kept ELSE kept END, \
         joined_seq = excluded.joined_seq, left_seq = excluded.left_seq, last_seq = excluded.last_seq, \
         newest_at_ms = max(newest_at_ms, excluded.newest_at_ms), last_message_no = max(last_message_no, excluded.last_message_no), \
         read_message_no = max(read_message_no, excluded.read_message_no), \
@@ -132,6 +138,8 @@ impl Commit<'_> {
             Change::Attempted { order, attempts, error } => self.attempted(*order, *attempts, error.as_ref()),
             Change::Failed { order, error } => self.failed(*order, error),
             Change::Profiles(profiles) => self.profiles(profiles),
+            Change::Settings { conversation, settings } => self.settings(*conversation, settings),
+            Change::Kept(kept) => self.kept(kept),
         }
     }
 
@@ -150,6 +158,7 @@ impl Commit<'_> {
                 ":last_id": Id(row.last_event_id), ":newest_at_ms": row.last_at_ms, ":last_message_no": count(row.last_message_no),
                 ":read_message_no": Count(row.last_message_no.get().saturating_sub(row.unread)),
                 ":delivered": count(row.others_delivered_seq), ":read": count(row.others_read_seq),
+                ":settings_seq": count(row.settings_seq.unwrap_or_default()), ":kept": row.kept.as_ref().map(Json),
             })?;
             self.touched.conversation(row.conversation_id);
         }
@@ -161,7 +170,8 @@ impl Commit<'_> {
         // Where another event is held than a row has named, the same row would be taken, and contradicted, for ever.
         self.transaction.execute_batch(
             "UPDATE conversations SET listed = 0, doubted = 1, last_seq = held_seq, last_message_no = 0, \
-                 others_delivered_seq = 0, others_read_seq = 0; \
+                 others_delivered_seq = 0, others_read_seq = 0, settings = NULL, told_settings_seq = 0, \
+                 kept = CASE WHEN kept ->> 'version' = 0 THEN kept END; \
              UPDATE conversations SET told_id = NULL WHERE told_id <> (SELECT event_id FROM messages m \
                  WHERE m.conversation_id = conversations.conversation_id AND m.seq = told_seq); \
              UPDATE sync_state SET rev = 0",
@@ -203,14 +213,16 @@ impl Commit<'_> {
         let joined = |event: &&Event| {
             event.kind == ClientEventKind::Joined && event.members.iter().any(|member| member.user_id == self.user)
         };
-        let name =
-            events.iter().rev().find(|event| matches!(event.kind, ClientEventKind::Created | ClientEventKind::Renamed));
+        let name = events.iter().rev().find_map(|event| event.name.as_deref());
         self.transaction.prepare_cached(TAKEN)?.execute(named_params! {
             ":first": count(window_from), ":held": count(window_to),
             ":at_ms": events.iter().map(|event| event.created_at_ms).max(), ":message_no": newest(None), ":mine_no": newest(Some(self.user)).unwrap_or(Count(0)),
-            ":name": if *place == Place::After { name.and_then(|event| event.name.as_deref()) } else { None },
+            ":name": if *place == Place::After { name } else { None },
             ":rejoined": *place == Place::After && events.iter().any(|event| joined(&event)), ":id": Id(id),
         })?;
+        if let Some(settings) = events.iter().rev().find_map(|event| event.settings.as_deref()) {
+            self.settings(id, settings)?;
+        }
         if events.iter().any(|event| event.ciphertext.is_some()) {
             self.transaction.prepare_cached(ENCRYPTS)?.execute((Id(id), count(first), count(last)))?;
         }
@@ -284,6 +296,7 @@ impl Commit<'_> {
     }
 
     fn failed(&mut self, Order(order): Order, error: &ErrorReply) -> Result<(), StoreError> {
+        kept::refused(self.transaction, order)?;
         let failed =
             "UPDATE outbox SET failed = 1, attempts = attempts + 1, error_code = ?2, error = ?3 WHERE place = ?1";
         self.transaction.prepare_cached(failed)?.execute((order, error.code.as_str(), &error.message))?;
@@ -298,6 +311,21 @@ impl Commit<'_> {
         for id in of.query_map([order], |row| row.get::<_, Id<ConversationId>>(0))? {
             self.touched.conversation(id?.0);
         }
+        Ok(())
+    }
+
+    fn settings(&mut self, id: ConversationId, settings: &ConversationSettings) -> Result<(), StoreError> {
+        let newer = "UPDATE conversations SET settings = ?2 WHERE conversation_id = ?1 AND coalesce(settings ->> 'seq', 0) < ?3";
+        self.transaction.prepare_cached(newer)?.execute((Id(id), Json(settings), count(settings.seq)))?;
+        self.touched.conversation(id);
+        Ok(())
+    }
+
+    fn kept(&mut self, KeptConversation { conversation_id, kept }: &KeptConversation) -> Result<(), StoreError> {
+        let newer =
+            "UPDATE conversations SET kept = ?2 WHERE conversation_id = ?1 AND coalesce(kept ->> 'version', 0) <= ?3";
+        self.transaction.prepare_cached(newer)?.execute((Id(*conversation_id), Json(kept), Count(kept.version)))?;
+        self.touched.conversation(*conversation_id);
         Ok(())
     }
 

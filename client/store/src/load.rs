@@ -10,7 +10,8 @@ use crate::{
 };
 
 const CONVERSATIONS: &str = "SELECT conversation_id, peer_id, joined_seq, left_seq IS NULL, last_seq, last_at_ms, first_seq, held_seq, \
-    said_delivered_seq, said_read_seq, seen_seq, told_seq, told_id, doubted FROM conversations WHERE listed = 1 OR held_seq > 0 OR doubted = 1";
+    said_delivered_seq, said_read_seq, seen_seq, told_seq, told_id, doubted, coalesce(settings ->> 'seq', 0), told_settings_seq \
+    FROM conversations WHERE listed = 1 OR held_seq > 0 OR doubted = 1";
 const OUTBOX: &str =
     "SELECT place, conversation_id, temp_id, command, sealed, attempts FROM outbox WHERE failed = 0 ORDER BY place";
 
@@ -36,6 +37,8 @@ impl Reads<'_> {
                 seen: seq(10)?,
                 told: Some(seq(11)?).zip(row.get::<_, Option<Id<EventId>>>(12)?.map(|Id(id)| id)),
                 is_doubted: row.get(13)?,
+                settings: seq(14)?,
+                told_settings: seq(15)?,
             })
         })?;
         let conversations = conversations.collect::<Result<_, _>>()?;

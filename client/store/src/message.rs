@@ -4,8 +4,8 @@ use rusqlite::{ErrorCode, OptionalExtension, Row, Transaction, named_params, typ
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, EventId, Seq, UserId};
 use tertulia_wire::{
-    ReactionChange,
-    client::{ClientEventKind, Event, FileAttachment, MemberRole, Reactions},
+    Custom, ReactionChange,
+    client::{ClientEventKind, Event, FileAttachment, ForwardedFrom, MemberRole, Reactions, Replies},
 };
 
 use crate::{
@@ -51,6 +51,10 @@ pub struct Content {
     pub reply_to: Option<EventId>,
     pub attachments: Vec<FileAttachment>,
     pub mentions: Vec<UserId>,
+    pub mentions_all: bool,
+    pub forwarded_from: Option<ForwardedFrom>,
+    /// Never encrypted.
+    pub custom: Option<Custom>,
 }
 
 /// An event of a conversation, or what is to become one, as it is now.
@@ -82,6 +86,12 @@ pub struct Message {
     pub is_changing: bool,
     /// Why it failed, or why it was not sent yet.
     pub error: Option<String>,
+    /// Of a reply in a thread: the first message of that.
+    pub thread: Option<EventId>,
+    /// Of the first message of a thread.
+    pub replies: Option<Replies>,
+    /// Of an update: the names of what it changed.
+    pub changed: Vec<String>,
 }
 
 /// What few rows have.
@@ -101,9 +111,39 @@ pub struct Extra {
     pub name: Option<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub members: Vec<MemberRole>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub mentions_all: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub forwarded_from: Option<ForwardedFrom>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub custom: Option<Custom>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub thread: Option<EventId>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replies: Option<Replies>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub changed: Vec<String>,
 }
 
 impl Extra {
+    pub fn of(event: &Event) -> Self {
+        Self {
+            attachments: event.attachments.clone(),
+            mentions: event.mentions.clone(),
+            reactions: event.reactions.clone(),
+            emoji: event.emoji.clone(),
+            change: event.change,
+            name: event.name.clone(),
+            members: event.members.clone(),
+            mentions_all: event.mentions_all,
+            forwarded_from: event.forwarded_from,
+            custom: event.custom.clone(),
+            thread: event.thread,
+            replies: event.replies.as_deref().copied(),
+            changed: event.changed.clone(),
+        }
+    }
+
     pub fn to_column(&self) -> Option<String> {
         (*self != Self::default()).then(|| serde_json::to_string(self).expect("plain data encodes"))
     }
@@ -128,6 +168,7 @@ pub const fn kind_column(kind: ClientEventKind) -> i64 {
         ClientEventKind::Left => 8,
         ClientEventKind::RoleChanged => 9,
         ClientEventKind::Unknown => 10,
+        ClientEventKind::Updated => 11,
     }
 }
 
@@ -143,6 +184,7 @@ pub fn kind_of(column: i64) -> rusqlite::Result<ClientEventKind> {
         8 => ClientEventKind::Left,
         9 => ClientEventKind::RoleChanged,
         10 => ClientEventKind::Unknown,
+        11 => ClientEventKind::Updated,
         other => return Err(FromSqlError::OutOfRange(other).into()),
     })
 }
@@ -199,6 +241,9 @@ impl Message {
             reply_to: id("reply_to")?,
             attachments: extra.attachments,
             mentions: extra.mentions,
+            mentions_all: extra.mentions_all,
+            forwarded_from: extra.forwarded_from,
+            custom: extra.custom,
         };
         Ok(Self {
             id: MessageId(row.get("message_id")?),
@@ -222,6 +267,9 @@ impl Message {
             members: extra.members,
             is_changing: false,
             error: row.get("error")?,
+            thread: extra.thread,
+            replies: extra.replies,
+            changed: extra.changed,
         })
     }
 }
@@ -332,15 +380,7 @@ const PUT: &str = "INSERT INTO messages (conversation_id, seq, event_id, message
     WHERE seq IS NULL OR as_of <= excluded.as_of";
 
 pub fn put(transaction: &Transaction<'_>, event: &Event, as_of: Seq) -> Result<(), StoreError> {
-    let extra = Extra {
-        attachments: event.attachments.clone(),
-        mentions: event.mentions.clone(),
-        reactions: event.reactions.clone(),
-        emoji: event.emoji.clone(),
-        change: event.change,
-        name: event.name.clone(),
-        members: event.members.clone(),
-    };
+    let extra = Extra::of(event);
     let decrypt_state = if event.ciphertext.is_some() { DecryptState::Waiting } else { DecryptState::NotEncrypted };
     let mut put = transaction.prepare_cached(PUT)?;
     let values = named_params! {
@@ -350,7 +390,7 @@ pub fn put(transaction: &Transaction<'_>, event: &Event, as_of: Seq) -> Result<(
         ":ciphertext": event.ciphertext, ":nonce": event.nonce, ":tag": event.tag, ":key_version": event.key_version,
         ":algorithm": event.algorithm, ":decrypt_state": decrypt_state.column(), ":reply_to": event.reply_to.map(Id),
         ":edited_at_ms": event.edited_at_ms, ":deleted_at_ms": event.deleted_at_ms, ":target_id": event.message_id.map(Id),
-        ":target_seq": event.message_seq.map(count), ":extra": extra.to_column(),
+        ":target_seq": event.message_seq.or(event.thread_seq).map(count), ":extra": extra.to_column(),
     };
     match put.execute(values) {
         // The place is taken by another event: the server has forgotten that one, as after a restored backup.

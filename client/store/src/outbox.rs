@@ -13,6 +13,7 @@ use tertulia_wire::{
 use crate::{
     Store, StoreError, Touched,
     commit::kind_column as conversation_kind_column,
+    kept::Drafts,
     message::{DecryptState, Extra, MessageId, PENDING, kind_column},
     sql::{Count, Id},
 };
@@ -103,9 +104,11 @@ impl Store {
         now_ms: i64,
     ) -> Result<(OutboxCommand, Option<MessageId>), SaidError> {
         let Draft { conversation, mut command, encrypts } = draft;
-        let Some(slot) = temp_id_of(&mut command) else { return Err(SaidError::NotAnEvent(command.type_name())) };
-        temp_id.clone_into(slot);
-        validate(&command).map_err(SaidError::Invalid)?;
+        if let Command::Keep(keep) = command {
+            let drafts = if encrypts { Drafts::ThisDevice } else { Drafts::AllDevices };
+            return Ok((self.change_kept(keep, drafts)?, None));
+        }
+        command.name_event(temp_id).ok_or(SaidError::NotAnEvent(command.type_name()))?.map_err(SaidError::Invalid)?;
         let user = self.user;
         let transaction = self.connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
         let waiting: Count = transaction.query_row("SELECT count(*) FROM outbox", [], |row| row.get(0))?;
@@ -117,7 +120,7 @@ impl Store {
         transaction.prepare_cached(SAY)?.execute((
             Id(conversation),
             temp_id,
-            target_of(&command).map(Id),
+            command.target().map(Id),
             &text,
             sealed,
         ))?;
@@ -298,8 +301,15 @@ fn show(
     sealed: bool,
     now_ms: i64,
 ) -> Result<MessageId, StoreError> {
-    let extra =
-        Extra { attachments: message.attachments.clone(), mentions: message.mentions.clone(), ..Extra::default() };
+    let extra = Extra {
+        attachments: message.attachments.clone(),
+        mentions: message.mentions.clone(),
+        mentions_all: message.mentions_all,
+        forwarded_from: message.forwarded_from,
+        custom: message.custom.clone(),
+        thread: message.thread,
+        ..Extra::default()
+    };
     let decrypt_state = if sealed { DecryptState::NotEncrypted } else { DecryptState::Decrypted };
     transaction.prepare_cached(SHOW)?.execute(named_params! {
         ":conversation_id": Id(conversation), ":kind": kind_column(ClientEventKind::Message), ":sender_id": Id(user),
@@ -307,31 +317,6 @@ fn show(
         ":decrypt_state": decrypt_state.column(), ":reply_to": message.reply_to.map(Id), ":extra": extra.to_column(),
     })?;
     Ok(MessageId(transaction.last_insert_rowid()))
-}
-
-/// Of a command that makes an event.
-fn temp_id_of(command: &mut Command) -> Option<&mut String> {
-    match command {
-        Command::Send(it) => Some(&mut it.temp_id),
-        Command::Edit(it) => Some(&mut it.temp_id),
-        Command::Delete(it) => Some(&mut it.temp_id),
-        Command::React(it) => Some(&mut it.temp_id),
-        Command::Create(it) => Some(&mut it.temp_id),
-        Command::Rename(it) => Some(&mut it.temp_id),
-        Command::AddMembers(it) | Command::RemoveMembers(it) => Some(&mut it.temp_id),
-        Command::SetRole(it) => Some(&mut it.temp_id),
-        Command::Leave(it) => Some(&mut it.temp_id),
-        _ => None,
-    }
-}
-
-pub fn target_of(command: &Command) -> Option<EventId> {
-    match command {
-        Command::Edit(it) => Some(it.message_id),
-        Command::Delete(it) => Some(it.message_id),
-        Command::React(it) => Some(it.message_id),
-        _ => None,
-    }
 }
 
 const fn has_content(command: &Command) -> bool {
@@ -342,23 +327,7 @@ const fn has_content(command: &Command) -> bool {
     }
 }
 
-/// As the server would.
-fn validate(command: &Command) -> Result<(), ErrorReply> {
-    match command {
-        Command::Send(it) => it.clone().validate().map(|_| ()),
-        Command::Edit(it) => it.clone().validate().map(|_| ()),
-        Command::Delete(it) => it.validate(),
-        Command::React(it) => it.validate(),
-        Command::Create(it) => it.validate(),
-        Command::Rename(it) => it.validate(),
-        Command::AddMembers(it) | Command::RemoveMembers(it) => it.validate(),
-        Command::SetRole(it) => it.validate(),
-        Command::Leave(it) => it.validate(),
-        _ => Ok(()),
-    }
-}
-
-fn to_text(command: &Command) -> String {
+pub fn to_text(command: &Command) -> String {
     String::from_utf8(encode_commands(Format::Json, &[(0, command)])).expect("JSON is UTF-8")
 }
 

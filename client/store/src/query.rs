@@ -3,14 +3,15 @@
 use rusqlite::{Connection, OptionalExtension, Row};
 use tertulia_client_engine::Order;
 use tertulia_shard_map::{ConversationId, EventId, Seq, UserId};
-use tertulia_wire::client::{ClientEventKind, ConversationKind, RoleName};
+use tertulia_wire::client::{ClientEventKind, ConversationKind, ConversationSettings, Kept, RoleName};
 
 use crate::{
     FailedCommand, Message, MessageId, Reads, StoreError,
     apply::react,
+    kept,
     message::{COLUMNS, Extra, kind_column, kind_of},
-    outbox::{Wish, from_text, target_of},
-    sql::{Count, Id, count},
+    outbox::{Wish, from_text},
+    sql::{Count, Id, Json, count},
 };
 
 /// Most items of a page.
@@ -36,11 +37,16 @@ pub struct ConversationSummary {
     pub seen_seq: Seq,
     /// The newest message that is not deleted; none where nothing is held yet.
     pub newest: Option<Message>,
+    pub settings: ConversationSettings,
+    /// With what waits to be sent. The list is in order of time: what is pinned, archived or hidden is for the app to place.
+    pub kept: Kept,
 }
 
 const SUMMARY: &str = "SELECT c.conversation_id, c.kind, c.peer_id, coalesce(c.name, p.name) AS title, c.left_seq IS NULL AS is_member, \
         c.encrypts, max(c.last_message_no - c.read_message_no, 0) AS unread, c.last_at_ms, c.last_seq, c.held_seq, c.first_seq, \
-        c.joined_seq, c.seen_seq FROM conversations c LEFT JOIN profiles p ON p.user_id = c.peer_id";
+        c.joined_seq, c.seen_seq, c.settings, c.kept, c.own_draft, \
+        (SELECT o.command FROM outbox o WHERE o.conversation_id = c.conversation_id AND o.temp_id = '') AS keeping \
+    FROM conversations c LEFT JOIN profiles p ON p.user_id = c.peer_id";
 
 const LISTED: &str = "WHERE c.listed = 1 AND (?1 IS NULL OR c.last_at_ms < ?1 OR (c.last_at_ms = ?1 AND c.conversation_id > ?2)) \
     ORDER BY c.last_at_ms DESC, c.conversation_id LIMIT ?3";
@@ -138,15 +144,40 @@ impl Reads<'_> {
     /// # Errors
     /// Where the disk fails.
     pub fn messages(self, id: ConversationId, before: Option<Seq>, limit: u32) -> Result<Vec<Message>, StoreError> {
+        self.page(id, ["true"; 2], before, limit)
+    }
+
+    /// The same of the replies under a message. All of them are held where the message is.
+    ///
+    /// # Errors
+    /// Where the disk fails.
+    pub fn replies(self, first: MessageId, before: Option<Seq>, limit: u32) -> Result<Vec<Message>, StoreError> {
+        let Some(Message { conversation, seq: Some(seq), event_id: Some(id), .. }) = self.message(first)? else {
+            return Ok(Vec::new());
+        };
+        let (held, unsent) = (format!("m.target_seq = {seq} AND m.kind = 1"), format!("m.extra ->> 'thread' = '{id}'"));
+        self.page(conversation, [&held, &unsent], before, limit)
+    }
+
+    /// Of those that meet a condition: one for events, and one for what is not sent.
+    fn page(
+        self,
+        id: ConversationId,
+        [held, unsent]: [&str; 2],
+        before: Option<Seq>,
+        limit: u32,
+    ) -> Result<Vec<Message>, StoreError> {
         let limit = limit.min(PAGE_MAX);
-        let sql = messages_where("m.conversation_id = ?1 AND m.seq < ?2 ORDER BY m.seq DESC LIMIT ?3");
+        let sql =
+            messages_where(&format!("m.conversation_id = ?1 AND m.seq < ?2 AND {held} ORDER BY m.seq DESC LIMIT ?3"));
         let before_seq = before.map_or(Count(i64::MAX as u64), count);
         let mut statement = self.connection.prepare_cached(&sql)?;
         let mut messages =
             statement.query_map((Id(id), before_seq, limit), Message::read)?.collect::<Result<Vec<_>, _>>()?;
         messages.reverse();
         if before.is_none() {
-            let sql = messages_where("m.conversation_id = ?1 AND m.seq IS NULL ORDER BY m.message_id");
+            let sql =
+                messages_where(&format!("m.conversation_id = ?1 AND m.seq IS NULL AND {unsent} ORDER BY m.message_id"));
             let mut statement = self.connection.prepare_cached(&sql)?;
             for message in statement.query_map([Id(id)], Message::read)? {
                 messages.push(message?);
@@ -271,7 +302,7 @@ impl Reads<'_> {
         let failed = |row: rusqlite::Result<_>| {
             let (order, conversation, command, code, reason): (_, _, String, _, _) = row?;
             let command = from_text(&command)?;
-            let (what, target) = (command.type_name(), target_of(&command));
+            let (what, target) = (command.type_name(), command.target());
             Ok(FailedCommand { order, conversation, what, target, code, reason })
         };
         rows.map(failed).collect()
@@ -317,6 +348,8 @@ fn summary(row: &Row<'_>) -> rusqlite::Result<ConversationSummary> {
         joined_seq: seq("joined_seq")?,
         seen_seq: seq("seen_seq")?,
         newest: None,
+        settings: row.get::<_, Json<_>>("settings")?.0,
+        kept: kept::shown(row)?,
     })
 }
 
@@ -362,6 +395,8 @@ mod tests {
             name: name.map(str::to_owned),
             avatar_url: None,
             shares_presence: None,
+            who_adds_me: None,
+            custom: None,
         };
         store.commit(&[Change::Profiles(names.map(profile).into())]).expect("it is kept");
         let found = |name: &str| {

@@ -6,7 +6,8 @@ use tertulia_shard_map::UserId;
 use crate::{BUSY, StoreError, sql::Id, words::folded};
 
 /// Each brings a file from the version of its place to the next one. What was released is never changed.
-const MIGRATIONS: [&str; 2] = [include_str!("../migrations/1.sql"), include_str!("../migrations/2.sql")];
+const MIGRATIONS: [&str; 3] =
+    [include_str!("../migrations/1.sql"), include_str!("../migrations/2.sql"), include_str!("../migrations/3.sql")];
 
 /// Of every connection.
 pub fn settle(connection: &Connection) -> Result<(), StoreError> {

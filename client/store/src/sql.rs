@@ -1,9 +1,10 @@
-//! Ids and counters as SQLite has them.
+//! Ids, counters and JSON as SQLite has them.
 
 use rusqlite::{
     ToSql,
     types::{FromSql, FromSqlError, FromSqlResult, ToSqlOutput, ValueRef},
 };
+use serde::{Serialize, de::DeserializeOwned};
 use tertulia_shard_map::{ConversationId, DeviceMessageId, EventId, KeyDeviceId, MessageNo, Rev, Seq, UserId};
 
 /// A ULID in a column: its 16 bytes.
@@ -68,4 +69,20 @@ counts!(Seq, MessageNo, Rev);
 /// A counter's value for a statement.
 pub fn count(it: impl Into<Count>) -> Count {
     it.into()
+}
+
+/// A value in a column, as JSON. `NULL` reads as its default.
+pub struct Json<T>(pub T);
+
+impl<T: Serialize> ToSql for Json<T> {
+    fn to_sql(&self) -> rusqlite::Result<ToSqlOutput<'_>> {
+        Ok(serde_json::to_string(&self.0).expect("plain data encodes").into())
+    }
+}
+
+impl<T: Default + DeserializeOwned> FromSql for Json<T> {
+    fn column_result(value: ValueRef<'_>) -> FromSqlResult<Self> {
+        let read = value.as_str_or_null()?.map(serde_json::from_str).transpose().map_err(FromSqlError::other)?;
+        Ok(Self(read.unwrap_or_default()))
+    }
 }

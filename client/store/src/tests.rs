@@ -66,6 +66,8 @@ fn row(last: u64, unread: u64) -> ConversationRow {
         unread,
         others_delivered_seq: Seq::ZERO,
         others_read_seq: Seq::ZERO,
+        settings_seq: None,
+        kept: None,
     }
 }
 

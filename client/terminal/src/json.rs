@@ -3,9 +3,9 @@
 
 use serde::Serialize;
 use tertulia_client::{
-    ClientEventKind, ConversationId, ConversationKind, ConversationSummary, DecryptState, DeviceState, EventId,
-    FileAttachment, KeyDeviceId, KnownDevice, Message, MessageStatus, ReactionChange, Reactions, Seq, UserId,
-    Verification,
+    ClientEventKind, ConversationId, ConversationKind, ConversationSummary, Custom, DecryptState, DeviceState, EventId,
+    FileAttachment, ForwardedFrom, KeyDeviceId, KnownDevice, Message, MessageStatus, ReactionChange, Reactions,
+    Replies, Seq, UserId, Verification,
 };
 use tertulia_wire::client::MemberRole;
 
@@ -52,6 +52,18 @@ pub struct EventLine<'a> {
     name: Option<&'a str>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     members: &'a [MemberRole],
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    mentions_all: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    forwarded_from: Option<ForwardedFrom>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    custom: Option<&'a Custom>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    thread: Option<EventId>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    replies: Option<Replies>,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    changed: &'a [String],
     /// Why it was refused, or why it is not sent yet.
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<&'a str>,
@@ -86,6 +98,12 @@ impl<'a> EventLine<'a> {
             change: message.change,
             name: message.name.as_deref(),
             members: &message.members,
+            mentions_all: message.content.mentions_all,
+            forwarded_from: message.content.forwarded_from,
+            custom: message.content.custom.as_ref(),
+            thread: message.thread,
+            replies: message.replies,
+            changed: &message.changed,
             error: message.error.as_deref(),
             excerpt: None,
         }

@@ -55,16 +55,16 @@ const WITHOUT_CONVERSATION: &str = "SELECT x.conversation_id, NULL::uuid, format
      LEFT JOIN conversation_s{slot} c ON c.id = x.conversation_id \
      WHERE c.id IS NULL GROUP BY x.conversation_id, x.name";
 
-/// Kinds from 5 to 9 are changes of groups, 5 is a group's first event; what kinds above are is for a later release to say. The
+/// Only groups have changes of groups, and 5 is a group's first event; what unknown kinds are is for a later release to say. The
 /// sender need be no member: the app speaks in anybody's name. But it is a user, whose id has its top bit clear, or the app.
 const KINDS: &str = "SELECT e.conversation_id, e.sender_id, \
         format('seq %s has kind %s in a conversation of kind %s', e.seq, e.kind, c.kind) \
      FROM event_s{slot} e JOIN conversation_s{slot} c ON c.id = e.conversation_id \
      WHERE e.kind NOT BETWEEN 1 AND 255 OR get_byte(uuid_send(e.sender_id), 0) >= 128 \
-        OR (c.kind = 1 AND e.kind BETWEEN 5 AND 9) OR (c.kind = 2 AND (e.kind = 5) <> (e.seq = 1))";
+        OR (c.kind = 1 AND e.kind IN ({kinds of groups})) OR (c.kind = 2 AND (e.kind = 5) <> (e.seq = 1))";
 
-/// Edits (2), deletions (3) and reactions (4) are about an earlier message, nothing else that is known is about anything. Only
-/// messages are edited and deleted.
+/// Edits (2), deletions (3) and reactions (4) are about an earlier message, and a reply is under the first of its thread. Nothing else
+/// that is known is about anything. Only messages are edited and deleted.
 const TARGETS: &str = "SELECT e.conversation_id, e.sender_id, CASE \
         WHEN e.kind NOT IN (2, 3, 4) THEN format('seq %s, of kind %s, is about another, edited or deleted', e.seq, e.kind) \
         WHEN e.edited_at_ms IS NOT NULL OR e.deleted_at_ms IS NOT NULL \
@@ -73,7 +73,10 @@ const TARGETS: &str = "SELECT e.conversation_id, e.sender_id, CASE \
         ELSE format('seq %s is about seq %s, which is no earlier message of this id', e.seq, e.target_seq) END \
      FROM event_s{slot} e \
      LEFT JOIN event_s{slot} t ON t.conversation_id = e.conversation_id AND t.seq = e.target_seq \
-     WHERE CASE WHEN e.kind > 9 THEN false WHEN e.kind IN (2, 3, 4) \
+     WHERE CASE WHEN e.kind NOT IN ({kinds}) THEN false \
+        WHEN e.kind = 1 AND e.target_seq IS NOT NULL \
+        THEN t.kind IS DISTINCT FROM 1 OR t.id IS DISTINCT FROM e.target_id OR t.seq >= e.seq OR t.target_seq IS NOT NULL \
+        WHEN e.kind IN (2, 3, 4) \
         THEN t.kind IS DISTINCT FROM 1 OR t.id IS DISTINCT FROM e.target_id OR t.seq >= e.seq \
             OR e.edited_at_ms IS NOT NULL OR e.deleted_at_ms IS NOT NULL OR (e.kind = 3 AND length(e.body) > 0) \
         ELSE e.target_seq IS NOT NULL OR e.target_id IS NOT NULL \

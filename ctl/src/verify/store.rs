@@ -16,6 +16,7 @@ use tertulia_runtime::config::{Config, Unusable};
 use tertulia_shard_map::{
     ClusterId, ConversationId, Epoch, EventId, Incarnation, Seq, ShardMap, Slot, StoreId, UserId,
 };
+use tertulia_wire::EventKind;
 use tokio::time::{Instant, sleep};
 use tokio_postgres::{Client, Row, RowStream, config::TargetSessionAttrs, error::SqlState, types::ToSql};
 use uuid::Uuid;
@@ -209,9 +210,20 @@ pub fn leaf(parent: &str, slot: Slot) -> String {
     format!("{parent}_s{slot}")
 }
 
-/// A statement about one slot, with its number for `{slot}`.
+/// A statement about one slot, with its number for `{slot}`, and the numbers of kinds of events for `{kinds}` and `{kinds of groups}`.
 pub fn of_slot(statement: &str, slot: Slot) -> String {
-    statement.replace("{slot}", &slot.to_string())
+    let numbers = |is_wanted: fn(&EventKind) -> bool| {
+        EventKind::ALL
+            .into_iter()
+            .filter(is_wanted)
+            .map(|kind| u8::from(kind).to_string())
+            .collect::<Vec<_>>()
+            .join(", ")
+    };
+    statement
+        .replace("{slot}", &slot.to_string())
+        .replace("{kinds}", &numbers(|_| true))
+        .replace("{kinds of groups}", &numbers(|kind| kind.is_of_groups()))
 }
 
 /// Whether a table that was asked for is not there.

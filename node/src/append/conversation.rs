@@ -7,7 +7,8 @@ use std::{
 
 use tertulia_shard_map::{ConversationId, DirectPair, MessageNo, Seq, Slot, UserId};
 use tertulia_wire::{
-    Role,
+    Open, Role,
+    client::ConversationSettings,
     cluster::{Appended, ConversationView, GroupSize, Recipient, Standing},
 };
 
@@ -26,6 +27,8 @@ const RECENT_BYTES_MAX: usize = 1024;
 const LARGE_MEMBERS_KNOWN_MAX: usize = 4096;
 /// So many members weigh as much in the cache as a conversation without any.
 const MEMBERS_PER_WEIGHT: usize = 4;
+/// And so many bytes of settings.
+const SETTINGS_BYTES_PER_WEIGHT: usize = 512;
 
 pub struct Conversation {
     pub slot: Slot,
@@ -36,6 +39,7 @@ pub struct Conversation {
     pub last_seq: Seq,
     pub message_no: MessageNo,
     pub existence: Existence,
+    pub settings: Open<ConversationSettings>,
     /// Present members, and who is known to be none.
     members: HashMap<UserId, Option<Member>>,
     completeness: Completeness,
@@ -95,6 +99,7 @@ impl Conversation {
             last_seq: Seq::ZERO,
             message_no: MessageNo::ZERO,
             existence: Existence::Imagined,
+            settings: Open::default(),
             members: HashMap::new(),
             completeness: Completeness::Complete,
             everybody: None,
@@ -111,7 +116,8 @@ impl Conversation {
     }
 
     pub fn stored(slot: Slot, stored: StoredConversation) -> Self {
-        let StoredConversation { kind, member_count, created_by, created_at_ms, newest, members, .. } = stored;
+        let StoredConversation { kind, member_count, created_by, created_at_ms, newest, members, settings, .. } =
+            stored;
         let kind = match kind {
             WrittenKind::Direct(pair) => Kind::Direct(pair),
             WrittenKind::Group { name, large } => {
@@ -131,6 +137,7 @@ impl Conversation {
             last_seq: end.map_or(Seq::ZERO, |end| end.seq),
             message_no: end.map_or(MessageNo::ZERO, |end| end.message_no),
             existence: Existence::Stored,
+            settings,
             members: members.into_iter().map(|member| (member.user, Some(member.into()))).collect(),
             completeness,
             everybody: None,
@@ -141,7 +148,7 @@ impl Conversation {
 
     /// For the bound on what is remembered in all.
     pub fn weight(&self) -> usize {
-        1 + self.members.len() / MEMBERS_PER_WEIGHT
+        1 + self.members.len() / MEMBERS_PER_WEIGHT + self.settings.len() / SETTINGS_BYTES_PER_WEIGHT
     }
 
     pub fn written(&self, id: ConversationId) -> WrittenConversation {
@@ -150,7 +157,15 @@ impl Conversation {
             Kind::Group { name, size } => WrittenKind::Group { name: name.clone(), large: *size == GroupSize::Large },
         };
         let (slot, members) = (self.slot, self.member_count);
-        WrittenConversation { slot, id, kind, members, created_by: self.created_by, created_at_ms: self.created_at_ms }
+        WrittenConversation {
+            slot,
+            id,
+            kind,
+            members,
+            created_by: self.created_by,
+            created_at_ms: self.created_at_ms,
+            settings: self.settings.clone(),
+        }
     }
 
     pub fn is_large(&self) -> bool {

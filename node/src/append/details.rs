@@ -40,6 +40,7 @@ pub struct TargetMessage {
     pub kind: EventKind,
     pub sender: UserId,
     pub deleted: bool,
+    pub is_reply: bool,
     /// The reactions of those who react in this batch.
     pub reactions: HashMap<UserId, BTreeSet<String>>,
     /// Everybody's, up to one more than there may be.
@@ -52,16 +53,18 @@ pub struct Details {
     targets: HashMap<(ConversationId, EventId), TargetMessage>,
     positions: HashMap<(ConversationId, Seq), MessageNo>,
     seniority: HashMap<ConversationId, Vec<Senior>>,
+    everybody: HashMap<ConversationId, Vec<UserId>>,
 }
 
 impl Details {
     pub fn add_target(&mut self, key: TargetKey, stored: StoredTarget) {
-        let StoredTarget { seq, kind, sender, deleted, own_emojis, emojis } = stored;
+        let StoredTarget { seq, kind, sender, deleted, is_reply, own_emojis, emojis } = stored;
         let message = self.targets.entry((key.conversation, key.message)).or_insert_with(|| TargetMessage {
             seq,
             kind,
             sender,
             deleted,
+            is_reply,
             reactions: HashMap::new(),
             emojis: emojis.into_iter().collect(),
         });
@@ -92,5 +95,14 @@ impl Details {
     /// The members are others now.
     pub fn forget_seniority(&mut self, conversation: ConversationId) {
         self.seniority.remove(&conversation);
+    }
+
+    pub fn add_everybody(&mut self, conversation: ConversationId, members: Vec<UserId>) {
+        self.everybody.insert(conversation, members);
+    }
+
+    /// The members of a large group before this batch, where they were looked up.
+    pub fn everybody(&self, conversation: ConversationId) -> Option<&[UserId]> {
+        self.everybody.get(&conversation).map(Vec::as_slice)
     }
 }

@@ -295,6 +295,9 @@ impl Committer {
         for key in self.log.wanted_seniority(commands.iter().map(|c| (c.slot, &c.request))) {
             details.add_seniority(key.id, self.lane.store().load_seniority(key.slot, key.id).await?);
         }
+        for key in self.log.wanted_everybody(commands.iter().map(|c| (c.slot, &c.request))) {
+            details.add_everybody(key.id, self.lane.store().load_everybody(key.slot, key.id).await?);
+        }
         Ok(details)
     }
 

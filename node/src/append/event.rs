@@ -15,6 +15,7 @@ use super::{
     conversation::Existence,
     details::TargetMessage,
     log::{Decision, Due, Scene},
+    rights::Right,
 };
 use crate::{
     entry::{LogEntry, Reach, mentions},
@@ -36,7 +37,7 @@ pub(super) struct NewEvent {
 pub(super) enum Audience {
     /// As the group's size says.
     Usual,
-    /// All of them, although the group is large: it has only just become so.
+    /// All of them, although the group is large: it has only just become so, or all are mentioned.
     Everybody,
 }
 
@@ -47,14 +48,20 @@ pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
         return Err(Refusal::Blocked);
     }
     let new = match &append.action {
-        Action::Message { body } => NewEvent {
-            kind: EventKind::Message,
-            body: body.clone(),
-            target: None,
-            changing: Vec::new(),
-            audience: Audience::Usual,
-        },
+        Action::Message { body } => {
+            allow_writing(scene, append)?;
+            let target = append.thread().map(|first| thread(scene, append, first)).transpose()?;
+            let audience = if append.mentions_all() { Audience::Everybody } else { Audience::Usual };
+            if audience == Audience::Everybody
+                && !scene.conversation.is_complete()
+                && scene.details.everybody(scene.id).is_none()
+            {
+                return Ok(Decision::Later);
+            }
+            NewEvent { kind: EventKind::Message, body: body.clone(), target, changing: Vec::new(), audience }
+        }
         Action::Edit { message, body } => {
+            allow_writing(scene, append)?;
             let target = target(scene, append, *message)?;
             if append.authority == Authority::Member && target.sender != append.sender {
                 return Err(Refusal::NotAllowed("the message is another's".into()));
@@ -81,6 +88,20 @@ pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
         _ => return Err(Refusal::Internal),
     };
     Ok(commit(scene, append, payload_hash, new))
+}
+
+fn allow_writing(scene: &Scene<'_, '_>, append: &Append) -> Result<(), Refusal> {
+    scene.conversation.allow(append, Right::Write)?;
+    if append.mentions_all() { scene.conversation.allow(append, Right::MentionAll) } else { Ok(()) }
+}
+
+/// A thread goes on when its first message is deleted.
+fn thread(scene: &mut Scene<'_, '_>, append: &Append, id: EventId) -> Result<Target, Refusal> {
+    let first = found(scene, append, id)?;
+    if first.is_reply {
+        return Err(Refusal::Invalid("`thread`: that is a reply: name the first message of its thread".into()));
+    }
+    Ok(Target { id, seq: first.seq })
 }
 
 fn react(
@@ -145,7 +166,7 @@ fn role(scene: &Scene<'_, '_>, user: UserId) -> Role {
 }
 
 /// A message of this conversation that the sender may read and that is not deleted.
-fn target<'a>(
+pub(super) fn target<'a>(
     scene: &'a mut Scene<'_, '_>,
     append: &Append,
     message: EventId,
@@ -198,10 +219,16 @@ pub(super) fn commit(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
         conversation.everybody()
     } else {
         let stays: Vec<UserId> = if !large || audience == Audience::Everybody {
-            conversation.present().map(|(user, _)| user).collect()
+            // What is remembered is newer than what was looked up.
+            let stored = scene.details.everybody(scene.id).unwrap_or_default().iter().copied();
+            conversation
+                .present()
+                .map(|(user, _)| user)
+                .chain(stored.filter(|user| !conversation.knows(*user)))
+                .collect()
         } else {
             // Whom it mentions is to be notified of it.
-            let mentioned = mentions(kind, &record.body).into_iter().filter(|user| *user != append.sender);
+            let mentioned = mentions(kind, &record.body).users.into_iter().filter(|user| *user != append.sender);
             let concerned = std::iter::once(append.sender).chain(mentioned);
             concerned.filter(|user| conversation.member(*user).is_some()).collect()
         };

@@ -14,11 +14,9 @@ use super::{
     conversation::{Kind, Member},
     event::{Audience, NewEvent, commit},
     log::{Decision, Scene},
+    rights::{APP, Right},
 };
 use crate::store::{Senior, WrittenMember};
-
-/// The sender of what the app says itself.
-const APP: UserId = UserId::from_u128(0);
 
 /// Why a change is not made now.
 enum Not {
@@ -43,6 +41,7 @@ pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
         Action::Add { users } => add(scene, append, users).map_err(Not::from),
         Action::Remove { users } => remove(scene, append, users),
         Action::SetRole { user, role } => set_role(scene, append, *user, *role),
+        Action::Join { .. } => enter(scene, append).map_err(Not::from),
         Action::Leave => leave(scene, append),
         _ => Err(Not::Allowed(Refusal::Internal)),
     };
@@ -64,8 +63,11 @@ pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
 fn create(scene: &mut Scene<'_, '_>, append: &Append, name: &str, users: &[UserId]) -> Result<NewEvent, Refusal> {
     let mut listed = HashSet::new();
     let creator = (append.sender != APP).then_some(append.sender);
-    let everybody: Vec<UserId> =
-        creator.into_iter().chain(users.iter().copied()).filter(|user| listed.insert(*user)).collect();
+    let everybody: Vec<UserId> = creator
+        .into_iter()
+        .chain(users.iter().copied())
+        .filter(|user| is_willing(append, *user) && listed.insert(*user))
+        .collect();
     let members: Vec<GroupMember> = everybody
         .into_iter()
         .enumerate()
@@ -75,12 +77,12 @@ fn create(scene: &mut Scene<'_, '_>, append: &Append, name: &str, users: &[UserI
     if members.is_empty() {
         return Err(Refusal::Invalid("a group needs a member".into()));
     }
-    let body = GroupBody { name: Some(name.to_owned()), members, became_large: false };
+    let body = GroupBody { name: Some(name.to_owned()), members, ..GroupBody::default() };
     Ok(join(scene, EventKind::Created, body))
 }
 
 fn rename(scene: &mut Scene<'_, '_>, append: &Append, new_name: &str) -> Result<NewEvent, Refusal> {
-    require(scene, append, Role::Admin)?;
+    scene.conversation.allow(append, Right::Change)?;
     let Kind::Group { name, .. } = &mut scene.conversation.kind else { return Err(Refusal::Internal) };
     if name == new_name {
         return Err(Refusal::NoChange("the name is the same".into()));
@@ -91,9 +93,9 @@ fn rename(scene: &mut Scene<'_, '_>, append: &Append, new_name: &str) -> Result<
 }
 
 fn add(scene: &mut Scene<'_, '_>, append: &Append, users: &[UserId]) -> Result<NewEvent, Refusal> {
-    require(scene, append, Role::Admin)?;
+    scene.conversation.allow(append, Right::Add)?;
     let mut listed = HashSet::new();
-    let members: Vec<GroupMember> = users
+    let mut members: Vec<GroupMember> = users
         .iter()
         .filter(|user| scene.conversation.member(**user).is_none() && listed.insert(**user))
         .map(|&user| GroupMember { user, role: Role::Member })
@@ -101,10 +103,31 @@ fn add(scene: &mut Scene<'_, '_>, append: &Append, users: &[UserId]) -> Result<N
     if members.is_empty() {
         return Err(Refusal::NoChange("all of them are members".into()));
     }
+    members.retain(|member| is_willing(append, member.user));
+    if members.is_empty() {
+        return Err(Refusal::NotAllowed("they do not let you add them to groups".into()));
+    }
+    grow(scene, members)
+}
+
+fn is_willing(append: &Append, user: UserId) -> bool {
+    append.terms.get().is_none_or(|terms| !terms.unwilling.contains(&user))
+}
+
+/// Of a sender whom the group admits.
+fn enter(scene: &mut Scene<'_, '_>, append: &Append) -> Result<NewEvent, Refusal> {
+    if scene.conversation.member(append.sender).is_some() {
+        return Err(Refusal::NoChange("you are a member".into()));
+    }
+    grow(scene, vec![GroupMember { user: append.sender, role: Role::Member }])
+}
+
+fn grow(scene: &mut Scene<'_, '_>, members: Vec<GroupMember>) -> Result<NewEvent, Refusal> {
     if scene.conversation.member_count + members.len() as u64 > GROUP_MEMBERS_MAX {
         return Err(Refusal::LimitReached("members of a group".into()));
     }
-    Ok(join(scene, EventKind::Joined, GroupBody { name: None, members, became_large: false }))
+    let settings_seq = scene.conversation.settings.get().map(|settings| settings.seq);
+    Ok(join(scene, EventKind::Joined, GroupBody { members, settings_seq, ..GroupBody::default() }))
 }
 
 /// Makes members of them, with the next event.
@@ -127,7 +150,7 @@ fn join(scene: &mut Scene<'_, '_>, kind: EventKind, mut body: GroupBody) -> NewE
 }
 
 fn remove(scene: &mut Scene<'_, '_>, append: &Append, users: &[UserId]) -> Result<NewEvent, Not> {
-    let own = require(scene, append, Role::Admin)?;
+    let own = scene.conversation.require(append, Role::Admin)?;
     if append.authority == Authority::Member && users.contains(&append.sender) {
         return Err(Refusal::Invalid("to go oneself, leave".into()).into());
     }
@@ -193,7 +216,7 @@ fn successor(scene: &Scene<'_, '_>, gone: &[(UserId, Member)]) -> Result<Option<
 }
 
 fn set_role(scene: &mut Scene<'_, '_>, append: &Append, user: UserId, role: Role) -> Result<NewEvent, Not> {
-    require(scene, append, Role::Owner)?;
+    scene.conversation.require(append, Role::Owner)?;
     let member = *scene.conversation.member(user).ok_or_else(|| Refusal::Invalid("not a member".into()))?;
     if member.role == role {
         return Err(Refusal::NoChange("the member has this role".into()).into());
@@ -219,26 +242,11 @@ fn has_another_owner(scene: &Scene<'_, '_>, append: &Append, than: UserId) -> Re
     Ok(seniority.iter().any(|it| it.role == Role::Owner && it.user != than))
 }
 
-/// The sender's role; refused where it is below.
-fn require(scene: &Scene<'_, '_>, append: &Append, least: Role) -> Result<Role, Refusal> {
-    if append.authority == Authority::App {
-        return Ok(Role::Owner);
-    }
-    let role = scene.conversation.member(append.sender).ok_or(Refusal::NotFound)?.role;
-    if role < least {
-        return Err(Refusal::NotAllowed(format!(
-            "that takes {}",
-            if least == Role::Owner { "an owner" } else { "an admin" }
-        )));
-    }
-    Ok(role)
-}
-
 fn write(scene: &mut Scene<'_, '_>, user: UserId, role: Role, joined_seq: Seq, left_seq: Option<Seq>) {
     let (slot, conversation) = (scene.slot, scene.id);
     scene.draft.member(WrittenMember { slot, conversation, user, role, joined_seq, left_seq });
 }
 
-fn change(kind: EventKind, body: &GroupBody, changing: Vec<Recipient>, audience: Audience) -> NewEvent {
+pub(super) fn change(kind: EventKind, body: &GroupBody, changing: Vec<Recipient>, audience: Audience) -> NewEvent {
     NewEvent { kind, body: encode_group(body), target: None, changing, audience }
 }

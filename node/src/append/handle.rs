@@ -7,7 +7,7 @@ use std::sync::{
 
 use tertulia_runtime::{rpc::Responder, telemetry::traces::Step};
 use tertulia_shard_map::{ConversationId, Epoch, EventId, Slot, UserId};
-use tertulia_wire::cluster::{Action, Answer, Append, Block, Mark, Refusal, Typing};
+use tertulia_wire::cluster::{Answer, Append, Block, Mark, Refusal, Typing};
 use tokio::sync::mpsc;
 
 use crate::store::{Consumer, TakenSlot};
@@ -67,14 +67,7 @@ impl Request {
 
     pub(super) fn cost(&self) -> usize {
         let Self::Append(append) = self else { return COMMAND_BYTES };
-        let content = match &append.action {
-            Action::Message { body } | Action::Edit { body, .. } => body.len(),
-            Action::Create { name, users } => name.len() + USER_BYTES * users.len(),
-            Action::Rename { name } => name.len(),
-            Action::Add { users } | Action::Remove { users } => USER_BYTES * users.len(),
-            Action::React { emoji, .. } => emoji.len(),
-            Action::Delete { .. } | Action::SetRole { .. } | Action::Leave => 0,
-        };
+        let content = append.action.payload_bytes() + USER_BYTES * append.action.users().len();
         COMMAND_BYTES + append.temp_id.len() + content
     }
 }

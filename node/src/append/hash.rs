@@ -2,7 +2,7 @@
 
 use tertulia_shard_map::DirectPair;
 use tertulia_wire::{
-    EventKind, ReactionChange,
+    EventKind,
     cluster::{Action, Append, Refusal},
     limits::{GROUP_CHANGE_USERS_MAX, TEMP_ID_BYTES},
 };
@@ -13,35 +13,9 @@ pub fn payload_hash(append: &Append) -> i64 {
     let mut hash = Xxh3::new();
     let action = &append.action;
     hash.update(&[u8::from(action.kind())]);
-    match action {
-        Action::Message { body } => hash.update(body),
-        Action::Edit { message, body } => {
-            hash.update(&message.to_bytes());
-            hash.update(body);
-        }
-        Action::Delete { message } => hash.update(&message.to_bytes()),
-        Action::React { message, emoji, change } => {
-            hash.update(&message.to_bytes());
-            hash.update(&[match change {
-                ReactionChange::Add => 1,
-                ReactionChange::Remove => 2,
-            }]);
-            hash.update(emoji.as_bytes());
-        }
-        Action::Create { name, users } => {
-            users.iter().for_each(|user| hash.update(&user.to_bytes()));
-            hash.update(name.as_bytes());
-        }
-        Action::Rename { name } => hash.update(name.as_bytes()),
-        Action::Add { users } | Action::Remove { users } => {
-            users.iter().for_each(|user| hash.update(&user.to_bytes()));
-        }
-        Action::SetRole { user, role } => {
-            hash.update(&user.to_bytes());
-            hash.update(&[u8::from(*role)]);
-        }
-        // A removal of nobody does not pass the check below.
-        Action::Leave => {}
+    action.payload(|piece| hash.update(piece));
+    if let Some(thread) = append.thread() {
+        hash.update(&thread.to_bytes());
     }
     hash.digest() as i64
 }
@@ -79,6 +53,7 @@ pub fn check(append: &Append) -> Result<(), Refusal> {
             invalid("too many users, or not the id of a user")
         }
         Action::Add { users } | Action::Remove { users } if users.is_empty() => invalid("no users"),
+        Action::Update(change) => change.value().validate().map_err(|error| Refusal::Invalid(error.message)),
         _ => Ok(()),
     }
 }

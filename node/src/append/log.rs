@@ -19,9 +19,11 @@ use super::{
     draft::Draft,
     event, group,
     hash::{check, payload_hash},
-    standing,
+    rights::Right,
+    standing, update,
 };
 use crate::{
+    entry::mentions,
     generations::Generations,
     store::{
         AppendBatch, ConversationKey, MemberKey, PositionKey, StoredConversation, StoredEvent, StoredMember, TakenSlot,
@@ -184,15 +186,14 @@ impl Log {
             };
             member(request.user());
             match request {
-                Request::Append(append) => match &append.action {
-                    Action::Edit { message, .. } | Action::Delete { message } | Action::React { message, .. } => {
-                        let (message, user) = (*message, append.sender);
-                        wanted.targets.push(TargetKey { slot, conversation: id, message, user });
+                Request::Append(append) => {
+                    if !conversation.is_complete() {
+                        concerned(conversation, append).into_iter().for_each(member);
                     }
-                    Action::Add { users } | Action::Remove { users } => users.iter().copied().for_each(member),
-                    Action::SetRole { user, .. } => member(*user),
-                    Action::Leave | Action::Message { .. } | Action::Create { .. } | Action::Rename { .. } => {}
-                },
+                    if let Some(message) = append.action.message().or(append.thread()) {
+                        wanted.targets.push(TargetKey { slot, conversation: id, message, user: append.sender });
+                    }
+                }
                 Request::Mark(mark) => {
                     if mark.read <= conversation.last_seq && conversation.message_no_at(mark.read).is_none() {
                         wanted.positions.push(PositionKey { slot, conversation: id, seq: mark.read });
@@ -234,6 +235,22 @@ impl Log {
             }
         }
         wanted
+    }
+
+    /// The large groups of which all members must be known, because all are mentioned; the senders are known. Each once.
+    pub fn wanted_everybody<'a>(
+        &self,
+        commands: impl Iterator<Item = (Slot, &'a Request)>,
+    ) -> HashSet<ConversationKey> {
+        let wanted = |(slot, request): (Slot, &Request)| match request {
+            Request::Append(append) if append.mentions_all() && append.action.kind() == EventKind::Message => {
+                let conversation = self.conversations.peek(&append.conversation).filter(|it| !it.is_complete())?;
+                conversation.allow(append, Right::MentionAll).ok()?;
+                Some(ConversationKey { slot, id: append.conversation })
+            }
+            _ => None,
+        };
+        commands.filter_map(wanted).collect()
     }
 
     /// Decides all commands, in order, and drafts the batch of those to commit. What is remembered moves at once: the batch
@@ -368,16 +385,27 @@ impl Scene<'_, '_> {
             _ if self.id.is_direct() && self.conversation.last_seq.get() == 0 && append.direct_peer.is_none() => {
                 return Err(Refusal::NotFound);
             }
+            Action::Join { code } if self.conversation.admits(self.id, code.as_deref(), self.moment.now_ms) => {}
             _ if append.authority == Authority::App => {}
             _ if self.conversation.member(append.sender).is_none() => return Err(Refusal::NotFound),
             _ => {}
         }
-        match append.action.kind() {
-            EventKind::Message | EventKind::Edit | EventKind::Delete | EventKind::Reaction => {
-                event::decide(self, append, payload_hash)
-            }
-            _ => group::decide(self, append, payload_hash),
+        match &append.action {
+            Action::Update(change) => update::decide(self, append, &change.value(), payload_hash),
+            action if action.kind().is_of_groups() => group::decide(self, append, payload_hash),
+            _ => event::decide(self, append, payload_hash),
         }
+    }
+}
+
+/// The users of whom it must be known whether they are members, beside the sender.
+fn concerned(conversation: &Conversation, append: &Append) -> Vec<UserId> {
+    match &append.action {
+        Action::Message { body } => mentions(EventKind::Message, body).users,
+        Action::Join { code } => {
+            Vec::from_iter(conversation.invitation(append.conversation, code.as_deref()).map(|it| it.created_by))
+        }
+        action => action.users().to_vec(),
     }
 }
 
@@ -412,14 +440,14 @@ pub fn answer_duplicate(append: &Append, stored: &StoredEvent) -> Result<Appende
     if stored.payload_hash == payload_hash(append) { Ok(appended(&stored.record)) } else { Err(Refusal::Conflict) }
 }
 
-/// A message's body is known to its sender; of everything else the event as it was committed is told.
+/// The sender of a message outside threads knows all else of it; of everything else the event as it was committed is told.
 pub fn appended(record: &EventRecord) -> Appended {
     Appended {
         id: record.id,
         seq: record.seq,
         message_no: record.message_no,
         created_at_ms: record.created_at_ms,
-        record: (record.kind != EventKind::Message).then(|| Box::new(record.clone())),
+        record: (record.kind != EventKind::Message || record.target.is_some()).then(|| Box::new(record.clone())),
     }
 }
 

@@ -16,10 +16,12 @@ mod group;
 mod handle;
 mod hash;
 mod log;
+mod rights;
 mod settle;
 mod standing;
 #[cfg(test)]
 mod tests;
+mod update;
 
 use tertulia_shard_map::{Epoch, EventId, Slot};
 use tertulia_wire::cluster::DeliverTyping;

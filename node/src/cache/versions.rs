@@ -92,7 +92,14 @@ mod tests {
     const SECOND: Epoch = Epoch::new(2);
 
     fn profile(disabled: bool) -> ProfileRecord {
-        ProfileRecord { user: ANA, name: Some("Ana".into()), avatar_url: None, shares_presence: true, disabled }
+        ProfileRecord {
+            user: ANA,
+            name: Some("Ana".into()),
+            avatar_url: None,
+            shares_presence: true,
+            disabled,
+            fields: Default::default(),
+        }
     }
 
     fn known(versions: &mut Versions, epoch: Epoch, is: bool) -> bool {

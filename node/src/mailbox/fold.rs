@@ -3,8 +3,11 @@
 
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 use tertulia_wire::{
-    EventKind, EventRecord, Trace,
-    cluster::{ConversationView, DeliverEvent, DeliverStanding, GroupSize, InboxRow, Membership, Standing},
+    EventKind, EventRecord, Open, Trace,
+    cluster::{
+        ConversationView, DeliverEvent, DeliverStanding, GroupSize, InboxRow, Keep, Membership, RowFields, Standing,
+    },
+    decode_group,
 };
 
 /// What a row needs to know of an event.
@@ -18,6 +21,8 @@ pub struct EventFacts {
     pub created_at_ms: i64,
     pub kind: EventKind,
     pub view: ConversationView,
+    /// The newest update of the conversation, where the event is one, or tells newcomers of it.
+    pub settings_seq: Option<Seq>,
     /// Of no concern to the row, but to what else follows from the event.
     pub trace: Option<Trace>,
 }
@@ -33,6 +38,11 @@ impl EventFacts {
             created_at_ms: record.created_at_ms,
             kind: record.kind,
             view,
+            settings_seq: match record.kind {
+                EventKind::Updated => Some(record.seq),
+                EventKind::Joined => decode_group(&record.body).ok().and_then(|body| body.settings_seq),
+                _ => None,
+            },
             trace: None,
         }
     }
@@ -183,7 +193,13 @@ fn begin(row: Option<&InboxRow>, user: UserId, event: &EventFacts) -> InboxRow {
         read_message_no: if has_read { event.message_no } else { MessageNo::ZERO },
         others_delivered_seq: row.map_or(Seq::ZERO, |row| row.others_delivered_seq),
         others_read_seq: row.map_or(Seq::ZERO, |row| row.others_read_seq),
+        fields: with_settings(row.map(|row| row.fields.clone()).unwrap_or_default(), event.settings_seq),
     }
+}
+
+fn with_settings(mut fields: Open<RowFields>, seq: Option<Seq>) -> Open<RowFields> {
+    fields.change(|fields| fields.settings_seq = seq);
+    fields
 }
 
 fn advance(row: &InboxRow, user: UserId, membership: Membership, event: &EventFacts) -> InboxRow {
@@ -203,6 +219,9 @@ fn advance(row: &InboxRow, user: UserId, membership: Membership, event: &EventFa
         last_message_no: event.message_no,
         ..row.clone()
     };
+    if event.settings_seq.is_some() {
+        changed.fields = with_settings(changed.fields, event.settings_seq);
+    }
     // Who writes has read.
     if event.sender == user && event.seq > changed.read_seq {
         changed.read_seq = event.seq;
@@ -224,4 +243,18 @@ pub fn stand(row: &InboxRow, user: UserId, standing: &Standing) -> Option<InboxR
         changed.others_read_seq = row.others_read_seq.max(standing.read_seq);
     }
     (changed != *row).then_some(changed)
+}
+
+/// The row as the user keeps it from now on; `None` where that changes nothing.
+pub fn keep(row: &InboxRow, keep: &Keep) -> Option<InboxRow> {
+    let (mut fields, change) = (row.fields.value(), keep.change.value());
+    let before = fields.kept.clone().unwrap_or_default();
+    let mut kept = before.clone();
+    kept.apply(&change, &keep.threads_read);
+    if kept != before {
+        kept.version += 1;
+        fields.kept = Some(kept);
+    }
+    fields.decides_mute |= change.muted_until_ms.is_some();
+    (fields != row.fields.value()).then(|| InboxRow { fields: Open::new(fields), ..row.clone() })
 }

@@ -36,8 +36,8 @@ use tertulia_runtime::{
 };
 use tertulia_shard_map::{Epoch, KeyDeviceId, SessionId, ShardMap, Slot, StoreId, UserId};
 use tertulia_wire::cluster::{
-    Announcement, Answer, Attach, Deliver, DeliverTyping, Notice, Refusal, SetProfile, StreamResult, UnwatchPresence,
-    WatchPresence,
+    Announcement, Answer, Attach, Deliver, DeliverTyping, Keep, Notice, Refusal, SetProfile, StreamResult,
+    UnwatchPresence, WatchPresence,
 };
 use tokio::sync::{mpsc, oneshot, watch};
 
@@ -228,6 +228,11 @@ impl MailboxHandle {
         let Some(folder) = self.folders.get(&store) else { return reply.refuse(Refusal::Internal) };
         let user = change.user;
         folder.person(PersonJob { slot, epoch, user, what: PersonWork::SetProfile(change), reply });
+    }
+
+    pub fn keep(&self, slot: Slot, epoch: Epoch, store: StoreId, keep: Box<Keep>, reply: Responder) {
+        let Some(folder) = self.folders.get(&store) else { return reply.refuse(Refusal::Internal) };
+        folder.person(PersonJob { slot, epoch, user: keep.user, what: PersonWork::Keep(keep), reply });
     }
 
     pub fn watch(&self, watch: WatchPresence, connection: Connection, reply: Responder) {

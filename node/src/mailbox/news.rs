@@ -2,7 +2,8 @@
 
 use tertulia_shard_map::{ConversationId, Epoch, Seq, SessionId, Slot, UserId};
 use tertulia_wire::{
-    EventRecord,
+    EventRecord, Open,
+    client::Kept,
     cluster::{BlockChange, Head, ProfileRecord},
 };
 
@@ -15,6 +16,8 @@ pub(super) enum News {
     Blocked { slot: Slot, user: UserId, other: UserId, change: BlockChange, origin: Option<SessionId> },
     /// Committed.
     Profile { slot: Slot, record: ProfileRecord, origin: Option<SessionId> },
+    /// Committed.
+    Kept { slot: Slot, user: UserId, conversation: ConversationId, kept: Open<Kept>, origin: Option<SessionId> },
     /// What the owners of large groups last said of them; `None` where one said nothing.
     Heads(Vec<(ConversationId, Option<Head>)>),
     /// The newest event of a large group of which one was missed, or none could be had.

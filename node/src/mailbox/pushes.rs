@@ -96,7 +96,8 @@ fn item_bytes(item: &PushItem) -> usize {
     ITEM_BYTES
         + match item {
             PushItem::Event(record) => record.body.len(),
-            PushItem::Profile(profile) => profile.avatar_url.as_ref().map_or(0, String::len),
+            PushItem::Profile(profile) => profile.avatar_url.as_ref().map_or(0, String::len) + profile.fields.len(),
+            PushItem::Kept { kept, .. } => kept.len(),
             PushItem::Receipt { .. }
             | PushItem::Blocked { .. }
             | PushItem::Typing(_)

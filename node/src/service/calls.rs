@@ -57,6 +57,9 @@ pub const fn place(call: &Call) -> (Callers, Part) {
         | Call::Block(_)
         | Call::Conversation(_)
         | Call::HistoryBatch(_)
+        | Call::Thread(_)
+        | Call::Threads(_)
+        | Call::HasWritten { .. }
         | Call::Typing(_) => (ROUTERS, Part::Conversations),
         Call::Members(_) => (NODES_AND_ROUTERS, Part::Conversations),
         Call::History(_) => (ALL_BUT_OPERATORS, Part::Conversations),
@@ -67,6 +70,8 @@ pub const fn place(call: &Call) -> (Callers, Part) {
         | Call::Inbox(_)
         | Call::Blocks(_)
         | Call::SetProfile(_)
+        | Call::Keep(_)
+        | Call::WhoAdds(_)
         | Call::WatchPresence(_)
         | Call::UnwatchPresence(_) => (ROUTERS, Part::Mailboxes),
         Call::NotificationSettings { .. } | Call::SetNotifications(_) => (ROUTERS, Part::Notifications),

@@ -51,6 +51,28 @@ impl NodeService {
                 Ok((slot, serving)) => self.read(serving, trace, reply, |shared| members(shared, slot, serving, read)),
                 Err(refusal) => reply.refuse(refusal),
             },
+            Call::Thread(mut read) => match self.slot(|map| map.slot_of_conversation(read.history.conversation)) {
+                Ok((slot, serving)) => self.read(serving, trace, reply, |shared| async move {
+                    read.history.limit = read.history.limit.clamp(1, HISTORY_PAGE_MAX);
+                    let found = shared.store(serving)?.thread(slot, serving.epoch, &read).await;
+                    found.map_err(|error| shared.refusal(&error))?.map(Answer::Thread).ok_or(Refusal::NotFound)
+                }),
+                Err(refusal) => reply.refuse(refusal),
+            },
+            Call::Threads(read) => match self.slot(|map| map.slot_of_conversation(read.conversation)) {
+                Ok((slot, serving)) => self.read(serving, trace, reply, |shared| async move {
+                    let found = shared.store(serving)?.threads(slot, serving.epoch, &read).await;
+                    found.map_err(|error| shared.refusal(&error))?.map(Answer::Threads).ok_or(Refusal::NotFound)
+                }),
+                Err(refusal) => reply.refuse(refusal),
+            },
+            Call::HasWritten { conversation, user } => match self.slot(|map| map.slot_of_conversation(conversation)) {
+                Ok((slot, serving)) => self.read(serving, trace, reply, |shared| async move {
+                    let found = shared.store(serving)?.has_written(slot, serving.epoch, conversation, user).await;
+                    found.map_err(|error| shared.refusal(&error)).map(Answer::HasWritten)
+                }),
+                Err(refusal) => reply.refuse(refusal),
+            },
             Call::Interest(conversations) => {
                 let PeerName::Node(node) = from.peer() else { return reply.refuse(Refusal::Forbidden) };
                 // Declared before the heads are read: what comes in between is told twice, never missed.
@@ -86,7 +108,7 @@ impl NodeService {
 }
 
 impl Shared {
-    fn store(&self, serving: Serving) -> Result<&Store, Refusal> {
+    pub(super) fn store(&self, serving: Serving) -> Result<&Store, Refusal> {
         self.stores.get(&serving.store).ok_or(Refusal::Internal)
     }
 }

@@ -68,6 +68,17 @@ impl NodeService {
                 },
                 Err(refusal) => reply.refuse(refusal),
             },
+            Call::Keep(keep) => match self.slot(|map| map.slot_of_user(keep.user)) {
+                Ok((slot, serving)) => mailboxes.keep(slot, serving.epoch, serving.store, keep, reply),
+                Err(refusal) => reply.refuse(refusal),
+            },
+            Call::WhoAdds(read) => match self.slot(|_| read.slot) {
+                Ok((_, serving)) => self.read(serving, trace, reply, |shared| async move {
+                    let found = shared.store(serving)?.who_adds(serving.epoch, &read).await;
+                    found.map_err(|error| shared.refusal(&error)).map(Answer::WhoAdds)
+                }),
+                Err(refusal) => reply.refuse(refusal),
+            },
             Call::WatchPresence(watch) => match self.slot(|_| watch.slot) {
                 Ok(_) if !self.are_of(watch.slot, &watch.users) => {
                     reply.refuse(Refusal::Invalid("a user of another slot".to_owned()));
@@ -202,10 +213,11 @@ async fn derive(shared: &Shared, rows: Vec<InboxRow>) -> Result<Vec<InboxRow>, R
 
 fn derived(row: InboxRow, head: &Head) -> InboxRow {
     // Nobody is told of others' watermarks; those are from when the group was small.
-    let row = InboxRow { others_delivered_seq: Seq::ZERO, others_read_seq: Seq::ZERO, ..row };
+    let mut row = InboxRow { others_delivered_seq: Seq::ZERO, others_read_seq: Seq::ZERO, ..row };
     if head.last_seq < row.last_seq {
         return row;
     }
+    row.fields.change(|fields| fields.settings_seq = head.settings_seq);
     InboxRow {
         name: Some(head.name.clone()),
         last_seq: head.last_seq,
@@ -256,6 +268,7 @@ mod tests {
             read_message_no: MessageNo::new(1),
             others_delivered_seq: Seq::ZERO,
             others_read_seq: Seq::ZERO,
+            fields: Default::default(),
         }
     }
 
@@ -300,6 +313,7 @@ mod tests {
             last_event_id: EventId::from_u128(last_seq.into()),
             last_at_ms: 90,
             last_message_no: MessageNo::new(8),
+            settings_seq: None,
         };
         let derived_row = derived(row(20, 35, GroupSize::Large), &head(9));
         assert_eq!((derived_row.last_seq, derived_row.last_at_ms, derived_row.unread()), (Seq::new(9), 90, 7));
@@ -316,6 +330,7 @@ mod tests {
             avatar_url: None,
             shares_presence: None,
             disabled: None,
+            fields: Default::default(),
         };
         assert!(check_profile(&change("Ana María")).is_ok());
         for name in ["", "a\0b", &"x".repeat(NAME_BYTES + 1)] {

@@ -4,17 +4,17 @@
 
 use futures_util::future::{try_join, try_join_all, try_join3};
 use tertulia_shard_map::{ConversationId, DirectPair, MessageNo, Seq, Slot, UserId};
-use tertulia_wire::{EventKind, Role};
+use tertulia_wire::{EventKind, Open, Role, client::ConversationSettings};
 use tokio_postgres::{Row, types::ToSql};
 use uuid::Uuid;
 
 use super::{
     DIRECT, GROUP, Store, StoreError, WrittenKind, conversation_column, conversation_from, counter,
-    look_up::places_by_slot, planned::planned, slot_column, user_from,
+    look_up::places_by_slot, planned::planned, record::open, slot_column, user_from,
 };
 
 /// Conversations of one slot by primary key.
-const LOAD: &str = "SELECT c.id, c.kind, c.direct_lo, c.direct_hi, c.name, c.large, c.members, c.created_by, c.created_at_ms \
+const LOAD: &str = "SELECT c.id, c.kind, c.direct_lo, c.direct_hi, c.name, c.large, c.members, c.created_by, c.created_at_ms, c.settings \
      FROM conversation c WHERE c.slot = $1 AND c.id = ANY ($2)";
 /// The ends of their logs, newest first, by the leaf's (conversation_id, seq).
 const NEWEST: &str = "SELECT want.id, e.seq, e.message_no, e.kind, e.sender_id FROM unnest($2::uuid[]) AS want (id) \
@@ -50,6 +50,7 @@ pub struct StoredConversation {
     pub newest: Vec<StoredPosition>,
     /// All present members; none of a large group.
     pub members: Vec<StoredMember>,
+    pub settings: Open<ConversationSettings>,
 }
 
 /// An event's place, and whose it is.
@@ -138,6 +139,7 @@ fn conversation(row: &Row) -> Result<StoredConversation, StoreError> {
         member_count: counter(row.try_get(6)?),
         created_by: user_from(row.try_get(7)?),
         created_at_ms: row.try_get(8)?,
+        settings: open(row, 9)?,
         newest: Vec::new(),
         members: Vec::new(),
     })

@@ -19,7 +19,7 @@ const TARGETS: &str = "SELECT want.ord, e.seq, e.kind, e.sender_id, e.deleted_at
             ARRAY(SELECT r.emoji FROM reaction r WHERE r.slot = $1 AND r.conversation_id = want.conversation \
                   AND r.message_seq = e.seq AND r.user_id = want.user_id), \
             ARRAY(SELECT DISTINCT r.emoji FROM reaction r WHERE r.slot = $1 AND r.conversation_id = want.conversation \
-                  AND r.message_seq = e.seq LIMIT $5) \
+                  AND r.message_seq = e.seq LIMIT $5), e.target_seq IS NOT NULL \
      FROM unnest($2::uuid[], $3::uuid[], $4::uuid[]) WITH ORDINALITY AS want (conversation, message, user_id, ord) \
      JOIN LATERAL (SELECT * FROM event x WHERE x.slot = $1 AND x.id = want.message \
                    AND x.conversation_id = want.conversation) e ON true";
@@ -33,6 +33,9 @@ const POSITIONS: &str = "SELECT want.ord, e.message_no FROM unnest($2::uuid[], $
 /// By primary key; sorts all members of one group.
 const SENIORITY: &str = "SELECT m.user_id, m.role, m.joined_seq FROM member m WHERE m.slot = $1 AND m.conversation_id = $2 AND m.left_seq IS NULL \
      ORDER BY m.role DESC, m.joined_seq, m.user_id LIMIT $3";
+/// By primary key.
+const EVERYBODY: &str =
+    "SELECT m.user_id FROM member m WHERE m.slot = $1 AND m.conversation_id = $2 AND m.left_seq IS NULL";
 
 /// Members that [`Store::load_seniority`] lists at most: more than one command can remove.
 pub const SENIORITY_MAX: i64 = 1_100;
@@ -52,6 +55,8 @@ pub struct StoredTarget {
     pub kind: EventKind,
     pub sender: UserId,
     pub deleted: bool,
+    /// Whether it belongs under another message.
+    pub is_reply: bool,
     /// The user's reactions.
     pub own_emojis: Vec<String>,
     /// Everybody's, up to one more than there may be.
@@ -99,6 +104,7 @@ impl Store {
                 deleted: row.try_get(4)?,
                 own_emojis: row.try_get(5)?,
                 emojis: row.try_get(6)?,
+                is_reply: row.try_get(7)?,
             })
         };
         self.look_up(TARGETS, keys, |key| key.slot, columns, read).await
@@ -138,5 +144,14 @@ impl Store {
             Ok(Senior { user: user_from(row.try_get(0)?), role: role(row.try_get(1)?)?, joined_seq })
         };
         rows.iter().map(senior).collect()
+    }
+
+    /// All present members of a group.
+    pub async fn load_everybody(&self, slot: Slot, conversation: ConversationId) -> Result<Vec<UserId>, StoreError> {
+        let (client, slot) = (self.loader().await?, slot_column(slot));
+        let rows = client
+            .query(&planned(&client, EVERYBODY, slot).await?, &[&slot, &conversation_column(conversation)])
+            .await?;
+        rows.iter().map(|row| Ok(user_from(row.try_get(0)?))).collect()
     }
 }

@@ -3,7 +3,8 @@
 
 use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, MessageNo, Seq, Slot, UserId};
 use tertulia_wire::{
-    ReactionCount, Role, Since,
+    EventRecord, ReactionCount, Role,
+    client::{ConversationSettings, Replies},
     cluster::{
         ConversationRead, ConversationRecord, ConversationView, GroupSize, Head, HistoryBatchRead, HistoryEvents,
         HistoryFrom, HistoryOf, HistoryRange, HistoryRead, MemberRecord, MembersPage, MembersRead, Reader,
@@ -18,7 +19,7 @@ use super::{
     conversations::role,
     counter, event_from,
     meter::Query,
-    record::{RECORD_COLUMNS, record, record_columns},
+    record::{RECORD_COLUMNS, open, record, record_columns},
     user_column, user_from,
 };
 
@@ -47,8 +48,9 @@ macro_rules! sight {
     };
 }
 
-/// The reactions to an event `e`, where it is a message. By primary key.
-macro_rules! reactions {
+/// The reactions and the replies to an event `e`, where it is a message. By primary key, and by the leaf's (conversation_id, target_seq):
+/// `+ 0` keeps Postgres from walking the log for the last reply.
+macro_rules! responses {
     ($conversation:literal) => {
         concat!(
             "LEFT JOIN LATERAL (SELECT array_agg(g.emoji ORDER BY g.emoji) AS emojis, array_agg(g.n ORDER BY g.emoji) AS counts, \
@@ -56,45 +58,54 @@ macro_rules! reactions {
                   FROM (SELECT r.emoji, count(*) AS n, bool_or(r.user_id = $6) AS mine FROM reaction r \
                         WHERE r.slot = $1 AND r.message_seq = e.seq AND r.conversation_id = ",
             $conversation,
-            " GROUP BY r.emoji) g) rx ON e.kind = 1"
+            " GROUP BY r.emoji) g) rx ON e.kind = 1 \
+             LEFT JOIN LATERAL (SELECT count(*) OVER () AS replies, y.id AS reply_id, y.seq AS reply_seq, y.sender_id AS reply_by, \
+                                       y.created_at_ms AS reply_at \
+                  FROM event y WHERE y.slot = $1 AND y.target_seq = e.seq AND y.kind = 1 AND y.conversation_id = ",
+            $conversation,
+            " ORDER BY y.seq + 0 DESC LIMIT 1) th ON e.kind = 1"
         )
     };
 }
 
 /// By primary keys, and the leaf's (conversation_id, seq).
 macro_rules! history {
-    ($range:literal) => {
+    ($events:expr, $range:literal) => {
         concat!(
             "SELECT head.owner, head.first_seq, head.last_seq, head.log_seq, head.log_id, ",
             record_columns!(),
-            ", rx.emojis, rx.counts, rx.mine FROM ",
+            ", rx.emojis, rx.counts, rx.mine, th.* FROM ",
             sight!("$5"),
-            "LEFT JOIN LATERAL (SELECT * FROM event e WHERE e.slot = $1 AND e.conversation_id = $5 \
+            "LEFT JOIN LATERAL (SELECT * FROM ",
+            $events,
+            " e WHERE e.slot = $1 AND e.conversation_id = $5 \
                   AND e.seq BETWEEN head.first_seq AND head.last_seq AND ",
             $range,
             " LIMIT $9) e ON true ",
-            reactions!("$5")
+            responses!("$5")
         )
     };
 }
-const HISTORY_AFTER: &str = history!("e.seq > $8 ORDER BY e.seq");
-const HISTORY_BEFORE: &str = history!("e.seq < $8 ORDER BY e.seq DESC");
+pub(super) use {history, owner, responses, sight};
+
+const HISTORY_AFTER: &str = history!("event", "e.seq > $8 ORDER BY e.seq");
+const HISTORY_BEFORE: &str = history!("event", "e.seq < $8 ORDER BY e.seq DESC");
 /// What columns of [`sight!`] there are before a record.
-const SIGHT_COLUMNS: usize = 5;
+pub(super) const SIGHT_COLUMNS: usize = 5;
 
 /// The same of many conversations of one slot: planning a statement costs several times what carrying it out for one
 /// conversation does. The events that fit into `$10` bytes. Where a conversation has none to be read, a row without one.
 const HISTORY_BATCH: &str = concat!(
     "SELECT * FROM (SELECT head.owner, head.first_seq, head.last_seq, want.id AS conversation, ",
     record_columns!(),
-    ", rx.emojis, rx.counts, rx.mine, want.ord, \
+    ", rx.emojis, rx.counts, rx.mine, th.*, want.ord, \
        sum(coalesce(octet_length(e.body), 0) + 64) OVER (ORDER BY want.ord, e.seq ROWS UNBOUNDED PRECEDING) AS bytes \
      FROM unnest($5::uuid[], $8::bigint[]) WITH ORDINALITY AS want (id, after, ord) CROSS JOIN LATERAL ",
     sight!("want.id"),
     "LEFT JOIN LATERAL (SELECT * FROM event e WHERE e.slot = $1 AND e.conversation_id = want.id \
           AND e.seq BETWEEN head.first_seq AND head.last_seq AND e.seq > coalesce(want.after, head.last_seq - $9) \
           ORDER BY e.seq LIMIT $9) e ON true ",
-    reactions!("want.id"),
+    responses!("want.id"),
     ") found WHERE bytes <= $10 ORDER BY ord, seq"
 );
 /// What columns there are before a record.
@@ -122,7 +133,7 @@ const CONVERSATION: &str = concat!(
     owner!(),
     ", c.kind, c.direct_lo, c.direct_hi, c.name, c.large, c.members, c.created_by, c.created_at_ms, m.role, \
        (SELECT x.seq FROM event x WHERE x.slot = $1 AND x.conversation_id = $5 ORDER BY x.seq DESC LIMIT 1), \
-       c.kind = 1 AND EXISTS (SELECT 1 FROM member b WHERE b.slot = $1 AND b.conversation_id = $5 AND b.blocks_peer) \
+       c.kind = 1 AND EXISTS (SELECT 1 FROM member b WHERE b.slot = $1 AND b.conversation_id = $5 AND b.blocks_peer), c.settings \
      FROM (VALUES (1)) one \
      LEFT JOIN member m ON m.slot = $1 AND m.conversation_id = $5 AND m.user_id = $6 AND (m.left_seq IS NULL OR $7 = 1) \
      LEFT JOIN conversation c ON c.slot = $1 AND c.id = $5 AND ($7 = 2 OR m.user_id IS NOT NULL)"
@@ -144,7 +155,7 @@ const MEMBERS: &str = concat!(
 
 /// By primary key, the end of each log by the leaf's (conversation_id, seq).
 const HEADS: &str = concat!(
-    "SELECT want.ord, c.name, e.seq, e.id, e.created_at_ms, e.message_no \
+    "SELECT want.ord, c.name, e.seq, e.id, e.created_at_ms, e.message_no, c.settings \
      FROM unnest($5::uuid[]) WITH ORDINALITY AS want (id, ord) \
      JOIN conversation c ON c.slot = $1 AND c.id = want.id AND c.kind = 2 \
      JOIN LATERAL (SELECT * FROM event x WHERE x.slot = $1 AND x.conversation_id = want.id ORDER BY x.seq DESC LIMIT 1) e ON true \
@@ -194,11 +205,7 @@ impl Store {
         epoch: Epoch,
         read: &HistoryRead,
     ) -> Result<Option<FoundHistory>, StoreError> {
-        let (sql, bound) = match read.range {
-            HistoryRange::After(seq) => (HISTORY_AFTER, column(seq.get().min(i64::MAX as u64))),
-            HistoryRange::Before(seq) => (HISTORY_BEFORE, column(seq.get().min(i64::MAX as u64))),
-            HistoryRange::Latest => (HISTORY_BEFORE, i64::MAX),
-        };
+        let (sql, bound) = ranged(read.range, [HISTORY_AFTER, HISTORY_BEFORE]);
         let limit = i64::from(read.limit) + 1;
         let (claim, conversation) = (self.claim(slot, epoch), conversation_column(read.conversation));
         let (user, kind) = reader_columns(read.reader);
@@ -208,7 +215,7 @@ impl Store {
             let of_primary = async {
                 let rows =
                     self.read_as((Query::Sight, HEAD), (slot, epoch), read.conversation, read.reader, &[]).await?;
-                sight(owned(&rows)?)
+                sight_of(owned(&rows)?)
             };
             let same = |rows: &[Row], sight: &Option<Sight>| {
                 let found = found_history(rows, read).ok()?;
@@ -255,11 +262,7 @@ impl Store {
             if row.try_get::<_, Option<Uuid>>(BATCH_COLUMNS)?.is_none() {
                 continue;
             }
-            let mut record = record(row, BATCH_COLUMNS)?;
-            let reactions = reactions(row, BATCH_COLUMNS + RECORD_COLUMNS)?;
-            if !reactions.is_empty() {
-                record.since.get_or_insert_with(|| Box::new(Since::default())).reactions = reactions;
-            }
+            let record = shown(row, BATCH_COLUMNS)?;
             // Seqs have no holes.
             history.has_more = record.seq < last_seq;
             history.events.push(record);
@@ -280,7 +283,7 @@ impl Store {
         let query = (Query::Sight, SIGHT);
         let rows = self.read_as(query, (slot, epoch), read.conversation, read.reader, &[&from, &to]).await?;
         let row = owned(&rows)?;
-        let Some(sight) = sight(row)? else { return Ok(None) };
+        let Some(sight) = sight_of(row)? else { return Ok(None) };
         let seqs: Vec<i64> = row.try_get::<_, Option<_>>(SIGHT_COLUMNS)?.unwrap_or_default();
         let emojis: Vec<String> = row.try_get::<_, Option<_>>(SIGHT_COLUMNS + 1)?.unwrap_or_default();
         let own = seqs.into_iter().map(|seq| Seq::new(counter(seq))).zip(emojis).collect();
@@ -316,6 +319,7 @@ impl Store {
             created_at_ms: row.try_get(8)?,
             role: row.try_get::<_, Option<i16>>(9)?.map_or(Ok(Role::Owner), role)?,
             last_seq: Seq::new(counter(last_seq)),
+            settings: open(row, 12)?,
         }))
     }
 
@@ -377,13 +381,14 @@ impl Store {
                 last_event_id: event_from(row.try_get(3)?),
                 last_at_ms: row.try_get(4)?,
                 last_message_no: MessageNo::new(counter(row.try_get(5)?)),
+                settings_seq: open::<ConversationSettings>(row, 6)?.get().map(|settings| settings.seq),
             });
         }
         Ok(heads)
     }
 
     /// A statement whose first parameters are slot, epoch, owner, conversation and reader.
-    async fn read_as(
+    pub(super) async fn read_as(
         &self,
         (query, sql): (Query, &str),
         (slot, epoch): (Slot, Epoch),
@@ -399,24 +404,19 @@ impl Store {
     }
 }
 
-fn found_history(rows: &[Row], read: &HistoryRead) -> Result<Option<FoundHistory>, StoreError> {
-    let Some(sight) = sight(owned(rows)?)? else { return Ok(None) };
+pub(super) fn found_history(rows: &[Row], read: &HistoryRead) -> Result<Option<FoundHistory>, StoreError> {
+    let Some(sight) = sight_of(owned(rows)?)? else { return Ok(None) };
     let mut events = Vec::with_capacity(rows.len().min(read.limit as usize));
     let (mut bytes, mut has_more) = (0, false);
     for row in rows {
         if row.try_get::<_, Option<Uuid>>(SIGHT_COLUMNS)?.is_none() {
             break;
         }
-        let mut record = record(row, SIGHT_COLUMNS)?;
-        let reactions = reactions(row, SIGHT_COLUMNS + RECORD_COLUMNS)?;
-        bytes += record.body.len();
-        bytes += reactions.iter().map(|it| it.emoji.len() + REACTION_BYTES).sum::<usize>();
+        let record = shown(row, SIGHT_COLUMNS)?;
+        bytes += page_bytes(&record);
         if events.len() == read.limit as usize || (bytes > HISTORY_PAGE_BYTES && !events.is_empty()) {
             has_more = true;
             break;
-        }
-        if !reactions.is_empty() {
-            record.since.get_or_insert_with(|| Box::new(Since::default())).reactions = reactions;
         }
         events.push(record);
     }
@@ -427,16 +427,52 @@ fn found_history(rows: &[Row], read: &HistoryRead) -> Result<Option<FoundHistory
 }
 
 /// The first row, which says whether this node owns the slot.
-fn owned(rows: &[Row]) -> Result<&Row, StoreError> {
+pub(super) fn owned(rows: &[Row]) -> Result<&Row, StoreError> {
     let head = rows.first().ok_or(StoreError::Unreadable("head"))?;
     if head.try_get::<_, bool>(0)? { Ok(head) } else { Err(StoreError::NotOwner) }
 }
 
 /// `None` where the reader may not read, or nothing is there.
-fn sight(row: &Row) -> Result<Option<Sight>, StoreError> {
+pub(super) fn sight_of(row: &Row) -> Result<Option<Sight>, StoreError> {
     let seq = |place| row.try_get::<_, Option<i64>>(place).map(|seq| seq.map(|seq| Seq::new(counter(seq))));
     let (Some(first_seq), Some(last_seq), Some(log_seq)) = (seq(1)?, seq(2)?, seq(3)?) else { return Ok(None) };
     Ok(Some(Sight { first_seq, last_seq, log_seq, log_id: event_from(row.try_get(4)?) }))
+}
+
+/// Which of two statements reads a range, and from where.
+pub(super) fn ranged(range: HistoryRange, [after, before]: [&str; 2]) -> (&str, i64) {
+    match range {
+        HistoryRange::After(seq) => (after, column(seq.get().min(i64::MAX as u64))),
+        HistoryRange::Before(seq) => (before, column(seq.get().min(i64::MAX as u64))),
+        HistoryRange::Latest => (before, i64::MAX),
+    }
+}
+
+/// Reads a record from column `first` on, and behind it those of [`responses!`].
+pub(super) fn shown(row: &Row, first: usize) -> Result<EventRecord, StoreError> {
+    let mut record = record(row, first)?;
+    let (reactions, replies) = (reactions(row, first + RECORD_COLUMNS)?, replies(row, first + RECORD_COLUMNS + 3)?);
+    if !reactions.is_empty() || replies.is_some() {
+        let since = record.since.get_or_insert_default();
+        (since.reactions, since.replies) = (reactions, replies);
+    }
+    Ok(record)
+}
+
+pub(super) fn page_bytes(record: &EventRecord) -> usize {
+    let reactions = record.since.iter().flat_map(|since| &since.reactions);
+    record.body.len() + reactions.map(|it| it.emoji.len() + REACTION_BYTES).sum::<usize>()
+}
+
+fn replies(row: &Row, first: usize) -> Result<Option<Replies>, StoreError> {
+    let Some(count) = row.try_get(first)? else { return Ok(None) };
+    Ok(Some(Replies {
+        count: counter(count),
+        last_id: event_from(row.try_get(first + 1)?),
+        last_seq: Seq::new(counter(row.try_get(first + 2)?)),
+        last_sender_id: user_from(row.try_get(first + 3)?),
+        last_at_ms: row.try_get(first + 4)?,
+    }))
 }
 
 fn reactions(row: &Row, first: usize) -> Result<Vec<ReactionCount>, StoreError> {

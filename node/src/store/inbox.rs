@@ -8,12 +8,14 @@ use tertulia_wire::cluster::{GroupSize, InboxPosition, InboxRow};
 use tokio_postgres::Row;
 use uuid::Uuid;
 
-use super::{Store, StoreError, conversation_column, counter, look_up::column_of, meter::Query, user_column};
+use super::{
+    Store, StoreError, conversation_column, counter, look_up::column_of, meter::Query, record::open, user_column,
+};
 
 macro_rules! row_columns {
     () => {
         "i.conversation_id, i.peer_id, i.name, i.large, i.joined_seq, i.left_seq, i.last_event_id, i.last_seq, \
-         i.last_message_no, i.last_at_ms, i.read_seq, i.read_message_no, i.others_delivered_seq, i.others_read_seq, i.rev"
+         i.last_message_no, i.last_at_ms, i.read_seq, i.read_message_no, i.others_delivered_seq, i.others_read_seq, i.rev, i.fields"
     };
 }
 
@@ -232,6 +234,7 @@ fn inbox_row(row: &Row, first: usize) -> Result<StoredInboxRow, StoreError> {
             read_message_no: MessageNo::new(number(11)?),
             others_delivered_seq: seq(12)?,
             others_read_seq: seq(13)?,
+            fields: open(row, first + 15)?,
         },
         rev: Rev::new(number(14)?),
     })

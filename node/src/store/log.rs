@@ -25,7 +25,7 @@ use super::{
     record::{RECORD_COLUMNS, record, record_columns},
     slot_column, user_column, user_from,
 };
-use crate::entry::{LogEntry, Reach, mentions, staying};
+use crate::entry::{LogEntry, Mentions, Reach, mentions, staying};
 
 /// One snapshot of both, so that neither hides an entry of the other: by the leaves' (id) and (standing_id); conversations
 /// and blocks by primary key.
@@ -69,7 +69,7 @@ struct Found {
     /// Of an event of a large group, whether its sender is a member (and not the app).
     sender_is_member: bool,
     /// By a message of a large group, members or not.
-    mentioned: Vec<UserId>,
+    mentioned: Mentions,
 }
 
 impl Store {
@@ -103,7 +103,7 @@ impl Store {
         };
         let to_all = groups(&|it| it.concerns_all_members());
         let to_senders = groups(&|it| it.concerns_senders());
-        let mentioned = found.iter().flat_map(|it| it.mentioned.iter().map(|user| (it.conversation, *user)));
+        let mentioned = found.iter().flat_map(|it| it.mentioned.users.iter().map(|user| (it.conversation, *user)));
         let mentioned: HashSet<(Uuid, Uuid)> = mentioned
             .map(|(conversation, user)| (conversation_column(conversation), user_column(user)))
             .filter(|(conversation, _)| !to_all.contains(conversation))
@@ -144,7 +144,7 @@ impl Found {
                 ConversationView::Direct { .. } => false,
                 ConversationView::Group { size: GroupSize::Small, .. } => true,
                 ConversationView::Group { size: GroupSize::Large, .. } => {
-                    self.change.as_ref().is_some_and(|change| change.became_large)
+                    self.mentioned.all || self.change.as_ref().is_some_and(|change| change.became_large)
                 }
             },
             DeliverEntry::Standing(_) => false,
@@ -182,8 +182,8 @@ impl Found {
                 } else {
                     let sender = event.record.sender;
                     // All members are loaded where the group became large on this page, and most events mention nobody.
-                    let mentioned = then.filter(|user| *user != sender && self.mentioned.contains(user));
-                    let mentioned = mentioned.take(self.mentioned.len());
+                    let mentioned = then.filter(|user| *user != sender && self.mentioned.users.contains(user));
+                    let mentioned = mentioned.take(self.mentioned.users.len());
                     self.sender_is_member.then_some(sender).into_iter().chain(mentioned).collect()
                 };
                 let stays = now.into_iter().filter(|user| !changing.iter().any(|it| it.user == *user));
@@ -241,7 +241,7 @@ fn found(row: &Row) -> Result<Found, StoreError> {
         };
         let mentioned = match view {
             ConversationView::Group { size: GroupSize::Large, .. } => mentions(record.kind, &record.body),
-            _ => Vec::new(),
+            _ => Mentions::default(),
         };
         let entry = DeliverEntry::Event(DeliverEvent { record, view, origin: None, trace: None });
         return Ok(Found { entry, conversation, change, sender_is_member: row.try_get(12)?, mentioned });
@@ -262,7 +262,7 @@ fn found(row: &Row) -> Result<Found, StoreError> {
         origin: None,
     };
     let entry = DeliverEntry::Standing(standing);
-    Ok(Found { entry, conversation, change: None, sender_is_member: false, mentioned: Vec::new() })
+    Ok(Found { entry, conversation, change: None, sender_is_member: false, mentioned: Mentions::default() })
 }
 
 /// Reads the columns from `first` on: kind, direct_lo, direct_hi, name, large, blocked.

@@ -30,6 +30,8 @@ pub(super) enum Query {
     Blocks,
     Profiles,
     Notifications,
+    Threads,
+    Consent,
     Keys,
 }
 
@@ -49,6 +51,8 @@ impl Query {
             Self::Blocks => "blocks",
             Self::Profiles => "profiles",
             Self::Notifications => "notifications",
+            Self::Threads => "threads",
+            Self::Consent => "consent",
             Self::Keys => "keys",
         }
     }

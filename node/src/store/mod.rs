@@ -7,6 +7,7 @@
 mod adopt;
 mod blocks;
 mod claim;
+mod consent;
 mod conversations;
 mod cursors;
 mod details;
@@ -28,6 +29,7 @@ mod record;
 mod schema;
 mod sign;
 mod standby;
+mod threads;
 mod turns;
 
 use std::{sync::Arc, time::Duration};
@@ -71,6 +73,7 @@ pub use planned::{PLANNING, of_slot};
 pub use profiles::{NameFrom, StoredProfile};
 pub use sign::SignOfLife;
 use standby::Standbys;
+pub use threads::HOT_THREAD_STATEMENTS;
 use turns::{Turn, Turns};
 
 /// A statement that takes longer is cancelled by Postgres; its outcome is then known: not committed.

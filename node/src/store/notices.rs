@@ -1,13 +1,13 @@
 //! Devices that are pushed to, and notices: what users were told of, and want to be told of.
 
 use tertulia_shard_map::{ConversationId, DeviceId, Epoch, EventId, Seq, Slot, UserId};
-use tertulia_wire::cluster::{Mute, NotificationDevice, Platform, QuietHours};
+use tertulia_wire::cluster::{Mute, NotificationDevice, Platform, QuietHours, RowFields};
 use tokio_postgres::{Row, types::ToSql};
 use uuid::Uuid;
 
 use super::{
-    Store, StoreError, conversation_column, counter, event_from, meter::Query, planned::planned_for_once, slot_column,
-    user_column,
+    Store, StoreError, conversation_column, conversation_from, counter, event_from, meter::Query,
+    planned::planned_for_once, record::open, slot_column, user_column,
 };
 
 /// What a user wants for all conversations is kept under this one, which is nobody's.
@@ -24,6 +24,10 @@ const NOTICES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = 
             n.conversation_id, n.muted_until_ms, n.quiet_from, n.quiet_to, n.utc_offset \
      FROM (VALUES (1)) one LEFT JOIN notice n ON n.slot = $1 AND n.user_id = $5 \
          AND (n.quiet_from IS NOT NULL OR n.muted_until_ms > $6)";
+/// The same, of the rows that may say so themselves.
+const KEPT: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
+                           AND f.incarnation = $4) AS owner, i.conversation_id, i.fields \
+     FROM (VALUES (1)) one LEFT JOIN inbox i ON i.slot = $1 AND i.user_id = $5 AND i.fields IS NOT NULL";
 /// The same. By primary keys.
 const FACTS: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                             AND f.incarnation = $4) AS owner, \
@@ -31,7 +35,8 @@ const FACTS: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1
             a.quiet_from, a.quiet_to, a.utc_offset, \
             EXISTS (SELECT 1 FROM block b WHERE b.slot = $1 AND b.user_id = $5 AND b.other_id = $7 AND b.by_user), \
             (SELECT i.read_seq FROM inbox i WHERE i.slot = $1 AND i.user_id = $5 AND i.conversation_id = $6), \
-            EXISTS (SELECT 1 FROM profile p WHERE p.slot = $1 AND p.user_id = $5 AND p.disabled) \
+            EXISTS (SELECT 1 FROM profile p WHERE p.slot = $1 AND p.user_id = $5 AND p.disabled), \
+            (SELECT i.fields FROM inbox i WHERE i.slot = $1 AND i.user_id = $5 AND i.conversation_id = $6) \
      FROM (VALUES (1)) one LEFT JOIN notice a ON a.slot = $1 AND a.user_id = $5 AND a.conversation_id = $8";
 /// Who of a slot has a device: all of the leaf, once per take-over.
 const USERS: &str = "SELECT DISTINCT d.user_id FROM device d WHERE d.slot = $1 AND d.state = 1";
@@ -199,6 +204,14 @@ impl Store {
                 found.mutes.push(Mute { conversation, until_ms });
             }
         }
+        let rows = self.ask(Query::Notifications, KEPT, &claim.and(&[&user])).await?;
+        check_owner(&rows)?;
+        for row in &rows {
+            let Some(until_ms) = kept_mute(row, 2)? else { continue };
+            let conversation = conversation_from(row.try_get(1)?);
+            found.mutes.retain(|mute| mute.conversation != conversation);
+            found.mutes.extend((until_ms > now_ms).then_some(Mute { conversation, until_ms }));
+        }
         Ok(found)
     }
 
@@ -215,7 +228,7 @@ impl Store {
         let rows = self.ask(Query::Notifications, FACTS, &claim.and(&[&user, &conversation, &sender, &all])).await?;
         check_owner(&rows)?;
         let row = rows.first().ok_or(StoreError::Unreadable("notice"))?;
-        let muted_until_ms = row.try_get::<_, Option<i64>>(1)?.unwrap_or(0);
+        let muted_until_ms = kept_mute(row, 8)?.or(row.try_get(1)?).unwrap_or(0);
         let read_seq = Seq::new(counter(row.try_get::<_, Option<i64>>(6)?.unwrap_or(0)));
         let (blocked, disabled) = (row.try_get(5)?, row.try_get(7)?);
         Ok(NoticeFacts { muted_until_ms, quiet: quiet(row, 2)?, blocked, disabled, read_seq })
@@ -262,6 +275,11 @@ impl Store {
 
 pub(super) fn device_column(device: DeviceId) -> Uuid {
     Uuid::from_bytes(device.to_bytes())
+}
+
+/// What the fields of an inbox row say, which counts before the notice.
+fn kept_mute(row: &Row, column: usize) -> Result<Option<i64>, StoreError> {
+    Ok(open(row, column)?.get().and_then(RowFields::muted_until_ms))
 }
 
 fn check_owner(rows: &[Row]) -> Result<(), StoreError> {

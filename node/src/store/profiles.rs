@@ -5,11 +5,11 @@ use tertulia_wire::cluster::ProfileRecord;
 use tokio_postgres::Row;
 use uuid::Uuid;
 
-use super::{Store, StoreError, look_up::column_of, meter::Query, user_column};
+use super::{Store, StoreError, look_up::column_of, meter::Query, record::open, user_column};
 
 macro_rules! profile_columns {
     () => {
-        "p.user_id, p.name, p.avatar_url, p.shares_presence, p.disabled"
+        "p.user_id, p.name, p.avatar_url, p.shares_presence, p.disabled, p.fields"
     };
 }
 
@@ -89,5 +89,6 @@ fn record(row: &Row, first: usize) -> Result<ProfileRecord, StoreError> {
         avatar_url: row.try_get(first + 2)?,
         shares_presence: row.try_get(first + 3)?,
         disabled: row.try_get(first + 4)?,
+        fields: open(row, first + 5)?,
     })
 }

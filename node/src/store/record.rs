@@ -1,8 +1,9 @@
-//! Reading an event's row.
+//! Reading an event's row, and the open fields of any row.
 
 use bytes::Bytes;
+use serde::de::DeserializeOwned;
 use tertulia_shard_map::{MessageNo, Seq};
-use tertulia_wire::{EventRecord, Since, Target};
+use tertulia_wire::{EventRecord, Open, Since, Target};
 use tokio_postgres::Row;
 use uuid::Uuid;
 
@@ -38,6 +39,10 @@ pub(super) fn record(row: &Row, first: usize) -> Result<EventRecord, StoreError>
         temp_id: row.try_get(first + 7)?,
         body: Bytes::copy_from_slice(row.try_get(first + 8)?),
         target: target_id.zip(target_seq).map(|(id, seq)| Target { id: event_from(id), seq: Seq::new(counter(seq)) }),
-        since: changed.then(|| Box::new(Since { edited_at_ms, deleted_at_ms, reactions: Vec::new() })),
+        since: changed.then(|| Box::new(Since { edited_at_ms, deleted_at_ms, ..Since::default() })),
     })
+}
+
+pub(super) fn open<T: DeserializeOwned>(row: &Row, column: usize) -> Result<Open<T>, StoreError> {
+    Open::from_bytes(row.try_get(column)?).map_err(|_| StoreError::Unreadable("open fields"))
 }

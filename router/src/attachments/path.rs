@@ -4,7 +4,7 @@
 
 use tertulia_shard_map::{AttachmentId, UserId};
 use tertulia_wire::{
-    client::ErrorReply,
+    client::{ErrorReply, FileAttachment},
     limits::{ATTACHMENT_KEY_BYTES, ATTACHMENT_NAME_BYTES},
 };
 
@@ -101,12 +101,23 @@ impl FilePath<'_> {
 }
 
 /// Whether a key is that of a completed file of this user's: such a one was written by a router, or there is none.
-pub fn is_of(user: UserId, key: &str) -> bool {
+fn is_of(user: UserId, key: &str) -> bool {
     let rest = key.strip_prefix(ATTACHMENTS).and_then(|rest| rest.strip_prefix(&user.to_string()));
     let Some((id, name)) = rest.and_then(|rest| rest.strip_prefix('/')).and_then(|rest| rest.split_once('/')) else {
         return false;
     };
     id.parse::<AttachmentId>().is_ok_and(|parsed| parsed.to_string() == id) && safe(name) == name
+}
+
+/// Whose completed file a key is.
+pub fn uploader(key: &str) -> Option<UserId> {
+    let (user, _) = key.strip_prefix(ATTACHMENTS)?.split_once('/')?;
+    user.parse().ok().filter(|user| is_of(*user, key))
+}
+
+/// The same of a file in an event, where it is the sender's own, or was checked when it was forwarded.
+pub fn proven_uploader(sender: UserId, file: &FileAttachment) -> Option<UserId> {
+    uploader(&file.key).filter(|user| *user == sender || file.receipt.is_some())
 }
 
 /// When the file of an upload's key was announced, in milliseconds since 1970. `None` of a key that no router has made.

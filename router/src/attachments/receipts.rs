@@ -10,7 +10,7 @@ use tertulia_wire::{
 use super::{
     mac::{Signer, is_same},
     media::{MediaType, refused},
-    path::{FilePath, is_of},
+    path::{FilePath, proven_uploader, uploader},
 };
 
 const TICKET: &str = "tertulia/attachment-ticket/v1";
@@ -85,12 +85,13 @@ impl Receipts {
         self.signer.sign(RECEIPT, &[&user.to_bytes(), key.as_bytes(), content_type.as_bytes(), &size_bytes])
     }
 
-    /// Events are kept without receipts, and leave with them: their sender says them again in an edit.
+    /// Events leave with receipts: their sender repeats them in an edit, and a reader to forward them.
     pub fn add_to(&self, event: &mut Event) {
         let sender = event.sender_id;
-        for file in event.attachments.iter_mut().filter(|file| is_of(sender, &file.key)) {
+        for file in &mut event.attachments {
+            let Some(uploader) = proven_uploader(sender, file) else { continue };
             let stored = Stored { key: &file.key, content_type: &file.content_type, size_bytes: file.size_bytes };
-            file.receipt = Some(self.receipt(sender, stored));
+            file.receipt = Some(self.receipt(uploader, stored));
         }
     }
 
@@ -101,8 +102,16 @@ impl Receipts {
             Reply::HistoryPages(HistoryPages { pages }) => {
                 pages.iter_mut().flat_map(|page| &mut page.events).for_each(|event| self.add_to(event));
             }
+            Reply::ThreadPage(page) => page.messages.iter_mut().for_each(|event| self.add_to(event)),
+            Reply::Threads(list) => list.threads.iter_mut().for_each(|it| self.add_to(&mut it.message)),
             _ => {}
         }
+    }
+
+    /// Whether a forwarded message may name this file: only those who could read a message with it have its receipt.
+    pub fn check_seen(&self, file: &FileAttachment) -> Result<(), ErrorReply> {
+        let uploader = uploader(&file.key).ok_or_else(|| refused("`data.attachments.key`: no file of this cluster"))?;
+        self.check(uploader, std::slice::from_ref(file))
     }
 
     /// Whether a message of this user's may name these files.

@@ -10,7 +10,7 @@ use tokio::time::timeout;
 use super::{
     Attachments, UPLOAD_KEPT, URL_VALID,
     media::{MediaType, refused},
-    path::{FileName, FilePath, is_of, new_id},
+    path::{FileName, FilePath, new_id, proven_uploader},
     receipts::{Announced, Stored},
     storage::{Copied, Copy, Object, StorageError},
 };
@@ -124,10 +124,9 @@ impl Attachments {
 
     /// Where a file is read that a message of `sender`'s names; `None` where that is no file of the bucket's: the message was
     /// sent while nobody looked at what it names.
-    pub fn link(&self, sender: UserId, key: &str, now_ms: i64) -> Option<Link> {
-        if !is_of(sender, key) {
-            return None;
-        }
+    pub fn link(&self, sender: UserId, file: &FileAttachment, now_ms: i64) -> Option<Link> {
+        proven_uploader(sender, file)?;
+        let key = &file.key;
         Some(match &self.inner.cdn_base_url {
             Some(base) => Link { url: format!("{base}/{key}"), expires_at_ms: None },
             None => {

@@ -1,21 +1,23 @@
-//! Commands whose order within their conversation matters: those that make an event, and blocks, which decide whether
-//! one may be made. All are idempotent.
+//! Commands whose order within their conversation matters: those that make an event; blocks, which decide whether
+//! one may be made; and kept state, of which the last counts. All are idempotent.
 
-use tertulia_shard_map::{ConversationId, DirectPair, derived_group_id};
+use tertulia_shard_map::{ConversationId, DirectPair, EventId, derived_group_id};
 use tertulia_wire::{
-    MessageBody,
+    MessageBody, Open,
     client::{
-        Ack, BlockQuery, ClientEventKind, CreateConversation, DeleteMessage, EditMessage, ErrorReply, Event, EventHead,
-        FileAttachment, LeaveConversation, MembersChange, ReactToMessage, RenameConversation, Reply, RoleChange,
-        SendMessage, SendTarget,
+        Ack, BlockQuery, ClientEventKind, ConversationChange, CreateConversation, DeleteMessage, EditMessage,
+        ErrorReply, Event, EventHead, JoinConversation, KeepConversation, KeptConversation, LeaveConversation,
+        MembersChange, ReactToMessage, RenameConversation, Reply, RoleChange, SendMessage, SendTarget,
+        UpdateConversation, ValidSend,
     },
-    cluster::{Action, Answer, Append, Appended, Block, BlockChange, Call},
+    cluster::{Action, Answer, Append, Appended, Block, BlockChange, Call, Keep, OPEN_FIELDS, Terms},
     encode_message,
 };
 
 use super::{
     Caller, Outcome, Planned, Routed,
     refusal::{internal, unexpected},
+    steps::newcomers,
 };
 use crate::{attachments::Receipts, routing::Key};
 
@@ -29,6 +31,7 @@ pub enum Ordered {
         body: Option<MessageBody>,
     },
     Block(Block),
+    Keep(Box<Keep>),
 }
 
 impl Ordered {
@@ -36,6 +39,7 @@ impl Ordered {
         match self {
             Self::Event { append, .. } => append.conversation,
             Self::Block(block) => block.conversation,
+            Self::Keep(keep) => keep.conversation,
         }
     }
 
@@ -44,21 +48,27 @@ impl Ordered {
         let call = match self {
             Self::Event { append, .. } => Call::Append(Box::new(append.clone())),
             Self::Block(block) => Call::Block(block.clone()),
+            Self::Keep(keep) => return Routed { key: Key::User(keep.user), call: Call::Keep(keep.clone()) },
         };
         Routed { key: Key::Conversation(self.conversation()), call }
     }
 
     /// What it takes while it has no answer, beside a constant; in bytes.
     pub fn bytes(&self) -> usize {
-        let Self::Event { append, .. } = self else { return 0 };
-        match &append.action {
+        match self {
             // As received, and encoded.
-            Action::Message { body } | Action::Edit { body, .. } => 2 * body.len(),
-            Action::Create { name, users } => name.len() + size_of_val(users.as_slice()),
-            Action::Add { users } | Action::Remove { users } => size_of_val(users.as_slice()),
-            Action::Rename { name } => name.len(),
-            Action::React { emoji, .. } => emoji.len(),
-            Action::Delete { .. } | Action::SetRole { .. } | Action::Leave => 0,
+            Self::Event { append, .. } => 2 * append.action.payload_bytes(),
+            Self::Keep(keep) => 2 * keep.change.len(),
+            Self::Block(_) => 0,
+        }
+    }
+
+    /// Whether more than one owner may have to be asked.
+    pub fn has_steps(&self) -> bool {
+        match self {
+            Self::Event { append, .. } => !newcomers(append).is_empty(),
+            Self::Keep(_) => true,
+            Self::Block(_) => false,
         }
     }
 
@@ -71,6 +81,9 @@ impl Ordered {
         match (self, outcome) {
             (Self::Event { append, body }, Outcome::Answered(Answer::Append(appended))) => ack(append, body, appended),
             (Self::Block(_), Outcome::Answered(Answer::Block)) => Reply::Ok,
+            (Self::Keep(keep), Outcome::Answered(Answer::Keep(kept))) => {
+                Reply::Kept(KeptConversation { conversation_id: keep.conversation, kept: kept.value() })
+            }
             (_, other) => unexpected(other),
         }
     }
@@ -80,7 +93,13 @@ fn ack(append: Append, body: Option<MessageBody>, appended: Appended) -> Reply {
     let temp_id = append.temp_id.clone();
     let message = match (body, &appended.record) {
         (Some(body), None) => message_event(append, body, &appended),
-        (_, Some(record)) => match Event::from_record(record) {
+        // A reply in a thread. A retry gets the first ack, whatever has become of the message.
+        (Some(body), Some(record)) => {
+            let mut event = Event::bare(record);
+            event.set_content(body);
+            event
+        }
+        (None, Some(record)) => match Event::from_record(record) {
             Ok(event) => event,
             Err(error) => {
                 tracing::warn!(event = %record.id, %error, "a committed event cannot be read");
@@ -112,30 +131,47 @@ fn message_event(append: Append, body: MessageBody, appended: &Appended) -> Even
 }
 
 pub(super) fn send(caller: &Caller, receipts: Option<&Receipts>, command: SendMessage) -> Result<Planned, ErrorReply> {
-    check_files(caller, receipts, &command.attachments)?;
-    let valid = command.validate()?;
+    let valid = validate(caller, receipts, command)?;
     let (conversation, direct_peer) = match valid.target {
         SendTarget::Conversation(conversation) => (conversation, None),
         SendTarget::User(peer) => (DirectPair::new(caller.user, peer).conversation_id(), Some(peer)),
     };
     let action = Action::Message { body: encode_message(&valid.body) };
-    let append = Append { direct_peer, ..append(caller, conversation, valid.temp_id, action) };
+    let append = Append {
+        direct_peer,
+        terms: terms(&valid.body, valid.thread),
+        ..append(caller, conversation, valid.temp_id, action)
+    };
     Ok(Planned::Ordered(Ordered::Event { append, body: Some(valid.body) }))
 }
 
-pub(super) fn edit(
-    caller: &Caller,
-    receipts: Option<&Receipts>,
-    mut command: EditMessage,
-) -> Result<Planned, ErrorReply> {
-    check_files(caller, receipts, &command.attachments)?;
-    let body = command.validate()?;
-    let action = Action::Edit { message: command.message_id, body: encode_message(&body) };
-    Ok(event(caller, command.conversation_id, command.temp_id, action))
+pub(super) fn edit(caller: &Caller, receipts: Option<&Receipts>, command: EditMessage) -> Result<Planned, ErrorReply> {
+    let EditMessage { conversation_id, message_id: message, .. } = command;
+    let ValidSend { body, temp_id, .. } = validate(caller, receipts, command.into_message())?;
+    let action = Action::Edit { message, body: encode_message(&body) };
+    let append = Append { terms: terms(&body, None), ..append(caller, conversation_id, temp_id, action) };
+    Ok(Planned::Ordered(Ordered::Event { append, body: None }))
 }
 
-fn check_files(caller: &Caller, receipts: Option<&Receipts>, files: &[FileAttachment]) -> Result<(), ErrorReply> {
-    receipts.map_or(Ok(()), |receipts| receipts.check(caller.user, files))
+/// A message names files that its sender has uploaded. A forwarded one names any that its sender has seen, and keeps the proof.
+fn validate(caller: &Caller, receipts: Option<&Receipts>, message: SendMessage) -> Result<ValidSend, ErrorReply> {
+    let Some(receipts) = receipts else { return message.validate() };
+    if message.forwarded_from.is_none() {
+        receipts.check(caller.user, &message.attachments)?;
+        return message.validate();
+    }
+    let files = message.attachments.clone();
+    let mut valid = message.validate()?;
+    for (file, stored) in files.into_iter().zip(&mut valid.body.attachments) {
+        receipts.check_seen(&file)?;
+        stored.receipt = file.receipt;
+    }
+    Ok(valid)
+}
+
+fn terms(body: &MessageBody, thread: Option<EventId>) -> Open<Terms> {
+    let level = if thread.is_some() { body.level().max(OPEN_FIELDS) } else { body.level() };
+    Open::new(Terms { level, thread, mentions_all: body.mentions_all, unwilling: Vec::new() })
 }
 
 pub(super) fn delete(caller: &Caller, command: DeleteMessage) -> Result<Planned, ErrorReply> {
@@ -183,6 +219,36 @@ pub(super) fn leave(caller: &Caller, command: LeaveConversation) -> Result<Plann
     Ok(event(caller, command.conversation_id, command.temp_id, Action::Leave))
 }
 
+pub(super) fn update(caller: &Caller, command: UpdateConversation) -> Result<Planned, ErrorReply> {
+    command.validate()?;
+    let action = match command.change {
+        // The event that every client knows.
+        ConversationChange {
+            name: Some(name),
+            settings: None,
+            pin: None,
+            unpin: None,
+            invite: None,
+            withdraw: None,
+        } => Action::Rename { name },
+        change => Action::Update(Open::new(change)),
+    };
+    Ok(event(caller, command.conversation_id, command.temp_id, action))
+}
+
+pub(super) fn join(caller: &Caller, command: JoinConversation) -> Result<Planned, ErrorReply> {
+    command.validate()?;
+    Ok(event(caller, command.conversation_id, command.temp_id, Action::Join { code: command.code }))
+}
+
+pub(super) fn keep(caller: &Caller, command: KeepConversation) -> Result<Planned, ErrorReply> {
+    command.validate()?;
+    let KeepConversation { conversation_id: conversation, change, threads_read } = command;
+    let keep =
+        Keep { user: caller.user, conversation, origin: caller.session, change: Open::new(change), threads_read };
+    Ok(Planned::Ordered(Ordered::Keep(Box::new(keep))))
+}
+
 pub(super) fn block(caller: &Caller, command: &BlockQuery) -> Result<Planned, ErrorReply> {
     change_block(caller, command, BlockChange::Block)
 }
@@ -207,6 +273,7 @@ fn append(caller: &Caller, conversation: ConversationId, temp_id: String, action
         origin: caller.session,
         temp_id,
         action,
+        terms: Default::default(),
     }
 }
 

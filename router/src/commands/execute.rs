@@ -12,7 +12,10 @@ use tertulia_wire::{
 };
 use tokio::time::Instant;
 
-use super::{Asked, Caller, Failure, Outcome, Planned, Query, Routed, TYPING_DEADLINE, Work, plan, plan::not_expected};
+use super::{
+    Asked, Caller, Failure, Outcome, Planned, Query, Routed, TYPING_DEADLINE, Work, plan, plan::not_expected,
+    steps::Steps,
+};
 use crate::{
     attachments::Receipts,
     limits::{Allowance, Deed, Limited, Limits},
@@ -101,7 +104,7 @@ pub async fn carry_out(
                 Ok(left) => left,
                 Err(limited) => return (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
             };
-            (routes.hold(*key, |_| call.clone(), deadline, trace).await.0.into(), left)
+            (Steps { routes, deadline, trace }.take(*key, call).await, left)
         }
         Work::Profiles(users) => (profiles(routes, users, deadline, trace).await, None),
         Work::HistoryBatch { reader, conversations, limit } => {

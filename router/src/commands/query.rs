@@ -2,13 +2,14 @@
 
 use tertulia_shard_map::Seq;
 use tertulia_wire::{
+    Open,
     client::{
         self, ConversationQuery, ErrorReply, HistoryBatch, HistoryPosition, HistoryQuery, ListBlocks, MembersQuery,
-        PresenceQuery, ProfileChange, ProfileQuery, SetTyping, SyncQuery,
+        PresenceQuery, ProfileChange, ProfileQuery, SetTyping, SyncQuery, ThreadQuery, ValidHistory,
     },
     cluster::{
         BlocksRead, Call, ConversationRead, HistoryFrom, HistoryRange, HistoryRead, Mark, MembersRead, SetProfile,
-        SyncRead, Typing,
+        SyncRead, ThreadRead, ThreadsRead, Typing,
     },
 };
 
@@ -56,15 +57,29 @@ pub(super) fn sync(caller: &Caller, command: &SyncQuery) -> Result<Planned, Erro
 }
 
 pub(super) fn history(caller: &Caller, command: &HistoryQuery) -> Result<Planned, ErrorReply> {
-    let valid = command.validate()?;
+    let (conversation, read) = (command.conversation_id, history_read(caller, command.validate()?));
+    Ok(call(Key::Conversation(conversation), Call::History(read), Asked::History(conversation)))
+}
+
+pub(super) fn thread(caller: &Caller, command: &ThreadQuery) -> Result<Planned, ErrorReply> {
+    let conversation = command.conversation_id;
+    let read = ThreadRead { history: history_read(caller, command.validate()?), message: command.message_id };
+    Ok(call(Key::Conversation(conversation), Call::Thread(read), Asked::Thread(conversation)))
+}
+
+pub(super) fn threads(caller: &Caller, command: &ConversationQuery) -> Planned {
+    let conversation = command.conversation_id;
+    let read = ThreadsRead { conversation, user: caller.user, marks: Vec::new() };
+    call(Key::Conversation(conversation), Call::Threads(read), Asked::Threads(conversation))
+}
+
+fn history_read(caller: &Caller, valid: ValidHistory) -> HistoryRead {
     let range = match valid.position {
         HistoryPosition::Latest => HistoryRange::Latest,
         HistoryPosition::After(seq) => HistoryRange::After(seq),
         HistoryPosition::Before(seq) => HistoryRange::Before(seq),
     };
-    let conversation = valid.conversation_id;
-    let read = HistoryRead { conversation, reader: caller.reader(), range, limit: valid.limit };
-    Ok(call(Key::Conversation(conversation), Call::History(read), Asked::History(conversation)))
+    HistoryRead { conversation: valid.conversation_id, reader: caller.reader(), range, limit: valid.limit }
 }
 
 pub(super) fn history_batch(caller: &Caller, command: &HistoryBatch) -> Result<Planned, ErrorReply> {
@@ -83,9 +98,10 @@ pub(super) fn profiles(caller: &Caller, command: ProfileQuery) -> Result<Planned
 
 pub(super) fn set_profile(caller: &Caller, command: ProfileChange) -> Result<Planned, ErrorReply> {
     command.validate()?;
-    let ProfileChange { name, avatar_url, shares_presence } = command;
+    let fields = Open::new(command.fields());
+    let ProfileChange { name, avatar_url, shares_presence, .. } = command;
     let (user, origin) = (caller.user, caller.session);
-    let change = SetProfile { user, origin, name, avatar_url, shares_presence, disabled: None };
+    let change = SetProfile { user, origin, name, avatar_url, shares_presence, disabled: None, fields };
     Ok(call(Key::User(user), Call::SetProfile(change), Asked::OwnProfile))
 }
 

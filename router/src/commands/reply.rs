@@ -2,13 +2,15 @@
 
 use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
+    EventRecord,
     client::{
         BlockList, ConversationInfo, ConversationKind, ConversationRow, Event, HistoryPage, HistoryPages, Marked,
-        Member, MemberPage, PresenceList, PresenceState, Profile, ProfileList, Reply, SyncPage,
+        Member, MemberPage, PresenceList, PresenceState, Profile, ProfileFields, ProfileList, Reply, SyncPage,
+        ThreadList, ThreadPage, ThreadSummary, WhoAddsMe,
     },
     cluster::{
         Answer, ConversationRecord, ConversationView, GroupSize, HistoryEvents, InboxRow, MemberRecord, MembersPage,
-        Presence, ProfileRecord, SyncRows,
+        Presence, ProfileRecord, RowFields, SyncRows,
     },
 };
 
@@ -23,6 +25,8 @@ pub enum Asked {
     Sync,
     History(ConversationId),
     HistoryBatch,
+    Thread(ConversationId),
+    Threads(ConversationId),
     Profiles { reader: UserId },
     OwnProfile,
     Blocks,
@@ -50,6 +54,15 @@ impl Asked {
             (Self::HistoryBatch, Answer::HistoryBatch(all)) => {
                 let pages = all.iter().map(|it| history(it.conversation, &it.history)).collect();
                 Reply::HistoryPages(HistoryPages { pages })
+            }
+            (Self::Thread(conversation_id), Answer::Thread(read)) => {
+                let messages = read.events.iter().map(shown).collect();
+                Reply::ThreadPage(ThreadPage { conversation_id, messages, has_more: read.has_more })
+            }
+            (Self::Threads(conversation_id), Answer::Threads(all)) => {
+                let threads =
+                    all.iter().map(|it| ThreadSummary { message: shown(&it.first), unread: it.unread }).collect();
+                Reply::Threads(ThreadList { conversation_id, threads })
             }
             (Self::Profiles { reader }, Answer::Profiles(records)) => {
                 let users = records.into_iter().map(|record| profile(record, reader)).collect();
@@ -87,6 +100,7 @@ fn conversation_info(conversation_id: ConversationId, reader: UserId, record: Co
         members: record.members,
         role: record.role.into(),
         last_seq: record.last_seq,
+        settings: record.settings.get().cloned(),
     }
 }
 
@@ -121,6 +135,7 @@ fn sync_page(rows: SyncRows) -> SyncPage {
 /// A mailbox's row as clients see it.
 pub fn conversation_row(row: InboxRow) -> ConversationRow {
     let kind = if row.peer.is_some() { ConversationKind::Direct } else { group_kind(row.size) };
+    let RowFields { settings_seq, kept, decides_mute: _ } = row.fields.value();
     ConversationRow {
         unread: row.unread(),
         conversation_id: row.conversation,
@@ -136,25 +151,38 @@ pub fn conversation_row(row: InboxRow) -> ConversationRow {
         read_seq: row.read_seq,
         others_delivered_seq: row.others_delivered_seq,
         others_read_seq: row.others_read_seq,
+        settings_seq,
+        kept,
     }
 }
 
+fn shown(record: &EventRecord) -> Event {
+    let (event, unreadable) = Event::of_record(record);
+    if let Some(error) = unreadable {
+        tracing::warn!(conversation_id = %record.conversation, event = %event.id, %error, "a stored event cannot be read");
+    }
+    event
+}
+
 fn history(conversation_id: ConversationId, read: &HistoryEvents) -> HistoryPage {
-    let shown = |record| {
-        let (event, unreadable) = Event::of_record(record);
-        if let Some(error) = unreadable {
-            tracing::warn!(%conversation_id, event = %event.id, %error, "a stored event cannot be read");
-        }
-        event
-    };
     let events = read.events.iter().map(shown).collect();
     HistoryPage { conversation_id, events, has_more: read.has_more, last_seq: read.last_seq }
 }
 
-/// A profile as `reader` sees it: whether presence is shared is for the user alone.
+/// A profile as `reader` sees it: what it lets others see and do is for the user alone.
 pub fn profile(record: ProfileRecord, reader: UserId) -> Profile {
     let shares_presence = (record.user == reader).then_some(record.shares_presence);
-    Profile { user_id: record.user, name: record.name, avatar_url: record.avatar_url, shares_presence }
+    let ProfileFields { who_adds_me, custom } = record.fields.value();
+    let who_adds_me = Some(who_adds_me).filter(|who| record.user == reader && *who != WhoAddsMe::Everybody);
+    let custom = Some(custom).filter(|custom| !custom.is_empty());
+    Profile {
+        user_id: record.user,
+        name: record.name,
+        avatar_url: record.avatar_url,
+        shares_presence,
+        who_adds_me,
+        custom,
+    }
 }
 
 /// Of every user that was asked for; offline where the owner says nothing.

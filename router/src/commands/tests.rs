@@ -164,7 +164,11 @@ fn what_is_held_is_counted_by_its_size() {
     };
     let long = SendMessage { content: Some("x".repeat(10_000)), ..send() };
     assert!((20_000..21_000).contains(&bytes(Command::Send(long))));
-    assert_eq!(bytes(Command::AddMembers(members_change(vec![OTHER; 1000]))), 16_000);
+    assert_eq!(
+        bytes(Command::AddMembers(members_change(vec![OTHER; 1000]))),
+        32_000,
+        "and their copy for the second step"
+    );
 }
 
 #[test]
@@ -211,8 +215,12 @@ fn queries_go_to_the_owner_of_what_they_ask_about() {
     let (key, call, _) = query(Command::Blocks(ListBlocks { after: None, limit: Some(5) }));
     assert_eq!((key, call), (of_me, Call::Blocks(BlocksRead { user: ME, after: None, limit: 5 })));
 
-    let change =
-        ProfileChange { name: Some("Me".into()), avatar_url: Some(String::new()), shares_presence: Some(false) };
+    let change = ProfileChange {
+        name: Some("Me".into()),
+        avatar_url: Some(String::new()),
+        shares_presence: Some(false),
+        ..ProfileChange::default()
+    };
     let set = SetProfile {
         user: ME,
         origin: Some(SESSION),
@@ -220,6 +228,7 @@ fn queries_go_to_the_owner_of_what_they_ask_about() {
         avatar_url: Some(String::new()),
         shares_presence: Some(false),
         disabled: None,
+        fields: Default::default(),
     };
     let (key, call, _) = query(Command::SetProfile(change));
     assert_eq!((key, call), (of_me, Call::SetProfile(set)));

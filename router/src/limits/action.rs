@@ -3,7 +3,10 @@
 use std::fmt;
 
 use tertulia_shard_map::UserId;
-use tertulia_wire::cluster::{Append, Authority, Call, Reader};
+use tertulia_wire::{
+    EventKind,
+    cluster::{Append, Authority, Call, Reader},
+};
 
 use crate::origin::Origin;
 
@@ -88,19 +91,13 @@ impl Deed {
 
     /// `None` of what is not limited.
     pub fn of(call: &Call) -> Option<Self> {
-        use tertulia_wire::cluster::Action as Asked;
         let (user, action) = match call {
             Call::Append(append) => {
                 let Append { sender, authority: Authority::Member, .. } = **append else { return None };
-                let action = match append.action {
-                    Asked::Message { .. } => Action::Send,
-                    Asked::Edit { .. } | Asked::Delete { .. } | Asked::React { .. } => Action::Change,
-                    Asked::Create { .. }
-                    | Asked::Rename { .. }
-                    | Asked::Add { .. }
-                    | Asked::Remove { .. }
-                    | Asked::SetRole { .. }
-                    | Asked::Leave => Action::Group,
+                let action = match append.action.kind() {
+                    EventKind::Message => Action::Send,
+                    EventKind::Edit | EventKind::Delete | EventKind::Reaction => Action::Change,
+                    _ => Action::Group,
                 };
                 (sender, action)
             }
@@ -114,6 +111,10 @@ impl Deed {
             Call::Conversation(read) => return Self::read(read.reader),
             Call::Members(read) => return Self::read(read.reader),
             Call::History(read) => return Self::read(read.reader),
+            Call::Thread(read) => return Self::read(read.history.reader),
+            Call::Threads(read) => (read.user, Action::Read),
+            // Drafts change as often as pages are read, and concern nobody else.
+            Call::Keep(keep) => (keep.user, Action::Read),
             _ => return None,
         };
         Some(Self::of_user(user, action))

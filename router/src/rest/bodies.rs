@@ -3,10 +3,10 @@
 use serde::Deserialize;
 use tertulia_shard_map::{ConversationId, EventId, Seq, UserId};
 use tertulia_wire::{
-    ReactionChange,
+    Custom, ReactionChange,
     client::{
-        Command, CreateConversation, EditMessage, FileAttachment, Mark, MembersChange, ReactToMessage,
-        RenameConversation, RoleChange, RoleName, SendMessage,
+        Command, ConversationChange, CreateConversation, EditMessage, FileAttachment, ForwardedFrom, Mark,
+        MembersChange, ReactToMessage, RenameConversation, RoleChange, RoleName, SendMessage, UpdateConversation,
     },
 };
 use utoipa::{
@@ -32,6 +32,11 @@ pub struct NewMessage {
     attachments: Vec<FileAttachment>,
     #[serde(default)]
     mentions: Vec<UserId>,
+    #[serde(default)]
+    mentions_all: bool,
+    forwarded_from: Option<ForwardedFrom>,
+    custom: Option<Custom>,
+    thread: Option<EventId>,
 }
 
 impl PartialSchema for NewMessage {
@@ -89,6 +94,15 @@ pub struct NewName {
     name: String,
 }
 
+/// A change of a conversation's own fields.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ConversationUpdate {
+    #[schema(schema_with = schemas::temp_id)]
+    temp_id: String,
+    change: ConversationChange,
+}
+
 /// Users to be members, or no longer. Those who are already, or are none, are passed over.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -125,39 +139,20 @@ pub struct Watermark {
 
 impl NewMessage {
     pub fn for_conversation(self, conversation: ConversationId) -> Command {
-        self.command(Some(conversation), None)
+        Command::Send(SendMessage { conversation_id: Some(conversation), ..self.message() })
     }
 
     pub fn for_user(self, user: UserId) -> Command {
-        self.command(None, Some(user))
+        Command::Send(SendMessage { to: Some(user), ..self.message() })
     }
 
     /// All of what that message has from now on.
     pub fn in_place_of(self, conversation_id: ConversationId, message_id: EventId) -> Command {
-        let Self { temp_id, content, ciphertext, nonce, tag, key_version, algorithm, reply_to, attachments, mentions } =
-            self;
-        Command::Edit(EditMessage {
-            conversation_id,
-            message_id,
-            temp_id,
-            content,
-            ciphertext,
-            nonce,
-            tag,
-            key_version,
-            algorithm,
-            reply_to,
-            attachments,
-            mentions,
-        })
+        Command::Edit(EditMessage::to(conversation_id, message_id, self.message()))
     }
 
-    fn command(self, conversation_id: Option<ConversationId>, to: Option<UserId>) -> Command {
-        let Self { temp_id, content, ciphertext, nonce, tag, key_version, algorithm, reply_to, attachments, mentions } =
-            self;
-        Command::Send(SendMessage {
-            conversation_id,
-            to,
+    fn message(self) -> SendMessage {
+        let Self {
             temp_id,
             content,
             ciphertext,
@@ -168,7 +163,35 @@ impl NewMessage {
             reply_to,
             attachments,
             mentions,
-        })
+            mentions_all,
+            forwarded_from,
+            custom,
+            thread,
+        } = self;
+        SendMessage {
+            conversation_id: None,
+            to: None,
+            temp_id,
+            content,
+            ciphertext,
+            nonce,
+            tag,
+            key_version,
+            algorithm,
+            reply_to,
+            attachments,
+            mentions,
+            mentions_all,
+            forwarded_from,
+            custom,
+            thread,
+        }
+    }
+}
+
+impl ConversationUpdate {
+    pub fn of(self, conversation_id: ConversationId) -> Command {
+        Command::Update(UpdateConversation { conversation_id, temp_id: self.temp_id, change: self.change })
     }
 }
 

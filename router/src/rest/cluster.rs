@@ -7,8 +7,8 @@ use tertulia_shard_map::{DeviceId, SessionId, Slot, UserId};
 use tertulia_wire::{
     Trace,
     client::{
-        Ack, BlockList, Command, ConversationInfo, ErrorCode, HistoryPage, Marked, MemberPage, Profile, ProfileList,
-        Reply, SyncPage,
+        Ack, BlockList, Command, ConversationInfo, ErrorCode, HistoryPage, KeptConversation, Marked, MemberPage,
+        Profile, ProfileList, Reply, SyncPage, ThreadList, ThreadPage,
     },
     cluster::{
         Answer, Attach, Call, DeviceChange, DeviceRecord, DeviceWork, InboxPosition, InboxRead, InboxRows,
@@ -72,6 +72,9 @@ replies! {
     Profiles(ProfileList),
     Profile(Profile),
     Blocks(BlockList),
+    Kept(KeptConversation),
+    ThreadPage(ThreadPage),
+    Threads(ThreadList),
 }
 
 impl FromReply for Done {

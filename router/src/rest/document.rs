@@ -26,7 +26,7 @@ use super::{
     user::{
         attachments, blocks, conversations, devices,
         keys::{backup, devices as key_devices, messages as device_messages},
-        members, messages, profiles, sync,
+        members, messages, profiles, settings, sync, threads,
     },
 };
 
@@ -88,10 +88,15 @@ pub fn routes() -> (axum::Router<Api>, openapi::OpenApi) {
         .routes(routes!(conversations::list_conversations, conversations::create_conversation))
         .routes(routes!(conversations::get_conversation, conversations::rename_conversation))
         .routes(routes!(conversations::leave_conversation))
+        .routes(routes!(settings::update_conversation))
+        .routes(routes!(settings::join_conversation))
+        .routes(routes!(settings::keep_conversation))
         .routes(routes!(messages::list_messages, messages::send_message))
         .routes(routes!(messages::send_direct_message))
         .routes(routes!(messages::edit_message, messages::delete_message))
         .routes(routes!(messages::react))
+        .routes(routes!(threads::list_threads))
+        .routes(routes!(threads::get_thread))
         .routes(routes!(attachments::announce_attachment))
         .routes(routes!(attachments::complete_attachment))
         .routes(routes!(attachments::get_attachment))
@@ -122,6 +127,7 @@ pub fn routes() -> (axum::Router<Api>, openapi::OpenApi) {
         .routes(routes!(backup::put_backup_entries, backup::list_backup_entries))
         .routes(routes!(app_conversations::create_conversation_as_app))
         .routes(routes!(app_conversations::get_conversation_as_app, app_conversations::rename_conversation_as_app))
+        .routes(routes!(app_conversations::update_conversation_as_app))
         .routes(routes!(app_conversations::list_members_as_app, app_conversations::add_members_as_app))
         .routes(routes!(app_conversations::remove_members_as_app))
         .routes(routes!(app_conversations::remove_member_as_app, app_conversations::set_role_as_app))

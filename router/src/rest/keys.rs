@@ -32,7 +32,7 @@ pub struct Part<T> {
 impl Ask<'_> {
     /// What all processes of the cluster understand.
     pub fn level(&self) -> Level {
-        self.routes.map().map_or(Level::ZERO, |map| map.level())
+        self.routes.level()
     }
 
     pub async fn count_keys(&self, user: UserId) -> Result<(), Problem> {

@@ -2,7 +2,11 @@
 //! counts bytes: what is beyond a limit here is beyond it there too, and what a schema cannot say is answered 422.
 
 use tertulia_shard_map::{EventId, QueuePosition, Rev, Seq, UserId};
-use tertulia_wire::{client::FileAttachment, limits};
+use tertulia_wire::{
+    Custom,
+    client::{FileAttachment, ForwardedFrom, MILLISECONDS_MIN},
+    limits,
+};
 use utoipa::{
     ToSchema,
     openapi::{
@@ -50,9 +54,6 @@ fn page_limit(max: u32, default: u32) -> ObjectBuilder {
 fn users(max: usize) -> ArrayBuilder {
     ArrayBuilder::new().items(reference::<UserId>()).min_items(Some(1)).max_items(Some(max))
 }
-
-/// March 1973 in milliseconds; in seconds it is far from now.
-pub const MILLISECONDS_MIN: i64 = 100_000_000_000;
 
 pub fn until() -> OneOfBuilder {
     let number = || ObjectBuilder::new().schema_type(Type::Integer);
@@ -159,9 +160,21 @@ pub fn message() -> OneOf {
         form.property("temp_id", temp_id()).required("temp_id")
     };
     let rest = |form: ObjectBuilder| {
-        let answered = OneOfBuilder::new().item(reference::<EventId>()).item(null());
-        let description = "The event that this answers. Passed on, not checked.";
-        form.property("reply_to", answered.description(Some(description))).property("mentions", mentions())
+        let optional =
+            |schema: Ref, about: &str| OneOfBuilder::new().item(schema).item(null()).description(Some(about));
+        let all = or_null(ObjectBuilder::new(), Type::Boolean).description(Some("Mentions every member."));
+        form.property(
+            "reply_to",
+            optional(reference::<EventId>(), "The event that this answers. Passed on, not checked."),
+        )
+        .property(
+            "thread",
+            optional(reference::<EventId>(), "The message under which this one belongs. Ignored in an edit."),
+        )
+        .property("mentions", mentions())
+        .property("mentions_all", all)
+        .property("forwarded_from", optional(reference::<ForwardedFrom>(), "Passed on, not checked."))
+        .property("custom", optional(reference::<Custom>(), "Stored and passed on as it came."))
     };
     let all_null = |form| sealed().into_iter().fold(form, |form: ObjectBuilder, (name, _)| form.property(name, null()));
 
@@ -243,7 +256,7 @@ pub fn attachment_limits() -> [(&'static str, ObjectBuilder); 8] {
         (
             "receipt",
             or_null(line(limits::ATTACHMENT_RECEIPT_BYTES), Type::String).description(Some(
-                "Of a file uploaded here: what its completion was answered with. Good for the sender alone.",
+                "Of a file uploaded here: what its completion was answered with. Of a forwarded one: what its message has.",
             )),
         ),
     ]

@@ -5,6 +5,8 @@
 //! could not be carried out, the conversation's lane closes: later ones wait, the oldest is retried alone, and its
 //! success opens the lane again. Only one that was already on its way when the earlier one failed may still pass it.
 //!
+//! A command that takes [several steps](Ordered::has_steps) has no one place on that stream, so it has its lane to itself.
+//!
 //! Pure: retries and releases are answers to the caller, who performs them.
 
 use std::time::Instant;
@@ -48,7 +50,7 @@ pub enum State {
     Flying,
     /// The oldest of its lane, being tried again.
     Retrying,
-    /// Behind one that is being tried again.
+    /// Behind one that is being tried again, or until one with several steps has had the lane.
     Waiting,
 }
 
@@ -83,7 +85,8 @@ impl Lanes {
     /// Adds a command; it is to be started now if this says `Flying`.
     pub fn accept(&mut self, mut new: Pending) -> State {
         let lane = new.lane();
-        let closed = self.pending.iter().any(|it| it.lane() == lane && it.state != State::Flying);
+        let holds_up = |it: &Pending| it.state != State::Flying || it.ordered.has_steps() || new.ordered.has_steps();
+        let closed = self.pending.iter().any(|it| it.lane() == lane && holds_up(it));
         new.state = if closed { State::Waiting } else { State::Flying };
         let state = new.state;
         self.pending.push(new);
@@ -120,7 +123,12 @@ impl Lanes {
         if rest.peek().is_some_and(|oldest| oldest.state == State::Waiting) {
             match end {
                 End::Answered => {
-                    for it in rest.filter(|it| it.state == State::Waiting) {
+                    let mut has_steps = false;
+                    for (place, it) in rest.filter(|it| it.state == State::Waiting).enumerate() {
+                        has_steps |= it.ordered.has_steps();
+                        if has_steps && place > 0 {
+                            break;
+                        }
                         it.state = State::Flying;
                         release.push(it.ticket);
                     }
@@ -176,6 +184,10 @@ mod tests {
         }
 
         fn send(&mut self, ticket: u32, conversation: u128) -> State {
+            self.accept(ticket, conversation, Action::Message { body: Bytes::new() })
+        }
+
+        fn accept(&mut self, ticket: u32, conversation: u128, action: Action) -> State {
             let append = Append {
                 conversation: ConversationId::from_u128(conversation),
                 direct_peer: None,
@@ -183,7 +195,8 @@ mod tests {
                 authority: Authority::Member,
                 origin: None,
                 temp_id: ticket.to_string(),
-                action: Action::Message { body: Bytes::new() },
+                action,
+                terms: Default::default(),
             };
             self.lanes.accept(Pending {
                 ticket: Ticket(ticket),
@@ -275,5 +288,15 @@ mod tests {
         let expired: Vec<u32> = it.lanes.expire(it.start + Duration::from_secs(6)).map(|send| send.ticket.0).collect();
         assert_eq!(expired, [6], "the one being retried is not touched: its attempt ends by itself");
         assert_eq!(it.finish(5, End::Answered), [7]);
+    }
+
+    #[test]
+    fn a_command_of_several_steps_neither_passes_nor_is_passed() {
+        let mut it = Fixture::new();
+        let add = || Action::Add { users: vec![UserId::from_u128(3)] };
+        assert_eq!([it.accept(1, A, add()), it.send(2, B)], [State::Flying; 2]);
+        assert_eq!([it.send(3, A), it.send(4, A), it.accept(5, A, add()), it.send(6, A)], [State::Waiting; 4]);
+        let released = [1, 3, 4, 5].map(|ticket| it.finish(ticket, End::Answered));
+        assert_eq!(released, [vec![3, 4], vec![], vec![5], vec![6]]);
     }
 }

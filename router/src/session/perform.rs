@@ -9,7 +9,7 @@ use tertulia_runtime::{
 use tertulia_shard_map::{SessionId, UserId};
 use tertulia_wire::{
     Trace,
-    cluster::{Action, Answer, Attach, Call},
+    cluster::{Answer, Attach, Call},
 };
 use tokio::time::Instant;
 
@@ -84,18 +84,7 @@ fn name(job: &Job) -> &'static str {
         Job::Hold(Work::Profiles(_)) => "profile:get",
         Job::Hold(Work::HistoryBatch { .. }) => "history:batch",
         Job::Attempt { routed: Routed { call, .. }, .. } | Job::Hold(Work::Call(Routed { call, .. })) => match call {
-            Call::Append(append) => match append.action {
-                Action::Message { .. } => "dm:send",
-                Action::Edit { .. } => "dm:edit",
-                Action::Delete { .. } => "dm:delete",
-                Action::React { .. } => "dm:react",
-                Action::Create { .. } => "conversation:create",
-                Action::Rename { .. } => "conversation:rename",
-                Action::Add { .. } => "conversation:add",
-                Action::Remove { .. } => "conversation:remove",
-                Action::SetRole { .. } => "conversation:role",
-                Action::Leave => "conversation:leave",
-            },
+            Call::Append(append) => append.action.command(),
             call => CallKind::of(call).as_str(),
         },
     }

@@ -12,7 +12,8 @@ use tertulia_runtime::{
 use tertulia_wire::{
     EventKind, EventRecord, Trace,
     client::{
-        BlockChanged, Event, EventPush, Format, KeysWaiting, NewMessage, Push, Receipt, TypingState, encode_push,
+        BlockChanged, Event, EventPush, Format, KeptConversation, KeysWaiting, NewMessage, Push, Receipt, TypingState,
+        encode_push,
     },
     cluster::{BlockChange, Notice, PushBatch, PushItem},
     limits::TYPING_EXPIRES_MS,
@@ -170,6 +171,9 @@ fn push_of(item: &PushItem, receipts: Option<&Receipts>) -> Push {
         PushItem::Blocked { user, change } => {
             Push::BlockChanged(BlockChanged { user_id: *user, blocked: *change == BlockChange::Block })
         }
+        PushItem::Kept { conversation, kept } => {
+            Push::Kept(KeptConversation { conversation_id: *conversation, kept: kept.value() })
+        }
         // Only ever sent to the user's own sessions.
         PushItem::Profile(record) => Push::ProfileChanged(profile(record.clone(), record.user)),
         PushItem::Typing(typing) => Push::Typing(TypingState {
@@ -202,6 +206,7 @@ fn event_push(record: &EventRecord, receipts: Option<&Receipts>) -> Push {
         | EventKind::Joined
         | EventKind::Left
         | EventKind::RoleChanged
+        | EventKind::Updated
         | EventKind::Later(_) => Push::ConversationChanged(EventPush { event }),
     }
 }

@@ -170,7 +170,14 @@ pub fn event(seq: u64, kind: EventKind, body: bytes::Bytes) -> EventRecord {
 }
 
 pub fn profile(user: UserId) -> ProfileRecord {
-    ProfileRecord { user, name: Some(user.to_string()), avatar_url: None, shares_presence: true, disabled: false }
+    ProfileRecord {
+        user,
+        name: Some(user.to_string()),
+        avatar_url: None,
+        shares_presence: true,
+        disabled: false,
+        fields: Default::default(),
+    }
 }
 
 impl Service for Scripted {
@@ -284,8 +291,15 @@ impl Service for Scripted {
             Call::Conversation(read) => {
                 let (view, role) = (ConversationView::Group { name: "us".into(), size: GroupSize::Small }, Role::Owner);
                 let (created_by, created_at_ms) = (UserId::from_u128(5), 1);
-                let record =
-                    ConversationRecord { view, created_by, created_at_ms, members: 2, role, last_seq: Seq::new(7) };
+                let record = ConversationRecord {
+                    view,
+                    created_by,
+                    created_at_ms,
+                    members: 2,
+                    role,
+                    last_seq: Seq::new(7),
+                    settings: Default::default(),
+                };
                 memory.readers.push(read.reader);
                 reply.send(Answer::Conversation(record));
             }
@@ -337,7 +351,7 @@ fn append_record(append: &Append, id: EventId, seq: Seq) -> EventRecord {
 fn body_of(append: &Append) -> bytes::Bytes {
     let group = |name: Option<&str>, users: &[UserId], role| {
         let members = users.iter().map(|user| GroupMember { user: *user, role }).collect();
-        encode_group(&GroupBody { name: name.map(str::to_owned), members, became_large: false })
+        encode_group(&GroupBody { name: name.map(str::to_owned), members, ..GroupBody::default() })
     };
     match &append.action {
         Action::Message { body } | Action::Edit { body, .. } => body.clone(),
@@ -347,7 +361,8 @@ fn body_of(append: &Append) -> bytes::Bytes {
         Action::Rename { name } => group(Some(name), &[], Role::Member),
         Action::Add { users } | Action::Remove { users } => group(None, users, Role::Member),
         Action::SetRole { user, role } => group(None, &[*user], *role),
-        Action::Leave => group(None, &[append.sender], Role::Member),
+        Action::Update(_) => group(None, &[], Role::Member),
+        Action::Leave | Action::Join { .. } => group(None, &[append.sender], Role::Member),
     }
 }
 

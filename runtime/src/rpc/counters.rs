@@ -80,6 +80,11 @@ call_kinds! {
     Notification: Call::Notification(_) => "notification",
     ReadKeys: Call::ReadKeys(_) => "read_keys",
     WriteKeys: Call::WriteKeys(_) => "write_keys",
+    Thread: Call::Thread(_) => "thread",
+    Threads: Call::Threads(_) => "threads",
+    HasWritten: Call::HasWritten { .. } => "has_written",
+    Keep: Call::Keep(_) => "keep",
+    WhoAdds: Call::WhoAdds(_) => "who_adds",
 }
 
 /// How a call ended.

@@ -68,12 +68,14 @@ impl Conversation {
             unread: 0,
             others_delivered_seq: Seq::ZERO,
             others_read_seq: Seq::ZERO,
+            settings_seq: None,
+            kept: None,
         }
     }
 
     fn profile(&self, number: u64) -> Profile {
         let name = Some(format!("Person {number}"));
-        Profile { user_id: self.other, name, avatar_url: None, shares_presence: None }
+        Profile { user_id: self.other, name, avatar_url: None, shares_presence: None, who_adds_me: None, custom: None }
     }
 
     fn next_event(&mut self, number: u64, at_ms: i64, bodies: &Bodies) -> Event {

@@ -5,7 +5,7 @@ use std::{fs, path::Path};
 use crate::encrypting::recorder::Recorder;
 use crate::encrypting::tables::tables_with;
 use memchr::memmem;
-use tertulia_client::{Client, ClientEventKind, ConversationId, DecryptState, Options, Stage, UserId};
+use tertulia_client::{Client, ClientEventKind, ConversationId, DecryptState, KeptChange, Options, Stage, UserId};
 use tertulia_test_support::{Cluster, FakeFcm, Login, Member, Receiver, eventually, fcm::Behaviour, receiver::Answer};
 use tertulia_wire::client::{Command, HistoryQuery, Reply};
 use tokio::{
@@ -82,6 +82,30 @@ async fn cluster() -> Cluster {
 
 pub fn contains(bytes: &[u8], text: &[u8]) -> bool {
     memmem::find(bytes, text).is_some()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_forward_is_encrypted_for_where_it_goes_and_a_draft_stays_on_its_device() {
+    let cluster = cluster().await;
+    let (ana, tablet) = (Phone::new(&cluster, "ana", "phone").await, Phone::new(&cluster, "ana", "tablet").await);
+    let (bea, caro) = (Phone::new(&cluster, "bea", "phone").await, Phone::new(&cluster, "caro", "phone").await);
+    cluster.wait_for_level().await;
+    let [with_bea, with_caro] = [&bea, &caro].map(|it| ana.client.set_encrypted_with(it.user(), true).unwrap());
+    let said = ana.client.send(with_bea, "a secret").unwrap();
+    ana.shows(with_bea, &["a secret"]).await;
+    ana.client.forward(said, with_caro).unwrap();
+    caro.shows(with_caro, &["a secret"]).await;
+    assert!(caro.client.messages(with_caro, None, 1).unwrap()[0].content.forwarded_from.is_some());
+
+    let change = KeptChange { draft: Some("a secret draft".into()), pinned: Some(true), ..KeptChange::default() };
+    ana.client.keep(with_bea, change).unwrap();
+    let kept =
+        |phone: &Phone| phone.client.conversation(with_bea).unwrap().map(|it| it.kept).filter(|it| it.version > 0);
+    for (phone, draft) in [(&tablet, ""), (&ana, "a secret draft")] {
+        let kept = eventually("the server's kept state", async || kept(phone)).await;
+        assert_eq!((kept.pinned, &*kept.draft), (true, draft));
+    }
+    cluster.assert_no_errors();
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

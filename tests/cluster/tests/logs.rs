@@ -118,7 +118,7 @@ async fn what_people_write_is_in_no_log_and_no_metric() {
 
     // Those of Postgres and Redis too. Postgres writes bytes as hexadecimal digits.
     let bytes: String = word.bytes().map(|byte| format!("{byte:02x}")).collect();
-    assert!(stage.cluster.log(Member::Postgres).contains("SELECT append_events("), "it logs every statement");
+    assert!(stage.cluster.log(Member::Postgres).contains("SELECT commit_events("), "it logs every statement");
     let mut following = BTreeSet::new();
     for member in stage.cluster.members() {
         let log = stage.cluster.log(member);

@@ -63,3 +63,4 @@ mod upgrade;
 mod verify;
 mod webhooks;
 mod wires;
+mod written;

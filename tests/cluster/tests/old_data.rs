@@ -18,9 +18,12 @@ use tertulia_test_support::{
     bindings::{python_with, python_with_the_package, run},
     eventually, terminal, within,
 };
-use tertulia_wire::client::{Event, Push};
+use tertulia_wire::client::{Event, Push, Reply};
 
-use crate::phone::Phone;
+use crate::{
+    phone::Phone,
+    written::{keep, send, set},
+};
 
 const RELEASE: &str = "7dd36f5";
 /// Of the app's back end, in the cluster that was left; no secret.
@@ -179,6 +182,16 @@ async fn an_earlier_python_client_chats_with_a_phone_of_today_also_encrypted() {
     ana.call("encrypt", json!({ "conversation_id": group })).await;
     ana.call("send", say("in the dark")).await;
     bea.shows(group, &["in the open", "in the dark"]).await;
+    // It passes over the kinds, pushes and fields that came after it.
+    cluster.wait_for_level().await;
+    let mut today = cluster.connect(1, "ana").await;
+    let thread = today.history(group).await[1].id;
+    let custom = json!({ "custom": { "a": 1 } });
+    for new in
+        [set(group, custom.clone()), keep(group, custom), send(group, json!({ "content": "x", "thread": thread }))]
+    {
+        assert!(!matches!(today.call(new).await, Reply::Error(_)));
+    }
     bea.client.send(group, "I can read you").expect("it is kept");
     eventually("ana to read the answer", async || {
         let log = ana.call("log", json!({ "conversation_id": group })).await;

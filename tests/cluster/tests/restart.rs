@@ -1,10 +1,15 @@
 //! Nodes, Postgres and whole clusters are killed and started again while people chat: nothing that was acknowledged is lost, doubled or
 //! out of order, and no session closes.
 
+use serde_json::json;
 use tertulia_shard_map::Seq;
 use tertulia_test_support::{Cluster, Member, eventually};
+use tertulia_wire::client::{ErrorCode, Reply};
 
-use crate::chatting::{Chatting, PAIRS};
+use crate::{
+    chatting::{Chatting, PAIRS},
+    written::{command, keep, set},
+};
 
 #[tokio::test]
 async fn killing_and_restarting_any_node_loses_nothing_that_was_acknowledged() {
@@ -74,6 +79,12 @@ async fn a_whole_cluster_comes_back_as_it_was() {
     let mut ana = cluster.connect(1, "ana").await;
     let bea = cluster.login("bea").await;
     let sent = ana.send(bea.user, "t1", "before").await;
+    cluster.wait_for_level().await;
+    let notes = ana.send(ana.user(), "n", "a note").await.conversation_id;
+    let custom = json!({ "custom": { "colour": "red" } });
+    assert!(matches!(ana.call(set(notes, custom.clone())).await, Reply::Ack(_)));
+    let kept = ana.call(keep(notes, custom.clone())).await;
+    let profile = ana.call(command("profile:set", &custom)).await;
     for node in 1..=2 {
         cluster.kill(Member::Node(node));
     }
@@ -98,5 +109,9 @@ async fn a_whole_cluster_comes_back_as_it_was() {
     let after = ana.send(bea.user, "t2", "after").await;
     assert_eq!(after.seq, Seq::new(2));
     assert_eq!(ana.send(bea.user, "t1", "before").await, sent);
+    assert!(matches!(ana.call(set(notes, custom)).await, Reply::Error(error) if error.code == ErrorCode::NoChange));
+    assert!(matches!((&kept, &profile), (Reply::Kept(_), Reply::Profile(_))));
+    assert_eq!(ana.call(keep(notes, json!({}))).await, kept);
+    assert_eq!(ana.call(command("profile:set", &json!({ "shares_presence": true }))).await, profile);
     cluster.assert_no_errors();
 }

@@ -2,9 +2,11 @@
 //! talking to each other, on three nodes and two routers.
 
 mod conversations;
+mod fields;
 mod mailboxes;
 mod messages;
 mod people;
+mod settings;
 mod stage;
 
 use stage::{Casting, Needs, Scenario, play};
@@ -33,6 +35,13 @@ const SCENARIOS: &[Scenario] = scenarios![
     Anything conversations::a_stranger_cannot_tell_a_conversation_from_none,
     Anything conversations::a_member_list_pages_without_a_hole,
     Anything conversations::creating_twice_makes_one_group,
+    Anything settings::settings_and_pins_reach_all_members_also_later_ones,
+    Anything settings::settings_decide_who_writes_and_who_mentions_all,
+    Anything settings::strangers_join_an_open_group_or_by_invitation,
+    Anything settings::users_decide_who_adds_them_to_groups,
+    Anything fields::a_thread_has_pages_a_count_and_unread_replies,
+    Anything fields::custom_fields_and_the_origin_of_a_forward_pass_through,
+    Anything fields::kept_state_reaches_the_users_devices_and_nobody_else,
     Anything mailboxes::unread_is_what_the_log_says,
     Live mailboxes::receipts_reach_the_sender_and_the_readers_other_devices,
     Live mailboxes::the_senders_other_devices_see_what_it_sent,

@@ -5,7 +5,7 @@ use std::{
     process::{Child, Command, Stdio},
 };
 
-use crate::secured::Secured;
+use crate::{secured::Secured, written::keep};
 use serde_json::Value;
 use tertulia_test_support::{
     Cluster, Member,
@@ -87,6 +87,47 @@ async fn two_terminals_chat() {
 
     end(&bruno, "TERM").await;
     end(&ana, "HUP").await;
+    cluster.assert_no_errors();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_group_in_the_terminal_has_invitations_threads_pins_and_drafts() {
+    let cluster = Cluster::builder().nodes(1).stores(1).patient().start().await;
+    let [ana, bruno] = ["ana", "bruno"].map(|name| Terminal::start(&cluster, name, 1, (110, 30)));
+    let mut tablet = Actor::connect(&cluster, 2, "ana", Skin::NativeJson).await;
+    let group = tablet.create("g", "Libros", &[]).await.conversation_id;
+    cluster.wait_for_level().await;
+    ana.shows("Libros").await;
+    ana.key("Enter");
+    ana.shows("write a message").await;
+    ana.says("/invite 2");
+    let join = format!("/join {group}/");
+    let code = eventually("the invitation", async || {
+        let screen = ana.screen();
+        screen.split_once(&join)?.1.get(..32).filter(|code| code.chars().all(char::is_alphanumeric)).map(str::to_owned)
+    });
+    let code = code.await;
+    ana.key("Escape");
+    ana.shows_no(&join).await;
+    ana.shows("changed: invitations").await;
+    bruno.shows("● online").await;
+    bruno.says(&format!("{join}{code}"));
+    bruno.shows("Libros").await;
+
+    ana.says("/all which one?");
+    bruno.shows("to all").await;
+    ana.shows("✓").await;
+    ana.says("/pin");
+    bruno.shows("to all · pinned").await;
+    bruno.says("/thread this one");
+    ana.shows("to all · 1 reply · pinned").await;
+    ana.says("/keep muted");
+    ana.shows("⊘").await;
+    tablet.call(keep(group, serde_json::json!({ "draft": "from the tablet" }))).await;
+    ana.shows("draft: from the").await;
+    bruno.says("/info");
+    bruno.shows("who_writes: member").await;
+    println!("{}\n{}", ana.screen(), bruno.screen());
     cluster.assert_no_errors();
 }
 

@@ -6,7 +6,7 @@ use std::{
     process,
 };
 
-use serde_json::Value;
+use serde_json::{Value, json};
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, Seq, UserId};
 use tertulia_test_support::{
     Cluster, DEADLINE, Device, FakeFcm, Member, Release, SLOTS_RETURN, actor::message_in, client::message, eventually,
@@ -14,10 +14,13 @@ use tertulia_test_support::{
 };
 use tertulia_wire::{
     ReactionChange,
-    client::{Command, CreateConversation, DeleteMessage, EditMessage, Event, ReactToMessage},
+    client::{Command, CreateConversation, DeleteMessage, EditMessage, Event, ReactToMessage, Reply},
 };
 
-use crate::talking::Talking;
+use crate::{
+    talking::Talking,
+    written::{keep, send},
+};
 
 /// People who talk all the time.
 const PAIRS: u32 = 2;
@@ -44,14 +47,15 @@ const STEPS: [(Member, As); 8] = [
     (Member::Router(2), As::Today),
 ];
 
-const TOO_OLD: &str = "the cluster is at level 1, and this process speaks level 0: start a newer release";
+const LEVEL: u64 = 2;
+const TOO_OLD: &str = "the cluster is at level 2, and this process speaks level 0: start a newer release";
 
 /// What is started as of the earlier release in a cluster of today, and what it says then. A node does not get as far as to the
 /// others: it cannot open what it has kept of the cluster.
 const TURNED_AWAY: [(Member, &str); 3] = [
     (Member::Router(2), TOO_OLD),
     (Member::Worker(1), TOO_OLD),
-    (Member::Node(3), "format version 2, this build reads version 1"),
+    (Member::Node(3), "format version 3, this build reads version 1"),
 ];
 
 /// Ana, Bea and Caro, who have a group, and Dora, who is away and has a phone.
@@ -172,7 +176,7 @@ fn status(cluster: &Cluster) -> Value {
 async fn knows_its_processes(cluster: &Cluster) {
     let ours = cluster.members().into_iter().filter(|member| member.is_ours());
     let wanted: BTreeMap<String, u64> =
-        ours.map(|member| (member.to_string(), u64::from(!cluster.is_earlier(member)))).collect();
+        ours.map(|member| (member.to_string(), if cluster.is_earlier(member) { 0 } else { LEVEL })).collect();
     eventually(&format!("these levels to be known: {wanted:?}"), async || {
         let status = status(cluster);
         let processes = status["processes"].as_array().expect("a list").iter();
@@ -217,11 +221,18 @@ async fn a_cluster_of_an_earlier_release_becomes_one_of_today_while_people_chat(
     friends.live().await;
     verify(cluster.first_binary("tertuliactl"));
     assert_eq!(status(&cluster)["level"], 0, "the worker is an old one");
+    let pinning = keep(friends.group, json!({ "pinned": true }));
+    for new in [pinning.clone(), send(friends.group, json!({ "content": "x", "custom": { "a": 1 } }))] {
+        let reply = cluster.connect(1, "ana").await.call(new).await;
+        assert!(matches!(&reply, Reply::Error(error) if error.message.contains("upgrade")), "{reply:?}");
+    }
 
     restart(&cluster, Member::Worker(1), As::Today).await;
-    let has_risen = async || (status(&cluster)["level"] == 1).then_some(());
-    eventually_within("the cluster to be at level 1", SLOTS_RETURN, has_risen).await;
+    let has_risen = async || (status(&cluster)["level"] == LEVEL).then_some(());
+    eventually_within("the cluster to be at today's level", SLOTS_RETURN, has_risen).await;
     knows_its_processes(&cluster).await;
+    cluster.wait_for_level().await;
+    assert!(matches!(cluster.connect(1, "ana").await.call(pinning).await, Reply::Kept(_)));
 
     // An old worker takes notifications from Redis, whoever turns it away.
     friends.dora_is_told(&fcm).await;

@@ -173,6 +173,7 @@ impl World {
                 origin: None,
                 temp_id: number.to_string(),
                 action: Action::Message { body: Bytes::copy_from_slice(&(number as u64).to_be_bytes()) },
+                terms: Default::default(),
             })),
         };
         let slot = self.clients.slots.of_conversation(conversation);

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, Seq, UserId};
 
+use super::ConversationSettings;
 use crate::Role;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -128,6 +129,9 @@ pub struct ConversationInfo {
     /// The asker's.
     pub role: RoleName,
     pub last_seq: Seq,
+    /// Absent until they are changed for the first time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub settings: Option<ConversationSettings>,
 }
 
 /// `conversation:members`: in order of the ids.

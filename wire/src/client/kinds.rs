@@ -5,13 +5,7 @@
 
 use serde::{Serialize, de::DeserializeOwned};
 
-use super::{
-    Ack, BlockChanged, BlockList, BlockQuery, ConversationInfo, ConversationQuery, CreateConversation, DeleteMessage,
-    EditMessage, ErrorReply, EventPush, GoAway, Hello, HistoryBatch, HistoryPage, HistoryPages, HistoryQuery,
-    KeysWaiting, LeaveConversation, ListBlocks, Mark, Marked, MemberPage, MembersChange, MembersQuery, NewMessage,
-    PresenceList, PresenceQuery, PresenceState, Profile, ProfileChange, ProfileList, ProfileQuery, ReactToMessage,
-    Receipt, RenameConversation, Resync, RoleChange, SendMessage, SetTyping, SyncPage, SyncQuery, TypingState, Welcome,
-};
+use super::*;
 
 /// Reads the payload that an envelope's `type` asks for.
 pub(super) trait ReadPayload {
@@ -75,7 +69,41 @@ macro_rules! kinds {
     };
 }
 
-kinds! {
+/// [`kinds!`] for commands. One that makes an event names the field that keeps a retry harmless (`once by`), and one that is about a
+/// message the field that says which (`about`).
+macro_rules! commands {
+    (
+        $(#[$enum_doc:meta])*
+        $enum:ident
+        bare $bare:tt
+        data { $( $(#[$doc:meta])* $variant:ident($payload:ty) = $name:literal $(once by $once:ident)? $(about $about:ident)?, )* }
+    ) => {
+        kinds! { $(#[$enum_doc])* $enum bare $bare data { $( $(#[$doc])* $variant($payload) = $name, )* } }
+
+        impl $enum {
+            /// Gives a command that makes an event its `temp_id`, and validates it as a router will. `None` of any other.
+            pub fn name_event(&mut self, temp_id: &str) -> Option<Result<(), ErrorReply>> {
+                match self {
+                    $($( Self::$variant(it) => {
+                        temp_id.clone_into(&mut it.$once);
+                        Some(it.clone().validate().map(drop))
+                    } )?)*
+                    _ => None,
+                }
+            }
+
+            /// The message that it changes.
+            pub const fn target(&self) -> Option<tertulia_shard_map::EventId> {
+                match self {
+                    $($( Self::$variant(it) => Some(it.$about), )?)*
+                    _ => None,
+                }
+            }
+        }
+    };
+}
+
+commands! {
     /// What a client asks for.
     Command
     bare {
@@ -86,13 +114,13 @@ kinds! {
         /// Must be the first command of a session. → `welcome`
         Hello(Hello) = "hello",
         /// → `dm:ack`
-        Send(SendMessage) = "dm:send",
+        Send(SendMessage) = "dm:send" once by temp_id,
         /// → `dm:ack`
-        Edit(EditMessage) = "dm:edit",
+        Edit(EditMessage) = "dm:edit" once by temp_id about message_id,
         /// → `dm:ack`
-        Delete(DeleteMessage) = "dm:delete",
+        Delete(DeleteMessage) = "dm:delete" once by temp_id about message_id,
         /// → `dm:ack`
-        React(ReactToMessage) = "dm:react",
+        React(ReactToMessage) = "dm:react" once by temp_id about message_id,
         /// The user's devices have the events up to here. → `dm:marked`
         Delivered(Mark) = "dm:delivered",
         /// The user has seen the events up to here. → `dm:marked`
@@ -100,17 +128,17 @@ kinds! {
         /// → `ok`
         Typing(SetTyping) = "dm:typing",
         /// → `dm:ack`
-        Create(CreateConversation) = "conversation:create",
+        Create(CreateConversation) = "conversation:create" once by temp_id,
         /// → `dm:ack`
-        Rename(RenameConversation) = "conversation:rename",
+        Rename(RenameConversation) = "conversation:rename" once by temp_id,
         /// → `dm:ack`
-        AddMembers(MembersChange) = "conversation:add",
+        AddMembers(MembersChange) = "conversation:add" once by temp_id,
         /// → `dm:ack`
-        RemoveMembers(MembersChange) = "conversation:remove",
+        RemoveMembers(MembersChange) = "conversation:remove" once by temp_id,
         /// → `dm:ack`
-        SetRole(RoleChange) = "conversation:role",
+        SetRole(RoleChange) = "conversation:role" once by temp_id,
         /// → `dm:ack`
-        Leave(LeaveConversation) = "conversation:leave",
+        Leave(LeaveConversation) = "conversation:leave" once by temp_id,
         /// → `conversation`
         Conversation(ConversationQuery) = "conversation:get",
         /// → `member:page`
@@ -135,6 +163,16 @@ kinds! {
         Unblock(BlockQuery) = "unblock",
         /// → `block:page`
         Blocks(ListBlocks) = "block:list",
+        /// → `dm:ack`
+        Update(UpdateConversation) = "conversation:update" once by temp_id,
+        /// → `dm:ack`
+        Join(JoinConversation) = "conversation:join" once by temp_id,
+        /// → `kept`
+        Keep(KeepConversation) = "conversation:keep",
+        /// → `thread:page`
+        Thread(ThreadQuery) = "thread:get",
+        /// → `threads`
+        Threads(ConversationQuery) = "thread:list",
     }
 }
 
@@ -163,6 +201,9 @@ kinds! {
         Profile(Profile) = "profile",
         Presence(PresenceList) = "presence:list",
         Blocks(BlockList) = "block:page",
+        Kept(KeptConversation) = "kept",
+        ThreadPage(ThreadPage) = "thread:page",
+        Threads(ThreadList) = "threads",
         /// To any command.
         Error(ErrorReply) = "error",
     }
@@ -181,7 +222,7 @@ kinds! {
         Deleted(EventPush) = "dm:deleted",
         /// A reaction came or went.
         Reacted(EventPush) = "dm:reacted",
-        /// A group began, or changed its name or its members.
+        /// A group began, or changed its name or its members; a conversation changed its settings.
         ConversationChanged(EventPush) = "conversation:changed",
         /// Watermarks of a member: of another, or one's own from another session.
         Receipt(Receipt) = "dm:receipt",
@@ -195,6 +236,8 @@ kinds! {
         ProfileChanged(Profile) = "profile:changed",
         /// From another session of the same user.
         BlockChanged(BlockChanged) = "block:changed",
+        /// From another session of the same user.
+        Kept(KeptConversation) = "conversation:kept",
         /// The server dropped pushes for this session, or cannot say that it did not: `sync` from the last `rev`.
         Resync(Resync) = "resync",
         /// The router is about to stop: reconnect, after a random wait up to `retry_after_ms`.

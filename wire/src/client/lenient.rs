@@ -20,7 +20,9 @@ pub fn settle(value: &mut Value) -> bool {
             let before = fields.len();
             fields.retain(|_, field| !field.is_null());
             let has_lost = fields.len() < before;
-            fields.values_mut().fold(has_lost, |changed, field| settle(field) | changed)
+            // An app's own object stays as it came.
+            let ours = fields.iter_mut().filter(|(name, _)| *name != "custom");
+            ours.fold(has_lost, |changed, (_, field)| settle(field) | changed)
         }
         _ => false,
     }

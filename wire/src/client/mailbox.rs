@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Rev, Seq, UserId};
 
-use super::{ConversationKind, Event};
+use super::{ConversationKind, Event, Kept};
 
 /// `sync`: which of my conversations changed after `rev`? 0 asks for all.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -59,6 +59,12 @@ pub struct ConversationRow {
     /// The farthest that the other members' watermarks have come: in a direct conversation, the other user's.
     pub others_delivered_seq: Seq,
     pub others_read_seq: Seq,
+    /// `seq` of the conversation's settings, where it has any: a client with older ones gets the conversation.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub settings_seq: Option<Seq>,
+    /// Absent until it is changed for the first time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kept: Option<Kept>,
 }
 
 /// `history`: events of one conversation in order of `seq`. At most one of `after_seq` and `before_seq`; with neither,

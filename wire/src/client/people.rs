@@ -3,6 +3,9 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, KeyDeviceId, UserId};
 
+use super::{fields::fields, validate::check_custom};
+use crate::{Custom, cluster::OPEN_FIELDS};
+
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ProfileQuery {
@@ -27,6 +30,11 @@ pub struct Profile {
     /// One's own only: whether others see when one is online and typing.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shares_presence: Option<bool>,
+    /// One's own only; absent for `everybody`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub who_adds_me: Option<WhoAddsMe>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub custom: Option<Custom>,
 }
 
 /// `profile:set`: what is left out stays as it is.
@@ -41,6 +49,37 @@ pub struct ProfileChange {
     pub avatar_url: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shares_presence: Option<bool>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub who_adds_me: Option<WhoAddsMe>,
+    /// An empty object: none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub custom: Option<Custom>,
+}
+
+impl ProfileChange {
+    pub fn fields(&self) -> ProfileFieldsChange {
+        ProfileFieldsChange { who_adds_me: self.who_adds_me, custom: self.custom.clone() }
+    }
+}
+
+fields! {
+    /// What a profile has beside its columns.
+    state ProfileFields {}
+    change ProfileFieldsChange at "";
+
+    who_adds_me: WhoAddsMe = WhoAddsMe::Everybody, since OPEN_FIELDS;
+    custom: Custom = Custom::default(), since OPEN_FIELDS, checked by check_custom;
+}
+
+/// Who may add a user to groups. Those whom the user has blocked never may; the app's back end always may.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "snake_case")]
+pub enum WhoAddsMe {
+    Everybody,
+    /// Those to whom the user has written in a direct conversation.
+    Contacts,
+    Nobody,
 }
 
 /// `presence:subscribe`, `presence:unsubscribe`. Subscriptions end with the session.

@@ -2,9 +2,7 @@
 //!
 //! Every refusal is a `bad_request` that names the field.
 
-use std::mem;
-
-use tertulia_shard_map::{ConversationId, Rev, Seq, UserId};
+use tertulia_shard_map::{ConversationId, EventId, Rev, Seq, UserId};
 
 use super::{
     BlockQuery, CreateConversation, DeleteMessage, EditMessage, ErrorCode, ErrorReply, FileAttachment, Hello,
@@ -12,13 +10,13 @@ use super::{
     ProfileChange, ProfileQuery, ReactToMessage, RenameConversation, RoleChange, SendMessage, SyncQuery, is_blank,
 };
 use crate::{
-    Attachment, Encrypted, MessageBody,
+    Attachment, Custom, Encrypted, MessageBody,
     limits::{
         ATTACHMENT_KEY_BYTES, ATTACHMENT_NAME_BYTES, ATTACHMENT_RECEIPT_BYTES, ATTACHMENTS_MAX, AVATAR_URL_BYTES,
         BLOCKS_PAGE_DEFAULT, BLOCKS_PAGE_MAX, CIPHERTEXT_BYTES, CLIENT_INFO_BYTES, CONTENT_BYTES, CONTENT_TYPE_BYTES,
-        CRYPTO_FIELD_BYTES, EMOJI_BYTES, GROUP_CHANGE_USERS_MAX, HISTORY_BATCH_MAX, HISTORY_PAGE_DEFAULT,
-        HISTORY_PAGE_MAX, MEMBERS_PAGE_DEFAULT, MEMBERS_PAGE_MAX, MENTIONS_MAX, NAME_BYTES, PRESENCE_USERS_MAX,
-        PROFILES_MAX, SYNC_PAGE_DEFAULT, SYNC_PAGE_MAX, TEMP_ID_BYTES, TOKEN_BYTES,
+        CRYPTO_FIELD_BYTES, CUSTOM_BYTES, CUSTOM_DEPTH_MAX, EMOJI_BYTES, GROUP_CHANGE_USERS_MAX, HISTORY_BATCH_MAX,
+        HISTORY_PAGE_DEFAULT, HISTORY_PAGE_MAX, MEMBERS_PAGE_DEFAULT, MEMBERS_PAGE_MAX, MENTIONS_MAX, NAME_BYTES,
+        PRESENCE_USERS_MAX, PROFILES_MAX, SYNC_PAGE_DEFAULT, SYNC_PAGE_MAX, TEMP_ID_BYTES, TOKEN_BYTES,
     },
 };
 
@@ -28,6 +26,7 @@ pub struct ValidSend {
     pub target: SendTarget,
     pub temp_id: String,
     pub body: MessageBody,
+    pub thread: Option<EventId>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -59,7 +58,7 @@ pub struct ValidSync {
     pub limit: u32,
 }
 
-fn bad(message: impl Into<String>) -> ErrorReply {
+pub(super) fn bad(message: impl Into<String>) -> ErrorReply {
     ErrorReply::new(ErrorCode::BadRequest, message)
 }
 
@@ -96,27 +95,23 @@ impl SendMessage {
         };
         check_temp_id(&self.temp_id)?;
         let encrypted = encrypted(self.ciphertext, self.nonce, self.tag, self.key_version, self.algorithm)?;
-        let mut body = message_body(self.content, encrypted, self.attachments, self.mentions)?;
-        body.reply_to = self.reply_to;
-        Ok(ValidSend { target, temp_id: self.temp_id, body })
+        let body = message_body(self.content, encrypted, self.attachments, self.mentions)?;
+        let Self { reply_to, mentions_all, forwarded_from, custom, thread, temp_id, .. } = self;
+        if let Some(from) = &forwarded_from {
+            check_user("forwarded_from.sender_id", from.sender_id)?;
+        }
+        if let Some(custom) = &custom {
+            check_custom("custom", custom)?;
+        }
+        let body = MessageBody { reply_to, mentions_all, forwarded_from, custom, ..body };
+        Ok(ValidSend { target, temp_id, body, thread })
     }
 }
 
 impl EditMessage {
     /// The new content.
-    pub fn validate(&mut self) -> Result<MessageBody, ErrorReply> {
-        check_temp_id(&self.temp_id)?;
-        let encrypted = encrypted(
-            self.ciphertext.take(),
-            self.nonce.take(),
-            self.tag.take(),
-            self.key_version.take(),
-            self.algorithm.take(),
-        )?;
-        let (attachments, mentions) = (mem::take(&mut self.attachments), mem::take(&mut self.mentions));
-        let mut body = message_body(self.content.take(), encrypted, attachments, mentions)?;
-        body.reply_to = self.reply_to;
-        Ok(body)
+    pub fn validate(self) -> Result<MessageBody, ErrorReply> {
+        self.into_message().validate().map(|valid| valid.body)
     }
 }
 
@@ -137,7 +132,7 @@ impl ReactToMessage {
 impl CreateConversation {
     pub fn validate(&self) -> Result<(), ErrorReply> {
         check_temp_id(&self.temp_id)?;
-        check_name(&self.name)?;
+        check_name("name", &self.name)?;
         if self.conversation_id.is_some_and(ConversationId::is_direct) {
             return Err(bad("`data.conversation_id`: the id of a direct conversation cannot be a group's"));
         }
@@ -148,7 +143,7 @@ impl CreateConversation {
 impl RenameConversation {
     pub fn validate(&self) -> Result<(), ErrorReply> {
         check_temp_id(&self.temp_id)?;
-        check_name(&self.name)
+        check_name("name", &self.name)
     }
 }
 
@@ -213,32 +208,49 @@ impl PresenceQuery {
 
 impl ProfileChange {
     pub fn validate(&self) -> Result<(), ErrorReply> {
-        self.name.as_ref().map_or(Ok(()), |name| check_name(name))?;
-        match &self.avatar_url {
-            Some(url) if !url.is_empty() => {
-                check_text("avatar_url", url, AVATAR_URL_BYTES)?;
-                if url.starts_with("https://") || url.starts_with("http://") {
-                    Ok(())
-                } else {
-                    Err(bad("`data.avatar_url`: want an http or https URL"))
-                }
-            }
-            _ => Ok(()),
-        }
+        self.name.as_ref().map_or(Ok(()), |name| check_name("name", name))?;
+        self.avatar_url.iter().try_for_each(|url| check_url("avatar_url", url))?;
+        self.fields().validate()
     }
 }
 
-fn check_name(name: &str) -> Result<(), ErrorReply> {
-    check_text("name", name, NAME_BYTES)?;
-    check_shown("name", name)
+/// Empty for none.
+pub(super) fn check_url(field: &str, url: &str) -> Result<(), ErrorReply> {
+    if url.is_empty() {
+        return Ok(());
+    }
+    check_text(field, url, AVATAR_URL_BYTES)?;
+    if url.starts_with("https://") || url.starts_with("http://") {
+        Ok(())
+    } else {
+        Err(bad(format!("`data.{field}`: want an http or https URL")))
+    }
 }
 
-fn check_temp_id(temp_id: &str) -> Result<(), ErrorReply> {
+/// For texts of any number of lines, which may be empty.
+pub(super) fn check_lines(field: &str, text: &str, max_bytes: usize) -> Result<(), ErrorReply> {
+    if text.is_empty() { Ok(()) } else { check_text(field, &text.replace(['\n', '\r', '\t'], " "), max_bytes) }
+}
+
+pub(super) fn check_custom(field: &str, custom: &Custom) -> Result<(), ErrorReply> {
+    check_bytes(field, custom.as_json(), CUSTOM_BYTES)?;
+    if custom.depth() > CUSTOM_DEPTH_MAX {
+        return Err(bad(format!("`data.{field}`: nested deeper than {CUSTOM_DEPTH_MAX}")));
+    }
+    Ok(())
+}
+
+pub(super) fn check_name(field: &str, name: &str) -> Result<(), ErrorReply> {
+    check_text(field, name, NAME_BYTES)?;
+    check_shown(field, name)
+}
+
+pub(super) fn check_temp_id(temp_id: &str) -> Result<(), ErrorReply> {
     check_text("temp_id", temp_id, TEMP_ID_BYTES)
 }
 
 /// For texts of one line.
-fn check_text(field: &str, text: &str, max_bytes: usize) -> Result<(), ErrorReply> {
+pub(super) fn check_text(field: &str, text: &str, max_bytes: usize) -> Result<(), ErrorReply> {
     check_bytes(field, text, max_bytes)?;
     if text.chars().any(char::is_control) {
         return Err(bad(format!("`data.{field}`: must not hold control characters")));
@@ -293,7 +305,7 @@ fn message_body(
         }
     }
     let attachments = attachments.into_iter().map(Attachment::from).collect();
-    Ok(MessageBody { content, encrypted, reply_to: None, attachments, mentions })
+    Ok(MessageBody { content, encrypted, attachments, mentions, ..MessageBody::default() })
 }
 
 fn check_attachment(attachment: &FileAttachment) -> Result<(), ErrorReply> {
@@ -381,7 +393,7 @@ impl SyncQuery {
 /// Stores keep counters as signed 64-bit integers.
 const COUNTER_MAX: u64 = i64::MAX as u64;
 
-fn in_range(field: &str, seq: Seq) -> Result<Seq, ErrorReply> {
+pub(super) fn in_range(field: &str, seq: Seq) -> Result<Seq, ErrorReply> {
     if seq.get() > COUNTER_MAX { Err(bad(format!("`data.{field}`: at most {COUNTER_MAX}"))) } else { Ok(seq) }
 }
 

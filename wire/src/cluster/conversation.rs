@@ -1,10 +1,13 @@
 //! What the owner of a conversation's slot is asked: to append, to mark, to block, to tell.
 
-use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{ConversationId, DirectPair, EventId, MessageNo, Seq, SessionId, Slot, UserId};
+use tertulia_shard_map::{ConversationId, DirectPair, EventId, Level, MessageNo, Seq, SessionId, Slot, UserId};
 
-use crate::{EventKind, EventRecord, ReactionChange, Role};
+use super::Action;
+use crate::{
+    EventRecord, Open, Role,
+    client::{ConversationSettings, ThreadMark},
+};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Append {
@@ -17,6 +20,31 @@ pub struct Append {
     pub origin: Option<SessionId>,
     pub temp_id: String,
     pub action: Action,
+    #[serde(default, skip_serializing_if = "Open::is_empty")]
+    pub terms: Open<Terms>,
+}
+
+impl Append {
+    pub fn thread(&self) -> Option<EventId> {
+        self.terms.get()?.thread
+    }
+
+    pub fn mentions_all(&self) -> bool {
+        self.terms.get().is_some_and(|terms| terms.mentions_all)
+    }
+}
+
+/// What a router has found out about an append, so that the owner need not look into its body or ask other owners.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Terms {
+    /// The lowest that has all of the body and of these terms.
+    pub level: Level,
+    /// The message under which this one belongs.
+    pub thread: Option<EventId>,
+    pub mentions_all: bool,
+    /// Users who do not let the sender add them. May differ between two attempts, and is no part of the payload.
+    pub unwilling: Vec<UserId>,
 }
 
 /// On whose word something is done.
@@ -28,69 +56,13 @@ pub enum Authority {
     App,
 }
 
-/// What an append does. Bodies of messages are as [`crate::encode_message`] makes them.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum Action {
-    Message {
-        body: Bytes,
-    },
-    Edit {
-        message: EventId,
-        body: Bytes,
-    },
-    Delete {
-        message: EventId,
-    },
-    React {
-        message: EventId,
-        emoji: String,
-        change: ReactionChange,
-    },
-    /// A group of the sender, its owner, and these.
-    Create {
-        name: String,
-        users: Vec<UserId>,
-    },
-    Rename {
-        name: String,
-    },
-    Add {
-        users: Vec<UserId>,
-    },
-    Remove {
-        users: Vec<UserId>,
-    },
-    SetRole {
-        user: UserId,
-        role: Role,
-    },
-    Leave,
-}
-
-impl Action {
-    /// The kind of the event that it makes.
-    pub const fn kind(&self) -> EventKind {
-        match self {
-            Self::Message { .. } => EventKind::Message,
-            Self::Edit { .. } => EventKind::Edit,
-            Self::Delete { .. } => EventKind::Delete,
-            Self::React { .. } => EventKind::Reaction,
-            Self::Create { .. } => EventKind::Created,
-            Self::Rename { .. } => EventKind::Renamed,
-            Self::Add { .. } => EventKind::Joined,
-            Self::Remove { .. } | Self::Leave => EventKind::Left,
-            Self::SetRole { .. } => EventKind::RoleChanged,
-        }
-    }
-}
-
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Appended {
     pub id: EventId,
     pub seq: Seq,
     pub message_no: MessageNo,
     pub created_at_ms: i64,
-    /// The event as it was committed; `None` for a message, whose body the sender has.
+    /// The event as it was committed; `None` for a message outside threads, whose body the sender has.
     pub record: Option<Box<EventRecord>>,
 }
 
@@ -187,6 +159,8 @@ pub struct ConversationRecord {
     /// The reader's; `Owner` for `App`.
     pub role: Role,
     pub last_seq: Seq,
+    #[serde(default, skip_serializing_if = "Open::is_empty")]
+    pub settings: Open<ConversationSettings>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -258,4 +232,26 @@ pub struct HistoryEvents {
     pub events: Vec<EventRecord>,
     pub has_more: bool,
     pub last_seq: Seq,
+}
+
+/// A page of one message and its replies.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ThreadRead {
+    pub history: HistoryRead,
+    pub message: EventId,
+}
+
+/// The threads in which a member has written.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ThreadsRead {
+    pub conversation: ConversationId,
+    pub user: UserId,
+    /// As the user's mailbox has them.
+    pub marks: Vec<ThreadMark>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ThreadRecord {
+    pub first: EventRecord,
+    pub unread: u64,
 }

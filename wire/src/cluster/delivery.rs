@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, EventId, KeyDeviceId, MessageNo, Seq, SessionId, Slot, UserId};
 
 use super::{BlockChange, ConversationView, Presence, ProfileRecord, Typing};
-use crate::{EventRecord, Trace};
+use crate::{EventRecord, Open, Trace, client::Kept};
 
 /// Committed entries of the log for the mailboxes of one node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -111,6 +111,9 @@ pub struct Head {
     pub last_event_id: EventId,
     pub last_at_ms: i64,
     pub last_message_no: MessageNo,
+    /// Its newest update. Since level 2.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub settings_seq: Option<Seq>,
 }
 
 /// What sessions of one router are told.
@@ -139,6 +142,10 @@ pub enum PushItem {
     Presence(Presence),
     /// A message waits for this device of the user. Ephemeral.
     KeysWaiting(KeyDeviceId),
+    Kept {
+        conversation: ConversationId,
+        kept: Open<Kept>,
+    },
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -4,6 +4,10 @@ use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, Epoch, EventId, MessageNo, Rev, Seq, SessionId, Slot, UserId};
 
 use super::GroupSize;
+use crate::{
+    Open,
+    client::{Kept, KeptChange, ProfileFields, ProfileFieldsChange, ThreadMark, WhoAddsMe},
+};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Attach {
@@ -83,6 +87,8 @@ pub struct InboxRow {
     /// The farthest that others' watermarks have come.
     pub others_delivered_seq: Seq,
     pub others_read_seq: Seq,
+    #[serde(default, skip_serializing_if = "Open::is_empty")]
+    pub fields: Open<RowFields>,
 }
 
 impl InboxRow {
@@ -93,6 +99,49 @@ impl InboxRow {
             None => self.last_message_no.get().saturating_sub(self.read_message_no.get()),
         }
     }
+}
+
+/// What a row has beside its columns.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct RowFields {
+    /// The newest update of the conversation.
+    pub settings_seq: Option<Seq>,
+    pub kept: Option<Kept>,
+    /// Whether `kept` was ever told of a mute. Until then one counts that was set beside the row, as before level 2.
+    pub decides_mute: bool,
+}
+
+impl RowFields {
+    pub fn muted_until_ms(&self) -> Option<i64> {
+        self.decides_mute.then(|| self.kept.as_ref().map_or(0, |kept| kept.muted_until_ms))
+    }
+}
+
+/// Changes how a user keeps a conversation; with nothing to change, only tells.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Keep {
+    pub user: UserId,
+    pub conversation: ConversationId,
+    /// The session that said so, which is not told.
+    pub origin: Option<SessionId>,
+    pub change: Open<KeptChange>,
+    pub threads_read: Vec<ThreadMark>,
+}
+
+/// Whether these users, all of one slot, let `adder` add them to a group.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WhoAddsRead {
+    pub slot: Slot,
+    pub adder: UserId,
+    pub users: Vec<UserId>,
+}
+
+/// `Nobody` also where the user has blocked the adder.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WhoAdds {
+    pub user: UserId,
+    pub who: WhoAddsMe,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -117,6 +166,8 @@ pub struct ProfileRecord {
     pub shares_presence: bool,
     /// A user who may not sign in.
     pub disabled: bool,
+    #[serde(default, skip_serializing_if = "Open::is_empty")]
+    pub fields: Open<ProfileFields>,
 }
 
 /// What is `None` stays as it is.
@@ -130,6 +181,8 @@ pub struct SetProfile {
     pub avatar_url: Option<String>,
     pub shares_presence: Option<bool>,
     pub disabled: Option<bool>,
+    #[serde(default, skip_serializing_if = "Open::is_empty")]
+    pub fields: Open<ProfileFieldsChange>,
 }
 
 /// Tells the session when these users, all of one slot, come and go. Silently never, where they do not share it with the

@@ -4,6 +4,7 @@
 //! of it, or while the cluster's [level](LEVEL) does not have it. For a process of another release [`Frame::for_version`] makes
 //! frames as that one knows them.
 
+mod action;
 mod codec;
 mod conversation;
 mod delivery;
@@ -14,6 +15,7 @@ mod notifications;
 mod rpc;
 mod version;
 
+pub use action::Action;
 pub use codec::{CodecError, UnknownFrame, decode_frame, encode_frame};
 pub use conversation::*;
 pub use delivery::*;
@@ -22,4 +24,4 @@ pub use mailbox::*;
 pub use moves::*;
 pub use notifications::*;
 pub use rpc::*;
-pub use version::{ALPN, Introduction, LEVEL, Outdated, Version};
+pub use version::{ALPN, Introduction, LEVEL, OPEN_FIELDS, Outdated, Version};

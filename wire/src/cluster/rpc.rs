@@ -7,7 +7,7 @@ use tertulia_shard_map::{
 };
 
 use super::*;
-use crate::Trace;
+use crate::{Open, Trace, client::Kept};
 
 /// One frame of a stream.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -112,6 +112,19 @@ pub enum Call {
 
     /// The first call on every connection. Who is too old for the cluster is cut off instead of answered.
     Introduce(Introduction),
+
+    // Since level 2, from routers.
+    /// To the owner of the conversation's slot, as the next two.
+    Thread(ThreadRead),
+    Threads(ThreadsRead),
+    /// Whether the user has made any event there.
+    HasWritten {
+        conversation: ConversationId,
+        user: UserId,
+    },
+    /// To the owner of the user's slot, as the next.
+    Keep(Box<Keep>),
+    WhoAdds(WhoAddsRead),
 }
 
 /// How long an interest in a large conversation holds, in milliseconds.
@@ -166,6 +179,11 @@ pub enum Answer {
     Heartbeat,
     Refused(Refusal),
     Introduce,
+    Thread(HistoryEvents),
+    Threads(Vec<ThreadRecord>),
+    HasWritten(bool),
+    Keep(Open<Kept>),
+    WhoAdds(Vec<WhoAdds>),
 }
 
 /// A node that takes part in Raft.

@@ -12,7 +12,24 @@ use super::{Announcement, Answer, Call, Deliver, DeliverEntry, DeliverEvent, Fra
 /// The level that this release speaks. Who says none speaks 0, as the first release does.
 ///
 /// 1: events of unknown kinds, and unknown fields of their bodies, are passed on; a frame that cannot be read costs no connection.
-pub const LEVEL: Level = Level::new(1);
+/// 2: [`OPEN_FIELDS`].
+pub const LEVEL: Level = OPEN_FIELDS;
+
+/// The level of settings, kept state, threads, forwarding, mentions of all, and `custom`.
+pub const OPEN_FIELDS: Level = Level::new(2);
+
+impl Call {
+    /// The lowest level of a cluster in which a router makes it for a client.
+    pub fn level(&self) -> Level {
+        match self {
+            Self::Append(append) => append.action.level().max(append.terms.get().map_or(Level::ZERO, |it| it.level)),
+            Self::SetProfile(change) => change.fields.get().map_or(Level::ZERO, |it| it.level()),
+            Self::Keep(keep) => keep.change.get().map_or(OPEN_FIELDS, |it| it.level()),
+            Self::Thread(_) | Self::Threads(_) | Self::WhoAdds(_) | Self::HasWritten { .. } => OPEN_FIELDS,
+            _ => Level::ZERO,
+        }
+    }
+}
 
 /// What a process says of itself on each of its connections, before anything else.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,7 +2,7 @@
 
 use tertulia_client::{ConversationKind, ConversationSummary, RoleName};
 
-use super::Message;
+use super::{ConversationSettings, Kept, Message};
 
 /// A line of the list of conversations.
 #[derive(Debug, Clone, uniffi::Record)]
@@ -30,6 +30,11 @@ pub struct Conversation {
     /// Up to where this user has seen it.
     #[uniffi(default = 0)]
     pub seen_seq: u64,
+    /// The client always gives these two.
+    #[uniffi(default = None)]
+    pub settings: Option<ConversationSettings>,
+    #[uniffi(default = None)]
+    pub kept: Option<Kept>,
 }
 
 impl From<ConversationSummary> for Conversation {
@@ -49,6 +54,8 @@ impl From<ConversationSummary> for Conversation {
             joined_seq,
             seen_seq,
             newest,
+            settings,
+            kept,
         } = it;
         Self {
             id: id.to_string(),
@@ -65,6 +72,8 @@ impl From<ConversationSummary> for Conversation {
             first_seq: first_seq.get(),
             joined_seq: joined_seq.get(),
             seen_seq: seen_seq.get(),
+            settings: Some(settings.into()),
+            kept: Some(kept.into()),
         }
     }
 }
@@ -119,13 +128,31 @@ pub struct Profile {
     /// Whether others see when the user is online; none where that is not told.
     #[uniffi(default = None)]
     pub shares_presence: Option<bool>,
+    /// One's own only; none for everybody.
+    #[uniffi(default = None)]
+    pub who_adds_me: Option<WhoAddsMe>,
+    /// JSON text.
+    #[uniffi(default = None)]
+    pub custom: Option<String>,
 }
 
 impl From<tertulia_client::Profile> for Profile {
     fn from(it: tertulia_client::Profile) -> Self {
-        let tertulia_client::Profile { user_id: _, name, avatar_url, shares_presence } = it;
-        Self { name, avatar_url, shares_presence }
+        let tertulia_client::Profile { user_id: _, name, avatar_url, shares_presence, who_adds_me, custom } = it;
+        let custom = custom.map(|custom| custom.as_json().to_owned());
+        Self { name, avatar_url, shares_presence, who_adds_me, custom }
     }
+}
+
+pub type WhoAddsMe = tertulia_client::WhoAddsMe;
+
+/// Who may add the user to groups.
+#[uniffi::remote(Enum)]
+pub enum WhoAddsMe {
+    Everybody,
+    /// Those to whom the user has written.
+    Contacts,
+    Nobody,
 }
 
 /// What the server has refused for good.

@@ -2,8 +2,8 @@
 
 use tertulia_client::{ClientEventKind, Content, DecryptState, FileAttachment, ReactionChange, SendMessage};
 
-use super::MemberRole;
-use crate::client::{Fallible, id, ids};
+use super::{MemberRole, Replies};
+use crate::client::{Fallible, custom, id, ids};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, uniffi::Enum)]
 pub enum MessageKind {
@@ -18,6 +18,7 @@ pub enum MessageKind {
     RoleChanged,
     /// Of a later version: not to be shown.
     Unknown,
+    Updated,
 }
 
 impl From<ClientEventKind> for MessageKind {
@@ -33,6 +34,7 @@ impl From<ClientEventKind> for MessageKind {
             ClientEventKind::Left => Self::Left,
             ClientEventKind::RoleChanged => Self::RoleChanged,
             ClientEventKind::Unknown => Self::Unknown,
+            ClientEventKind::Updated => Self::Updated,
         }
     }
 }
@@ -109,6 +111,14 @@ pub struct MessageDraft {
     /// Users who are to be told, also where they have muted the conversation.
     #[uniffi(default = [])]
     pub mentions: Vec<String>,
+    #[uniffi(default = false)]
+    pub mentions_all: bool,
+    /// `event_id` of the message under which it belongs.
+    #[uniffi(default = None)]
+    pub thread: Option<String>,
+    /// The app's own JSON object, as text. Never encrypted.
+    #[uniffi(default = None)]
+    pub custom: Option<String>,
 }
 
 impl MessageDraft {
@@ -118,6 +128,9 @@ impl MessageDraft {
             reply_to: self.reply_to.as_deref().map(id).transpose()?,
             attachments: self.attachments.into_iter().map(FileAttachment::from).collect(),
             mentions: ids(&self.mentions)?,
+            mentions_all: self.mentions_all,
+            thread: self.thread.as_deref().map(id).transpose()?,
+            custom: custom(self.custom)?,
             ..SendMessage::default()
         })
     }
@@ -170,6 +183,25 @@ pub struct Message {
     /// Of `member_ids`, in their order.
     #[uniffi(default = [])]
     pub member_roles: Vec<MemberRole>,
+    #[uniffi(default = false)]
+    pub mentions_all: bool,
+    /// `event_id` of the message under which it belongs.
+    #[uniffi(default = None)]
+    pub thread: Option<String>,
+    /// The app's own JSON object, as text. Never encrypted.
+    #[uniffi(default = None)]
+    pub custom: Option<String>,
+    /// Of the first message of a thread.
+    #[uniffi(default = None)]
+    pub replies: Option<Replies>,
+    /// Of a forwarded message: who wrote it first, and when.
+    #[uniffi(default = None)]
+    pub first_sender_id: Option<String>,
+    #[uniffi(default = None)]
+    pub first_created_at_ms: Option<i64>,
+    /// Of an update: the names of what it changed.
+    #[uniffi(default = [])]
+    pub changed: Vec<String>,
 }
 
 impl From<tertulia_client::Message> for Message {
@@ -185,7 +217,10 @@ impl From<tertulia_client::Message> for Message {
             temp_id,
             created_at_ms,
             status,
-            content: Content { text, reply_to, attachments, mentions },
+            content: Content { text, reply_to, attachments, mentions, mentions_all, forwarded_from, custom },
+            thread,
+            replies,
+            changed,
             decrypt_state,
             edited_at_ms,
             deleted_at_ms,
@@ -229,6 +264,13 @@ impl From<tertulia_client::Message> for Message {
             is_reaction_removed: change == Some(ReactionChange::Remove),
             name,
             member_roles: members.iter().map(|member| member.role.into()).collect(),
+            mentions_all,
+            thread: thread.map(|id| id.to_string()),
+            custom: custom.map(|custom| custom.as_json().to_owned()),
+            replies: replies.map(Replies::from),
+            first_sender_id: forwarded_from.map(|from| from.sender_id.to_string()),
+            first_created_at_ms: forwarded_from.map(|from| from.created_at_ms),
+            changed,
         }
     }
 }

@@ -25,6 +25,8 @@ fn online(conversations: &[ConversationId], newest: u64) -> Rig {
         delivered: Seq::new(3),
         read: Seq::new(3),
         seen: Seq::new(3),
+        settings: Seq::ZERO,
+        told_settings: Seq::ZERO,
     };
     let conversations = conversations.iter().map(held).collect();
     let mut rig = Rig::with(Loaded { rev: Rev::new(9), conversations, ..loaded() });

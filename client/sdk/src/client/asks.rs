@@ -4,7 +4,10 @@ use std::{sync::mpsc, time::Duration};
 
 use tertulia_client_engine::AskFailure;
 use tertulia_shard_map::{ConversationId, Seq, UserId};
-use tertulia_wire::client::{BlockQuery, Command, ListBlocks, MembersQuery, Profile, ProfileChange, Reply, RoleName};
+use tertulia_wire::client::{
+    BlockQuery, Command, ConversationQuery, ListBlocks, MembersQuery, Profile, ProfileChange, ProfileQuery, Reply,
+    RoleName, ThreadSummary,
+};
 
 use super::{Client, ClientError};
 use crate::driver::Request;
@@ -89,6 +92,28 @@ impl Client {
             if !page.has_more || after.is_none() {
                 return Ok(users);
             }
+        }
+    }
+
+    /// The threads in which this user has written, with what is unread in each; the one with the newest reply first.
+    ///
+    /// # Errors
+    /// Where there is no connection, or this user is no member.
+    pub fn threads(&self, conversation_id: ConversationId) -> Result<Vec<ThreadSummary>, ClientError> {
+        match self.ask(Command::Threads(ConversationQuery { conversation_id }))? {
+            Reply::Threads(list) => Ok(list.threads),
+            _ => Err(ClientError::Offline),
+        }
+    }
+
+    /// `None` of a user who has never signed in.
+    ///
+    /// # Errors
+    /// Where there is no connection.
+    pub fn profile(&self, user: UserId) -> Result<Option<Profile>, ClientError> {
+        match self.ask(Command::Profiles(ProfileQuery { user_ids: vec![user] }))? {
+            Reply::Profiles(mut list) => Ok(list.users.pop()),
+            _ => Err(ClientError::Offline),
         }
     }
 }

@@ -59,6 +59,14 @@ impl Client {
         self.read(|reads| reads.message(id))
     }
 
+    /// The replies under a message, as [`messages`](Self::messages) has them.
+    ///
+    /// # Errors
+    /// Where the database cannot be read.
+    pub fn replies(&self, first: MessageId, before: Option<Seq>, limit: u32) -> Result<Vec<Message>, ClientError> {
+        self.read(|reads| reads.replies(first, before, limit))
+    }
+
     /// Messages with all of these words.
     ///
     /// # Errors

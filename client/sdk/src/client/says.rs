@@ -6,13 +6,14 @@ use std::{
 };
 
 use tertulia_client_engine::Order;
-use tertulia_client_store::{Draft, MessageId};
+use tertulia_client_store::{Content, DecryptState, Draft, MessageId};
 use tertulia_shard_map::{ConversationId, EventId, UserId};
 use tertulia_wire::{
     ReactionChange,
     client::{
-        Command, CreateConversation, DeleteMessage, EditMessage, LeaveConversation, MembersChange, ReactToMessage,
-        RenameConversation, RoleChange, RoleName, SendMessage,
+        ClientEventKind, Command, ConversationChange, CreateConversation, DeleteMessage, EditMessage, ForwardedFrom,
+        JoinConversation, KeepConversation, KeptChange, LeaveConversation, MembersChange, NewInvitation,
+        ReactToMessage, RenameConversation, RoleChange, RoleName, SendMessage, ThreadMark, UpdateConversation,
     },
 };
 use ulid::Ulid;
@@ -91,9 +92,29 @@ impl Client {
             reply_to: content.reply_to,
             attachments: content.attachments,
             mentions: content.mentions,
+            mentions_all: content.mentions_all,
+            forwarded_from: content.forwarded_from,
+            custom: content.custom,
             ..EditMessage::plain(conversation, message_id, String::new(), text.to_owned())
         };
         self.say(conversation, Command::Edit(edit)).map(|_| ())
+    }
+
+    /// Sends a message's text, files and `custom` to a conversation, and says who wrote them. The files are not uploaded again; the
+    /// text is encrypted where that conversation is.
+    ///
+    /// # Errors
+    /// Where it is not here, or cannot be read here, or as with [`send`](Self::send).
+    pub fn forward(&self, id: MessageId, to: ConversationId) -> Result<MessageId, ClientError> {
+        let message = self.message(id)?.filter(|it| it.kind == ClientEventKind::Message && it.deleted_at_ms.is_none());
+        let message = message.ok_or(ClientError::NotHere("there is no such message"))?;
+        if !matches!(message.decrypt_state, DecryptState::NotEncrypted | DecryptState::Decrypted) {
+            return Err(ClientError::NotHere("the message cannot be read on this device"));
+        }
+        let Content { text: content, attachments, custom, forwarded_from, .. } = message.content;
+        let first = ForwardedFrom { sender_id: message.sender, created_at_ms: message.created_at_ms };
+        let forwarded_from = forwarded_from.or(Some(first));
+        self.send_message(to, SendMessage { content, attachments, custom, forwarded_from, ..SendMessage::default() })
     }
 
     /// For everybody, for good.
@@ -187,5 +208,61 @@ impl Client {
     pub fn leave_group(&self, conversation_id: ConversationId) -> Result<(), ClientError> {
         let leave = LeaveConversation { conversation_id, temp_id: String::new() };
         self.say(conversation_id, Command::Leave(leave)).map(|_| ())
+    }
+
+    /// Makes an invitation, and returns its code: with that and the group's id anybody may [join](Self::join_group) until then.
+    ///
+    /// # Errors
+    /// As with [`send`](Self::send).
+    pub fn invite(&self, conversation: ConversationId, expires_at_ms: i64) -> Result<String, ClientError> {
+        let code = format!("{:032x}", rand::random::<u128>());
+        let invite = Some(NewInvitation { code: code.clone(), expires_at_ms });
+        self.update_conversation(conversation, ConversationChange { invite, ..ConversationChange::default() })?;
+        Ok(code)
+    }
+
+    /// An open group, or any with the code of an invitation.
+    ///
+    /// # Errors
+    /// As with [`send`](Self::send).
+    pub fn join_group(&self, conversation_id: ConversationId, code: Option<String>) -> Result<(), ClientError> {
+        let join = JoinConversation { conversation_id, temp_id: String::new(), code };
+        self.say(conversation_id, Command::Join(join)).map(|_| ())
+    }
+
+    // --- any conversation ---
+
+    /// Changes what all members share. Shown once the server has taken it.
+    ///
+    /// # Errors
+    /// As with [`send`](Self::send).
+    pub fn update_conversation(
+        &self,
+        conversation_id: ConversationId,
+        change: ConversationChange,
+    ) -> Result<(), ClientError> {
+        let update = UpdateConversation { conversation_id, temp_id: String::new(), change };
+        self.say(conversation_id, Command::Update(update)).map(|_| ())
+    }
+
+    /// Changes how this user keeps it, on all devices; shown at once. The draft of an encrypted conversation stays on this device.
+    ///
+    /// # Errors
+    /// As with [`send`](Self::send).
+    pub fn keep(&self, conversation: ConversationId, change: KeptChange) -> Result<(), ClientError> {
+        self.say(conversation, Command::Keep(KeepConversation::new(conversation, change))).map(|_| ())
+    }
+
+    /// The user has seen all replies under this message that are here.
+    ///
+    /// # Errors
+    /// Where it is not here, or as with [`send`](Self::send).
+    pub fn see_thread(&self, first: MessageId) -> Result<(), ClientError> {
+        let first = self.message(first)?.ok_or(ClientError::NotHere("there is no such message"))?;
+        let Some((thread_seq, replies)) = first.seq.zip(first.replies) else { return Ok(()) };
+        let threads_read = vec![ThreadMark { thread_seq, read_seq: replies.last_seq }];
+        let keep =
+            KeepConversation { conversation_id: first.conversation, change: KeptChange::default(), threads_read };
+        self.say(first.conversation, Command::Keep(keep)).map(|_| ())
     }
 }

@@ -10,7 +10,10 @@ pub struct Conversations {
 }
 
 impl Conversations {
-    pub fn take(&mut self, items: Vec<ConversationSummary>) {
+    /// Pinned ones come first, archived ones last.
+    pub fn take(&mut self, mut items: Vec<ConversationSummary>) {
+        items.retain(|item| !item.kept.is_hidden_at(item.last_seq));
+        items.sort_by_key(|item| (item.kept.archived, !item.kept.pinned));
         (self.items, self.is_read) = (items, true);
         if self.cursor.is_none() {
             self.cursor = self.items.first().map(|item| item.id);

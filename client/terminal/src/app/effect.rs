@@ -1,6 +1,8 @@
 //! What the app wants to be done.
 
-use tertulia_client::{ConversationId, EventId, MessageId, Order, ReactionChange, Seq, UserId};
+use tertulia_client::{ConversationId, EventId, KeptChange, MessageId, Order, ReactionChange, Seq, UserId};
+
+use super::Errand;
 
 /// What is to be done.
 #[derive(Debug, Clone, PartialEq)]
@@ -93,6 +95,18 @@ pub enum Effect {
     BackUp,
     /// From the backup, by this recovery key.
     Restore(String),
+    /// `message`: the selected one, or the last.
+    Errand {
+        conversation: ConversationId,
+        message: Option<MessageId>,
+        errand: Errand,
+    },
+    Keep {
+        conversation: ConversationId,
+        change: KeptChange,
+    },
+    Join(String),
+    Privacy(String),
     /// The screen may not be what it was drawn to be.
     Redraw,
     Quit,

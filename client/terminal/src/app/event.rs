@@ -72,6 +72,13 @@ pub enum Answer {
     },
     /// So many keys were not here.
     Restored(u64),
+    /// Something to be read.
+    Text {
+        title: String,
+        lines: Vec<String>,
+    },
+    /// A word on what was done.
+    Done(String),
     /// What was typed is given back where it was not taken.
     Failed {
         reason: String,

@@ -89,6 +89,10 @@ impl App {
                 let peers: Vec<UserId> = items.iter().filter_map(|item| item.peer).collect();
                 for item in &items {
                     self.people.learn(item.peer.zip(item.title.clone()));
+                    // The database has a newer one.
+                    if self.conversations.find(item.id).is_some_and(|known| known.kept.draft != item.kept.draft) {
+                        self.drafts.remove(&item.id);
+                    }
                 }
                 self.conversations.take(items);
                 self.watch(peers, effects);
@@ -132,6 +136,8 @@ impl App {
                     self.overlay = Some(Overlay::Text { title: "blocked by you".into(), lines, scroll: 0 });
                 }
             }
+            Answer::Text { title, lines } => self.overlay = Some(Overlay::Text { title, lines, scroll: 0 }),
+            Answer::Done(words) => self.say(words),
             Answer::Failed { reason, text } => {
                 self.complain(reason);
                 self.overlay.take_if(|overlay| *overlay == Overlay::Backup(Backup::Begins));
@@ -154,6 +160,7 @@ impl App {
         let Some(thread) = self.thread.as_mut().filter(|thread| thread.id == page.conversation) else { return };
         let newest = |thread: &super::Thread| thread.messages.iter().filter_map(|message| message.seq).max();
         let before = newest(thread);
+        effects.extend(page.summary.as_ref().and_then(|summary| thread.follow(&summary.kept)));
         thread.take(page);
         // Whoever has said something is not writing it any more.
         for message in thread.messages.iter().filter(|message| message.seq > before) {

@@ -10,6 +10,7 @@ mod effect;
 mod encryption;
 mod event;
 mod heard;
+mod kept;
 mod keys;
 mod obey;
 mod people;
@@ -25,7 +26,7 @@ use tertulia_client::{Connection, ConversationId, Seq, UserId};
 
 use crate::view;
 
-pub use command::{COMMANDS, matching};
+pub use command::{COMMANDS, Errand, matching};
 pub use composer::Composer;
 pub use conversations::Conversations;
 pub use effect::{Effect, Refused};
@@ -191,6 +192,7 @@ impl App {
 
     fn quit(&mut self, effects: &mut Vec<Effect>) {
         self.stop_typing(effects);
+        effects.extend(self.thread.as_ref().and_then(Thread::keep_draft));
         self.is_over = true;
         effects.push(Effect::Quit);
     }
@@ -233,6 +235,7 @@ impl App {
     fn close(&mut self, effects: &mut Vec<Effect>) {
         self.stop_typing(effects);
         if let Some(thread) = self.thread.take() {
+            effects.extend(thread.keep_draft());
             effects.push(Effect::Hide(thread.id));
             if !thread.composer.is_empty() && thread.intent == Intent::New {
                 self.drafts.insert(thread.id, thread.composer);

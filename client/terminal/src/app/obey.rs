@@ -67,6 +67,7 @@ impl App {
                 effects.push(Effect::Say { conversation, peer, text, reply_to });
                 (thread.composer, thread.intent) = (Composer::default(), Intent::New);
                 (thread.scroll, thread.new_from) = (Scroll::Bottom, None);
+                effects.extend(thread.keep_draft());
             }
         }
         self.stop_typing(effects);
@@ -78,6 +79,14 @@ impl App {
             Command::Direct(name) => effects.push(Effect::Direct(name)),
             Command::Group { name, members } => effects.push(Effect::Group { name, members }),
             Command::Search(words) => self.search(words, effects),
+            Command::Join(link) => effects.push(Effect::Join(link)),
+            Command::Privacy(who) => effects.push(Effect::Privacy(who)),
+            Command::Errand(errand) => {
+                let Some(thread) = &mut self.thread else { return self.complain("open a conversation first") };
+                let message = about.or_else(|| thread.newest(|message| message.event_id.is_some()).map(|it| it.id));
+                thread.forget_intent();
+                effects.push(Effect::Errand { conversation: thread.id, message, errand });
+            }
             Command::Help => self.help(),
             Command::Quit => self.quit(effects),
             Command::Blocked => effects.push(Effect::Blocked),

@@ -13,15 +13,15 @@ use tertulia_wire::client::SendMessage;
 
 use crate::{
     account::{Directory, explain},
-    app::{Answer, Effect, Event, Names, Page, Refused},
+    app::{Answer, Effect, Errand, Event, Names, Page, Refused},
 };
 
 /// Conversations of the list.
-const LIST_MAX: u32 = 500;
+pub(super) const LIST_MAX: u32 = 500;
 /// Messages that a search finds.
 const HITS_MAX: u32 = 100;
 /// Events of one read.
-const READ_MAX: u32 = 500;
+pub(super) const READ_MAX: u32 = 500;
 /// Where one is wanted that lies far back.
 const DEPTH_MAX: usize = 50_000;
 
@@ -92,6 +92,8 @@ const fn asks_the_server(effect: &Effect) -> bool {
             | Effect::Block { .. }
             | Effect::BlockNamed { .. }
             | Effect::Blocked
+            | Effect::Privacy(_)
+            | Effect::Errand { errand: Errand::Threads, .. }
             | Effect::Identify(_)
             | Effect::IdentifyNamed(_)
             | Effect::LookForBackup
@@ -184,6 +186,10 @@ impl Clerk {
                 let names = self.names(users.iter().copied());
                 return Ok(Some(Answer::Blocked { users, names }));
             }
+            Effect::Errand { conversation, message, errand } => return self.errand(conversation, message, errand),
+            Effect::Keep { conversation, change } => client.keep(conversation, change)?,
+            Effect::Join(link) => return self.join(&link),
+            Effect::Privacy(who) => return self.privacy(&who),
             Effect::Redraw | Effect::Quit => {}
             about_keys => return self.about_keys(about_keys),
         }

@@ -2,6 +2,7 @@
 
 mod desk;
 mod encryption;
+mod errands;
 mod screen;
 mod sources;
 

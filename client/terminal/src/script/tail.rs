@@ -235,6 +235,7 @@ const fn happened(kind: ClientEventKind) -> &'static str {
         ClientEventKind::Joined => "members joined",
         ClientEventKind::Left => "members left",
         ClientEventKind::RoleChanged => "a role changed",
+        ClientEventKind::Updated => "changed the settings",
         ClientEventKind::Unknown => "something that a later version shows",
     }
 }

@@ -24,6 +24,7 @@ impl Block<'_> {
             ClientEventKind::Renamed => format!("{by} called the group “{name}”"),
             ClientEventKind::Joined if others.is_empty() => format!("{by} joined"),
             ClientEventKind::Joined => format!("{by} added {}", names()),
+            ClientEventKind::Updated => format!("{by} changed: {}", message.changed.join(", ").replace('_', " ")),
             ClientEventKind::Left => self.left(&by),
             ClientEventKind::RoleChanged => {
                 let changed = message.members.first();

@@ -52,6 +52,8 @@ fn draw_item(app: &App, item: &ConversationSummary, area: Rect, frame: &mut Fram
     };
     let name_style = if item.unread > 0 || (is_chosen && app.focus == Focus::List) { BOLD } else { Style::new() };
     let when = if item.last_at_ms > 0 { time::brief(item.last_at_ms, app.now_ms, &app.zone) } else { String::new() };
+    let kept = [(item.kept.pinned, "▲ "), (item.kept.archived, "▽ "), (item.kept.muted_until_ms > app.now_ms, "⊘ ")];
+    let when: String = kept.into_iter().filter_map(|(is, sign)| is.then_some(sign)).chain([&*when]).collect();
     let dot = if item.peer.is_some_and(|peer| app.people.is_online(peer)) { " ●" } else { "" };
     let cells = (area.width as usize).saturating_sub(3);
     let name_cells = cells.saturating_sub(text::width(&when) + 1 + text::width(dot));
@@ -70,6 +72,7 @@ fn draw_item(app: &App, item: &ConversationSummary, area: Rect, frame: &mut Fram
         return;
     }
     let unread = match item.unread {
+        0 if item.kept.marked_unread => " • ".into(),
         0 => String::new(),
         1..=99 => format!(" {} ", item.unread),
         _ => " 99+ ".into(),
@@ -114,6 +117,9 @@ fn last(app: &App, item: &ConversationSummary) -> (String, Style) {
     }
     if !item.is_member {
         return ("you are not in this group any more".into(), DIM);
+    }
+    if !item.kept.draft.is_empty() {
+        return (format!("draft: {}", text::one_line(&item.kept.draft)), ACCENT);
     }
     let Some(newest) = &item.newest else { return (String::new(), DIM) };
     let words = message::in_a_line(newest);

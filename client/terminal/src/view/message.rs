@@ -93,6 +93,7 @@ impl Block<'_> {
         }
         rows.extend(self.quote());
         rows.extend(self.said());
+        rows.extend(self.remarks());
         rows.extend(self.reactions());
         rows.extend(self.trouble());
         if self.thread.selected == Some(self.message.id) {
@@ -129,13 +130,28 @@ impl Block<'_> {
     }
 
     fn quote(&self) -> Option<Line<'static>> {
-        let to = self.message.content.reply_to.filter(|_| instead(self.message).is_none())?;
+        let to = self.message.content.reply_to.or(self.message.thread).filter(|_| instead(self.message).is_none())?;
         let quoted = self.thread.messages.iter().find(|message| message.event_id == Some(to));
         let words = quoted.map_or_else(
             || "an earlier message".to_owned(),
             |quoted| format!("{}: {}", text::one_line(&self.who(quoted.sender)), in_a_line(quoted)),
         );
         Some(Line::styled(format!("   ┃ {}", text::cut(&words, self.text_cells().saturating_sub(2))), DIM))
+    }
+
+    /// Where it comes from and belongs, and what has come of it.
+    fn remarks(&self) -> Option<Line<'static>> {
+        let Message { content, thread, replies, event_id, .. } = self.message;
+        let mut pins = self.thread.summary.iter().flat_map(|summary| &summary.settings.pinned);
+        let remarks = [
+            content.forwarded_from.map(|from| format!("forwarded from {}", self.who(from.sender_id))),
+            content.mentions_all.then(|| "to all".into()),
+            thread.map(|_| "in a thread".into()),
+            replies.map(|it| format!("{} {}", it.count, if it.count == 1 { "reply" } else { "replies" })),
+            pins.any(|pin| Some(pin.message_id) == *event_id).then(|| "pinned".into()),
+        ];
+        let words = text::one_line(&remarks.into_iter().flatten().collect::<Vec<_>>().join(" · "));
+        (!words.is_empty()).then(|| Line::styled(format!("   {}", text::cut(&words, self.text_cells())), DIM))
     }
 
     fn said(&self) -> Vec<Line<'static>> {

@@ -64,6 +64,7 @@ const SIGNS: &[(&str, &str)] = &[
     ("✓", "the server has it for good"),
     ("✓✓", "it has arrived; in colour: it was read"),
     ("✗", "it was refused; below it says why"),
+    ("▲ ▽ ⊘", "a conversation that is pinned, archived, muted"),
     (message::ENCRYPTED, "encrypted: only devices of members can read it"),
 ];
 

@@ -38,6 +38,8 @@ pub fn of_command(failed: &FailedCommand) -> String {
         "conversation:remove" => "removing members",
         "conversation:role" => "the role",
         "conversation:leave" => "leaving",
+        "conversation:update" => "the change",
+        "conversation:join" => "joining",
         other => other,
     };
     format!("{what} was refused: {} (/retry, /withdraw)", failed.reason)

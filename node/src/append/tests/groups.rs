@@ -184,6 +184,7 @@ fn members_of_a_large_group_are_looked_up_when_they_matter() {
             created_at_ms: 1,
             newest: vec![position],
             members: Vec::new(),
+            settings: Default::default(),
         },
     );
     let request = Request::Append(Box::new(remove("r", ANA, &[BEA])));
@@ -224,6 +225,7 @@ fn the_last_owner_of_a_large_group_goes_when_it_is_known_who_follows() {
             created_at_ms: 1,
             newest: vec![position],
             members: Vec::new(),
+            settings: Default::default(),
         },
     );
     let key = |user| MemberKey { slot: SLOT, conversation: GROUP, user };

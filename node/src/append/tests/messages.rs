@@ -220,8 +220,10 @@ fn a_message_has_a_bounded_number_of_different_reactions() {
     let key = TargetKey { slot: SLOT, conversation: direct(), message: EventId::from_u128(501), user: BEA };
     let emojis: Vec<String> = (0..64).map(|number| number.to_string()).collect();
     let (seq, kind) = (Seq::new(1), EventKind::Message);
-    lane.details
-        .add_target(key, StoredTarget { seq, kind, sender: ANA, deleted: false, own_emojis: Vec::new(), emojis });
+    lane.details.add_target(
+        key,
+        StoredTarget { seq, kind, sender: ANA, deleted: false, own_emojis: Vec::new(), emojis, is_reply: false },
+    );
     let react = |temp_id: &str, emoji: &str| {
         let action = Action::React { message: key.message, emoji: emoji.into(), change: ReactionChange::Add };
         append(direct(), BEA, temp_id, action)

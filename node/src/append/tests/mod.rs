@@ -2,6 +2,7 @@
 
 mod groups;
 mod messages;
+mod settings;
 mod standings;
 
 use bytes::Bytes;
@@ -54,6 +55,7 @@ fn append(conversation: ConversationId, sender: UserId, temp_id: &str, action: A
         origin: None,
         temp_id: temp_id.to_owned(),
         action,
+        terms: Default::default(),
     }
 }
 
@@ -120,7 +122,15 @@ impl Lane {
     ) {
         let key = TargetKey { slot: SLOT, conversation, message, user };
         let (seq, kind) = (Seq::new(seq), EventKind::Message);
-        let stored = StoredTarget { seq, kind, sender, deleted: false, own_emojis: Vec::new(), emojis: Vec::new() };
+        let stored = StoredTarget {
+            seq,
+            kind,
+            sender,
+            deleted: false,
+            own_emojis: Vec::new(),
+            emojis: Vec::new(),
+            is_reply: false,
+        };
         self.details.add_target(key, stored);
     }
 }
@@ -153,6 +163,7 @@ fn stored_direct(id: ConversationId, pair: DirectPair, last_seq: u64) -> StoredC
         created_at_ms: 1,
         newest: (1..=last_seq).rev().take(1).map(position).collect(),
         members: [pair.lo(), pair.hi()].map(stored_member).into(),
+        settings: Default::default(),
     }
 }
 

@@ -22,6 +22,8 @@ pub(super) struct Changes {
     pub begun: Vec<(Slot, Sight)>,
     /// What notifications are to know, in order.
     pub facts: Vec<Fact>,
+    /// Rows of which the kept state is another one.
+    pub kept: HashSet<RowKey>,
 }
 
 pub(super) struct ChangedBlock {

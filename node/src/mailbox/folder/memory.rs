@@ -7,7 +7,7 @@ use tertulia_wire::cluster::{ConversationView, GroupSize, InboxRow};
 
 use super::{
     changes::{BlockSeen, Changes, RowKey},
-    queue::{FoldEntry, FoldItem, Round},
+    queue::{FoldEntry, FoldItem, PersonWork, Round},
 };
 use crate::{
     generations::Generations,
@@ -17,6 +17,8 @@ use crate::{
 
 /// What is remembered, per generation of each cache.
 const REMEMBERED: usize = 64 * 1024;
+/// So many bytes of open fields count as one more entry.
+const FIELD_BYTES_PER_WEIGHT: usize = 2048;
 
 pub(super) struct Memory {
     rows: Generations<RowKey, (Slot, Option<InboxRow>)>,
@@ -92,6 +94,12 @@ impl Memory {
         }
         for person in &round.people {
             self.want_head(person.slot, person.user, &mut wanted);
+            if let PersonWork::Keep(keep) = &person.what {
+                self.want_row(
+                    InboxKey { slot: person.slot, user: person.user, conversation: keep.conversation },
+                    &mut wanted,
+                );
+            }
             if self.profiles.get_mut(&person.user).is_none() && wanted.seen_profiles.insert(person.user) {
                 wanted.profiles.push((person.slot, person.user));
             }
@@ -108,13 +116,13 @@ impl Memory {
             self.heads.insert(user, (slot, head));
         }
         for (key, row) in wanted.rows.into_iter().zip(rows) {
-            self.rows.insert((key.user, key.conversation), (key.slot, row.map(|stored| stored.row)));
+            self.remember_row((key.user, key.conversation), key.slot, row.map(|stored| stored.row));
         }
         for (key, block) in wanted.blocks.into_iter().zip(blocks) {
             self.blocks.insert(key, (block, BlockSeen::default()));
         }
         for ((slot, user), profile) in wanted.profiles.into_iter().zip(profiles) {
-            self.profiles.insert(user, (slot, profile));
+            self.remember_profile(user, slot, profile);
         }
         Ok(())
     }
@@ -125,16 +133,30 @@ impl Memory {
             FoldEntry::Event(event) => event.conversation,
             FoldEntry::Standing(told) => told.conversation,
         };
-        let row = (item.user, conversation);
-        if self.rows.get_mut(&row).is_none() && wanted.seen_rows.insert(row) {
-            wanted.rows.push(InboxKey { slot, user: item.user, conversation });
-        }
+        self.want_row(InboxKey { slot, user: item.user, conversation }, wanted);
         if let Some(key) = block_key(slot, item)
             && self.blocks.get_mut(&key).is_none()
             && wanted.seen_blocks.insert(key)
         {
             wanted.blocks.push(key);
         }
+    }
+
+    fn want_row(&mut self, key: InboxKey, wanted: &mut Wanted) {
+        let row = (key.user, key.conversation);
+        if self.rows.get_mut(&row).is_none() && wanted.seen_rows.insert(row) {
+            wanted.rows.push(key);
+        }
+    }
+
+    fn remember_row(&mut self, key: RowKey, slot: Slot, row: Option<InboxRow>) {
+        let weight = 1 + row.as_ref().map_or(0, |row| row.fields.len() / FIELD_BYTES_PER_WEIGHT);
+        self.rows.insert_weighed(key, (slot, row), weight);
+    }
+
+    fn remember_profile(&mut self, user: UserId, slot: Slot, profile: Option<StoredProfile>) {
+        let weight = 1 + profile.as_ref().map_or(0, |profile| profile.record.fields.len() / FIELD_BYTES_PER_WEIGHT);
+        self.profiles.insert_weighed(user, (slot, profile), weight);
     }
 
     fn want_head(&mut self, slot: Slot, user: UserId, wanted: &mut Wanted) {
@@ -154,10 +176,10 @@ impl Memory {
                     head.large.push((row.conversation, row.joined_seq));
                 }
             }
-            self.rows.insert((user, row.conversation), (slot, Some(row)));
+            self.remember_row((user, row.conversation), slot, Some(row));
         }
         for (slot, profile) in batch.profiles {
-            self.profiles.insert(profile.record.user, (slot, Some(profile)));
+            self.remember_profile(profile.record.user, slot, Some(profile));
         }
     }
 

@@ -6,6 +6,7 @@
 mod changes;
 mod commit;
 mod events;
+mod kept;
 mod memory;
 mod people;
 mod queue;
@@ -181,7 +182,7 @@ impl Folder {
         changes.drop_slots(&failed);
         self.memory.note_blocks(&changes);
         for person in round.people {
-            self.answer(person, &failed).await;
+            self.answer(person, &changes, &failed).await;
         }
         self.tell(changes).await;
         for done in round.flushes {

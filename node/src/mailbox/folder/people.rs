@@ -1,4 +1,4 @@
-//! Attachments and profiles: what concerns a user and no conversation.
+//! Attachments and profiles: what a user asks of the mailbox, and waits for.
 
 use std::collections::HashSet;
 
@@ -8,6 +8,7 @@ use tertulia_wire::cluster::{Answer, Attached, ProfileRecord, Refusal, SetProfil
 use super::{
     Folder,
     changes::{ChangedProfile, Changes, ProfileStanding},
+    kept,
     memory::Memory,
     queue::{PersonJob, PersonWork},
 };
@@ -30,6 +31,10 @@ pub(super) fn decide(memory: &mut Memory, changes: &mut Changes, job: &PersonJob
         PersonWork::Attach { .. } if known.as_ref().is_some_and(|profile| profile.record.disabled) => return false,
         PersonWork::Attach { session, name } => (named(known.clone(), job.user, name.as_deref()), Some(*session)),
         PersonWork::SetProfile(change) => (set(known.clone(), change), change.origin),
+        PersonWork::Keep(keep) => {
+            kept::decide(memory, changes, job.slot, keep);
+            return true;
+        }
     };
     if known.as_ref() != Some(&next) {
         let origin = match changes.profiles.get(&job.user) {
@@ -45,7 +50,14 @@ pub(super) fn decide(memory: &mut Memory, changes: &mut Changes, job: &PersonJob
 
 /// Of a user who was never here.
 fn new_profile(user: UserId) -> StoredProfile {
-    let record = ProfileRecord { user, name: None, avatar_url: None, shares_presence: true, disabled: false };
+    let record = ProfileRecord {
+        user,
+        name: None,
+        avatar_url: None,
+        shares_presence: true,
+        disabled: false,
+        fields: Default::default(),
+    };
     StoredProfile { record, name_from: NameFrom::Token }
 }
 
@@ -71,6 +83,7 @@ fn set(known: Option<StoredProfile>, change: &SetProfile) -> StoredProfile {
     }
     profile.record.shares_presence = change.shares_presence.unwrap_or(profile.record.shares_presence);
     profile.record.disabled = change.disabled.unwrap_or(profile.record.disabled);
+    profile.record.fields.change(|fields| change.fields.value().apply(fields));
     profile
 }
 
@@ -82,7 +95,7 @@ impl Folder {
         job.reply.refuse(Refusal::NotAllowed("this user is disabled".to_owned()));
     }
 
-    pub(super) async fn answer(&mut self, job: PersonJob, failed: &HashSet<Slot>) {
+    pub(super) async fn answer(&mut self, job: PersonJob, changes: &Changes, failed: &HashSet<Slot>) {
         let PersonJob { slot, epoch, user, what, reply } = job;
         let profile = match self.memory.profile(user) {
             Some(Some(profile)) if !failed.contains(&slot) => profile.record.clone(),
@@ -90,6 +103,7 @@ impl Folder {
         };
         match what {
             PersonWork::SetProfile(_) => reply.send(Answer::SetProfile(profile)),
+            PersonWork::Keep(keep) => reply.send(self.kept(changes, slot, &keep).await.unwrap_or_else(Answer::Refused)),
             PersonWork::Attach { session, .. } => {
                 let Some(head) = self.memory.head(user) else { return reply.refuse(Refusal::StoreUnavailable) };
                 let rev = self.map.borrow().as_ref().map_or(head.rev, |map| map.told_rev(head.rev));
@@ -110,7 +124,15 @@ mod tests {
     const ANA: UserId = UserId::from_u128(1);
 
     fn change() -> SetProfile {
-        SetProfile { user: ANA, origin: None, name: None, avatar_url: None, shares_presence: None, disabled: None }
+        SetProfile {
+            user: ANA,
+            origin: None,
+            name: None,
+            avatar_url: None,
+            shares_presence: None,
+            disabled: None,
+            fields: Default::default(),
+        }
     }
 
     #[test]

@@ -4,7 +4,7 @@ use std::{collections::HashSet, sync::Arc};
 
 use tertulia_runtime::rpc::Responder;
 use tertulia_shard_map::{Epoch, SessionId, Slot, UserId};
-use tertulia_wire::cluster::{DeliverStanding, Membership, Refusal, SetProfile};
+use tertulia_wire::cluster::{DeliverStanding, Keep, Membership, Refusal, SetProfile};
 use tokio::{
     sync::{OwnedSemaphorePermit, mpsc, oneshot},
     time::{Instant, sleep_until},
@@ -71,7 +71,7 @@ pub enum FoldEntry {
     Standing(DeliverStanding),
 }
 
-/// What concerns the user and not a conversation.
+/// What a user asks of the mailbox, and waits for.
 pub struct PersonJob {
     pub slot: Slot,
     pub epoch: Epoch,
@@ -87,6 +87,7 @@ pub enum PersonWork {
         name: Option<String>,
     },
     SetProfile(SetProfile),
+    Keep(Box<Keep>),
 }
 
 #[derive(Clone)]

@@ -18,6 +18,7 @@ fn head(last_seq: u64, last_at_ms: i64) -> Head {
         last_event_id: EventId::from_u128(last_seq.into()),
         last_at_ms,
         last_message_no: Default::default(),
+        settings_seq: None,
     }
 }
 

@@ -184,6 +184,9 @@ impl Sessions {
             News::Profile { slot, record, origin } => {
                 self.tell(slot, record.user, origin, PushItem::Profile(record), pushes);
             }
+            News::Kept { slot, user, conversation, kept, origin } => {
+                self.tell(slot, user, origin, PushItem::Kept { conversation, kept }, pushes);
+            }
             News::Heads(heads) => self.heads(heads),
             News::Newest(conversation, record) => self.newest(conversation, record, pushes),
         }

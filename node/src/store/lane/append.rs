@@ -1,15 +1,15 @@
 //! The group commit of the append path: everything that it may write, in one round trip.
 
 use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, Seq, Slot, UserId};
-use tertulia_wire::{EventRecord, Role, cluster::Standing};
+use tertulia_wire::{EventRecord, Open, Role, client::ConversationSettings, cluster::Standing};
 use tokio_postgres::{error::SqlState, types::ToSql};
 
 use super::{Lane, StoreError, collect, fence_columns};
 use crate::store::{Consumer, column, conversation_column, event_column, slot_column, user_column};
 
-pub(super) const STATEMENT: &str = "SELECT append_events($1,$2,$3,$4,$5,$6, $7,$8,$9,$10,$11,$12,$13,$14,$15,$16, \
+pub(super) const STATEMENT: &str = "SELECT commit_events($1,$2,$3,$4,$5,$6, $7,$8,$9,$10,$11,$12,$13,$14,$15,$16, \
      $17,$18,$19,$20,$21,$22, $23,$24,$25,$26,$27,$28,$29,$30,$31,$32,$33,$34,$35, $36,$37,$38,$39,$40,$41, \
-     $42,$43,$44,$45,$46,$47,$48,$49, $50,$51,$52)";
+     $42,$43,$44,$45,$46,$47,$48,$49, $50,$51,$52, $53)";
 
 /// New messages and nothing else, as most batches are. A unique index stops what is there already.
 pub(super) const MESSAGES: &str = "INSERT INTO event (slot, conversation_id, seq, id, message_no, kind, sender_id, created_at_ms, \
@@ -18,7 +18,7 @@ pub(super) const MESSAGES: &str = "INSERT INTO event (slot, conversation_id, seq
          unnest($7::int[], $8::uuid[], $9::bigint[], $10::uuid[], $11::bigint[], $12::smallint[], $13::uuid[], $14::bigint[], \
              $15::text[], $16::bigint[], $17::bytea[]) e";
 
-/// A conversation that is new, or whose name, size or number of members changed.
+/// A conversation that is new, or whose name, settings, size or number of members changed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct WrittenConversation {
     pub slot: Slot,
@@ -27,6 +27,7 @@ pub struct WrittenConversation {
     pub members: u64,
     pub created_by: UserId,
     pub created_at_ms: i64,
+    pub settings: Open<ConversationSettings>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -127,7 +128,7 @@ impl Lane {
             WrittenKind::Direct(_) => None,
             WrittenKind::Group { name, .. } => Some(name.clone()),
         };
-        let params: [&(dyn ToSql + Sync); 52] = [
+        let params: [&(dyn ToSql + Sync); 53] = [
             &node,
             &self.id.0,
             &incarnation,
@@ -180,6 +181,7 @@ impl Lane {
             &collect(cursors, |k| slot_column(k.0)),
             &collect(cursors, |k| k.1.as_str()),
             &collect(cursors, |k| event_column(k.2)),
+            &collect(conversations, |c| c.settings.bytes()),
         ];
         let open = self.open.as_ref().ok_or(StoreError::Unavailable(None))?;
         self.run(&open.append, &params).await

@@ -10,8 +10,8 @@ use crate::store::{
     event_column, slot_column, user_column,
 };
 
-pub(super) const STATEMENT: &str = "SELECT fold_inbox($1,$2,$3,$4,$5,$6, \
-     $7,$8,$9,$10,$11,$12,$13,$14,$15,$16,$17,$18,$19,$20,$21,$22,$23, $24,$25,$26,$27,$28, $29,$30,$31,$32,$33,$34,$35)";
+pub(super) const STATEMENT: &str = "SELECT commit_mailboxes($1,$2,$3,$4,$5,$6, \
+     $7,$8,$9,$10,$11,$12,$13,$14,$15,$16,$17,$18,$19,$20,$21,$22,$23, $24,$25,$26,$27,$28, $29,$30,$31,$32,$33,$34,$35, $36,$37)";
 
 /// One commit of folded mailboxes. At most one row of each key.
 #[derive(Debug, Default)]
@@ -28,7 +28,7 @@ impl Lane {
         let (slots, epochs) = fence_columns(&batch.slots);
         let (rows, blocks, profiles) = (&batch.rows, &batch.blocks, &batch.profiles);
         let (node, incarnation) = self.store.writer_columns();
-        let params: [&(dyn ToSql + Sync); 35] = [
+        let params: [&(dyn ToSql + Sync); 37] = [
             &node,
             &self.id.0,
             &incarnation,
@@ -64,6 +64,8 @@ impl Lane {
             &collect(profiles, |p| p.1.record.avatar_url.as_deref()),
             &collect(profiles, |p| p.1.record.shares_presence),
             &collect(profiles, |p| p.1.record.disabled),
+            &collect(rows, |r| r.2.row.fields.bytes()),
+            &collect(profiles, |p| p.1.record.fields.bytes()),
         ];
         let open = self.open.as_ref().ok_or(StoreError::Unavailable(None))?;
         self.run(&open.fold, &params).await

@@ -113,6 +113,7 @@ fn conversation_record(view: ConversationView) -> Outcome {
         members: 2,
         role: Role::Member,
         last_seq: Seq::new(9),
+        settings: Default::default(),
     }))
 }
 
@@ -148,6 +149,7 @@ fn rows_say_what_they_are_and_what_is_unread() {
         read_message_no: MessageNo::new(2),
         others_delivered_seq: Seq::new(8),
         others_read_seq: Seq::new(6),
+        fields: Default::default(),
     };
     let left = InboxRow { left_seq: Some(Seq::new(9)), size: GroupSize::Small, ..row.clone() };
     let direct = InboxRow { peer: Some(OTHER), size: GroupSize::Small, name: None, ..row.clone() };
@@ -162,7 +164,14 @@ fn rows_say_what_they_are_and_what_is_unread() {
 
 #[test]
 fn whether_presence_is_shared_is_shown_to_the_user_alone() {
-    let record = |user| ProfileRecord { user, name: None, avatar_url: None, shares_presence: false, disabled: false };
+    let record = |user| ProfileRecord {
+        user,
+        name: None,
+        avatar_url: None,
+        shares_presence: false,
+        disabled: false,
+        fields: Default::default(),
+    };
     let answer = Outcome::Answered(Answer::Profiles(vec![record(ME), record(OTHER)]));
     let Reply::Profiles(list) = (Asked::Profiles { reader: ME }).reply(answer) else { panic!() };
     assert_eq!(list.users.iter().map(|it| it.shares_presence).collect::<Vec<_>>(), [Some(false), None]);

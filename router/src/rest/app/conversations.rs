@@ -7,7 +7,7 @@ use tertulia_wire::client::{
 
 use crate::rest::{
     Problem,
-    bodies::{MemberIds, NewConversation, NewName, NewRole},
+    bodies::{ConversationUpdate, MemberIds, NewConversation, NewName, NewRole},
     caller::AsApp,
     extract::{Body, Path, Query},
     params::{ActingOnceParams, ActingParams, ConversationPath, MemberPath, MembersParams},
@@ -48,6 +48,19 @@ pub async fn rename_conversation_as_app(
     Path(path): Path<ConversationPath>,
     Query(acting): Query<ActingParams>,
     Body(body): Body<NewName>,
+) -> Result<Json<Ack>, Problem> {
+    app.command(acting.as_user, body.of(path.conversation_id)).await.map(Json)
+}
+
+/// Update a conversation
+#[utoipa::path(patch, path = "/v1/app/conversations/{conversation_id}/settings", tag = "App: conversations",
+    params(ConversationPath, ActingParams), request_body = ConversationUpdate,
+    responses((status = 200, description = "The event", body = Ack)))]
+pub async fn update_conversation_as_app(
+    app: AsApp,
+    Path(path): Path<ConversationPath>,
+    Query(acting): Query<ActingParams>,
+    Body(body): Body<ConversationUpdate>,
 ) -> Result<Json<Ack>, Problem> {
     app.command(acting.as_user, body.of(path.conversation_id)).await.map(Json)
 }

@@ -4,17 +4,21 @@ use axum::Json;
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
-    client::{ErrorCode, ProfileChange},
+    Custom, Open,
+    client::{ErrorCode, Profile, ProfileChange, WhoAddsMe},
     cluster::{ProfileRecord, SetProfile},
 };
 use utoipa::ToSchema;
 
-use crate::rest::{
-    Problem,
-    caller::AsApp,
-    extract::{Body, Path},
-    params::UserPath,
-    schemas,
+use crate::{
+    commands::profile,
+    rest::{
+        Problem,
+        caller::AsApp,
+        extract::{Body, Path},
+        params::UserPath,
+        schemas,
+    },
 };
 
 /// A user as the app sees them.
@@ -28,6 +32,11 @@ pub struct AppUser {
     shares_presence: bool,
     /// Whether they may not sign in.
     disabled: bool,
+    /// Absent for `everybody`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    who_adds_me: Option<WhoAddsMe>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    custom: Option<Custom>,
 }
 
 /// What is to change of a user; what is left out stays.
@@ -42,12 +51,16 @@ pub struct UserChange {
     shares_presence: Option<bool>,
     /// `true`: they may not sign in. Requests of theirs are refused within seconds.
     disabled: Option<bool>,
+    who_adds_me: Option<WhoAddsMe>,
+    /// An empty object for none.
+    custom: Option<Custom>,
 }
 
 impl From<ProfileRecord> for AppUser {
     fn from(record: ProfileRecord) -> Self {
-        let ProfileRecord { user, name, avatar_url, shares_presence, disabled } = record;
-        Self { user_id: user, name, avatar_url, shares_presence, disabled }
+        let ProfileRecord { user, shares_presence, disabled, .. } = record;
+        let Profile { user_id, name, avatar_url, who_adds_me, custom, shares_presence: _ } = profile(record, user);
+        Self { user_id, name, avatar_url, shares_presence, disabled, who_adds_me, custom }
     }
 }
 
@@ -72,12 +85,13 @@ pub async fn change_user_as_app(
     Path(path): Path<UserPath>,
     Body(body): Body<UserChange>,
 ) -> Result<Json<AppUser>, Problem> {
-    let UserChange { name, avatar_url, shares_presence, disabled } = body;
-    let profile = ProfileChange { name, avatar_url, shares_presence };
+    let UserChange { name, avatar_url, shares_presence, disabled, who_adds_me, custom } = body;
+    let profile = ProfileChange { name, avatar_url, shares_presence, who_adds_me, custom };
     profile.validate()?;
-    let ProfileChange { name, avatar_url, shares_presence } = profile;
+    let fields = Open::new(profile.fields());
+    let ProfileChange { name, avatar_url, shares_presence, .. } = profile;
     let user = path.user_id;
-    let change = SetProfile { user, origin: None, name, avatar_url, shares_presence, disabled };
+    let change = SetProfile { user, origin: None, name, avatar_url, shares_presence, disabled, fields };
     let record = app.ask().set_profile(&change).await?;
     app.changed(user);
     Ok(Json(record.into()))

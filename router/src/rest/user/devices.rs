@@ -4,7 +4,7 @@ use axum::{Json, http::StatusCode};
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, DeviceId};
 use tertulia_wire::{
-    client::ErrorCode,
+    client::{ErrorCode, MILLISECONDS_MIN},
     cluster::{
         DeviceChange, DeviceRecord, DeviceWork, Mute, NewDevice, NotificationSettings, Platform, QuietHours,
         SetNotifications,
@@ -179,7 +179,7 @@ pub async fn mute(
     Path(path): Path<ConversationPath>,
     Body(body): Body<MuteUntil>,
 ) -> Result<StatusCode, Problem> {
-    if body.until != 0 && body.until < schemas::MILLISECONDS_MIN {
+    if body.until != 0 && body.until < MILLISECONDS_MIN {
         let detail = format!("`until`: want milliseconds since 1970, and {} are long ago", body.until);
         return Err(Problem::new(ErrorCode::BadRequest, detail));
     }

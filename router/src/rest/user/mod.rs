@@ -8,4 +8,6 @@ pub mod keys;
 pub mod members;
 pub mod messages;
 pub mod profiles;
+pub mod settings;
 pub mod sync;
+pub mod threads;

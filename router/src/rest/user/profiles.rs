@@ -3,7 +3,10 @@
 use axum::Json;
 use serde::Deserialize;
 use tertulia_shard_map::UserId;
-use tertulia_wire::client::{Command, ErrorCode, Profile, ProfileChange, ProfileList, ProfileQuery};
+use tertulia_wire::{
+    Custom,
+    client::{Command, ErrorCode, Profile, ProfileChange, ProfileList, ProfileQuery, WhoAddsMe},
+};
 use utoipa::ToSchema;
 
 use crate::rest::{
@@ -24,6 +27,9 @@ pub struct OwnProfileChange {
     avatar_url: Option<String>,
     /// Whether others see that one is online and typing.
     shares_presence: Option<bool>,
+    who_adds_me: Option<WhoAddsMe>,
+    /// An empty object for none.
+    custom: Option<Custom>,
 }
 
 /// Get users
@@ -48,7 +54,14 @@ pub async fn get_user(user: AsUser, Path(path): Path<UserPath>) -> Result<Json<P
     responses((status = 200, description = "The profile", body = Profile)))]
 pub async fn get_profile(user: AsUser) -> Result<Json<Profile>, Problem> {
     let known = one(&user, user.id()).await?;
-    let bare = || Profile { user_id: user.id(), name: None, avatar_url: None, shares_presence: Some(true) };
+    let bare = || Profile {
+        user_id: user.id(),
+        name: None,
+        avatar_url: None,
+        shares_presence: Some(true),
+        who_adds_me: None,
+        custom: None,
+    };
     Ok(Json(known.unwrap_or_else(bare)))
 }
 
@@ -56,8 +69,10 @@ pub async fn get_profile(user: AsUser) -> Result<Json<Profile>, Problem> {
 #[utoipa::path(patch, path = "/v1/profile", tag = "Users", request_body = OwnProfileChange,
     responses((status = 200, description = "The profile now", body = Profile)))]
 pub async fn change_profile(user: AsUser, Body(body): Body<OwnProfileChange>) -> Result<Json<Profile>, Problem> {
-    let OwnProfileChange { name, avatar_url, shares_presence } = body;
-    user.command(Command::SetProfile(ProfileChange { name, avatar_url, shares_presence })).await.map(Json)
+    let OwnProfileChange { name, avatar_url, shares_presence, who_adds_me, custom } = body;
+    user.command(Command::SetProfile(ProfileChange { name, avatar_url, shares_presence, who_adds_me, custom }))
+        .await
+        .map(Json)
 }
 
 async fn one(user: &AsUser, id: UserId) -> Result<Option<Profile>, Problem> {

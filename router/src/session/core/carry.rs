@@ -113,7 +113,12 @@ impl Core {
     /// Starts an attempt of something ordered; `attempt` 0 does not wait.
     fn attempt(&self, ticket: Ticket, attempt: u32, effects: &mut Vec<Effect>) {
         if let Some(pending) = self.lanes.get(ticket) {
-            let job = Job::Attempt { routed: pending.ordered.routed(), attempt };
+            let routed = pending.ordered.routed();
+            let job = if pending.ordered.has_steps() {
+                Job::Hold(Work::Call(routed))
+            } else {
+                Job::Attempt { routed, attempt }
+            };
             effects.push(Effect::Start { ticket, job, deadline: pending.deadline, trace: pending.trace });
         }
     }
@@ -286,7 +291,12 @@ enum Weight {
 impl Weight {
     const fn of(asked: &Asked) -> Self {
         match asked {
-            Asked::Sync | Asked::History(_) | Asked::HistoryBatch | Asked::Members(_) => Self::Large,
+            Asked::Sync
+            | Asked::History(_)
+            | Asked::HistoryBatch
+            | Asked::Members(_)
+            | Asked::Thread(_)
+            | Asked::Threads(_) => Self::Large,
             Asked::Presence(_) | Asked::NoPresence => Self::Subscription,
             Asked::Mark(_)
             | Asked::Conversation { .. }

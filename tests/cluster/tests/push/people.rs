@@ -9,11 +9,12 @@ use std::{
 use futures_util::FutureExt;
 use serde_json::json;
 use tempfile::NamedTempFile;
-use tertulia_test_support::{client::message, eventually};
+use tertulia_test_support::{actor::message_in, client::message, eventually};
 use tertulia_wire::client::{Command, Event, Mark, Reply, SendMessage};
 use tokio::net::TcpListener;
 
 use super::stage::{AT_ONCE, PUSH_AFTER, Stage, create, events, read};
+use crate::written::FAR_MS;
 
 /// Beside each other, for most of it is waiting for what must not come. Each of them has people and devices of its own.
 #[tokio::test]
@@ -30,6 +31,7 @@ async fn people_are_notified_once_of_what_they_want_on_the_devices_that_are_thei
         who_is_away_is_notified_once_until_reading_and_a_dead_token_is_tried_once_more(&stage),
         a_session_that_does_not_acknowledge_in_time_is_not_enough(&stage),
         mutes_quiet_hours_blocks_and_mentions_decide(&stage),
+        a_kept_mute_is_the_one_that_rest_knows_and_a_mention_of_all_gets_through(&stage),
         every_platform_is_notified_by_its_own_block_and_a_removed_device_is_not(&stage),
         a_phone_that_changes_hands_tells_its_new_user_alone(&stage),
         a_browser_is_told_by_its_own_service_which_is_never_one_in_the_clusters_network(&stage),
@@ -134,6 +136,27 @@ async fn mutes_quiet_hours_blocks_and_mentions_decide(stage: &Stage) {
     assert_eq!(stage.rest(&frida, "PUT", &block, None).await.0, 204);
     emil.try_send(say("blocked", vec![frida.user])).await.unwrap();
     stage.nothing_more(&["frida"], 2).await;
+}
+
+async fn a_kept_mute_is_the_one_that_rest_knows_and_a_mention_of_all_gets_through(stage: &Stage) {
+    stage.cluster.wait_for_level().await;
+    let mut xavi = stage.cluster.connect(1, "xavi").await;
+    let yara = stage.cluster.login_with_phone("yara").await;
+    let group = create(&mut xavi, &[&yara]).await;
+    let kept = format!("/v1/conversations/{group}/kept");
+    assert_eq!(stage.rest(&yara, "PATCH", &kept, Some(json!({ "change": { "muted_until_ms": FAR_MS } }))).await.0, 200);
+    assert_eq!(
+        stage.rest(&yara, "GET", "/v1/notifications", None).await.1["muted"][0]["conversation_id"],
+        json!(group)
+    );
+    xavi.try_send(message_in(group, "muted", "hello")).await.expect("an ack");
+    stage.nothing_more(&["yara"], 0).await;
+    let to_all = SendMessage { mentions_all: true, ..message_in(group, "all", "hello") };
+    let to_all = xavi.try_send(to_all).await.expect("an ack").message;
+    assert_eq!(events(&stage.wait_for(&["yara"], 1).await), [("yara".to_owned(), to_all.id.to_string())]);
+
+    assert_eq!(stage.rest(&yara, "DELETE", &format!("/v1/conversations/{group}/mute"), None).await.0, 204);
+    assert_eq!(stage.rest(&yara, "PATCH", &kept, Some(json!({}))).await.1["kept"]["muted_until_ms"], 0);
 }
 
 async fn every_platform_is_notified_by_its_own_block_and_a_removed_device_is_not(stage: &Stage) {

@@ -7,7 +7,8 @@ use std::{
 
 use serde_json::{Value, json};
 use tertulia_test_support::{
-    Builder, Client, Login, Member, SLOTS_RETURN, client::message, eventually, eventually_within, fcm::Behaviour,
+    Builder, Client, Login, Member, SLOTS_RETURN, actor::message_in, client::message, eventually, eventually_within,
+    fcm::Behaviour,
 };
 use tertulia_wire::client::{Command, Mark, Reply, SendMessage};
 use tokio::time::sleep;
@@ -252,6 +253,13 @@ async fn in_a_large_group_who_is_mentioned_is_notified_whoever_dies() {
     let seen = say("to bea again", vec![bea.user]).await;
     read(&mut session, seen.conversation_id, seen.seq).await;
     stage.nothing_more(&phones, expected.len()).await;
+
+    session.close().await;
+    stage.cluster.wait_for_level().await;
+    let to_all = ana.try_send(SendMessage { mentions_all: true, ..message_in(group, "all", "hello") }).await.unwrap();
+    expected.extend(phones.map(|name| (name.to_owned(), to_all.message.id.to_string())));
+    let are_told = async || (BTreeSet::from_iter(events(&stage.fcm.sent())).is_superset(&expected)).then_some(());
+    eventually("all to be told of a mention of all", are_told).await;
 }
 
 // `tertuliactl` blocks, and the fake FCM has to go on.

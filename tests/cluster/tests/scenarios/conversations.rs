@@ -1,5 +1,6 @@
 //! Groups: how they begin, who is in them, who may what.
 
+use serde_json::json;
 use tertulia_shard_map::{ConversationId, Seq, UserId};
 use tertulia_test_support::actor::{Actor, message_in};
 use tertulia_wire::client::{
@@ -12,6 +13,7 @@ use super::{
     messages::{delete, edit},
     stage::Stage,
 };
+use crate::written::{about, once, set};
 
 pub fn add(conversation_id: ConversationId, temp_id: &str, users: &[UserId]) -> Command {
     Command::AddMembers(MembersChange { conversation_id, temp_id: temp_id.into(), user_ids: users.to_vec() })
@@ -33,7 +35,7 @@ fn set_role(conversation_id: ConversationId, temp_id: &str, user_id: UserId, rol
     Command::SetRole(RoleChange { conversation_id, temp_id: temp_id.into(), user_id, role })
 }
 
-async fn info(actor: &mut Actor, conversation_id: ConversationId) -> ConversationInfo {
+pub async fn info(actor: &mut Actor, conversation_id: ConversationId) -> ConversationInfo {
     match actor.call(Command::Conversation(ConversationQuery { conversation_id })).await {
         Reply::Conversation(info) => info,
         other => panic!("no conversation, but {other:?}"),
@@ -62,6 +64,10 @@ async fn is_nothing(actor: &mut Actor, conversation_id: ConversationId) {
         rename(conversation_id, "intrusion", "mine"),
         add(conversation_id, "intrusion", &[actor.user()]),
         leave(conversation_id, "intrusion"),
+        set(conversation_id, json!({ "custom": { "mine": true } })),
+        once("conversation:join", conversation_id, json!({})),
+        about("thread:list", conversation_id, json!({})),
+        about("thread:get", conversation_id, json!({ "message_id": conversation_id })),
     ];
     for command in commands {
         let what = command.type_name();

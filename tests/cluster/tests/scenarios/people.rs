@@ -100,6 +100,7 @@ pub async fn a_profile_is_set_and_seen(stage: &Stage<'_>) {
         name: Some("Ana María".into()),
         avatar_url: Some("https://example.org/ana.png".into()),
         shares_presence: None,
+        ..ProfileChange::default()
     };
     let own = set_profile(&mut ana, change).await;
     assert_eq!((own.name.as_deref(), own.shares_presence), (Some("Ana María"), Some(true)));

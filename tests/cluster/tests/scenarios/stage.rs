@@ -89,6 +89,7 @@ impl Stage<'_> {
 /// Plays every scenario in every casting that can; fails with the names of those that failed.
 pub async fn play(scenarios: &[Scenario], castings: &[Casting]) {
     let cluster = &Cluster::builder().patient().start().await;
+    cluster.wait_for_level().await;
     let all = scenarios.iter().flat_map(|scenario| castings.iter().map(move |casting| (scenario, *casting)));
     let possible = all.filter(|(scenario, casting)| casting.can_play(scenario));
     let plays = possible.enumerate().map(|(number, (scenario, casting))| async move {

@@ -75,6 +75,8 @@ fn conversation_row(row: &InboxRow) -> ConversationRow {
         read_seq: row.read_seq,
         others_delivered_seq: row.others_delivered_seq,
         others_read_seq: row.others_read_seq,
+        settings_seq: None,
+        kept: None,
     }
 }
 
@@ -88,7 +90,14 @@ fn welcome(user: UserId, rev: Rev, slots: SlotCount) -> Welcome {
         commands_in_flight: 64,
     };
     Welcome {
-        user: Profile { user_id: user, name: None, avatar_url: None, shares_presence: None },
+        user: Profile {
+            user_id: user,
+            name: None,
+            avatar_url: None,
+            shares_presence: None,
+            who_adds_me: None,
+            custom: None,
+        },
         session_id: SessionId::from_u128(1),
         rev,
         in_large_group: false,
@@ -128,6 +137,7 @@ impl World {
                     origin: None,
                     temp_id: message.temp_id,
                     action,
+                    terms: Default::default(),
                 };
                 self.device_asks(origin, conversation, Request::Append(Box::new(append)));
             }

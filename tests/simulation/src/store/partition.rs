@@ -152,6 +152,7 @@ impl Partition {
             created_at_ms: it.created_at_ms,
             newest: newest.collect(),
             members: self.members_of(id).map(stored_member).collect(),
+            settings: Default::default(),
         })
     }
 

@@ -183,6 +183,25 @@ fn request(command: Command) -> Request {
             let path = format!("/v1/conversations/{}/leave", it.conversation_id);
             with_body("POST", path, body(&it), |it| Reply::Ack(read(it)))
         }
+        Command::Update(it) => {
+            let path = format!("/v1/conversations/{}/settings", it.conversation_id);
+            with_body("PATCH", path, body(&it), |it| Reply::Ack(read(it)))
+        }
+        Command::Join(it) => {
+            let path = format!("/v1/conversations/{}/join", it.conversation_id);
+            with_body("POST", path, body(&it), |it| Reply::Ack(read(it)))
+        }
+        Command::Keep(it) => {
+            let path = format!("/v1/conversations/{}/kept", it.conversation_id);
+            with_body("PATCH", path, body(&it), |it| Reply::Kept(read(it)))
+        }
+        Command::Threads(it) => {
+            bare("GET", format!("/v1/conversations/{}/threads", it.conversation_id), |it| Reply::Threads(read(it)))
+        }
+        Command::Thread(it) => {
+            let path = format!("/v1/conversations/{}/threads/{}", it.conversation_id, it.message_id);
+            bare("GET", paged(path, it.after_seq, it.before_seq, it.limit), |it| Reply::ThreadPage(read(it)))
+        }
         Command::Delivered(it) => {
             let path = format!("/v1/conversations/{}/delivered", it.conversation_id);
             with_body("PUT", path, body(&it), |it| Reply::Marked(read(it)))
@@ -201,12 +220,7 @@ fn request(command: Command) -> Request {
         }
         Command::History(it) => {
             let path = format!("/v1/conversations/{}/messages", it.conversation_id);
-            let query = [
-                ("after_seq", it.after_seq.map(|seq| seq.to_string())),
-                ("before_seq", it.before_seq.map(|seq| seq.to_string())),
-                ("limit", number(it.limit)),
-            ];
-            bare("GET", with_query(path, &query), |it| Reply::HistoryPage(read(it)))
+            bare("GET", paged(path, it.after_seq, it.before_seq, it.limit), |it| Reply::HistoryPage(read(it)))
         }
         Command::Sync(it) => {
             let query = [("rev", Some(it.rev.to_string())), ("limit", number(it.limit))];
@@ -249,6 +263,11 @@ fn with_query(path: String, fields: &[(&str, Option<String>)]) -> String {
     let present: Vec<String> =
         fields.iter().filter_map(|(name, value)| Some(format!("{name}={}", encoded(value.as_ref()?)))).collect();
     if present.is_empty() { path } else { format!("{path}?{}", present.join("&")) }
+}
+
+fn paged(path: String, after: Option<Seq>, before: Option<Seq>, limit: Option<u32>) -> String {
+    let [after, before] = [after, before].map(|seq| seq.map(|seq| seq.to_string()));
+    with_query(path, &[("after_seq", after), ("before_seq", before), ("limit", number(limit))])
 }
 
 fn number(number: Option<u32>) -> Option<String> {
@@ -294,6 +313,7 @@ fn push_of(event: Event) -> Push {
         | ClientEventKind::Joined
         | ClientEventKind::Left
         | ClientEventKind::RoleChanged
+        | ClientEventKind::Updated
         | ClientEventKind::Unknown => Push::ConversationChanged(EventPush { event }),
     }
 }

@@ -28,7 +28,7 @@ fn a_message_shows_what_became_of_it() {
     let body = encode_message(&MessageBody { content: Some("new".into()), ..MessageBody::default() });
     let mut stored = EventRecord { target: None, ..record(EventKind::Message, body.to_vec()) };
     let reactions = vec![ReactionCount { emoji: "👍".into(), count: 2, mine: true }];
-    stored.since = Some(Box::new(Since { edited_at_ms: Some(9), deleted_at_ms: None, reactions }));
+    stored.since = Some(Box::new(Since { edited_at_ms: Some(9), deleted_at_ms: None, reactions, replies: None }));
     let event = Event::from_record(&stored).unwrap();
     assert_eq!((event.content.as_deref(), event.edited_at_ms), (Some("new"), Some(9)));
     assert_eq!(event.reactions, [Reactions { emoji: "👍".into(), count: 2, mine: true }]);
@@ -53,7 +53,7 @@ fn a_reaction_names_its_message_and_a_group_change_its_members() {
     assert_eq!(event.message_id, Some(EventId::from_u128(5)));
 
     let member = GroupMember { user: BRUNO.parse().unwrap(), role: Role::Admin };
-    let body = GroupBody { name: Some("us".into()), members: vec![member], became_large: true };
+    let body = GroupBody { name: Some("us".into()), members: vec![member], became_large: true, ..GroupBody::default() };
     let event = Event::from_record(&record(EventKind::Created, encode_group(&body).to_vec())).unwrap();
     assert_eq!(event.name.as_deref(), Some("us"));
     assert_eq!(event.members, [MemberRole { user_id: member.user, role: RoleName::Admin }]);

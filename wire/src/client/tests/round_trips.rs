@@ -77,6 +77,8 @@ fn a_reply() -> impl Strategy<Value = Reply> {
             name,
             avatar_url: None,
             shares_presence: None,
+            who_adds_me: None,
+            custom: None,
         })
     };
     let welcome = (profile(), any::<u128>(), any::<u64>()).prop_map(|(user, session, rev)| {
@@ -114,6 +116,8 @@ fn a_reply() -> impl Strategy<Value = Reply> {
             unread,
             others_delivered_seq: last_seq,
             others_read_seq: last_seq,
+            settings_seq: None,
+            kept: None,
         },
     );
     prop_oneof![

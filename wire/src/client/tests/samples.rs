@@ -31,6 +31,11 @@ const COMMANDS: &[&str] = &[
     r#"{"id":7,"type":"block","data":{"user_id":"01JBBBBBBBBBBBBBBBBBBBBBBB"}}"#,
     r#"{"id":7,"type":"unblock","data":{"user_id":"01JBBBBBBBBBBBBBBBBBBBBBBB"}}"#,
     r#"{"id":7,"type":"block:list","data":{"after":"01JAAAAAAAAAAAAAAAAAAAAAAA","limit":9}}"#,
+    r#"{"id":7,"type":"conversation:update","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","temp_id":"t","change":{"name":"us","settings":{"description":"d","picture_url":"https://example.org/a.png","who_writes":"admin","who_adds":"member","who_changes":"owner","who_mentions_all":"member","open":true,"custom":{}},"pin":"01JCCCCCCCCCCCCCCCCCCCCCCC","unpin":"01JCCCCCCCCCCCCCCCCCCCCCCC","invite":{"code":"0123456789abcdef","expires_at_ms":5},"withdraw":"0123456789abcdef"}}}"#,
+    r#"{"id":7,"type":"conversation:join","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","temp_id":"t","code":"0123456789abcdef"}}"#,
+    r#"{"id":7,"type":"conversation:keep","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","change":{"pinned":true,"archived":true,"hidden_seq":3,"marked_unread":true,"muted_until_ms":0,"draft":"d","custom":{}},"threads_read":[{"thread_seq":3,"read_seq":4}]}}"#,
+    r#"{"id":7,"type":"thread:get","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","message_id":"01JCCCCCCCCCCCCCCCCCCCCCCC","before_seq":3,"limit":9}}"#,
+    r#"{"id":7,"type":"thread:list","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD"}}"#,
 ];
 
 const REPLIES: &[&str] = &[
@@ -39,7 +44,7 @@ const REPLIES: &[&str] = &[
     r#"{"id":7,"type":"welcome","data":{"user":{"user_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","name":"Ana","avatar_url":"https://example.org/a.png","shares_presence":true},"session_id":"01JCCCCCCCCCCCCCCCCCCCCCCC","rev":4,"in_large_group":true,"ping_interval_ms":25000,"slots":256,"limits":{"frame_bytes":1,"frame_envelopes":2,"content_bytes":3,"ciphertext_bytes":4,"temp_id_bytes":5,"commands_in_flight":6}}}"#,
     r#"{"id":7,"type":"dm:ack","data":{"temp_id":"t","message":{"id":"01JCCCCCCCCCCCCCCCCCCCCCCC","conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","seq":12,"message_no":11,"kind":"message","sender_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","created_at_ms":5,"temp_id":"t","content":"hi"}}}"#,
     r#"{"id":7,"type":"dm:marked","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","delivered_seq":4,"read_seq":3}}"#,
-    r#"{"id":7,"type":"conversation","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","kind":"large_group","name":"us","created_by":"01JAAAAAAAAAAAAAAAAAAAAAAA","created_at_ms":5,"members":2,"role":"owner","last_seq":12}}"#,
+    r#"{"id":7,"type":"conversation","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","kind":"large_group","name":"us","created_by":"01JAAAAAAAAAAAAAAAAAAAAAAA","created_at_ms":5,"members":2,"role":"owner","last_seq":12,"settings":{"seq":9,"pinned":[{"message_id":"01JCCCCCCCCCCCCCCCCCCCCCCC","message_seq":3}],"invitations":[{"id":"i","created_by":"01JAAAAAAAAAAAAAAAAAAAAAAA","expires_at_ms":5}],"description":"d","picture_url":"https://example.org/a.png","who_writes":"admin","who_adds":"member","who_changes":"owner","who_mentions_all":"member","open":true,"custom":{}}}}"#,
     r#"{"id":7,"type":"member:page","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","members":[{"user_id":"01JBBBBBBBBBBBBBBBBBBBBBBB","role":"member","joined_seq":1,"delivered_seq":3,"read_seq":2}],"has_more":true}}"#,
     r#"{"id":7,"type":"sync:page","data":{"conversations":[{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","kind":"group","name":"us","joined_seq":1,"left_seq":12,"last_seq":12,"last_event_id":"01JCCCCCCCCCCCCCCCCCCCCCCC","last_at_ms":5,"last_message_no":11,"read_seq":3,"unread":2,"others_delivered_seq":9,"others_read_seq":8}],"rev":4,"has_more":false,"reset":false,"unread_total":2}}"#,
     r#"{"id":7,"type":"history:page","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","events":[{"id":"01JCCCCCCCCCCCCCCCCCCCCCCC","conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","seq":12,"message_no":11,"kind":"message","sender_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","created_at_ms":5,"temp_id":"t","content":"hi","edited_at_ms":6,"reactions":[{"emoji":"👍","count":2,"mine":true}]}],"has_more":false,"last_seq":12}}"#,
@@ -48,6 +53,9 @@ const REPLIES: &[&str] = &[
     r#"{"id":7,"type":"profile","data":{"user_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","name":"Ana","avatar_url":"https://example.org/a.png","shares_presence":true}}"#,
     r#"{"id":7,"type":"presence:list","data":{"users":[{"user_id":"01JBBBBBBBBBBBBBBBBBBBBBBB","online":false,"last_seen_ms":5}]}}"#,
     r#"{"id":7,"type":"block:page","data":{"user_ids":["01JBBBBBBBBBBBBBBBBBBBBBBB"],"has_more":false}}"#,
+    r#"{"id":7,"type":"kept","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","kept":{"version":2,"threads_read":[{"thread_seq":3,"read_seq":4}],"pinned":true,"archived":true,"hidden_seq":3,"marked_unread":true,"muted_until_ms":0,"draft":"d","custom":{}}}}"#,
+    r#"{"id":7,"type":"thread:page","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","messages":[{"id":"01JCCCCCCCCCCCCCCCCCCCCCCC","conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","seq":12,"message_no":11,"kind":"message","sender_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","created_at_ms":5,"temp_id":"t","content":"hi","mentions_all":true,"forwarded_from":{"sender_id":"01JBBBBBBBBBBBBBBBBBBBBBBB","created_at_ms":4},"custom":{"name":[1.5,null]},"thread":"01JCCCCCCCCCCCCCCCCCCCCCCC","thread_seq":3}],"has_more":true}}"#,
+    r#"{"id":7,"type":"threads","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","threads":[{"message":{"id":"01JCCCCCCCCCCCCCCCCCCCCCCC","conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","seq":12,"message_no":11,"kind":"message","sender_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","created_at_ms":5,"temp_id":"t","content":"hi","replies":{"count":2,"last_id":"01JCCCCCCCCCCCCCCCCCCCCCCC","last_seq":14,"last_sender_id":"01JBBBBBBBBBBBBBBBBBBBBBBB","last_at_ms":6}},"unread":1}]}}"#,
     r#"{"id":7,"type":"error","error":{"code":"limit_reached","message":"no","retryable":false}}"#,
 ];
 
@@ -63,6 +71,7 @@ const PUSHES: &[&str] = &[
     r#"{"type":"keys:waiting","data":{"device_id":"01JDDDDDDDDDDDDDDDDDDDDDDD"}}"#,
     r#"{"type":"profile:changed","data":{"user_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","name":"Ana","avatar_url":"https://example.org/a.png","shares_presence":true}}"#,
     r#"{"type":"block:changed","data":{"user_id":"01JBBBBBBBBBBBBBBBBBBBBBBB","blocked":true}}"#,
+    r#"{"type":"conversation:kept","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","kept":{"version":2,"threads_read":[{"thread_seq":3,"read_seq":4}],"pinned":true,"archived":true,"hidden_seq":3,"marked_unread":true,"muted_until_ms":0,"draft":"d","custom":{}}}}"#,
     r#"{"type":"resync","data":{"reason":"overflow"}}"#,
     r#"{"type":"goaway","data":{"retry_after_ms":3000}}"#,
 ];

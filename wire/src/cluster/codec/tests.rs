@@ -65,6 +65,7 @@ fn append() -> impl Strategy<Value = Append> {
             origin,
             temp_id,
             action: Action::Message { body },
+            terms: Default::default(),
         },
     )
 }
@@ -296,6 +297,7 @@ fn frames_on_the_wire_are_what_they_were_in_version_1() {
             origin: Some(SessionId::from_u128(id + 2)),
             temp_id: "t1".to_owned(),
             action: Action::Message { body: Bytes::from_static(&[1, 0x80, 0xff]) },
+            terms: Default::default(),
         })),
     };
     let golden = [

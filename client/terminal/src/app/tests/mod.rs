@@ -56,6 +56,9 @@ fn said(place: u64, sender: UserId, text: &str) -> Message {
         members: Vec::new(),
         is_changing: false,
         error: None,
+        thread: None,
+        replies: None,
+        changed: Vec::new(),
     }
 }
 
@@ -83,6 +86,8 @@ fn summary(id: ConversationId, messages: &[Message], unread: u64) -> Conversatio
         joined_seq: Seq::new(1),
         seen_seq: Seq::ZERO,
         newest: messages.last().cloned(),
+        settings: Default::default(),
+        kept: Default::default(),
     }
 }
 

@@ -136,8 +136,14 @@ fn hello(token: Option<String>) -> Hello {
 
 fn attached(change: impl FnOnce(&mut ProfileRecord)) -> Outcome {
     let (avatar_url, shares_presence, disabled) = (None, true, false);
-    let mut profile =
-        ProfileRecord { user: alice(), name: Some("Alice".into()), avatar_url, shares_presence, disabled };
+    let mut profile = ProfileRecord {
+        user: alice(),
+        name: Some("Alice".into()),
+        avatar_url,
+        shares_presence,
+        disabled,
+        fields: Default::default(),
+    };
     change(&mut profile);
     let (rev, in_large_group, epoch) = (Rev::new(3), true, Epoch::new(1));
     Outcome::Answered(Answer::Attach(Attached { rev, in_large_group, profile, epoch }))

@@ -45,6 +45,7 @@ fn record() -> EventRecord {
             edited_at_ms: Some(1),
             deleted_at_ms: None,
             reactions: vec![ReactionCount { emoji: "👍".into(), count: 3, mine: true }],
+            replies: None,
         })),
     }
 }
@@ -64,7 +65,14 @@ fn typing() -> Typing {
 }
 
 fn profile() -> ProfileRecord {
-    ProfileRecord { user: ANA, name: Some("Ana".into()), avatar_url: None, shares_presence: false, disabled: true }
+    ProfileRecord {
+        user: ANA,
+        name: Some("Ana".into()),
+        avatar_url: None,
+        shares_presence: false,
+        disabled: true,
+        fields: Default::default(),
+    }
 }
 
 fn event() -> DeliverEvent {
@@ -192,6 +200,7 @@ pub fn calls() -> Vec<Call> {
             origin: None,
             temp_id,
             action,
+            terms: Default::default(),
         }))
     };
     let ranges = [HistoryRange::Latest, HistoryRange::After(Seq::new(1)), HistoryRange::Before(Seq::new(2))];
@@ -239,6 +248,7 @@ pub fn calls() -> Vec<Call> {
             avatar_url: Some(String::new()),
             shares_presence: Some(true),
             disabled: None,
+            fields: Default::default(),
         }),
         Call::WatchPresence(WatchPresence { slot: Slot::new(1), watcher: ANA, session: SESSION, users: vec![BEA] }),
         Call::HistoryBatch(HistoryBatchRead {
@@ -295,6 +305,7 @@ fn row() -> InboxRow {
         read_message_no: MessageNo::new(6),
         others_delivered_seq: Seq::new(5),
         others_read_seq: Seq::new(4),
+        fields: Default::default(),
     }
 }
 
@@ -305,6 +316,7 @@ pub fn answers() -> Vec<Answer> {
         last_event_id: EVENT,
         last_at_ms: 1,
         last_message_no: MessageNo::new(8),
+        settings_seq: None,
     };
     let member = MemberRecord {
         user: ANA,
@@ -364,6 +376,7 @@ pub fn answers() -> Vec<Answer> {
             members: 2,
             role: Role::Owner,
             last_seq: Seq::new(3),
+            settings: Default::default(),
         }),
         Answer::Members(MembersPage { members: vec![member], has_more: true }),
         Answer::Typing,

@@ -1,0 +1,178 @@
+//! What members share of a conversation, and how the user keeps it. Fields are those of `docs/PROTOCOL.md`; `custom` is JSON text.
+
+use tertulia_client::{Seq, SettingsChange};
+
+use super::MemberRole;
+use crate::client::{Fallible, custom, id};
+
+#[derive(Debug, Clone, uniffi::Record)]
+pub struct ConversationSettings {
+    pub pinned: Vec<PinnedMessage>,
+    pub invitations: Vec<Invitation>,
+    pub description: String,
+    pub picture_url: String,
+    pub who_writes: MemberRole,
+    pub who_adds: MemberRole,
+    pub who_changes: MemberRole,
+    pub who_mentions_all: MemberRole,
+    pub open: bool,
+    pub custom: String,
+}
+
+#[derive(Debug, Clone, uniffi::Record)]
+pub struct PinnedMessage {
+    pub event_id: String,
+    pub seq: u64,
+}
+
+#[derive(Debug, Clone, uniffi::Record)]
+pub struct Invitation {
+    pub id: String,
+    pub created_by: String,
+    pub expires_at_ms: i64,
+}
+
+impl From<tertulia_client::ConversationSettings> for ConversationSettings {
+    fn from(it: tertulia_client::ConversationSettings) -> Self {
+        let tertulia_client::ConversationSettings {
+            seq: _,
+            pinned,
+            invitations,
+            description,
+            picture_url,
+            who_writes,
+            who_adds,
+            who_changes,
+            who_mentions_all,
+            open,
+            custom,
+        } = it;
+        let pinned =
+            pinned.iter().map(|it| PinnedMessage { event_id: it.message_id.to_string(), seq: it.message_seq.get() });
+        let invitations = invitations.into_iter().map(|it| Invitation {
+            id: it.id,
+            created_by: it.created_by.to_string(),
+            expires_at_ms: it.expires_at_ms,
+        });
+        Self {
+            pinned: pinned.collect(),
+            invitations: invitations.collect(),
+            description,
+            picture_url,
+            who_writes: who_writes.into(),
+            who_adds: who_adds.into(),
+            who_changes: who_changes.into(),
+            who_mentions_all: who_mentions_all.into(),
+            open,
+            custom: custom.as_json().to_owned(),
+        }
+    }
+}
+
+/// What is left out stays as it is. `pin` and `unpin` are the `event_id` of a message, `withdraw` the `id` of an invitation.
+#[derive(Debug, Clone, uniffi::Record)]
+pub struct ConversationChange {
+    #[uniffi(default = None)]
+    pub name: Option<String>,
+    #[uniffi(default = None)]
+    pub pin: Option<String>,
+    #[uniffi(default = None)]
+    pub unpin: Option<String>,
+    #[uniffi(default = None)]
+    pub withdraw: Option<String>,
+    #[uniffi(default = None)]
+    pub description: Option<String>,
+    #[uniffi(default = None)]
+    pub picture_url: Option<String>,
+    #[uniffi(default = None)]
+    pub who_writes: Option<MemberRole>,
+    #[uniffi(default = None)]
+    pub who_adds: Option<MemberRole>,
+    #[uniffi(default = None)]
+    pub who_changes: Option<MemberRole>,
+    #[uniffi(default = None)]
+    pub who_mentions_all: Option<MemberRole>,
+    #[uniffi(default = None)]
+    pub open: Option<bool>,
+    #[uniffi(default = None)]
+    pub custom: Option<String>,
+}
+
+impl ConversationChange {
+    pub(crate) fn read(self) -> Fallible<tertulia_client::ConversationChange> {
+        let settings = SettingsChange {
+            description: self.description,
+            picture_url: self.picture_url,
+            who_writes: self.who_writes.map(Into::into),
+            who_adds: self.who_adds.map(Into::into),
+            who_changes: self.who_changes.map(Into::into),
+            who_mentions_all: self.who_mentions_all.map(Into::into),
+            open: self.open,
+            custom: custom(self.custom)?,
+        };
+        Ok(tertulia_client::ConversationChange {
+            name: self.name,
+            settings: (!settings.is_empty()).then_some(settings),
+            pin: self.pin.as_deref().map(id).transpose()?,
+            unpin: self.unpin.as_deref().map(id).transpose()?,
+            invite: None,
+            withdraw: self.withdraw,
+        })
+    }
+}
+
+#[derive(Debug, Clone, uniffi::Record)]
+pub struct Kept {
+    pub pinned: bool,
+    pub archived: bool,
+    pub hidden_seq: u64,
+    pub marked_unread: bool,
+    pub muted_until_ms: i64,
+    pub draft: String,
+    pub custom: String,
+}
+
+impl From<tertulia_client::Kept> for Kept {
+    fn from(it: tertulia_client::Kept) -> Self {
+        let tertulia_client::Kept {
+            version: _,
+            threads_read: _,
+            pinned,
+            archived,
+            hidden_seq,
+            marked_unread,
+            muted_until_ms,
+            draft,
+            custom,
+        } = it;
+        let (hidden_seq, custom) = (hidden_seq.get(), custom.as_json().to_owned());
+        Self { pinned, archived, hidden_seq, marked_unread, muted_until_ms, draft, custom }
+    }
+}
+
+/// What is left out stays as it is.
+#[derive(Debug, Clone, uniffi::Record)]
+pub struct KeptChange {
+    #[uniffi(default = None)]
+    pub pinned: Option<bool>,
+    #[uniffi(default = None)]
+    pub archived: Option<bool>,
+    #[uniffi(default = None)]
+    pub hidden_seq: Option<u64>,
+    #[uniffi(default = None)]
+    pub marked_unread: Option<bool>,
+    #[uniffi(default = None)]
+    pub muted_until_ms: Option<i64>,
+    #[uniffi(default = None)]
+    pub draft: Option<String>,
+    #[uniffi(default = None)]
+    pub custom: Option<String>,
+}
+
+impl KeptChange {
+    pub(crate) fn read(self) -> Fallible<tertulia_client::KeptChange> {
+        let Self { pinned, archived, hidden_seq, marked_unread, muted_until_ms, draft, custom: json } = self;
+        let (hidden_seq, custom) = (hidden_seq.map(Seq::new), custom(json)?);
+        Ok(tertulia_client::KeptChange { pinned, archived, hidden_seq, marked_unread, muted_until_ms, draft, custom })
+    }
+}

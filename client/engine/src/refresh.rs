@@ -1,0 +1,82 @@
+//! Gets the settings of conversations whose rows name newer ones than are held: the update itself may be before the window.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use tertulia_shard_map::{ConversationId, Seq};
+use tertulia_wire::client::{Command, ConversationQuery, ConversationRow, Reply};
+
+use crate::{
+    Change, LoadedConversation, Moment,
+    engine::{Asked, Engine, Step, pause_ms},
+};
+
+/// One conversation at a time.
+#[derive(Debug, Clone, Default)]
+pub struct Refresh {
+    held: BTreeMap<ConversationId, Seq>,
+    wanted: BTreeSet<ConversationId>,
+    asked: Option<ConversationId>,
+    not_before: Option<Moment>,
+    attempt: u32,
+}
+
+impl Refresh {
+    pub fn load(conversations: &[LoadedConversation]) -> Self {
+        let held = conversations.iter().filter(|it| it.settings > Seq::ZERO).map(|it| (it.conversation, it.settings));
+        let wanted = conversations.iter().filter(|it| it.is_member && it.told_settings > it.settings);
+        Self { held: held.collect(), wanted: wanted.map(|it| it.conversation).collect(), ..Self::default() }
+    }
+
+    pub fn consider(&mut self, row: &ConversationRow) {
+        if row.left_seq.is_none() && row.settings_seq > self.held.get(&row.conversation_id).copied() {
+            self.wanted.insert(row.conversation_id);
+        }
+    }
+
+    /// With the rows.
+    pub fn forget(&mut self) {
+        self.held.clear();
+    }
+
+    pub fn is_settled(&self) -> bool {
+        self.wanted.is_empty() && self.asked.is_none()
+    }
+
+    pub const fn due_at(&self) -> Option<Moment> {
+        self.not_before
+    }
+
+    pub fn unanswered(&mut self) {
+        self.wanted.extend(self.asked.take());
+    }
+}
+
+impl Engine {
+    pub(crate) fn refresh_what_is_due(&mut self, step: &mut Step<'_>) {
+        self.refresh.not_before.take_if(|at| *at <= step.now);
+        if self.refresh.asked.is_some() || self.refresh.not_before.is_some() || !self.has_room() {
+            return;
+        }
+        self.refresh.asked = self.refresh.wanted.pop_first();
+        if let Some(conversation_id) = self.refresh.asked {
+            self.ask(Command::Conversation(ConversationQuery { conversation_id }), Asked::Settings, step);
+        }
+    }
+
+    pub(crate) fn refreshed(&mut self, reply: Reply, step: &mut Step<'_>) {
+        match reply {
+            Reply::Error(error) if error.retryable => {
+                self.refresh.not_before = Some(step.now + pause_ms(&error, &mut self.dice, self.refresh.attempt));
+                self.refresh.attempt += 1;
+                return self.refresh.unanswered();
+            }
+            Reply::Conversation(info) => {
+                let (conversation, settings) = (info.conversation_id, Box::new(info.settings.unwrap_or_default()));
+                self.refresh.held.insert(conversation, settings.seq);
+                step.changes.push(Change::Settings { conversation, settings });
+            }
+            _ => {}
+        }
+        (self.refresh.asked, self.refresh.attempt) = (None, 0);
+    }
+}

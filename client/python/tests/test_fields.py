@@ -1,0 +1,63 @@
+"""Settings, threads and kept state, against a real cluster."""
+
+import json
+
+import pytest
+
+import tertulia
+from conftest import eventually
+
+FAR_MS = 4_102_444_800_000
+
+
+def said(client, conversation):
+    return [it for it in client.messages(conversation) if it.kind == tertulia.MessageKind.MESSAGE and it.seq]
+
+
+def shown(client, conversation, is_so):
+    return eventually("a conversation", lambda: (it := client.conversation(conversation)) and is_so(it) and it)
+
+
+def test_who_joins_by_invitation_has_the_settings_and_replies_in_a_thread(phone):
+    ana, bea = phone("py-fields-ana"), phone("py-fields-bea")
+    for client in (ana, bea):
+        client.foreground()
+    group = ana.create_group("Libros", [])
+    code = ana.invite(group, FAR_MS)
+    ana.update_conversation(group, tertulia.ConversationChange(name="Novelas", description="long ones"))
+    assert shown(ana, group, lambda it: it.settings.description == "long ones").title == "Novelas"
+    bea.join_group(group, code)
+    shown(bea, group, lambda it: it.settings.description == "long ones")
+
+    first = ana.send_message(group, tertulia.MessageDraft(text="which?", custom='{"poll": [1, 2]}'))
+    [question] = eventually("the question", lambda: said(bea, group))
+    assert json.loads(question.custom) == {"poll": [1, 2]}
+    bea.send_message(group, tertulia.MessageDraft(text="this", thread=question.event_id))
+    assert eventually("the reply", lambda: ana.message(first).replies).count == 1
+    assert [it.text for it in ana.replies(first)] == ["this"]
+    assert [it.unread for it in ana.threads(group)] == [1]
+    ana.see_thread(first)
+    eventually("it to be read", lambda: [it.unread for it in ana.threads(group)] == [0])
+
+    direct = bea.direct(ana.user_id())
+    bea.forward(question.id, direct)
+    [forwarded] = eventually("the forward", lambda: said(ana, direct))
+    assert (forwarded.text, forwarded.first_sender_id) == ("which?", ana.user_id())
+    with pytest.raises(tertulia.TertuliaError.Refused, match="custom"):
+        ana.send_message(group, tertulia.MessageDraft(text="x", custom="[1]"))
+
+
+def test_a_draft_survives_a_restart_and_reaches_the_other_device(phone, tmp_path):
+    tablet = phone("py-fields-caro", tmp_path / "tablet.db")
+    tablet.foreground()
+    offline = phone("py-fields-caro")
+    offline.network_changed(False)
+    group = offline.create_group("Notas", [])
+    offline.keep(group, tertulia.KeptChange(draft="d", archived=True))
+    offline.keep(group, tertulia.KeptChange(draft="dear"))
+    offline.close()
+
+    again = phone("py-fields-caro")
+    assert again.conversation(group).kept.draft == "dear"
+    again.foreground()
+    assert shown(tablet, group, lambda it: it.kept.draft == "dear").kept.archived

@@ -1,0 +1,94 @@
+//! How the user keeps conversations: what the server has, and over it what waits to be sent.
+//!
+//! What waits is one entry of the outbox for each conversation, the one with an empty `temp_id`: each change includes those before.
+
+use rusqlite::{Connection, OptionalExtension, Row, Transaction, TransactionBehavior, types::FromSqlError};
+use tertulia_client_engine::{Order, OutboxCommand, Payload};
+use tertulia_wire::client::{Command, ConversationKind, KeepConversation, Kept, ThreadMark};
+
+use crate::{
+    SaidError, Store, StoreError,
+    commit::kind_column,
+    outbox::{from_text, to_text},
+    sql::{Id, Json},
+};
+
+const MEET: &str =
+    "INSERT INTO conversations (conversation_id, kind, listed) VALUES (?1, ?2, 0) ON CONFLICT DO NOTHING";
+const OWN_DRAFT: &str = "UPDATE conversations SET own_draft = nullif(?2, '') WHERE conversation_id = ?1";
+const WAIT: &str = "INSERT INTO outbox (conversation_id, temp_id, command, sealed) VALUES (?1, '', ?2, 1)";
+
+/// Who has a draft.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Drafts {
+    AllDevices,
+    /// Of an encrypted conversation: the server must not read it.
+    ThisDevice,
+}
+
+impl Store {
+    pub(crate) fn change_kept(
+        &mut self,
+        mut keep: KeepConversation,
+        drafts: Drafts,
+    ) -> Result<OutboxCommand, SaidError> {
+        keep.validate().map_err(SaidError::Invalid)?;
+        let conversation = keep.conversation_id;
+        let transaction = self.connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
+        let kind = if conversation.is_direct() { ConversationKind::Direct } else { ConversationKind::Group };
+        transaction.execute(MEET, (Id(conversation), kind_column(kind)))?;
+        if let Some(draft) = &mut keep.change.draft {
+            let own = (drafts == Drafts::ThisDevice).then(|| std::mem::take(draft));
+            transaction.execute(OWN_DRAFT, (Id(conversation), own))?;
+        }
+        if let Some(earlier) = take(&transaction, "conversation_id", Id(conversation))? {
+            keep.change = keep.change.after(earlier.change);
+            ThreadMark::merge(&mut keep.threads_read, &earlier.threads_read);
+        }
+        let command = Box::new(Command::Keep(keep));
+        transaction.execute(WAIT, (Id(conversation), to_text(&command)))?;
+        let order = Order(transaction.last_insert_rowid());
+        transaction.commit()?;
+        Ok(OutboxCommand { order, conversation, temp_id: String::new(), payload: Payload::Ready(command) })
+    }
+}
+
+/// Where this entry of the outbox is a change of kept state, it holds on this device alone, until the server has a newer one: the
+/// conversation may not exist yet.
+pub fn refused(transaction: &Transaction<'_>, order: i64) -> Result<(), StoreError> {
+    let Some(keep) = take(transaction, "place", order)? else { return Ok(()) };
+    let id = Id(keep.conversation_id);
+    let stored = "SELECT kept FROM conversations WHERE conversation_id = ?1";
+    let Json(mut kept) = transaction.query_row(stored, [id], |row| row.get::<_, Json<Kept>>(0))?;
+    kept.apply(&keep.change, &keep.threads_read);
+    transaction.execute("UPDATE conversations SET kept = ?2 WHERE conversation_id = ?1", (id, Json(kept)))?;
+    Ok(())
+}
+
+/// Of a row with `kept`, `own_draft`, and as `keeping` the command that waits.
+pub fn shown(row: &Row<'_>) -> rusqlite::Result<Kept> {
+    let Json(mut kept) = row.get::<_, Json<Kept>>("kept")?;
+    if let Some(keep) = command(row.get("keeping")?).map_err(FromSqlError::other)? {
+        kept.apply(&keep.change, &keep.threads_read);
+    }
+    if let Some(draft) = row.get("own_draft")? {
+        kept.draft = draft;
+    }
+    Ok(kept)
+}
+
+fn take(
+    connection: &Connection,
+    by: &str,
+    value: impl rusqlite::ToSql,
+) -> Result<Option<KeepConversation>, StoreError> {
+    let take = format!("DELETE FROM outbox WHERE {by} = ?1 AND temp_id = '' RETURNING command");
+    command(connection.query_row(&take, [value], |row| row.get(0)).optional()?)
+}
+
+fn command(text: Option<String>) -> Result<Option<KeepConversation>, StoreError> {
+    match text.as_deref().map(from_text).transpose()? {
+        Some(Command::Keep(keep)) => Ok(Some(keep)),
+        _ => Ok(None),
+    }
+}

@@ -1,0 +1,76 @@
+//! Who may do what in a conversation, by role and by its settings.
+
+use tertulia_shard_map::{ConversationId, UserId};
+use tertulia_wire::{
+    Role,
+    client::{ConversationSettings, Invitation},
+    cluster::{Append, Authority, Refusal},
+};
+
+use super::conversation::{Conversation, Kind};
+
+/// The sender of what the app says itself.
+pub const APP: UserId = UserId::from_u128(0);
+
+/// What the settings give to a role and to those above it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Right {
+    Write,
+    Add,
+    Change,
+    MentionAll,
+}
+
+impl Conversation {
+    fn lowest_role(&self, right: Right) -> Role {
+        let of = |settings: &ConversationSettings| match right {
+            Right::Write => settings.who_writes.into(),
+            Right::Add => settings.who_adds.into(),
+            Right::Change => settings.who_changes.into(),
+            // There it writes to every member's mailbox, which nothing else does.
+            Right::MentionAll if self.is_large() => Role::Admin.max(settings.who_mentions_all.into()),
+            Right::MentionAll => settings.who_mentions_all.into(),
+        };
+        match (&self.kind, self.settings.get()) {
+            (Kind::Direct(_), _) => Role::Member,
+            (Kind::Group { .. }, Some(settings)) => of(settings),
+            (Kind::Group { .. }, None) => of(&ConversationSettings::default()),
+        }
+    }
+
+    /// Of a sender who is known to be a member, or the app.
+    pub fn allow(&self, append: &Append, right: Right) -> Result<(), Refusal> {
+        match self.lowest_role(right) {
+            Role::Member => Ok(()),
+            lowest => self.require(append, lowest).map(drop),
+        }
+    }
+
+    /// The sender's role; refused where it is below.
+    pub fn require(&self, append: &Append, lowest: Role) -> Result<Role, Refusal> {
+        if append.authority == Authority::App {
+            return Ok(Role::Owner);
+        }
+        let role = self.member(append.sender).ok_or(Refusal::NotFound)?.role;
+        if role < lowest {
+            let who = if lowest == Role::Owner { "an owner" } else { "an admin" };
+            return Err(Refusal::NotAllowed(format!("that takes {who}")));
+        }
+        Ok(role)
+    }
+
+    /// Whether it still holds or not.
+    pub fn invitation(&self, id: ConversationId, code: Option<&str>) -> Option<&Invitation> {
+        let wanted = Invitation::id_of(id, code?);
+        self.settings.get()?.invitations.iter().find(|invitation| invitation.id == wanted)
+    }
+
+    /// Whether a stranger may join. An invitation ends with its maker's right to add: who is removed does not come back by their own.
+    pub fn admits(&self, id: ConversationId, code: Option<&str>, now_ms: i64) -> bool {
+        let may_add = |user| user == APP || self.member(user).is_some_and(|it| it.role >= self.lowest_role(Right::Add));
+        let is_invited =
+            self.invitation(id, code).is_some_and(|it| it.expires_at_ms > now_ms && may_add(it.created_by));
+        // A group that all have left would have no owner.
+        self.member_count > 0 && (is_invited || self.settings.get().is_some_and(|settings| settings.open))
+    }
+}

@@ -1,0 +1,121 @@
+//! Decisions about a conversation's own fields. An update is made on a copy, so that it counts whole or not at all.
+
+use tertulia_wire::{
+    EventKind, GroupBody, Open, Role,
+    client::{ConversationChange, Invitation, Pin, SettingsChange},
+    cluster::{Append, Authority, Refusal},
+    limits::{INVITATIONS_MAX, PINS_MAX},
+};
+
+use super::{
+    conversation::{Conversation, Kind},
+    event::{Audience, commit, target},
+    group,
+    log::{Decision, Scene},
+    rights::{APP, Right},
+};
+
+pub(super) fn decide(
+    scene: &mut Scene<'_, '_>,
+    append: &Append,
+    change: &ConversationChange,
+    payload_hash: i64,
+) -> Result<Decision, Refusal> {
+    match scene.conversation.kind {
+        Kind::Direct(_) => allow_in_direct(scene.conversation, append, change)?,
+        Kind::Group { .. } => allow_in_group(scene.conversation, append, change)?,
+    }
+    let before = scene.conversation.settings.value();
+    let mut settings = before.clone();
+    let mut changed = change.settings.as_ref().map(|it| it.apply(&mut settings)).unwrap_or_default();
+    change_pins(scene, append, change, &mut settings.pinned)?;
+    change_invitations(scene, append, change, &mut settings.invitations)?;
+    changed.extend((settings.pinned != before.pinned).then_some("pinned"));
+    changed.extend((settings.invitations != before.invitations).then_some("invitations"));
+    let mut body = GroupBody::default();
+    if let (Some(new), Kind::Group { name, .. }) = (&change.name, &mut scene.conversation.kind)
+        && new != name
+    {
+        name.clone_from(new);
+        body.name = Some(new.clone());
+        changed.push("name");
+    }
+    if changed.is_empty() {
+        return Err(Refusal::NoChange("all of it is so already".into()));
+    }
+    settings.seq = scene.conversation.last_seq.next();
+    body.settings = Open::new(settings);
+    body.changed = changed.into_iter().map(str::to_owned).collect();
+    scene.conversation.settings = body.settings.clone();
+    scene.draft.conversation(scene.conversation.written(scene.id));
+    Ok(commit(scene, append, payload_hash, group::change(EventKind::Updated, &body, Vec::new(), Audience::Usual)))
+}
+
+fn allow_in_direct(conversation: &Conversation, append: &Append, change: &ConversationChange) -> Result<(), Refusal> {
+    let ConversationChange { name, settings, invite, withdraw, pin: _, unpin: _ } = change;
+    let others = SettingsChange { custom: None, ..settings.clone().unwrap_or_default() };
+    if name.is_some() || invite.is_some() || withdraw.is_some() || !others.is_empty() {
+        return Err(Refusal::NotAllowed("a direct conversation has pins and `custom` only".into()));
+    }
+    if append.authority == Authority::Member && conversation.is_blocked() { Err(Refusal::Blocked) } else { Ok(()) }
+}
+
+fn allow_in_group(conversation: &Conversation, append: &Append, change: &ConversationChange) -> Result<(), Refusal> {
+    let ConversationChange { name, settings, pin, unpin, invite, withdraw } = change;
+    if name.is_some() || settings.is_some() || pin.is_some() || unpin.is_some() {
+        conversation.allow(append, Right::Change)?;
+    }
+    if settings.as_ref().is_some_and(SettingsChange::has_rules) {
+        conversation.require(append, Role::Admin)?;
+    }
+    if invite.is_some() || withdraw.is_some() {
+        conversation.allow(append, Right::Add)?;
+    }
+    Ok(())
+}
+
+fn change_pins(
+    scene: &mut Scene<'_, '_>,
+    append: &Append,
+    change: &ConversationChange,
+    pins: &mut Vec<Pin>,
+) -> Result<(), Refusal> {
+    pins.retain(|pin| Some(pin.message_id) != change.unpin);
+    let Some(message_id) = change.pin.filter(|id| pins.iter().all(|pin| pin.message_id != *id)) else { return Ok(()) };
+    if pins.len() >= PINS_MAX {
+        return Err(Refusal::LimitReached("pinned messages of a conversation".into()));
+    }
+    pins.push(Pin { message_id, message_seq: target(scene, append, message_id)?.seq });
+    Ok(())
+}
+
+fn change_invitations(
+    scene: &Scene<'_, '_>,
+    append: &Append,
+    change: &ConversationChange,
+    invitations: &mut Vec<Invitation>,
+) -> Result<(), Refusal> {
+    let new = change.invite.as_ref().map(|invite| Invitation {
+        id: Invitation::id_of(scene.id, &invite.code),
+        created_by: if append.authority == Authority::App { APP } else { append.sender },
+        expires_at_ms: invite.expires_at_ms,
+    });
+    let ends = |it: &mut Invitation| {
+        change.withdraw.as_ref() == Some(&it.id) || new.as_ref().is_some_and(|new| new.id == it.id)
+    };
+    for ended in invitations.extract_if(.., ends) {
+        if ended.created_by != append.sender {
+            scene.conversation.require(append, Role::Admin)?;
+        }
+    }
+    let Some(new) = new else { return Ok(()) };
+    if new.expires_at_ms <= scene.moment.now_ms {
+        return Err(Refusal::Invalid("`expires_at_ms` is in the past: want milliseconds since 1970".into()));
+    }
+    invitations.retain(|it| it.expires_at_ms > scene.moment.now_ms);
+    if invitations.len() >= INVITATIONS_MAX {
+        return Err(Refusal::LimitReached("invitations of a group".into()));
+    }
+    invitations.push(new);
+    Ok(())
+}

@@ -1,0 +1,59 @@
+//! Whether users let another one add them to a group. One snapshot decides that this node owns the slot, and what is stored.
+
+use tertulia_shard_map::{ConversationId, Epoch, Slot, UserId};
+use tertulia_wire::{
+    client::{ProfileFields, WhoAddsMe},
+    cluster::{WhoAdds, WhoAddsRead},
+};
+use tokio_postgres::Row;
+use uuid::Uuid;
+
+use super::{
+    Store, StoreError, conversation_column,
+    history::{owned, owner},
+    meter::Query,
+    record::open,
+    user_column, user_from,
+};
+
+/// By primary keys.
+const WHO_ADDS: &str = concat!(
+    "SELECT ",
+    owner!(),
+    ", want.id, (SELECT b.by_user FROM block b WHERE b.slot = $1 AND b.user_id = want.id AND b.other_id = $6) IS TRUE, \
+       (SELECT p.fields FROM profile p WHERE p.slot = $1 AND p.user_id = want.id) FROM unnest($5::uuid[]) AS want (id)"
+);
+/// By the leaf's (conversation_id, sender_id, temp_id).
+const HAS_WRITTEN: &str = concat!(
+    "SELECT ",
+    owner!(),
+    ", EXISTS (SELECT 1 FROM event e WHERE e.slot = $1 AND e.conversation_id = $5 AND e.sender_id = $6)"
+);
+
+impl Store {
+    pub async fn who_adds(&self, epoch: Epoch, read: &WhoAddsRead) -> Result<Vec<WhoAdds>, StoreError> {
+        let users: Vec<Uuid> = read.users.iter().copied().map(user_column).collect();
+        let (claim, adder) = (self.claim(read.slot, epoch), user_column(read.adder));
+        let rows = self.ask(Query::Consent, WHO_ADDS, &claim.and(&[&users, &adder])).await?;
+        owned(&rows)?;
+        let of_user = |row: &Row| {
+            let who =
+                if row.try_get(2)? { WhoAddsMe::Nobody } else { open::<ProfileFields>(row, 3)?.value().who_adds_me };
+            Ok(WhoAdds { user: user_from(row.try_get(1)?), who })
+        };
+        rows.iter().map(of_user).collect()
+    }
+
+    pub async fn has_written(
+        &self,
+        slot: Slot,
+        epoch: Epoch,
+        conversation: ConversationId,
+        user: UserId,
+    ) -> Result<bool, StoreError> {
+        let (claim, conversation, user) =
+            (self.claim(slot, epoch), conversation_column(conversation), user_column(user));
+        let rows = self.ask(Query::Consent, HAS_WRITTEN, &claim.and(&[&conversation, &user])).await?;
+        Ok(owned(&rows)?.try_get(1)?)
+    }
+}

@@ -1,0 +1,99 @@
+//! Threads. A reply is a message whose target is the first one of its thread, so all that is said of a thread is read from the log.
+
+use tertulia_shard_map::{Epoch, Slot};
+use tertulia_wire::{
+    client::ThreadMark,
+    cluster::{HistoryEvents, Reader, ThreadRead, ThreadRecord, ThreadsRead},
+    limits::{HISTORY_PAGE_BYTES, THREADS_EVENTS_MAX, THREADS_MAX},
+};
+
+use super::{
+    Store, StoreError, column, counter, event_column,
+    history::{
+        SIGHT_COLUMNS, found_history, history, owned, owner, page_bytes, ranged, responses, shown, sight, sight_of,
+    },
+    meter::Query,
+    record::record_columns,
+};
+
+/// Message `$10` by the leaf's (id), its replies by the leaf's (conversation_id, target_seq). `OFFSET 0` keeps Postgres from walking the log.
+macro_rules! thread {
+    () => {
+        "(SELECT * FROM event f WHERE f.slot = $1 AND f.id = $10 AND f.kind = 1 \
+          UNION ALL SELECT * FROM event y WHERE y.slot = $1 AND y.conversation_id = $5 AND y.target_id = $10 AND y.kind = 1 \
+              AND y.target_seq = (SELECT f.seq FROM event f WHERE f.slot = $1 AND f.id = $10) OFFSET 0)"
+    };
+}
+const THREAD_AFTER: &str = history!(thread!(), "e.seq > $8 ORDER BY e.seq");
+const THREAD_BEFORE: &str = history!(thread!(), "e.seq < $8 ORDER BY e.seq DESC");
+
+/// The newest `$11` events and the first messages by the leaf's (conversation_id, seq), replies by its (conversation_id, target_seq).
+/// `$8` and `$9` are the reader's marks, `$10` is what counts without one.
+const THREADS: &str = concat!(
+    "SELECT head.owner, head.first_seq, head.last_seq, head.log_seq, head.log_id, ",
+    record_columns!(),
+    ", rx.emojis, rx.counts, rx.mine, th.*, \
+       (SELECT count(*) FROM unnest(e.seqs) AS reply \
+        WHERE reply > greatest(e.own, ($9::bigint[])[array_position($8::bigint[], e.seq)], $10)) AS unread FROM ",
+    sight!("$5"),
+    "LEFT JOIN LATERAL (SELECT f.*, lately.newest, replies.* \
+         FROM (SELECT x.target_seq, max(x.seq) AS newest FROM event x WHERE x.slot = $1 AND x.conversation_id = $5 \
+                   AND x.seq > head.last_seq - $11 AND x.kind = 1 AND x.target_seq + 0 >= head.first_seq GROUP BY 1) lately \
+         CROSS JOIN LATERAL (SELECT * FROM event x WHERE x.slot = $1 AND x.conversation_id = $5 AND x.seq = lately.target_seq LIMIT 1) f \
+         CROSS JOIN LATERAL (SELECT array_agg(y.seq) AS seqs, max(y.seq) FILTER (WHERE y.sender_id = $6) AS own FROM event y \
+                             WHERE y.slot = $1 AND y.conversation_id = $5 AND y.target_seq = f.seq AND y.kind = 1) replies \
+         WHERE f.sender_id = $6 OR replies.own IS NOT NULL ORDER BY lately.newest DESC LIMIT $12) e ON true ",
+    responses!("$5"),
+    " ORDER BY e.newest DESC"
+);
+
+/// What clients ask, by name: a test explains each.
+pub const HOT_THREAD_STATEMENTS: [(&str, &str); 2] = [("thread", THREAD_BEFORE), ("threads", THREADS)];
+
+impl Store {
+    /// As [`history`](Self::history), of one message and its replies.
+    pub async fn thread(
+        &self,
+        slot: Slot,
+        epoch: Epoch,
+        read: &ThreadRead,
+    ) -> Result<Option<HistoryEvents>, StoreError> {
+        let ThreadRead { history, message } = read;
+        let (sql, bound) = ranged(history.range, [THREAD_AFTER, THREAD_BEFORE]);
+        let (query, limit, message) = ((Query::Threads, sql), i64::from(history.limit) + 1, event_column(*message));
+        let rows = self
+            .read_as(query, (slot, epoch), history.conversation, history.reader, &[&bound, &limit, &message])
+            .await?;
+        Ok(found_history(&rows, history)?.map(|found| found.page))
+    }
+
+    /// `None` where the user is no member.
+    pub async fn threads(
+        &self,
+        slot: Slot,
+        epoch: Epoch,
+        read: &ThreadsRead,
+    ) -> Result<Option<Vec<ThreadRecord>>, StoreError> {
+        let columns = |mark: &ThreadMark| (column(mark.thread_seq.get()), column(mark.read_seq.get()));
+        let (firsts, marks): (Vec<i64>, Vec<i64>) = read.marks.iter().map(columns).unzip();
+        let floor = column(ThreadMark::floor(&read.marks).get());
+        let (events, limit) = (i64::from(THREADS_EVENTS_MAX), THREADS_MAX as i64);
+        let (query, reader) = ((Query::Threads, THREADS), Reader::Member(read.user));
+        let rows = self
+            .read_as(query, (slot, epoch), read.conversation, reader, &[&firsts, &marks, &floor, &events, &limit])
+            .await?;
+        if sight_of(owned(&rows)?)?.is_none() {
+            return Ok(None);
+        }
+        let (mut threads, mut bytes) = (Vec::new(), 0);
+        for row in &rows {
+            if bytes > HISTORY_PAGE_BYTES || row.try_get::<_, Option<i64>>("seq")?.is_none() {
+                break;
+            }
+            let first = shown(row, SIGHT_COLUMNS)?;
+            bytes += page_bytes(&first);
+            threads.push(ThreadRecord { first, unread: counter(row.try_get("unread")?) });
+        }
+        Ok(Some(threads))
+    }
+}

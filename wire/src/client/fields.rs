@@ -1,0 +1,75 @@
+//! Fields that clients set one by one, each described once.
+
+/// Makes two structs of one list: the state, which readers take with whatever a later release adds, and a change, in which every
+/// field is optional and an unknown one is refused. A field reads
+///
+/// ```text
+/// name: Type = its default, since its level[, checked by a function];
+/// ```
+///
+/// The braces of the state have those of its fields that no client sets directly.
+macro_rules! fields {
+    (
+        $(#[doc = $state_doc:tt])* state $state:ident { $( $(#[doc = $own_doc:tt])* $own:ident: $own_type:ident $(<$item:ident>)?, )* }
+        $(#[doc = $change_doc:tt])* change $change:ident at $path:literal;
+        $( $(#[doc = $doc:tt])* $name:ident: $type:ident = $default:expr, since $level:expr $(, checked by $check:path)?; )*
+    ) => {
+        $(#[doc = $state_doc])*
+        #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+        #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+        #[serde(default)]
+        pub struct $state {
+            $( $(#[doc = $own_doc])* pub $own: $own_type $(<$item>)?, )*
+            $( $(#[doc = $doc])* pub $name: $type, )*
+        }
+
+        impl Default for $state {
+            fn default() -> Self {
+                Self { $( $own: Default::default(), )* $( $name: $default, )* }
+            }
+        }
+
+        $(#[doc = $change_doc])*
+        #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+        #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+        #[serde(deny_unknown_fields)]
+        pub struct $change {
+            $( $(#[doc = $doc])* #[serde(skip_serializing_if = "Option::is_none")] pub $name: Option<$type>, )*
+        }
+
+        impl $change {
+            pub fn is_empty(&self) -> bool {
+                *self == Self::default()
+            }
+
+            /// The lowest level of a cluster that takes it.
+            pub fn level(&self) -> tertulia_shard_map::Level {
+                [$( self.$name.is_some().then_some($level), )*].into_iter().flatten().max().unwrap_or_default()
+            }
+
+            pub fn validate(&self) -> Result<(), $crate::client::ErrorReply> {
+                $($( if let Some(value) = &self.$name {
+                    $check(concat!($path, stringify!($name)), value)?;
+                } )?)*
+                Ok(())
+            }
+
+            /// Returns the names of the fields that had other values.
+            pub fn apply(&self, state: &mut $state) -> Vec<&'static str> {
+                let mut changed = Vec::new();
+                $( if let Some(value) = self.$name.as_ref().filter(|value| **value != state.$name) {
+                    state.$name.clone_from(value);
+                    changed.push(stringify!($name));
+                } )*
+                changed
+            }
+
+            /// One change that does what this one does after an earlier one.
+            #[must_use]
+            pub fn after(self, earlier: Self) -> Self {
+                Self { $( $name: self.$name.or(earlier.$name), )* }
+            }
+        }
+    };
+}
+pub(super) use fields;

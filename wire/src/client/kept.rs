@@ -1,0 +1,145 @@
+//! How a user keeps a conversation: the same on all of the user's devices, and unknown to other members.
+
+use serde::{Deserialize, Serialize};
+use tertulia_shard_map::{ConversationId, Seq};
+
+use super::{
+    ErrorReply,
+    fields::fields,
+    validate::{bad, check_custom, check_lines, in_range},
+};
+use crate::{
+    Custom,
+    cluster::OPEN_FIELDS,
+    limits::{DRAFT_BYTES, THREADS_MAX},
+};
+
+/// March 1973 in milliseconds; in seconds it is far from now.
+pub const MILLISECONDS_MIN: i64 = 100_000_000_000;
+
+fields! {
+    /// How a user keeps a conversation.
+    state Kept {
+        /// Counts the changes: of two copies, the one with the higher `version` counts.
+        version: u64,
+        /// The highest marks first.
+        threads_read: Vec<ThreadMark>,
+    }
+    /// What is left out stays as it is.
+    change KeptChange at "change.";
+
+    pinned: bool = false, since OPEN_FIELDS;
+    archived: bool = false, since OPEN_FIELDS;
+    /// Hidden until there is an event after this one; 0 for not hidden.
+    hidden_seq: Seq = Seq::ZERO, since OPEN_FIELDS, checked by check_seq;
+    marked_unread: bool = false, since OPEN_FIELDS;
+    /// No notifications until then, except of mentions; 0 for not muted.
+    muted_until_ms: i64 = 0, since OPEN_FIELDS, checked by check_until;
+    /// Empty for none.
+    draft: String = String::new(), since OPEN_FIELDS, checked by check_draft;
+    custom: Custom = Custom::default(), since OPEN_FIELDS, checked by check_custom;
+}
+
+fn check_seq(field: &str, seq: &Seq) -> Result<(), ErrorReply> {
+    in_range(field, *seq).map(drop)
+}
+
+fn check_until(field: &str, ms: &i64) -> Result<(), ErrorReply> {
+    if *ms == 0 || *ms >= MILLISECONDS_MIN {
+        return Ok(());
+    }
+    Err(bad(format!("`data.{field}`: want milliseconds since 1970, and {ms} are long ago")))
+}
+
+fn check_draft(field: &str, text: &str) -> Result<(), ErrorReply> {
+    check_lines(field, text, DRAFT_BYTES)
+}
+
+/// The user has read a thread up to `read_seq`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct ThreadMark {
+    /// Of its first message.
+    pub thread_seq: Seq,
+    pub read_seq: Seq,
+}
+
+impl ThreadMark {
+    /// Marks only grow. Beyond [`THREADS_MAX`] the lowest are dropped.
+    pub fn merge(marks: &mut Vec<Self>, more: &[Self]) {
+        marks.extend(more);
+        marks.sort_unstable_by_key(|mark| (mark.thread_seq, std::cmp::Reverse(mark.read_seq)));
+        marks.dedup_by_key(|mark| mark.thread_seq);
+        marks.sort_by_key(|mark| std::cmp::Reverse(mark.read_seq));
+        marks.truncate(THREADS_MAX);
+    }
+
+    /// Up to where a thread without a mark counts as read: its mark may have been dropped.
+    pub fn floor(marks: &[Self]) -> Seq {
+        marks.get(THREADS_MAX - 1).map_or(Seq::ZERO, |lowest| lowest.read_seq)
+    }
+}
+
+/// `conversation:keep`
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct KeepConversation {
+    pub conversation_id: ConversationId,
+    #[serde(default, skip_serializing_if = "KeptChange::is_empty")]
+    pub change: KeptChange,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub threads_read: Vec<ThreadMark>,
+}
+
+impl KeepConversation {
+    pub const fn new(conversation_id: ConversationId, change: KeptChange) -> Self {
+        Self { conversation_id, change, threads_read: Vec::new() }
+    }
+
+    pub fn validate(&self) -> Result<(), ErrorReply> {
+        if self.threads_read.len() > THREADS_MAX {
+            return Err(bad(format!("`data.threads_read`: at most {THREADS_MAX} are allowed")));
+        }
+        self.threads_read.iter().try_for_each(|mark| check_seq("threads_read", &mark.thread_seq.max(mark.read_seq)))?;
+        self.change.validate()
+    }
+}
+
+impl Kept {
+    /// Leaves `version` to the server.
+    pub fn apply(&mut self, change: &KeptChange, threads_read: &[ThreadMark]) {
+        change.apply(self);
+        ThreadMark::merge(&mut self.threads_read, threads_read);
+    }
+
+    pub fn is_hidden_at(&self, last_seq: Seq) -> bool {
+        self.hidden_seq > Seq::ZERO && self.hidden_seq >= last_seq
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct KeptConversation {
+    pub conversation_id: ConversationId,
+    pub kept: Kept,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn mark(thread: u64, read: u64) -> ThreadMark {
+        ThreadMark { thread_seq: Seq::new(thread), read_seq: Seq::new(read) }
+    }
+
+    #[test]
+    fn marks_only_grow_and_a_dropped_one_makes_nothing_unread() {
+        let mut marks = vec![mark(1, 7)];
+        ThreadMark::merge(&mut marks, &[mark(1, 5), mark(2, 9)]);
+        assert_eq!((&marks[..], ThreadMark::floor(&marks)), (&[mark(2, 9), mark(1, 7)][..], Seq::ZERO));
+        let later: Vec<_> = (1..THREADS_MAX as u64).map(|it| mark(100 + it, 200 + it)).collect();
+        ThreadMark::merge(&mut marks, &later);
+        assert_eq!((marks.len(), ThreadMark::floor(&marks)), (THREADS_MAX, Seq::new(9)));
+    }
+}

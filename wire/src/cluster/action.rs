@@ -1,0 +1,162 @@
+//! What an append does, and all that routers and nodes need to know of each action before it is decided.
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use tertulia_shard_map::{EventId, Level, UserId};
+
+use super::OPEN_FIELDS;
+use crate::{EventKind, Open, ReactionChange, Role, client::ConversationChange};
+
+/// What an append does. Bodies of messages are as [`crate::encode_message`] makes them.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Action {
+    Message {
+        body: Bytes,
+    },
+    Edit {
+        message: EventId,
+        body: Bytes,
+    },
+    Delete {
+        message: EventId,
+    },
+    React {
+        message: EventId,
+        emoji: String,
+        change: ReactionChange,
+    },
+    /// A group of the sender, its owner, and these.
+    Create {
+        name: String,
+        users: Vec<UserId>,
+    },
+    Rename {
+        name: String,
+    },
+    Add {
+        users: Vec<UserId>,
+    },
+    Remove {
+        users: Vec<UserId>,
+    },
+    SetRole {
+        user: UserId,
+        role: Role,
+    },
+    Leave,
+    Update(Open<ConversationChange>),
+    /// The sender becomes a member.
+    Join {
+        code: Option<String>,
+    },
+}
+
+impl Action {
+    /// The command that asks for it, the kind of the event that it makes, and the level since which there is both.
+    const fn description(&self) -> (&'static str, EventKind, Level) {
+        match self {
+            Self::Message { .. } => ("dm:send", EventKind::Message, Level::ZERO),
+            Self::Edit { .. } => ("dm:edit", EventKind::Edit, Level::ZERO),
+            Self::Delete { .. } => ("dm:delete", EventKind::Delete, Level::ZERO),
+            Self::React { .. } => ("dm:react", EventKind::Reaction, Level::ZERO),
+            Self::Create { .. } => ("conversation:create", EventKind::Created, Level::ZERO),
+            Self::Rename { .. } => ("conversation:rename", EventKind::Renamed, Level::ZERO),
+            Self::Add { .. } => ("conversation:add", EventKind::Joined, Level::ZERO),
+            Self::Remove { .. } => ("conversation:remove", EventKind::Left, Level::ZERO),
+            Self::SetRole { .. } => ("conversation:role", EventKind::RoleChanged, Level::ZERO),
+            Self::Leave => ("conversation:leave", EventKind::Left, Level::ZERO),
+            Self::Update(_) => ("conversation:update", EventKind::Updated, OPEN_FIELDS),
+            Self::Join { .. } => ("conversation:join", EventKind::Joined, OPEN_FIELDS),
+        }
+    }
+
+    pub const fn command(&self) -> &'static str {
+        self.description().0
+    }
+
+    pub const fn kind(&self) -> EventKind {
+        self.description().1
+    }
+
+    pub fn level(&self) -> Level {
+        let settings =
+            if let Self::Update(change) = self { change.get().and_then(|it| it.settings.as_ref()) } else { None };
+        settings.map_or(Level::ZERO, |it| it.level()).max(self.description().2)
+    }
+
+    /// Those whom it makes members, removes, or gives a role.
+    pub fn users(&self) -> &[UserId] {
+        match self {
+            Self::Create { users, .. } | Self::Add { users } | Self::Remove { users } => users,
+            Self::SetRole { user, .. } => std::slice::from_ref(user),
+            _ => &[],
+        }
+    }
+
+    /// The message that has to be looked up before it is decided.
+    pub fn message(&self) -> Option<EventId> {
+        match self {
+            Self::Edit { message, .. } | Self::Delete { message } | Self::React { message, .. } => Some(*message),
+            Self::Update(change) => change.get()?.pin,
+            _ => None,
+        }
+    }
+
+    /// All that it says, piece by piece. Stores have the hashes of these bytes for ever, so they never change.
+    pub fn payload(&self, mut take: impl FnMut(&[u8])) {
+        for user in self.users() {
+            take(&user.to_bytes());
+        }
+        if let Some(message) = self.message() {
+            take(&message.to_bytes());
+        }
+        match self {
+            Self::Message { body } | Self::Edit { body, .. } => take(body),
+            Self::React { emoji, change, .. } => {
+                take(match change {
+                    ReactionChange::Add => &[1],
+                    ReactionChange::Remove => &[2],
+                });
+                take(emoji.as_bytes());
+            }
+            Self::Create { name, .. } | Self::Rename { name } => take(name.as_bytes()),
+            Self::SetRole { role, .. } => take(&[u8::from(*role)]),
+            Self::Update(change) => take(change.bytes().unwrap_or_default()),
+            Self::Join { code } => take(code.as_deref().unwrap_or_default().as_bytes()),
+            Self::Delete { .. } | Self::Add { .. } | Self::Remove { .. } | Self::Leave => {}
+        }
+    }
+
+    pub fn payload_bytes(&self) -> usize {
+        let mut bytes = 0;
+        self.payload(|piece| bytes += piece.len());
+        bytes
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_is_hashed_of_an_action_never_changes() {
+        let (user, message) = (UserId::from_bytes([b'u'; 16]), EventId::from_bytes([b'm'; 16]));
+        let (u, m) = ("u".repeat(16), "m".repeat(16));
+        for (action, golden) in [
+            (Action::Message { body: "b".into() }, "b".to_owned()),
+            (Action::Edit { message, body: "b".into() }, format!("{m}b")),
+            (Action::Delete { message }, m.clone()),
+            (Action::React { message, emoji: "e".into(), change: ReactionChange::Remove }, format!("{m}\x02e")),
+            (Action::Create { name: "n".into(), users: vec![user] }, format!("{u}n")),
+            (Action::Rename { name: "n".into() }, "n".to_owned()),
+            (Action::Add { users: vec![user, user] }, format!("{u}{u}")),
+            (Action::SetRole { user, role: Role::Admin }, format!("{u}\x01")),
+            (Action::Leave, String::new()),
+            (Action::Join { code: Some("c".into()) }, "c".to_owned()),
+        ] {
+            let mut payload = Vec::new();
+            action.payload(|piece| payload.extend_from_slice(piece));
+            assert_eq!(payload, golden.as_bytes(), "{action:?}");
+        }
+    }
+}

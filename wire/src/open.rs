@@ -1,0 +1,97 @@
+//! Open fields: a struct that can grow without a new column, and without a new place in the cluster protocol.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use serde::{
+    Deserialize, Deserializer, Serialize, Serializer,
+    de::{DeserializeOwned, Error as _},
+};
+
+use crate::event::{BodyError, decode, encode};
+
+/// Stored and sent as the bytes of an event's body: a version, then a map. While all fields have their defaults it is nothing at all:
+/// `NULL` in a store, and left out at the end of a frame, which an older release can then read. Cheap to clone.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Open<T>(Option<Arc<(T, Bytes)>>);
+
+impl<T> Open<T> {
+    pub const fn is_empty(&self) -> bool {
+        self.0.is_none()
+    }
+
+    /// `None` while all fields have their defaults.
+    pub fn get(&self) -> Option<&T> {
+        self.0.as_deref().map(|(value, _)| value)
+    }
+
+    pub fn bytes(&self) -> Option<&[u8]> {
+        self.0.as_deref().map(|(_, bytes)| &bytes[..])
+    }
+
+    /// Of its [`bytes`](Self::bytes).
+    pub fn len(&self) -> usize {
+        self.bytes().map_or(0, <[u8]>::len)
+    }
+}
+
+impl<T: Clone + Default + PartialEq + Serialize> Open<T> {
+    pub fn new(value: T) -> Self {
+        Self((value != T::default()).then(|| {
+            let bytes = encode(&value, 64);
+            Arc::new((value, bytes))
+        }))
+    }
+
+    pub fn value(&self) -> T {
+        self.get().cloned().unwrap_or_default()
+    }
+
+    pub fn change<R>(&mut self, change: impl FnOnce(&mut T) -> R) -> R {
+        let mut value = self.value();
+        let result = change(&mut value);
+        *self = Self::new(value);
+        result
+    }
+}
+
+impl<T: DeserializeOwned> Open<T> {
+    pub fn from_bytes(bytes: Option<&[u8]>) -> Result<Self, BodyError> {
+        let read = |bytes| Ok(Arc::new((decode(bytes)?, Bytes::copy_from_slice(bytes))));
+        bytes.map(read).transpose().map(Self)
+    }
+}
+
+impl<T> Serialize for Open<T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.0.as_deref().map(|(_, bytes)| bytes).serialize(serializer)
+    }
+}
+
+impl<'de, T: DeserializeOwned> Deserialize<'de> for Open<T> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        Self::from_bytes(Option::<Bytes>::deserialize(deserializer)?.as_deref()).map_err(D::Error::custom)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::client::{ProfileFields, WhoAddsMe};
+
+    #[test]
+    fn open_fields_are_stored_like_this_and_defaults_not_at_all() {
+        let mut fields = Open::new(ProfileFields { who_adds_me: WhoAddsMe::Nobody, ..ProfileFields::default() });
+        assert_eq!(fields.bytes().unwrap(), b"\x01\x82\xabwho_adds_me\xa6nobody\xa6custom\xa2{}");
+        fields.change(|it| it.who_adds_me = WhoAddsMe::Everybody);
+        assert_eq!(fields.bytes(), None);
+    }
+
+    #[test]
+    fn fields_of_a_later_release_are_passed_on() {
+        let stored = &b"\x01\x82\xabwho_adds_me\xa6nobody\xa5later\x07"[..];
+        let read = Open::<ProfileFields>::from_bytes(Some(stored)).unwrap();
+        let sent: Open<ProfileFields> = rmp_serde::from_slice(&rmp_serde::to_vec(&read).unwrap()).unwrap();
+        assert_eq!((sent.value().who_adds_me, sent.bytes()), (WhoAddsMe::Nobody, Some(stored)));
+    }
+}
