@@ -7,6 +7,10 @@
 //   edit      conversation_id, seq, content        erase   conversation_id, seq
 //   react     conversation_id, seq, emoji, change?
 //   group     name, user_ids                       → conversation_id
+//   update, keep   conversation_id, change         forward   conversation_id, seq, to
+//   invite    conversation_id, expires_at_ms → code           join   conversation_id, code?
+//   thread    conversation_id, seq                 → its newest page, which is read then
+//   threads   conversation_id                      fields    conversation_id → name, settings, kept
 //   show      conversation_id?                     what is on screen, and is read from now on; none if left out
 //   retry, discard   temp_id                       of what has failed
 //   log       conversation_id                      → the events that are held
@@ -98,6 +102,20 @@ const COMMANDS = {
   react: async (command) =>
     written(await client.react(conversationOf(command), eventOf(command), command.emoji, command.change)),
   group: async ({ name, user_ids: userIds }) => ({ conversation_id: (await client.groups.create(name, userIds)).id }),
+  update: async (command) => written(await client.update(conversationOf(command), command.change)),
+  keep: (command) => client.keep(conversationOf(command), command.change),
+  forward: async ({ to, ...command }) => written(await client.forward(client.direct(to), eventOf(command))),
+  invite: (command) => client.groups.invite(conversationOf(command), command.expires_at_ms),
+  join: async (command) => void (await client.groups.join(command.conversation_id, command.code)),
+  thread: async (command) => {
+    await client.threads.markRead(conversationOf(command), eventOf(command));
+    return client.threads.page(conversationOf(command), eventOf(command).id);
+  },
+  threads: (command) => client.threads.list(conversationOf(command)),
+  fields: async (command) => {
+    const { name, settings, kept } = client.conversation(command.conversation_id) ?? {};
+    return { name, settings, kept };
+  },
   show: async (command) => client.show(command.conversation_id ? conversationOf(command) : null),
   retry: async (command) => written(await client.retry(itemOf(command))),
   discard: async (command) => client.discard(itemOf(command)),

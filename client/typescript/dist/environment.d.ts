@@ -1,6 +1,8 @@
 /** @returns {WebSocketClass | undefined} */
 export function globalWebSocket(): WebSocketClass | undefined;
 export function fillRandom(bytes: Uint8Array): unknown;
+/** 128 bits that nobody can guess, in hex. Throws where there is no source of good randomness. */
+export function newSecret(random?: FillRandom): string;
 /** Milliseconds of a clock that nobody sets, where there is one: for durations only. */
 export function monotonicMs(): number;
 /** The address of the protocol's endpoint on a router that is given as `https://host`, `wss://host` or the whole of it. */

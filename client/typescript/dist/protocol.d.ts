@@ -1,3 +1,9 @@
+/**
+ * the app's own: a JSON object of up to 4 KiB
+ */
+export type Custom = {
+    [name: string]: unknown;
+};
 export type Profile = {
     user_id: string;
     name?: string | undefined;
@@ -6,6 +12,11 @@ export type Profile = {
      * in one's own only
      */
     shares_presence?: boolean | undefined;
+    /**
+     * to groups; in one's own only
+     */
+    who_adds_me?: "everybody" | "contacts" | "nobody" | undefined;
+    custom?: Custom | undefined;
 };
 /**
  * A file that is elsewhere.
@@ -19,7 +30,7 @@ export type Attachment = {
     height?: number | undefined;
     duration_ms?: number | undefined;
     /**
-     * good for the sender alone, who says it again in an edit
+     * sent again in an edit, or to forward the file
      */
     receipt?: string | undefined;
 };
@@ -51,6 +62,16 @@ export type Content = {
      * id of an event
      */
     reply_to?: string | undefined;
+    mentions_all?: boolean | undefined;
+    /**
+     * id of the message that it belongs under
+     */
+    thread?: string | undefined;
+    forwarded_from?: {
+        sender_id: string;
+        created_at_ms: number;
+    } | undefined;
+    custom?: Custom | undefined;
 };
 /**
  * What every event has, whatever its kind, and what some kinds have.
@@ -67,9 +88,9 @@ export type EventFields = {
      */
     message_no: number;
     /**
-     *   a later server may know more
+     * a later server may know more
      */
-    kind: "message" | "edit" | "delete" | "reaction" | "created" | "renamed" | "joined" | "left" | "role_changed";
+    kind: "message" | "edit" | "delete" | "reaction" | "created" | "renamed" | "joined" | "left" | "role_changed" | "updated";
     sender_id: string;
     created_at_ms: number;
     temp_id: string;
@@ -92,6 +113,28 @@ export type EventFields = {
         role: Role;
     }[] | undefined;
     became_large?: boolean | undefined;
+    /**
+     * of a reply in a thread: that of its first message
+     */
+    thread_seq?: number | undefined;
+    /**
+     * of the first message of a thread
+     */
+    replies?: {
+        count: number;
+        last_id: string;
+        last_seq: number;
+        last_sender_id: string;
+        last_at_ms: number;
+    } | undefined;
+    /**
+     * of an update: all of them, as they are now
+     */
+    settings?: Settings | undefined;
+    /**
+     * of an update
+     */
+    changed?: string[] | undefined;
 };
 export type Event = EventFields & Content;
 /**
@@ -112,6 +155,73 @@ export type Row = {
     unread: number;
     others_delivered_seq: number;
     others_read_seq: number;
+    settings_seq?: number | undefined;
+    kept?: Kept | undefined;
+};
+/**
+ * A conversation's own fields, which all members share.
+ */
+export type Settings = {
+    /**
+     * the event that changed them last
+     */
+    seq: number;
+    pinned: {
+        message_id: string;
+        message_seq: number;
+    }[];
+    invitations: {
+        id: string;
+        created_by: string;
+        expires_at_ms: number;
+    }[];
+    description: string;
+    picture_url: string;
+    who_writes: Role;
+    who_adds: Role;
+    who_changes: Role;
+    who_mentions_all: Role;
+    open: boolean;
+    custom: Custom;
+};
+export type ConversationChange = {
+    name?: string | undefined;
+    settings?: Partial<Omit<Settings, "seq" | "pinned" | "invitations">> | undefined;
+    /**
+     * id of a message
+     */
+    pin?: string | undefined;
+    unpin?: string | undefined;
+    invite?: {
+        code: string;
+        expires_at_ms: number;
+    } | undefined;
+    /**
+     * id of an invitation
+     */
+    withdraw?: string | undefined;
+};
+/**
+ * How the user keeps a conversation: the same on all of the user's devices.
+ */
+export type Kept = {
+    version: number;
+    threads_read: ThreadMark[];
+    pinned: boolean;
+    archived: boolean;
+    /**
+     * hidden until there is an event after this one
+     */
+    hidden_seq: number;
+    marked_unread: boolean;
+    muted_until_ms: number;
+    draft: string;
+    custom: Custom;
+};
+export type KeptChange = Partial<Omit<Kept, "version" | "threads_read">>;
+export type ThreadMark = {
+    thread_seq: number;
+    read_seq: number;
 };
 export type Member = {
     user_id: string;

@@ -33,6 +33,16 @@ export function fillRandom(bytes) {
   for (let i = 0; i < bytes.length; i++) bytes[i] = Math.floor(Math.random() * 256);
 }
 
+/** 128 bits that nobody can guess, in hex. Throws where there is no source of good randomness. */
+export function newSecret(/** @type {FillRandom} */ random = fillRandom) {
+  if (random === fillRandom && !globals.crypto?.getRandomValues) {
+    throw new TypeError("there is no crypto.getRandomValues: give the option `random`");
+  }
+  const bytes = new Uint8Array(16);
+  random(bytes);
+  return [...bytes].map((byte) => byte.toString(16).padStart(2, "0")).join("");
+}
+
 /** Milliseconds of a clock that nobody sets, where there is one: for durations only. */
 export function monotonicMs() {
   return globals.performance?.now?.() ?? Date.now();

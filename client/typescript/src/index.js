@@ -19,11 +19,16 @@ export { asyncStorage, memoryStorage, webStorage } from "./storage/storage.js";
 /** @typedef {import("./model/timeline.js").TimelineItem} TimelineItem */
 /** @typedef {import("./protocol.js").Attachment} Attachment */
 /** @typedef {import("./protocol.js").Content} Content */
+/** @typedef {import("./protocol.js").ConversationChange} ConversationChange */
+/** @typedef {import("./protocol.js").Custom} Custom */
 /** @typedef {import("./protocol.js").Event} Event */
+/** @typedef {import("./protocol.js").Kept} Kept */
+/** @typedef {import("./protocol.js").KeptChange} KeptChange */
 /** @typedef {import("./protocol.js").Member} Member */
 /** @typedef {import("./protocol.js").PresenceState} PresenceState */
 /** @typedef {import("./protocol.js").Profile} Profile */
 /** @typedef {import("./protocol.js").Reaction} Reaction */
 /** @typedef {import("./protocol.js").Role} Role */
+/** @typedef {import("./protocol.js").Settings} Settings */
 /** @typedef {import("./storage/storage.js").AsyncStorageLike} AsyncStorageLike */
 /** @typedef {import("./storage/storage.js").KeyValueStorage} KeyValueStorage */

@@ -1,11 +1,15 @@
 // The shapes of the native protocol (docs/PROTOCOL.md), as types only: field names and units are those of the wire.
 
+/** @typedef {{ [name: string]: unknown }} Custom the app's own: a JSON object of up to 4 KiB */
+
 /**
  * @typedef {object} Profile
  * @property {string} user_id
  * @property {string} [name]
  * @property {string} [avatar_url]
  * @property {boolean} [shares_presence] in one's own only
+ * @property {"everybody" | "contacts" | "nobody"} [who_adds_me] to groups; in one's own only
+ * @property {Custom} [custom]
  */
 
 /**
@@ -18,7 +22,7 @@
  * @property {number} [width]
  * @property {number} [height]
  * @property {number} [duration_ms]
- * @property {string} [receipt] good for the sender alone, who says it again in an edit
+ * @property {string} [receipt] sent again in an edit, or to forward the file
  */
 
 /**
@@ -42,6 +46,10 @@
  * @property {Attachment[]} [attachments]
  * @property {string[]} [mentions] ids of users
  * @property {string} [reply_to] id of an event
+ * @property {boolean} [mentions_all]
+ * @property {string} [thread] id of the message that it belongs under
+ * @property {{ sender_id: string, created_at_ms: number }} [forwarded_from]
+ * @property {Custom} [custom]
  */
 
 /**
@@ -51,8 +59,8 @@
  * @property {string} conversation_id
  * @property {number} seq place in the conversation, contiguous from 1
  * @property {number} message_no messages so far, this one included
- * @property {"message" | "edit" | "delete" | "reaction" | "created" | "renamed" | "joined" | "left" | "role_changed"} kind
- *   a later server may know more
+ * @property {"message" | "edit" | "delete" | "reaction" | "created" | "renamed" | "joined" | "left" | "role_changed"
+ *   | "updated"} kind a later server may know more
  * @property {string} sender_id
  * @property {number} created_at_ms
  * @property {string} temp_id
@@ -66,6 +74,11 @@
  * @property {string} [name] of a group
  * @property {{ user_id: string, role: Role }[]} [members]
  * @property {boolean} [became_large]
+ * @property {number} [thread_seq] of a reply in a thread: that of its first message
+ * @property {{ count: number, last_id: string, last_seq: number, last_sender_id: string, last_at_ms: number }} [replies]
+ *   of the first message of a thread
+ * @property {Settings} [settings] of an update: all of them, as they are now
+ * @property {string[]} [changed] of an update
  */
 
 /** @typedef {EventFields & Content} Event */
@@ -87,6 +100,56 @@
  * @property {number} unread
  * @property {number} others_delivered_seq
  * @property {number} others_read_seq
+ * @property {number} [settings_seq]
+ * @property {Kept} [kept]
+ */
+
+/**
+ * A conversation's own fields, which all members share.
+ * @typedef {object} Settings
+ * @property {number} seq the event that changed them last
+ * @property {{ message_id: string, message_seq: number }[]} pinned
+ * @property {{ id: string, created_by: string, expires_at_ms: number }[]} invitations
+ * @property {string} description
+ * @property {string} picture_url
+ * @property {Role} who_writes
+ * @property {Role} who_adds
+ * @property {Role} who_changes
+ * @property {Role} who_mentions_all
+ * @property {boolean} open
+ * @property {Custom} custom
+ */
+
+/**
+ * @typedef {object} ConversationChange
+ * @property {string} [name]
+ * @property {Partial<Omit<Settings, "seq" | "pinned" | "invitations">>} [settings]
+ * @property {string} [pin] id of a message
+ * @property {string} [unpin]
+ * @property {{ code: string, expires_at_ms: number }} [invite]
+ * @property {string} [withdraw] id of an invitation
+ */
+
+/**
+ * How the user keeps a conversation: the same on all of the user's devices.
+ * @typedef {object} Kept
+ * @property {number} version
+ * @property {ThreadMark[]} threads_read
+ * @property {boolean} pinned
+ * @property {boolean} archived
+ * @property {number} hidden_seq hidden until there is an event after this one
+ * @property {boolean} marked_unread
+ * @property {number} muted_until_ms
+ * @property {string} draft
+ * @property {Custom} custom
+ */
+
+/** @typedef {Partial<Omit<Kept, "version" | "threads_read">>} KeptChange */
+
+/**
+ * @typedef {object} ThreadMark
+ * @property {number} thread_seq
+ * @property {number} read_seq
  */
 
 /**

@@ -25,6 +25,7 @@ export function groupText(event, { me, nameOf }) {
     case "renamed":
       return `${who} named the group “${isolated(event.name)}”`;
     case "joined":
+      if (members[0]?.user_id === sender) return `${who} joined`;
       return `${who} added ${names(ids(members), me, nameOf)}`;
     case "left":
       return leftText(who, sender, members, me, nameOf);

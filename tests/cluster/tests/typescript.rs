@@ -1,7 +1,7 @@
 //! The TypeScript client (`client/typescript`) on Node, on a real cluster: it talks to others, and what happens to phones
 //! happens to it.
 
-use serde_json::json;
+use serde_json::{Value, json};
 use tertulia_shard_map::{ConversationId, DirectPair};
 use tertulia_test_support::{
     Client, Cluster, Member,
@@ -9,6 +9,8 @@ use tertulia_test_support::{
     eventually,
 };
 use tertulia_wire::client::{ClientEventKind, Event, Push};
+
+use crate::written::FAR_MS;
 
 fn contents(events: &[Event]) -> Vec<&str> {
     events.iter().filter_map(|event| event.content.as_deref()).collect()
@@ -77,6 +79,59 @@ async fn an_app_on_the_typescript_client_writes_edits_reacts_and_hears_what_othe
     ana.call("send", json!({ "conversation_id": group["conversation_id"], "content": "bienvenido" })).await;
     assert_eq!(message(&mut bruno).await.content.as_deref(), Some("bienvenido"));
     ana.close().await;
+    cluster.assert_no_errors();
+}
+
+async fn comes_to(app: &mut App, conversation: ConversationId, field: &str, wanted: Value) {
+    eventually(&format!("{field} to be {wanted}"), async || {
+        let fields = app.call("fields", json!({ "conversation_id": conversation })).await;
+        (fields.pointer(field) == Some(&wanted)).then_some(())
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn apps_on_the_typescript_client_share_settings_threads_and_drafts() {
+    let cluster = Cluster::builder().nodes(1).stores(1).patient().start().await;
+    let open = async |name: &str, device: &str| {
+        let (login, folder) = (cluster.login(name).await, cluster.folder().join(device));
+        App::typescript(&cluster.router_url(1), &login, &folder, Start::Online).await
+    };
+    let (mut ana, mut bea) = (open("ana", "phone").await, open("bea", "hers").await);
+    cluster.wait_for_level().await;
+    let made = ana.call("group", json!({ "name": "Libros", "user_ids": [] })).await;
+    let group: ConversationId = serde_json::from_value(made["conversation_id"].clone()).unwrap();
+    let code = ana.call("invite", json!({ "conversation_id": group, "expires_at_ms": FAR_MS })).await;
+    ana.call("update", json!({ "conversation_id": group, "change": { "settings": { "description": "novels" } } }))
+        .await;
+    comes_to(&mut ana, group, "/settings/description", json!("novels")).await;
+    bea.call("join", json!({ "conversation_id": group, "code": code })).await;
+    comes_to(&mut bea, group, "/settings/description", json!("novels")).await;
+
+    ana.call("send", json!({ "conversation_id": group, "content": "which?", "custom": { "poll": [1, 2] } })).await;
+    let first = ana.wait_for_log("the question", group, |log| log.len() == 5).await.remove(4);
+    bea.call("send", json!({ "conversation_id": group, "content": "this", "thread": first.id })).await;
+    let log = ana.wait_for_log("the reply", group, |log| log.len() == 6).await;
+    assert_eq!(log, ana_as_the_server_has_it(&cluster, group).await);
+    let of_first = json!({ "conversation_id": group, "seq": first.seq });
+    assert_eq!(ana.call("threads", of_first.clone()).await[0]["unread"], 1);
+    assert_eq!(ana.call("thread", of_first.clone()).await["messages"], json!(log[4..]));
+    let is_read = async || (ana.call("threads", of_first.clone()).await[0]["unread"] == 0).then_some(());
+    eventually("the thread to be read", is_read).await;
+
+    let mut caro = cluster.connect(2, "caro").await;
+    ana.call("forward", json!({ "conversation_id": group, "seq": first.seq, "to": caro.user() })).await;
+    let forwarded = message(&mut caro).await;
+    assert_eq!((forwarded.custom, forwarded.forwarded_from.unwrap().sender_id), (first.custom, first.sender_id));
+
+    let mut tablet = open("ana", "tablet").await;
+    comes_to(&mut tablet, group, "/kept/version", json!(1)).await;
+    ana.call("cut", json!({})).await;
+    ana.call("keep", json!({ "conversation_id": group, "change": { "draft": "in the tunnel" } })).await;
+    ana.kill().await;
+    let ana = open("ana", "phone").await;
+    comes_to(&mut tablet, group, "/kept/draft", json!("in the tunnel")).await;
+    tokio::join!(ana.close(), bea.close(), tablet.close());
     cluster.assert_no_errors();
 }
 

@@ -18,6 +18,8 @@ export class Client {
     typing: import("./typing.js").Typing;
     /** Making and changing groups. */
     groups: import("./groups.js").Groups;
+    /** Reading threads. To reply in one, `send` with `thread`. */
+    threads: import("./threads.js").Threads;
     get user(): import("../protocol.js").Profile;
     get userId(): string;
     /** `offline`, `connecting` or `online`. */
@@ -88,13 +90,23 @@ export class Client {
         tempId?: string;
     }): Promise<import("./outbox.js").Outgoing>;
     /**
-     * New content for a message of one's own. It takes the place of all of the old, but for `reply_to` and `attachments`,
-     * which stay where they are not given.
+     * New content for a message of one's own. It takes the place of all of the old, but for `reply_to`, `attachments`,
+     * `forwarded_from` and `custom`, which stay where they are not given.
      * @param {Conversation} conversation
      * @param {Event} message
      * @param {string | Content} content
      */
     edit(conversation: Conversation, message: Event, content: string | Content): Promise<import("./outbox.js").Outgoing>;
+    /**
+     * Sends a message of another conversation here, with its files, which are not uploaded again.
+     * @param {Conversation} conversation
+     * @param {Event} message
+     * @param {string | Content} [content] in place of its text: needed where either conversation is encrypted
+     * @param {{ tempId?: string }} [options] as for `send`
+     */
+    forward(conversation: Conversation, message: Event, content?: string | Content, options?: {
+        tempId?: string;
+    }): Promise<import("./outbox.js").Outgoing>;
     /**
      * Takes a message back, for everybody and for good.
      * @param {Conversation} conversation
@@ -108,18 +120,26 @@ export class Client {
      * @param {"add" | "remove"} [change]
      */
     react(conversation: Conversation, message: Event, emoji: string, change?: "add" | "remove"): Promise<import("./outbox.js").Outgoing>;
+    /**
+     * Changes what all members share. It shows in `conversation.settings` once the server has taken it.
+     * @param {Conversation} conversation
+     * @param {import("../protocol.js").ConversationChange} change
+     */
+    update(conversation: Conversation, change: import("../protocol.js").ConversationChange): Promise<import("./outbox.js").Outgoing>;
+    /**
+     * Changes how this user keeps it. It shows in `conversation.kept` at once, and reaches the user's other devices.
+     * @param {Conversation} conversation
+     * @param {import("../protocol.js").KeptChange} change
+     */
+    keep(conversation: Conversation, change: import("../protocol.js").KeptChange): Promise<void>;
     /** What has failed is tried again, as something new. */
     retry(item: Outgoing): Promise<import("./outbox.js").Outgoing>;
-    /** What has failed is forgotten. A group that does not come into being takes with it what was to be said there. */
+    /** What has failed is forgotten. A group that was not made, or not joined, takes with it what was to be said there. */
     discard(item: Outgoing): void;
     /** A new `temp_id`: for what is encrypted with it before it is sent. */
     newTempId(): string;
-    /** @param {{ name?: string, avatar_url?: string, shares_presence?: boolean }} change */
-    setProfile(change: {
-        name?: string;
-        avatar_url?: string;
-        shares_presence?: boolean;
-    }): Promise<void>;
+    /** @param {Omit<Profile, "user_id">} change */
+    setProfile(change: Omit<Profile, "user_id">): Promise<void>;
     /**
      * @param {string} userId
      * @param {boolean} blocked

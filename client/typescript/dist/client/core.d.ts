@@ -25,6 +25,8 @@ export class Core {
     connection: Connection;
     conversations: Conversations;
     outbox: Outbox;
+    keeper: Keeper;
+    threads: Threads;
     names: Names;
     marker: Marker;
     /** Who is online: `presence.of(userId)`. */
@@ -75,6 +77,8 @@ import { Cache } from "../storage/cache.js";
 import { Connection } from "./connection.js";
 import { Conversations } from "./conversations.js";
 import { Outbox } from "./outbox.js";
+import { Keeper } from "./keeper.js";
+import { Threads } from "./threads.js";
 import { Names } from "./names.js";
 import { Marker } from "./marker.js";
 import { Presence } from "./presence.js";

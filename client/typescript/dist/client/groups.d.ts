@@ -37,6 +37,18 @@ export class Groups {
      * @param {Role} role
      */
     setRole(conversation: Conversation, userId: string, role: Role): Promise<import("./outbox.js").Outgoing>;
+    /**
+     * Resolves with a code: whoever has it and the group's id may `join` until then.
+     * @param {Conversation} conversation
+     * @param {number} expiresAtMs
+     */
+    invite(conversation: Conversation, expiresAtMs: number): Promise<string>;
+    /**
+     * An open group, or any with the code of an invitation.
+     * @param {string} id
+     * @param {string} [code]
+     */
+    join(id: string, code?: string): Promise<import("../model/conversation.js").Conversation>;
     leave(conversation: Conversation): Promise<import("./outbox.js").Outgoing>;
     #private;
 }

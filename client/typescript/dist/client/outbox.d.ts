@@ -58,8 +58,9 @@ export type OutgoingData = import("../protocol.js").Content & {
     conversation_id?: string;
     message_id?: string;
     emoji?: string;
-    change?: "add" | "remove";
+    change?: "add" | "remove" | import("../protocol.js").ConversationChange;
     name?: string;
+    code?: string;
     user_ids?: string[];
     user_id?: string;
     role?: import("../protocol.js").Role;

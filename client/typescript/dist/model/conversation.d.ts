@@ -43,6 +43,13 @@ export class Conversation {
     hasMoreMembers: boolean;
     /** @type {Role | null} one's own, of a group that was looked at */
     role: Role | null;
+    /** What all members share: pins, description, who may do what. */
+    settings: import("../protocol.js").Settings;
+    /** The latest change of the settings that a row told of: while `settings.seq` is below it, they are fetched. */
+    settingsSeq: number;
+    keptByServer: import("../protocol.js").Kept;
+    /** @type {import("./fields.js").Keeping | null} what the server does not have of `kept` yet */
+    keeping: import("./fields.js").Keeping | null;
     loadingOlder: boolean;
     repairing: boolean;
     /** @type {number | null} unread messages begin after this `message_no`; `null` where none were when it was shown */
@@ -53,6 +60,10 @@ export class Conversation {
     get isMember(): boolean;
     /** How many messages are not read. */
     get unread(): number;
+    /** How this user keeps it, with changes that are still on their way. */
+    get kept(): import("../protocol.js").Kept;
+    /** Whether the user hid it, and nothing has come since. */
+    get isHidden(): boolean;
     /** Whether there are events before the window that this user may read. */
     get hasOlder(): boolean;
     /** Whether one's role in the group is this one, or above it. */
@@ -68,6 +79,8 @@ export class Conversation {
     /** The server knows nothing of our cursor: what is held is of another life. */
     reset(): void;
     applyRow(row: import("../protocol.js").Row): void;
+    applyKept(kept: import("../protocol.js").Kept | undefined): void;
+    applySettings(settings: import("../protocol.js").Settings | undefined): void;
     /** Whether an event of one's own may follow something of others that nobody was told to be read. */
     answers({ seq }: Event): boolean;
     /** An event that became the newest of the window. */
@@ -106,5 +119,5 @@ export type ConversationSnapshot = {
     fields: Pick<Conversation, (typeof KEPT)[number]>;
 };
 import { Log } from "./log.js";
-declare const KEPT: readonly ["kind", "peerId", "name", "joinedSeq", "leftSeq", "lastAtMs", "exists", "readNo", "newestNo", "readSeq", "others", "told", "role"];
+declare const KEPT: readonly ["kind", "peerId", "name", "joinedSeq", "leftSeq", "lastAtMs", "exists", "readNo", "newestNo", "readSeq", "others", "told", "role", "settings", "settingsSeq", "keptByServer"];
 export {};

@@ -1,5 +1,8 @@
-/** The kinds of events that are about an earlier message. */
-export function isRevision(event: Event): boolean;
+/** The earlier message that an event is about; `null` for none. */
+export function targetOf(event: Event): {
+    id: string;
+    seq: number;
+} | null;
 /**
  * @param {Event} message
  * @param {Event} event

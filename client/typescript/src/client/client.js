@@ -46,6 +46,8 @@ export class Client {
     this.typing = core.typing;
     /** Making and changing groups. */
     this.groups = core.groups;
+    /** Reading threads. To reply in one, `send` with `thread`. */
+    this.threads = core.threads;
   }
 
   // --- who, and how it is connected ---
@@ -242,15 +244,32 @@ export class Client {
   }
 
   /**
-   * New content for a message of one's own. It takes the place of all of the old, but for `reply_to` and `attachments`,
-   * which stay where they are not given.
+   * New content for a message of one's own. It takes the place of all of the old, but for `reply_to`, `attachments`,
+   * `forwarded_from` and `custom`, which stay where they are not given.
    * @param {Conversation} conversation
    * @param {Event} message
    * @param {string | Content} content
    */
   edit(conversation, message, content) {
-    const { reply_to, attachments } = message;
-    return this.#core.about(conversation, message, "dm:edit", { reply_to, attachments, ...contentOf(content) });
+    const { reply_to, attachments, forwarded_from, custom } = message;
+    const staying = { reply_to, attachments, forwarded_from, custom };
+    return this.#core.about(conversation, message, "dm:edit", { ...staying, ...contentOf(content) });
+  }
+
+  /**
+   * Sends a message of another conversation here, with its files, which are not uploaded again.
+   * @param {Conversation} conversation
+   * @param {Event} message
+   * @param {string | Content} [content] in place of its text: needed where either conversation is encrypted
+   * @param {{ tempId?: string }} [options] as for `send`
+   */
+  async forward(conversation, message, content, options) {
+    if (message.ciphertext !== undefined && content === undefined) {
+      throw new TypeError("an encrypted message is forwarded with new content");
+    }
+    const { attachments, custom, sender_id, created_at_ms, forwarded_from = { sender_id, created_at_ms } } = message;
+    const text = contentOf(content ?? { content: message.content });
+    return this.send(conversation, { attachments, custom, forwarded_from, ...text }, options);
   }
 
   /**
@@ -272,6 +291,24 @@ export class Client {
     return this.#core.about(conversation, message, "dm:react", { emoji, change });
   }
 
+  /**
+   * Changes what all members share. It shows in `conversation.settings` once the server has taken it.
+   * @param {Conversation} conversation
+   * @param {import("../protocol.js").ConversationChange} change
+   */
+  update(conversation, change) {
+    return this.#core.add(conversation, "conversation:update", { conversation_id: conversation.id, change });
+  }
+
+  /**
+   * Changes how this user keeps it. It shows in `conversation.kept` at once, and reaches the user's other devices.
+   * @param {Conversation} conversation
+   * @param {import("../protocol.js").KeptChange} change
+   */
+  keep(conversation, change) {
+    return this.#core.keeper.add(conversation, { change });
+  }
+
   /** What has failed is tried again, as something new. */
   async retry(/** @type {Outgoing} */ item) {
     const again = this.#core.outbox.retry(item);
@@ -280,10 +317,12 @@ export class Client {
     return again;
   }
 
-  /** What has failed is forgotten. A group that does not come into being takes with it what was to be said there. */
+  /** What has failed is forgotten. A group that was not made, or not joined, takes with it what was to be said there. */
   discard(/** @type {Outgoing} */ item) {
     this.#core.outbox.remove(item.data.temp_id);
-    if (item.type === "conversation:create") {
+    const conversation = this.conversation(item.conversationId);
+    if (item.type === "conversation:create" || (item.type === "conversation:join" && !conversation?.exists)) {
+      if (conversation) this.#core.keeper.forget(conversation);
       for (const { data } of this.#core.outbox.of(item.conversationId)) this.#core.outbox.remove(data.temp_id);
       this.#core.conversations.forget(item.conversationId);
       if (this.#core.shown?.id === item.conversationId) this.show(null);
@@ -298,7 +337,7 @@ export class Client {
 
   // --- what needs a connection: each rejects with the command's error ---
 
-  /** @param {{ name?: string, avatar_url?: string, shares_presence?: boolean }} change */
+  /** @param {Omit<Profile, "user_id">} change */
   async setProfile(change) {
     this.#core.learnUser(await patiently(() => this.#core.connection.request("profile:set", change)));
     this.#core.changed();

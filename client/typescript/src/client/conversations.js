@@ -41,5 +41,6 @@ export class Conversations {
     const conversation = this.ensure(conversationId);
     if (data.to) conversation.setPeer(data.to);
     if (type === "conversation:create") Object.assign(conversation, { kind: "group", name: data.name });
+    if (type === "conversation:join") conversation.kind ??= "group";
   }
 }

@@ -14,6 +14,7 @@ import { Groups } from "./groups.js";
 import { History } from "./history.js";
 import { Inbox } from "./inbox.js";
 import { Intake } from "./intake.js";
+import { Keeper } from "./keeper.js";
 import { Marker } from "./marker.js";
 import { Members } from "./members.js";
 import { Names } from "./names.js";
@@ -22,6 +23,8 @@ import { Outbox } from "./outbox.js";
 import { patiently, report } from "./patience.js";
 import { Presence } from "./presence.js";
 import { Sender } from "./sender.js";
+import { SettingsLoader } from "./settings.js";
+import { Threads } from "./threads.js";
 import { Typing } from "./typing.js";
 
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
@@ -48,6 +51,7 @@ export class Core {
   stoppedBy = null;
   #members;
   #sender;
+  #settings;
   #stores;
   #changeQueued = false;
   #wasReset = false;
@@ -91,6 +95,13 @@ export class Core {
     this.outbox = outbox;
     if (options.cache !== null) this.cache = new Cache(me, { store: cacheStore, all: () => conversations.all });
     const touched = (/** @type {Conversation} */ { id }) => this.cache?.touch(id);
+    const updated = (/** @type {Conversation} */ conversation) => {
+      touched(conversation);
+      changed();
+    };
+    this.keeper = new Keeper(me, { connection, conversations, store, updated });
+    this.#settings = new SettingsLoader({ connection, conversations, updated });
+    this.threads = new Threads({ connection, keeper: this.keeper });
     this.names = new Names(me, { connection, store, changed });
     this.marker = new Marker({
       connection,
@@ -158,7 +169,6 @@ export class Core {
     });
   }
 
-
   get userId() {
     return this.user.user_id;
   }
@@ -175,6 +185,7 @@ export class Core {
     }
     this.inbox.restore(rev);
     for (const item of this.outbox.items) this.conversations.restore(item);
+    await this.keeper.load();
     const name = this.names.of(this.userId);
     if (name) this.user = { ...this.user, name };
   }
@@ -264,6 +275,8 @@ export class Core {
     this.blocks.load();
     this.marker.welcomed();
     this.names.welcomed();
+    this.keeper.flush();
+    this.#settings.load();
     this.changed();
     return null;
   }
@@ -281,6 +294,7 @@ export class Core {
     else if (type === "presence") this.presence.apply(data);
     else if (type === "profile:changed") this.learnUser(data);
     else if (type === "block:changed") this.blocks.apply(data);
+    else if (type === "conversation:kept") this.#kept(data);
     else if (type === "resync") this.#resync(data.reason);
     this.changed();
   }
@@ -306,6 +320,13 @@ export class Core {
     if (!conversation) return;
     conversation.applyReceipt(receipt);
     this.cache?.touch(conversation.id);
+  }
+
+  #kept(/** @type {{ conversation_id: string, kept: import("../protocol.js").Kept }} */ { conversation_id: id, kept }) {
+    const conversation = this.conversations.get(id);
+    if (!conversation) return void this.inbox.sync();
+    conversation.applyKept(kept);
+    this.cache?.touch(id);
   }
 
   /** Pushes were dropped, or may have been; what no row repeats is asked for too. */
@@ -336,6 +357,8 @@ export class Core {
 
   #synced() {
     if (this.#wasReset) this.#forgetGhosts();
+    this.keeper.flush();
+    this.#settings.load();
     this.history.preview(this.list());
     this.watchPresence();
     this.changed();
@@ -344,8 +367,8 @@ export class Core {
   /** Conversations that this life of the server does not know, and that nobody is about to begin. */
   #forgetGhosts() {
     this.#wasReset = false;
-    for (const { exists, id } of this.conversations.all) {
-      if (exists || id === this.shown?.id || this.outbox.of(id).length > 0) continue;
+    for (const { exists, id, keeping } of this.conversations.all) {
+      if (exists || keeping || id === this.shown?.id || this.outbox.of(id).length > 0) continue;
       this.conversations.forget(id);
       this.cache?.touch(id);
     }

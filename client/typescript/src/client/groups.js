@@ -1,5 +1,6 @@
 // Making and changing groups, by way of the outbox as everything that makes an event.
 
+import { newSecret } from "../environment.js";
 import { OutboxFull } from "../errors.js";
 import { newUlid } from "../model/ids.js";
 
@@ -68,6 +69,31 @@ export class Groups {
    */
   setRole(conversation, userId, role) {
     return this.#change(conversation, "conversation:role", { user_id: userId, role });
+  }
+
+  /**
+   * Resolves with a code: whoever has it and the group's id may `join` until then.
+   * @param {Conversation} conversation
+   * @param {number} expiresAtMs
+   */
+  async invite(conversation, expiresAtMs) {
+    const invite = { code: newSecret(this.#parts.random), expires_at_ms: expiresAtMs };
+    await this.#change(conversation, "conversation:update", { change: { invite } });
+    return invite.code;
+  }
+
+  /**
+   * An open group, or any with the code of an invitation.
+   * @param {string} id
+   * @param {string} [code]
+   */
+  async join(id, code) {
+    if (this.#parts.outbox.isFull) throw new OutboxFull();
+    // Events name it in capitals, however it was typed.
+    const conversation = this.#parts.ensure(id.trim().toUpperCase());
+    conversation.kind ??= "group";
+    await this.#change(conversation, "conversation:join", { code });
+    return conversation;
   }
 
   leave(/** @type {Conversation} */ conversation) {

@@ -53,12 +53,14 @@ export class Intake {
    * @param {Event} event
    */
   take(event) {
-    const { conversations, history, me, names, touched } = this.#parts;
+    const { conversations, history, inbox, me, names, touched } = this.#parts;
     const conversation = conversations.ensure(event.conversation_id);
     if (!conversation.exists) this.#meet(conversation, event);
     names.heardFrom(event.sender_id);
     const isBack = event.kind === "joined" && event.members?.some((member) => member.user_id === me);
     if (isBack && event.seq > conversation.log.lastSeq + 1) conversation.beginAt(event.seq);
+    // Its row tells what has changed meanwhile.
+    if (isBack && conversation.exists) inbox.sync();
     const fresh = conversation.log.add(event);
     this.absorb(conversation, fresh);
     touched(conversation);

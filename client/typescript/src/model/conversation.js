@@ -3,6 +3,7 @@
 // A row and the events come by different ways and in any order. What both tell (name, membership) is taken from
 // whichever speaks of the higher `seq`; what only grows (watermarks) is merged by the maximum.
 
+import { defaultKept, defaultSettings, keptAfter } from "./fields.js";
 import { Log } from "./log.js";
 import { progressOf } from "./progress.js";
 
@@ -23,6 +24,7 @@ const ROLES = { member: 0, admin: 1, owner: 2 };
 const KEPT = /** @type {const} */ ([
   ...["kind", "peerId", "name", "joinedSeq", "leftSeq", "lastAtMs", "exists"],
   ...["readNo", "newestNo", "readSeq", "others", "told", "role"],
+  ...["settings", "settingsSeq", "keptByServer"],
 ]);
 
 /** Whether an event is about the group itself: shown as a line, not as a message. */
@@ -74,6 +76,13 @@ export class Conversation {
     this.hasMoreMembers = false;
     /** @type {Role | null} one's own, of a group that was looked at */
     this.role = null;
+    /** What all members share: pins, description, who may do what. */
+    this.settings = defaultSettings();
+    /** The latest change of the settings that a row told of: while `settings.seq` is below it, they are fetched. */
+    this.settingsSeq = 0;
+    this.keptByServer = defaultKept();
+    /** @type {import("./fields.js").Keeping | null} what the server does not have of `kept` yet */
+    this.keeping = null;
     this.loadingOlder = false;
     this.repairing = false;
     /** @type {number | null} unread messages begin after this `message_no`; `null` where none were when it was shown */
@@ -96,6 +105,16 @@ export class Conversation {
   /** How many messages are not read. */
   get unread() {
     return this.isMember ? Math.max(0, this.newestNo - this.readNo) : 0;
+  }
+
+  /** How this user keeps it, with changes that are still on their way. */
+  get kept() {
+    return this.keeping ? keptAfter(this.keptByServer, this.keeping) : this.keptByServer;
+  }
+
+  /** Whether the user hid it, and nothing has come since. */
+  get isHidden() {
+    return this.kept.hidden_seq >= Math.max(1, this.log.knownSeq);
   }
 
   /** Whether there are events before the window that this user may read. */
@@ -140,6 +159,9 @@ export class Conversation {
     this.joinedSeq = 1;
     this.leftSeq = null;
     this.#knownAsOf = this.#membersAsOf = 0;
+    this.settings = defaultSettings();
+    this.settingsSeq = 0;
+    this.keptByServer = defaultKept();
     this.readNo = this.newestNo = this.readSeq = 0;
     this.others = { deliveredSeq: 0, readSeq: 0 };
     this.told = { deliveredSeq: 0, readSeq: 0 };
@@ -164,6 +186,16 @@ export class Conversation {
     this.readNo = Math.max(this.readNo, row.last_message_no - row.unread);
     this.readSeq = Math.max(this.readSeq, row.read_seq);
     this.#raiseOthers(row.others_delivered_seq, row.others_read_seq);
+    this.settingsSeq = Math.max(this.settingsSeq, row.settings_seq ?? 0);
+    this.applyKept(row.kept);
+  }
+
+  applyKept(/** @type {import("../protocol.js").Kept | undefined} */ kept) {
+    if (kept && kept.version > this.keptByServer.version) this.keptByServer = kept;
+  }
+
+  applySettings(/** @type {import("../protocol.js").Settings | undefined} */ settings) {
+    if (settings && settings.seq > this.settings.seq) this.settings = settings;
   }
 
   /** Whether an event of one's own may follow something of others that nobody was told to be read. */
@@ -182,7 +214,8 @@ export class Conversation {
       if (event.sender_id === this.#me) this.readUpTo(event);
       return;
     }
-    if (!isGroupEvent(event)) return;
+    this.applySettings(event.settings);
+    if (!isGroupEvent(event) && event.name === undefined) return;
     this.kind ??= "group";
     if (event.became_large) this.kind = "large_group";
     if (event.seq > this.#knownAsOf) this.#applyToGroup(event);
@@ -246,7 +279,7 @@ export class Conversation {
 
   #applyToGroup(/** @type {Event} */ event) {
     this.#knownAsOf = event.seq;
-    if (event.kind === "created" || event.kind === "renamed") this.name = event.name ?? null;
+    this.name = event.name ?? this.name;
     const mine = event.members?.find((member) => member.user_id === this.#me);
     if (!mine) return;
     if (event.kind === "created" || event.kind === "joined") this.leftSeq = null;

@@ -4,7 +4,7 @@
 // Messages in it are as all events of the window have left them. A page of history brings messages as they were at its
 // `last_seq`; so each message has an `asOf`, and only events above that are applied to it, each once and in order.
 
-import { isRevision, revise, withoutContent } from "./revise.js";
+import { revise, targetOf, withoutContent } from "./revise.js";
 
 /** @typedef {import("../protocol.js").Event} Event */
 
@@ -170,12 +170,13 @@ export class Log {
    * @param {Event} event
    */
   #apply(event) {
-    if (!isRevision(event)) return;
+    const target = targetOf(event);
+    if (!target) return;
     if (event.kind === "delete") this.#forgetEdits(event.message_id);
-    const index = (event.message_seq ?? 0) - this.firstSeq;
+    const index = target.seq - this.firstSeq;
     const message = this.#events[index];
     const asOf = this.#asOf[index];
-    if (!message || asOf === undefined || message.id !== event.message_id || event.seq <= asOf) return;
+    if (!message || asOf === undefined || message.id !== target.id || event.seq <= asOf) return;
     this.#events[index] = revise(message, event, this.#me);
     this.#asOf[index] = event.seq;
   }

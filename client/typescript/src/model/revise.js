@@ -1,17 +1,19 @@
-// What an edit, a deletion or a reaction makes of the message that it is about. Pure: a message goes in, a new one comes
-// out.
+// What an edit, a deletion, a reaction or a reply in a thread makes of the message that it is about. Pure: a message goes
+// in, a new one comes out.
 
 /** @typedef {import("../protocol.js").Event} Event */
 /** @typedef {import("../protocol.js").Reaction} Reaction */
 
 const ENVELOPE = ["id", "conversation_id", "seq", "message_no", "kind", "sender_id", "created_at_ms", "temp_id"];
+const THREAD = ["thread", "thread_seq", "replies"];
 const CIPHER = ["ciphertext", "nonce", "tag", "key_version", "algorithm"];
 /** What a message says: an edit takes the place of all of it. */
-const CONTENT = ["content", ...CIPHER, "attachments", "mentions", "reply_to"];
+const CONTENT = ["content", ...CIPHER, "attachments", "mentions", "mentions_all", "reply_to", "forwarded_from", "custom"];
 
-/** The kinds of events that are about an earlier message. */
-export function isRevision(/** @type {Event} */ event) {
-  return event.kind === "edit" || event.kind === "delete" || event.kind === "reaction";
+/** The earlier message that an event is about; `null` for none. */
+export function targetOf(/** @type {Event} */ event) {
+  if (event.kind === "message") return event.thread ? { id: event.thread, seq: event.thread_seq ?? 0 } : null;
+  return event.message_id ? { id: event.message_id, seq: event.message_seq ?? 0 } : null;
 }
 
 /**
@@ -22,8 +24,9 @@ export function isRevision(/** @type {Event} */ event) {
  */
 export function revise(message, event, me) {
   if (event.kind === "edit") return edited(message, event);
-  if (event.kind === "delete") return { ...pick(message, ENVELOPE), deleted_at_ms: event.created_at_ms };
+  if (event.kind === "delete") return { ...pick(message, [...ENVELOPE, ...THREAD]), deleted_at_ms: event.created_at_ms };
   if (event.kind === "reaction") return reacted(message, event, event.sender_id === me);
+  if (event.kind === "message") return replied(message, event);
   return message;
 }
 
@@ -58,6 +61,15 @@ function edited(message, event) {
   const content = pick(event, CONTENT);
   if (message.deleted_at_ms || Object.keys(content).length === 0) return message;
   return { ...omit(message, CONTENT), ...content, edited_at_ms: event.created_at_ms };
+}
+
+/**
+ * @param {Event} message
+ * @param {Event} reply
+ */
+function replied(message, { id, seq, sender_id, created_at_ms }) {
+  const last = { last_id: id, last_seq: seq, last_sender_id: sender_id, last_at_ms: created_at_ms };
+  return { ...message, replies: { count: (message.replies?.count ?? 0) + 1, ...last } };
 }
 
 /**

@@ -155,7 +155,7 @@ function foresee(item, change) {
   if (change.type === "dm:react") {
     const there = item.reactions.some((reaction) => reaction.emoji === data.emoji && reaction.mine);
     if (there === (data.change === "remove"))
-      item.reactions = changeReactions(item.reactions, data.emoji ?? "", data.change, true);
+      item.reactions = changeReactions(item.reactions, data.emoji ?? "", there ? "remove" : "add", true);
     return;
   }
   if (change.type === "dm:delete")

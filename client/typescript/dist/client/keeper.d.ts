@@ -1,0 +1,28 @@
+export class Keeper {
+    /**
+     * @param {string} userId
+     * @param {KeeperParts} parts
+     */
+    constructor(userId: string, parts: KeeperParts);
+    /** Reads what an earlier life left. Rejects with a `StorageError`. */
+    load(): Promise<void>;
+    /**
+     * Shown at once. Resolves once the storage has it.
+     * @param {Conversation} conversation
+     * @param {Partial<Keeping>} keeping
+     */
+    add(conversation: Conversation, keeping: Partial<Keeping>): Promise<void>;
+    /** Nothing of this conversation waits any more. */
+    forget(conversation: Conversation): void;
+    /** A change of a conversation that does not exist yet waits for it. */
+    flush(): Promise<void>;
+    #private;
+}
+export type Conversation = import("../model/conversation.js").Conversation;
+export type Keeping = import("../model/fields.js").Keeping;
+export type KeeperParts = {
+    connection: Pick<import("./connection.js").Connection, "isOnline" | "request">;
+    conversations: import("./conversations.js").Conversations;
+    store: import("../storage/store.js").Store;
+    updated: (conversation: Conversation) => void;
+};

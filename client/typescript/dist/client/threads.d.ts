@@ -1,0 +1,42 @@
+/** @typedef {import("../model/conversation.js").Conversation} Conversation */
+/** @typedef {import("../protocol.js").Event} Event */
+export class Threads {
+    /** @param {{ connection: Pick<import("./connection.js").Connection, "request">, keeper: import("./keeper.js").Keeper }} parts */
+    constructor({ connection, keeper }: {
+        connection: Pick<import("./connection.js").Connection, "request">;
+        keeper: import("./keeper.js").Keeper;
+    });
+    /**
+     * A message and its replies, the oldest first: the newest page, unless `range` says otherwise. Needs a connection.
+     * @param {Conversation} conversation
+     * @param {string} messageId
+     * @param {{ after_seq?: number, before_seq?: number, limit?: number }} [range]
+     * @returns {Promise<{ messages: Event[], has_more: boolean }>}
+     */
+    page(conversation: Conversation, messageId: string, range?: {
+        after_seq?: number;
+        before_seq?: number;
+        limit?: number;
+    }): Promise<{
+        messages: Event[];
+        has_more: boolean;
+    }>;
+    /**
+     * Those in which this user has written, the one with the newest reply first. Needs a connection.
+     * @param {Conversation} conversation
+     * @returns {Promise<{ message: Event, unread: number }[]>}
+     */
+    list(conversation: Conversation): Promise<{
+        message: Event;
+        unread: number;
+    }[]>;
+    /**
+     * The replies that a thread's first message tells of were seen.
+     * @param {Conversation} conversation
+     * @param {Event} message
+     */
+    markRead(conversation: Conversation, { seq, replies }: Event): Promise<void>;
+    #private;
+}
+export type Conversation = import("../model/conversation.js").Conversation;
+export type Event = import("../protocol.js").Event;

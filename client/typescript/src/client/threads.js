@@ -1,0 +1,48 @@
+// Threads. Replies are in the conversation's log like other messages; what lies before its window is read from here.
+
+import { patiently } from "./patience.js";
+
+/** @typedef {import("../model/conversation.js").Conversation} Conversation */
+/** @typedef {import("../protocol.js").Event} Event */
+
+export class Threads {
+  #connection;
+  #keeper;
+
+  /** @param {{ connection: Pick<import("./connection.js").Connection, "request">, keeper: import("./keeper.js").Keeper }} parts */
+  constructor({ connection, keeper }) {
+    this.#connection = connection;
+    this.#keeper = keeper;
+  }
+
+  /**
+   * A message and its replies, the oldest first: the newest page, unless `range` says otherwise. Needs a connection.
+   * @param {Conversation} conversation
+   * @param {string} messageId
+   * @param {{ after_seq?: number, before_seq?: number, limit?: number }} [range]
+   * @returns {Promise<{ messages: Event[], has_more: boolean }>}
+   */
+  page(conversation, messageId, range) {
+    const query = { conversation_id: conversation.id, message_id: messageId, ...range };
+    return patiently(() => this.#connection.request("thread:get", query));
+  }
+
+  /**
+   * Those in which this user has written, the one with the newest reply first. Needs a connection.
+   * @param {Conversation} conversation
+   * @returns {Promise<{ message: Event, unread: number }[]>}
+   */
+  async list(conversation) {
+    const query = { conversation_id: conversation.id };
+    return (await patiently(() => this.#connection.request("thread:list", query))).threads;
+  }
+
+  /**
+   * The replies that a thread's first message tells of were seen.
+   * @param {Conversation} conversation
+   * @param {Event} message
+   */
+  async markRead(conversation, { seq, replies }) {
+    if (replies) await this.#keeper.add(conversation, { threads_read: [{ thread_seq: seq, read_seq: replies.last_seq }] });
+  }
+}

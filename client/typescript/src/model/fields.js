@@ -1,0 +1,66 @@
+// The open fields of a conversation: what they are until somebody sets them, and how changes add up. Pure.
+
+/** @typedef {import("../protocol.js").Kept} Kept */
+/** @typedef {import("../protocol.js").ThreadMark} ThreadMark */
+/** @typedef {{ change: import("../protocol.js").KeptChange, threads_read: ThreadMark[] }} Keeping */
+
+const THREADS_MAX = 50;
+
+/** @returns {import("../protocol.js").Settings} */
+export const defaultSettings = () => ({
+  seq: 0,
+  pinned: [],
+  invitations: [],
+  description: "",
+  picture_url: "",
+  who_writes: "member",
+  who_adds: "admin",
+  who_changes: "admin",
+  who_mentions_all: "admin",
+  open: false,
+  custom: {},
+});
+
+/** @returns {Kept} */
+export const defaultKept = () => ({
+  version: 0,
+  threads_read: [],
+  pinned: false,
+  archived: false,
+  hidden_seq: 0,
+  marked_unread: false,
+  muted_until_ms: 0,
+  draft: "",
+  custom: {},
+});
+
+/**
+ * @param {Kept} kept
+ * @param {Keeping} keeping
+ * @returns {Kept}
+ */
+export function keptAfter(kept, { change, threads_read }) {
+  return { ...kept, ...change, threads_read: highest([...kept.threads_read, ...threads_read]) };
+}
+
+/**
+ * One change that does what both do.
+ * @param {Keeping | null} earlier
+ * @param {Partial<Keeping>} later
+ * @returns {Keeping}
+ */
+export function combined(earlier, { change = {}, threads_read = [] }) {
+  const given = Object.entries(change).filter(([, value]) => value !== undefined && value !== null);
+  return {
+    change: { ...earlier?.change, ...Object.fromEntries(given) },
+    threads_read: highest([...(earlier?.threads_read ?? []), ...threads_read]),
+  };
+}
+
+/** Of each thread the highest mark, and of those the highest. */
+function highest(/** @type {ThreadMark[]} */ marks) {
+  return marks
+    .sort((a, b) => b.read_seq - a.read_seq)
+    .filter((mark) => mark === marks.find((it) => it.thread_seq === mark.thread_seq))
+    .slice(0, THREADS_MAX);
+}
