@@ -17,6 +17,7 @@ pub const POOL_CONNECTIONS: &str = "tertulia_node_pool_connections";
 pub const FOLD_SECONDS: &str = "tertulia_node_fold_seconds";
 pub const FOLD_ROWS: &str = "tertulia_node_fold_rows";
 pub const INBOX_GAPS_TOTAL: &str = "tertulia_node_inbox_gaps_total";
+pub const SCHEDULED_TOTAL: &str = "tertulia_node_scheduled_total";
 pub const PUSHES_TOTAL: &str = "tertulia_node_pushes_total";
 pub const EPHEMERAL_DROPPED_TOTAL: &str = "tertulia_node_ephemeral_dropped_total";
 pub const ATTACHED_SESSIONS: &str = "tertulia_node_attached_sessions";
@@ -155,6 +156,11 @@ fn describe_stores() {
 }
 
 fn describe_mailboxes() {
+    describe_counter!(
+        SCHEDULED_TOTAL,
+        Unit::Count,
+        "Attempts to send a scheduled message, by {outcome}: sent, refused, delayed"
+    );
     describe_counter!(
         INBOX_GAPS_TOTAL,
         Unit::Count,

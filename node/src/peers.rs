@@ -15,12 +15,13 @@ use tertulia_runtime::{
 use tertulia_shard_map::{ConversationId, NodeId, Seq, ShardMap, UserId};
 use tertulia_wire::{
     EventRecord,
-    cluster::{Answer, Call, Head, HistoryRange, HistoryRead, MemberRecord, MembersRead, Reader, Refusal},
+    cluster::{Answer, Append, Call, Head, HistoryRange, HistoryRead, MemberRecord, MembersRead, Reader, Refusal},
     limits::HISTORY_PAGE_MAX,
 };
 use tokio::sync::watch;
 
 const HISTORY_DEADLINE: Duration = Duration::from_secs(5);
+const APPEND_DEADLINE: Duration = Duration::from_secs(2);
 const HEADS_DEADLINE: Duration = Duration::from_secs(2);
 
 /// Clients for the nodes of the map. Cheap to clone.
@@ -103,6 +104,12 @@ impl Peers {
             Err(CallError::Refused(Refusal::NotFound)) => Ok(None),
             Err(error) => Err(error.into()),
         }
+    }
+
+    /// One attempt, at the owner of the conversation.
+    pub async fn append(&self, append: Append) -> Result<(), CallError> {
+        let owner = self.owner(append.conversation).and_then(|owner| self.data(owner)).ok_or(CallError::Unreachable)?;
+        owner.call(Call::Append(Box::new(append)), CallOptions::within(APPEND_DEADLINE)).await.map(drop)
     }
 
     async fn history(&self, read: HistoryRead) -> Option<Vec<EventRecord>> {

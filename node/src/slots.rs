@@ -68,6 +68,10 @@ impl SlotTable {
         self.serving.load().keys().copied().collect()
     }
 
+    pub fn of_store(&self, store: StoreId) -> HashSet<(Slot, Epoch)> {
+        self.serving.load().iter().filter(|(_, it)| it.store == store).map(|(slot, it)| (*slot, it.epoch)).collect()
+    }
+
     fn set(&self, held: &HashMap<Slot, Serving>) {
         self.serving.store(Arc::new(held.clone()));
     }

@@ -7,4 +7,5 @@ mod store_cache;
 mod store_keys;
 mod store_mailboxes;
 mod store_plans;
+mod store_schedule;
 mod store_standby;

@@ -50,7 +50,7 @@ pub struct Owner {
 }
 
 impl Owner {
-    async fn take(cluster: &Cluster, writer: Writer, epoch: u64) -> Self {
+    pub async fn take(cluster: &Cluster, writer: Writer, epoch: u64) -> Self {
         Self::of(Store::new(StoreId::new(1), &cluster.dsn(1), writer, 2).expect("a sound DSN"), epoch).await
     }
 

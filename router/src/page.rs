@@ -78,6 +78,7 @@ pub static ASSETS: LazyLock<Vec<Asset>> = LazyLock::new(|| {
         "client/outbox.js",
         "client/patience.js",
         "client/presence.js",
+        "client/schedule.js",
         "client/sender.js",
         "client/settings.js",
         "client/threads.js",

@@ -1,18 +1,19 @@
 //! Files beside messages: a real router, a real S3 server, and nodes that do what the test says.
 
 mod broken_store;
+mod forwarding;
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use reqwest::{Client, StatusCode};
 use rusty_s3::{Credentials, S3Action, UrlStyle};
 use serde_json::{Value, json};
-use tertulia_shard_map::{AttachmentId, Change, apply};
+use tertulia_shard_map::AttachmentId;
 use tertulia_test_support::eventually;
 use tertulia_wire::{
     EventKind, EventRecord, Since,
     client::{Command, ErrorCode, FileAttachment, Format, Reply, SendMessage},
-    cluster::{Action, Append, Authority, LEVEL},
+    cluster::{Action, Append, Authority},
 };
 
 use crate::bucket::{self, Bucket};
@@ -234,29 +235,6 @@ async fn what_was_completed_does_not_change_any_more() {
     let link = ana.link(1, 0).await.success();
     assert_eq!(read(&link).await, (StatusCode::OK, b"first".to_vec()));
     assert!(put(link["url"].as_str().unwrap(), &announced, b"later", &[]).await.is_client_error());
-    cluster.stop().await;
-}
-
-#[tokio::test]
-async fn a_file_is_forwarded_by_who_has_its_receipt() {
-    let bucket = Bucket::start().await;
-    let mut cluster = cluster(&bucket.endpoint(), &[]).await;
-    cluster.map = apply(Some(&cluster.map), &Change::RaiseLevel { to: LEVEL }).unwrap();
-    let node = cluster.node(1).await;
-    let (ana, bea) = (Asker::user(&cluster, "ana").await, Asker::user(&cluster, "bea").await);
-    let file = ana.file("a.txt", "text/plain", b"bytes").await;
-    let path = format!("/v1/conversations/{GROUP}/messages");
-    let from = json!({ "sender_id": ana.user, "created_at_ms": 5 });
-    let forward = |file: &Value| json!({ "temp_id": "f", "attachments": [file], "forwarded_from": from });
-    for receipt in [Value::Null, json!("0".repeat(64))] {
-        let mut guessed = file.clone();
-        guessed["receipt"] = receipt;
-        assert_eq!(bea.post(&path, forward(&guessed)).await.problem(422), "bad_request");
-    }
-    bea.post(&path, forward(&file)).await.success();
-    remember(&node);
-    assert_eq!(read(&bea.link(1, 0).await.success()).await, (StatusCode::OK, b"bytes".to_vec()));
-    assert_eq!(bea.get(&path).await.success()["events"][0]["attachments"][0], file, "it can be forwarded again");
     cluster.stop().await;
 }
 

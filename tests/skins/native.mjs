@@ -11,6 +11,7 @@
 //   invite    conversation_id, expires_at_ms → code           join   conversation_id, code?
 //   thread    conversation_id, seq                 → its newest page, which is read then
 //   threads   conversation_id                      fields    conversation_id → name, settings, kept
+//   schedule  conversation_id, message, send_at_ms → temp_id  scheduled  → all      cancel   conversation_id, temp_id
 //   show      conversation_id?                     what is on screen, and is read from now on; none if left out
 //   retry, discard   temp_id                       of what has failed
 //   log       conversation_id                      → the events that are held
@@ -116,6 +117,9 @@ const COMMANDS = {
     const { name, settings, kept } = client.conversation(command.conversation_id) ?? {};
     return { name, settings, kept };
   },
+  schedule: (command) => client.schedule.set(conversationOf(command), command.message, command.send_at_ms),
+  scheduled: () => client.schedule.list(),
+  cancel: (command) => client.schedule.cancel(conversationOf(command), command.temp_id),
   show: async (command) => client.show(command.conversation_id ? conversationOf(command) : null),
   retry: async (command) => written(await client.retry(itemOf(command))),
   discard: async (command) => client.discard(itemOf(command)),

@@ -132,6 +132,12 @@ client_limits! {
     THREADS_MAX: usize = 50;
     /// A `thread:list` has threads with a reply among so many of the newest events.
     THREADS_EVENTS_MAX: u32 = 10_000;
+    /// Scheduled messages of one user that wait or have failed.
+    SCHEDULED_MAX: u32 = 100;
+    /// Their contents together.
+    SCHEDULED_BYTES: u32 = 524_288;
+    /// How far ahead a message may be scheduled.
+    SCHEDULED_DAYS_MAX: u32 = 366;
 }
 
 /// Longest text of an error reply, in bytes, without the `…` that marks a cut.

@@ -5,12 +5,14 @@
 
 mod client;
 mod keys;
+mod schedule;
 #[cfg(test)]
 mod tests;
 mod types;
 
 pub use client::{Changes, TertuliaClient, TokenProvider};
 pub use keys::{KeyDevice, KeyDeviceState, Verification, forget_keys};
+pub use schedule::ScheduledMessage;
 pub use types::{
     Attachment, ChangeEvent, ClientOptions, ConnectionState, Conversation, ConversationChange, ConversationSettings,
     FailedCommand, Invitation, Kept, KeptChange, Member, MemberRole, Message, MessageDraft, MessageKind, MessageStatus,

@@ -1,6 +1,7 @@
-"""Settings, threads and kept state, against a real cluster."""
+"""Settings, threads, kept state and scheduled messages, against a real cluster."""
 
 import json
+import time
 
 import pytest
 
@@ -61,3 +62,17 @@ def test_a_draft_survives_a_restart_and_reaches_the_other_device(phone, tmp_path
     assert again.conversation(group).kept.draft == "dear"
     again.foreground()
     assert shown(tablet, group, lambda it: it.kept.draft == "dear").kept.archived
+
+
+def test_a_scheduled_message_is_changed_or_cancelled_and_comes_back_as_one_of_ones_own(phone):
+    dora = phone("py-fields-dora")
+    dora.foreground()
+    notes = dora.direct(dora.user_id())
+    dora.send(notes, "first")
+    eventually("a connection", lambda: said(dora, notes))
+    now_ms = int(time.time() * 1000)
+    never, _ = (dora.schedule(notes, tertulia.MessageDraft(text=it), now_ms + 3_600_000) for it in ("never", "soon"))
+    dora.cancel_scheduled(notes, never)
+    [waiting] = dora.scheduled(notes)
+    dora.schedule(notes, waiting.draft, now_ms, waiting.temp_id)
+    eventually("it to be sent", lambda: [it.text for it in said(dora, notes)] == ["first", "soon"])

@@ -1,9 +1,10 @@
-//! What an app holds: a handle, cheap to clone. What it does is in its parts: [`reads`], [`says`], [`asks`], and `keys` beside it.
+//! What an app holds: a handle, cheap to clone. What it does is in its parts: [`reads`], [`says`], [`asks`], [`schedule`], and `keys` beside it.
 
 mod asks;
 mod error;
 mod reads;
 mod says;
+mod schedule;
 
 use std::{
     collections::HashMap,
@@ -101,6 +102,7 @@ struct Inner {
     thread: Mutex<Option<JoinHandle<()>>>,
     /// Users whose direct conversation was named: the first message there has to name them.
     met: Mutex<HashMap<ConversationId, UserId>>,
+    always_encrypt: bool,
 }
 
 impl Client {
@@ -129,7 +131,19 @@ impl Client {
         let (requests, thread) = driver::start(store, setup, Arc::new(tokens), encrypter, announcer.clone())?;
         let thread = Mutex::new(Some(thread));
         let (reader, searcher, met) = (Mutex::default(), Mutex::default(), Mutex::default());
-        let inner = Inner { user, device, reader, searcher, database, problem, requests, announcer, thread, met };
+        let inner = Inner {
+            user,
+            device,
+            reader,
+            searcher,
+            database,
+            problem,
+            requests,
+            announcer,
+            thread,
+            met,
+            always_encrypt,
+        };
         Ok(Self(Arc::new(inner)))
     }
 

@@ -53,7 +53,8 @@ pub use tertulia_wire::{
     client::{
         BlockChanged, ClientEventKind, ConversationChange, ConversationKind, ConversationSettings, ErrorCode,
         ErrorReply, FileAttachment, ForwardedFrom, Invitation, Kept, KeptChange, Pin, PresenceState, Profile,
-        ProfileChange, Reactions, Replies, RoleName, SendMessage, SettingsChange, ThreadMark, ThreadSummary, WhoAddsMe,
+        ProfileChange, Reactions, Replies, RoleName, ScheduledMessage, SendMessage, SettingsChange, ThreadMark,
+        ThreadSummary, WhoAddsMe,
     },
 };
 pub use tls::Trust;

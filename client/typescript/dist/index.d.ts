@@ -5,6 +5,7 @@ export type ClientEvents = import("./client/options.js").ClientEvents;
 export type ClientOptions = import("./client/options.js").ClientOptions;
 export type ConnectionState = import("./client/connection.js").ConnectionState;
 export type Outgoing = import("./client/outbox.js").Outgoing;
+export type ScheduledMessage = import("./client/schedule.js").ScheduledMessage;
 export type WebSocketClass = import("./environment.js").WebSocketClass;
 export type WebSocketLike = import("./environment.js").WebSocketLike;
 export type MessageItem = import("./model/timeline.js").MessageItem;

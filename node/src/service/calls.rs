@@ -11,6 +11,7 @@ pub enum Part {
     Mailboxes,
     Notifications,
     Keys,
+    Schedule,
 }
 
 /// The kinds of peers that may make a call.
@@ -52,8 +53,7 @@ pub const fn place(call: &Call) -> (Callers, Part) {
         // Nodes, for the operator who looks at the console of one.
         Call::Propose(_) | Call::Load | Call::Moves => (NODES_AND_OPERATORS, Part::Cluster),
         Call::ChangeMembership(_) | Call::Initialise | Call::Adopt => (OPERATORS, Part::Cluster),
-        Call::Append(_)
-        | Call::Mark(_)
+        Call::Mark(_)
         | Call::Block(_)
         | Call::Conversation(_)
         | Call::HistoryBatch(_)
@@ -61,7 +61,8 @@ pub const fn place(call: &Call) -> (Callers, Part) {
         | Call::Threads(_)
         | Call::HasWritten { .. }
         | Call::Typing(_) => (ROUTERS, Part::Conversations),
-        Call::Members(_) => (NODES_AND_ROUTERS, Part::Conversations),
+        // Nodes append scheduled messages.
+        Call::Append(_) | Call::Members(_) => (NODES_AND_ROUTERS, Part::Conversations),
         Call::History(_) => (ALL_BUT_OPERATORS, Part::Conversations),
         Call::Interest(_) | Call::Heads(_) => (NODES, Part::Conversations),
         Call::Attach(_)
@@ -76,6 +77,7 @@ pub const fn place(call: &Call) -> (Callers, Part) {
         | Call::UnwatchPresence(_) => (ROUTERS, Part::Mailboxes),
         Call::NotificationSettings { .. } | Call::SetNotifications(_) => (ROUTERS, Part::Notifications),
         Call::ReadKeys(_) | Call::WriteKeys(_) => (ROUTERS, Part::Keys),
+        Call::ChangeSchedule(_) | Call::Schedule { .. } => (ROUTERS, Part::Schedule),
         Call::Profiles { .. } => (ROUTERS_AND_WORKERS, Part::Mailboxes),
         Call::Devices { .. } | Call::ChangeDevice(_) => (ROUTERS_AND_WORKERS, Part::Notifications),
         Call::Notification(_) => (WORKERS, Part::Notifications),

@@ -7,6 +7,7 @@ mod keys;
 mod mailboxes;
 mod notifications;
 mod own;
+mod schedule;
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -52,6 +53,7 @@ use crate::{
     notify::NotifyHandle,
     peers::Peers,
     raft::{Leadership, Raft},
+    schedule::ScheduleHandle,
     slots::{Lanes, Serving, SlotTable},
     store::{Store, StoreError},
 };
@@ -83,6 +85,7 @@ struct Shared {
     fanout: FanoutHandle,
     notify: NotifyHandle,
     keys: KeysHandle,
+    schedule: ScheduleHandle,
     cache: Cache,
     peers: Peers,
     stores: Arc<BTreeMap<StoreId, Store>>,
@@ -121,6 +124,7 @@ pub struct Parts {
     pub fanout: FanoutHandle,
     pub notify: NotifyHandle,
     pub keys: KeysHandle,
+    pub schedule: ScheduleHandle,
     pub cache: Cache,
     pub peers: Peers,
     pub stores: Arc<BTreeMap<StoreId, Store>>,
@@ -152,6 +156,7 @@ impl NodeService {
             fanout,
             notify,
             keys,
+            schedule,
             cache,
             peers,
             stores,
@@ -174,6 +179,7 @@ impl NodeService {
             fanout,
             notify,
             keys,
+            schedule,
             cache,
             peers,
             stores,
@@ -301,6 +307,7 @@ impl Service for NodeService {
             Part::Mailboxes => self.mailbox_call(from, trace, call, reply),
             Part::Notifications => self.notification_call(from, trace, call, reply),
             Part::Keys => self.keys_call(trace, call, reply),
+            Part::Schedule => self.schedule_call(trace, call, reply),
             Part::Cluster => self.cluster_call(from, trace, call, reply),
         }
     }

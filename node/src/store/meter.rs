@@ -32,6 +32,7 @@ pub(super) enum Query {
     Notifications,
     Threads,
     Consent,
+    Schedule,
     Keys,
 }
 
@@ -53,6 +54,7 @@ impl Query {
             Self::Notifications => "notifications",
             Self::Threads => "threads",
             Self::Consent => "consent",
+            Self::Schedule => "schedule",
             Self::Keys => "keys",
         }
     }

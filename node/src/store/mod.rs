@@ -26,6 +26,7 @@ mod partitions;
 mod planned;
 mod profiles;
 mod record;
+mod schedule;
 mod schema;
 mod sign;
 mod standby;

@@ -87,8 +87,11 @@ impl Receipts {
 
     /// Events leave with receipts: their sender repeats them in an edit, and a reader to forward them.
     pub fn add_to(&self, event: &mut Event) {
-        let sender = event.sender_id;
-        for file in &mut event.attachments {
+        self.add_to_files(event.sender_id, &mut event.attachments);
+    }
+
+    fn add_to_files(&self, sender: UserId, files: &mut [FileAttachment]) {
+        for file in files {
             let Some(uploader) = proven_uploader(sender, file) else { continue };
             let stored = Stored { key: &file.key, content_type: &file.content_type, size_bytes: file.size_bytes };
             file.receipt = Some(self.receipt(uploader, stored));
@@ -103,6 +106,9 @@ impl Receipts {
                 pages.iter_mut().flat_map(|page| &mut page.events).for_each(|event| self.add_to(event));
             }
             Reply::ThreadPage(page) => page.messages.iter_mut().for_each(|event| self.add_to(event)),
+            Reply::Schedule(all) => {
+                all.messages.iter_mut().for_each(|it| self.add_to_files(all.sender_id, &mut it.message.attachments));
+            }
             Reply::Threads(list) => list.threads.iter_mut().for_each(|it| self.add_to(&mut it.message)),
             _ => {}
         }

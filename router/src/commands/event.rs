@@ -131,6 +131,15 @@ fn message_event(append: Append, body: MessageBody, appended: &Appended) -> Even
 }
 
 pub(super) fn send(caller: &Caller, receipts: Option<&Receipts>, command: SendMessage) -> Result<Planned, ErrorReply> {
+    let (append, body) = message(caller, receipts, command)?;
+    Ok(Planned::Ordered(Ordered::Event { append, body: Some(body) }))
+}
+
+pub(super) fn message(
+    caller: &Caller,
+    receipts: Option<&Receipts>,
+    command: SendMessage,
+) -> Result<(Append, MessageBody), ErrorReply> {
     let valid = validate(caller, receipts, command)?;
     let (conversation, direct_peer) = match valid.target {
         SendTarget::Conversation(conversation) => (conversation, None),
@@ -142,7 +151,7 @@ pub(super) fn send(caller: &Caller, receipts: Option<&Receipts>, command: SendMe
         terms: terms(&valid.body, valid.thread),
         ..append(caller, conversation, valid.temp_id, action)
     };
-    Ok(Planned::Ordered(Ordered::Event { append, body: Some(valid.body) }))
+    Ok((append, valid.body))
 }
 
 pub(super) fn edit(caller: &Caller, receipts: Option<&Receipts>, command: EditMessage) -> Result<Planned, ErrorReply> {

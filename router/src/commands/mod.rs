@@ -14,6 +14,7 @@ mod plan;
 mod query;
 mod refusal;
 mod reply;
+mod schedule;
 mod steps;
 #[cfg(test)]
 mod tests;

@@ -6,7 +6,7 @@ use tertulia_wire::{
     cluster::{Call, HistoryFrom, Mark, Reader, Typing},
 };
 
-use super::{Asked, Caller, Ordered, event, query};
+use super::{Asked, Caller, Ordered, event, query, schedule};
 use crate::{attachments::Receipts, routing::Key};
 
 /// What a command asks for, by how it may be carried out.
@@ -83,6 +83,9 @@ pub fn plan(caller: &Caller, receipts: Option<&Receipts>, command: Command) -> R
         Command::HistoryBatch(it) => query::history_batch(caller, &it),
         Command::Thread(it) => query::thread(caller, &it),
         Command::Threads(it) => Ok(query::threads(caller, &it)),
+        Command::SetSchedule(it) => schedule::set(caller, receipts, it),
+        Command::CancelSchedule(it) => schedule::cancel(caller, it),
+        Command::Schedule(it) => Ok(schedule::list(caller, &it)),
         Command::Profiles(it) => query::profiles(caller, it),
         Command::SetProfile(it) => query::set_profile(caller, it),
         Command::Blocks(it) => query::blocks(caller, &it),

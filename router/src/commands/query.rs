@@ -127,6 +127,6 @@ fn in_session(caller: &Caller) -> Result<(), ErrorReply> {
     caller.session.map(drop).ok_or_else(|| not_expected("subscriptions are a session's: connect first"))
 }
 
-fn call(key: Key, call: Call, asked: Asked) -> Planned {
+pub(super) fn call(key: Key, call: Call, asked: Asked) -> Planned {
     Planned::Query(Query { work: Work::Call(Routed { key, call }), asked })
 }

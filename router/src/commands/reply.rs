@@ -14,7 +14,7 @@ use tertulia_wire::{
     },
 };
 
-use super::{Outcome, refusal::unexpected};
+use super::{Outcome, refusal::unexpected, schedule};
 
 /// What was asked for, as the reply needs it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -27,6 +27,8 @@ pub enum Asked {
     HistoryBatch,
     Thread(ConversationId),
     Threads(ConversationId),
+    ScheduleChange,
+    Schedule(UserId),
     Profiles { reader: UserId },
     OwnProfile,
     Blocks,
@@ -64,6 +66,8 @@ impl Asked {
                     all.iter().map(|it| ThreadSummary { message: shown(&it.first), unread: it.unread }).collect();
                 Reply::Threads(ThreadList { conversation_id, threads })
             }
+            (Self::ScheduleChange, Answer::ChangeSchedule) => Reply::Ok,
+            (Self::Schedule(user), Answer::Schedule(all)) => Reply::Schedule(schedule::listed(user, all)),
             (Self::Profiles { reader }, Answer::Profiles(records)) => {
                 let users = records.into_iter().map(|record| profile(record, reader)).collect();
                 Reply::Profiles(ProfileList { users })

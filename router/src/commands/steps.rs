@@ -7,7 +7,7 @@ use tertulia_wire::{
     client::{KeptChange, WhoAddsMe},
     cluster::{
         Action, Answer, Append, Authority, Call, ConversationRead, Keep, Mute, OPEN_FIELDS, Reader, Refusal,
-        SetNotifications, ThreadsRead, WhoAdds, WhoAddsRead,
+        ScheduleChange, SetNotifications, ThreadsRead, WhoAdds, WhoAddsRead,
     },
 };
 use tokio::time::Instant;
@@ -43,6 +43,7 @@ impl Steps<'_> {
             Call::Keep(keep) => Box::pin(self.keep((**keep).clone())).await,
             Call::Threads(read) => Box::pin(self.threads(read)).await,
             Call::SetNotifications(change) => Box::pin(self.set_notifications(change)).await,
+            Call::ChangeSchedule(change) => Box::pin(self.schedule(change, call)).await,
             _ => self.ask(key, call).await,
         };
         answer.map_or_else(Outcome::Failed, Outcome::Answered)
@@ -120,6 +121,15 @@ impl Steps<'_> {
         };
         let read = ThreadsRead { conversation, user, marks: kept.value().threads_read };
         self.ask(Key::Conversation(conversation), &Call::Threads(read)).await
+    }
+
+    /// Who is no member learns that now. All other rights count when the message is sent.
+    async fn schedule(&self, change: &ScheduleChange, call: &Call) -> Result<Answer, Failure> {
+        if let ScheduleChange::Set { append: Append { conversation, sender, direct_peer: None, .. }, .. } = *change {
+            let membership = Call::Conversation(ConversationRead { conversation, reader: Reader::Member(sender) });
+            self.ask(Key::Conversation(conversation), &membership).await?;
+        }
+        self.ask(Key::User(change.user()), call).await
     }
 
     /// A mute is part of the kept state too. It holds without, for a conversation that the user does not have yet.

@@ -5,7 +5,7 @@ use std::fmt;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     EventKind,
-    cluster::{Append, Authority, Call, Reader},
+    cluster::{Append, Authority, Call, Reader, ScheduleChange},
 };
 
 use crate::origin::Origin;
@@ -113,6 +113,11 @@ impl Deed {
             Call::History(read) => return Self::read(read.reader),
             Call::Thread(read) => return Self::read(read.history.reader),
             Call::Threads(read) => (read.user, Action::Read),
+            Call::Schedule { user, .. } => (*user, Action::Read),
+            Call::ChangeSchedule(change) => match **change {
+                ScheduleChange::Set { .. } => (change.user(), Action::Send),
+                ScheduleChange::Cancel { user, .. } => (user, Action::Change),
+            },
             // Drafts change as often as pages are read, and concern nobody else.
             Call::Keep(keep) => (keep.user, Action::Read),
             _ => return None,

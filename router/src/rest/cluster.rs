@@ -8,7 +8,7 @@ use tertulia_wire::{
     Trace,
     client::{
         Ack, BlockList, Command, ConversationInfo, ErrorCode, HistoryPage, KeptConversation, Marked, MemberPage,
-        Profile, ProfileList, Reply, SyncPage, ThreadList, ThreadPage,
+        Profile, ProfileList, Reply, Schedule, SyncPage, ThreadList, ThreadPage,
     },
     cluster::{
         Answer, Attach, Call, DeviceChange, DeviceRecord, DeviceWork, InboxPosition, InboxRead, InboxRows,
@@ -75,6 +75,7 @@ replies! {
     Kept(KeptConversation),
     ThreadPage(ThreadPage),
     Threads(ThreadList),
+    Schedule(Schedule),
 }
 
 impl FromReply for Done {

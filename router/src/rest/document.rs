@@ -26,7 +26,7 @@ use super::{
     user::{
         attachments, blocks, conversations, devices,
         keys::{backup, devices as key_devices, messages as device_messages},
-        members, messages, profiles, settings, sync, threads,
+        members, messages, profiles, schedule, settings, sync, threads,
     },
 };
 
@@ -96,6 +96,8 @@ pub fn routes() -> (axum::Router<Api>, openapi::OpenApi) {
         .routes(routes!(messages::edit_message, messages::delete_message))
         .routes(routes!(messages::react))
         .routes(routes!(threads::list_threads))
+        .routes(routes!(schedule::schedule_message, schedule::list_scheduled))
+        .routes(routes!(schedule::cancel_scheduled))
         .routes(routes!(threads::get_thread))
         .routes(routes!(attachments::announce_attachment))
         .routes(routes!(attachments::complete_attachment))

@@ -85,6 +85,8 @@ call_kinds! {
     HasWritten: Call::HasWritten { .. } => "has_written",
     Keep: Call::Keep(_) => "keep",
     WhoAdds: Call::WhoAdds(_) => "who_adds",
+    ChangeSchedule: Call::ChangeSchedule(_) => "change_schedule",
+    Schedule: Call::Schedule { .. } => "schedule",
 }
 
 /// How a call ended.

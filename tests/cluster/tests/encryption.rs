@@ -2,11 +2,13 @@
 
 use std::{fs, path::Path};
 
-use crate::encrypting::recorder::Recorder;
 use crate::encrypting::tables::tables_with;
+use crate::{encrypting::recorder::Recorder, written::now_ms};
 use memchr::memmem;
 use tertulia_client::{Client, ClientEventKind, ConversationId, DecryptState, KeptChange, Options, Stage, UserId};
-use tertulia_test_support::{Cluster, FakeFcm, Login, Member, Receiver, eventually, fcm::Behaviour, receiver::Answer};
+use tertulia_test_support::{
+    Cluster, FakeFcm, Login, Member, Receiver, actor::message_in, eventually, fcm::Behaviour, receiver::Answer,
+};
 use tertulia_wire::client::{Command, HistoryQuery, Reply};
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
@@ -96,6 +98,9 @@ async fn a_forward_is_encrypted_for_where_it_goes_and_a_draft_stays_on_its_devic
     ana.client.forward(said, with_caro).unwrap();
     caro.shows(with_caro, &["a secret"]).await;
     assert!(caro.client.messages(with_caro, None, 1).unwrap()[0].content.forwarded_from.is_some());
+
+    let in_the_open = ana.client.schedule(with_bea, message_in(with_bea, "t", "a secret"), now_ms());
+    assert!(in_the_open.unwrap_err().to_string().contains("encrypted"));
 
     let change = KeptChange { draft: Some("a secret draft".into()), pinned: Some(true), ..KeptChange::default() };
     ana.client.keep(with_bea, change).unwrap();

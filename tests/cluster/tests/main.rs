@@ -51,6 +51,7 @@ mod readme;
 mod restart;
 mod resume;
 mod scenarios;
+mod schedule;
 mod secured;
 mod soak;
 mod stores;

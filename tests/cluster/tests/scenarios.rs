@@ -6,6 +6,7 @@ mod fields;
 mod mailboxes;
 mod messages;
 mod people;
+mod schedule;
 mod settings;
 mod stage;
 
@@ -42,6 +43,7 @@ const SCENARIOS: &[Scenario] = scenarios![
     Anything fields::a_thread_has_pages_a_count_and_unread_replies,
     Anything fields::custom_fields_and_the_origin_of_a_forward_pass_through,
     Anything fields::kept_state_reaches_the_users_devices_and_nobody_else,
+    Anything schedule::scheduled_messages_are_listed_changed_cancelled_and_sent,
     Anything mailboxes::unread_is_what_the_log_says,
     Live mailboxes::receipts_reach_the_sender_and_the_readers_other_devices,
     Live mailboxes::the_senders_other_devices_see_what_it_sent,

@@ -5,11 +5,14 @@ use std::{
     process::{Child, Command, Stdio},
 };
 
-use crate::{secured::Secured, written::keep};
+use crate::{
+    secured::Secured,
+    written::{HOUR_MS, keep, now_ms, schedule},
+};
 use serde_json::Value;
 use tertulia_test_support::{
     Cluster, Member,
-    actor::{Actor, Skin},
+    actor::{Actor, Skin, message_in},
     binary, eventually,
     terminal::{Terminal, data, json, run, script},
 };
@@ -121,13 +124,23 @@ async fn a_group_in_the_terminal_has_invitations_threads_pins_and_drafts() {
     bruno.shows("to all · pinned").await;
     bruno.says("/thread this one");
     ana.shows("to all · 1 reply · pinned").await;
+    for name in ["aaaa", "bbbb"] {
+        tablet.call(schedule(message_in(group, name, "some day"), now_ms() + HOUR_MS)).await;
+    }
+    ana.says("/later");
+    ana.shows("#bbbb · ").await;
+    ana.key("Escape");
+    ana.shows_no("#bbbb").await;
+    ana.says("/cancel AAAA");
+    ana.shows("cancelled").await;
+    ana.says("/later #bbbb 1s good night");
+    bruno.shows("good night").await;
     ana.says("/keep muted");
     ana.shows("⊘").await;
     tablet.call(keep(group, serde_json::json!({ "draft": "from the tablet" }))).await;
     ana.shows("draft: from the").await;
     bruno.says("/info");
     bruno.shows("who_writes: member").await;
-    println!("{}\n{}", ana.screen(), bruno.screen());
     cluster.assert_no_errors();
 }
 

@@ -10,7 +10,7 @@ use tertulia_test_support::{
 };
 use tertulia_wire::client::{ClientEventKind, Event, Push};
 
-use crate::written::FAR_MS;
+use crate::written::{FAR_MS, HOUR_MS, now_ms};
 
 fn contents(events: &[Event]) -> Vec<&str> {
     events.iter().filter_map(|event| event.content.as_deref()).collect()
@@ -123,6 +123,14 @@ async fn apps_on_the_typescript_client_share_settings_threads_and_drafts() {
     ana.call("forward", json!({ "conversation_id": group, "seq": first.seq, "to": caro.user() })).await;
     let forwarded = message(&mut caro).await;
     assert_eq!((forwarded.custom, forwarded.forwarded_from.unwrap().sender_id), (first.custom, first.sender_id));
+
+    let later = |message, ms| json!({ "conversation_id": group, "message": message, "send_at_ms": now_ms() + ms });
+    let temp_id = ana.call("schedule", later(json!("never"), HOUR_MS)).await;
+    ana.call("schedule", later(json!("sooner"), 2 * HOUR_MS)).await;
+    ana.call("cancel", json!({ "conversation_id": group, "temp_id": temp_id })).await;
+    let waiting = ana.call("scheduled", json!({})).await[0]["message"].take();
+    ana.call("schedule", later(waiting, 0)).await;
+    bea.wait_for_log("what was scheduled", group, |log| contents(log).ends_with(&["sooner"])).await;
 
     let mut tablet = open("ana", "tablet").await;
     comes_to(&mut tablet, group, "/kept/version", json!(1)).await;

@@ -1,13 +1,22 @@
 //! Commands as docs/PROTOCOL.md writes them.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::{
+    sync::atomic::{AtomicU64, Ordering},
+    time::{SystemTime, UNIX_EPOCH},
+};
 
 use serde_json::{Value, json};
 use tertulia_shard_map::ConversationId;
-use tertulia_wire::client::{Command, Format, decode_commands};
+use tertulia_wire::client::{Command, Format, SendMessage, SetSchedule, decode_commands};
 
 /// 1 January 2100.
 pub const FAR_MS: i64 = 4_102_444_800_000;
+
+pub const HOUR_MS: i64 = 3_600_000;
+
+pub fn now_ms() -> i64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).expect("it is after 1970").as_millis() as i64
+}
 
 pub fn command(kind: &str, data: &Value) -> Command {
     let frame = json!({ "id": 1, "type": kind, "data": data }).to_string();
@@ -40,4 +49,8 @@ pub fn set(conversation: ConversationId, settings: Value) -> Command {
 
 pub fn keep(conversation: ConversationId, change: Value) -> Command {
     about("conversation:keep", conversation, Value::from_iter([("change", change)]))
+}
+
+pub fn schedule(message: SendMessage, send_at_ms: i64) -> Command {
+    Command::SetSchedule(SetSchedule { send_at_ms, message })
 }

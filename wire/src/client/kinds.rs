@@ -173,6 +173,12 @@ commands! {
         Thread(ThreadQuery) = "thread:get",
         /// → `threads`
         Threads(ConversationQuery) = "thread:list",
+        /// → `ok`
+        SetSchedule(SetSchedule) = "schedule:set",
+        /// → `ok`
+        CancelSchedule(CancelSchedule) = "schedule:cancel",
+        /// → `schedule`
+        Schedule(ListSchedule) = "schedule:list",
     }
 }
 
@@ -204,6 +210,7 @@ kinds! {
         Kept(KeptConversation) = "kept",
         ThreadPage(ThreadPage) = "thread:page",
         Threads(ThreadList) = "threads",
+        Schedule(Schedule) = "schedule",
         /// To any command.
         Error(ErrorReply) = "error",
     }

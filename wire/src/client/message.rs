@@ -4,11 +4,12 @@ use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, EventId, UserId};
 
 use super::Event;
-use crate::{Attachment, Custom, ReactionChange};
+use crate::{Attachment, Custom, MessageBody, ReactionChange};
 
 /// `dm:send`. Exactly one of `conversation_id` and `to`; exactly one of `content` and the five encryption fields, or
 /// neither where there are attachments.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct SendMessage {
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -47,6 +48,21 @@ pub struct SendMessage {
     /// The message under which this one belongs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub thread: Option<EventId>,
+}
+
+/// The content alone.
+impl From<MessageBody> for SendMessage {
+    fn from(body: MessageBody) -> Self {
+        let MessageBody { content, encrypted, reply_to, attachments, mentions, mentions_all, forwarded_from, custom } =
+            body;
+        let attachments = attachments.into_iter().map(FileAttachment::from).collect();
+        let open =
+            Self { content, reply_to, attachments, mentions, mentions_all, forwarded_from, custom, ..Self::default() };
+        let Some(it) = encrypted else { return open };
+        let [ciphertext, nonce, tag, key_version, algorithm] =
+            [it.ciphertext, it.nonce, it.tag, it.key_version, it.algorithm].map(Some);
+        Self { ciphertext, nonce, tag, key_version, algorithm, ..open }
+    }
 }
 
 /// `dm:edit`: new content for an own message, in place of all of the old. Fields as in `dm:send`.

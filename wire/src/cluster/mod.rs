@@ -13,6 +13,7 @@ mod mailbox;
 mod moves;
 mod notifications;
 mod rpc;
+mod schedule;
 mod version;
 
 pub use action::Action;
@@ -24,4 +25,5 @@ pub use mailbox::*;
 pub use moves::*;
 pub use notifications::*;
 pub use rpc::*;
+pub use schedule::*;
 pub use version::{ALPN, Introduction, LEVEL, OPEN_FIELDS, Outdated, Version};

@@ -122,9 +122,14 @@ pub enum Call {
         conversation: ConversationId,
         user: UserId,
     },
-    /// To the owner of the user's slot, as the next.
+    /// To the owner of the user's slot, as all that follow.
     Keep(Box<Keep>),
     WhoAdds(WhoAddsRead),
+    ChangeSchedule(Box<ScheduleChange>),
+    Schedule {
+        user: UserId,
+        conversation: Option<ConversationId>,
+    },
 }
 
 /// How long an interest in a large conversation holds, in milliseconds.
@@ -184,6 +189,8 @@ pub enum Answer {
     HasWritten(bool),
     Keep(Open<Kept>),
     WhoAdds(Vec<WhoAdds>),
+    ChangeSchedule,
+    Schedule(Vec<ScheduledAppend>),
 }
 
 /// A node that takes part in Raft.

@@ -15,7 +15,7 @@ use super::{Announcement, Answer, Call, Deliver, DeliverEntry, DeliverEvent, Fra
 /// 2: [`OPEN_FIELDS`].
 pub const LEVEL: Level = OPEN_FIELDS;
 
-/// The level of settings, kept state, threads, forwarding, mentions of all, and `custom`.
+/// The level of settings, kept state, threads, forwarding, mentions of all, scheduled messages, and `custom`.
 pub const OPEN_FIELDS: Level = Level::new(2);
 
 impl Call {
@@ -25,7 +25,12 @@ impl Call {
             Self::Append(append) => append.action.level().max(append.terms.get().map_or(Level::ZERO, |it| it.level)),
             Self::SetProfile(change) => change.fields.get().map_or(Level::ZERO, |it| it.level()),
             Self::Keep(keep) => keep.change.get().map_or(OPEN_FIELDS, |it| it.level()),
-            Self::Thread(_) | Self::Threads(_) | Self::WhoAdds(_) | Self::HasWritten { .. } => OPEN_FIELDS,
+            Self::Thread(_)
+            | Self::Threads(_)
+            | Self::WhoAdds(_)
+            | Self::HasWritten { .. }
+            | Self::ChangeSchedule(_)
+            | Self::Schedule { .. } => OPEN_FIELDS,
             _ => Level::ZERO,
         }
     }

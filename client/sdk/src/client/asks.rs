@@ -25,7 +25,7 @@ pub struct GroupMember {
 }
 
 impl Client {
-    fn ask(&self, command: Command) -> Result<Reply, ClientError> {
+    pub(super) fn ask(&self, command: Command) -> Result<Reply, ClientError> {
         let (answer, answered) = mpsc::sync_channel(1);
         self.0.requests.send(Request::Ask { command: Box::new(command), answer })?;
         match answered.recv_timeout(ASK_LIMIT) {

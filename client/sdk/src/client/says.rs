@@ -43,12 +43,18 @@ impl Client {
     /// # Errors
     /// Where the server would refuse it, too much waits already, or it cannot be kept.
     pub fn send_message(&self, conversation: ConversationId, message: SendMessage) -> Result<MessageId, ClientError> {
-        // The first message to a user makes the conversation: only with the user named.
-        let peer = if conversation.is_direct() { self.peer(conversation)? } else { None };
-        let conversation_id = if peer.is_none() { Some(conversation) } else { None };
-        let message = SendMessage { conversation_id, to: peer, ..message };
-        let (_, message) = self.say(conversation, Command::Send(message))?;
+        let (_, message) = self.say(conversation, Command::Send(self.addressed(conversation, message)?))?;
         message.ok_or(ClientError::NotHere("a message has an id"))
+    }
+
+    /// The first message to a user makes the conversation: only with the user named.
+    pub(super) fn addressed(
+        &self,
+        conversation: ConversationId,
+        message: SendMessage,
+    ) -> Result<SendMessage, ClientError> {
+        let to = if conversation.is_direct() { self.peer(conversation)? } else { None };
+        Ok(SendMessage { conversation_id: to.is_none().then_some(conversation), to, ..message })
     }
 
     /// The other user of a direct conversation, as far as that is known here.

@@ -93,7 +93,7 @@ const fn asks_the_server(effect: &Effect) -> bool {
             | Effect::BlockNamed { .. }
             | Effect::Blocked
             | Effect::Privacy(_)
-            | Effect::Errand { errand: Errand::Threads, .. }
+            | Effect::Errand { errand: Errand::Threads | Errand::Later(_) | Errand::Cancel(_), .. }
             | Effect::Identify(_)
             | Effect::IdentifyNamed(_)
             | Effect::LookForBackup

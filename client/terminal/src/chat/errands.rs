@@ -41,6 +41,9 @@ impl Clerk {
                 client.update_conversation(id, ConversationChange { pin, unpin, ..no_change })?;
             }
             Errand::All(words) => drop(client.send_message(id, SendMessage { mentions_all: true, ..text(words) })?),
+            Errand::Later(None) => return self.scheduled(id),
+            Errand::Later(Some(words)) => return self.schedule(id, &words),
+            Errand::Cancel(name) => return self.cancel(id, &name),
             Errand::Info => return self.info(&summary),
             Errand::Option(words) => client.update_conversation(id, option(&words)?.into())?,
             Errand::Invite(hours) => return self.invite(id, hours),

@@ -3,6 +3,7 @@
 mod desk;
 mod encryption;
 mod errands;
+mod later;
 mod screen;
 mod sources;
 

@@ -20,6 +20,8 @@ export class Client {
     groups: import("./groups.js").Groups;
     /** Reading threads. To reply in one, `send` with `thread`. */
     threads: import("./threads.js").Threads;
+    /** Messages that the server sends later. */
+    schedule: Schedule;
     get user(): import("../protocol.js").Profile;
     get userId(): string;
     /** `offline`, `connecting` or `online`. */
@@ -160,3 +162,4 @@ export type Profile = import("../protocol.js").Profile;
 export type ClientEvents = import("./options.js").ClientEvents;
 export type ClientOptions = import("./options.js").ClientOptions;
 export type Outgoing = import("./outbox.js").Outgoing;
+import { Schedule } from "./schedule.js";

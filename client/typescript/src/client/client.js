@@ -4,6 +4,7 @@ import { directConversationId, newUlid } from "../model/ids.js";
 import { newestItem, timeline } from "../model/timeline.js";
 import { Core } from "./core.js";
 import { patiently } from "./patience.js";
+import { Schedule } from "./schedule.js";
 
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
 /** @typedef {import("../protocol.js").Content} Content */
@@ -48,6 +49,8 @@ export class Client {
     this.groups = core.groups;
     /** Reading threads. To reply in one, `send` with `thread`. */
     this.threads = core.threads;
+    /** Messages that the server sends later. */
+    this.schedule = new Schedule(core);
   }
 
   // --- who, and how it is connected ---

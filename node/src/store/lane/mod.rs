@@ -6,6 +6,7 @@ mod fold;
 mod keys;
 mod notices;
 mod recovery;
+mod schedule;
 
 use std::{
     collections::HashMap,
@@ -58,6 +59,9 @@ impl LaneId {
 
     /// The lane that keeps devices' keys, their queues, and backups.
     pub const KEYS: Self = Self(1002);
+
+    /// The lane that keeps scheduled messages.
+    pub const SCHEDULE: Self = Self(1003);
 }
 
 /// A lane of this process, opened and re-opened under a growing token.
@@ -77,8 +81,8 @@ struct Open {
     messages: Statement,
     fold: Statement,
     notices: Statement,
-    /// Of the lane of keys: made when first needed, for no other lane ever has them.
-    keys: HashMap<&'static str, Statement>,
+    /// Made when first needed, for most lanes never have them.
+    others: HashMap<&'static str, Statement>,
 }
 
 impl Lane {
@@ -151,7 +155,7 @@ impl Lane {
         };
         let (append, messages, fold, notices) =
             tokio::time::timeout(REPLY_TIMEOUT, opening).await.map_err(|_| StoreError::Unavailable(None))??;
-        self.open = Some(Open { client, append, messages, fold, notices, keys: HashMap::new() });
+        self.open = Some(Open { client, append, messages, fold, notices, others: HashMap::new() });
         Ok(())
     }
 
@@ -162,15 +166,15 @@ impl Lane {
         Ok(())
     }
 
-    /// One of the statements of keys, each of which answers rows.
+    /// A statement that answers rows.
     async fn ask(&mut self, sql: &'static str, params: &[&(dyn ToSql + Sync)]) -> Result<Vec<Row>, StoreError> {
         let open = self.open.as_mut().ok_or(StoreError::Unavailable(None))?;
         let asking = async {
-            let statement = match open.keys.get(sql) {
+            let statement = match open.others.get(sql) {
                 Some(known) => known.clone(),
                 None => {
                     let statement = open.client.prepare(sql).await?;
-                    open.keys.insert(sql, statement.clone());
+                    open.others.insert(sql, statement.clone());
                     statement
                 }
             };

@@ -8,6 +8,7 @@ pub mod keys;
 pub mod members;
 pub mod messages;
 pub mod profiles;
+pub mod schedule;
 pub mod settings;
 pub mod sync;
 pub mod threads;

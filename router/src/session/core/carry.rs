@@ -285,7 +285,7 @@ enum Weight {
     /// The answer may be a page of megabytes.
     Large,
     /// One after another: a late end must not undo a new beginning.
-    Subscription,
+    InTurn,
 }
 
 impl Weight {
@@ -296,8 +296,9 @@ impl Weight {
             | Asked::HistoryBatch
             | Asked::Members(_)
             | Asked::Thread(_)
-            | Asked::Threads(_) => Self::Large,
-            Asked::Presence(_) | Asked::NoPresence => Self::Subscription,
+            | Asked::Threads(_)
+            | Asked::Schedule(_) => Self::Large,
+            Asked::Presence(_) | Asked::NoPresence | Asked::ScheduleChange => Self::InTurn,
             Asked::Mark(_)
             | Asked::Conversation { .. }
             | Asked::Profiles { .. }
@@ -310,7 +311,7 @@ impl Weight {
         match self {
             Self::Small => QUERIES_AT_ONCE,
             Self::Large => LARGE_QUERIES_AT_ONCE,
-            Self::Subscription => 1,
+            Self::InTurn => 1,
         }
     }
 }

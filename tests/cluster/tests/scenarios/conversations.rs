@@ -13,7 +13,7 @@ use super::{
     messages::{delete, edit},
     stage::Stage,
 };
-use crate::written::{about, once, set};
+use crate::written::{about, now_ms, once, schedule, set};
 
 pub fn add(conversation_id: ConversationId, temp_id: &str, users: &[UserId]) -> Command {
     Command::AddMembers(MembersChange { conversation_id, temp_id: temp_id.into(), user_ids: users.to_vec() })
@@ -66,6 +66,7 @@ async fn is_nothing(actor: &mut Actor, conversation_id: ConversationId) {
         leave(conversation_id, "intrusion"),
         set(conversation_id, json!({ "custom": { "mine": true } })),
         once("conversation:join", conversation_id, json!({})),
+        schedule(message_in(conversation_id, "intrusion", "later, then"), now_ms()),
         about("thread:list", conversation_id, json!({})),
         about("thread:get", conversation_id, json!({ "message_id": conversation_id })),
     ];

@@ -195,6 +195,12 @@ fn request(command: Command) -> Request {
             let path = format!("/v1/conversations/{}/kept", it.conversation_id);
             with_body("PATCH", path, body(&it), |it| Reply::Kept(read(it)))
         }
+        Command::SetSchedule(it) => with_body("POST", "/v1/schedule".into(), body(&it), empty),
+        Command::CancelSchedule(it) => with_body("POST", "/v1/schedule/cancel".into(), serde_json::json!(it), empty),
+        Command::Schedule(it) => {
+            let query = [("conversation_id", it.conversation_id.map(|id| id.to_string()))];
+            bare("GET", with_query("/v1/schedule".into(), &query), |it| Reply::Schedule(read(it)))
+        }
         Command::Threads(it) => {
             bare("GET", format!("/v1/conversations/{}/threads", it.conversation_id), |it| Reply::Threads(read(it)))
         }

@@ -36,6 +36,9 @@ const COMMANDS: &[&str] = &[
     r#"{"id":7,"type":"conversation:keep","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","change":{"pinned":true,"archived":true,"hidden_seq":3,"marked_unread":true,"muted_until_ms":0,"draft":"d","custom":{}},"threads_read":[{"thread_seq":3,"read_seq":4}]}}"#,
     r#"{"id":7,"type":"thread:get","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","message_id":"01JCCCCCCCCCCCCCCCCCCCCCCC","before_seq":3,"limit":9}}"#,
     r#"{"id":7,"type":"thread:list","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD"}}"#,
+    r#"{"id":7,"type":"schedule:set","data":{"send_at_ms":1800000000000,"message":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","temp_id":"t","content":"hi"}}}"#,
+    r#"{"id":7,"type":"schedule:cancel","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","temp_id":"t"}}"#,
+    r#"{"id":7,"type":"schedule:list","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD"}}"#,
 ];
 
 const REPLIES: &[&str] = &[
@@ -56,6 +59,7 @@ const REPLIES: &[&str] = &[
     r#"{"id":7,"type":"kept","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","kept":{"version":2,"threads_read":[{"thread_seq":3,"read_seq":4}],"pinned":true,"archived":true,"hidden_seq":3,"marked_unread":true,"muted_until_ms":0,"draft":"d","custom":{}}}}"#,
     r#"{"id":7,"type":"thread:page","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","messages":[{"id":"01JCCCCCCCCCCCCCCCCCCCCCCC","conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","seq":12,"message_no":11,"kind":"message","sender_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","created_at_ms":5,"temp_id":"t","content":"hi","mentions_all":true,"forwarded_from":{"sender_id":"01JBBBBBBBBBBBBBBBBBBBBBBB","created_at_ms":4},"custom":{"name":[1.5,null]},"thread":"01JCCCCCCCCCCCCCCCCCCCCCCC","thread_seq":3}],"has_more":true}}"#,
     r#"{"id":7,"type":"threads","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","threads":[{"message":{"id":"01JCCCCCCCCCCCCCCCCCCCCCCC","conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","seq":12,"message_no":11,"kind":"message","sender_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","created_at_ms":5,"temp_id":"t","content":"hi","replies":{"count":2,"last_id":"01JCCCCCCCCCCCCCCCCCCCCCCC","last_seq":14,"last_sender_id":"01JBBBBBBBBBBBBBBBBBBBBBBB","last_at_ms":6}},"unread":1}]}}"#,
+    r#"{"id":7,"type":"schedule","data":{"sender_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","messages":[{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","send_at_ms":5,"failed":"blocked","message":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","temp_id":"t","content":"hi"}}]}}"#,
     r#"{"id":7,"type":"error","error":{"code":"limit_reached","message":"no","retryable":false}}"#,
 ];
 

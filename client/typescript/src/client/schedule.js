@@ -1,0 +1,58 @@
+// Scheduled messages. The server keeps and sends them, so each call needs a connection, and rejects with its error.
+
+import { newUlid } from "../model/ids.js";
+import { patiently } from "./patience.js";
+
+/** @typedef {import("../model/conversation.js").Conversation} Conversation */
+/** @typedef {import("../protocol.js").Content} Content */
+
+/**
+ * @typedef {object} ScheduledMessage
+ * @property {string} conversation_id
+ * @property {number} send_at_ms
+ * @property {string} [failed] the code with which it was refused at its time
+ * @property {Content & { temp_id: string }} message
+ */
+
+export class Schedule {
+  #connection;
+  #random;
+
+  /** @param {{ connection: Pick<import("./connection.js").Connection, "request">, random: import("../environment.js").FillRandom }} parts */
+  constructor({ connection, random }) {
+    this.#connection = connection;
+    this.#random = random;
+  }
+
+  /**
+   * Resolves with its `temp_id`. With that of a scheduled message, it changes that one.
+   * @param {Conversation} conversation
+   * @param {string | (Content & { temp_id?: string })} content
+   * @param {number} sendAtMs
+   */
+  async set({ id, peerId }, content, sendAtMs) {
+    const fields = typeof content === "string" ? { content } : content;
+    const temp_id = fields.temp_id ?? newUlid(Date.now(), this.#random);
+    const message = { ...fields, temp_id, to: peerId, conversation_id: peerId ? null : id };
+    await patiently(() => this.#connection.request("schedule:set", { send_at_ms: sendAtMs, message }));
+    return temp_id;
+  }
+
+  /**
+   * Those that wait or have failed, the earliest first.
+   * @param {Conversation} [conversation] all if left out
+   * @returns {Promise<ScheduledMessage[]>}
+   */
+  async list(conversation) {
+    const query = { conversation_id: conversation?.id };
+    return (await patiently(() => this.#connection.request("schedule:list", query))).messages;
+  }
+
+  /**
+   * @param {Conversation} conversation
+   * @param {string} tempId
+   */
+  async cancel({ id }, tempId) {
+    await patiently(() => this.#connection.request("schedule:cancel", { conversation_id: id, temp_id: tempId }));
+  }
+}

@@ -1,0 +1,73 @@
+//! Scheduled messages: kept in the slot of their sender, and sent by its owner as a client would send them.
+//!
+//! A [`keeper`] per store *claims* what is due, after which it cannot be changed; the [`courier`] appends it under its `temp_id`; then it is
+//! *settled*. What is claimed and not settled becomes due again, for whoever owns the slot then. The log takes a `temp_id` once, so a message is
+//! sent once, whatever dies in between.
+//!
+//! Deliberately absent: anything in memory that the store does not have.
+
+mod courier;
+mod keeper;
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use tertulia_runtime::{
+    rpc::Responder,
+    tasks::{Supervisor, TaskSpec},
+};
+use tertulia_shard_map::{Slot, StoreId};
+use tertulia_wire::{
+    cluster::{Refusal, ScheduleChange},
+    limits::SCHEDULED_DAYS_MAX,
+};
+use tokio::sync::mpsc;
+
+use self::keeper::{Keeper, Work};
+use crate::{
+    clock,
+    peers::Peers,
+    slots::{Serving, SlotTable},
+    store::{Lane, LaneId, Store},
+};
+
+/// Changes that wait for the commit of one store; beyond, clients are told `Overloaded`. Each has 64 KiB at most.
+const CHANNEL: usize = 256;
+const RETRY_AFTER_MS: u64 = 250;
+const DAY_MS: i64 = 86_400_000;
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub struct ScheduleHandle {
+    keepers: Arc<BTreeMap<StoreId, mpsc::Sender<Work>>>,
+}
+
+/// Starts the tasks.
+pub fn start(
+    stores: &BTreeMap<StoreId, Store>,
+    table: &SlotTable,
+    peers: &Peers,
+    supervisor: &Supervisor,
+) -> ScheduleHandle {
+    let start = |(&id, store): (&StoreId, &Store)| {
+        let (sender, inputs) = mpsc::channel(CHANNEL);
+        let keeper = Keeper::new(Lane::new(store.clone(), LaneId::SCHEDULE), table.clone(), peers.clone(), inputs);
+        supervisor.spawn(TaskSpec::fatal(format!("schedule of store {id}")).abort_last(), keeper.run());
+        (id, sender)
+    };
+    ScheduleHandle { keepers: Arc::new(stores.iter().map(start).collect()) }
+}
+
+impl ScheduleHandle {
+    /// Answered once committed.
+    pub fn change(&self, slot: Slot, serving: Serving, change: ScheduleChange, reply: Responder) {
+        let latest_ms = clock::unix_ms() + i64::from(SCHEDULED_DAYS_MAX) * DAY_MS;
+        if matches!(change, ScheduleChange::Set { send_at_ms, .. } if send_at_ms > latest_ms) {
+            return reply
+                .refuse(Refusal::Invalid(format!("`send_at_ms` is more than {SCHEDULED_DAYS_MAX} days ahead")));
+        }
+        let Some(keeper) = self.keepers.get(&serving.store) else { return reply.refuse(Refusal::Internal) };
+        if let Err(error) = keeper.try_send(Work { owned: (slot, serving.epoch), change, reply }) {
+            error.into_inner().reply.refuse(Refusal::Overloaded { retry_after_ms: RETRY_AFTER_MS });
+        }
+    }
+}

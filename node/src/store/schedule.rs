@@ -1,0 +1,71 @@
+//! What is read of scheduled messages. Written by `lane::schedule`.
+
+use tertulia_shard_map::{ConversationId, Epoch, Slot, UserId};
+use tertulia_wire::{
+    Open,
+    client::ErrorCode,
+    cluster::{Action, Append, Authority, ScheduledAppend, Terms},
+};
+use tokio::time::timeout;
+use tokio_postgres::Row;
+use uuid::Uuid;
+
+use super::{
+    REPLY_TIMEOUT, Store, StoreError, conversation_column, conversation_from, event_from,
+    history::{owned, owner},
+    meter::Query,
+    slot_column, user_column, user_from,
+};
+
+/// By the primary key's (slot, user_id).
+const OF_USER: &str = concat!(
+    "SELECT ",
+    owner!(),
+    ", s.user_id, s.conversation_id, s.temp_id, s.peer_id, s.thread_id, s.mentions_all, s.body, s.send_at_ms, s.failure \
+     FROM (VALUES (1)) one LEFT JOIN schedule s ON s.slot = $1 AND s.user_id = $5 AND s.body IS NOT NULL \
+         AND s.conversation_id = coalesce($6, s.conversation_id) ORDER BY s.send_at_ms, s.changed_at_ms, s.place"
+);
+
+impl Store {
+    /// What is neither sent nor cancelled, the earliest first.
+    pub async fn schedule(
+        &self,
+        slot: Slot,
+        epoch: Epoch,
+        user: UserId,
+        conversation: Option<ConversationId>,
+    ) -> Result<Vec<ScheduledAppend>, StoreError> {
+        let (claim, user, conversation) =
+            (self.claim(slot, epoch), user_column(user), conversation.map(conversation_column));
+        let rows = self.ask(Query::Schedule, OF_USER, &claim.and(&[&user, &conversation])).await?;
+        match owned(&rows)?.try_get::<_, Option<Uuid>>("user_id")? {
+            Some(_) => rows.iter().map(scheduled).collect(),
+            None => Ok(Vec::new()),
+        }
+    }
+
+    /// When each of these slots has a message due next.
+    pub async fn next_scheduled(&self, slots: &[(Slot, Epoch)]) -> Result<Vec<Option<i64>>, StoreError> {
+        let slots: Vec<i32> = slots.iter().map(|(slot, _)| slot_column(*slot)).collect();
+        let client = self.loader().await?;
+        let rows = timeout(REPLY_TIMEOUT, client.query("SELECT next_scheduled($1)", &[&slots])).await;
+        rows.map_err(|_| StoreError::Unavailable(None))??.iter().map(|row| Ok(row.try_get(0)?)).collect()
+    }
+}
+
+pub(super) fn scheduled(row: &Row) -> Result<ScheduledAppend, StoreError> {
+    let thread = row.try_get::<_, Option<Uuid>>("thread_id")?.map(event_from);
+    let append = Append {
+        conversation: conversation_from(row.try_get("conversation_id")?),
+        direct_peer: row.try_get::<_, Option<Uuid>>("peer_id")?.map(user_from),
+        sender: user_from(row.try_get("user_id")?),
+        authority: Authority::Member,
+        origin: None,
+        temp_id: row.try_get("temp_id")?,
+        action: Action::Message { body: row.try_get::<_, Vec<u8>>("body")?.into() },
+        terms: Open::new(Terms { thread, mentions_all: row.try_get("mentions_all")?, ..Terms::default() }),
+    };
+    let code = |text: &str| ErrorCode::ALL.into_iter().find(|it| it.as_str() == text).unwrap_or(ErrorCode::Internal);
+    let failed = row.try_get::<_, Option<&str>>("failure")?.map(code);
+    Ok(ScheduledAppend { append, send_at_ms: row.try_get("send_at_ms")?, failed })
+}

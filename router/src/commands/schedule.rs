@@ -1,0 +1,52 @@
+//! Scheduled messages. One is validated now as `dm:send` is, and kept as the append that it will be.
+
+use tertulia_shard_map::UserId;
+use tertulia_wire::{
+    client::{CancelSchedule, ErrorReply, ListSchedule, Schedule, ScheduledMessage, SendMessage, SetSchedule},
+    cluster::{Action, Call, ScheduleChange, ScheduledAppend},
+    decode_message,
+};
+
+use super::{Asked, Caller, Planned, event, query::call};
+use crate::{attachments::Receipts, routing::Key};
+
+pub(super) fn set(caller: &Caller, receipts: Option<&Receipts>, command: SetSchedule) -> Result<Planned, ErrorReply> {
+    command.validate()?;
+    let (append, _) = event::message(caller, receipts, command.message)?;
+    Ok(change(ScheduleChange::Set { append, send_at_ms: command.send_at_ms }))
+}
+
+pub(super) fn cancel(caller: &Caller, command: CancelSchedule) -> Result<Planned, ErrorReply> {
+    command.validate()?;
+    Ok(change(ScheduleChange::Cancel {
+        user: caller.user,
+        conversation: command.conversation_id,
+        temp_id: command.temp_id,
+    }))
+}
+
+fn change(change: ScheduleChange) -> Planned {
+    call(Key::User(change.user()), Call::ChangeSchedule(Box::new(change)), Asked::ScheduleChange)
+}
+
+pub(super) fn list(caller: &Caller, command: &ListSchedule) -> Planned {
+    let user = caller.user;
+    call(Key::User(user), Call::Schedule { user, conversation: command.conversation_id }, Asked::Schedule(user))
+}
+
+pub(super) fn listed(sender_id: UserId, all: Vec<ScheduledAppend>) -> Schedule {
+    Schedule { sender_id, messages: all.into_iter().map(shown).collect() }
+}
+
+/// One whose content cannot be read is shown without it, so that it can be cancelled.
+fn shown(ScheduledAppend { append, send_at_ms, failed }: ScheduledAppend) -> ScheduledMessage {
+    let body = if let Action::Message { body } = &append.action { decode_message(body).ok() } else { None };
+    let message = SendMessage {
+        conversation_id: append.direct_peer.is_none().then_some(append.conversation),
+        to: append.direct_peer,
+        thread: append.thread(),
+        temp_id: append.temp_id,
+        ..body.map(SendMessage::from).unwrap_or_default()
+    };
+    ScheduledMessage { conversation_id: append.conversation, send_at_ms, failed, message }
+}

@@ -1,0 +1,36 @@
+//! Scheduled messages.
+
+use axum::{Json, http::StatusCode};
+use tertulia_wire::client::{CancelSchedule, Command, ListSchedule, Schedule, SetSchedule};
+
+use crate::rest::{
+    Problem,
+    caller::AsUser,
+    cluster::Done,
+    extract::{Body, Query},
+};
+
+/// Schedule a message
+///
+/// With the conversation and `temp_id` of one that waits or has failed, it changes that one.
+#[utoipa::path(post, path = "/v1/schedule", tag = "Messages", request_body = SetSchedule,
+    responses((status = 204, description = "It is kept")))]
+pub async fn schedule_message(user: AsUser, Body(body): Body<SetSchedule>) -> Result<StatusCode, Problem> {
+    let Done = user.command(Command::SetSchedule(body)).await?;
+    Ok(StatusCode::NO_CONTENT)
+}
+
+/// List scheduled messages
+#[utoipa::path(get, path = "/v1/schedule", tag = "Messages", params(ListSchedule),
+    responses((status = 200, description = "Those that wait or have failed", body = Schedule)))]
+pub async fn list_scheduled(user: AsUser, Query(query): Query<ListSchedule>) -> Result<Json<Schedule>, Problem> {
+    user.command(Command::Schedule(query)).await.map(Json)
+}
+
+/// Cancel a scheduled message
+#[utoipa::path(post, path = "/v1/schedule/cancel", tag = "Messages", request_body = CancelSchedule,
+    responses((status = 204, description = "It will not be sent")))]
+pub async fn cancel_scheduled(user: AsUser, Body(body): Body<CancelSchedule>) -> Result<StatusCode, Problem> {
+    let Done = user.command(Command::CancelSchedule(body)).await?;
+    Ok(StatusCode::NO_CONTENT)
+}

@@ -1,0 +1,35 @@
+//! A forwarded message names files that somebody else has uploaded.
+
+use reqwest::StatusCode;
+use serde_json::{Value, json};
+use tertulia_shard_map::{Change, apply};
+use tertulia_wire::cluster::LEVEL;
+
+use super::{cluster, read, remember};
+use crate::{
+    bucket::Bucket,
+    fake::rest::{Asker, GROUP},
+};
+
+#[tokio::test]
+async fn a_file_is_forwarded_by_who_has_its_receipt() {
+    let bucket = Bucket::start().await;
+    let mut cluster = cluster(&bucket.endpoint(), &[]).await;
+    cluster.map = apply(Some(&cluster.map), &Change::RaiseLevel { to: LEVEL }).unwrap();
+    let node = cluster.node(1).await;
+    let (ana, bea) = (Asker::user(&cluster, "ana").await, Asker::user(&cluster, "bea").await);
+    let file = ana.file("a.txt", "text/plain", b"bytes").await;
+    let path = format!("/v1/conversations/{GROUP}/messages");
+    let from = json!({ "sender_id": ana.user, "created_at_ms": 5 });
+    let forward = |file: &Value| json!({ "temp_id": "f", "attachments": [file], "forwarded_from": from });
+    for receipt in [Value::Null, json!("0".repeat(64))] {
+        let mut guessed = file.clone();
+        guessed["receipt"] = receipt;
+        assert_eq!(bea.post(&path, forward(&guessed)).await.problem(422), "bad_request");
+    }
+    bea.post(&path, forward(&file)).await.success();
+    remember(&node);
+    assert_eq!(read(&bea.link(1, 0).await.success()).await, (StatusCode::OK, b"bytes".to_vec()));
+    assert_eq!(bea.get(&path).await.success()["events"][0]["attachments"][0], file, "it can be forwarded again");
+    cluster.stop().await;
+}
