@@ -16,6 +16,10 @@ use crate::{
 
 /// A move that is aborted is cleaned up once its stores are back.
 const MOVES_PATIENCE: Duration = Duration::from_secs(60);
+/// What Postgres is doing for moves, or has been doing for long, and what that waits for.
+const ACTIVITY: &str = "SELECT coalesce(string_agg(concat_ws(' | ', pid, backend_type, application_name, state, wait_event, \
+         pg_blocking_pids(pid), now() - query_start, left(query, 200)), E'\\n'), '') FROM pg_stat_activity \
+     WHERE application_name LIKE '%move%' OR backend_type LIKE 'logical%' OR xact_start < now() - interval '5 s'";
 
 impl Run<'_> {
     /// The slots of a node begin to move to the store that has fewer.
@@ -52,7 +56,8 @@ impl Run<'_> {
             }
             if start.elapsed() > MOVES_PATIENCE {
                 let left = String::from_utf8_lossy(&told.stdout);
-                self.observed.complaints.push(format!("moves do not end: {left}"));
+                let activity: String = self.cluster.sql(1).await.query_one(ACTIVITY, &[]).await?.try_get(0)?;
+                self.observed.complaints.push(format!("moves do not end: {left}{activity}"));
                 return Ok(());
             }
             sleep(HEAL_POLL).await;
