@@ -1,6 +1,6 @@
-# A store that outlives its machine: Postgres on two machines or more, each with Patroni, and an etcd that says whose is the primary.
+# A store that survives its machine: Postgres on two or more machines, each with Patroni, and etcd to elect the primary.
 #
-# The same file for all machines. What differs is in Patroni's environment, secrets too: docs/OPERATIONS.md, "A store on several machines".
+# Use this file on all machines. Secrets and what differs go in Patroni's environment: docs/SCALING.md, "Failover with Patroni".
 scope: store-a
 
 bootstrap:

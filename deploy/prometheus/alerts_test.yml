@@ -28,7 +28,7 @@ tests:
             exp_annotations:
               summary: worker-1 does not answer
               description: Nothing was heard from w:1 for a minute. Others of its kind have its work, where there are any; start it again.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: a certificate expires in a little more than two weeks, then in less
     interval: 1m
@@ -44,7 +44,7 @@ tests:
             exp_annotations:
               summary: A certificate of node-1 expires soon
               description: In 13d 23h 55m 0s it can no longer connect to its peers, or they to it.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: a standby is away for half a minute, then for good
     interval: 15s
@@ -60,7 +60,7 @@ tests:
             exp_annotations:
               summary: Store 1 has fewer copies of messages than configured
               description: A message is on 1 machines less than it should be when it is acknowledged.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: a process is restarted twice, then once more
     interval: 1m
@@ -76,7 +76,7 @@ tests:
             exp_annotations:
               summary: node-1 restarts again and again
               description: It was started 3 times within 15 minutes. The end of its log before each start says why.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: of three nodes first one is away, then two
     interval: 15s
@@ -96,7 +96,7 @@ tests:
             exp_annotations:
               summary: "Only 1 nodes answer: no majority"
               description: Nobody takes over the slots of nodes that are away until more than half of all nodes run.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: a node restarts, and later stays away
     interval: 15s
@@ -114,7 +114,7 @@ tests:
             exp_annotations:
               summary: A node does not hear 1 of the others
               description: A node is down, stopping, or cut off from the others.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: slots change hands, and later have nobody
     interval: 15s
@@ -145,7 +145,7 @@ tests:
             exp_annotations:
               summary: 20 slots are served by nobody
               description: What is sent to their conversations is held, then answered `unavailable`.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: a node is added that nobody scrapes yet, and later another one dies
     interval: 15s
@@ -173,7 +173,7 @@ tests:
             exp_annotations:
               summary: 170 slots are served by nobody
               description: What is sent to their conversations is held, then answered `unavailable`.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: a store restarts, and later stays away
     interval: 15s
@@ -190,7 +190,7 @@ tests:
             exp_annotations:
               summary: node-1 cannot reach store 2
               description: Slots of that store take no messages. The node's log says what the error is.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: a node is deposed once, and later again and again
     interval: 15s
@@ -206,7 +206,7 @@ tests:
             exp_annotations:
               summary: node-1 is deposed again and again
               description: Its stores refused its commits 2 times within 15 minutes, because others had its slots. No message is lost.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: a node that was deposed is started again, and later deposed twice
     interval: 15s
@@ -223,7 +223,7 @@ tests:
             exp_annotations:
               summary: node-1 is deposed again and again
               description: Its stores refused its commits 2 times within 15 minutes, because others had its slots. No message is lost.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: the first gap in a mailbox counts; a node that does not answer for a moment and still has it makes no new one
     interval: 15s
@@ -239,7 +239,7 @@ tests:
             exp_annotations:
               summary: Mailboxes miss events that were committed
               description: A store has lost something, as after a failover to a standby that was behind.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
       - {alertname: TertuliaInboxGaps, eval_time: 20m}
       - {alertname: TertuliaInboxGaps, eval_time: 27m}
 
@@ -260,7 +260,7 @@ tests:
             exp_annotations:
               summary: node-1 runs out of connections to store 1
               description: 100% of its pool `reads` are busy; 80 % are the target.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: a move is aborted and made again, and later only aborted
     interval: 15s
@@ -278,7 +278,7 @@ tests:
             exp_annotations:
               summary: Slots do not get to their new store
               description: Moves were aborted within the last 10 minutes, and none came to its end.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: sends fail at times, and later 2 % of them all the time; what users may not do is no failure
     interval: 15s
@@ -298,7 +298,7 @@ tests:
             exp_annotations:
               summary: 1.993% of all sends fail
               description: Clients are answered `unavailable`, `overloaded` or `internal`, and try again.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: reads fail at times, and later 10 % of them all the time, where nobody sends; requests that are refused have not failed
     interval: 15s
@@ -322,7 +322,7 @@ tests:
             exp_annotations:
               summary: 10% of what clients ask fails (commands)
               description: Reads, sign-ins and changes count alike. Clients are answered `unavailable`, `overloaded` or `internal`.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: requests about files fail, which are no commands
     interval: 15s
@@ -342,7 +342,7 @@ tests:
             exp_annotations:
               summary: 25% of what clients ask fails (REST)
               description: Reads, sign-ins and changes count alike. Clients are answered `unavailable`, `overloaded` or `internal`.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: many tokens are too old at first, and later no router takes any; nobody who is inside notices
     interval: 15s
@@ -365,7 +365,7 @@ tests:
             exp_annotations:
               summary: Clients cannot sign in
               description: More than half of all `hello` are refused, 6 a second, and not because a token or an app is too old.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: nobody signs in but a client whose token is refused, and disabled users
     interval: 15s
@@ -396,7 +396,7 @@ tests:
             exp_annotations:
               summary: router-1 refuses clients
               description: It is full, or too many come at once or from one address, or it has no more files to open.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: one client in a thousand is slow, and later one in twenty
     interval: 15s
@@ -414,7 +414,7 @@ tests:
             exp_annotations:
               summary: Clients do not keep up with their messages
               description: More than 1 % of all pushes are dropped, 10 a second; those clients have to sync again.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: Redis restarts, and later stays away
     interval: 15s
@@ -431,7 +431,7 @@ tests:
             exp_annotations:
               summary: Redis is away, or full
               description: Notifications and webhooks wait until it is back. Messages go on.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: one worker is cut off from Redis, and later both
     interval: 15s
@@ -449,7 +449,7 @@ tests:
             exp_annotations:
               summary: Redis is away, or full
               description: Notifications and webhooks wait until it is back. Messages go on.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: of two workers one is away, and later both
     interval: 15s
@@ -467,7 +467,7 @@ tests:
             exp_annotations:
               summary: No worker answers
               description: Notifications and webhooks wait until one does.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: a cluster without workers misses none
     interval: 15s
@@ -493,7 +493,7 @@ tests:
             exp_annotations:
               summary: Jobs of the queue push are late
               description: The oldest has been to be done for 5m 0s.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: jobs are tried again, and later two are dead letters
     interval: 15s
@@ -511,7 +511,7 @@ tests:
             exp_annotations:
               summary: The queue webhook has 2 dead letters
               description: Workers have given these jobs up. Have them tried again, or drop them.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   # In the cases below 4 % are slow at first, then 10 %.
   - name: deliveries
@@ -532,7 +532,7 @@ tests:
             exp_annotations:
               summary: Messages arrive late
               description: One in 20 needs more than 350ms from its commit to the recipient's session; 200 ms are the target.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: mailboxes change hands, and later one takes nothing; nothing is delivered, so nothing is slow
     interval: 15s
@@ -554,7 +554,7 @@ tests:
             exp_annotations:
               summary: Messages do not arrive
               description: node-1 has one that a mailbox does not take, for 5m 15s now.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: answers
     interval: 15s
@@ -578,7 +578,7 @@ tests:
             exp_annotations:
               summary: Clients wait for answers (REST)
               description: One in 20 is answered after more than 750ms; 500 ms are the target.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: commits
     interval: 15s
@@ -598,7 +598,7 @@ tests:
             exp_annotations:
               summary: The stores are slow (commit)
               description: One query in 20 takes more than 75ms; 50 ms are the target.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts
 
   - name: notifications; webhooks are not meant
     interval: 15s
@@ -622,4 +622,4 @@ tests:
             exp_annotations:
               summary: Devices are notified late
               description: One notification in 20 takes more than 7.5s after it was decided on; 5 s are the target.
-              runbook: docs/OPERATIONS.md#alerts
+              runbook: docs/RECOVERY.md#alerts

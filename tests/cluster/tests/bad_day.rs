@@ -1,4 +1,4 @@
-//! What an operator does on a bad day, by the scripts: whatever is destroyed, people chat on from what was kept.
+//! Runs the recovery steps of `docs/RECOVERY.md`: after each loss, users keep chatting from the data that survived.
 
 use std::{
     os::unix::process::CommandExt,
@@ -13,7 +13,7 @@ use tertulia_test_support::{Cluster, Member, binary, postgres_account, within};
 
 use crate::{chatting::Chatting, phone::Phone};
 
-const MANUAL: &str = include_str!("../../../docs/OPERATIONS.md");
+const MANUAL: &str = include_str!("../../../docs/RECOVERY.md");
 /// For Postgres to be stopped, restored and started, and all else with it.
 const SCRIPT_LIMIT: Duration = Duration::from_secs(180);
 
@@ -47,10 +47,9 @@ impl Operator<'_> {
     }
 }
 
-/// Puts the stores back to a moment, by what the manual has for each of them on a machine of its own.
+/// Restores to a restore point, with the command that the manual gives for a store on its own machine.
 fn restore_as_documented(data: &Path, moment: &str) {
-    let line = MANUAL.lines().find(|line| line.starts_with("pgbackrest ")).expect("the manual says how");
-    let command = line.split(" #").next().expect("a command before its comment");
+    let command = MANUAL.lines().map(str::trim).find(|line| line.starts_with("pgbackrest ")).expect("it is documented");
     let command = command.replace("tertulia-1797865118", moment).replace("=store-a ", "=tertulia ");
     // The scripts have it beside the database, where such a machine has /etc/pgbackrest.conf.
     let config = data.join("postgres/pgbackrest.conf");
