@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# Backups of this machine's Postgres, by pgBackRest. Sourced by lib.sh, never run.
+# Backups of this machine's Postgres with pgBackRest. Sourced by lib.sh, never run.
 #
-# Their configuration lies beside the database. From the moment it is there, Postgres hands over what it has written, each minute at least.
+# The pgBackRest configuration is beside the database. Once it exists, Postgres archives its WAL at least every minute.
 
 STANZA=tertulia
 
