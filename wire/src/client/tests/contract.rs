@@ -32,6 +32,19 @@ fn sorted<'a>(names: impl IntoIterator<Item = &'a str>) -> Vec<&'a str> {
     names
 }
 
+/// The frames in the first code block of a text, each on one line and with its arrow.
+fn example(text: &str) -> Vec<String> {
+    let block = text.split("```").nth(1).unwrap_or_else(|| panic!("no example in {text}"));
+    let mut frames = Vec::<String>::new();
+    for line in block.lines().skip(1) {
+        match line.strip_prefix(['→', '←']) {
+            Some(_) => frames.push(line.to_owned()),
+            None => frames.last_mut().unwrap().push_str(line.trim_start()),
+        }
+    }
+    frames
+}
+
 #[test]
 fn the_contract_has_a_section_for_every_command_and_for_no_other() {
     let headings: Vec<&str> = section("## Commands").lines().filter(|line| line.starts_with("### ")).collect();
@@ -41,6 +54,24 @@ fn the_contract_has_a_section_for_every_command_and_for_no_other() {
     assert_eq!(sorted(replies), sorted(Reply::TYPES.iter().copied()));
     let overview = rows(section("## Commands").split("### ").next().unwrap());
     assert!(overview.is_empty(), "the overview's rows begin with what one wants to do");
+}
+
+#[test]
+fn every_command_has_a_valid_example_and_its_reply_is_what_a_router_writes() {
+    let value = |bytes: &[u8]| serde_json::from_slice::<serde_json::Value>(bytes).unwrap();
+    for text in section("## Commands").split("\n### ").skip(1) {
+        let (types, frames): (Vec<&str>, _) = (names(text).take(2).collect(), example(text));
+        let sent = frames[0].strip_prefix("→ ").expect("an example begins with its command");
+        let command = json(sent).remove(0).command.unwrap_or_else(|error| panic!("{sent}: {error:?}"));
+        assert_eq!(command.type_name(), types[0]);
+        for frame in &frames[1..] {
+            let received = frame.trim_start_matches("← ").as_bytes();
+            let reply = decode_outbound(Format::Json, received).unwrap().remove(0);
+            // Decoding skips unknown fields: only encoding again shows a misspelt one.
+            assert_eq!(value(&encode(Format::Json, &reply)), value(received));
+            assert_eq!(value(received)["type"], types[1]);
+        }
+    }
 }
 
 #[test]
@@ -125,14 +156,7 @@ fn the_examples_of_the_contract_are_right() {
     let pong = Outbound::Reply { id: Some(7), reply: Reply::Pong };
     assert!(CONTRACT.contains(&hex(encode(Format::MessagePack, &pong))));
 
-    let session = CONTRACT.split("### A session, frame by frame").nth(1).unwrap().split("```").nth(1).unwrap();
-    let mut frames = Vec::<String>::new();
-    for line in session.lines().skip(1) {
-        match line.strip_prefix(['→', '←']) {
-            Some(_) => frames.push(line.to_owned()),
-            None => frames.last_mut().unwrap().push_str(line.trim_start()),
-        }
-    }
+    let frames = example(CONTRACT.split("### A session, frame by frame").nth(1).unwrap());
     assert_eq!(frames.len(), 11);
     for frame in frames.iter().filter(|frame| !frame.contains('…') && !frame.contains("nonsense")) {
         match frame.strip_prefix("→ ") {
