@@ -92,7 +92,7 @@ stop_process() {
 
 # Reads what runs where from the configuration, through the one program that knows how to.
 read_endpoints() {
-    NODES=() ROUTERS=() WORKERS=() DATABASES=()
+    NODES=() ROUTERS=() WORKERS=() DATABASES=() CONFIGURED_BUCKET=''
     declare -gA ADDRESS
     local endpoints kind id rest
     # What is wrong with the configuration, it says itself.
@@ -107,6 +107,7 @@ read_endpoints() {
                 if has_standby; then tell_of_standby "$id"; fi
                 ;;
             redis) REDIS_ADDRESS=$id ;;
+            bucket) CONFIGURED_BUCKET="$id ($rest)" ;;
         esac
     done <<<"$endpoints"
     [[ ${#NODES[@]} -gt 0 && ${#ROUTERS[@]} -gt 0 ]] || die "no nodes or no routers in $CONFIG"
@@ -142,6 +143,7 @@ own_names() {
 process_names() {
     printf 'postgres\nredis\n'
     if has_standby; then printf 'standby\n'; fi
+    if has_own_bucket; then printf 'bucket\n'; fi
     own_names
 }
 
@@ -152,6 +154,7 @@ is_ready() {
         prometheus) http_ok "$(<"$DATA/prometheus/address")" /-/ready ;;
         grafana) http_ok "$GRAFANA_ADDRESS" /api/health ;;
         redis) [[ $(redis-cli -h "${REDIS_ADDRESS%:*}" -p "${REDIS_ADDRESS##*:}" ping 2>/dev/null) == PONG ]] ;;
+        bucket) [[ -e $DATA/bucket/address ]] && pid_of bucket >/dev/null ;;
         server-*)
             local role
             for role in $(role_names); do
@@ -194,11 +197,15 @@ start() {
         postgres) start_postgres ;;
         standby) start_standby ;;
         redis) start_redis ;;
+        bucket) start_bucket ;;
         prometheus) start_prometheus ;;
         grafana) start_grafana ;;
         *)
             tune_for_this_machine
-            spawn "$1" "$BIN/tertulia-${1%-*}" --config "$CONFIG" --id "${1#*-}"
+            (
+                use_own_bucket
+                spawn "$1" "$BIN/tertulia-${1%-*}" --config "$CONFIG" --id "${1#*-}"
+            )
             ;;
     esac
     say "started $1"
@@ -364,6 +371,46 @@ appendonly yes
 appendfsync everysec
 END
     spawn redis redis-server "$DATA/redis/redis.conf"
+}
+
+# --- files -----------------------------------------------------------------------------------------------------------
+
+# The bucket takes the first free port from here on, so that several clusters can run on one machine.
+BUCKET_PORT=${TERTULIA_BUCKET_PORT:-7401}
+BUCKET_PORTS=99
+
+# Whether this cluster has an S3 server of its own. Packages do not contain the program.
+has_own_bucket() {
+    [[ -z $CONFIGURED_BUCKET && ${TERTULIA__ATTACHMENTS__ENABLED:-} != false && -x $BIN/tertulia-bucket ]]
+}
+
+any_router_runs() {
+    local id
+    for id in "${ROUTERS[@]}"; do
+        if pid_of "$(process_of "router-$id")" >/dev/null; then return; fi
+    done
+    return 1
+}
+
+start_bucket() {
+    local dir=$DATA/bucket ports=(--port "$BUCKET_PORT" --tries "$BUCKET_PORTS")
+    if any_router_runs; then
+        if [[ -e $dir/router.env ]]; then
+            # They know it by the port that it had.
+            ports=(--port "$(sed -n 's/^TERTULIA__ATTACHMENTS__ENDPOINT=.*://p' "$dir/router.env")")
+        else
+            say "the routers were started without a bucket: they accept files after scripts/rolling-restart"
+        fi
+    fi
+    rm -f "$dir/address"
+    spawn bucket "$BIN/tertulia-bucket" --dir "$dir" "${ports[@]}"
+}
+
+# Exports the bucket's settings. Call it in a subshell: read_endpoints would take them for the operator's own.
+use_own_bucket() {
+    local setting
+    if ! has_own_bucket || [[ ! -e $DATA/bucket/router.env ]]; then return; fi
+    while read -r setting; do export "${setting?}"; done <"$DATA/bucket/router.env"
 }
 
 # --- watching it -----------------------------------------------------------------------------------------------------

@@ -5,7 +5,8 @@ use std::fmt::Write as _;
 use anyhow::{Context as _, bail};
 use tertulia_runtime::config::{Config, Unusable};
 
-/// Lines of `node ID ADMIN`, `router ID CLIENT`, `worker ID ADMIN`, `store ID HOST PORT USER DATABASE` and `redis HOST:PORT`.
+/// Lines of `node ID ADMIN`, `router ID CLIENT`, `worker ID ADMIN`, `store ID HOST PORT USER DATABASE` and `redis HOST:PORT`. If the
+/// configuration names a bucket, also `bucket NAME ENDPOINT`, or `bucket NAME off` while attachments are disabled.
 pub fn text(config: &Config) -> anyhow::Result<String> {
     let mut text = String::new();
     for (id, node) in &config.nodes {
@@ -23,6 +24,10 @@ pub fn text(config: &Config) -> anyhow::Result<String> {
     }
     let redis = redis_address(config.redis.url.expose()).map_err(|error| Unusable::value("redis.url", error))?;
     writeln!(text, "redis {redis}")?;
+    let files = &config.attachments;
+    if !files.bucket.is_empty() {
+        writeln!(text, "bucket {} {}", files.bucket, if files.enabled { &files.endpoint } else { "off" })?;
+    }
     Ok(text)
 }
 

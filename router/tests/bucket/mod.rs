@@ -1,42 +1,29 @@
-//! A real S3 server in this process, with one bucket in a folder.
+//! The development cluster's S3 server, in this process, with direct access to its objects.
 
 use std::{
     net::SocketAddr,
     path::{Path, PathBuf},
 };
 
-use hyper::server::conn::http1;
-use hyper_util::rt::TokioIo;
-use s3s::{auth::SimpleAuth, service::S3ServiceBuilder};
-use s3s_fs::FileSystem;
 use tempfile::TempDir;
-use tokio::{net::TcpListener, task::JoinHandle};
+use tertulia_bucket::Server;
+pub use tertulia_bucket::{KEY_ID, NAME};
+use tokio::task::JoinHandle;
 
-pub const NAME: &str = "files";
-pub const KEY_ID: &str = "test-key";
 pub const SECRET: &str = "test-secret";
 
 pub struct Bucket {
     pub address: SocketAddr,
     folder: TempDir,
-    server: JoinHandle<()>,
+    server: JoinHandle<std::io::Error>,
 }
 
 impl Bucket {
     pub async fn start() -> Self {
         let folder = tempfile::tempdir().unwrap();
-        std::fs::create_dir(folder.path().join(NAME)).unwrap();
-        let mut service = S3ServiceBuilder::new(FileSystem::new(folder.path()).unwrap());
-        service.set_auth(SimpleAuth::from_single(KEY_ID, SECRET));
-        let service = service.build();
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let address = listener.local_addr().unwrap();
-        let server = tokio::spawn(async move {
-            while let Ok((stream, _)) = listener.accept().await {
-                let connection = http1::Builder::new().serve_connection(TokioIo::new(stream), service.clone());
-                tokio::spawn(connection);
-            }
-        });
+        let server = Server::bind(folder.path(), 0, SECRET).await.unwrap();
+        let address = server.address().unwrap();
+        let server = tokio::spawn(server.serve());
         Self { address, folder, server }
     }
 

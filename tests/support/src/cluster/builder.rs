@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use super::{Cluster, releases::Earlier};
+use super::{Cluster, bucket::Bucket, releases::Earlier};
 use crate::{
     FakeFcm, Hosts, Member, Release, config,
     config::{Addresses, Shape},
@@ -42,6 +42,7 @@ pub struct Builder {
     settings: Vec<(String, String)>,
     on_hosts: bool,
     on_disks: bool,
+    has_bucket: bool,
     elsewhere: BTreeMap<u32, String>,
     release: Option<Release>,
 }
@@ -53,6 +54,7 @@ impl Default for Builder {
             settings: CALM.map(|(key, value)| (key.to_owned(), value.to_string())).into(),
             on_hosts: false,
             on_disks: false,
+            has_bucket: false,
             elsewhere: BTreeMap::new(),
             release: None,
         }
@@ -127,6 +129,12 @@ impl Builder {
         self
     }
 
+    /// Routers accept files, into an S3 server of the cluster's own: the program `tertulia-bucket`.
+    pub fn with_bucket(mut self) -> Self {
+        self.has_bucket = true;
+        self
+    }
+
     /// A store that is not in the cluster's own Postgres. Its database is there, and empty.
     pub fn store_at(mut self, store: u32, dsn: String) -> Self {
         self.elsewhere.insert(store, dsn);
@@ -161,6 +169,7 @@ impl Builder {
 
     pub(super) fn prepare(self) -> Cluster {
         assert!(!(self.on_hosts && self.shape.has_standby), "standbys run on this host");
+        assert!(!(self.on_hosts && self.has_bucket), "other hosts cannot reach the bucket");
         let folder = new_folder();
         let watchdog = Watchdog::start(&folder);
         let mut ports = PortBlock::reserve();
@@ -176,6 +185,7 @@ impl Builder {
         fs::create_dir(folder.join("data")).expect("a folder can be made");
         fs::write(folder.join("cluster.toml"), config::cluster_toml(self.shape, &addresses, &self.elsewhere))
             .expect("a file can be written");
+        let bucket = self.has_bucket.then(|| Bucket::start(&folder, ports.take()));
         let network = hosts.as_ref().map(Hosts::network);
         let mut postgres = PostgresFolder::create(&folder, addresses.of(Member::Postgres), network.as_deref());
         if self.on_disks {
@@ -190,6 +200,7 @@ impl Builder {
             postgres,
             elsewhere: self.elsewhere,
             hosts,
+            bucket,
             earlier,
             running: Mutex::new(BTreeMap::new()),
             folder,
@@ -208,6 +219,9 @@ impl Cluster {
         }
         self.wait_ready(Member::Postgres).await;
         self.wait_ready(Member::Redis).await;
+        if let Some(bucket) = &self.bucket {
+            bucket.wait_ready().await;
+        }
         let admin = self.sql_database("postgres").await.expect("Postgres is ready");
         for store in (1..=self.shape.stores).filter(|store| !self.elsewhere.contains_key(store)) {
             let mut create = format!("CREATE DATABASE {}", config::store_database(store));

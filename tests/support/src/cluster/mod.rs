@@ -1,5 +1,6 @@
 //! A whole cluster under test.
 
+mod bucket;
 mod builder;
 mod faults;
 mod inherited;
@@ -21,6 +22,7 @@ use tertulia_shard_map::UserId;
 use tertulia_wire::client::Format;
 use tokio_postgres::{NoTls, config::TargetSessionAttrs};
 
+use bucket::Bucket;
 pub use builder::{Builder, SLOTS};
 pub use inherited::Inherited;
 use releases::Earlier;
@@ -47,6 +49,7 @@ pub struct Cluster {
     /// DSNs of stores that are not in there.
     elsewhere: BTreeMap<u32, String>,
     hosts: Option<Hosts>,
+    bucket: Option<Bucket>,
     /// Where the cluster began with an earlier release.
     earlier: Option<Earlier>,
     running: Mutex<BTreeMap<Member, Process>>,
@@ -88,6 +91,11 @@ impl Cluster {
 
     pub fn ws_url(&self, router: u32) -> String {
         format!("ws://{}/v1/ws", self.address(Member::Router(router)))
+    }
+
+    /// The origin of the S3 server of [`Builder::with_bucket`].
+    pub fn bucket_url(&self) -> String {
+        format!("http://{}", self.bucket.as_ref().expect("the cluster was built with a bucket").address)
     }
 
     /// A router's client port, a node's admin port, or the server's own.
@@ -263,6 +271,9 @@ impl Cluster {
         };
         let mut command = self.program(member, self.binary_of(member, name));
         self.tell(&mut command);
+        if let (Member::Router(_), Some(bucket)) = (member, &self.bucket) {
+            bucket.configure(&mut command);
+        }
         command.args(["--id", &id.to_string()]);
         for (key, value) in &self.settings {
             command.arg("--set").arg(format!("{key}={value}"));
