@@ -3,9 +3,30 @@
 use std::{
     fs,
     os::unix::fs::DirBuilderExt,
-    path::PathBuf,
+    path::{Path, PathBuf},
     time::{SystemTime, UNIX_EPOCH},
 };
+
+use crate::watchdog::Watchdog;
+
+/// A temporary folder for tests that start processes by scripts. Every process that works in it is killed, and the folder removed,
+/// when this is dropped or the test is killed.
+#[derive(Debug)]
+pub struct GuardedFolder {
+    path: PathBuf,
+    _watchdog: Watchdog,
+}
+
+impl GuardedFolder {
+    pub fn create() -> Self {
+        let path = new_folder();
+        Self { _watchdog: Watchdog::start(&path), path }
+    }
+
+    pub fn path(&self) -> &Path {
+        &self.path
+    }
+}
 
 /// Open to the user that Postgres runs as, and without symbolic links in its path.
 pub fn new_folder() -> PathBuf {

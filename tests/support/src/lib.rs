@@ -47,6 +47,7 @@ pub use datagrams::{HeldBack, HoldBack};
 pub use device::Device;
 pub use disks::Disks;
 pub use fcm::FakeFcm;
+pub use folder::GuardedFolder;
 pub use gate::{Gate, Way};
 pub use hosts::Hosts;
 pub use http::{HttpResponse, authorized};

@@ -1,0 +1,81 @@
+//! One test for each page that has commands.
+
+use crate::{
+    page::{Page, check_all, root},
+    readme,
+    stage::Stage,
+};
+
+macro_rules! pages {
+    ($($test:ident: $path:literal,)*) => {
+        const PAGES: &[&str] = &[readme::PATH, $($path),*];
+        $(#[test]
+        fn $test() {
+            run($path);
+        })*
+    };
+}
+
+pages! {
+    architecture: "ARCHITECTURE.md",
+    client: "docs/CLIENT.md",
+    client_api: "docs/CLIENT-API.md",
+    console: "docs/CONSOLE.md",
+    dependencies: "docs/DEPENDENCIES.md",
+    deploy: "deploy/README.md",
+    encryption: "docs/ENCRYPTION.md",
+    encryption_api: "docs/ENCRYPTION-API.md",
+    kubernetes: "deploy/kubernetes/README.md",
+    metrics: "docs/METRICS.md",
+    notifications: "docs/NOTIFICATIONS.md",
+    operations: "docs/OPERATIONS.md",
+    page: "docs/PAGE.md",
+    performance: "docs/PERFORMANCE.md",
+    protocol: "docs/PROTOCOL.md",
+    python: "client/python/README.md",
+    recovery: "docs/RECOVERY.md",
+    reliability: "docs/RELIABILITY.md",
+    rest: "docs/REST.md",
+    scaling: "docs/SCALING.md",
+    terminal: "docs/TERMINAL.md",
+    threat_model: "docs/THREAT-MODEL.md",
+    typescript: "client/typescript/README.md",
+    uploads: "docs/UPLOADS.md",
+    vectors: "client/vectors/README.md",
+    webhooks: "docs/WEBHOOKS.md",
+}
+
+fn run(path: &str) {
+    match Stage::new().run(&Page::read(path)) {
+        Ok(output) => println!("{output}"),
+        Err(failure) => panic!("\n{failure}"),
+    }
+}
+
+#[test]
+fn every_page_with_commands_has_a_test() {
+    check_all(|page| {
+        let first = page.blocks.iter().find(|block| block.is_run()).filter(|_| !PAGES.contains(&page.path.as_str()));
+        first
+            .map(|block| page.fault(block.line, format!("no test runs this page: add it to {}", file!())))
+            .into_iter()
+            .collect()
+    });
+}
+
+#[test]
+fn a_failure_names_its_line_and_files_stay_out_of_the_checkout() {
+    let text = "<!-- file: left-by-a-page.txt -->\n```text\nsaved\n```\n\
+        ```sh\nWORD=$(cat left-by-a-page.txt)\n```\n\
+        <!-- not run: a test -->\n```sh\nexit 3\n```\n\
+        ```sh\necho \"was $WORD\"\nfalse | cat\necho too far\n```\n";
+    let mut stage = Stage::new();
+    let page = Page::parse("docs/a.md", text);
+    let failure = stage.run(&page).unwrap_err();
+    assert!(
+        failure.starts_with("docs/a.md:12: ") && failure.contains("was saved\ndocs/a.md:14: exit code 1"),
+        "{failure}"
+    );
+    assert!(!failure.contains("too far") && !root().join("left-by-a-page.txt").exists());
+    assert!(stage.run(&Page::parse("b.md", "```sh\nexit\n```\n")).is_err(), "later blocks would be skipped");
+}
