@@ -339,7 +339,7 @@ wal_buffers = 16MB
 min_wal_size = 1GB
 max_wal_size = 4GB
 checkpoint_timeout = 15min
-# After a crash it would sync each of many thousand files by itself: see docs/OPERATIONS.md.
+# After a crash it would sync each of many thousand files by itself: see docs/RECOVERY.md.
 recovery_init_sync_method = syncfs
 # What people write comes as parameters, and has no place in a log of slow statements.
 log_parameter_max_length = 0
