@@ -50,6 +50,10 @@ pub struct Options {
     /// Seconds in which everything has to serve again once a fault is over (I9). A machine that does other things as well needs more.
     #[arg(long, default_value_t = 10.0, value_parser = parse_seconds)]
     heal_within: f64,
+    /// Give Raft and the failure detector three times their default time-outs. With the defaults, a busy machine elects a new leader
+    /// every few seconds, and each one restarts the move that is under way.
+    #[arg(long)]
+    busy_machine: bool,
     #[command(flatten)]
     crowd: Crowd,
     /// Also write the result as JSON here; `-` for standard output alone.

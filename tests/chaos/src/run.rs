@@ -51,8 +51,8 @@ const FENCED: &str = "tertulia_node_fenced_batches_total";
 const INBOX_GAPS: &str = "tertulia_node_inbox_gaps_total";
 
 pub async fn chaos(options: &Options) -> anyhow::Result<Report> {
-    let cluster =
-        Cluster::builder().as_shipped().nodes(NODES).routers(ROUTERS).workers(WORKERS).stores(STORES).slots(SLOTS);
+    let cluster = Cluster::builder().nodes(NODES).routers(ROUTERS).workers(WORKERS).stores(STORES).slots(SLOTS);
+    let cluster = if options.busy_machine { cluster } else { cluster.as_shipped() };
     // They share one machine's cores: with more threads they get in each other's way.
     let cluster = cluster.set("node.worker_threads", 1).set("router.worker_threads", 1).set("worker.worker_threads", 1);
     let push = PushService::start().await;

@@ -17,7 +17,7 @@ async fn faults_of_many_kinds_break_no_promise() {
     command.args(["--minutes", "8", "--count", &FAULTS.to_string(), "--every", "1", "--seed", SEED]);
     command.args(["--people", "60", "--rate", "100", "--json", "-"]);
     // Other tests run beside it: how soon a cluster is whole again is for `scripts/chaos` to judge.
-    command.args(["--heal-within", "60"]);
+    command.args(["--heal-within", "60", "--busy-machine"]);
     let output = tokio::task::spawn_blocking(move || command.output()).await.expect("no panic").expect("it starts");
     let course = String::from_utf8_lossy(&output.stderr);
     let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {course}"));

@@ -40,7 +40,18 @@ pub async fn request(
     path: &str,
     json_body: Option<&str>,
 ) -> std::io::Result<HttpResponse> {
-    tokio::time::timeout(LIMIT, exchange(address, "", method, path, json_body))
+    request_within(LIMIT, address, method, path, json_body).await
+}
+
+/// The same, for an answer that comes only when some long work is done.
+pub async fn request_within(
+    limit: Duration,
+    address: SocketAddr,
+    method: &str,
+    path: &str,
+    json_body: Option<&str>,
+) -> std::io::Result<HttpResponse> {
+    tokio::time::timeout(limit, exchange(address, "", method, path, json_body))
         .await
         .map_err(|_| std::io::ErrorKind::TimedOut)?
 }

@@ -162,7 +162,9 @@ impl Patroni {
     pub async fn switch_over(&self, from: Machine) {
         let address = SocketAddr::new(self.hosts.ip(from), PATRONI_PORT);
         let wanted = serde_json::json!({ "leader": from.to_string() }).to_string();
-        let answer = http::request(address, "POST", "/switchover", Some(&wanted)).await.expect("Patroni answers");
+        // It answers when the other machine has taken over.
+        let answer = http::request_within(SETTLES_WITHIN, address, "POST", "/switchover", Some(&wanted));
+        let answer = answer.await.expect("Patroni answers");
         assert_eq!(answer.status, 200, "{}", answer.body);
     }
 
