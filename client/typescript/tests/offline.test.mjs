@@ -131,6 +131,19 @@ test("a start without a network shows the last state; with one it asks for what 
   assert.ok(server.heardOf("history").every(({ data }) => data.after_seq >= 2), "what is held is not fetched again");
 });
 
+test("a conversation is read up to a message, or to its end", async (t) => {
+  const server = await serverOf(t);
+  for (const text of ["1", "2", "3"]) server.write(BRUNO, ANA, text);
+  const ana = await started(t, server, ANA, {});
+  await until("they are there", () => textsOf(ana, ID).length === 3);
+  ana.show(ana.conversation(ID));
+  ana.markRead(ana.shown.log.events[0]);
+  assert.equal(ana.shown.unread, 2);
+  await until("it is told", () => server.heardOf("dm:read")[0]?.data.seq === 1);
+  ana.markRead({ type: "click" });
+  assert.equal(ana.shown.unread, 0);
+});
+
 test("what was seen and could not be told any more is told by the next start", async (t) => {
   const server = await serverOf(t);
   const entries = new Map();

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { Conversation } from "../src/model/conversation.js";
-import { lastEditable, newestItem, timeline } from "../src/model/timeline.js";
+import { excerpt, lastEditable, newestItem, timeline } from "../src/model/timeline.js";
 import { ANA, CONVERSATION, ME, MINUTE_MS, deletion, edit, group, message, reaction } from "./support/events.mjs";
 
 const DAY_MS = 24 * 60 * MINUTE_MS;
@@ -114,4 +114,16 @@ test("the last message that can be edited is one's own, and not deleted", () => 
   const it = holding(message(1, own), message(2, own), message(3), deletion(4, 2, own));
   assert.equal(lastEditable(it, ME).id, "E1");
   assert.equal(lastEditable(holding(message(1, { sender_id: ANA })), ME), null);
+});
+
+test("an excerpt has the replies of its thread that are not sent yet, and nothing else of the outbox", () => {
+  const first = message(2);
+  const waiting = [
+    outgoing("dm:send", { temp_id: "a", content: "in the thread", thread: first.id }),
+    outgoing("dm:send", { temp_id: "b", content: "beside it" }),
+    outgoing("dm:edit", { message_id: first.id, content: "edited" }),
+  ];
+  const texts = (thread) => messages(excerpt([first], holding(), waiting, { ...options, thread })).map(({ text }) => text);
+  assert.deepEqual(texts(first.id), ["edited", "in the thread"]);
+  assert.deepEqual(texts(undefined), ["edited"]);
 });

@@ -70,6 +70,16 @@ export class Client {
      * @param {(ms: number) => number} [dayOf] a number that is the same for times of one day; of UTC if left out
      */
     timeline(conversation: Conversation, dayOf?: (ms: number) => number): import("../model/timeline.js").TimelineItem[];
+    /**
+     * The same for events that the app has fetched: a thread, pinned messages, the context of a search hit.
+     * @param {Conversation} conversation
+     * @param {Event[]} events the oldest first
+     * @param {{ thread?: string, dayOf?: (ms: number) => number }} [options] with `thread`, unsent replies in it are included
+     */
+    excerpt(conversation: Conversation, events: Event[], { thread, dayOf }?: {
+        thread?: string;
+        dayOf?: (ms: number) => number;
+    }): import("../model/timeline.js").TimelineItem[];
     /** The newest message or line, sent or not, as an item of the timeline. */
     preview(conversation: Conversation): import("../model/timeline.js").LineItem | import("../model/timeline.js").ChangeItem | import("../model/timeline.js").MessageItem | null;
     /** The server's sum until all rows are here; from then on it is kept here. */
@@ -81,10 +91,16 @@ export class Client {
     /** The conversation on screen; `null` for none. What is missing of it is fetched, and kept current. */
     show(conversation: Conversation | null): void;
     get shown(): import("../model/conversation.js").Conversation | null;
-    /** What is shown was seen: all of it that is held is read. */
-    markRead(): void;
-    /** Fetches the page before the oldest event held, where there is one. */
-    loadOlder(conversation: Conversation): Promise<void>;
+    /** Marks the shown conversation as read: up to and including `message`, or all of it that is held. */
+    markRead(message?: Event | undefined): void;
+    /**
+     * Fetches the page before the oldest event held, where there is one.
+     * @param {Conversation} conversation
+     * @param {{ limit?: number }} [options] 1 to 200 events; 50 if left out
+     */
+    loadOlder(conversation: Conversation, { limit }?: {
+        limit?: number;
+    }): Promise<void>;
     /**
      * @param {Conversation} conversation
      * @param {string | Content} content a text, or all fields of a message

@@ -6,7 +6,7 @@ export class History {
     /** The newest events of the conversations at the top of the list. */
     preview(conversations: Conversation[]): void;
     /** The page before the oldest event held. */
-    loadOlder(conversation: Conversation): Promise<void>;
+    loadOlder(conversation: Conversation, limit?: number): Promise<void>;
     /** Fills the hole between what is held and what is known to be there, in order. */
     repair(conversation: Conversation): Promise<void>;
     #private;

@@ -9,6 +9,19 @@ export function timeline(conversation: Conversation, outgoing: Outgoing[], { me,
     dayOf: (ms: number) => number;
 }): TimelineItem[];
 /**
+ * Some of a conversation's events as items. Of the outbox it has changes to them, and replies in `thread`.
+ * @param {Event[]} events
+ * @param {Conversation} conversation
+ * @param {Outgoing[]} outgoing
+ * @param {{ me: string, dayOf: (ms: number) => number, thread?: string }} options
+ * @returns {TimelineItem[]}
+ */
+export function excerpt(events: Event[], conversation: Conversation, outgoing: Outgoing[], { me, dayOf, thread }: {
+    me: string;
+    dayOf: (ms: number) => number;
+    thread?: string;
+}): TimelineItem[];
+/**
  * What a list shows of a conversation: its newest message or line, as an item of the timeline; or `null`.
  * @param {Conversation} conversation
  * @param {Outgoing[]} outgoing
@@ -94,6 +107,10 @@ export type MessageItem = {
         id: string;
         event: Event | null;
     } | null;
+    /**
+     * id of the message under which it is a reply
+     */
+    thread: string | undefined;
     /**
      * what failed about it, to be tried again or discarded
      */

@@ -1,7 +1,7 @@
 // What an app asks of the client. No DOM.
 
 import { directConversationId, newUlid } from "../model/ids.js";
-import { newestItem, timeline } from "../model/timeline.js";
+import { excerpt, newestItem, timeline } from "../model/timeline.js";
 import { Core } from "./core.js";
 import { patiently } from "./patience.js";
 import { Schedule } from "./schedule.js";
@@ -17,6 +17,8 @@ import { Search } from "./search.js";
 
 /** Events that stay in memory of a conversation that nobody looks at. */
 const IDLE_EVENTS_MAX = 200;
+
+const utcDayOf = (/** @type {number} */ ms) => Math.floor(ms / 86_400_000);
 
 export class Client {
   #core;
@@ -172,8 +174,18 @@ export class Client {
    * @param {Conversation} conversation
    * @param {(ms: number) => number} [dayOf] a number that is the same for times of one day; of UTC if left out
    */
-  timeline(conversation, dayOf = (ms) => Math.floor(ms / 86_400_000)) {
+  timeline(conversation, dayOf = utcDayOf) {
     return timeline(conversation, this.outgoing(conversation), { me: this.userId, dayOf });
+  }
+
+  /**
+   * The same for events that the app has fetched: a thread, pinned messages, the context of a search hit.
+   * @param {Conversation} conversation
+   * @param {Event[]} events the oldest first
+   * @param {{ thread?: string, dayOf?: (ms: number) => number }} [options] with `thread`, unsent replies in it are included
+   */
+  excerpt(conversation, events, { thread, dayOf = utcDayOf } = {}) {
+    return excerpt(events, conversation, this.outgoing(conversation), { me: this.userId, dayOf, thread });
   }
 
   /** The newest message or line, sent or not, as an item of the timeline. */
@@ -219,10 +231,11 @@ export class Client {
     return this.#core.shown;
   }
 
-  /** What is shown was seen: all of it that is held is read. */
-  markRead() {
+  /** Marks the shown conversation as read: up to and including `message`, or all of it that is held. */
+  markRead(/** @type {Event | undefined} */ message = undefined) {
     const conversation = this.#core.shown;
-    const last = conversation?.log.last;
+    // An app may pass this function as a listener, which is called with something else.
+    const last = message?.conversation_id === conversation?.id ? message : conversation?.log.last;
     // What is known to be there and is not held yet is unread all the same, and this cannot change it.
     if (!conversation || !last || last.message_no <= conversation.readNo) return;
     conversation.readUpTo(last);
@@ -231,9 +244,13 @@ export class Client {
     this.#core.changed();
   }
 
-  /** Fetches the page before the oldest event held, where there is one. */
-  async loadOlder(/** @type {Conversation} */ conversation) {
-    await this.#core.history.loadOlder(conversation);
+  /**
+   * Fetches the page before the oldest event held, where there is one.
+   * @param {Conversation} conversation
+   * @param {{ limit?: number }} [options] 1 to 200 events; 50 if left out
+   */
+  async loadOlder(conversation, { limit } = {}) {
+    await this.#core.history.loadOlder(conversation, limit);
   }
 
   // --- writing: each resolves once the storage has it, whether there is a network or not ---

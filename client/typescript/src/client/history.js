@@ -70,13 +70,13 @@ export class History {
   }
 
   /** The page before the oldest event held. */
-  async loadOlder(/** @type {Conversation} */ conversation) {
+  async loadOlder(/** @type {Conversation} */ conversation, limit = PAGE) {
     const { connection, changed } = this.#parts;
     if (conversation.loadingOlder || !conversation.hasOlder || !conversation.isMember || !connection.isOnline) return;
     conversation.loadingOlder = true;
     changed();
     try {
-      await patiently(() => this.#fetch(conversation, { before_seq: conversation.log.firstSeq, limit: PAGE }));
+      await patiently(() => this.#fetch(conversation, { before_seq: conversation.log.firstSeq, limit }));
     } catch (error) {
       if (asError(error).code !== "not_found") report("history", error);
     } finally {

@@ -32,6 +32,7 @@ import { changeReactions } from "./revise.js";
  * @property {import("../protocol.js").Content["attachments"] & {}} attachments
  * @property {import("../protocol.js").Reaction[]} reactions
  * @property {{ id: string, event: Event | null } | null} quote what it answers; without an event where that is not held
+ * @property {string | undefined} thread id of the message under which it is a reply
  * @property {Outgoing[]} failures what failed about it, to be tried again or discarded
  * @property {boolean} startsGroup messages of one sender that are close together form a group
  * @property {boolean} endsGroup
@@ -48,17 +49,44 @@ const GROUP_MS = 5 * 60_000;
  * @returns {TimelineItem[]}
  */
 export function timeline(conversation, outgoing, { me, dayOf }) {
-  const later = outgoing.filter(
-    (item) => item.type === "dm:edit" || item.type === "dm:delete" || item.type === "dm:react",
-  );
+  return withSeparators(entriesOf(conversation.log.events, conversation, outgoing, me), conversation.unreadFromNo, dayOf);
+}
+
+/**
+ * Some of a conversation's events as items. Of the outbox it has changes to them, and replies in `thread`.
+ * @param {Event[]} events
+ * @param {Conversation} conversation
+ * @param {Outgoing[]} outgoing
+ * @param {{ me: string, dayOf: (ms: number) => number, thread?: string }} options
+ * @returns {TimelineItem[]}
+ */
+export function excerpt(events, conversation, outgoing, { me, dayOf, thread }) {
+  const isReply = (/** @type {Outgoing} */ { data }) =>
+    thread !== undefined && data.thread === thread && !events.some((event) => event.temp_id === data.temp_id);
+  const belonging = outgoing.filter((item) => changesMessage(item) || isReply(item));
+  return withSeparators(entriesOf(events, conversation, belonging, me), null, dayOf);
+}
+
+function changesMessage(/** @type {Outgoing} */ { type }) {
+  return type === "dm:edit" || type === "dm:delete" || type === "dm:react";
+}
+
+/**
+ * @param {Event[]} events
+ * @param {Conversation} conversation
+ * @param {Outgoing[]} outgoing
+ * @param {string} me
+ */
+function entriesOf(events, conversation, outgoing, me) {
+  const later = outgoing.filter(changesMessage);
   /** @type {(LineItem | ChangeItem | MessageItem)[]} */
   const entries = [];
-  for (const event of conversation.log.events) {
+  for (const event of events) {
     if (event.kind === "message") entries.push(messageItem(event, conversation, later, me));
     else if (isGroupEvent(event)) entries.push(lineItem(event));
   }
-  for (const item of outgoing) if (!later.includes(item)) entries.push(outgoingItem(item, conversation, me));
-  return withSeparators(entries, conversation.unreadFromNo, dayOf);
+  for (const item of outgoing) if (!changesMessage(item)) entries.push(outgoingItem(item, conversation, me));
+  return entries;
 }
 
 /**
@@ -133,6 +161,7 @@ function messageItem(event, conversation, later, me) {
     attachments: event.attachments ?? [],
     reactions: event.reactions ?? [],
     quote: quoteOf(event.reply_to, conversation.log),
+    thread: event.thread,
     failures: [],
     startsGroup: true,
     endsGroup: true,
@@ -190,6 +219,7 @@ function outgoingItem(item, { log }, me) {
     attachments: data.attachments ?? [],
     reactions: [],
     quote: quoteOf(data.reply_to, log),
+    thread: data.thread,
     failures: state === "failed" ? [item] : [],
     startsGroup: true,
     endsGroup: true,
