@@ -221,6 +221,8 @@ tune_for_this_machine() {
     # And each of its people sends more than people do.
     : "${TERTULIA__LIMITS__ENABLED=false}"
     export TERTULIA__{NODE,ROUTER,WORKER}__WORKER_THREADS TERTULIA__ROUTER__HANDSHAKES_PER_SECOND TERTULIA__LIMITS__ENABLED
+    # The chat page suggests people by name. A release whose configuration has no such section would refuse the key.
+    if grep -q '^\[search\]' "$CONFIG"; then export TERTULIA__SEARCH__PEOPLE=${TERTULIA__SEARCH__PEOPLE-true}; fi
 }
 
 # Threads for each node and router: they share this machine's cores, where a process on a machine of its own takes one a

@@ -157,11 +157,12 @@ install_socketio_clients() {
         "$from/requirements.txt"
 }
 
-# What the TypeScript client is checked and tested with (client/typescript). The client itself needs nothing, and the router
-# embeds it as it is.
-install_typescript_tools() {
-    local package=$ROOT/client/typescript
-    made_of "$package/node_modules" "$(sha256sum <"$package/package-lock.json")" npm_install "$package"
+# install_node_tools FOLDER…: what its package-lock.json names. These are for checks and tests; no build needs them.
+install_node_tools() {
+    local package
+    for package in "${@/#/$ROOT/}"; do
+        made_of "$package/node_modules" "$(sha256sum <"$package/package-lock.json")" npm_install "$package"
+    done
 }
 
 # python_tools REQUIREMENTS FOLDER: programs of Python.

@@ -145,6 +145,7 @@ test_page() {
     local tests=("$ROOT"/router/page/tests/*.mjs "$ROOT"/node/console/tests/*.mjs "$ROOT"/client/typescript/tests/*.test.mjs) file
     for file in "${tests[@]}"; do [[ -e $file ]] || die "no tests: $file"; done
     (cd "$ROOT/client/typescript" && npm run --silent check && node_modules/.bin/tsc --project "$ROOT/router/reference")
+    (cd "$ROOT/router/page" && npm run --silent check)
     node --test "${tests[@]}"
 }
 

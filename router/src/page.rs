@@ -1,133 +1,115 @@
-//! The chat page, embedded: every file of `page/` and of the client that it uses (`client/typescript`).
+//! Serves the chat page. `build.rs` embeds every file of `page/src`, which includes the TypeScript client.
 
-use std::sync::LazyLock;
+use std::sync::Arc;
 
+use axum::{
+    Router,
+    http::{HeaderMap, HeaderValue, header},
+    response::Response,
+    routing::get,
+};
 use tertulia_pages::Asset;
 
-/// Only our own scripts, styles and images, and WebSockets to this host.
-const CONTENT_SECURITY_POLICY: &str = "default-src 'self'; connect-src 'self' ws: wss:; img-src 'self' data:; \
+/// Allows only the router's own scripts, styles and images.
+const CONTENT_SECURITY_POLICY: &str = "default-src 'self'; img-src 'self' data:; \
      object-src 'none'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
 
-/// A file of a page of ours: this one, or the reference.
+struct Embedded {
+    path: &'static str,
+    plain: &'static [u8],
+    gzip: &'static [u8],
+}
+
+const FILES: &[Embedded] = include!(concat!(env!("OUT_DIR"), "/page.rs"));
+
+/// A file of a page that needs nothing from elsewhere, such as the reference.
 pub fn asset(path: &'static str, bytes: &'static [u8]) -> Asset {
     Asset::new(path, bytes, CONTENT_SECURITY_POLICY)
 }
 
-macro_rules! assets {
-    (under $prefix:literal, from $folder:literal: $($path:literal,)*) => {
-        [$(asset(concat!($prefix, $path), include_bytes!(concat!($folder, $path))),)*]
-    };
+/// `file_origins` are where the page may upload files to and show them from.
+pub fn router<S: Clone + Send + Sync + 'static>(file_origins: &[String]) -> Router<S> {
+    let policy = policy(file_origins);
+    FILES.iter().fold(Router::new(), |router, file| {
+        let path = if file.path == "index.html" { "/".to_owned() } else { format!("/{}", file.path) };
+        let served = Arc::new(Served::new(file, policy.clone()));
+        router.route(&path, get(move |headers: HeaderMap| async move { served.respond(&headers) }))
+    })
 }
 
-/// All of `page/` but its tests, and the client that it is written with; a test fails where a file is not listed.
-pub static ASSETS: LazyLock<Vec<Asset>> = LazyLock::new(|| {
-    let page = assets! {
-        under "", from "../page/":
-        "index.html",
-        "app.js",
-        "favicon.svg",
-        "accounts.js",
-        "style/base.css",
-        "style/composer.css",
-        "style/message.css",
-        "style/overlay.css",
-        "style/panes.css",
-        "style/sign-in.css",
-        "style/thread.css",
-        "view/chat-view.js",
-        "view/composer.js",
-        "view/conversation-bar.js",
-        "view/conversation-view.js",
-        "view/dialog.js",
-        "view/dom.js",
-        "view/group-dialog.js",
-        "view/group-text.js",
-        "view/icons.js",
-        "view/list-view.js",
-        "view/members-dialog.js",
-        "view/menu.js",
-        "view/message-item.js",
-        "view/message-menu.js",
-        "view/names.js",
-        "view/pace.js",
-        "view/people-input.js",
-        "view/profile-dialog.js",
-        "view/refusals.js",
-        "view/sign-in-view.js",
-        "view/thread.js",
-        "view/tick.js",
-        "view/time.js",
-        "view/words.js",
-    };
-    let client = assets! {
-        under "tertulia-client/", from "../../client/typescript/src/":
-        "client/blocks.js",
-        "client/client.js",
-        "client/connection.js",
-        "client/conversations.js",
-        "client/core.js",
-        "client/groups.js",
-        "client/history.js",
-        "client/inbox.js",
-        "client/intake.js",
-        "client/keeper.js",
-        "client/marker.js",
-        "client/members.js",
-        "client/names.js",
-        "client/options.js",
-        "client/outbox.js",
-        "client/patience.js",
-        "client/presence.js",
-        "client/schedule.js",
-        "client/search.js",
-        "client/sender.js",
-        "client/settings.js",
-        "client/threads.js",
-        "client/timers.js",
-        "client/typing.js",
-        "environment.js",
-        "errors.js",
-        "events.js",
-        "index.js",
-        "model/conversation.js",
-        "model/fields.js",
-        "model/ids.js",
-        "model/log.js",
-        "model/mentions.js",
-        "model/progress.js",
-        "model/revise.js",
-        "model/timeline.js",
-        "model/watermarks.js",
-        "protocol.js",
-        "storage/cache.js",
-        "storage/storage.js",
-        "storage/store.js",
-    };
-    page.into_iter().chain(client).collect()
-});
+fn policy(file_origins: &[String]) -> HeaderValue {
+    let files = file_origins.join(" ");
+    let policy = format!(
+        "default-src 'self'; connect-src 'self' ws: wss: {files}; img-src 'self' data: blob: {files}; \
+         media-src 'self' {files}; object-src 'none'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
+    );
+    HeaderValue::from_str(&policy).expect("origins are written in visible ASCII")
+}
+
+struct Served {
+    plain: Asset,
+    gzip: Asset,
+    policy: HeaderValue,
+}
+
+impl Served {
+    fn new(file: &Embedded, policy: HeaderValue) -> Self {
+        Self { plain: asset(file.path, file.plain), gzip: asset(file.path, file.gzip), policy }
+    }
+
+    fn respond(&self, request: &HeaderMap) -> Response {
+        let compressed = accepts_gzip(request);
+        let mut response = if compressed { &self.gzip } else { &self.plain }.respond(request);
+        let headers = response.headers_mut();
+        headers.insert(header::CONTENT_SECURITY_POLICY, self.policy.clone());
+        headers.insert(header::VARY, HeaderValue::from_static("accept-encoding"));
+        if compressed {
+            headers.insert(header::CONTENT_ENCODING, HeaderValue::from_static("gzip"));
+        }
+        response
+    }
+}
+
+fn accepts_gzip(request: &HeaderMap) -> bool {
+    let lists = request.get_all(header::ACCEPT_ENCODING).into_iter().filter_map(|value| value.to_str().ok());
+    lists.flat_map(|list| list.split(',')).any(|coding| {
+        let (name, weight) = coding.split_once(';').unwrap_or((coding, "q=1"));
+        let is_refused = weight.trim().trim_start_matches("q=").parse().is_ok_and(|weight: f32| weight <= 0.0);
+        name.trim().eq_ignore_ascii_case("gzip") && !is_refused
+    })
+}
 
 #[cfg(test)]
 mod tests {
-    use std::path::Path;
-
-    use tertulia_pages::files_below;
-
     use super::*;
 
     #[test]
-    fn every_file_of_the_page_and_of_its_client_is_embedded() {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR"));
-        let mut on_disk = files_below(&root.join("page")).unwrap();
-        let client = files_below(&root.join("../client/typescript/src")).unwrap();
-        on_disk.extend(client.iter().map(|path| format!("tertulia-client/{path}")));
-        let mut embedded: Vec<&str> = ASSETS.iter().map(|asset| asset.path).collect();
-        on_disk.sort();
-        embedded.sort();
-        assert_eq!(on_disk, embedded, "list every file of page/ and of client/typescript/src/ in ASSETS");
+    fn every_file_has_a_type_that_browsers_take() {
+        for file in FILES {
+            assert_ne!(asset(file.path, file.plain).content_type, "application/octet-stream", "{}", file.path);
+        }
     }
 
     #[test]
-    fn every_file_has_a_type_that_browsers_take() {
-        assert!(ASSETS.iter().all(|asset| asset.content_type != "application/octet-stream"));
+    fn the_whole_page_is_below_150_kilobytes_compressed() {
+        let bytes: usize = FILES.iter().map(|file| file.gzip.len()).sum();
+        assert!(FILES.iter().any(|file| file.path == "tertulia-client/index.js"));
+        assert!(bytes < 150_000, "{bytes} bytes");
+    }
+
+    #[test]
+    fn a_file_is_compressed_only_for_those_who_accept_that() {
+        let served = Served::new(&FILES[0], policy(&[]));
+        for (accepted, compressed) in
+            [("gzip, br", true), ("br, GZIP;q=0.5", true), ("gzip; q=0", false), ("br", false)]
+        {
+            let request = HeaderMap::from_iter([(header::ACCEPT_ENCODING, HeaderValue::from_static(accepted))]);
+            assert_eq!(
+                served.respond(&request).headers().contains_key(header::CONTENT_ENCODING),
+                compressed,
+                "{accepted}"
+            );
+        }
+        assert!(!served.respond(&HeaderMap::new()).headers().contains_key(header::CONTENT_ENCODING));
     }
 }

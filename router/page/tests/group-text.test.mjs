@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { groupText } from "../view/group-text.js";
-import { messageText, typingText } from "../view/words.js";
+import { groupText } from "../src/words/group-text.js";
+import { messageText, typingText } from "../src/words/summaries.js";
 import { ANA, BRUNO, ME, group } from "../../../client/typescript/tests/support/events.mjs";
 
 const nameOf = (id) => ({ [ANA]: "Ana", [BRUNO]: "Bruno" })[id] ?? "somebody";
@@ -26,14 +26,14 @@ test("a name that turns the direction of writing turns nothing but itself", () =
   const turned = (id) => (id === ANA ? "\u202eana" : nameOf(id));
   const event = group(1, "renamed", { sender_id: BRUNO, name: "\u202eFilms" });
   assert.equal(groupText(event, { me: ME, nameOf: turned }), "Bruno named the group “\u2068\u202eFilms\u2069”");
-  const client = { userId: ME, nameOf: turned };
-  assert.equal(typingText([ANA], { isGroup: true }, client), "\u2068\u202eana\u2069 is typing…");
+  const client = { userId: ME, nameOf: turned, typing: { in: () => [ANA] } };
+  assert.equal(typingText(client, { isGroup: true }), "\u2068\u202eana\u2069 is typing…");
 });
 
 test("a preview ends between characters", () => {
   const family = "👨‍👩‍👧‍👦";
   const text = messageText({ text: family.repeat(60) });
-  assert.ok(text.length <= 160 && text === family.repeat(text.length / family.length), text);
+  assert.equal(text, `${family.repeat(Math.floor(160 / family.length))}…`);
 });
 
 test("many names become a number", () => {

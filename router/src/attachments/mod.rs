@@ -67,6 +67,13 @@ impl Attachments {
         Ok(Some(Self { inner: Arc::new(inner) }))
     }
 
+    /// The origins of the URLs that clients get: the bucket's, and the CDN's.
+    pub fn origins(&self) -> Vec<String> {
+        let urls = [Some(self.inner.storage.download_url("any")), self.inner.cdn_base_url.clone()];
+        let parsed = urls.into_iter().flatten().filter_map(|url| reqwest::Url::parse(&url).ok());
+        parsed.map(|url| url.origin().ascii_serialization()).collect()
+    }
+
     /// What messages have to show.
     pub fn receipts(&self) -> &Receipts {
         &self.inner.receipts

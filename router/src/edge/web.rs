@@ -16,12 +16,12 @@ use tertulia_wire::limits::CLIENT_FRAME_BYTES;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{
+    attachments::Attachments,
     auth::{ApiKeys, dev::DevSigner},
     clock::unix_ms,
     handshake::{Handshake, goes_on, handshake},
     metrics::HELD_BYTES,
-    page::ASSETS,
-    rest, routing,
+    page, rest, routing,
     session::Sessions,
     socketio,
 };
@@ -57,11 +57,8 @@ pub fn app(web: Web) -> Router {
     if web.dev.is_some() {
         app = app.route("/v1/dev/login", post(login)).route("/v1/dev/users/{name}", get(user));
     }
-    for asset in ASSETS.iter() {
-        let path = if asset.path == "index.html" { "/".to_owned() } else { format!("/{}", asset.path) };
-        app = app.route(&path, get(move |headers: HeaderMap| async move { asset.respond(&headers) }));
-    }
     let Sessions { routes, shared, .. } = &web.sessions;
+    app = app.merge(page::router(&shared.attachments.as_ref().map(Attachments::origins).unwrap_or_default()));
     let api = rest::Api::new(routes.clone(), shared.clone(), web.api_keys.clone());
     // Their own limits stand: they are laid on below this one.
     app = app.merge(rest::router(api)).fallback(rest::nothing_here);

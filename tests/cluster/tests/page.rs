@@ -1,7 +1,7 @@
 //! The chat page, as two people use it: in a real browser, on two routers of a real cluster. Pictures of it are kept under
-//! `target/screenshots`.
+//! `target/screenshots`. The tests here need control of the cluster; the page's other features are tested in `tests/browser`.
 
-use std::path::PathBuf;
+use std::{path::PathBuf, process::Command};
 
 use tertulia_test_support::{
     Cluster, Member,
@@ -21,6 +21,13 @@ async fn sign_in(page: &Page, name: &str) {
 
 fn online(comparison: &str) -> String {
     format!("document.querySelector('[data-testid=connection]')?.dataset.state{comparison}")
+}
+
+/// Finds somebody who has signed in, and opens the conversation.
+async fn write_to(page: &Page, name: &str) {
+    page.click("search").await;
+    page.fill("search-text", name).await;
+    page.click("option").await;
 }
 
 async fn write(page: &Page, text: &str) {
@@ -51,6 +58,20 @@ async fn unexpected_errors(page: &Page) -> Vec<String> {
 }
 
 #[tokio::test]
+async fn the_tests_of_tests_browser_pass() {
+    let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(16).with_bucket();
+    let cluster = builder.set("search.people", true).set("limits.enabled", false).patient().start().await;
+    cluster.wait_for_level().await;
+    let mut command = Command::new("node");
+    command.current_dir(PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../browser"));
+    command.args(["--test", "--test-reporter=spec", "chat.test.mjs"]).env("TERTULIA_URL", cluster.router_url(1));
+    let output = tokio::task::spawn_blocking(move || command.output()).await.expect("no panic").expect("node starts");
+    let (report, complaints) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+    assert!(output.status.success(), "{report}{complaints}");
+    cluster.assert_no_errors();
+}
+
+#[tokio::test]
 async fn a_page_that_is_too_old_says_so_and_stays_away() {
     let cluster = Cluster::builder().set("router.min_client_version.web", "1000").start().await;
     let browser = Browser::launch().await;
@@ -74,8 +95,7 @@ async fn two_people_chat_in_the_page_across_two_routers() {
     sign_in(&bruno, "bruno").await;
 
     // A conversation comes into being with its first message.
-    ana.fill("new-name", "Bruno").await;
-    ana.press("Enter").await;
+    write_to(&ana, "Bruno").await;
     write(&ana, "¡Hola, Bruno!").await;
     shows(&ana, &["¡Hola, Bruno!"]).await;
 
@@ -149,8 +169,7 @@ async fn a_page_that_lost_its_connection_comes_back_in_order_with_what_was_misse
     ana.resize(1100, 720).await;
     sign_in(&ana, "ana").await;
     sign_in(&bruno, "bruno").await;
-    ana.fill("new-name", "bruno").await;
-    ana.press("Enter").await;
+    write_to(&ana, "bruno").await;
     write(&ana, "first").await;
     open(&bruno, "ana").await;
     shows(&bruno, &["first"]).await;
@@ -214,7 +233,7 @@ async fn a_group_in_the_page_shows_what_happens_to_it_and_to_its_messages() {
     ana.click("new-group").await;
     ana.fill("group-name", "Libros").await;
     ana.fill("group-member", "bruno").await;
-    ana.press("Enter").await;
+    ana.click("option").await;
     ana.click("group-create").await;
     write(&ana, "Bienvenidos").await;
     shows(&ana, &["Bienvenidos"]).await;

@@ -1,0 +1,74 @@
+//! Prepares the chat page for embedding: every file of `page/src`, plain and compressed. The build needs no npm.
+
+use std::{
+    env,
+    fmt::Write as _,
+    fs,
+    io::{self, Write as _},
+    path::{Path, PathBuf},
+};
+
+use flate2::{Compression, write::GzEncoder};
+
+const PAGE: &str = "page/src";
+
+fn main() -> io::Result<()> {
+    // The page has the client as a link.
+    for folder in [PAGE, "../client/typescript/src"] {
+        println!("cargo::rerun-if-changed={folder}");
+    }
+    let out = PathBuf::from(env::var_os("OUT_DIR").expect("Cargo sets it"));
+    let mut list = String::from("&[\n");
+    for (number, file) in files_below(Path::new(PAGE))?.iter().enumerate() {
+        let path = file.strip_prefix(PAGE).expect("it was found there").to_string_lossy();
+        let mut bytes = fs::read(file)?;
+        if path.ends_with(".js") && !path.starts_with("vendor/") {
+            bytes = without_comment_lines(&String::from_utf8_lossy(&bytes)).into_bytes();
+        }
+        let mut gzip = GzEncoder::new(Vec::new(), Compression::best());
+        gzip.write_all(&bytes)?;
+        fs::write(out.join(number.to_string()), &bytes)?;
+        fs::write(out.join(format!("{number}.gz")), gzip.finish()?)?;
+        writeln!(
+            list,
+            r#"Embedded {{ path: {path:?}, plain: include_bytes!("{number}"), gzip: include_bytes!("{number}.gz") }},"#
+        )
+        .expect("a string takes everything");
+    }
+    fs::write(out.join("page.rs"), list + "]\n")
+}
+
+/// Sorted, so that builds are reproducible. Hidden files and type declarations are not served.
+fn files_below(folder: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut files = Vec::new();
+    for entry in folder.read_dir()? {
+        let entry = entry?;
+        let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
+        if path.is_dir() {
+            files.extend(files_below(&path)?);
+        } else if !name.starts_with('.') && !name.ends_with(".d.ts") {
+            files.push(path);
+        }
+    }
+    files.sort();
+    Ok(files)
+}
+
+/// Empties the lines that hold nothing but a comment: with the types in them, they are a third of the page. Line numbers stay. It
+/// does not parse, so a template literal must have no line that begins like a comment.
+fn without_comment_lines(script: &str) -> String {
+    let mut kept = String::new();
+    let mut in_comment = false;
+    for line in script.lines() {
+        let text = line.trim();
+        if in_comment || text.starts_with("/*") {
+            let rest = text.split_once("*/").map(|(_, rest)| rest);
+            in_comment = rest.is_none();
+            kept.push_str(rest.unwrap_or_default());
+        } else if !text.starts_with("//") {
+            kept.push_str(line);
+        }
+        kept.push('\n');
+    }
+    kept
+}

@@ -1,0 +1,76 @@
+// Entry point: shows the sign-in, or puts the chat together for the user who is signed in.
+
+import { DevAccounts, Session } from "./model/accounts.js";
+import { Drafts } from "./model/drafts.js";
+import { Files } from "./model/files.js";
+import { notifyOfMessages } from "./model/notifications.js";
+import { People } from "./model/people.js";
+import { Preferences } from "./model/preferences.js";
+import { hashOf } from "./model/route.js";
+import { Uploads } from "./model/uploads.js";
+import { Client, webStorage } from "./tertulia-client/index.js";
+import { toast } from "./ui/announce.js";
+import { ChatView } from "./view/chat.js";
+import { signInView } from "./view/sign-in.js";
+import { VERSION } from "./version.js";
+
+const root = /** @type {HTMLElement} */ (document.getElementById("root"));
+const accounts = new DevAccounts();
+const session = new Session();
+const preferences = new Preferences(localStorage);
+
+function showSignIn(message = "") {
+  const view = signInView(message, async (name) => {
+    const account = await accounts.signIn(name);
+    session.save(account);
+    await showChat(account);
+  });
+  root.replaceChildren(view);
+  view.querySelector("input")?.focus();
+}
+
+async function showChat(/** @type {import("./model/accounts.js").Account} */ account) {
+  const token = accounts.tokensOf(account, () => session.save(account));
+  const client = await Client.open({
+    url: location.origin,
+    userId: account.user.user_id,
+    token,
+    platform: "web",
+    version: VERSION,
+    storage: webStorage(localStorage),
+    // Each window has its own: two of them must not write over each other.
+    cache: webStorage(sessionStorage),
+  });
+  client.met(account.user);
+  const files = new Files(token);
+  /** @type {App} */
+  const app = {
+    client,
+    files,
+    preferences,
+    drafts: new Drafts(client, sessionStorage),
+    people: new People(client, accounts),
+    uploads: new Uploads(files),
+    go: (conversation, place) => view.go(hashOf(conversation?.id, place)),
+  };
+  const signOut = async (message = "") => {
+    view.close();
+    await client.stop();
+    session.clear();
+    // A new page has nothing of this user in its memory.
+    if (message) showSignIn(message);
+    else location.replace(location.pathname);
+  };
+  const view = new ChatView(app, signOut);
+  client.on("stopped", (code) => code === "client_outdated" || signOut("Your sign-in was refused. Sign in again."));
+  client.on("storage", () => toast("This browser's storage is full. Unsent messages are lost if you close the page."));
+  notifyOfMessages(app);
+  root.replaceChildren(view.element);
+  view.start();
+  client.start();
+}
+
+preferences.applyTo(document.documentElement);
+const saved = session.load();
+if (saved) await showChat(saved);
+else showSignIn();

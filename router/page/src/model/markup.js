@@ -1,0 +1,121 @@
+// Reads the Markdown of a message into a small tree. Pure.
+//
+// `marked` only splits the text into tokens. Its HTML is never used, and whatever is not listed here stays as it was
+// typed: tags, entities, headings, tables, backslashes.
+
+import { Marked } from "../vendor/marked.js";
+
+/** @typedef {string | { tag: string, attributes?: Record<string, string>, children: Markup[] }} Markup */
+/** @typedef {import("marked").MarkedToken} Token */
+
+/** The parser takes seconds for thousands of nested marks. People do not write so many, outside of code. */
+const MARKS_MAX = 400;
+const LONE_EMOJI_MAX = 3;
+const SCHEMES = ["http:", "https:", "mailto:"];
+
+const off = () => undefined;
+const parser = new Marked({
+  gfm: true,
+  tokenizer: { code: off, def: off, heading: off, hr: off, html: off, lheading: off, table: off, tag: off, br: off },
+});
+const characters = new Intl.Segmenter();
+
+/**
+ * @param {string} text
+ * @param {string[]} [mentioned] names that are marked where they follow an `@`
+ * @returns {Markup[]}
+ */
+export function markupOf(text, mentioned = []) {
+  const prose = text.replace(/^```[^`\n]*\n[^]*?^```$/gm, "");
+  const isCostly = (prose.match(/[*_~`>[(){]| {8}|^[ \t]*(?:[-+] +){2}/gm)?.length ?? 0) > MARKS_MAX;
+  const names = [...mentioned]
+    .sort((a, b) => b.length - a.length)
+    .map((name) => name.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&"));
+  const mention = names.length > 0 ? new RegExp(`(@(?:${names.join("|")}))(?![\\p{L}\\p{N}_-])`, "iu") : null;
+  try {
+    if (!isCostly) return new Reader(mention).all(parser.lexer(text));
+  } catch {
+    // Nested too deeply.
+  }
+  return [{ tag: "p", children: [text] }];
+}
+
+/** The text without its marks, for a line of preview. */
+export function plainText(/** @type {string} */ text) {
+  /** @returns {string} */
+  const flat = (/** @type {Markup} */ node) =>
+    typeof node === "string" ? node : node.children.map(flat).join("") + (/^(p|li|pre)$/.test(node.tag) ? " " : "");
+  return markupOf(text).map(flat).join("").replace(/\s+/g, " ").trim();
+}
+
+/** Whether a text is one to three emoji and nothing else. */
+export function isLoneEmoji(/** @type {string} */ text) {
+  if (text.length > 100) return false;
+  const parts = [...characters.segment(text.replace(/\s/g, ""))].map(({ segment }) => segment);
+  const isEmoji = (/** @type {string} */ part) => /\p{Emoji_Presentation}|\p{Emoji}\uFE0F/u.test(part);
+  return parts.length > 0 && parts.length <= LONE_EMOJI_MAX && parts.every(isEmoji);
+}
+
+class Reader {
+  #mention;
+
+  constructor(/** @type {RegExp | null} */ mention) {
+    this.#mention = mention;
+  }
+
+  /** @returns {Markup[]} */
+  all(/** @type {import("marked").Token[]} */ tokens) {
+    return tokens.flatMap((token) => this.#one(/** @type {Token} */ (token)));
+  }
+
+  /** @returns {Markup | Markup[]} */
+  #one(/** @type {Token} */ token) {
+    switch (token.type) {
+      case "space":
+        return [];
+      case "paragraph":
+        return { tag: "p", children: this.all(token.tokens) };
+      case "blockquote":
+      case "strong":
+      case "em":
+      case "del":
+        // `__init__` is a name, `~5 to ~6` a guess, and a lone `>` a sign.
+        if (/^(__|~(?!~))/.test(token.raw) || token.tokens.length === 0) return token.raw;
+        return { tag: token.type, children: this.all(token.tokens) };
+      case "list":
+        if (token.items.some((item) => !item.text)) return { tag: "p", children: [token.raw] };
+        return { tag: token.ordered ? "ol" : "ul", children: token.items.map((item) => this.#item(item)) };
+      case "code":
+        return { tag: "pre", children: [{ tag: "code", children: [token.text] }] };
+      case "codespan":
+        return { tag: "code", children: [token.text] };
+      case "link":
+        return this.#link(token);
+      case "text":
+        return token.tokens ? this.all(token.tokens) : this.#text(token.raw);
+      default:
+        return token.raw;
+    }
+  }
+
+  /** An item keeps the number that was typed. */
+  #item(/** @type {import("marked").Tokens.ListItem} */ item) {
+    const value = /^\s*(\d+)/.exec(item.raw)?.[1];
+    return { tag: "li", attributes: value ? { value } : undefined, children: this.all(item.tokens) };
+  }
+
+  /** A link with a label of its own also shows where it leads. */
+  #link(/** @type {import("marked").Tokens.Link} */ token) {
+    const url = URL.canParse(token.href) ? new URL(token.href) : null;
+    if (!url || !SCHEMES.includes(url.protocol)) return token.raw;
+    const attributes = { href: url.href, target: "_blank", rel: "noopener noreferrer" };
+    if (!token.raw.startsWith("[")) return { tag: "a", attributes, children: [token.text] };
+    return [{ tag: "a", attributes, children: [token.text] }, ` (${url.host || url.pathname})`];
+  }
+
+  #text(/** @type {string} */ text) {
+    if (!this.#mention) return text;
+    const mark = (/** @type {string} */ name) => ({ tag: "span", attributes: { class: "mention" }, children: [name] });
+    return text.split(this.#mention).map((part, index) => (index % 2 ? mark(part) : part));
+  }
+}

@@ -1,0 +1,87 @@
+// Three scripted people, for a first look at the chat. They run in this page, as ordinary clients with the development
+// sign-in, so they answer only while it is open. Their messages have fixed `temp_id`s: two windows make no duplicates.
+
+import { DevAccounts } from "../model/accounts.js";
+import { Files } from "../model/files.js";
+import { until } from "../model/waiting.js";
+import { Client } from "../tertulia-client/index.js";
+import { VERSION } from "../version.js";
+import { PEOPLE, answerTo, introduce } from "./script.js";
+
+/** @typedef {{ client: Client, files: Files }} Person */
+
+const READING_MS = 500;
+const TYPING_MS = 1_100;
+/** Older messages were written while the page was closed, or are history. */
+const FRESH_MS = 60_000;
+
+/** @type {WeakMap<Client, Promise<Person[]>>} */
+const started = new WeakMap();
+
+/**
+ * Signs them in, once, and has them answer the page's user until `end`.
+ * @param {Client} user
+ * @param {AbortSignal} end
+ */
+export async function samplePeople(user, end) {
+  const starting =
+    started.get(user) ?? Promise.all(PEOPLE.map((person, index) => start(person, index, user.userId, end)));
+  started.set(user, starting);
+  starting.catch(() => started.delete(user));
+  const people = await starting;
+  return { introduce: (/** @type {(group: Conversation) => void} */ show) => introduce(people, user, show) };
+}
+
+/**
+ * @param {{ login: string, name: string }} person
+ * @param {number} index
+ * @param {string} userId whom they answer
+ * @param {AbortSignal} end
+ * @returns {Promise<Person>}
+ */
+async function start({ login, name }, index, userId, end) {
+  const accounts = new DevAccounts();
+  const account = await accounts.signIn(login);
+  const token = accounts.tokensOf(account);
+  const client = await Client.open({
+    url: location.origin,
+    userId: account.user.user_id,
+    token,
+    platform: "web",
+    version: VERSION,
+    cache: null,
+  });
+  client.on("message", (message, conversation) => {
+    if (message.sender_id === userId && Date.now() - message.created_at_ms < FRESH_MS)
+      respond(client, index, message, conversation);
+  });
+  client.start();
+  end.addEventListener("abort", () => client.stop());
+  await until(client, () => client.state === "online");
+  if (client.user.name !== name) await client.setProfile({ name });
+  return { client, files: new Files(token) };
+}
+
+/**
+ * Everybody reads it. Those who are mentioned answer; otherwise they take turns.
+ * @param {Client} client
+ * @param {number} index
+ * @param {ChatEvent} message
+ * @param {Conversation} conversation
+ */
+async function respond(client, index, message, conversation) {
+  const pause = (/** @type {number} */ ms) => new Promise((resolve) => setTimeout(resolve, ms));
+  await pause(READING_MS);
+  client.show(conversation);
+  client.markRead(message);
+  const hasTurn =
+    message.mentions?.includes(client.userId) ?? Math.floor(message.message_no / 2) % PEOPLE.length === index;
+  if (conversation.isGroup && !hasTurn) return;
+  client.typing.tell(conversation, true);
+  await pause(TYPING_MS);
+  await client.send(
+    conversation,
+    { content: answerTo(message), thread: message.thread },
+    { tempId: `answer-${message.id}` },
+  );
+}

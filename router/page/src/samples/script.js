@@ -1,0 +1,94 @@
+// What the sample people say.
+
+import { until } from "../model/waiting.js";
+import { paint } from "./pictures.js";
+
+/** @typedef {import("./people.js").Person} Person */
+
+export const PEOPLE = [
+  { login: "sample-lucia", name: "Lucía" },
+  { login: "sample-omar", name: "Omar" },
+  { login: "sample-mei", name: "Mei" },
+];
+
+const PAUSE_MS = 450;
+
+const ANSWERS = [
+  "Got it. Two ticks mean that your message has arrived, and blue ones that it was read.",
+  "Try this: run `scripts/restart --kill node-1` and keep writing. Nothing is lost.",
+  "Press **Ctrl+K** to find people, conversations and messages.",
+  "Paste or drop a picture here. I would like to see one.",
+  "Open this page in a private window and sign in under another name. Then you can chat with a real person: yourself.",
+  "Stop the cluster with `scripts/down`, and write something. It is sent, once, after `scripts/up`.",
+  "Each message has a menu: reactions, threads, pins, forwarding. On a phone, press it and hold.",
+];
+
+/** The same for a message in every window. */
+export function answerTo(/** @type {ChatEvent} */ { content = "", attachments = [], message_no: number }) {
+  if (attachments.length > 0) return "Thank you! That went straight to the bucket. The router only signed the way.";
+  if (/^\W*(hello|hi|hey|hola)\b/i.test(content))
+    return "Hello! 👋 I am only a script, but my messages take the same way as yours.";
+  return ANSWERS[Math.floor(number / 2) % ANSWERS.length];
+}
+
+/**
+ * Makes their group with the user, and talks in it.
+ * @param {Person[]} people
+ * @param {Client} user
+ * @param {(group: Conversation) => void} show
+ */
+export async function introduce([lucia, omar, mei], user, show) {
+  // Without a bucket there are no pictures.
+  const pictures = Promise.all(paint().map(async (file) => omar.files.upload(await file))).catch(() => []);
+  const group = await lucia.client.groups.create("Weekend in the mountains", [
+    user.userId,
+    omar.client.userId,
+    mei.client.userId,
+  ]);
+  const settings = { description: "Sample people who answer", custom: { sample_people: true } };
+  await lucia.client.update(group, { settings: { ...settings, who_adds: "member", who_changes: "member" } });
+  const groupOf = (/** @type {Client} */ client) =>
+    until(client, () => client.conversation(group.id)?.name && client.conversation(group.id));
+  const refusal = until(lucia.client, () => lucia.client.outgoing(group).find((item) => item.reason)?.reason);
+  show(
+    /** @type {Conversation} */ (await Promise.race([groupOf(user), refusal.then((reason) => Promise.reject(reason))])),
+  );
+
+  /**
+   * Resolves with the message once it is sent.
+   * @param {Person} person
+   * @param {string | Content} content
+   */
+  const say = async ({ client }, content) => {
+    const here = /** @type {Conversation} */ (await groupOf(client));
+    await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+    const { data } = await client.send(here, content);
+    return {
+      here,
+      message: await until(client, () => here.log.events.find((event) => event.temp_id === data.temp_id)),
+    };
+  };
+
+  const name = user.nameOf(user.userId);
+  await say(lucia, {
+    content: `Welcome, @${name}! We are sample people: write something, and one of us answers.`,
+    mentions: [user.userId],
+  });
+  const plan = await say(
+    lucia,
+    "The plan for **Saturday**:\n1. Train at 7:40\n2. Up to the lake\n3. Dinner in the village",
+  );
+  await lucia.client.update(group, { pin: plan.message.id });
+  await say(mei, { content: "Is there a later train? 😴", thread: plan.message.id });
+  await say(omar, { content: "At 9:10, but then we miss the morning light.", thread: plan.message.id });
+  const attachments = await pictures;
+  const view = await say(omar, { content: "The lake last year, in the morning and at dusk.", attachments });
+  for (const { client } of [lucia, mei])
+    await client.react(/** @type {Conversation} */ (await groupOf(client)), view.message, "😍");
+  await say(mei, "🥾🏔️");
+  const code = "```\ncurl --fail " + `${location.origin}/health/ready` + "\n```";
+  await say(mei, `Programs can write here too: see ${location.origin}/docs\n${code}`);
+  for (const text of ["أهلاً وسهلاً!", "That is “welcome” in Arabic. Each message reads in its own direction."]) {
+    await omar.client.send(omar.client.direct(user.userId), text);
+  }
+}

@@ -1,0 +1,32 @@
+// A circle with initials, in a colour that is always the same for an id.
+
+import { h, setText } from "./dom.js";
+
+const HUES = 8;
+
+/** The class that sets `--hue`. */
+export function hueOf(/** @type {string} */ id) {
+  let sum = 0;
+  for (const character of id) sum = (sum * 31 + character.charCodeAt(0)) % 9973;
+  return `hue-${sum % HUES}`;
+}
+
+export function avatar(id = "", name = "") {
+  const element = h("span", { "aria-hidden": "true" });
+  setAvatar(element, id, name);
+  return element;
+}
+
+/**
+ * @param {HTMLElement} element
+ * @param {string} id
+ * @param {string} name
+ * @param {{ isOnline?: boolean, isGroup?: boolean }} [marks]
+ */
+export function setAvatar(element, id, name, { isOnline, isGroup } = {}) {
+  element.className = `avatar ${hueOf(id)}${isOnline ? " online" : ""}${isGroup ? " group" : ""}`;
+  const words = name.match(/[\p{L}\p{N}]+/gu) ?? ["?"];
+  const letters = [words[0], ...words.slice(1).slice(-1)].map((word) => [...word][0]);
+  // Arabic letters would join.
+  setText(element, letters.join(/\p{Script=Arabic}/u.test(name) ? "\u200c" : "").toUpperCase());
+}

@@ -1,0 +1,60 @@
+// A window over the page. The browser keeps the focus inside, and gives it back. Escape and a click beside it close it.
+
+import { button, h, iconButton } from "./dom.js";
+import * as icons from "./icons.js";
+
+/** @typedef {import("./dom.js").Child} Child */
+
+/**
+ * Opens at once, and removes itself when it is closed.
+ * @param {import("./dom.js").Properties} properties
+ * @param {Child[]} content
+ */
+export function openModal(properties, ...content) {
+  const dialog = h("dialog", properties, ...content);
+  let startedBeside = false;
+  dialog.addEventListener("pointerdown", (event) => (startedBeside = event.target === dialog));
+  dialog.addEventListener("click", (event) => startedBeside && event.target === dialog && dialog.close());
+  dialog.addEventListener("close", () => dialog.remove());
+  document.body.append(dialog);
+  dialog.showModal();
+  return dialog;
+}
+
+/**
+ * With a title and a button that closes it.
+ * @param {{ title: string, testid: string, className?: string }} options
+ * @param {Child[]} content
+ */
+export function openDialog({ title, testid, className = "" }, ...content) {
+  const close = iconButton("Close", icons.close, { testid: "dialog-close", onclick: () => dialog.close() });
+  const body = h(
+    "div",
+    { class: "dialog-body" },
+    h("div", { class: "dialog-bar" }, h("h2", {}, title), close),
+    ...content,
+  );
+  const dialog = openModal({ class: `dialog ${className}`, testid, "aria-label": title }, body);
+  return dialog;
+}
+
+/**
+ * Asks before something that cannot be undone.
+ * @param {{ title: string, text: string, action: string }} words
+ * @param {() => void} act
+ */
+export function confirmed({ title, text, action }, act) {
+  const go = () => {
+    dialog.close();
+    act();
+  };
+  const cancel = button({ class: "secondary", autofocus: true, onclick: () => dialog.close() }, "Cancel");
+  const yes = button({ class: "primary danger", testid: "confirm-yes", onclick: go }, action);
+  const dialog = openDialog(
+    { title, testid: "confirm" },
+    h("p", {}, text),
+    h("div", { class: "buttons" }, cancel, yes),
+  );
+}
+
+export const hasDialog = () => document.querySelector("dialog[open]") !== null;

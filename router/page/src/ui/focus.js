@@ -1,0 +1,52 @@
+// The keyboard: arrow keys in lists, and a focus that is never lost.
+
+/**
+ * Moves the focus among `elements` by arrow keys, Home and End. Returns the element that has it now, if it has moved.
+ * @param {KeyboardEvent} event
+ * @param {HTMLElement[]} elements
+ * @param {{ columns?: number, wraps?: boolean }} [layout]
+ */
+export function moveFocus(event, elements, { columns = 1, wraps = false } = {}) {
+  const at = elements.indexOf(/** @type {HTMLElement} */ (event.target));
+  const forward = document.dir === "rtl" ? -1 : 1;
+  /** @type {Record<string, number>} */
+  const targets = {
+    ArrowDown: at + columns,
+    ArrowUp: at - columns,
+    ArrowRight: at + forward,
+    ArrowLeft: at - forward,
+    Home: 0,
+    End: elements.length - 1,
+  };
+  if (at < 0 || event.altKey || !(event.key in targets)) return undefined;
+  event.preventDefault();
+  const next = wraps ? elements.at(targets[event.key] % elements.length) : elements[targets[event.key]];
+  next?.focus();
+  return next;
+}
+
+/**
+ * When the focused element is removed, hidden or moved, browsers put the focus nowhere. Call the result after drawing:
+ * it gives the focus back to that element, or else to what `fallback` finds.
+ * @param {(lost: HTMLElement) => HTMLElement | null | undefined} fallback
+ * @param {AbortSignal} signal
+ */
+export function guardFocus(fallback, signal) {
+  /** @type {HTMLElement | null} */
+  let last = null;
+  const restore = () => {
+    const { activeElement: active, body } = document;
+    if (!last || (active !== body && active?.checkVisibility())) return;
+    (last.checkVisibility() ? last : fallback(last))?.focus({ preventScroll: true });
+  };
+  const options = { capture: true, signal };
+  document.addEventListener("focusin", (event) => (last = /** @type {HTMLElement} */ (event.target)), options);
+  // A click on nothing takes the focus away on purpose.
+  document.addEventListener(
+    "pointerdown",
+    (event) => /** @type {Element} */ (event.target).closest("button, a, dialog") || (last = null),
+    options,
+  );
+  document.addEventListener("close", () => setTimeout(restore), options);
+  return restore;
+}

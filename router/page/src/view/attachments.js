@@ -1,0 +1,86 @@
+// The files of a message: pictures in place, players for video and sound, and a button for anything else.
+
+import { attempt } from "../ui/announce.js";
+import { openDialog } from "../ui/dialog.js";
+import { button, h } from "../ui/dom.js";
+import * as icons from "../ui/icons.js";
+import { sizeText } from "../words/summaries.js";
+
+/** What every browser can show. */
+const PICTURE = /^image\/(avif|gif|jpeg|png|svg\+xml|webp)$/;
+const [RATIO_MIN, RATIO_MAX] = [0.6, 2.5];
+
+/** @typedef {(() => Promise<string>) | null} Link `null` until the message is sent */
+
+/**
+ * @param {App} app
+ * @param {ChatEvent | null} message
+ * @param {Attachment[]} attachments
+ */
+export function attachmentsView({ files }, message, attachments) {
+  return attachments.map((attachment, index) => {
+    const link = message && (() => files.link(message, index));
+    return PICTURE.test(attachment.content_type) ? picture(attachment, link) : file(attachment, link);
+  });
+}
+
+/**
+ * It has its size from the start, and is fetched when it comes into view.
+ * @param {Attachment} attachment
+ * @param {Link} link
+ */
+function picture(attachment, link) {
+  const { name, width, height } = attachment;
+  const image = h("img", { alt: "", testid: "picture", onerror: () => element.replaceWith(file(attachment, link)) });
+  const element = button(
+    { class: "picture", "aria-label": `Picture: ${name}`, onclick: () => link && attempt(view(name, link)) },
+    image,
+  );
+  element.style.aspectRatio = String(
+    width && height ? Math.min(RATIO_MAX, Math.max(RATIO_MIN, width / height)) : 4 / 3,
+  );
+  const observer = new IntersectionObserver((entries) => {
+    if (!link || !entries.some((entry) => entry.isIntersecting)) return;
+    observer.disconnect();
+    link().then(
+      (url) => (image.src = url),
+      () => element.replaceWith(file(attachment, link)),
+    );
+  });
+  observer.observe(element);
+  return element;
+}
+
+/**
+ * @param {string} name
+ * @param {NonNullable<Link>} link
+ */
+async function view(name, link) {
+  const url = await link();
+  const original = h("a", { href: url, target: "_blank", rel: "noopener noreferrer" }, "Open the original");
+  openDialog({ title: name, testid: "viewer", className: "viewer" }, h("img", { src: url, alt: name }), original);
+}
+
+/**
+ * @param {Attachment} attachment
+ * @param {Link} link
+ */
+function file({ name, content_type: type, size_bytes: bytes }, link) {
+  const player = /** @type {"video" | "audio" | undefined} */ (/^(video|audio)\//.exec(type)?.[1]);
+  const activate = async () => {
+    const url = await link?.();
+    if (!url) return;
+    if (!player || !h(player).canPlayType(type)) return void open(url, "_blank", "noopener,noreferrer");
+    const media = h(player, { src: url, controls: true, autoplay: true, "aria-label": name });
+    element.replaceWith(media);
+    media.focus();
+  };
+  const words = h(
+    "span",
+    { class: "titles" },
+    h("strong", {}, name),
+    h("small", {}, `${player ? "Play" : "Open"} · ${sizeText(bytes)}`),
+  );
+  const element = button({ class: "file", testid: "file", onclick: () => attempt(activate()) }, icons.file(), words);
+  return element;
+}

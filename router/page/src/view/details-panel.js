@@ -1,0 +1,165 @@
+// A group's name and description, its members, its invitations, and who may do what.
+
+import { hashOf } from "../model/route.js";
+import { may } from "../model/rights.js";
+import { attempt, toast } from "../ui/announce.js";
+import { button, h, redraw, setText } from "../ui/dom.js";
+import { field, select, setting } from "../ui/fields.js";
+import * as icons from "../ui/icons.js";
+import { isolated, nameOf } from "../words/names.js";
+import { exactTime } from "../words/time.js";
+import { nameInput } from "./group-dialog.js";
+import { membersSection } from "./members.js";
+import { panelFrame } from "./panel.js";
+
+const INVITATION_MS = 7 * 86_400_000;
+/** 2,048 bytes in any script. */
+const DESCRIPTION_MAX = 680;
+const RIGHTS = /** @type {const} */ ([
+  ["who_writes", "Write"],
+  ["who_adds", "Add and invite"],
+  ["who_changes", "Rename and pin"],
+  ["who_mentions_all", "Mention @all"],
+]);
+
+/**
+ * @param {App} app
+ * @param {Conversation} group
+ * @returns {import("./panel.js").Panel}
+ */
+export function detailsPanel(app, group) {
+  const sections = [aboutSection, membersSection, invitationsSection, rightsSection].map((section) =>
+    section(app, group),
+  );
+  const body = h("div", { class: "panel-body" }, ...sections.map(({ element }) => element));
+  const { element, heading } = panelFrame(app, group, "Members and settings", body);
+  return {
+    element,
+    render: () => sections.forEach(({ render }) => render()),
+    focusTarget: () => heading,
+    close: () => {},
+  };
+}
+
+/**
+ * Returns what shows a new value of the server in a control. Until there is one, what the user has entered stays.
+ * @param {{ value: string }} control
+ * @param {() => string} valueOf
+ */
+function following(control, valueOf) {
+  /** @type {string | undefined} */
+  let shown;
+  return () => valueOf() === shown || (control.value = shown = valueOf());
+}
+
+/**
+ * @param {App} app
+ * @param {Conversation} group
+ */
+function aboutSection({ client }, group) {
+  const name = nameInput("rename-name");
+  const description = h("textarea", { rows: 2, maxlength: DESCRIPTION_MAX, dir: "auto" });
+  const onsubmit = (/** @type {Event} */ event) => {
+    event.preventDefault();
+    const [newName, text] = [name.value.trim(), description.value.trim()];
+    if (newName !== group.name) attempt(client.groups.rename(group, newName));
+    if (text !== group.settings.description) attempt(client.update(group, { settings: { description: text } }));
+  };
+  const save = h("button", { class: "secondary", testid: "rename-submit" }, "Save");
+  const form = h("form", { class: "form", onsubmit }, field("Name", name), field("Description", description), save);
+  const text = h("p", { class: "description", dir: "auto" });
+  const updates = [following(name, () => group.name ?? ""), following(description, () => group.settings.description)];
+  const element = h("div", { class: "section" }, form, text);
+  const render = () => {
+    form.hidden = !may(group, "who_changes");
+    text.hidden = !form.hidden;
+    element.hidden = form.hidden && !group.settings.description;
+    setText(text, group.settings.description);
+    for (const update of updates) update();
+  };
+  return { element, render };
+}
+
+/**
+ * @param {App} app
+ * @param {Conversation} group
+ */
+function invitationsSection({ client }, group) {
+  const link = h("input", {
+    type: "text",
+    readonly: true,
+    dir: "ltr",
+    testid: "invitation-link",
+    onfocus: () => link.select(),
+  });
+  const made = field("Anybody with this link can join for a week. It is shown only now.", link);
+  const invite = async () => {
+    const code = await client.groups.invite(group, Date.now() + INVITATION_MS);
+    link.value = new URL(hashOf(group.id, { kind: "join", code }), location.origin).href;
+    made.hidden = false;
+    link.focus();
+    navigator.clipboard?.writeText(link.value).then(
+      () => toast("The link is copied."),
+      () => {},
+    );
+  };
+  made.hidden = true;
+  const list = h("ul", { class: "members" });
+  const create = button(
+    { class: "secondary", onclick: () => attempt(invite()) },
+    icons.link(),
+    "Create an invitation link",
+  );
+  const element = h("div", { class: "section" }, h("h3", { class: "eyebrow" }, "Invitations"), create, made, list);
+  const render = () => {
+    element.hidden = !may(group, "who_adds");
+    const open = group.settings.invitations.filter((it) => it.expires_at_ms > Date.now());
+    redraw(
+      list,
+      open.map(({ id, created_by: by }) => [id, client.nameOf(by)]),
+      () =>
+        open.map(({ id, created_by: by, expires_at_ms: untilMs }) => {
+          const words = [
+            h("span", {}, `Link by ${isolated(nameOf(client, by))}`),
+            h("small", {}, `Until ${exactTime(untilMs)}`),
+          ];
+          const withdraw = button(
+            { class: "link", onclick: () => attempt(client.update(group, { withdraw: id })) },
+            "Withdraw",
+          );
+          return h(
+            "li",
+            {},
+            h("span", { class: "titles" }, ...words),
+            (by === client.userId || group.mayAs("admin")) && withdraw,
+          );
+        }),
+    );
+  };
+  return { element, render };
+}
+
+/**
+ * @param {App} app
+ * @param {Conversation} group
+ */
+function rightsSection({ client }, group) {
+  const roles = { member: "Everybody", admin: "Admins", owner: "Owners" };
+  const rows = RIGHTS.map(([right, label]) => {
+    const control = select(roles, group.settings[right], (role) =>
+      attempt(client.update(group, { settings: { [right]: role } })),
+    );
+    return { element: setting(label, control), update: following(control, () => group.settings[right]) };
+  });
+  const element = h(
+    "div",
+    { class: "section" },
+    h("h3", { class: "eyebrow" }, "Who may"),
+    ...rows.map((row) => row.element),
+  );
+  const render = () => {
+    element.hidden = !group.mayAs("admin") || !may(group, "who_changes");
+    for (const { update } of rows) update();
+  };
+  return { element, render };
+}

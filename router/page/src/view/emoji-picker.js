@@ -1,0 +1,110 @@
+// Chooses an emoji by group or by name. The list of them is loaded when it is first opened.
+
+import { matches } from "../model/people.js";
+import { toast } from "../ui/announce.js";
+import { button, composes, fill, h } from "../ui/dom.js";
+import { moveFocus } from "../ui/focus.js";
+import { choosing, openPopup } from "../ui/menu.js";
+
+/** @typedef {{ emoji: string, name: string }} Emoji */
+
+const COLUMNS = 8;
+const RECENT_MAX = 2 * COLUMNS;
+const FOUND_MAX = 20 * COLUMNS;
+
+/**
+ * @param {App} app
+ * @param {Element} anchor
+ * @param {(emoji: string) => void} picked
+ */
+export async function openEmojiPicker({ preferences }, anchor, picked) {
+  const groups = await load().catch(() => null);
+  if (!groups) return toast("The emoji could not be loaded. Check the connection.");
+  const all = [...groups.values()].flat();
+  const { recentEmoji } = preferences.values;
+  const recent = recentEmoji.flatMap((it) => all.find(({ emoji }) => emoji === it) ?? []);
+  const pick = (/** @type {string} */ emoji) => {
+    preferences.set({ recentEmoji: [...new Set([emoji, ...recentEmoji])].slice(0, RECENT_MAX) });
+    picked(emoji);
+  };
+  const title = h("p", { class: "eyebrow", role: "status" });
+  const grid = rovingGroup("emoji-grid", "Emoji", COLUMNS);
+  const show = (/** @type {string} */ name, /** @type {Emoji[]} */ list) => {
+    title.textContent = list.length > 0 ? name : "No emoji has this name";
+    fill(
+      grid,
+      ...list.map((it, index) =>
+        emojiButton(
+          it,
+          index,
+          choosing(() => pick(it.emoji)),
+        ),
+      ),
+    ).scrollTop = 0;
+  };
+  const [[firstName, firstGroup]] = groups;
+  const showStart = () =>
+    show(recent.length > 0 ? `Recent, ${firstName}` : firstName, [...new Set([...recent, ...firstGroup])]);
+  const find = () => {
+    const typed = input.value.trim();
+    const found = all.filter(({ emoji, name }) => emoji === typed || matches(name, typed));
+    return typed ? show("Found", found.slice(0, FOUND_MAX)) : showStart();
+  };
+  const onkeydown = (/** @type {KeyboardEvent} */ event) => {
+    if (composes(event) || (event.key !== "Enter" && event.key !== "ArrowDown")) return;
+    event.preventDefault();
+    grid.querySelector("button")?.[event.key === "Enter" ? "click" : "focus"]();
+  };
+  const input = h("input", {
+    type: "text",
+    placeholder: "Find an emoji",
+    "aria-label": "Find an emoji",
+    autocomplete: "off",
+    oninput: find,
+    onkeydown,
+  });
+  const tabs = [...groups].map(([name, list], index) =>
+    emojiButton({ emoji: list[0].emoji, name }, index, () => show(name, list)),
+  );
+  showStart();
+  openPopup(
+    anchor,
+    "Emoji",
+    h("div", { class: "emoji-picker" }, input, title, grid, fill(rovingGroup("emoji-tabs", "Groups", 1), ...tabs)),
+  );
+}
+
+/** @returns {Promise<Map<string, Emoji[]>>} */
+async function load() {
+  const { default: groups } = await import("../vendor/emoji.js");
+  const parse = (/** @type {string} */ entry) => ({
+    emoji: entry.split(" ")[0],
+    name: entry.slice(entry.indexOf(" ") + 1),
+  });
+  return new Map(Object.entries(groups).map(([name, entries]) => [name, entries.split("|").map(parse)]));
+}
+
+/**
+ * One stop for the Tab key; arrow keys move inside.
+ * @param {string} className
+ * @param {string} label
+ * @param {number} columns
+ */
+function rovingGroup(className, label, columns) {
+  const onkeydown = (/** @type {KeyboardEvent} */ event) => {
+    const buttons = [...group.querySelectorAll("button")];
+    const next = moveFocus(event, buttons, { columns });
+    if (next) for (const it of buttons) it.tabIndex = it === next ? 0 : -1;
+  };
+  const group = h("div", { class: className, role: "group", "aria-label": label, onkeydown });
+  return group;
+}
+
+/**
+ * @param {Emoji} emoji
+ * @param {number} index
+ * @param {(event: Event) => void} onclick
+ */
+function emojiButton({ emoji, name }, index, onclick) {
+  return button({ class: "emoji", "aria-label": name, title: name, tabindex: index === 0 ? 0 : -1, onclick }, emoji);
+}

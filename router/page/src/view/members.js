@@ -1,0 +1,112 @@
+// A group's members: who they are, their roles, and adding and removing them.
+
+import { may } from "../model/rights.js";
+import { attempt } from "../ui/announce.js";
+import { avatar, setAvatar } from "../ui/avatar.js";
+import { KeyedList, h, iconButton, setText } from "../ui/dom.js";
+import * as icons from "../ui/icons.js";
+import { menuItem, openMenu } from "../ui/menu.js";
+import { nameOf } from "../words/names.js";
+import { counted } from "../words/summaries.js";
+import { PeopleInput } from "./people-input.js";
+
+/** @typedef {import("../tertulia-client/index.js").Member} Member */
+
+/** @type {[Role, string][]} the highest first */
+const ROLES = [
+  ["owner", "Make owner"],
+  ["admin", "Make admin"],
+  ["member", "Make plain member"],
+];
+const rankOf = (/** @type {Member} */ member) => ROLES.findIndex(([role]) => role === member.role);
+
+/**
+ * @param {App} app
+ * @param {Conversation} group
+ */
+export function membersSection(app, group) {
+  const { client } = app;
+  const people = new PeopleInput(app, {
+    label: "Add people",
+    testid: "add-member",
+    isIn: (id) => group.members?.has(id) ?? false,
+  });
+  const onsubmit = (/** @type {Event} */ event) => {
+    event.preventDefault();
+    const userIds = people.take();
+    if (!userIds?.length) return;
+    people.clear();
+    attempt(client.groups.add(group, userIds));
+  };
+  const add = h(
+    "form",
+    { class: "form add-people", onsubmit },
+    people.element,
+    h("button", { class: "secondary", testid: "add-submit" }, "Add"),
+  );
+  const count = h("h3", { class: "eyebrow", testid: "member-count" });
+  const list = h("ul", { class: "members" });
+  const more = h("small");
+  const rows = new KeyedList(
+    list,
+    (/** @type {Member} */ it) => it.user_id,
+    (it) => row(app, group, it.user_id),
+  );
+  const render = () => {
+    const name = (/** @type {Member} */ member) => nameOf(client, member.user_id);
+    const members = [...(group.members?.values() ?? [])].sort(
+      (a, b) => rankOf(a) - rankOf(b) || name(a).localeCompare(name(b)),
+    );
+    const unlisted = (group.memberCount ?? 0) - members.length;
+    add.hidden = !may(group, "who_adds");
+    setText(count, group.memberCount === null ? "Members" : counted(group.memberCount, "member"));
+    rows.show(members);
+    setText(more, group.hasMoreMembers && unlisted > 0 ? `and ${unlisted.toLocaleString()} more` : "");
+  };
+  return { element: h("div", { class: "section" }, count, list, more, add), render };
+}
+
+/**
+ * @param {App} app
+ * @param {Conversation} group
+ * @param {string} id
+ */
+function row(app, group, id) {
+  const { client } = app;
+  const [picture, name, role] = [avatar(), h("span", { testid: "member-name" }), h("small")];
+  const more = iconButton("", icons.more, {
+    testid: "member-menu",
+    onclick: () => openMemberMenu(app, group, id, more),
+  });
+  const update = (/** @type {Member} */ member) => {
+    const text = nameOf(client, id);
+    setAvatar(picture, id, text);
+    setText(name, id === client.userId ? `${text} (you)` : text);
+    setText(role, member.role === "member" ? "" : member.role);
+    more.ariaLabel = `Menu of ${text}`;
+    more.hidden = id === client.userId;
+  };
+  return { element: h("li", { testid: "member" }, picture, h("span", { class: "titles" }, name), role, more), update };
+}
+
+/**
+ * @param {App} app
+ * @param {Conversation} group
+ * @param {string} id
+ * @param {Element} anchor
+ */
+function openMemberMenu({ client, go }, group, id, anchor) {
+  const present = group.members?.get(id)?.role;
+  const others = group.mayAs("owner") ? ROLES.filter(([role]) => role !== present) : [];
+  const mayRemove = group.mayAs(present === "member" ? "admin" : "owner");
+  const remove = () => attempt(client.groups.remove(group, [id]));
+  openMenu(
+    anchor,
+    nameOf(client, id),
+    menuItem("Write directly", icons.bubble, () => go(client.direct(id))),
+    ...others.map(([role, text]) =>
+      menuItem(text, icons.shield, () => attempt(client.groups.setRole(group, id, role))),
+    ),
+    mayRemove && menuItem("Remove from the group", icons.trash, remove, { danger: true, testid: "remove-member" }),
+  );
+}

@@ -1,0 +1,223 @@
+// One message: who wrote it, its bubble, its reactions, its thread, and what went wrong with it.
+
+import { isLoneEmoji, markupOf } from "../model/markup.js";
+import { mentionsMe } from "../model/notifications.js";
+import { isPinned } from "../model/rights.js";
+import { avatar, hueOf } from "../ui/avatar.js";
+import { button, h, iconButton, redraw, spoken } from "../ui/dom.js";
+import * as icons from "../ui/icons.js";
+import { onLongPress } from "../ui/long-press.js";
+import { hasRightToLeft, isolated, nameOf } from "../words/names.js";
+import { counted, messageText } from "../words/summaries.js";
+import { clockTime, exactTime, shortTime } from "../words/time.js";
+import { attachmentsView } from "./attachments.js";
+import { failureLine } from "./lines.js";
+import { openMessageMenu, openReactionMenu, toggleReaction } from "./message-menu.js";
+import { tick } from "./tick.js";
+
+const ENCRYPTED = "Encrypted message: open it in an app that has the keys";
+
+let count = 0;
+
+export class MessageView {
+  #in;
+  #item;
+  /** All that it was last drawn from. Most changes of a conversation concern few messages. */
+  #drawn = /** @type {unknown[]} */ ([]);
+  #id = `message-${count++}`;
+  #avatar = h("div", { class: "gutter" });
+  #sender = h("div", { id: `${this.#id}-sender` });
+  #origin = h("div", { class: "origin" });
+  #files = h("div", { class: "files" });
+  #text = h("div", { class: "text", testid: "message-text" });
+  #meta = h("span", { class: "meta" });
+  #bubble = h("div", { class: "bubble", id: this.#id }, this.#origin, this.#files, this.#text, this.#meta);
+  #actions = h("div", { class: "actions" });
+  #reactions = h("div", { class: "reactions", testid: "reactions" });
+  #replies = h("div");
+  #failures = h("div");
+
+  /**
+   * @param {Surroundings} surroundings
+   * @param {MessageItem} item
+   */
+  constructor(surroundings, item) {
+    this.#in = surroundings;
+    this.#item = item;
+    const line = h("div", { class: "line" }, this.#bubble, this.#actions);
+    const stack = h("div", { class: "stack" }, this.#sender, line, this.#reactions, this.#replies, this.#failures);
+    const properties = { class: `message ${item.mine ? "mine" : "theirs"}`, tabindex: -1, testid: "message" };
+    this.element = h(
+      "article",
+      { ...properties, "aria-labelledby": `${this.#id}-sender ${this.#id}` },
+      this.#avatar,
+      stack,
+    );
+    const menu = () => openMessageMenu(surroundings, this.#item, this.#bubble);
+    onLongPress(this.element, menu);
+    this.element.addEventListener("keydown", (event) => {
+      if (event.key !== "Enter" || event.target !== this.element) return;
+      event.preventDefault();
+      menu();
+    });
+  }
+
+  update(/** @type {MessageItem} */ item) {
+    const { app, conversation, unreadReplies } = this.#in;
+    const { event, quote } = item;
+    const people = [item.sender, quote?.event?.sender_id, event?.forwarded_from?.sender_id, ...(event?.mentions ?? [])];
+    const state = [
+      ...[event, item.text, item.state, item.progress, item.isDeleted, item.startsGroup, item.endsGroup, quote?.event],
+      ...[
+        JSON.stringify(item.reactions),
+        item.failures.length,
+        conversation.isGroup,
+        conversation.isMember,
+        conversation.settings,
+      ],
+      event?.replies && unreadReplies?.(event),
+      ...people.map((id) => id && app.client.nameOf(id)),
+    ];
+    this.#item = item;
+    // For the browser's inspector, and for tests.
+    Object.assign(this.element, { item });
+    if (state.every((part, index) => part === this.#drawn[index])) return;
+    this.#drawn = state;
+    this.#drawFrame(item);
+    this.#drawOrigin(item);
+    this.#drawContent(item);
+    this.#drawMeta(item);
+    this.#drawActions(item);
+    this.#drawReactions(item);
+    this.#drawReplies(item);
+    const failed = item.failures.map(({ data }) => data.temp_id);
+    redraw(this.#failures, failed, () => item.failures.map((failure) => failureLine(app.client, failure)));
+  }
+
+  #drawFrame(/** @type {MessageItem} */ { event, sender, mine, state, startsGroup, endsGroup }) {
+    const { app, conversation } = this.#in;
+    const { classList, dataset } = this.element;
+    const name = mine ? "You" : nameOf(app.client, sender);
+    const isNamed = conversation.isGroup && !mine;
+    classList.toggle("starts-run", startsGroup);
+    classList.toggle("ends-run", endsGroup);
+    classList.toggle("named", isNamed);
+    classList.toggle("mentions-me", event !== null && mentionsMe(event, app.client.userId));
+    Object.assign(dataset, { state }, event && { id: event.id, seq: event.seq });
+    // Screen readers always hear who wrote it; the eye needs that once for each run in a group.
+    const isShown = isNamed && startsGroup;
+    redraw(this.#avatar, [isShown, name], () => [isShown && avatar(sender, name)]);
+    redraw(this.#sender, [isShown, name], () => [
+      isShown ? h("span", { class: `sender ${hueOf(sender)}` }, name) : spoken(`${name}:`),
+    ]);
+  }
+
+  /** What it answers, or where it was forwarded from. */
+  #drawOrigin(/** @type {MessageItem} */ { event, quote }) {
+    const { app, reveal } = this.#in;
+    const from = event?.forwarded_from && nameOf(app.client, event.forwarded_from.sender_id);
+    const [who, what] = quote?.event
+      ? [nameOf(app.client, quote.event.sender_id), messageText(quote.event)]
+      : ["", "An earlier message"];
+    redraw(this.#origin, [from, quote?.id, who, what], () => [
+      from && h("p", { class: "forwarded" }, icons.forward(), h("span", {}, `Forwarded from ${isolated(from)}`)),
+      quote &&
+        button(
+          { class: "quote", testid: "quote", onclick: () => reveal(quote.id) },
+          spoken("In reply to "),
+          h("strong", {}, who),
+          h("span", {}, what),
+        ),
+    ]);
+  }
+
+  #drawContent(/** @type {MessageItem} */ item) {
+    const { app } = this.#in;
+    const { event, text, attachments } = item;
+    const placeholder = item.isDeleted ? messageText(item) : item.isEncrypted && ENCRYPTED;
+    const mentioned = [
+      ...(event?.mentions ?? []).map((id) => nameOf(app.client, id)),
+      ...(event?.mentions_all ? ["all"] : []),
+    ];
+    redraw(this.#text, [placeholder, text, mentioned], () =>
+      placeholder ? [h("i", {}, placeholder)] : markupOf(text ?? "", mentioned).map(nodeOf),
+    );
+    redraw(this.#files, [event?.id, attachments.map(({ key }) => key)], () => attachmentsView(app, event, attachments));
+    const isAlone = !placeholder && attachments.length === 0 && this.#origin.hidden;
+    this.#bubble.classList.toggle("lone-emoji", Boolean(isAlone && text && isLoneEmoji(text)));
+    const endsInProse = this.#text.lastChild?.nodeName === "P" && !hasRightToLeft(text ?? "");
+    this.#bubble.classList.toggle("tucked", endsInProse && !this.#bubble.matches(".lone-emoji"));
+  }
+
+  #drawMeta(/** @type {MessageItem} */ { event, atMs, progress, isEdited, isDeleted }) {
+    const pinned = event !== null && isPinned(this.#in.conversation, event);
+    redraw(this.#meta, [atMs, progress, isEdited, isDeleted, pinned], () => [
+      pinned && h("span", { role: "img", "aria-label": "Pinned", title: "Pinned" }, icons.pin()),
+      isEdited && !isDeleted && h("span", {}, "edited"),
+      h("time", { title: exactTime(atMs) }, clockTime(atMs)),
+      progress && tick(progress),
+    ]);
+    // The last line of the text leaves room for it: see `.tucked`.
+    const { style } = this.#bubble;
+    style.setProperty("--meta-text", JSON.stringify(this.#meta.textContent));
+    style.setProperty("--meta-icons", String(Number(pinned) + Number(progress !== null)));
+  }
+
+  #drawActions(/** @type {MessageItem} */ { event, isDeleted }) {
+    const isOffered = event !== null && !isDeleted;
+    const { isMember } = this.#in.conversation;
+    const opening = (/** @type {typeof openMessageMenu} */ open) => (/** @type {Event} */ click) =>
+      open(this.#in, this.#item, /** @type {Element} */ (click.currentTarget));
+    redraw(this.#actions, [isOffered, isMember], () => [
+      isOffered && isMember && iconButton("React", icons.smile, { onclick: opening(openReactionMenu) }),
+      isOffered &&
+        iconButton("Message menu", icons.more, { testid: "message-more", onclick: opening(openMessageMenu) }),
+    ]);
+  }
+
+  #drawReactions(/** @type {MessageItem} */ { reactions }) {
+    const had = this.#reactions.contains(document.activeElement) && document.activeElement?.firstChild?.textContent;
+    redraw(this.#reactions, reactions, () =>
+      reactions.map(({ emoji, count, mine }) => {
+        const properties = { class: "reaction", "aria-pressed": String(mine), testid: "reaction" };
+        return button(
+          { ...properties, onclick: () => toggleReaction(this.#in, this.#item, emoji) },
+          emoji,
+          h("b", {}, String(count)),
+        );
+      }),
+    );
+    if (had)
+      (
+        [...this.#reactions.querySelectorAll("button")].find((it) => it.firstChild?.textContent === had) ?? this.element
+      ).focus({ preventScroll: true });
+  }
+
+  #drawReplies(/** @type {MessageItem} */ { event }) {
+    const { app, conversation, isThread, unreadReplies } = this.#in;
+    const replies = isThread ? undefined : event?.replies;
+    const unread = (event && unreadReplies?.(event)) ?? 0;
+    redraw(this.#replies, [replies, unread], () => {
+      if (!event || !replies) return [];
+      const onclick = () => app.go(conversation, { kind: "thread", id: event.id });
+      const last =
+        unread > 0 ? h("span", { class: "badge" }, `${unread} new`) : h("small", {}, shortTime(replies.last_at_ms));
+      return [
+        button(
+          { class: "replies", testid: "replies", onclick },
+          icons.bubble(),
+          h("span", {}, counted(replies.count, "reply", "replies")),
+          last,
+        ),
+      ];
+    });
+  }
+}
+
+/** @returns {Node | string} */
+function nodeOf(/** @type {import("../model/markup.js").Markup} */ markup) {
+  if (typeof markup === "string") return markup;
+  // Each block reads in the direction of its own text.
+  const dir = /^(p|ul|ol|blockquote)$/.test(markup.tag) ? "auto" : undefined;
+  return h(/** @type {"span"} */ (markup.tag), { dir, ...markup.attributes }, ...markup.children.map(nodeOf));
+}

@@ -1,0 +1,228 @@
+// One field for conversations, people and messages (Ctrl+K). It also chooses where a message is forwarded to.
+
+import { matches } from "../model/people.js";
+import { avatar, setAvatar } from "../ui/avatar.js";
+import { openModal } from "../ui/dialog.js";
+import { composes, h, iconButton, setText } from "../ui/dom.js";
+import * as icons from "../ui/icons.js";
+import { Listbox } from "../ui/listbox.js";
+import { isolated, nameOf, titleOf } from "../words/names.js";
+import { refusalText } from "../words/refusals.js";
+import { counted } from "../words/summaries.js";
+import { shortTime } from "../words/time.js";
+import { personContent } from "./people-input.js";
+
+/** @typedef {import("../ui/listbox.js").Option} Option */
+
+const CONVERSATIONS_MAX = 6;
+const HITS = 15;
+/** Searches are rate-limited, so they wait for a pause in typing. */
+const PAUSE_MS = 250;
+const INDEXING_MS = 1_000;
+const INDEXING_TRIES_MAX = 15;
+
+/**
+ * @param {App} app
+ * @param {{ within?: Conversation, choose?: { title: string, chosen: (conversation: Conversation) => void } }} [mode]
+ *   `within` finds messages of one conversation; `choose` finds no messages
+ */
+export function openPalette(app, mode = {}) {
+  new Palette(app, mode);
+}
+
+class Palette {
+  #app;
+  #mode;
+  #input;
+  #list;
+  #status = h("p", { class: "palette-status", role: "status", testid: "search-status" });
+  #dialog;
+  /** What is found for the text in the field. A new text gets a new one, so late answers change nothing. */
+  #found = this.#nothing();
+  /** @type {number | undefined} */
+  #timer;
+
+  /**
+   * @param {App} app
+   * @param {NonNullable<Parameters<typeof openPalette>[1]>} mode
+   */
+  constructor(app, mode) {
+    this.#app = app;
+    this.#mode = mode;
+    const within = mode.within && `Search in ${isolated(titleOf(app.client, mode.within))}`;
+    const label = within ?? mode.choose?.title ?? "Find people, conversations and messages";
+    const field = {
+      type: "text",
+      placeholder: label,
+      "aria-label": label,
+      autocomplete: "off",
+      spellcheck: "false",
+      maxlength: 100,
+    };
+    this.#input = h("input", {
+      ...field,
+      testid: "search-text",
+      oninput: () => this.#typed(),
+      onkeydown: (event) => this.#key(event),
+    });
+    this.#list = new Listbox(this.#input, "Results");
+    const close = iconButton("Close", icons.close, { onclick: () => this.#dialog.close() });
+    const body = h(
+      "div",
+      { class: "palette" },
+      h("div", { class: "palette-field" }, icons.search(), this.#input, close),
+      this.#list.element,
+      this.#status,
+    );
+    this.#dialog = openModal({ class: "dialog top", "aria-label": label, testid: "palette" }, body);
+    this.#show();
+  }
+
+  #nothing() {
+    const none = () => /** @type {Option[]} */ ([]);
+    return { people: none(), messages: none(), more: none(), waiting: 0, note: "", choosesOnlyOne: false };
+  }
+
+  #typed() {
+    clearTimeout(this.#timer);
+    const text = this.#input.value.trim();
+    const found = (this.#found = this.#nothing());
+    if (text) {
+      const searches = [!this.#mode.within && this.#findPeople, !this.#mode.choose && this.#findMessages].filter(
+        (it) => it !== false,
+      );
+      found.waiting = searches.length;
+      this.#timer = setTimeout(
+        () => searches.forEach((search) => this.#run(found, () => search.call(this, found, text))),
+        PAUSE_MS,
+      );
+    }
+    this.#show();
+  }
+
+  /**
+   * @param {Found} found
+   * @param {() => Promise<void>} search
+   */
+  async #run(found, search) {
+    await search().catch((error) => (found.note = `Messages cannot be searched. ${refusalText(error)}`));
+    found.waiting--;
+    if (found === this.#found && this.#dialog.open) this.#show();
+  }
+
+  /**
+   * @param {Found} found
+   * @param {string} text
+   */
+  async #findPeople(found, text) {
+    const { client, people } = this.#app;
+    const listed = new Set(this.#conversations().map(({ peerId }) => peerId));
+    const users = (await people.find(text)).filter((user) => !listed.has(user.user_id));
+    found.people = users.map((user) => ({
+      key: user.user_id,
+      group: "People",
+      content: personContent(client, user, users),
+      choose: () => this.#open(client.direct(user.user_id)),
+    }));
+    // Enter came before the answer. It stands for a choice only if there is no other.
+    if (found === this.#found && this.#dialog.open && found.choosesOnlyOne && users.length === 1)
+      found.people[0].choose();
+  }
+
+  /**
+   * @param {Found} found
+   * @param {string} text
+   * @param {string} [cursor]
+   */
+  async #findMessages(found, text, cursor) {
+    if (!/[\p{L}\p{N}]/u.test(text)) return;
+    const earlier = found.messages;
+    for (let tries = 1; found === this.#found && this.#dialog.open; tries++) {
+      const page = await this.#app.client.search.messages(text, {
+        conversation: this.#mode.within,
+        limit: HITS,
+        cursor,
+      });
+      const further = () => {
+        Object.assign(found, { more: [], waiting: found.waiting + 1 });
+        this.#run(found, () => this.#findMessages(found, text, page.next));
+      };
+      found.messages = [...earlier, ...page.hits.flatMap((hit) => this.#hit(hit) ?? [])];
+      found.more = page.next
+        ? [{ key: "more", group: "Messages", content: [h("span", { class: "accent" }, "Show more")], choose: further }]
+        : [];
+      found.note = page.incomplete ? "Some messages are not indexed yet." : "";
+      if (!page.incomplete || tries === INDEXING_TRIES_MAX) return;
+      if (found === this.#found) this.#show();
+      await new Promise((resolve) => setTimeout(resolve, INDEXING_MS));
+    }
+  }
+
+  /** @returns {Option | null} */
+  #hit(/** @type {import("../tertulia-client/index.js").FoundMessage} */ hit) {
+    const { client } = this.#app;
+    const conversation = client.conversation(hit.conversation_id);
+    if (!conversation) return null;
+    const sender = nameOf(client, hit.sender_id);
+    const isElsewhere = !this.#mode.within && conversation.peerId !== hit.sender_id;
+    const place = isElsewhere
+      ? ` ${conversation.isGroup ? "in" : "to"} ${isolated(titleOf(client, conversation))}`
+      : "";
+    const excerpt = h("span", {}, ...hit.excerpt.map(({ text, found }) => (found ? h("mark", {}, text) : text)));
+    const lines = h("span", { class: "titles" }, h("small", {}, isolated(sender) + place), excerpt);
+    const content = [avatar(hit.sender_id, sender), lines, h("small", {}, shortTime(hit.created_at_ms))];
+    return {
+      key: hit.message_id,
+      group: "Messages",
+      content,
+      choose: () => this.#open(conversation, { kind: "at", seq: hit.seq }),
+    };
+  }
+
+  #conversations() {
+    const { client } = this.#app;
+    const isOffered = (/** @type {Conversation} */ it) =>
+      (it.isMember || !this.#mode.choose) && matches(titleOf(client, it), this.#input.value);
+    return this.#mode.within ? [] : client.list().filter(isOffered).slice(0, CONVERSATIONS_MAX);
+  }
+
+  #show() {
+    const { people, messages, more, waiting, note } = this.#found;
+    const conversations = this.#conversations().map((conversation) => {
+      const [title, picture] = [titleOf(this.#app.client, conversation), avatar()];
+      setAvatar(picture, conversation.peerId ?? conversation.id, title, conversation);
+      const content = [
+        picture,
+        h("span", { class: "titles" }, h("span", {}, title)),
+        conversation.kept.archived && h("small", {}, "Archived"),
+      ];
+      return { key: conversation.id, group: "Conversations", content, choose: () => this.#open(conversation) };
+    });
+    const count = conversations.length + people.length + messages.length;
+    this.#list.show([...conversations, ...people, ...messages, ...more]);
+    setText(this.#status, waiting > 0 ? "Searching…" : note || this.#summary(count));
+  }
+
+  #summary(/** @type {number} */ count) {
+    if (!this.#input.value.trim())
+      return this.#mode.within ? "Type a word, or a part of one." : "Type a name to find somebody.";
+    if (count > 0) return counted(count, "result");
+    return this.#mode.within ? "Nothing found." : "Nothing found. People can be found once they have signed in.";
+  }
+
+  #key(/** @type {KeyboardEvent} */ event) {
+    if (!this.#list.key(event) && event.key === "Enter" && !composes(event)) this.#found.choosesOnlyOne = true;
+  }
+
+  /**
+   * @param {Conversation} conversation
+   * @param {import("../model/route.js").Place} [place]
+   */
+  #open(conversation, place) {
+    this.#dialog.close();
+    this.#mode.choose?.chosen(conversation);
+    this.#app.go(conversation, place);
+  }
+}
+
+/** @typedef {{ people: Option[], messages: Option[], more: Option[], waiting: number, note: string, choosesOnlyOne: boolean }} Found */

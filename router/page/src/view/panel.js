@@ -1,0 +1,29 @@
+// A panel beside a conversation; on narrow screens it takes the conversation's place.
+
+import { h, iconButton } from "../ui/dom.js";
+import * as icons from "../ui/icons.js";
+
+/**
+ * @typedef {object} Panel
+ * @property {HTMLElement} element
+ * @property {() => void} render
+ * @property {() => HTMLElement} focusTarget
+ * @property {() => void} close
+ * @property {(messageId: string) => void} [reveal]
+ */
+
+/**
+ * @param {App} app
+ * @param {Conversation} conversation
+ * @param {string} title
+ * @param {import("../ui/dom.js").Child[]} content
+ */
+export function panelFrame(app, conversation, title, ...content) {
+  const heading = h("h2", { tabindex: -1 }, title);
+  const close = iconButton("Close the panel", icons.close, {
+    testid: "panel-close",
+    onclick: () => app.go(conversation),
+  });
+  const bar = h("div", { class: "bar" }, h("div", { class: "titles" }, heading), close);
+  return { heading, element: h("section", { class: "panel", "aria-label": title, testid: "panel" }, bar, ...content) };
+}

@@ -1,0 +1,46 @@
+// The first screen: a name is all it takes.
+
+import { h, setText } from "../ui/dom.js";
+import { errorLine, field } from "../ui/fields.js";
+
+/**
+ * @param {string} message why the user is here again
+ * @param {(name: string) => Promise<void>} signIn
+ */
+export function signInView(message, signIn) {
+  const input = h("input", {
+    type: "text",
+    name: "name",
+    maxlength: 32,
+    autocomplete: "username",
+    spellcheck: "false",
+    placeholder: "Ana",
+    required: true,
+    dir: "auto",
+    testid: "login-name",
+  });
+  const error = errorLine("login-error");
+  const submit = h("button", { class: "primary", testid: "login-submit" }, "Start chatting");
+  setText(error, message);
+  const onsubmit = async (/** @type {Event} */ event) => {
+    event.preventDefault();
+    submit.disabled = true;
+    setText(error, "");
+    try {
+      await signIn(input.value);
+    } catch (refusal) {
+      setText(error, /** @type {Error} */ (refusal).message);
+      submit.disabled = false;
+      input.focus();
+    }
+  };
+  document.title = "Tertulia";
+  return h(
+    "main",
+    { class: "centred" },
+    h("img", { src: "/favicon.svg", alt: "", width: 56, height: 56 }),
+    h("h1", {}, "Tertulia"),
+    h("p", { class: "quiet" }, "This is a development sign-in: any name will do."),
+    h("form", { class: "card form", onsubmit }, field("Your name", input), error, submit),
+  );
+}

@@ -1,0 +1,73 @@
+// The files in a composer: a preview, the progress of the upload, and a button that cancels or removes.
+
+import { KeyedList, button, h, iconButton, redraw } from "../ui/dom.js";
+import * as icons from "../ui/icons.js";
+import { sizeText } from "../words/summaries.js";
+
+/** @typedef {import("../model/uploads.js").Upload} Upload */
+
+export class TrayView {
+  #release;
+  #waiting = h("small", { role: "status" });
+
+  /**
+   * @param {App["uploads"]} uploads
+   * @param {string} id of the conversation or the thread
+   * @param {() => void} changed
+   */
+  constructor(uploads, id, changed) {
+    const list = h("ul", { "aria-label": "Attached files" });
+    const rows = new KeyedList(
+      list,
+      (/** @type {Upload} */ it) => it.key,
+      (it) => this.#row(it),
+    );
+    const render = () => {
+      this.element.hidden = this.model.uploads.length === 0;
+      rows.show(this.model.uploads);
+    };
+    this.element = h("div", { class: "tray" }, list, this.#waiting);
+    this.model = uploads.trayOf(id);
+    this.model.changed = () => {
+      render();
+      changed();
+    };
+    this.#release = () => uploads.release(id);
+    render();
+  }
+
+  setWaiting(/** @type {boolean} */ waits) {
+    this.#waiting.textContent = waits ? "The message is sent when its files are uploaded." : "";
+  }
+
+  close() {
+    this.#release();
+  }
+
+  #row(/** @type {Upload} */ upload) {
+    const { name, size } = upload.file;
+    const progress = h("progress", { max: 1, "aria-label": `Upload of ${name}` });
+    const state = h("small");
+    const onerror = (/** @type {Event} */ { target }) => /** @type {Element} */ (target).replaceWith(icons.file());
+    const preview = upload.previewUrl ? h("img", { src: upload.previewUrl, alt: "", onerror }) : icons.file();
+    const remove = iconButton(`Remove ${name}`, icons.close, { onclick: () => this.model.remove(upload) });
+    const element = h(
+      "li",
+      { class: "upload", testid: "upload" },
+      preview,
+      h("span", { class: "titles" }, h("span", {}, name), state, progress),
+      remove,
+    );
+    const update = () => {
+      const { failure, attachment } = upload;
+      element.dataset.state = failure ? "failed" : attachment ? "done" : "uploading";
+      progress.hidden = element.dataset.state !== "uploading";
+      progress.value = upload.progress;
+      const again = () => button({ class: "link", onclick: () => this.model.start(upload) }, "Try again");
+      redraw(state, failure, () =>
+        failure ? [h("span", { class: "form-error", role: "alert" }, failure), " ", again()] : [sizeText(size)],
+      );
+    };
+    return { element, update };
+  }
+}

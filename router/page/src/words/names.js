@@ -1,0 +1,31 @@
+// What people and conversations are called here, even before their names are known.
+
+/**
+ * @param {Client} client
+ * @param {string} userId
+ */
+export function nameOf(client, userId) {
+  const known = client.nameOf(userId);
+  if (known) return known;
+  return userId === client.userId ? "you" : `user …${userId.slice(-4).toLowerCase()}`;
+}
+
+/** Letters that are written from right to left, and marks that turn the direction of what follows. */
+const TURNS = /[\u0590-\u08ff\u200e\u200f\u202a-\u202e\u2066-\u2069\ufb1d-\ufdff\ufe70-\ufefc]/;
+
+export const hasRightToLeft = (/** @type {string} */ text) => TURNS.test(text);
+
+/** A name for the middle of a sentence: it cannot turn the direction of the rest. */
+export function isolated(/** @type {string} */ name) {
+  return hasRightToLeft(name) ? `\u2068${name}\u2069` : name;
+}
+
+/**
+ * @param {Client} client
+ * @param {Conversation} conversation
+ */
+export function titleOf(client, conversation) {
+  if (conversation.isNotes) return "Notes to myself";
+  if (conversation.peerId) return nameOf(client, conversation.peerId);
+  return conversation.name ?? `Group …${conversation.id.slice(-4).toLowerCase()}`;
+}

@@ -1,0 +1,118 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+
+import { loginOf } from "../src/model/accounts.js";
+import { Drafts } from "../src/model/drafts.js";
+import { Excerpt } from "../src/model/excerpts.js";
+import { matches } from "../src/model/people.js";
+import { hashOf, routeOf } from "../src/model/route.js";
+import { foldThreads } from "../src/model/rows.js";
+import { FILES_MAX, Tray } from "../src/model/uploads.js";
+import { vendored } from "../vendor.mjs";
+
+const ID = "01ARZ3NDEKTSV4RRFFQ69G5FAV";
+
+test("a name as people write it gives a login that the server takes", () => {
+  assert.deepEqual(["ana", " Ana María ", "O'Neil", "a_b-c", "?!"].map(loginOf), [
+    "ana",
+    "ana-maria",
+    "o-neil",
+    "a_b-c",
+    "",
+  ]);
+  const logins = ["李明", "李华", "عمر", "x".repeat(40)].map(loginOf);
+  assert.equal(new Set(logins).size, 4);
+  for (const login of logins) assert.match(login, /^[a-z0-9_-]{1,32}$/);
+});
+
+test("a name is found by the beginnings of its words", () => {
+  const typed = ["", "ana", "PEREZ an", "maría", "aria", "ana x"];
+  assert.deepEqual(
+    typed.map((it) => matches("Ana María Pérez", it)),
+    [true, true, true, true, false, false],
+  );
+});
+
+test("every place has an address, and a wrong address is none", () => {
+  for (const place of [
+    { kind: "pins" },
+    { kind: "thread", id: ID },
+    { kind: "at", seq: 12 },
+    { kind: "join", code: "0a" },
+  ]) {
+    assert.deepEqual(routeOf(hashOf(ID, place)), { id: ID, place });
+  }
+  for (const hash of ["", "#/ana", `#/${ID}/at/0`, `#/${ID}/thread/<b>`]) assert.equal(routeOf(hash), null);
+});
+
+test("replies fold away, and leave a line only where their thread is not right above", () => {
+  const message = (id, thread, state = "sent") => ({
+    type: "message",
+    key: id,
+    event: { id },
+    thread,
+    state,
+    startsGroup: false,
+  });
+  const rows = foldThreads([
+    message("a"),
+    message("b", "a"),
+    message("c"),
+    message("d", "a"),
+    message("e", "a"),
+    message("f", "a", "failed"),
+  ]);
+  assert.deepEqual(
+    rows.map((row) => (row.type === "replies" ? `${row.count} in ${row.thread}` : row.key)),
+    ["a", "c", "2 in a", "f"],
+  );
+  assert.ok(rows[1].startsGroup);
+});
+
+test("a draft that is too long for the server stays in the window", () => {
+  const stored = new Map();
+  const storage = {
+    getItem: (key) => stored.get(key) ?? null,
+    setItem: stored.set.bind(stored),
+    removeItem: stored.delete.bind(stored),
+  };
+  const conversation = { id: ID, kept: { draft: "" } };
+  const drafts = new Drafts({ userId: ID, keep: (it, change) => Object.assign(it.kept, change) }, storage);
+  drafts.set(conversation, undefined, "ñ".repeat(2049));
+  assert.deepEqual([drafts.get(conversation).length, conversation.kept.draft], [2049, ""]);
+  drafts.set(conversation, undefined, "short");
+  assert.deepEqual([drafts.get(conversation), conversation.kept.draft, stored.size], ["short", "short", 0]);
+});
+
+test("a tray takes as many files as a message may have", () => {
+  const tray = new Tray({ upload: () => new Promise(() => {}) });
+  assert.ok(!tray.add(Array.from({ length: FILES_MAX + 1 }, () => ({ type: "text/plain" }))));
+  assert.equal(tray.uploads.length, FILES_MAX);
+});
+
+test("an excerpt is fetched again when a message outside the window has changed, and only then", async () => {
+  const log = { events: [{ seq: 90 }], firstSeq: 90, lastSeq: 90 };
+  let fetches = 0;
+  const fetch = async () => ({ events: [{ seq: 3, content: `version ${++fetches}` }] });
+  const excerpt = new Excerpt({ log }, { fetch, belongs: ({ seq }) => seq === 3, changed: () => {} });
+  const after = async (event) => {
+    if (event) log.lastSeq = log.events[log.events.push(event) - 1].seq;
+    excerpt.refresh();
+    await new Promise(setImmediate);
+    return excerpt.events.map(({ content }) => content);
+  };
+  assert.deepEqual(await after(), ["version 1"]);
+  assert.deepEqual(await after({ seq: 91, kind: "edit", message_seq: 4 }), ["version 1"]);
+  assert.deepEqual(await after({ seq: 92, kind: "edit", message_seq: 3 }), ["version 2"]);
+  assert.deepEqual(await after(), ["version 2"]);
+});
+
+test("src/vendor is what the locked packages give", () => {
+  for (const [name, text] of Object.entries(vendored())) {
+    assert.ok(
+      readFileSync(new URL(`../src/vendor/${name}`, import.meta.url), "utf8") === text,
+      `${name}: run npm run vendor`,
+    );
+  }
+});

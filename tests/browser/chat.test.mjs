@@ -1,0 +1,322 @@
+// The chat page as people use it, in Chromium, on a real cluster with a bucket. tests/cluster/tests/page.rs runs this.
+
+import assert from "node:assert/strict";
+import { after, describe, test } from "node:test";
+
+import {
+  PHONE,
+  User,
+  choose,
+  launch,
+  messageWith,
+  openConversation,
+  openPage,
+  rowOf,
+  unique,
+  violations,
+  write,
+} from "./support/stage.mjs";
+import { tour } from "./support/tour.mjs";
+
+const browser = await launch();
+after(() => browser.close());
+
+/** A picture of one pixel. */
+const PNG = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mP8z8BQDwAEhQGAhKmMIQAAAABJRU5ErkJggg==";
+
+/** Ana has her conversation with Bruno open. The test fails on any complaint of her console that it does not remove. */
+async function ofAnaAndBruno(context, options, prepare = (ana, bruno) => bruno.write(ana, "Hello")) {
+  const [ana, bruno] = [await User.named("Ana"), await User.named("Bruno")];
+  const prepared = await prepare(ana, bruno);
+  const page = await pageOf(context, ana, options);
+  await openConversation(page, "Bruno");
+  return { ana, bruno, page, prepared };
+}
+
+async function pageOf(context, user, options) {
+  const page = await openPage(browser, user, options);
+  context.after(async () => {
+    await page.context().close();
+    assert.deepEqual(page.errors, []);
+  });
+  return page;
+}
+
+const focused = (page, selector) => page.waitForFunction((it) => document.activeElement.matches(it), selector);
+const hasValue = (page, value) =>
+  page.waitForFunction((it) => document.querySelector("[data-testid=composer]")?.value === it, value);
+
+function isInView(locator) {
+  return locator.evaluate((element) => {
+    const [inner, outer] = [element, element.closest(".scroller")].map((it) => it.getBoundingClientRect());
+    return inner.top >= outer.top && inner.bottom <= outer.bottom;
+  });
+}
+
+/** Pastes or drops a picture. */
+function handOver(locator, kind, name) {
+  const dispatch = (element, [kind, name, base64]) => {
+    const data = new DataTransfer();
+    data.items.add(new File([Uint8Array.from(atob(base64), (it) => it.charCodeAt(0))], name, { type: "image/png" }));
+    const options = { bubbles: true, cancelable: true, clipboardData: data, dataTransfer: data };
+    element.dispatchEvent(kind === "paste" ? new ClipboardEvent(kind, options) : new DragEvent(kind, options));
+  };
+  return locator.evaluate(dispatch, [kind, name, PNG]);
+}
+
+describe("the chat page", { concurrency: 2 }, () => {
+  for (const [name, options] of [
+    ["a laptop", {}],
+    ["a phone at night", { ...PHONE, colorScheme: "dark" }],
+  ]) {
+    test(`axe finds nothing in any state on ${name}, nothing sticks out, and the focus is somewhere`, async () => {
+      const found = [];
+      const errors = await tour(browser, options, async (state, page) => {
+        found.push(...(await violations(page)).map((violation) => `${state}: ${violation}`));
+        if (await page.evaluate(() => document.body.scrollWidth > innerWidth))
+          found.push(`${state}: wider than the window`);
+        if (await page.evaluate(() => document.activeElement === document.body))
+          found.push(`${state}: the focus is lost`);
+      });
+      assert.deepEqual([...found, ...errors], []);
+    });
+  }
+
+  test("people are suggested by the name that is displayed, and a typing error is nobody", async (context) => {
+    const surname = `Pé${unique()}`;
+    const maria = await pageOf(context, null);
+    await maria.getByTestId("login-name").fill(`Ana María ${surname}`);
+    await maria.keyboard.press("Enter");
+    await maria.getByTestId("me").getByText(`Ana María ${surname}`).waitFor();
+
+    const page = await pageOf(context, await User.named("Bruno"));
+    await page.keyboard.press("Control+k");
+    await page.keyboard.type(`${surname}x`);
+    await page.keyboard.press("Enter");
+    await page.getByTestId("search-status").getByText("Nothing found").waitFor();
+    assert.equal(await page.getByTestId("conversation").count(), 0);
+    await page.getByTestId("search-text").fill(`maria ${surname.replace("Pé", "pe")}`);
+    await page.keyboard.press("Enter");
+    await focused(page, "[data-testid=composer]");
+    await page.keyboard.type("Found you\n");
+    await rowOf(maria, "Bruno").getByText("Found you").waitFor();
+  });
+
+  test("messages are formatted, and what is not Markdown stays text", async (context) => {
+    const { ana, bruno, page } = await ofAnaAndBruno(context);
+    const hostile = '<img src=x onerror="alert(1)"> [press](javascript:alert(1)) &amp;';
+    await bruno.write(ana, `${hostile}\n\n- see https://example.org/a_b\n\n> **so**\n\n\`\`\`\n// <b>\n\`\`\``);
+    await bruno.write(ana, "🎉");
+    const text = messageWith(page, "onerror").getByTestId("message-text");
+    assert.equal(await text.locator("> p").textContent(), hostile);
+    assert.equal(await text.locator("a").getAttribute("href"), "https://example.org/a_b");
+    assert.deepEqual(await text.locator("blockquote strong, pre").allTextContents(), ["so", "// <b>"]);
+    await page.locator(".lone-emoji").getByText("🎉").waitFor();
+    // Screen readers hear who wrote it, in a direct conversation too.
+    await page.getByRole("article", { name: /^Bruno: Hello/ }).waitFor();
+    await page.getByTestId("news").getByText("Bruno: 🎉").waitFor({ state: "attached" });
+  });
+
+  test("a conversation with 300 unread messages opens where reading stopped, and only what is seen is read", async (context) => {
+    const { ana, bruno, page } = await ofAnaAndBruno(context, {}, async (ana, bruno) => {
+      await ana.write(bruno, "Read before");
+      await bruno.writeMany(ana, 300, (number) => `News ${number}.`);
+    });
+    await page
+      .getByTestId("jump-latest")
+      .getByText(/^2[78]\d unread$/)
+      .waitFor();
+    assert.ok(await isInView(page.getByTestId("unread-line")));
+    assert.ok(await isInView(messageWith(page, "News 1.")));
+    const otherDevice = await pageOf(context, ana);
+    await rowOf(otherDevice, "Bruno")
+      .getByTestId("unread")
+      .getByText(/^2[78]\d$/)
+      .waitFor();
+
+    await page.getByTestId("jump-latest").click();
+    await rowOf(otherDevice, "Bruno").getByTestId("unread").waitFor({ state: "hidden" });
+    await bruno.write(ana, "The newest");
+    assert.ok(await isInView(messageWith(page, "The newest")));
+
+    // A search leads back to an early message, which the other device has not loaded.
+    await otherDevice.keyboard.press("Control+k");
+    await otherDevice.keyboard.type("befor");
+    await otherDevice.getByRole("option", { name: /Read before/ }).click();
+    await focused(otherDevice, "[data-testid=message][data-seq='1']");
+    assert.ok(await isInView(messageWith(otherDevice, "Read before")));
+  });
+
+  test("files are pasted, dropped, cancelled, refused, tried again, and shown to the other side", async (context) => {
+    const { bruno, page } = await ofAnaAndBruno(context);
+    const uploads = page.getByTestId("upload");
+    const held = [];
+    const isUpload = (url) => url.searchParams.has("X-Amz-Signature");
+    let holding = null;
+    await page.route(isUpload, (route) => (holding ? held.push(route) && holding.resolve() : route.continue()));
+    const nextUpload = async (start) => {
+      const arrived = new Promise((resolve) => (holding = { resolve }));
+      await start();
+      await arrived;
+      holding = null;
+      return held.at(-1);
+    };
+
+    await nextUpload(() => handOver(page.getByTestId("composer"), "paste", "cancelled.png"));
+    await uploads.getByRole("progressbar").waitFor();
+    await Promise.all([page.waitForEvent("requestfailed"), page.getByLabel("Remove cancelled.png").click()]);
+    await focused(page, "[data-testid=composer]");
+
+    await page
+      .getByTestId("file-input")
+      .setInputFiles({ name: "run.exe", mimeType: "application/x-msdownload", buffer: Buffer.from("MZ") });
+    await uploads.getByText("The server refused it").waitFor();
+    await write(page, "Look");
+    await page.getByTestId("composer-error").getByText("A file was not uploaded").waitFor();
+    await page.getByLabel("Remove run.exe").click();
+
+    await (await nextUpload(() => handOver(page.getByTestId("scroller"), "drop", "el gato ñ.png"))).abort();
+    const again = await nextUpload(() => uploads.getByText("Try again").click());
+    await page.getByTestId("send").click();
+    await page.getByText("The message is sent when its files are uploaded.").waitFor();
+    await again.continue();
+    page.errors = page.errors.filter((error) => !/status of 422|ERR_FAILED/.test(error));
+
+    const other = await pageOf(context, bruno);
+    await openConversation(other, "Ana");
+    await messageWith(other, "Look").getByLabel("Picture: el gato ñ.png").waitFor();
+    await other.waitForFunction(() => document.querySelector("[data-testid=picture]").naturalWidth === 1);
+    assert.equal(await other.getByTestId("picture").count(), 1);
+  });
+
+  test("a draft survives a reload and an edit, and it, a pin and the archive reach the other device", async (context) => {
+    const { ana, page } = await ofAnaAndBruno(context);
+    const otherDevice = await pageOf(context, ana);
+    await write(page, "A tpyo");
+    await messageWith(page, "A tpyo").and(page.locator("[data-seq]")).waitFor();
+    await page.getByTestId("composer").fill("Half a thought");
+    await choose(page, "A tpyo", "Edit");
+    await write(page, "A typo");
+    await hasValue(page, "Half a thought");
+    await page.getByTestId("composer").fill("Half a thought, and more");
+    await page.reload();
+    await hasValue(page, "Half a thought, and more");
+    await rowOf(otherDevice, "Bruno").getByText("Half a thought, and more").waitFor();
+    await openConversation(otherDevice, "Bruno");
+    await otherDevice.getByTestId("send").click();
+    await hasValue(page, "");
+
+    for (const item of ["menu-pin", "menu-archive"]) {
+      await page.getByTestId("conversation-menu").click();
+      await page.getByTestId(item).click();
+    }
+    await otherDevice.getByTestId("archive").click();
+    await rowOf(otherDevice, "Bruno").getByLabel("Pinned").waitFor();
+  });
+
+  test("threads, pins, reactions and forwarding work by keyboard alone", async (context) => {
+    const { ana, bruno, page, prepared: first } = await ofAnaAndBruno(context);
+    const keys = async (...names) => {
+      for (const name of names) await page.keyboard.press(name);
+    };
+    const fromMenu = async (item) => {
+      await keys("Enter");
+      const wanted = page.getByRole("menuitem", { name: item, exact: true });
+      await wanted.waitFor();
+      while (!(await wanted.evaluate((it) => it === document.activeElement))) await keys("ArrowDown");
+      await keys("Enter");
+    };
+    const toMessage = async () => {
+      await focused(page, "[data-testid=composer]");
+      while (!(await page.evaluate(() => document.activeElement.matches("article")))) await keys("Shift+Tab");
+    };
+    await messageWith(page, "Hello").waitFor();
+    await toMessage();
+    await fromMenu("Another emoji");
+    await focused(page, ".emoji-picker input");
+    await page.keyboard.type("teapot\n");
+    await page.getByTestId("reaction").getByText("🫖").waitFor();
+    await focused(page, "article");
+    await fromMenu("Pin");
+    await page.getByTestId("pins").waitFor();
+    await fromMenu("Reply in a thread");
+    await focused(page, ".panel textarea");
+    await page.keyboard.type("In the thread\n");
+    await page.getByTestId("panel").locator("[data-state=sent][data-seq]").getByText("In the thread").waitFor();
+    await keys("Escape");
+    await bruno.write(ana, { content: "An answer there", thread: first.message.id });
+    await page.getByTestId("replies").getByText("1 new").waitFor();
+    assert.deepEqual(await page.getByTestId("message-text").allTextContents(), ["Hello"]);
+
+    const carla = await User.named(`Carla ${unique()}`);
+    await toMessage();
+    await fromMenu("Forward");
+    await page.keyboard.type(`${carla.name}\n`);
+    await page.getByText("Forwarded from Bruno").waitFor();
+    assert.equal(await page.getByTestId("peer-name").textContent(), carla.name);
+  });
+
+  test("an invitation leads into a group, where a mention is marked and only admins write", async (context) => {
+    const [page, guest] = [
+      await pageOf(context, await User.named("Ana")),
+      await pageOf(context, await User.named("Bruno Díaz")),
+    ];
+    await page.getByTestId("new-group").click();
+    await page.keyboard.type("Libros\n");
+    await page.getByTestId("conversation-menu").click();
+    await page.getByTestId("menu-members").click();
+    await page.getByText("Create an invitation link").click();
+    await page.getByTestId("invitation-link").waitFor();
+    await page.getByText("Withdraw").waitFor();
+    await guest.goto(await page.getByTestId("invitation-link").inputValue());
+    await guest.getByTestId("confirm-yes").click();
+    await guest.getByTestId("peer-name").getByText("Libros").waitFor();
+
+    await page.getByTestId("member-name").getByText("Bruno Díaz").waitFor();
+    await page.getByLabel("Write", { exact: false }).selectOption("admin");
+    await page.getByTestId("composer").pressSequentially("@dia\nwelcome\n");
+    await guest.locator(".mentions-me .mention").getByText("@Bruno Díaz").waitFor();
+    await guest.getByTestId("notice").getByText("Only admins can write").waitFor();
+    await guest.waitForFunction(() => document.activeElement !== document.body);
+  });
+
+  test("the browser notifies of a conversation that is not open, unless it is muted", async (context) => {
+    const { ana, bruno, page } = await ofAnaAndBruno(context, { permissions: ["notifications"] });
+    // Headless Chromium shows nothing, so the notifications that the page makes are noted.
+    await page.evaluate(() => {
+      globalThis.notified = [];
+      const construct = (target, [title, options]) => (
+        notified.push(`${title}: ${options.body}`),
+        new target(title, options)
+      );
+      globalThis.Notification = new Proxy(Notification, { construct });
+    });
+    await page.getByTestId("settings").click();
+    await page.getByLabel("Notifications").check();
+    await page.keyboard.press("Escape");
+    await page.getByTestId("conversation-menu").click();
+    await page.getByRole("menuitem", { name: "Mute" }).click();
+    await page.keyboard.press("Escape");
+    await bruno.write(ana, "Muted");
+    await rowOf(page, "Bruno").getByText("Muted").waitFor();
+    await (await User.named("Carla")).write(ana, "**Wake** up");
+    await page.waitForFunction(() => notified.length > 0);
+    assert.match((await page.evaluate(() => notified)).join("\n"), /^Carla: Wake up$/);
+  });
+
+  test("on a phone in Arabic the page is mirrored, and a long press opens a message's menu", async (context) => {
+    const { page } = await ofAnaAndBruno(context, { ...PHONE, locale: "ar" });
+    const box = await messageWith(page, "Hello").locator(".bubble").boundingBox();
+    assert.ok(box.x > PHONE.viewport.width / 2);
+    assert.ok((await page.getByTestId("back").boundingBox()).x > PHONE.viewport.width / 2);
+    const touch = await page.context().newCDPSession(page);
+    await touch.send("Input.dispatchTouchEvent", {
+      type: "touchStart",
+      touchPoints: [{ x: box.x + 20, y: box.y + 10 }],
+    });
+    await page.getByTestId("menu").waitFor();
+    await touch.send("Input.dispatchTouchEvent", { type: "touchEnd", touchPoints: [] });
+    await page.getByTestId("menu-reply").tap();
+    await page.getByTestId("about").getByText("Reply to Bruno").waitFor();
+  });
+});

@@ -1,0 +1,74 @@
+// Makes the screenshots, for scripts/screenshots: those of the docs, or with --all every state at every width, light and dark.
+
+import { mkdirSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+
+import { PHONE, URL_OF_ROUTER, launch, openPage } from "./support/stage.mjs";
+import { tour } from "./support/tour.mjs";
+
+const SCREENS = {
+  390: { ...PHONE, deviceScaleFactor: 2 },
+  768: { viewport: { width: 768, height: 1024 }, hasTouch: true, isMobile: true },
+  1280: { viewport: { width: 1280, height: 800 } },
+  1920: { viewport: { width: 1920, height: 1080 } },
+};
+
+/** Width, colour scheme, and the file of each state. */
+const FOR_THE_DOCS = [
+  [
+    1280,
+    "light",
+    { group: "page", search: "page-search", unread: "page-unread", "right-to-left": "page-right-to-left" },
+  ],
+  [1280, "dark", { thread: "page-thread" }],
+  [390, "light", { welcome: "phone-welcome", writing: "phone-writing" }],
+  [390, "dark", { menu: "phone-menu" }],
+];
+
+const folder = (path) => fileURLToPath(new URL(`../../${path}/`, import.meta.url));
+
+async function save(page, path) {
+  await page.mouse.move(0, 0);
+  await page.screenshot({ path, animations: "disabled" });
+  console.log(path);
+}
+
+async function forTheDocs(browser) {
+  const images = folder("docs/images");
+  for (const [width, colorScheme, files] of FOR_THE_DOCS) {
+    await tour(
+      browser,
+      { ...SCREENS[width], colorScheme },
+      (state, page) => files[state] && save(page, `${images}${files[state]}.png`),
+    );
+  }
+  const page = await openPage(browser, null);
+  await page.goto(`${URL_OF_ROUTER}/docs#send_message`);
+  await page.locator("#send_message").waitFor();
+  await save(page, `${images}reference.png`);
+  await page.setViewportSize({ width: 1280, height: 1500 });
+  await page.goto(process.env.TERTULIA_CONSOLE_URL);
+  await page.locator("CONSOLE_READY").waitFor();
+  await save(page, `${images}console.png`);
+}
+
+async function all(browser, widths) {
+  const shots = folder("target/screenshots");
+  mkdirSync(shots, { recursive: true });
+  for (const width of widths) {
+    await tour(browser, SCREENS[width], async (state, page) => {
+      for (const colorScheme of ["dark", "light"]) {
+        await page.emulateMedia({ colorScheme });
+        await save(page, `${shots}${state}-${width}-${colorScheme}.png`);
+      }
+    });
+  }
+}
+
+const [mode, ...widths] = process.argv.slice(2);
+const browser = await launch();
+try {
+  await (mode === "--all" ? all(browser, widths.length > 0 ? widths : Object.keys(SCREENS)) : forTheDocs(browser));
+} finally {
+  await browser.close();
+}
