@@ -18,10 +18,11 @@ use crate::types::{
 
 pub(crate) type Fallible<T> = Result<T, TertuliaError>;
 
-/// Where tokens come from: the app's own back end. Called on a thread that may wait.
+/// Supplies access tokens, usually from your back end. Implemented by the app. Called on a thread that may block.
 #[uniffi::export(with_foreign)]
 pub trait TokenProvider: Send + Sync {
-    /// A token of the user; where `renew`, another one than the last, which was refused. None where there is none to be had now.
+    /// Returns a token for the user, or none if it is unavailable now; the client asks again later. `renew` means that
+    /// the last token was rejected, so do not return a cached one.
     fn token(&self, renew: bool) -> Option<String>;
 }
 
@@ -39,12 +40,15 @@ pub(crate) fn custom(json: Option<String>) -> Fallible<Option<Custom>> {
     json.map(|json| json.parse().map_err(refused)).transpose()
 }
 
+/// The client of one user on one device.
 #[derive(Debug, uniffi::Object)]
 pub struct TertuliaClient(pub(crate) Client);
 
 #[uniffi::export]
 impl TertuliaClient {
-    /// Opens the user's database. It does not connect before `foreground` or `background`.
+    // --- Opening and closing ---
+
+    /// Opens or creates the user's database. Does not connect until `foreground` or `background` is called.
     #[uniffi::constructor]
     pub fn open(options: ClientOptions, tokens: Arc<dyn TokenProvider>) -> Fallible<Arc<Self>> {
         let user = id(&options.user_id)?;
@@ -77,196 +81,210 @@ impl TertuliaClient {
         Ok(Arc::new(Self(client)))
     }
 
+    /// The user that the database belongs to.
     pub fn user_id(&self) -> String {
         self.0.user().to_string()
     }
 
-    /// This device, among those with keys.
+    /// This device's id for encryption.
     pub fn device_id(&self) -> String {
         self.0.device_id().to_string()
     }
 
-    /// What waits to be sent is sent after the next start.
+    /// Disconnects and closes the database. Unsent commands are sent after the next start. In Kotlin: `shutdown`.
     pub fn close(&self) {
         self.0.close();
     }
 
-    /// Why there is no connection, where something hinders it: a certificate that is not trusted, say. `Connection` tells when it may be another.
+    /// Why the client cannot connect, such as an untrusted certificate. Read it again after each `Connection` event.
     pub fn connection_problem(&self) -> Option<String> {
         self.0.connection_problem()
     }
 
-    /// Changes from now on.
+    /// Subscribes to changes from now on.
     pub fn changes(&self) -> Arc<Changes> {
         Arc::new(Changes(Mutex::new(self.0.changes())))
     }
 
-    // --- the device ---
+    // --- App state ---
 
-    /// The user looks at the app: a connection is kept.
+    /// Connects and stays connected.
     pub fn foreground(&self) {
         self.0.set_stage(Stage::Foreground);
     }
 
-    /// What waits is sent and fetched, for so long at most; `Flushed` tells when that is done.
+    /// Sends the outbox and fetches updates for at most `flush_ms`, then disconnects and emits `Flushed`.
     pub fn background(&self, flush_ms: u64) {
         self.0.set_stage(Stage::Background { flush_ms });
     }
 
-    /// No connection is wanted.
+    /// Disconnects and stays disconnected.
     pub fn offline(&self) {
         self.0.set_stage(Stage::Offline);
     }
 
-    /// What the device thinks of its network.
+    /// Reports the system's network state, so that the client reconnects without waiting for its backoff.
     pub fn network_changed(&self, is_up: bool) {
         self.0.network_changed(if is_up { Reachability::Up } else { Reachability::Down });
     }
 
-    // --- what there is ---
+    // --- Reading ---
 
-    /// The newest first; `after_id` continues after the last one of a page.
+    /// Lists conversations, most recently active first. For the next page, pass the last id as `after_id`.
     #[uniffi::method(default(after_id = None, limit = 50))]
     pub fn conversations(&self, after_id: Option<String>, limit: u32) -> Fallible<Vec<Conversation>> {
         let after = after_id.map(|text| id(&text).and_then(|id| Ok(self.0.conversation(id)?))).transpose()?.flatten();
         Ok(self.0.conversations(after.as_ref(), limit)?.into_iter().map(Conversation::from).collect())
     }
 
+    /// Returns one conversation, if this device has it.
     pub fn conversation(&self, conversation_id: String) -> Fallible<Option<Conversation>> {
         Ok(self.0.conversation(id(&conversation_id)?)?.map(Conversation::from))
     }
 
-    /// Events before `before_seq`, or the newest ones and what is not sent yet; ascending.
+    /// Lists events of all kinds before `before_seq`, in ascending order. By default, the newest events, followed by
+    /// unsent messages.
     #[uniffi::method(default(before_seq = None, limit = 50))]
     pub fn messages(&self, conversation_id: String, before_seq: Option<u64>, limit: u32) -> Fallible<Vec<Message>> {
         let messages = self.0.messages(id(&conversation_id)?, before_seq.map(Seq::new), limit)?;
         Ok(messages.into_iter().map(Message::from).collect())
     }
 
+    /// Returns one message by its local id.
     pub fn message(&self, message_id: i64) -> Fallible<Option<Message>> {
         Ok(self.0.message(MessageId(message_id))?.map(Message::from))
     }
 
-    /// Messages with all of these words, the newest first.
+    /// Finds local messages that contain all the words, newest first.
     #[uniffi::method(default(limit = 50))]
     pub fn search(&self, words: String, limit: u32) -> Fallible<Vec<SearchHit>> {
         let hits = self.0.search(&words, limit)?.into_iter();
         Ok(hits.map(|hit| SearchHit { message: hit.message.into(), excerpt: hit.excerpt }).collect())
     }
 
-    /// Unread messages of all conversations: what a badge shows.
+    /// The number of unread messages in all conversations, for a badge.
     pub fn unread(&self) -> Fallible<u64> {
         Ok(self.0.unread()?)
     }
 
+    /// A user's name, if this device knows it. See `meet`.
     pub fn name_of(&self, user_id: String) -> Fallible<Option<String>> {
         Ok(self.0.name_of(id(&user_id)?)?)
     }
 
-    /// Users who are known by this name; case does not matter.
+    /// The ids of known users with this name, ignoring case.
     pub fn users_named(&self, name: String) -> Fallible<Vec<String>> {
         Ok(self.0.users_named(&name)?.iter().map(ToString::to_string).collect())
     }
 
-    /// How much waits to be sent.
+    /// The number of commands waiting to be sent.
     pub fn waiting(&self) -> Fallible<u64> {
         Ok(self.0.waiting()?)
     }
 
+    /// Commands that the server has rejected permanently and that were not retried or withdrawn.
     pub fn failed(&self) -> Fallible<Vec<FailedCommand>> {
         Ok(self.0.failed()?.into_iter().map(FailedCommand::from).collect())
     }
 
-    /// The direct conversation with a user, whether it exists or not.
+    /// The id of the direct conversation with a user. It need not exist yet.
     pub fn direct(&self, user_id: String) -> Fallible<String> {
         Ok(self.0.direct(id(&user_id)?).to_string())
     }
 
-    // --- what the user says ---
+    // --- Sending ---
 
-    /// Keeps a message, shows it as pending, and sends it as soon as it can be. Its id on this device.
+    /// Stores a message as pending and sends it as soon as possible. Returns its local id.
     pub fn send(&self, conversation_id: String, text: String) -> Fallible<i64> {
         Ok(self.0.send(id(&conversation_id)?, &text)?.0)
     }
 
-    /// The same, to a user: the first message begins the conversation.
+    /// Like `send`, to a user. The first message creates the conversation.
     pub fn send_to(&self, user_id: String, text: String) -> Fallible<i64> {
         Ok(self.0.send_to(id(&user_id)?, &text)?.0)
     }
 
-    /// The same with files, mentions, or as an answer.
+    /// Like `send`, with files, mentions, a quoted message or a thread.
     pub fn send_message(&self, conversation_id: String, message: MessageDraft) -> Fallible<i64> {
         Ok(self.0.send_message(id(&conversation_id)?, message.read()?)?.0)
     }
 
+    /// Like `send_message`, to a user.
     pub fn send_message_to(&self, user_id: String, message: MessageDraft) -> Fallible<i64> {
         Ok(self.0.send_message_to(id(&user_id)?, message.read()?)?.0)
     }
 
-    /// New text for a message of one's own; what else it has stays.
+    /// Replaces the text of one of the user's sent messages. Other fields stay.
     pub fn edit(&self, message_id: i64, text: String) -> Fallible<()> {
         Ok(self.0.edit(MessageId(message_id), &text)?)
     }
 
-    /// Sends a message on to a conversation, without uploading its files again. The new one's id on this device.
+    /// Forwards a message with its files, which are not uploaded again. The text is encrypted if the target
+    /// conversation is. Returns the new local id.
     pub fn forward(&self, message_id: i64, conversation_id: String) -> Fallible<i64> {
         Ok(self.0.forward(MessageId(message_id), id(&conversation_id)?)?.0)
     }
 
-    /// For everybody, for good.
+    /// Deletes a sent message for everyone, permanently.
     pub fn delete(&self, message_id: i64) -> Fallible<()> {
         Ok(self.0.delete(MessageId(message_id))?)
     }
 
+    /// Adds or removes a reaction.
     #[uniffi::method(default(remove = false))]
     pub fn react(&self, message_id: i64, emoji: String, remove: bool) -> Fallible<()> {
         let change = if remove { ReactionChange::Remove } else { ReactionChange::Add };
         Ok(self.0.react(MessageId(message_id), &emoji, change)?)
     }
 
-    /// What `retry` and `withdraw` want, of a message that is not sent.
+    /// The outbox position of an unsent message, for `retry` and `withdraw`.
     pub fn order_of(&self, message_id: i64) -> Fallible<Option<i64>> {
         Ok(self.0.order_of(MessageId(message_id))?.map(|order| order.0))
     }
 
-    /// Says again what failed.
+    /// Sends a failed command again, with the same `temp_id`. Returns false if there is no such failed command.
     pub fn retry(&self, order: i64) -> Fallible<bool> {
         Ok(self.0.retry(Order(order))?)
     }
 
-    /// Takes back what failed, with its message.
+    /// Discards a failed command and its message. Returns false if there is no such failed command.
     pub fn withdraw(&self, order: i64) -> Fallible<bool> {
         Ok(self.0.withdraw(Order(order))?)
     }
 
-    // --- groups ---
+    // --- Groups ---
 
-    /// Makes a group, also without a network. Its id.
+    /// Creates a group, also offline. Returns its id.
     pub fn create_group(&self, name: String, member_ids: Vec<String>) -> Fallible<String> {
         Ok(self.0.create_group(&name, ids(&member_ids)?)?.to_string())
     }
 
+    /// Renames a group.
     pub fn rename_group(&self, conversation_id: String, name: String) -> Fallible<()> {
         Ok(self.0.rename_group(id(&conversation_id)?, &name)?)
     }
 
+    /// Adds users to a group.
     pub fn add_members(&self, conversation_id: String, member_ids: Vec<String>) -> Fallible<()> {
         Ok(self.0.add_members(id(&conversation_id)?, ids(&member_ids)?)?)
     }
 
+    /// Removes users from a group.
     pub fn remove_members(&self, conversation_id: String, member_ids: Vec<String>) -> Fallible<()> {
         Ok(self.0.remove_members(id(&conversation_id)?, ids(&member_ids)?)?)
     }
 
+    /// Changes a member's role.
     pub fn set_role(&self, conversation_id: String, user_id: String, role: MemberRole) -> Fallible<()> {
         Ok(self.0.set_role(id(&conversation_id)?, id(&user_id)?, role.into())?)
     }
 
+    /// Leaves a group.
     pub fn leave_group(&self, conversation_id: String) -> Fallible<()> {
         Ok(self.0.leave_group(id(&conversation_id)?)?)
     }
 
-    /// From the server.
+    /// Lists all members. Needs a connection.
     pub fn members(&self, conversation_id: String) -> Fallible<Vec<Member>> {
         let members = self.0.members(id(&conversation_id)?)?.into_iter().map(|it| Member {
             user_id: it.user.to_string(),
@@ -277,94 +295,101 @@ impl TertuliaClient {
         Ok(members.collect())
     }
 
-    /// Makes an invitation. Its code, for `join_group`.
+    /// Creates an invitation. Returns its code, for `join_group`.
     pub fn invite(&self, conversation_id: String, expires_at_ms: i64) -> Fallible<String> {
         Ok(self.0.invite(id(&conversation_id)?, expires_at_ms)?)
     }
 
-    /// An open group, or any with the code of an invitation.
+    /// Joins an open group, or any group with an invitation code.
     #[uniffi::method(default(code = None))]
     pub fn join_group(&self, conversation_id: String, code: Option<String>) -> Fallible<()> {
         Ok(self.0.join_group(id(&conversation_id)?, code)?)
     }
 
-    // --- any conversation ---
+    // --- Settings and threads ---
 
-    /// Changes what all members share.
+    /// Changes the name, pins or settings for all members. `Conversation.settings` shows the change once the server has
+    /// accepted it.
     pub fn update_conversation(&self, conversation_id: String, change: ConversationChange) -> Fallible<()> {
         Ok(self.0.update_conversation(id(&conversation_id)?, change.read()?)?)
     }
 
-    /// Changes how this user keeps it, on all devices. The draft of an encrypted conversation stays on this one.
+    /// Pins, archives, hides or mutes a conversation, or saves a draft. `Conversation.kept` shows it at once; the
+    /// user's other devices follow. These stay on this device: the draft of an encrypted conversation, and the state of
+    /// a conversation that does not exist yet.
     pub fn keep(&self, conversation_id: String, change: KeptChange) -> Fallible<()> {
         Ok(self.0.keep(id(&conversation_id)?, change.read()?)?)
     }
 
-    /// The replies under a message, as `messages` has them.
+    /// Lists the replies in a message's thread, paged like `messages`. `messages` returns them too.
     #[uniffi::method(default(before_seq = None, limit = 50))]
     pub fn replies(&self, message_id: i64, before_seq: Option<u64>, limit: u32) -> Fallible<Vec<Message>> {
         let replies = self.0.replies(MessageId(message_id), before_seq.map(Seq::new), limit)?;
         Ok(replies.into_iter().map(Message::from).collect())
     }
 
-    /// From the server: those in which this user has written.
+    /// Lists the threads in which the user has written, newest reply first. Needs a connection.
     pub fn threads(&self, conversation_id: String) -> Fallible<Vec<ThreadSummary>> {
         Ok(self.0.threads(id(&conversation_id)?)?.into_iter().map(ThreadSummary::from).collect())
     }
 
-    /// The user has seen all replies under this message that are here.
+    /// Marks the local replies in a message's thread as read.
     pub fn see_thread(&self, message_id: i64) -> Fallible<()> {
         Ok(self.0.see_thread(MessageId(message_id))?)
     }
 
-    // --- what the user looks at ---
+    // --- Screen, receipts and presence ---
 
-    /// The conversation is on screen.
+    /// Reports that a conversation is on screen, so that it is fetched first.
     pub fn show(&self, conversation_id: String) -> Fallible<()> {
         self.0.show(id(&conversation_id)?);
         Ok(())
     }
 
+    /// Reports that a conversation is no longer on screen.
     pub fn hide(&self, conversation_id: String) -> Fallible<()> {
         self.0.hide(id(&conversation_id)?);
         Ok(())
     }
 
-    /// Names of these users are asked for, where they are not known; `ConversationList` follows.
+    /// Fetches the names of unknown users. A `ConversationList` event follows.
     pub fn meet(&self, user_ids: Vec<String>) -> Fallible<()> {
         self.0.meet(ids(&user_ids)?);
         Ok(())
     }
 
-    /// Fetches what comes before the oldest event that is here; a change of the conversation follows.
+    /// Fetches the page before the oldest local event. A `Conversation` event follows.
     pub fn load_older(&self, conversation_id: String) -> Fallible<()> {
         self.0.load_older(id(&conversation_id)?);
         Ok(())
     }
 
-    /// The user has seen everything up to this event.
+    /// Marks a conversation as read up to `seq`.
     pub fn see(&self, conversation_id: String, seq: u64) -> Fallible<()> {
         Ok(self.0.see(id(&conversation_id)?, Seq::new(seq))?)
     }
 
-    /// Say it again every few seconds while it lasts.
+    /// Sends a typing indicator. Repeat it every few seconds while the user types.
     pub fn typing(&self, conversation_id: String, is_typing: bool) -> Fallible<()> {
         self.0.typing(id::<ConversationId>(&conversation_id)?, is_typing);
         Ok(())
     }
 
-    /// From now on `Presence` tells of these users.
+    /// Subscribes to `Presence` events for these users.
     pub fn watch(&self, user_ids: Vec<String>) -> Fallible<()> {
         self.0.watch(ids(&user_ids)?);
         Ok(())
     }
 
+    /// Ends those subscriptions.
     pub fn unwatch(&self, user_ids: Vec<String>) -> Fallible<()> {
         self.0.unwatch(ids(&user_ids)?);
         Ok(())
     }
 
-    /// What is left out stays as it is; an empty `avatar_url` is none.
+    // --- Profiles and blocks ---
+
+    /// Changes the given fields of the user's profile. An empty `avatar_url` removes the avatar. Needs a connection.
     #[uniffi::method(default(name = None, avatar_url = None, shares_presence = None, who_adds_me = None, custom = None))]
     pub fn set_profile(
         &self,
@@ -378,31 +403,34 @@ impl TertuliaClient {
         Ok(self.0.set_profile(ProfileChange { name, avatar_url, shares_presence, who_adds_me, custom })?.into())
     }
 
-    /// From the server.
+    /// Returns a user's profile, or none if the user has never signed in. Needs a connection.
     pub fn profile(&self, user_id: String) -> Fallible<Option<Profile>> {
         Ok(self.0.profile(id(&user_id)?)?.map(Profile::from))
     }
 
+    /// Lists blocked users. Needs a connection.
     pub fn blocked(&self) -> Fallible<Vec<String>> {
         Ok(self.0.blocked()?.iter().map(ToString::to_string).collect())
     }
 
+    /// Blocks a user. Needs a connection.
     pub fn block(&self, user_id: String) -> Fallible<()> {
         Ok(self.0.block(id(&user_id)?)?)
     }
 
+    /// Unblocks a user. Needs a connection.
     pub fn unblock(&self, user_id: String) -> Fallible<()> {
         Ok(self.0.unblock(id(&user_id)?)?)
     }
 }
 
-/// An observer's place in the stream of changes.
+/// A subscription to changes.
 #[derive(Debug, uniffi::Object)]
 pub struct Changes(Mutex<tertulia_client::Changes>);
 
 #[uniffi::export]
 impl Changes {
-    /// The next change; waits so long at most. None where nothing came.
+    /// Waits up to `timeout_ms` for the next change. Returns none on timeout.
     pub fn next(&self, timeout_ms: u64) -> Fallible<Option<ChangeEvent>> {
         let mut changes = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         match changes.next_within(Duration::from_millis(timeout_ms)) {

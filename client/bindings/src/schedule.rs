@@ -7,12 +7,13 @@ use crate::{
     client::{Fallible, id},
 };
 
+/// A message that the server will send later.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct ScheduledMessage {
     pub conversation_id: String,
     pub temp_id: String,
     pub send_at_ms: i64,
-    /// The code with which it was refused at its time.
+    /// The error code, if it was rejected when it was due.
     pub failed: Option<String>,
     pub draft: MessageDraft,
 }
@@ -36,7 +37,10 @@ impl From<tertulia_client::ScheduledMessage> for ScheduledMessage {
 
 #[uniffi::export]
 impl TertuliaClient {
-    /// Returns its `temp_id`. With that of a scheduled message, it changes that one. Not in encrypted conversations.
+    // --- Scheduled messages ---
+
+    /// Schedules a message and returns its `temp_id`. Pass an existing `temp_id` to change that message. Not available
+    /// in encrypted conversations. Needs a connection.
     #[uniffi::method(default(temp_id = None))]
     pub fn schedule(
         &self,
@@ -49,13 +53,14 @@ impl TertuliaClient {
         Ok(self.0.schedule(id(&conversation_id)?, message, send_at_ms)?)
     }
 
-    /// Those that wait or have failed, the earliest first.
+    /// Lists waiting and failed scheduled messages, earliest first. Needs a connection.
     #[uniffi::method(default(conversation_id = None))]
     pub fn scheduled(&self, conversation_id: Option<String>) -> Fallible<Vec<ScheduledMessage>> {
         let all = self.0.scheduled(conversation_id.as_deref().map(id).transpose()?)?;
         Ok(all.into_iter().map(ScheduledMessage::from).collect())
     }
 
+    /// Cancels a scheduled message. Needs a connection.
     pub fn cancel_scheduled(&self, conversation_id: String, temp_id: String) -> Fallible<()> {
         Ok(self.0.cancel_scheduled(id(&conversation_id)?, temp_id)?)
     }

@@ -7,15 +7,17 @@ use crate::{
     client::{Fallible, id},
 };
 
+/// A page of results of `search_messages`.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct SearchPage {
     pub hits: Vec<FoundMessage>,
-    /// The cursor of the next page.
+    /// The `cursor` of the next page.
     pub next: Option<String>,
-    /// Not all messages were searched: search again in a moment.
+    /// Not all messages were searched. Retry in a moment.
     pub incomplete: bool,
 }
 
+/// A message found on the server.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct FoundMessage {
     pub conversation_id: String,
@@ -26,12 +28,15 @@ pub struct FoundMessage {
     pub excerpt: Vec<ExcerptPart>,
 }
 
+/// A piece of a search result's text.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct ExcerptPart {
     pub text: String,
+    /// This piece matches the query.
     pub found: bool,
 }
 
+/// A result of `search_people`.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct FoundUser {
     pub user_id: String,
@@ -53,7 +58,10 @@ impl From<protocol::FoundMessage> for FoundMessage {
 
 #[uniffi::export]
 impl TertuliaClient {
-    /// Finds messages that are not encrypted, also those that this device does not hold.
+    // --- Search on the server ---
+
+    /// Finds unencrypted messages, including those that are not on this device. Results are not stored. Needs a
+    /// connection.
     #[uniffi::method(default(conversation_id = None, best_first = false, cursor = None, limit = None))]
     pub fn search_messages(
         &self,
@@ -70,7 +78,7 @@ impl TertuliaClient {
         Ok(SearchPage { hits: hits.into_iter().map(FoundMessage::from).collect(), next, incomplete })
     }
 
-    /// Finds users by the beginning of a name, where the operator allows it.
+    /// Finds users by the start of their name, if the operator allows it. Needs a connection.
     #[uniffi::method(default(limit = None))]
     pub fn search_people(&self, text: String, limit: Option<u32>) -> Fallible<Vec<FoundUser>> {
         let found = self.0.request(SearchPeople { text, limit })?.users;

@@ -16,52 +16,56 @@ pub use message::{Attachment, Message, MessageDraft, MessageKind, MessageStatus,
 pub use settings::{ConversationChange, ConversationSettings, Invitation, Kept, KeptChange, PinnedMessage};
 pub use thread::{Replies, ThreadSummary};
 
-/// How a client is opened.
+/// The options of `open`.
 #[derive(Clone, uniffi::Record)]
 pub struct ClientOptions {
-    /// The path of the user's database; made where there is none.
+    /// The path of the user's database file.
     pub database: String,
+    /// The token's `sub`.
     pub user_id: String,
-    /// `wss://HOST/v1/ws`, one or more.
+    /// One or more URLs: `wss://HOST/v1/ws`. Each connection attempt uses the next one.
     pub routers: Vec<String>,
-    /// `ios`, `android`, …
+    /// `ios`, `android`, `bot`, …
     pub platform: String,
-    /// Of the app: numbers with dots between them.
+    /// The app's version, such as `2.10.3`.
     pub version: String,
-    /// 32 bytes from the device's safe (Keychain, Keystore), the same ones each time: what keys are encrypted with on this device. Without them, they are
-    /// made and kept in a file beside the database, and a copy of both is a copy of the device.
+    /// 32 bytes from the Keychain or Keystore, the same at each start. They encrypt this device's keys. By default they
+    /// are generated and stored in a file next to the database, so a copy of both files clones the device.
     #[uniffi(default = None)]
     pub pickle_key: Option<Vec<u8>>,
-    /// What the user's other devices and those of others see this one as.
+    /// The name shown in device lists, also to other users.
     #[uniffi(default = None)]
     pub device_name: Option<String>,
-    /// Certificates in PEM, of the authorities that vouch for routers of `wss://`: these and no others. Without them, it is those that browsers trust.
+    /// The only certificate authorities to trust for `wss://`, in PEM. By default, those that browsers trust.
     #[uniffi(default = None)]
     pub trusted_pem: Option<String>,
-    /// Texts are encrypted in every conversation, also before anything encrypted was seen there.
+    /// Encrypts text in every conversation, from the first message on.
     #[uniffi(default = false)]
     pub always_encrypt: bool,
 }
 
+/// The error of every call that can fail. In Kotlin: `TertuliaException`.
 #[derive(Debug, thiserror::Error, uniffi::Error)]
 pub enum TertuliaError {
-    /// The server would refuse it, or has.
+    /// The server has rejected the command, or would. `code` is an error code of the protocol.
     #[error("{code}: {reason}")]
     Refused { code: String, reason: String },
-    /// Only the server knows, and there is no connection.
+    /// The call needs the server, and there is no connection or no answer in time.
     #[error("not connected")]
     Offline,
+    /// The outbox is full. Nothing was stored.
     #[error("too much waits to be sent")]
     OutboxFull,
-    /// No such message or conversation on this device; or an id, a key or a certificate that is none.
+    /// The message or conversation is not on this device, or an id, key, address or certificate is malformed.
     #[error("{reason}")]
     NotHere { reason: String },
     /// The database cannot be read or written.
     #[error("the database: {reason}")]
     Storage { reason: String },
+    /// The client was closed.
     #[error("the client is closed")]
     Closed,
-    /// What the keys in the database are encrypted with is lost, or is not what was given: `forget_keys` is the way on.
+    /// The `pickle_key` or its file is missing or wrong. See `forget_keys`.
     #[error("the keys on this device cannot be opened")]
     KeysLost,
 }

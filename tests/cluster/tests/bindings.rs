@@ -1,5 +1,5 @@
-//! The client in other languages: Kotlin and Swift are made, and Python's package is tried against a real cluster by its own
-//! tests (client/python/tests).
+//! The client in other languages: Kotlin and Swift are generated, docs/CLIENT-API.md lists what they have, and the Python package
+//! passes its own tests (client/python/tests) against a real cluster.
 
 use std::{
     fs,
@@ -25,6 +25,47 @@ fn kotlin_and_swift_have_what_apps_call() {
         assert!(swift.contains(&format!("func {call}(")), "Swift has no {call}");
     }
     assert!(kotlin.contains("package chat.tertulia"));
+}
+
+#[test]
+fn the_api_list_is_up_to_date() {
+    run(Command::new("python3")
+        .arg(concat!(env!("CARGO_MANIFEST_DIR"), "/../../client/bindings/api_list.py"))
+        .arg("--check"));
+}
+
+/// The list is made from the Rust sources, without UniFFI: this finds what its generator overlooks.
+#[test]
+fn the_api_list_has_every_call_type_and_field_that_swift_has() {
+    let plain = |text: &str| text.replace(['_', '`'], "").to_lowercase();
+    let page = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/CLIENT-API.md")).unwrap();
+    let (page, swift) = (plain(&page), fs::read_to_string(made("swift", ".swift")).unwrap());
+    let (mut section, mut checked) = ("", 0);
+    for line in swift.lines() {
+        let name = |prefix: &str| Some(plain(line.strip_prefix(prefix)?.split(['(', ':', ' ']).next()?));
+        if let Some(call) = name("open func ").or_else(|| name("public func ")).or_else(|| name("public static func "))
+        {
+            assert!(
+                call.starts_with("fficonverter")
+                    || call.starts_with("uniffi")
+                    || page.contains(&format!("\n| {call}(")),
+                "no call {call}"
+            );
+        } else if let Some(kind) = name("public struct ").or_else(|| name("public enum ")) {
+            let (_, rest) = page.split_once(&format!("\n### {kind}\n")).unwrap_or_default();
+            section = rest.split("\n#").next().unwrap();
+            assert!(kind.starts_with("fficonverter") || !section.is_empty(), "no type {kind}");
+        } else if line == "}" {
+            section = "";
+        } else if let Some(member) =
+            name("    public var ").or_else(|| name("    case ")).filter(|_| !section.is_empty())
+        {
+            let is_listed = [' ', '('].iter().any(|end| section.contains(&format!("\n| {member}{end}")));
+            assert!(is_listed || member == "errordescription", "no {member} in {section}");
+            checked += 1;
+        }
+    }
+    assert!(checked > 200, "only {checked} fields and values: has the layout of the Swift source changed?");
 }
 
 #[tokio::test]

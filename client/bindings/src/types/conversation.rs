@@ -4,35 +4,41 @@ use tertulia_client::{ConversationKind, ConversationSummary, RoleName};
 
 use super::{ConversationSettings, Kept, Message};
 
-/// A line of the list of conversations.
+/// An entry in the conversation list.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct Conversation {
     pub id: String,
     pub is_direct: bool,
+    /// The other user of a direct conversation.
     pub peer_id: Option<String>,
+    /// The group's name or the other user's name, if known.
     pub title: Option<String>,
     pub is_member: bool,
+    /// New messages are encrypted.
     pub encrypts: bool,
     pub unread: u64,
+    /// The time of the last activity, by which the list is sorted.
     pub last_at_ms: i64,
-    /// The newest event that is held without a hole before it.
+    /// The newest local event with no gap before it.
     pub held_seq: u64,
+    /// The newest local message that is not deleted.
     pub newest: Option<Message>,
-    /// The newest event known to be there.
+    /// The newest event known to exist.
     #[uniffi(default = 0)]
     pub last_seq: u64,
-    /// The oldest event that is held.
+    /// The oldest local event.
     #[uniffi(default = 0)]
     pub first_seq: u64,
-    /// The first event that this user may read.
+    /// The first event that the user may read.
     #[uniffi(default = 0)]
     pub joined_seq: u64,
-    /// Up to where this user has seen it.
+    /// The user has read up to this event.
     #[uniffi(default = 0)]
     pub seen_seq: u64,
-    /// The client always gives these two.
+    /// Always present.
     #[uniffi(default = None)]
     pub settings: Option<ConversationSettings>,
+    /// Always present. The app decides where pinned, archived and hidden conversations go.
     #[uniffi(default = None)]
     pub kept: Option<Kept>,
 }
@@ -78,21 +84,26 @@ impl From<ConversationSummary> for Conversation {
     }
 }
 
+/// A result of the local `search`.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct SearchHit {
     pub message: Message,
-    /// The part that was found, with `[` and `]` around the words.
+    /// The matching text, with `[` and `]` around the words.
     pub excerpt: String,
 }
 
+/// A member of a group.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct Member {
     pub user_id: String,
     pub role: MemberRole,
+    /// Events up to this one have reached one of the member's devices.
     pub delivered_seq: u64,
+    /// The member has read up to this event.
     pub read_seq: u64,
 }
 
+/// A role in a group, from lowest to highest.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, uniffi::Enum)]
 pub enum MemberRole {
     Member,
@@ -120,18 +131,18 @@ impl From<MemberRole> for RoleName {
     }
 }
 
-/// The user as others see them.
+/// A user's profile.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct Profile {
     pub name: Option<String>,
     pub avatar_url: Option<String>,
-    /// Whether others see when the user is online; none where that is not told.
+    /// Whether others see when the user is online. None if the server does not say.
     #[uniffi(default = None)]
     pub shares_presence: Option<bool>,
-    /// One's own only; none for everybody.
+    /// Only in the user's own profile. None means everybody.
     #[uniffi(default = None)]
     pub who_adds_me: Option<WhoAddsMe>,
-    /// JSON text.
+    /// The app's own JSON object, as text.
     #[uniffi(default = None)]
     pub custom: Option<String>,
 }
@@ -150,21 +161,22 @@ pub type WhoAddsMe = tertulia_client::WhoAddsMe;
 #[uniffi::remote(Enum)]
 pub enum WhoAddsMe {
     Everybody,
-    /// Those to whom the user has written.
+    /// Users to whom this user has sent a direct message.
     Contacts,
     Nobody,
 }
 
-/// What the server has refused for good.
+/// A command that the server has rejected permanently.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct FailedCommand {
+    /// The argument for `retry` and `withdraw`.
     pub order: i64,
     pub conversation_id: String,
     /// The command's type: `dm:send`, `dm:edit`, …
     pub what: String,
     pub code: String,
     pub reason: String,
-    /// `event_id` of the message that was to be edited, deleted or reacted to.
+    /// The `event_id` of the message to edit, delete or react to.
     #[uniffi(default = None)]
     pub target_id: Option<String>,
 }

@@ -2,14 +2,17 @@
 
 use tertulia_client::{ClientEvent, Connection};
 
+/// The state of the connection. In a `Stopped` state, only `foreground` or `background` tries again.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, uniffi::Enum)]
 pub enum ConnectionState {
     Offline,
     Connecting,
     Online,
-    /// The app is too old: it does not come by itself any more. So with the next two.
+    /// The cluster requires a newer version of the app.
     StoppedOutdated,
+    /// The user is disabled.
     StoppedDisabled,
+    /// The token belongs to another user.
     StoppedWrongUser,
 }
 
@@ -27,57 +30,38 @@ impl From<Connection> for ConnectionState {
     }
 }
 
-/// Something that an app may show has changed; what it is now, the app reads.
+/// Reports what has changed. Read the new state from the client.
 #[derive(Debug, Clone, uniffi::Enum)]
 pub enum ChangeEvent {
+    /// The list has changed: its order, a name or an unread count.
     ConversationList,
-    Conversation {
-        conversation_id: String,
-    },
-    Connection {
-        state: ConnectionState,
-    },
-    Typing {
-        conversation_id: String,
-        user_id: String,
-        is_typing: bool,
-        expires_ms: u64,
-    },
-    Presence {
-        user_id: String,
-        online: bool,
-        last_seen_ms: Option<i64>,
-    },
-    OwnProfile {
-        name: Option<String>,
-        avatar_url: Option<String>,
-    },
-    Block {
-        user_id: String,
-        blocked: bool,
-    },
-    /// What waited is sent and fetched, or the time for it was over.
-    Flushed {
-        settled: bool,
-    },
-    /// The user has other devices than before, or one that is refused.
-    Devices {
-        user_id: String,
-    },
-    /// The user was verified, and is not any more.
-    Unverified {
-        user_id: String,
-    },
-    /// This device was taken out of its user's devices.
+    /// Messages of this conversation have changed.
+    Conversation { conversation_id: String },
+    /// The connection state has changed.
+    Connection { state: ConnectionState },
+    /// A user started or stopped typing. Hide the indicator after `expires_ms`.
+    Typing { conversation_id: String, user_id: String, is_typing: bool, expires_ms: u64 },
+    /// A watched user went online or offline.
+    Presence { user_id: String, online: bool, last_seen_ms: Option<i64> },
+    /// Another device changed the user's profile.
+    OwnProfile { name: Option<String>, avatar_url: Option<String> },
+    /// Another device blocked or unblocked a user.
+    Block { user_id: String, blocked: bool },
+    /// `background` has finished. `settled` is false if it ran out of time.
+    Flushed { settled: bool },
+    /// A user's devices have changed, or one was refused.
+    Devices { user_id: String },
+    /// A verified user's safety number has changed.
+    Unverified { user_id: String },
+    /// This device was removed from the user's devices. It encrypts and decrypts nothing new.
     DeviceRemoved,
-    /// Another device has begun another backup of keys.
+    /// Another device started a new key backup. Call `restore_backup` with its recovery key to use it.
     BackupReplaced,
-    /// The server takes no more keys of this user: those that are new are on this device only.
+    /// The backup is full. New keys exist only on this device.
     BackupFull,
-    StorageFailed {
-        reason: String,
-    },
-    /// The app was too slow to hear all: anything may have changed.
+    /// The disk is full or failing. The client retries.
+    StorageFailed { reason: String },
+    /// The subscriber fell behind and events were dropped. Reload everything on screen.
     Missed,
 }
 

@@ -5,6 +5,7 @@ use tertulia_client::{ClientEventKind, Content, DecryptState, FileAttachment, Re
 use super::{MemberRole, Replies};
 use crate::client::{Fallible, custom, id, ids};
 
+/// The kind of an event. Edits, deletions and reactions are already applied to their messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, uniffi::Enum)]
 pub enum MessageKind {
     Message,
@@ -16,8 +17,9 @@ pub enum MessageKind {
     Joined,
     Left,
     RoleChanged,
-    /// Of a later version: not to be shown.
+    /// From a newer server. Do not show it.
     Unknown,
+    /// Pins or settings were changed.
     Updated,
 }
 
@@ -39,12 +41,18 @@ impl From<ClientEventKind> for MessageKind {
     }
 }
 
+/// The progress of one of the user's messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, uniffi::Enum)]
 pub enum MessageStatus {
+    /// Stored on this device, not acknowledged yet.
     Pending,
+    /// Committed by the cluster.
     Sent,
+    /// It has reached a device of another member.
     Delivered,
+    /// Another member has read it.
     Read,
+    /// Rejected permanently. Call `retry` or `withdraw`.
     Failed,
 }
 
@@ -60,14 +68,16 @@ impl From<tertulia_client::MessageStatus> for MessageStatus {
     }
 }
 
+/// The reactions to a message with one emoji.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct ReactionCount {
     pub emoji: String,
     pub count: u32,
+    /// The user is among those who reacted.
     pub mine: bool,
 }
 
-/// A file that was uploaded, as `POST /v1/attachments/{attachment_id}/complete` answers.
+/// An uploaded file, as returned by `POST /v1/attachments/{attachment_id}/complete`.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct Attachment {
     pub key: String,
@@ -98,22 +108,23 @@ impl From<Attachment> for FileAttachment {
     }
 }
 
-/// A message that is more than a text: each part may be left out, but not all of text and attachments.
+/// A message to send. It needs `text` or `attachments`.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct MessageDraft {
     #[uniffi(default = None)]
     pub text: Option<String>,
-    /// `event_id` of the message that it answers.
+    /// The `event_id` of the quoted message.
     #[uniffi(default = None)]
     pub reply_to: Option<String>,
     #[uniffi(default = [])]
     pub attachments: Vec<Attachment>,
-    /// Users who are to be told, also where they have muted the conversation.
+    /// Users to notify, even if they have muted the conversation.
     #[uniffi(default = [])]
     pub mentions: Vec<String>,
+    /// Mentions every member.
     #[uniffi(default = false)]
     pub mentions_all: bool,
-    /// `event_id` of the message under which it belongs.
+    /// The `event_id` of the thread's first message.
     #[uniffi(default = None)]
     pub thread: Option<String>,
     /// The app's own JSON object, as text. Never encrypted.
@@ -136,14 +147,15 @@ impl MessageDraft {
     }
 }
 
-/// An event of a conversation, as it is now, or what is to become one.
+/// An event of a conversation in its current state, or an unsent message.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct Message {
-    /// On this device only.
+    /// The local id, valid only on this device.
     pub id: i64,
     pub conversation_id: String,
-    /// None while pending or failed.
+    /// The position in the conversation. None while pending or failed.
     pub seq: Option<u64>,
+    /// The server's id. None while pending or failed.
     pub event_id: Option<String>,
     pub kind: MessageKind,
     pub sender_id: String,
@@ -151,55 +163,58 @@ pub struct Message {
     pub created_at_ms: i64,
     pub status: MessageStatus,
     pub text: Option<String>,
-    /// It came encrypted, and cannot be read, or not yet.
+    /// It is encrypted and cannot be decrypted, or not yet.
     pub is_unreadable: bool,
     pub is_encrypted: bool,
+    /// The `event_id` of the quoted message.
     pub reply_to: Option<String>,
     pub attachments: Vec<Attachment>,
     pub mentions: Vec<String>,
     pub edited_at_ms: Option<i64>,
     pub deleted_at_ms: Option<i64>,
     pub reactions: Vec<ReactionCount>,
-    /// Users whom a change of a group is about.
+    /// For group events: the users affected.
     pub member_ids: Vec<String>,
+    /// Why it failed or is still pending, if the server gave a reason.
     pub error: Option<String>,
-    /// A change of the user's own that the server does not know yet is shown in it already.
+    /// It shows an edit, deletion or reaction that the server has not confirmed yet.
     #[uniffi(default = false)]
     pub is_changing: bool,
-    /// It is unreadable, and the key may come yet.
+    /// It is unreadable, but the key may still arrive.
     #[uniffi(default = false)]
     pub is_waiting_for_key: bool,
-    /// Of an edit, a deletion or a reaction: `event_id` of the message.
+    /// For edits, deletions and reactions: the `event_id` of the message.
     #[uniffi(default = None)]
     pub target_id: Option<String>,
-    /// Of a reaction.
+    /// For reactions.
     #[uniffi(default = None)]
     pub emoji: Option<String>,
     #[uniffi(default = false)]
     pub is_reaction_removed: bool,
-    /// Of a group that was created or renamed.
+    /// For `Created` and `Renamed`: the group's name.
     #[uniffi(default = None)]
     pub name: Option<String>,
-    /// Of `member_ids`, in their order.
+    /// The roles of `member_ids`, in the same order.
     #[uniffi(default = [])]
     pub member_roles: Vec<MemberRole>,
     #[uniffi(default = false)]
     pub mentions_all: bool,
-    /// `event_id` of the message under which it belongs.
+    /// The `event_id` of the thread's first message.
     #[uniffi(default = None)]
     pub thread: Option<String>,
     /// The app's own JSON object, as text. Never encrypted.
     #[uniffi(default = None)]
     pub custom: Option<String>,
-    /// Of the first message of a thread.
+    /// Set on the first message of a thread.
     #[uniffi(default = None)]
     pub replies: Option<Replies>,
-    /// Of a forwarded message: who wrote it first, and when.
+    /// For forwarded messages: the original author.
     #[uniffi(default = None)]
     pub first_sender_id: Option<String>,
+    /// For forwarded messages: the original time.
     #[uniffi(default = None)]
     pub first_created_at_ms: Option<i64>,
-    /// Of an update: the names of what it changed.
+    /// For `Updated`: the names of the changed fields.
     #[uniffi(default = [])]
     pub changed: Vec<String>,
 }

@@ -5,26 +5,35 @@ use tertulia_client::{Seq, SettingsChange};
 use super::MemberRole;
 use crate::client::{Fallible, custom, id};
 
+/// The settings that all members share.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct ConversationSettings {
     pub pinned: Vec<PinnedMessage>,
     pub invitations: Vec<Invitation>,
     pub description: String,
     pub picture_url: String,
+    /// The lowest role that may send and edit.
     pub who_writes: MemberRole,
+    /// The lowest role that may add and invite members.
     pub who_adds: MemberRole,
+    /// The lowest role that may change the name, pins and settings.
     pub who_changes: MemberRole,
+    /// The lowest role that may mention everyone.
     pub who_mentions_all: MemberRole,
+    /// Anyone who knows the id may join.
     pub open: bool,
+    /// The app's own JSON object, as text.
     pub custom: String,
 }
 
+/// A message pinned for all members.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct PinnedMessage {
     pub event_id: String,
     pub seq: u64,
 }
 
+/// An invitation to a group.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct Invitation {
     pub id: String,
@@ -69,15 +78,18 @@ impl From<tertulia_client::ConversationSettings> for ConversationSettings {
     }
 }
 
-/// What is left out stays as it is. `pin` and `unpin` are the `event_id` of a message, `withdraw` the `id` of an invitation.
+/// The argument of `update_conversation`. Omitted fields stay unchanged.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct ConversationChange {
     #[uniffi(default = None)]
     pub name: Option<String>,
+    /// The `event_id` of a message to pin.
     #[uniffi(default = None)]
     pub pin: Option<String>,
+    /// The `event_id` of a message to unpin.
     #[uniffi(default = None)]
     pub unpin: Option<String>,
+    /// The `id` of an invitation to revoke.
     #[uniffi(default = None)]
     pub withdraw: Option<String>,
     #[uniffi(default = None)]
@@ -121,14 +133,18 @@ impl ConversationChange {
     }
 }
 
+/// The user's own state of a conversation, shared by the user's devices.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct Kept {
     pub pinned: bool,
     pub archived: bool,
+    /// Hidden until there is an event after this one.
     pub hidden_seq: u64,
     pub marked_unread: bool,
+    /// No notifications until then, except for mentions.
     pub muted_until_ms: i64,
     pub draft: String,
+    /// The app's own JSON object, as text.
     pub custom: String,
 }
 
@@ -150,7 +166,7 @@ impl From<tertulia_client::Kept> for Kept {
     }
 }
 
-/// What is left out stays as it is.
+/// The argument of `keep`. Omitted fields stay unchanged.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct KeptChange {
     #[uniffi(default = None)]

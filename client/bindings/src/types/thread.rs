@@ -1,6 +1,6 @@
 //! Threads.
 
-/// What the first message of a thread says of it.
+/// The summary of a thread, on its first message.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct Replies {
     pub count: u64,
@@ -18,7 +18,7 @@ impl From<tertulia_client::Replies> for Replies {
     }
 }
 
-/// A thread in which the user has written, by its first message.
+/// A thread in which the user has written. `event_id` and `seq` are those of its first message.
 #[derive(Debug, Clone, uniffi::Record)]
 pub struct ThreadSummary {
     pub event_id: String,
