@@ -13,6 +13,7 @@ mod cache;
 mod chaos;
 mod chat;
 mod chatting;
+mod client_guide;
 mod console;
 mod disks;
 mod drain;
