@@ -100,6 +100,10 @@ describe("the chat page", { concurrency: 2 }, () => {
     await focused(page, "[data-testid=composer]");
     await page.keyboard.type("Found you\n");
     await rowOf(maria, "Bruno").getByText("Found you").waitFor();
+
+    await page.getByTestId("settings").click();
+    await page.getByTestId("sign-out").click();
+    await page.getByTestId("login-name").waitFor();
   });
 
   test("messages are formatted, and what is not Markdown stays text", async (context) => {
@@ -145,6 +149,25 @@ describe("the chat page", { concurrency: 2 }, () => {
     await otherDevice.getByRole("option", { name: /Read before/ }).click();
     await focused(otherDevice, "[data-testid=message][data-seq='1']");
     assert.ok(await isInView(messageWith(otherDevice, "Read before")));
+  });
+
+  test("an old search hit is shown with its context, and an old thread whole", async (context) => {
+    const { page } = await ofAnaAndBruno(context, {}, async (ana, bruno) => {
+      const { message } = await bruno.write(ana, "The needle");
+      const inLanes = (count, content) =>
+        Promise.all(Array.from({ length: 20 }, () => bruno.writeMany(ana, count / 20, () => content)));
+      await inLanes(60, { content: "A reply", thread: message.id });
+      await inLanes(2_000, "Hay");
+      await ana.write(bruno, "Read");
+    });
+    await page.getByLabel("Search in this conversation").click();
+    await page.keyboard.type("needle");
+    await page.getByRole("option", { name: /The needle/ }).click();
+    await focused(page, ".panel [data-seq='1']");
+    await page.getByTestId("replies").getByText("60 replies").click();
+    await page.getByText("Show earlier replies").click();
+    await page.waitForFunction(() => document.querySelectorAll(".panel article").length === 61);
+    assert.equal(await page.getByText("Show earlier replies").count(), 0);
   });
 
   test("files are pasted, dropped, cancelled, refused, tried again, and shown to the other side", async (context) => {

@@ -71,7 +71,7 @@ export async function tour(browser, options, look) {
   for (const text of NEWS) await bruno.write(ana, text);
   await back();
   await openConversation(page, "Bruno Díaz");
-  await at("unread", page.getByTestId("jump-latest"));
+  await at("unread", page.getByTestId("unread-line"));
   await back();
   await at("list", rowOf(page, GROUP));
 

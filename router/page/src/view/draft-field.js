@@ -26,6 +26,7 @@ export class DraftField {
     this.#drafts = drafts;
     this.#conversation = conversation;
     this.#thread = thread;
+    this.element.placeholder = thread ? "Reply in the thread" : "Write a message";
     this.element.addEventListener("input", () => {
       this.#resize();
       this.#timer ??= setTimeout(() => this.#save(), SAVE_MS);
@@ -38,7 +39,7 @@ export class DraftField {
   }
 
   render(/** @type {string} */ label) {
-    this.element.placeholder = this.element.ariaLabel = label;
+    this.element.ariaLabel = label;
     const draft = this.#drafts.get(this.#conversation, this.#thread);
     if (!this.#isBorrowed && draft !== this.#saved && this.element.value === this.#saved)
       this.#show((this.#saved = draft));

@@ -168,7 +168,11 @@ class Palette {
     const place = isElsewhere
       ? ` ${conversation.isGroup ? "in" : "to"} ${isolated(titleOf(client, conversation))}`
       : "";
-    const excerpt = h("span", {}, ...hit.excerpt.map(({ text, found }) => (found ? h("mark", {}, text) : text)));
+    const excerpt = h(
+      "span",
+      { class: "excerpt" },
+      ...hit.excerpt.map(({ text, found }) => (found ? h("mark", {}, text) : text)),
+    );
     const lines = h("span", { class: "titles" }, h("small", {}, isolated(sender) + place), excerpt);
     const content = [avatar(hit.sender_id, sender), lines, h("small", {}, shortTime(hit.created_at_ms))];
     return {
