@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Writes the dashboards in dashboards/ from what is declared here.
+"""Generates the dashboards in dashboards/ from the declarations in this file.
 
   generate.py                writes them
-  generate.py --check        fails where a file is not what would be written, or where a rule is broken: see faults()
-  generate.py --expressions  prints what the panels ask Prometheus, a line each: dashboard, panel, expression, parted by tabs
+  generate.py --check        fails if a file is out of date or a consistency check fails: see faults()
+  generate.py --expressions  prints the panels' queries, one per line: dashboard, panel and expression, separated by tabs
 """
 
 import json
@@ -17,7 +17,7 @@ HERE = Path(__file__).resolve().parent
 REPOSITORY = HERE.parent.parent
 PROMETHEUS = HERE.parent / "prometheus"
 
-# As provisioning/datasources/tertulia.yml has it.
+# Must match provisioning/datasources/tertulia.yml.
 SOURCE = {"type": "prometheus", "uid": "tertulia"}
 COLUMNS = 24
 PER_SECOND = "suffix:/s"
@@ -26,13 +26,13 @@ PER_SECOND = "suffix:/s"
 @dataclass(frozen=True)
 class Panel:
     title: str
-    # The question that it answers: shown as its description.
+    # The question that the panel answers, shown as its description.
     question: str
     unit: str
-    # Expressions by their legend. In a table, the legend is the name of the column of values.
+    # Expressions keyed by legend. In a table, the legend names the value column.
     queries: dict[str, str]
     kind: str = "timeseries"
-    # Red from here on, and drawn as a line.
+    # The threshold at which values turn red. Charts draw it as a line.
     limit: float | None = None
     width: int = 8
     stacked: bool = False
@@ -43,21 +43,21 @@ class Dashboard:
     name: str
     title: str
     panels: list[Panel]
-    # Lets the reader choose among the processes of this job, by the variable `process`.
+    # Adds the variable `process`, which selects among this job's processes.
     job: str | None = None
 
 
-# Of the processes that the reader chose.
+# Matches the selected processes.
 CHOSEN = 'process=~"$process"'
 
 
 def rate(metric, by="", where=""):
-    """In a second, by these labels, of the series that have those."""
+    """The per-second rate of the series that match `where`, summed by the labels in `by`."""
     return f"sum by ({by}) (rate({metric}{{{where}}}[$__rate_interval]))"
 
 
 def quantile(percent, metric, by="", where=""):
-    """Of a histogram."""
+    """A percentile of a histogram."""
     return f"histogram_quantile({percent / 100}, {rate(f'{metric}_bucket', f'le, {by}' if by else 'le', where)})"
 
 
@@ -66,24 +66,24 @@ def quantiles(metric, where=""):
 
 
 def or_none(expression, label):
-    """One series of 0 where there is nothing: many counters are absent until they first count."""
+    """Falls back to one series of 0 if the result is empty: many counters are absent until their first increment."""
     return f'{expression} or on () label_replace(vector(0), "{label}", "none", "", "")'
 
 
 OVERVIEW = Dashboard("overview", "Overview", [
-    Panel("Processes down", "Does every process answer?", "none",
+    Panel("Processes down", "How many processes do not respond to scrapes?", "none",
           {"down": 'count(up{job=~"tertulia-.+"} == 0) or vector(0)'}, "stat", limit=1, width=4),
     Panel("Slots not served", "Does every conversation have an owner?", "none",
           {"slots": "max(tertulia_node_slots) - sum(tertulia_node_slots_serving)"}, "stat", limit=1, width=4),
-    Panel("Sends that fail", "Which part of all sends fails, by no fault of the sender's?", "percentunit",
+    Panel("Sends that fail", "What share of sends fails because of the cluster?", "percentunit",
           {"failed": "tertulia:sends_failed:ratio"}, "stat", limit=0.01, width=4),
     Panel("Clients", "How many clients are connected?", "short",
           {"clients": "sum(active_websocket_connections)"}, "stat", width=4),
-    Panel("Messages", "How many messages are sent in a second?", PER_SECOND,
+    Panel("Messages", "How many messages are sent per second?", PER_SECOND,
           {"messages": rate("messages_sent_total", where='status="ok"')}, "stat", width=4),
     Panel("Jobs to do", "How many notifications and webhooks wait for a worker?", "short",
           {"jobs": 'sum(max by (queue, state) (tertulia_queue_depth{state!="dead"})) or vector(0)'}, "stat", width=4),
-    Panel("Targets", "How much of what it may take does each thing take? Times are 95th percentiles. Above 100 % a target is missed.",
+    Panel("Targets", "How close is each measure to its target? Above 100 %, the target is missed. Times are 95th percentiles.",
           "percentunit", {
               "delivery, of 200 ms": "tertulia:delivery_seconds:p95 / 0.2",
               "answer ({{api}}), of 500 ms": "tertulia:api_seconds:p95 / 0.5",
@@ -92,112 +92,112 @@ OVERVIEW = Dashboard("overview", "Overview", [
               "connections to stores, of 80 %": "max(tertulia:pool_use:ratio) / 0.8",
               "memory, of 70 %": "max(tertulia:memory_use:ratio) / 0.7",
           }, limit=1, width=12),
-    Panel("Alerts", "Which alerts fire now?", "none",
+    Panel("Alerts", "Which alerts are firing?", "none",
           {"series": or_none('count by (alertname, severity) (ALERTS{alertname=~"Tertulia.+", alertstate="firing"})', "alertname")},
           "table", width=6),
-    Panel("Faults in the last hour", "What happened that should not, or not often, and how often?", "short",
+    Panel("Faults in the last hour", "Which faults occurred, and how often? All should be rare.", "short",
           {"times": "sort_desc(round(sum by (fault) (increase(tertulia:faults:total[1h]))))"}, "table", width=6),
     Panel("Processor time", "Which process is busy? 100 % is one core.", "percentunit",
           {"{{process}}": rate("process_cpu_seconds_total", "process", 'job=~"tertulia-.+"')}),
-    Panel("Memory", "Does a process grow?", "bytes",
+    Panel("Memory", "Is a process's memory use growing?", "bytes",
           {"{{process}}": 'sum by (process) (process_resident_memory_bytes{job=~"tertulia-.+"})'}),
     Panel("Versions", "Which version runs where, and since when?", "s",
           {"up for": "(time() - process_start_time_seconds) * on (job, instance) group_left (version) tertulia_build_info"}, "table"),
 ])
 
 DELIVERY = Dashboard("delivery", "Delivery", [
-    Panel("Sends", "What are senders told?", PER_SECOND,
+    Panel("Sends", "Which results do sends return?", PER_SECOND,
           {"{{status}}": rate("messages_sent_total", "status")}, stacked=True),
     Panel("Until the ack", "How long does a sender wait?", "s",
           quantiles("tertulia_router_command_latency_seconds", where='type="dm:send"'), limit=0.5),
     Panel("Until the delivery", "How long does a message take from its commit to the recipient's session?", "s",
           quantiles("message_delivery_latency_seconds"), limit=0.2),
-    Panel("Late deliveries", "How old is the oldest message that a mailbox does not have yet?", "s",
+    Panel("Late deliveries", "How old is the oldest message that has not reached a mailbox yet?", "s",
           {"{{process}}": "max by (process) (tertulia_node_delivery_lag_seconds)"}),
-    Panel("Pushes", "Do clients keep up with what they are sent?", PER_SECOND,
+    Panel("Pushes", "Do clients keep up with their pushes?", PER_SECOND,
           {"handed over": rate("tertulia_router_pushes_total"), "dropped": rate("tertulia_router_pushes_dropped_total")}),
-    Panel("Commands held", "What do commands wait for?", PER_SECOND,
+    Panel("Commands held", "Why are commands held?", PER_SECOND,
           {"{{reason}}": or_none(rate("tertulia_routing_holds_total", "reason"), "reason")}),
-    Panel("Told to sync again", "Why do clients have to ask for what they missed?", PER_SECOND,
+    Panel("Told to sync again", "Why do clients have to resync?", PER_SECOND,
           {"{{reason}}": or_none(rate("tertulia_router_resyncs_total", "reason"), "reason")}),
-    Panel("Commands", "What do clients do?", PER_SECOND,
+    Panel("Commands", "Which commands do clients send?", PER_SECOND,
           {"{{type}}": rate("tertulia_router_commands_total", "type") + " > 0"}),
-    Panel("Until an answer", "Which commands take long? 95th percentiles.", "s",
+    Panel("Until an answer", "Which commands are slow? 95th percentiles.", "s",
           {"{{type}}": quantile(95, "tertulia_router_command_latency_seconds", "type") + " > 0"}),
-    Panel("Errors", "What are clients refused, and why?", PER_SECOND,
+    Panel("Errors", "Which errors do clients receive?", PER_SECOND,
           {"{{code}}": or_none(rate("tertulia_router_errors_total", "code"), "code")}),
     Panel("REST requests", "Do requests succeed?", PER_SECOND,
           {"{{status}}": or_none(rate("tertulia_router_rest_requests_total", "status"), "status")}),
 ])
 
 SHARDS = Dashboard("shards", "Shards and moves", [
-    Panel("Slots served", "Who has how much, and does it add up?", "none",
+    Panel("Slots served", "How many slots does each node serve, and are all slots covered?", "none",
           {"{{process}}": "sum by (process) (tertulia_node_slots_serving)"}, stacked=True, width=12),
     Panel("Slots not taken over", "Which node owns slots that it does not serve yet?", "none",
           {"{{process}}": "sum by (process) (tertulia_node_slots_owned - tertulia_node_slots_serving)"}, limit=1, width=12),
-    Panel("Nodes not heard", "How many of the others does each node miss?", "none",
+    Panel("Nodes not heard", "How many peers has each node lost contact with?", "none",
           {"{{process}}": "sum by (process) (tertulia_node_nodes_absent)"}, limit=1),
-    Panel("Slots given to another node", "When did slots change hands, and why? Counted since the nodes started.", "none",
+    Panel("Slots given to another node", "When did slots change owner, and why? Counted since the nodes started.", "none",
           {"{{why}}": or_none("sum by (why) (tertulia_node_slots_reassigned_total)", "why")}),
-    Panel("Leader", "Which node decides who owns what? Without one nothing changes hands.", "none",
+    Panel("Leader", "Which node assigns slots? Without a leader, no slot changes owner.", "none",
           {"{{process}}": "sum by (process) (tertulia_node_leading)"}, stacked=True),
     Panel("Busiest slot", "Is one slot much busier than the others? `tertuliactl top` says which.", PER_SECOND, {
         "busiest": 'max(tertulia_node_slot_events_per_second{rank="max"})',
         "mean": 'avg(tertulia_node_slot_events_per_second{rank="mean"})',
     }),
-    Panel("Age of the map", "Who works with an older shard map than the others?", "suffix: versions",
+    Panel("Age of the map", "Which process uses an older shard map than the others?", "suffix: versions",
           {"{{process}}": "scalar(max(tertulia_routing_map_version)) - sum by (process) (tertulia_routing_map_version)"}),
-    Panel("Moves between stores", "Do slots get to their new stores? Counted since the nodes started.", "none", {
+    Panel("Moves between stores", "Do moves between stores complete? Counted since the nodes started.", "none", {
         "slots moved": "sum(tertulia_node_slots_moved_total)",
         "moves aborted ({{reason}})": "sum by (reason) (tertulia_node_moves_aborted_total)",
     }),
-    Panel("Sealed for a move", "How long do moves keep writers waiting? Of all moves since the nodes started.", "s",
+    Panel("Sealed for a move", "How long do moves block writes? Covers all moves since the nodes started.", "s",
           {"p95": "histogram_quantile(0.95, sum by (le) (tertulia_node_move_sealed_seconds_bucket)) or vector(0)"}, limit=0.5),
-    Panel("Calls without an answer", "Who does not reach whom?", PER_SECOND,
+    Panel("Calls without an answer", "Which processes make calls that get no response?", PER_SECOND,
           {"{{process}}: {{kind}}, {{outcome}}": or_none(
               rate("tertulia_rpc_calls_total", "process, kind, outcome", 'side="client", outcome!~"answered|refused"') + " > 0",
               "process")}),
 ])
 
 STORES = Dashboard("stores", "Stores", [
-    Panel("Events committed", "How much is written?", PER_SECOND,
+    Panel("Events committed", "How many events does each node write?", PER_SECOND,
           {"{{process}}": rate("tertulia_node_commit_events_sum", "process", CHOSEN)}, stacked=True),
     Panel("Time of a commit", "Are the stores fast enough for writers?", "s",
           quantiles("tertulia_node_commit_seconds", CHOSEN), limit=0.05),
-    Panel("Events in a commit", "How many events share a commit? More do where the store is the limit.", "short",
+    Panel("Events in a commit", "How many events share a commit? The number rises when the store is the bottleneck.", "short",
           {"{{process}}": rate("tertulia_node_commit_events_sum", "process", CHOSEN) + " / "
                           + rate("tertulia_node_commit_events_count", "process", CHOSEN)}),
     Panel("Time of a read", "Are the stores fast enough for readers? The 95th percentile.", "s",
           {"{{query}}": quantile(95, "tertulia_node_query_seconds", "query", CHOSEN)}, limit=0.05),
-    Panel("Reads that failed", "Does a store answer readers? Failures have no part in their time.", PER_SECOND,
+    Panel("Reads that failed", "Do reads fail? Failed reads are not included in the read latency.", PER_SECOND,
           {"{{process}}, store {{store}}": or_none(
               rate("tertulia_node_query_failures_total", "process, store", CHOSEN), "process")}),
-    Panel("Reads by standbys", "What becomes of reads that a standby could answer? The primary makes up for one that is behind or away.",
+    Panel("Reads by standbys", "Do standbys serve the reads that they could? The primary serves them if a standby lags or is down.",
           PER_SECOND, {"{{outcome}}": or_none(rate("tertulia_node_standby_reads_total", "outcome", CHOSEN), "outcome")}, stacked=True),
-    Panel("Connections in use", "Do reads wait for a connection? The mean of two minutes; node.pool_size says how many `reads` has.",
+    Panel("Connections in use", "Do reads wait for a connection? Averaged over two minutes. node.pool_size sizes the pool `reads`.",
           "percentunit", {"{{process}}, store {{store}}: {{pool}}": f"tertulia:pool_use:ratio{{{CHOSEN}}}"}, limit=0.8),
-    Panel("Waiting for a commit", "Does a store fall behind? Beyond node.append_queue_bytes senders are refused.", "bytes",
+    Panel("Waiting for a commit", "Does a store fall behind? Above node.append_queue_bytes, sends are refused.", "bytes",
           {"store {{store}}": f"sum by (store) (tertulia_node_lane_queued_bytes{{{CHOSEN}}})"}),
-    Panel("Inbox rows written", "How much do lists of conversations cost?", PER_SECOND,
+    Panel("Inbox rows written", "How many writes do conversation lists cause?", PER_SECOND,
           {"{{process}}": rate("tertulia_node_fold_rows_sum", "process", CHOSEN)}),
-    Panel("Time of a commit of inbox rows", "Do lists of conversations fall behind?", "s",
+    Panel("Time of a commit of inbox rows", "Do conversation lists fall behind?", "s",
           quantiles("tertulia_node_fold_seconds", CHOSEN)),
-    Panel("Attempts to reach a store that failed", "Which node has lost a store?", PER_SECOND,
+    Panel("Attempts to reach a store that failed", "Which node cannot reach a store?", PER_SECOND,
           {"{{process}}, store {{store}}": rate("tertulia_node_lane_reopen_failures_total", "process, store", CHOSEN)}),
-    Panel("Commits refused", "Were nodes deposed, and do clients repeat themselves? Neither loses anything.", PER_SECOND, {
+    Panel("Commits refused", "Were nodes deposed, and do clients retry committed sends? Neither loses data.", PER_SECOND, {
         "fenced": rate("tertulia_node_fenced_batches_total", where=CHOSEN),
         "with a retry": rate("tertulia_node_duplicate_batches_total", where=CHOSEN),
     }),
-    Panel("Cache", "Does the cache spare the stores? Only `hit` and `shared` do.", PER_SECOND,
+    Panel("Cache", "Does the cache save reads from the stores? Only `hit` and `shared` do.", PER_SECOND,
           {"{{outcome}}": or_none(rate("tertulia_node_cache_requests_total", "outcome", CHOSEN), "outcome")}, stacked=True),
 ], job="tertulia-node")
 
 QUEUE = Dashboard("queue", "Queue and push", [
-    Panel("Jobs", "How much is to be done, and what was given up?", "short",
+    Panel("Jobs", "How many jobs are pending, and how many are dead letters?", "short",
           {"{{queue}}, {{state}}": or_none("max by (queue, state) (tertulia_queue_depth)", "queue")}),
     Panel("Oldest job", "Do workers keep up?", "s",
           {"{{queue}}": or_none("max by (queue) (tertulia_queue_oldest_seconds)", "queue")}, limit=120),
-    Panel("Not offered yet", "What do nodes wait with, for an ack or for Redis?", "short", {
+    Panel("Not offered yet", "How many jobs do nodes hold while waiting for an ack or for Redis?", "short", {
         "notifications": "sum(tertulia_node_notifications_waiting) or vector(0)",
         "webhooks": "sum(tertulia_node_webhooks_waiting) or vector(0)",
     }),
@@ -205,13 +205,13 @@ QUEUE = Dashboard("queue", "Queue and push", [
           {"{{queue}}, {{outcome}}": or_none(rate("tertulia_worker_jobs_total", "queue, outcome"), "queue")}),
     Panel("Until a job is done", "How late are notifications and webhooks? The 95th percentile.", "s",
           {"{{queue}}": or_none(quantile(95, "tertulia_worker_job_age_seconds", "queue"), "queue")}, limit=5),
-    Panel("Push services", "What do push services answer?", PER_SECOND,
+    Panel("Push services", "How do push services respond?", PER_SECOND,
           {"{{platform}}, {{outcome}}": or_none(rate("tertulia_worker_pushes_total", "platform, outcome"), "platform")}),
-    Panel("Time of a request", "Is it the others who are slow? The 95th percentile.", "s", {
+    Panel("Time of a request", "Are push services or webhook receivers slow? The 95th percentile.", "s", {
         "push service ({{platform}})": or_none(quantile(95, "tertulia_worker_push_seconds", "platform"), "platform"),
         "the app's receiver": quantile(95, "tertulia_worker_webhook_seconds") + " or vector(0)",
     }),
-    Panel("Refused by Redis", "Is Redis away, or full?", PER_SECOND,
+    Panel("Refused by Redis", "Is Redis unreachable or full?", PER_SECOND,
           {"{{fault}}": rate("tertulia:faults:total", "fault", 'fault=~"presence not published|.+ not queued"')}),
     Panel("Workers without Redis", "Is a worker cut off from its queues?", "none",
           {"{{queue}}": or_none("count by (queue) (tertulia_worker_queue_up == 0)", "queue")}, limit=1),
@@ -220,19 +220,19 @@ QUEUE = Dashboard("queue", "Queue and push", [
 ROUTERS = Dashboard("routers", "Routers", [
     Panel("Clients", "Are clients spread evenly?", "short",
           {"{{process}}": f"sum by (process) (active_websocket_connections{{{CHOSEN}}})"}, stacked=True),
-    Panel("Handshakes", "How many clients come, and are they let in?", PER_SECOND,
+    Panel("Handshakes", "How many clients connect, and are they accepted?", PER_SECOND,
           {"{{outcome}}": rate("tertulia_router_handshakes_total", "outcome", CHOSEN)}),
-    Panel("Sessions ended", "Why do clients go?", PER_SECOND,
+    Panel("Sessions ended", "Why do sessions end?", PER_SECOND,
           {"{{reason}}": or_none(rate("tertulia_router_sessions_closed_total", "reason", CHOSEN), "reason")}),
     Panel("Clients refused", "Which router is full?", PER_SECOND,
           {"{{process}}": rate("tertulia:faults:total", "process", f'fault=~"(connections|handshakes) .+", {CHOSEN}')}),
-    Panel("Commands refused by rate limits", "What do users do too much, or are the limits too low?", PER_SECOND,
+    Panel("Commands refused by rate limits", "Which actions hit rate limits? Are the limits too low?", PER_SECOND,
           {"{{action}}": or_none(rate("tertulia_router_rate_limited_total", "action", CHOSEN), "action")}),
     Panel("Nodes connected", "Does each router reach every node?", "none",
           {"{{process}}": f"sum by (process) (tertulia_routing_links_up{{{CHOSEN}}})"}),
-    Panel("Commands without an answer", "How much do routers hold?", "bytes",
+    Panel("Commands without an answer", "How many bytes of unanswered commands do routers hold?", "bytes",
           {"{{process}}": f"sum by (process) (tertulia_router_held_bytes{{{CHOSEN}}})"}),
-    Panel("Open files", "How near is the limit of the process (LimitNOFILE)?", "percentunit",
+    Panel("Open files", "How close is each router to its open-file limit (LimitNOFILE)?", "percentunit",
           {"{{process}}": f"sum by (process) (process_open_fds{{{CHOSEN}}} / process_max_fds)"}, limit=0.8),
     Panel("Requests to the store of files", "Do uploads work?", PER_SECOND,
           {"{{request}}, {{outcome}}": or_none(
@@ -302,7 +302,7 @@ def panel_json(panel, number, place):
 
 
 def panels_json(panels):
-    """From left to right, and where a row is full, from the next on. All panels of a row have the same height."""
+    """Lays panels out from left to right, wrapping when a row is full. All panels in a row have the same height."""
     shown, x, y, height = [], 0, 0, 0
     for number, panel in enumerate(panels, 1):
         if x + panel.width > COLUMNS:
@@ -353,9 +353,9 @@ def dashboard_json(dashboard):
 
 
 def unknown_metrics(text, declared):
-    """Names of metrics that nothing declares. What is in quotes names none."""
+    """The metric names in the text that are not declared. Quoted strings are ignored."""
     names = re.findall(r"\b(?:tertulia|messages?|active|process)[_:][a-z0-9_:]+", re.sub(r'"[^"]*"', '""', text))
-    # A histogram has series of three names.
+    # A histogram exports series under three names.
     return sorted({name for name in names if not {name, re.sub(r"_(bucket|sum|count)$", "", name)} & declared})
 
 
@@ -366,7 +366,7 @@ def declared_metrics():
 
 
 def faults():
-    """What is wrong with the declarations, the files, or the rules of Prometheus."""
+    """Yields the problems in the declarations, the generated files and the Prometheus rules."""
     declared = declared_metrics()
     for dashboard in DASHBOARDS:
         file = HERE / "dashboards" / f"{dashboard.name}.json"
@@ -393,7 +393,7 @@ def faults():
 
 
 def strangers_to_the_cluster():
-    """Where Prometheus has another development cluster than cluster.toml."""
+    """Yields a problem if the targets in prometheus.yml differ from the processes in cluster.toml."""
     cluster = tomllib.loads((REPOSITORY / "cluster.toml").read_text())
     scraped = re.findall(r'targets: \["(.+)"\]\s+labels: \{process: (.+)\}', (PROMETHEUS / "prometheus.yml").read_text())
     kinds = {"node": "admin_address", "router": "client_address", "worker": "admin_address"}

@@ -6,7 +6,7 @@ images:
     newName: registry.example/tertulia
     newTag: "0.2.0"
 configMapGenerator:
-  # Its name changes with its contents: so a change restarts the processes, one after the other.
+  # The ConfigMap's name depends on its content, so a change triggers a rolling restart.
   - name: tertulia
     files: [cluster.toml]
 patches:

@@ -4,7 +4,7 @@ metadata:
   name: tertulia-node
 spec:
   clusterIP: None
-  # Nodes become ready together, and find each other by these names before.
+  # Nodes must find each other by these names before any of them can become ready.
   publishNotReadyAddresses: true
   selector: {app: tertulia-node}
   ports:
@@ -19,7 +19,7 @@ spec:
   serviceName: tertulia-node
   replicas: 3
   podManagementPolicy: Parallel
-  # Five seconds after all nodes are back, slots go back to them.
+  # Leaves time for slots to return to their nodes, which happens five seconds after all nodes are back.
   minReadySeconds: 10
   selector:
     matchLabels: {app: tertulia-node}
@@ -46,7 +46,7 @@ spec:
       volumes:
         - name: pki
           secret: {secretName: tertulia-node-pki, defaultMode: 0440}
-  # The shard map. Messages are in Postgres.
+  # Holds the shard map. Messages are in Postgres.
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -60,7 +60,7 @@ kind: PodDisruptionBudget
 metadata:
   name: tertulia-node
 spec:
-  # Of three nodes a majority must be there.
+  # A majority of the three nodes must stay up.
   maxUnavailable: 1
   selector:
     matchLabels: {app: tertulia-node}

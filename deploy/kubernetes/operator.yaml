@@ -1,4 +1,4 @@
-# Makes a cluster of the new nodes, once, and is there for the operator's command:
+# Initialises the cluster once, then stays up so that operators can run tertuliactl:
 #
 #     kubectl -n tertulia exec -it deploy/tertulia-operator -- tertuliactl status
 apiVersion: apps/v1
@@ -12,7 +12,7 @@ spec:
     metadata:
       labels: {app: tertulia-operator}
     spec:
-      # It has nothing to finish.
+      # This pod has no work to drain.
       terminationGracePeriodSeconds: 1
       automountServiceAccountToken: false
       securityContext:
@@ -25,7 +25,7 @@ spec:
       containers:
         - name: tertuliactl
           image: tertulia
-          # Where it finds cluster.toml.
+          # tertuliactl reads cluster.toml from the working directory.
           workingDir: /etc/tertulia
           args: [sh, -c, "until tertuliactl init; do sleep 5; done; exec sleep infinity"]
           envFrom:

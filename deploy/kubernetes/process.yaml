@@ -1,16 +1,17 @@
-# What the pods of nodes, routers and workers have in common: laid over each StatefulSet.
+# Settings shared by the node, router and worker pods. Applied as a patch to each StatefulSet.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: any
 spec:
-  # The first is node 1, router 1, worker 1.
+  # Ids start at 1: node 1, router 1, worker 1.
   ordinals:
     start: 1
   template:
     spec:
-      # Above drain_ms by ten seconds or more. There is no preStop hook to wait for balancers: a router that is asked to stop goes on serving
-      # whom it has, says at once that it is unready, and keeps its port open for a quarter of drain_ms, or 10 s, at least.
+      # Must exceed drain_ms by at least ten seconds. No preStop hook is needed to wait for load balancers: a stopping router
+      # reports unready at once and keeps serving its clients. Its port stays open for at least a quarter of drain_ms or 10 s,
+      # whichever is shorter.
       terminationGracePeriodSeconds: 60
       automountServiceAccountToken: false
       securityContext:
@@ -28,8 +29,8 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
-          # Until it has found its cluster, nobody asks anything else. One that is not initialised, or has no majority, is no reason for a
-          # restart: ten minutes.
+          # The other probes start once the process has found its cluster. Allow ten minutes: a restart does not help if the cluster
+          # is not initialised or has no majority.
           startupProbe:
             httpGet: {path: /health/startup, port: http}
             periodSeconds: 1
@@ -39,7 +40,7 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 1
-          # Answers as long as the process can answer at all: for one that hangs.
+          # Detects a hung process. Succeeds as long as the process can respond at all.
           livenessProbe:
             httpGet: {path: /health/live, port: http}
             periodSeconds: 10

@@ -1,4 +1,4 @@
-# What an Ingress or a load balancer is to lead clients to. Nobody has to come back to the same router.
+# Point your Ingress or load balancer at this Service. Sticky sessions are not needed.
 apiVersion: v1
 kind: Service
 metadata:
@@ -8,14 +8,14 @@ spec:
   ports:
     - {name: http, port: 80, targetPort: http}
 ---
-# The routers' own names.
+# Gives each router its own DNS name.
 apiVersion: v1
 kind: Service
 metadata:
   name: tertulia-router
 spec:
   clusterIP: None
-  # Who watches them finds them by these names also where they are not ready.
+  # Lets monitoring resolve these names even while a pod is not ready.
   publishNotReadyAddresses: true
   selector: {app: tertulia-router}
   ports:
@@ -29,7 +29,7 @@ spec:
   serviceName: tertulia-router
   replicas: 2
   podManagementPolicy: Parallel
-  # Before the next one stops, balancers have heard that this one is back.
+  # Gives load balancers time to see that a router is back before the next one stops.
   minReadySeconds: 10
   selector:
     matchLabels: {app: tertulia-router}

@@ -1,11 +1,11 @@
-# Without any worker, notifications and webhooks wait.
+# Notifications and webhooks wait while no worker is running.
 apiVersion: v1
 kind: Service
 metadata:
   name: tertulia-worker
 spec:
   clusterIP: None
-  # Who watches them finds them by these names also where they are not ready.
+  # Lets monitoring resolve these names even while a pod is not ready.
   publishNotReadyAddresses: true
   selector: {app: tertulia-worker}
   ports:

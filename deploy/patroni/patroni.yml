@@ -1,22 +1,24 @@
-# A store that survives its machine: Postgres on two or more machines, each with Patroni, and etcd to elect the primary.
+# A store that survives the loss of a machine: Postgres and Patroni on two or more machines, and etcd to elect the primary.
 #
-# Use this file on all machines. Secrets and what differs go in Patroni's environment: docs/SCALING.md, "Failover with Patroni".
+# Use this file on all machines. Put secrets and per-machine settings in Patroni's environment: see docs/SCALING.md, "Failover with
+# Patroni".
 scope: store-a
 
 bootstrap:
-  # Read once, when the store is made; from then on `patronictl edit-config` changes it.
+  # Read only when the store is created. Change it later with `patronictl edit-config`.
   dcs:
-    # A primary that etcd has not heard for this long is none any more. 20 is the least that Patroni takes.
+    # A primary loses its role after this many seconds without contact to etcd. Patroni's minimum is 20.
     ttl: 20
     loop_wait: 2
     retry_timeout: 5
-    # Postgres died, and its machine did not: the standby takes over at once, which is sooner than Postgres recovers.
+    # If Postgres crashes but its machine stays up, fail over at once. That is faster than crash recovery.
     primary_start_timeout: 0
-    # A commit is answered once a standby has it, and only a standby that has all of them takes over. With two machines the primary goes on alone
-    # while the other is away: `tertuliactl status` says so. With three or more, synchronous_mode_strict: true waits instead.
+    # A commit is acknowledged once a standby has it, and only a standby that has every commit is promoted. With two machines, the
+    # primary continues alone while the standby is down, and `tertuliactl status` reports that. With three or more, set
+    # synchronous_mode_strict: true to make commits wait instead.
     synchronous_mode: true
     postgresql:
-      # A former primary comes back as a standby without a whole copy.
+      # A former primary rejoins as a standby without a full copy.
       use_pg_rewind: true
       parameters:
         # Slots move by logical replication.
@@ -25,9 +27,9 @@ bootstrap:
         max_replication_slots: 32
         max_worker_processes: 32
         max_connections: 200
-        # The tables have one partition per slot: one migration locks them all.
+        # Tables have one partition per slot, and a migration locks them all.
         max_locks_per_transaction: 512
-        # Standbys answer readers: what these look at, the primary does not clean up.
+        # Standbys serve reads, so the primary must not vacuum rows that their queries still need.
         hot_standby_feedback: "on"
   initdb:
     - encoding: UTF8
@@ -37,12 +39,13 @@ bootstrap:
 postgresql:
   parameters:
     max_logical_replication_workers: 24
-    # After a crash it would sync each of many thousand files by itself.
+    # By default, crash recovery syncs many thousands of files one by one.
     recovery_init_sync_method: syncfs
-    # What people write comes as parameters, and has no place in a log of slow statements.
+    # Message content is passed in parameters. Keep it out of the log of slow statements.
     log_parameter_max_length: 0
     jit: "off"
-  # For machines in one network; name your own, and require TLS (hostssl) where others can listen.
+  # These rules assume that all machines share a subnet. List your own networks, and require TLS (hostssl) if others can read the
+  # traffic.
   pg_hba:
     - local all all peer
     - host replication all samenet scram-sha-256

@@ -1,6 +1,6 @@
-# Each alert needs a person to act: docs/RECOVERY.md says how. None fires for one failed scrape, or for one restart.
+# Every alert needs a person to act; docs/RECOVERY.md says how. None fires for a single failed scrape or a single restart.
 #
-# critical: clients notice, or would if one more process failed. warning: look at it today.
+# critical: clients are affected, or would be if one more process failed. warning: investigate today.
 groups:
   - name: tertulia-processes
     rules:
@@ -9,8 +9,8 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.process }} does not answer"
-          description: "Nothing was heard from {{ $labels.instance }} for a minute. Others of its kind have its work, where there are any; start it again."
+          summary: "{{ $labels.process }} is not responding"
+          description: "Scrapes of {{ $labels.instance }} have failed for a minute. Other processes with the same role, if any, have taken over its work. Restart it."
           runbook: docs/RECOVERY.md#alerts
 
       - alert: TertuliaCertificateExpires
@@ -18,7 +18,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A certificate of {{ $labels.process }} expires soon"
-          description: "In {{ $value | humanizeDuration }} it can no longer connect to its peers, or they to it."
+          description: "It expires in {{ $value | humanizeDuration }}. Connections between this process and its peers will then fail."
           runbook: docs/RECOVERY.md#alerts
 
       - alert: TertuliaCopiesMissing
@@ -27,15 +27,15 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Store {{ $labels.store }} has fewer copies of messages than configured"
-          description: "A message is on {{ $value }} machines less than it should be when it is acknowledged."
+          description: "Messages are acknowledged with too few copies ({{ $value }} missing)."
           runbook: docs/RECOVERY.md#alerts
 
       - alert: TertuliaProcessRestarts
         expr: changes(process_start_time_seconds{job=~"tertulia-.+"}[15m]) > 2
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.process }} restarts again and again"
-          description: "It was started {{ $value }} times within 15 minutes. The end of its log before each start says why."
+          summary: "{{ $labels.process }} keeps restarting"
+          description: "It started {{ $value }} times in 15 minutes. The log lines before each start give the reason."
           runbook: docs/RECOVERY.md#alerts
 
       - alert: TertuliaNodeMajorityLost
@@ -43,8 +43,8 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "Only {{ $value }} nodes answer: no majority"
-          description: "Nobody takes over the slots of nodes that are away until more than half of all nodes run."
+          summary: "No majority of nodes: only {{ $value }} responding"
+          description: "The slots of failed nodes cannot fail over until more than half of all nodes are running."
           runbook: docs/RECOVERY.md#alerts
 
       - alert: TertuliaNodeAbsent
@@ -52,7 +52,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "A node does not hear {{ $value }} of the others"
+          summary: "A node has lost contact with {{ $value }} of its peers"
           description: "A node is down, stopping, or cut off from the others."
           runbook: docs/RECOVERY.md#alerts
 
@@ -61,8 +61,8 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} slots are served by nobody"
-          description: "What is sent to their conversations is held, then answered `unavailable`."
+          summary: "{{ $value }} slots are not served"
+          description: "Commands for their conversations are held, then fail with `unavailable`."
           runbook: docs/RECOVERY.md#alerts
 
   - name: tertulia-stores
@@ -73,26 +73,26 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.process }} cannot reach store {{ $labels.store }}"
-          description: "Slots of that store take no messages. The node's log says what the error is."
+          description: "Slots in that store accept no messages. The node's log has the error."
           runbook: docs/RECOVERY.md#alerts
 
       - alert: TertuliaWritesFenced
-        # How often it happened, not how many commits it was each time; a restart, which sets the counter to 0, is a change too.
+        # Counts incidents, not refused commits. A restart resets the counter, which is also a change, so resets are subtracted.
         expr: >-
           max by (process) (changes(tertulia:faults:total{fault="writes fenced"}[15m])
           - resets(tertulia:faults:total{fault="writes fenced"}[15m])) > 1
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.process }} is deposed again and again"
-          description: "Its stores refused its commits {{ $value }} times within 15 minutes, because others had its slots. No message is lost."
+          summary: "{{ $labels.process }} keeps losing its slots"
+          description: "Stores refused its commits {{ $value }} times in 15 minutes because other nodes had taken over its slots. No message is lost."
           runbook: docs/RECOVERY.md#alerts
 
       - alert: TertuliaInboxGaps
         expr: sum(increase(tertulia:faults:total{fault="inbox gaps"}[10m])) > 0
         labels: {severity: critical}
         annotations:
-          summary: "Mailboxes miss events that were committed"
-          description: "A store has lost something, as after a failover to a standby that was behind."
+          summary: "Mailboxes are missing committed events"
+          description: "A store has lost data, for example in a failover to a lagging standby."
           runbook: docs/RECOVERY.md#alerts
 
       - alert: TertuliaPoolBusy
@@ -100,8 +100,8 @@ groups:
         for: 3m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.process }} runs out of connections to store {{ $labels.store }}"
-          description: "{{ $value | humanizePercentage }} of its pool `{{ $labels.pool }}` are busy; 80 % are the target."
+          summary: "{{ $labels.process }} is running out of connections to store {{ $labels.store }}"
+          description: "{{ $value | humanizePercentage }} of the connections in its pool `{{ $labels.pool }}` are busy. The target is at most 80%."
           runbook: docs/RECOVERY.md#alerts
 
       - alert: TertuliaMovesAborted
@@ -111,8 +111,8 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Slots do not get to their new store"
-          description: "Moves were aborted within the last 10 minutes, and none came to its end."
+          summary: "Slot moves between stores are failing"
+          description: "Moves were aborted in the last 10 minutes, and none completed."
           runbook: docs/RECOVERY.md#alerts
 
   - name: tertulia-clients
@@ -123,7 +123,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value | humanizePercentage }} of all sends fail"
-          description: "Clients are answered `unavailable`, `overloaded` or `internal`, and try again."
+          description: "Clients receive `unavailable`, `overloaded` or `internal`, and retry."
           runbook: docs/RECOVERY.md#alerts
 
       - alert: TertuliaApiFails
@@ -131,12 +131,12 @@ groups:
         for: 3m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value | humanizePercentage }} of what clients ask fails ({{ $labels.api }})"
-          description: "Reads, sign-ins and changes count alike. Clients are answered `unavailable`, `overloaded` or `internal`."
+          summary: "{{ $value | humanizePercentage }} of client requests fail ({{ $labels.api }})"
+          description: "This counts reads, sign-ins and writes. Clients receive `unavailable`, `overloaded` or `internal`."
           runbook: docs/RECOVERY.md#alerts
 
       - alert: TertuliaSignInsFail
-        # At least one in two seconds: a client with a token that is refused may try for ever, and be the only one.
+        # Requires over 0.5 failures a second: a single client with a rejected token may retry for ever while nobody else signs in.
         expr: >-
           sum(rate(tertulia_router_commands_total{type="hello", status!~"ok|token_expired|client_outdated|forbidden"}[2m]))
           > clamp_min(0.5 * sum(rate(tertulia_router_commands_total{type="hello"}[2m])), 0.5)
@@ -144,7 +144,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Clients cannot sign in"
-          description: "More than half of all `hello` are refused, {{ $value | humanize }} a second, and not because a token or an app is too old."
+          description: "More than half of all `hello` commands fail ({{ $value | humanize }} a second), not counting expired tokens, outdated apps and disabled users."
           runbook: docs/RECOVERY.md#alerts
 
       - alert: TertuliaConnectionsRefused
@@ -154,8 +154,8 @@ groups:
         for: 3m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.process }} refuses clients"
-          description: "It is full, or too many come at once or from one address, or it has no more files to open."
+          summary: "{{ $labels.process }} is refusing clients"
+          description: "The router is full, has reached its open-file limit, or is getting too many connections at once or from one address."
           runbook: docs/RECOVERY.md#alerts
 
       - alert: TertuliaPushesDropped
@@ -165,8 +165,8 @@ groups:
         for: 3m
         labels: {severity: warning}
         annotations:
-          summary: "Clients do not keep up with their messages"
-          description: "More than 1 % of all pushes are dropped, {{ $value | humanize }} a second; those clients have to sync again."
+          summary: "Clients are not keeping up with their messages"
+          description: "More than 1% of pushes are dropped ({{ $value | humanize }} a second). The affected clients must resync."
           runbook: docs/RECOVERY.md#alerts
 
   - name: tertulia-queues
@@ -179,18 +179,18 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "Redis is away, or full"
-          description: "Notifications and webhooks wait until it is back. Messages go on."
+          summary: "Redis is unreachable or full"
+          description: "Notifications and webhooks wait until it recovers. Messages are still delivered."
           runbook: docs/RECOVERY.md#alerts
 
-      # Only workers know of jobs.
+      # Only workers export job metrics, so the job alerts below cannot fire without one.
       - alert: TertuliaNoWorker
         expr: sum(up{job="tertulia-worker"}) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "No worker answers"
-          description: "Notifications and webhooks wait until one does."
+          summary: "No worker is responding"
+          description: "Notifications and webhooks wait until a worker is running."
           runbook: docs/RECOVERY.md#alerts
 
       - alert: TertuliaJobsLate
@@ -198,8 +198,8 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Jobs of the queue {{ $labels.queue }} are late"
-          description: "The oldest has been to be done for {{ $value | humanizeDuration }}."
+          summary: "Jobs in the queue {{ $labels.queue }} are late"
+          description: "The oldest job has been pending for {{ $value | humanizeDuration }}."
           runbook: docs/RECOVERY.md#alerts
 
       - alert: TertuliaDeadLetters
@@ -208,7 +208,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The queue {{ $labels.queue }} has {{ $value }} dead letters"
-          description: "Workers have given these jobs up. Have them tried again, or drop them."
+          description: "Workers have given up on these jobs. Retry or drop them."
           runbook: docs/RECOVERY.md#alerts
 
   - name: tertulia-slow
@@ -219,17 +219,17 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Messages arrive late"
-          description: "One in 20 needs more than {{ $value | humanizeDuration }} from its commit to the recipient's session; 200 ms are the target."
+          description: "The 95th percentile from commit to the recipient's session is {{ $value | humanizeDuration }}. The target is 200 ms."
           runbook: docs/RECOVERY.md#alerts
 
-      # What does not arrive has no time that the alert above could see.
+      # An undelivered message has no latency sample, so the alert above cannot detect it.
       - alert: TertuliaDeliveryStands
         expr: max by (process) (tertulia_node_delivery_lag_seconds) > 30
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Messages do not arrive"
-          description: "{{ $labels.process }} has one that a mailbox does not take, for {{ $value | humanizeDuration }} now."
+          summary: "Message delivery is stalled"
+          description: "{{ $labels.process }} has a message that a mailbox has not accepted for {{ $value | humanizeDuration }}."
           runbook: docs/RECOVERY.md#alerts
 
       - alert: TertuliaApiSlow
@@ -237,8 +237,8 @@ groups:
         for: 3m
         labels: {severity: warning}
         annotations:
-          summary: "Clients wait for answers ({{ $labels.api }})"
-          description: "One in 20 is answered after more than {{ $value | humanizeDuration }}; 500 ms are the target."
+          summary: "Responses to clients are slow ({{ $labels.api }})"
+          description: "The 95th percentile of response time is {{ $value | humanizeDuration }}. The target is 500 ms."
           runbook: docs/RECOVERY.md#alerts
 
       - alert: TertuliaQueriesSlow
@@ -247,7 +247,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The stores are slow ({{ $labels.query }})"
-          description: "One query in 20 takes more than {{ $value | humanizeDuration }}; 50 ms are the target."
+          description: "The 95th percentile of query time is {{ $value | humanizeDuration }}. The target is 50 ms."
           runbook: docs/RECOVERY.md#alerts
 
       - alert: TertuliaPushSlow
@@ -256,5 +256,5 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Devices are notified late"
-          description: "One notification in 20 takes more than {{ $value | humanizeDuration }} after it was decided on; 5 s are the target."
+          description: "The 95th percentile from the decision to notify to the end of the job is {{ $value | humanizeDuration }}. The target is 5 s."
           runbook: docs/RECOVERY.md#alerts

@@ -1,6 +1,6 @@
 # promtool test rules alerts_test.yml
 #
-# Each alert has a case in which it stays quiet, mostly because the same fault is short or small, and one in which it fires.
+# Each alert has a case that fires and one that does not, usually because the same fault is brief or small.
 rule_files: [rules.yml, alerts.yml]
 evaluation_interval: 15s
 group_eval_order:
@@ -14,7 +14,7 @@ group_eval_order:
   - tertulia-slow
 
 tests:
-  - name: a process is down for good after a restart
+  - name: a process restarts, and later stays down
     interval: 15s
     input_series:
       - series: up{job="tertulia-worker", instance="w:1", process="worker-1"}
@@ -26,8 +26,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: tertulia-worker, instance: "w:1", process: worker-1}
             exp_annotations:
-              summary: worker-1 does not answer
-              description: Nothing was heard from w:1 for a minute. Others of its kind have its work, where there are any; start it again.
+              summary: worker-1 is not responding
+              description: Scrapes of w:1 have failed for a minute. Other processes with the same role, if any, have taken over its work. Restart it.
               runbook: docs/RECOVERY.md#alerts
 
   - name: a certificate expires in a little more than two weeks, then in less
@@ -43,10 +43,10 @@ tests:
           - exp_labels: {severity: warning, process: node-1}
             exp_annotations:
               summary: A certificate of node-1 expires soon
-              description: In 13d 23h 55m 0s it can no longer connect to its peers, or they to it.
+              description: It expires in 13d 23h 55m 0s. Connections between this process and its peers will then fail.
               runbook: docs/RECOVERY.md#alerts
 
-  - name: a standby is away for half a minute, then for good
+  - name: a standby is down for half a minute, and later stays down
     interval: 15s
     input_series:
       - series: tertulia_node_store_copies_missing{job="tertulia-node", instance="n:1", store="1"}
@@ -59,7 +59,7 @@ tests:
           - exp_labels: {severity: warning, store: "1"}
             exp_annotations:
               summary: Store 1 has fewer copies of messages than configured
-              description: A message is on 1 machines less than it should be when it is acknowledged.
+              description: Messages are acknowledged with too few copies (1 missing).
               runbook: docs/RECOVERY.md#alerts
 
   - name: a process is restarted twice, then once more
@@ -74,11 +74,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: tertulia-node, instance: "n:1", process: node-1}
             exp_annotations:
-              summary: node-1 restarts again and again
-              description: It was started 3 times within 15 minutes. The end of its log before each start says why.
+              summary: node-1 keeps restarting
+              description: It started 3 times in 15 minutes. The log lines before each start give the reason.
               runbook: docs/RECOVERY.md#alerts
 
-  - name: of three nodes first one is away, then two
+  - name: one of three nodes is down, then two
     interval: 15s
     input_series:
       - series: up{job="tertulia-node", instance="n:1", process="node-1"}
@@ -94,11 +94,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical}
             exp_annotations:
-              summary: "Only 1 nodes answer: no majority"
-              description: Nobody takes over the slots of nodes that are away until more than half of all nodes run.
+              summary: "No majority of nodes: only 1 responding"
+              description: The slots of failed nodes cannot fail over until more than half of all nodes are running.
               runbook: docs/RECOVERY.md#alerts
 
-  - name: a node restarts, and later stays away
+  - name: a node restarts, and later stays down
     interval: 15s
     input_series:
       - series: tertulia_node_nodes_absent{job="tertulia-node", instance="n:1", process="node-1"}
@@ -112,11 +112,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations:
-              summary: A node does not hear 1 of the others
+              summary: A node has lost contact with 1 of its peers
               description: A node is down, stopping, or cut off from the others.
               runbook: docs/RECOVERY.md#alerts
 
-  - name: slots change hands, and later have nobody
+  - name: slots change owner, and later are not served
     interval: 15s
     input_series:
       - series: tertulia_node_slots{job="tertulia-node", instance="n:1", process="node-1"}
@@ -143,11 +143,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical}
             exp_annotations:
-              summary: 20 slots are served by nobody
-              description: What is sent to their conversations is held, then answered `unavailable`.
+              summary: 20 slots are not served
+              description: Commands for their conversations are held, then fail with `unavailable`.
               runbook: docs/RECOVERY.md#alerts
 
-  - name: a node is added that nobody scrapes yet, and later another one dies
+  - name: a new node is not scraped yet, and later another node dies
     interval: 15s
     input_series:
       - series: up{job="tertulia-node", instance="n:1", process="node-1"}
@@ -171,11 +171,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical}
             exp_annotations:
-              summary: 170 slots are served by nobody
-              description: What is sent to their conversations is held, then answered `unavailable`.
+              summary: 170 slots are not served
+              description: Commands for their conversations are held, then fail with `unavailable`.
               runbook: docs/RECOVERY.md#alerts
 
-  - name: a store restarts, and later stays away
+  - name: a store restarts, and later stays down
     interval: 15s
     input_series:
       - series: tertulia_node_lane_reopen_failures_total{job="tertulia-node", instance="n:1", process="node-1", store="2"}
@@ -189,10 +189,10 @@ tests:
           - exp_labels: {severity: critical, process: node-1, store: "2"}
             exp_annotations:
               summary: node-1 cannot reach store 2
-              description: Slots of that store take no messages. The node's log says what the error is.
+              description: Slots in that store accept no messages. The node's log has the error.
               runbook: docs/RECOVERY.md#alerts
 
-  - name: a node is deposed once, and later again and again
+  - name: a node is deposed once, and later repeatedly
     interval: 15s
     input_series:
       - series: tertulia_node_fenced_batches_total{job="tertulia-node", instance="n:1", process="node-1", store="1"}
@@ -204,11 +204,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, process: node-1}
             exp_annotations:
-              summary: node-1 is deposed again and again
-              description: Its stores refused its commits 2 times within 15 minutes, because others had its slots. No message is lost.
+              summary: node-1 keeps losing its slots
+              description: Stores refused its commits 2 times in 15 minutes because other nodes had taken over its slots. No message is lost.
               runbook: docs/RECOVERY.md#alerts
 
-  - name: a node that was deposed is started again, and later deposed twice
+  - name: a deposed node is restarted, and later deposed twice
     interval: 15s
     input_series:
       - series: tertulia_node_fenced_batches_total{job="tertulia-node", instance="n:1", process="node-1", store="1"}
@@ -221,11 +221,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, process: node-1}
             exp_annotations:
-              summary: node-1 is deposed again and again
-              description: Its stores refused its commits 2 times within 15 minutes, because others had its slots. No message is lost.
+              summary: node-1 keeps losing its slots
+              description: Stores refused its commits 2 times in 15 minutes because other nodes had taken over its slots. No message is lost.
               runbook: docs/RECOVERY.md#alerts
 
-  - name: the first gap in a mailbox counts; a node that does not answer for a moment and still has it makes no new one
+  - name: the first mailbox gap fires; a missed scrape does not count the same gap again
     interval: 15s
     input_series:
       - series: tertulia_node_inbox_gaps_total{job="tertulia-node", instance="n:1", process="node-1"}
@@ -237,13 +237,13 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical}
             exp_annotations:
-              summary: Mailboxes miss events that were committed
-              description: A store has lost something, as after a failover to a standby that was behind.
+              summary: Mailboxes are missing committed events
+              description: A store has lost data, for example in a failover to a lagging standby.
               runbook: docs/RECOVERY.md#alerts
       - {alertname: TertuliaInboxGaps, eval_time: 20m}
       - {alertname: TertuliaInboxGaps, eval_time: 27m}
 
-  - name: a pool is all in use for a moment, and later nearly all the time
+  - name: a pool is fully used briefly, and later almost constantly
     interval: 15s
     input_series:
       - series: tertulia_node_pool_connections{instance="n:1", process="node-1", store="1", pool="reads", state="max"}
@@ -258,11 +258,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: "n:1", process: node-1, store: "1", pool: reads}
             exp_annotations:
-              summary: node-1 runs out of connections to store 1
-              description: 100% of its pool `reads` are busy; 80 % are the target.
+              summary: node-1 is running out of connections to store 1
+              description: 100% of the connections in its pool `reads` are busy. The target is at most 80%.
               runbook: docs/RECOVERY.md#alerts
 
-  - name: a move is aborted and made again, and later only aborted
+  - name: a move is aborted and retried successfully, and later only aborted
     interval: 15s
     input_series:
       - series: tertulia_node_moves_aborted_total{job="tertulia-node", instance="n:1", process="node-1", reason="stalled"}
@@ -276,11 +276,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations:
-              summary: Slots do not get to their new store
-              description: Moves were aborted within the last 10 minutes, and none came to its end.
+              summary: Slot moves between stores are failing
+              description: Moves were aborted in the last 10 minutes, and none completed.
               runbook: docs/RECOVERY.md#alerts
 
-  - name: sends fail at times, and later 2 % of them all the time; what users may not do is no failure
+  - name: sends fail occasionally, and later 2 % fail constantly; forbidden sends are not failures
     interval: 15s
     input_series:
       - series: messages_sent_total{job="tertulia-router", instance="r:1", process="router-1", status="ok"}
@@ -297,10 +297,10 @@ tests:
           - exp_labels: {severity: critical}
             exp_annotations:
               summary: 1.993% of all sends fail
-              description: Clients are answered `unavailable`, `overloaded` or `internal`, and try again.
+              description: Clients receive `unavailable`, `overloaded` or `internal`, and retry.
               runbook: docs/RECOVERY.md#alerts
 
-  - name: reads fail at times, and later 10 % of them all the time, where nobody sends; requests that are refused have not failed
+  - name: with no sends, reads fail occasionally, and later 10 % fail constantly; refused requests are not failures
     interval: 15s
     input_series:
       - series: tertulia_router_commands_total{job="tertulia-router", instance="r:1", process="router-1", type="history", status="ok"}
@@ -320,11 +320,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, api: commands}
             exp_annotations:
-              summary: 10% of what clients ask fails (commands)
-              description: Reads, sign-ins and changes count alike. Clients are answered `unavailable`, `overloaded` or `internal`.
+              summary: 10% of client requests fail (commands)
+              description: This counts reads, sign-ins and writes. Clients receive `unavailable`, `overloaded` or `internal`.
               runbook: docs/RECOVERY.md#alerts
 
-  - name: requests about files fail, which are no commands
+  - name: file requests fail, which are not commands
     interval: 15s
     input_series:
       - series: tertulia_router_commands_total{job="tertulia-router", instance="r:1", process="router-1", type="history", status="ok"}
@@ -340,11 +340,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, api: REST}
             exp_annotations:
-              summary: 25% of what clients ask fails (REST)
-              description: Reads, sign-ins and changes count alike. Clients are answered `unavailable`, `overloaded` or `internal`.
+              summary: 25% of client requests fail (REST)
+              description: This counts reads, sign-ins and writes. Clients receive `unavailable`, `overloaded` or `internal`.
               runbook: docs/RECOVERY.md#alerts
 
-  - name: many tokens are too old at first, and later no router takes any; nobody who is inside notices
+  - name: many tokens have expired, and later routers reject all tokens; signed-in clients are unaffected
     interval: 15s
     input_series:
       - series: tertulia_router_commands_total{job="tertulia-router", instance="r:1", process="router-1", type="hello", status="ok"}
@@ -364,10 +364,10 @@ tests:
           - exp_labels: {severity: critical}
             exp_annotations:
               summary: Clients cannot sign in
-              description: More than half of all `hello` are refused, 6 a second, and not because a token or an app is too old.
+              description: More than half of all `hello` commands fail (6 a second), not counting expired tokens, outdated apps and disabled users.
               runbook: docs/RECOVERY.md#alerts
 
-  - name: nobody signs in but a client whose token is refused, and disabled users
+  - name: the only sign-ins come from one client with a rejected token and from disabled users
     interval: 15s
     input_series:
       - series: tertulia_router_commands_total{job="tertulia-router", instance="r:1", process="router-1", type="hello", status="unauthorized"}
@@ -377,7 +377,7 @@ tests:
     alert_rule_test:
       - {alertname: TertuliaSignInsFail, eval_time: 9m}
 
-  - name: a rush of clients is refused for a moment, and later a full router refuses for good; bad handshakes are no refusals
+  - name: a burst of clients is refused briefly, and later a router stays full; invalid handshakes do not count
     interval: 15s
     input_series:
       - series: tertulia_router_handshakes_total{job="tertulia-router", instance="r:1", process="router-1", outcome="pace"}
@@ -394,8 +394,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, process: router-1}
             exp_annotations:
-              summary: router-1 refuses clients
-              description: It is full, or too many come at once or from one address, or it has no more files to open.
+              summary: router-1 is refusing clients
+              description: The router is full, has reached its open-file limit, or is getting too many connections at once or from one address.
               runbook: docs/RECOVERY.md#alerts
 
   - name: one client in a thousand is slow, and later one in twenty
@@ -412,11 +412,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations:
-              summary: Clients do not keep up with their messages
-              description: More than 1 % of all pushes are dropped, 10 a second; those clients have to sync again.
+              summary: Clients are not keeping up with their messages
+              description: More than 1% of pushes are dropped (10 a second). The affected clients must resync.
               runbook: docs/RECOVERY.md#alerts
 
-  - name: Redis restarts, and later stays away
+  - name: Redis restarts, and later stays down
     interval: 15s
     input_series:
       - series: tertulia_node_presence_failures_total{job="tertulia-node", instance="n:1", process="node-1"}
@@ -429,8 +429,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations:
-              summary: Redis is away, or full
-              description: Notifications and webhooks wait until it is back. Messages go on.
+              summary: Redis is unreachable or full
+              description: Notifications and webhooks wait until it recovers. Messages are still delivered.
               runbook: docs/RECOVERY.md#alerts
 
   - name: one worker is cut off from Redis, and later both
@@ -447,11 +447,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations:
-              summary: Redis is away, or full
-              description: Notifications and webhooks wait until it is back. Messages go on.
+              summary: Redis is unreachable or full
+              description: Notifications and webhooks wait until it recovers. Messages are still delivered.
               runbook: docs/RECOVERY.md#alerts
 
-  - name: of two workers one is away, and later both
+  - name: one of two workers is down, and later both
     interval: 15s
     input_series:
       - series: up{job="tertulia-worker", instance="w:1", process="worker-1"}
@@ -465,11 +465,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical}
             exp_annotations:
-              summary: No worker answers
-              description: Notifications and webhooks wait until one does.
+              summary: No worker is responding
+              description: Notifications and webhooks wait until a worker is running.
               runbook: docs/RECOVERY.md#alerts
 
-  - name: a cluster without workers misses none
+  - name: a cluster configured without workers raises no alert
     interval: 15s
     input_series:
       - series: up{job="tertulia-node", instance="n:1", process="node-1"}
@@ -477,7 +477,7 @@ tests:
     alert_rule_test:
       - {alertname: TertuliaNoWorker, eval_time: 4m}
 
-  - name: a job is tried twice, and later one waits for long
+  - name: a job is retried once, and later a job waits a long time
     interval: 15s
     input_series:
       - series: tertulia_queue_oldest_seconds{job="tertulia-worker", instance="w:1", process="worker-1", queue="push"}
@@ -491,11 +491,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, queue: push}
             exp_annotations:
-              summary: Jobs of the queue push are late
-              description: The oldest has been to be done for 5m 0s.
+              summary: Jobs in the queue push are late
+              description: The oldest job has been pending for 5m 0s.
               runbook: docs/RECOVERY.md#alerts
 
-  - name: jobs are tried again, and later two are dead letters
+  - name: jobs are retried, and later two are dead letters
     interval: 15s
     input_series:
       - series: tertulia_queue_depth{job="tertulia-worker", instance="w:1", process="worker-1", queue="webhook", state="retrying"}
@@ -510,10 +510,10 @@ tests:
           - exp_labels: {severity: warning, queue: webhook}
             exp_annotations:
               summary: The queue webhook has 2 dead letters
-              description: Workers have given these jobs up. Have them tried again, or drop them.
+              description: Workers have given up on these jobs. Retry or drop them.
               runbook: docs/RECOVERY.md#alerts
 
-  # In the cases below 4 % are slow at first, then 10 %.
+  # In the cases below, 4 % of the samples are slow at first, then 10 %.
   - name: deliveries
     interval: 15s
     input_series:
@@ -531,10 +531,10 @@ tests:
           - exp_labels: {severity: warning}
             exp_annotations:
               summary: Messages arrive late
-              description: One in 20 needs more than 350ms from its commit to the recipient's session; 200 ms are the target.
+              description: The 95th percentile from commit to the recipient's session is 350ms. The target is 200 ms.
               runbook: docs/RECOVERY.md#alerts
 
-  - name: mailboxes change hands, and later one takes nothing; nothing is delivered, so nothing is slow
+  - name: mailboxes change owner, and later one accepts nothing; without deliveries, latency shows nothing
     interval: 15s
     input_series:
       - series: tertulia_node_delivery_lag_seconds{job="tertulia-node", instance="n:1", process="node-1"}
@@ -552,11 +552,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, process: node-1}
             exp_annotations:
-              summary: Messages do not arrive
-              description: node-1 has one that a mailbox does not take, for 5m 15s now.
+              summary: Message delivery is stalled
+              description: node-1 has a message that a mailbox has not accepted for 5m 15s.
               runbook: docs/RECOVERY.md#alerts
 
-  - name: answers
+  - name: responses
     interval: 15s
     input_series:
       - series: tertulia_router_rest_latency_seconds_bucket{job="tertulia-router", process="router-1", le="0.5"}
@@ -576,8 +576,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, api: REST}
             exp_annotations:
-              summary: Clients wait for answers (REST)
-              description: One in 20 is answered after more than 750ms; 500 ms are the target.
+              summary: Responses to clients are slow (REST)
+              description: The 95th percentile of response time is 750ms. The target is 500 ms.
               runbook: docs/RECOVERY.md#alerts
 
   - name: commits
@@ -597,10 +597,10 @@ tests:
           - exp_labels: {severity: warning, query: commit}
             exp_annotations:
               summary: The stores are slow (commit)
-              description: One query in 20 takes more than 75ms; 50 ms are the target.
+              description: The 95th percentile of query time is 75ms. The target is 50 ms.
               runbook: docs/RECOVERY.md#alerts
 
-  - name: notifications; webhooks are not meant
+  - name: notifications; webhooks do not count
     interval: 15s
     input_series:
       - series: tertulia_worker_job_age_seconds_bucket{job="tertulia-worker", process="worker-1", queue="push", le="5"}
@@ -621,5 +621,5 @@ tests:
           - exp_labels: {severity: warning}
             exp_annotations:
               summary: Devices are notified late
-              description: One notification in 20 takes more than 7.5s after it was decided on; 5 s are the target.
+              description: The 95th percentile from the decision to notify to the end of the job is 7.5s. The target is 5 s.
               runbook: docs/RECOVERY.md#alerts

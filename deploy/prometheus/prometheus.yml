@@ -1,10 +1,10 @@
-# Scrapes the development cluster that cluster.toml describes, and watches it by the rules beside this file.
+# Scrapes the development cluster in cluster.toml, and evaluates the rules next to this file.
 #
-# For a cluster in production:
-# - List its processes here, or give each job `file_sd_configs` in place of `static_configs`. Rules and dashboards need both
-#   labels as they are here: `job`, and `process`, which is the name that the process has in cluster.toml.
-# - 15 s are enough for both intervals, and the most that the rules are made for.
-# - Add `alerting`, with the address of your Alertmanager. Without it alerts are only shown.
+# For production:
+# - List your processes here, or give each job `file_sd_configs` instead of `static_configs`. Keep both labels, because rules and
+#   dashboards need them: `job`, and `process`, the process's name in cluster.toml.
+# - 15 s is enough for both intervals. The rules are not designed for longer ones.
+# - Add `alerting` with your Alertmanager's address. Without it, alerts are displayed but not sent.
 global:
   scrape_interval: 5s
   evaluation_interval: 5s
@@ -14,7 +14,7 @@ rule_files:
   - alerts.yml
 
 scrape_configs:
-  # At their `admin_address`.
+  # Targets are each process's `admin_address`.
   - job_name: tertulia-node
     static_configs:
       - targets: ["127.0.0.1:7201"]
@@ -24,7 +24,7 @@ scrape_configs:
       - targets: ["127.0.0.1:7203"]
         labels: {process: node-3}
 
-  # At their `client_address`. Ask each router itself, not a balancer in front of them.
+  # Targets are each router's `client_address`. Scrape the routers directly, not through a load balancer.
   - job_name: tertulia-router
     static_configs:
       - targets: ["127.0.0.1:8001"]
@@ -32,7 +32,7 @@ scrape_configs:
       - targets: ["127.0.0.1:8002"]
         labels: {process: router-2}
 
-  # At their `admin_address`.
+  # Targets are each process's `admin_address`.
   - job_name: tertulia-worker
     static_configs:
       - targets: ["127.0.0.1:7301"]

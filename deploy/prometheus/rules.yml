@@ -1,6 +1,6 @@
-# What alerts and dashboards share.
+# Recording rules shared by alerts and dashboards.
 groups:
-  # Each counter is there from the start of its process, so that `increase` sees the step from 0 to the first fault.
+  # Each counter exists from the start of its process, so that `increase` sees the first fault as a step from 0.
   - name: tertulia-faults
     rules:
       - record: tertulia:faults:total
@@ -27,7 +27,7 @@ groups:
       - record: tertulia:faults:total
         labels: {fault: connections refused}
         expr: tertulia_router_connections_refused_total
-      # Without the bad handshakes, and without those that a stopping router sends elsewhere.
+      # Excludes invalid handshakes, and those that a stopping router turns away.
       - record: tertulia:faults:total
         labels: {fault: handshakes refused}
         expr: tertulia_router_handshakes_total{outcome=~"full|address|pace"}
@@ -38,7 +38,7 @@ groups:
         labels: {fault: pushes dropped}
         expr: tertulia_router_pushes_dropped_total
 
-  # What the cluster is held to. Nothing is recorded as long as nothing is measured, and NaN where nothing was for two minutes.
+  # Service level indicators. A series is absent until the first measurement, and NaN after two minutes without one.
   - name: tertulia-targets
     rules:
       - record: tertulia:delivery_seconds:p95
@@ -58,13 +58,13 @@ groups:
       # From the decision to notify to the end of the job.
       - record: tertulia:push_seconds:p95
         expr: histogram_quantile(0.95, sum by (le) (rate(tertulia_worker_job_age_seconds_bucket{queue="push"}[2m])))
-      # Only what the cluster is to blame for.
+      # Counts only failures that the cluster caused.
       - record: tertulia:sends_failed:ratio
         expr: >-
           (sum(rate(messages_sent_total{status=~"internal|overloaded|unavailable"}[2m])) or vector(0))
           / sum(rate(messages_sent_total[2m]))
-      # The same of everything that clients ask, but for what is never refused. REST carries most of its requests out as commands,
-      # which count there too.
+      # The same ratio for all commands, except those that are never refused. Most REST requests are executed as commands, so they
+      # count in both series.
       - record: tertulia:api_failed:ratio
         labels: {api: commands}
         expr: >-
@@ -75,12 +75,12 @@ groups:
         expr: >-
           (sum(rate(tertulia_router_rest_requests_total{status=~"5.."}[2m])) or vector(0))
           / sum(rate(tertulia_router_rest_requests_total[2m]))
-      # Of the connections of each pool to each store. The mean, for most reads are over before the next scrape.
+      # The share of busy connections, per pool and store. Averaged, because most reads finish between two scrapes.
       - record: tertulia:pool_use:ratio
         expr: >-
           avg_over_time(tertulia_node_pool_connections{state="busy"}[2m])
           / ignoring (state) tertulia_node_pool_connections{state="max"}
-      # Of what is there on each machine or in each container, by all processes there.
+      # The share of each machine's or container's memory that its Tertulia processes use together.
       - record: tertulia:memory_use:ratio
         expr: >-
           sum by (host) (label_replace(process_resident_memory_bytes{job=~"tertulia-.+"}, "host", "$1", "instance", "(.+):[0-9]+"))
@@ -88,8 +88,8 @@ groups:
 
   - name: tertulia-slots
     rules:
-      # A node that was just added owns slots before it is scraped: these count only while a node that is scraped is down, as they
-      # can be its own.
+      # A new node owns slots before Prometheus scrapes it. Slots with no reported owner therefore count only while a scraped node
+      # is down, because they may belong to that node.
       - record: tertulia:slots:not_served
         expr: >-
           sum(tertulia_node_slots_owned - tertulia_node_slots_serving)

@@ -3,7 +3,7 @@ providers:
   - name: Tertulia
     folder: Tertulia
     type: file
-    # Changes belong into generate.py.
+    # Make changes in generate.py.
     allowUiUpdates: false
     options:
       path: $TERTULIA_DASHBOARDS

@@ -1,11 +1,11 @@
 apiVersion: 1
 datasources:
   - name: Tertulia
-    # Dashboards name it.
+    # The dashboards refer to this uid.
     uid: tertulia
     type: prometheus
     access: proxy
     url: $TERTULIA_PROMETHEUS
     jsonData:
-      # The `scrape_interval` of Prometheus.
+      # Must match Prometheus's `scrape_interval`.
       timeInterval: 5s
