@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# Backups of this machine's Postgres with pgBackRest. Sourced by lib.sh, never run.
+# Backs up the local Postgres with pgBackRest. Sourced by lib.sh; do not run it.
 #
-# The pgBackRest configuration is beside the database. Once it exists, Postgres archives its WAL at least every minute.
+# The pgBackRest configuration is stored next to the database. Once it exists, Postgres archives its WAL at least once a minute.
 
 STANZA=tertulia
 
@@ -12,7 +12,8 @@ want_backups() {
 
 has_backups() { [[ -e $(postgres_dir)/pgbackrest.conf ]]; }
 
-# backrest COMMAND…: as Postgres's user, from a folder that it may see. As the settings say that are being tried, where there are some.
+# backrest COMMAND…: runs pgBackRest as the Postgres user, from a folder that this user can enter. Uses the trial configuration of
+# try_backups_in if there is one.
 backrest() {
     local config
     config=$(postgres_dir)/pgbackrest.conf
@@ -20,7 +21,7 @@ backrest() {
     (cd / && exec "${PG_RUN[@]}" env PGHOST="$PG_HOST" pgbackrest --config="$config" --stanza="$STANZA" "$@")
 }
 
-# backrest_telling COMMAND…: the same, with how much is copied: every tenth, or a number that grows where somebody looks.
+# backrest_telling COMMAND…: like backrest, with progress: a line every 10 %, or a running percentage on a terminal.
 backrest_telling() {
     local line part told=0 step=10 failed=0
     if [[ -t 1 ]]; then step=1; fi
@@ -38,7 +39,8 @@ backrest_telling() {
     return "$failed"
 }
 
-# archive_settings FOLDER: of Postgres, whose data is in the folder. To switch archiving on and off would want a restart.
+# archive_settings FOLDER: prints the archive settings for the Postgres in the folder. archive_mode is always on, because changing
+# it needs a restart.
 archive_settings() {
     local config=$1/pgbackrest.conf
     say "archive_mode = on"
@@ -50,8 +52,8 @@ archive_settings() {
     fi
 }
 
-# try_backups_in WHERE: a folder, or s3://BUCKET/PREFIX. Nothing else goes by it until keep_backups_there, so that Postgres never hands its log
-# over to a place that there is not.
+# try_backups_in WHERE: writes a trial configuration for a folder or s3://BUCKET/PREFIX. Postgres does not use it until
+# keep_backups_there is called, so it never archives its WAL to a destination that does not exist.
 try_backups_in() {
     local dir settings
     dir=$(postgres_dir)
@@ -59,7 +61,7 @@ try_backups_in() {
         s3://?*) settings=$(bucket_settings "${1#s3://}") || exit 1 ;;
         *) settings=$(folder_settings "$1") || exit 1 ;;
     esac
-    # Beside the credentials of a bucket.
+    # Readable only by its owner: the file may hold a bucket's credentials.
     "${PG_RUN[@]}" sh -c "umask 077 && cat >'$dir/pgbackrest.conf.new'" <<END
 [global]
 $settings
@@ -70,7 +72,7 @@ start-fast=y
 log-level-console=error
 log-level-file=off
 lock-path=$dir/backup-lock
-# Where the place cannot be reached, Postgres's disk is not to fill up: then the log has a gap, and the next backup begins after it.
+# If the destination is unreachable, drop WAL rather than fill the disk. The archive then has a gap until the next backup.
 archive-push-queue-max=8GiB
 
 [$STANZA]
@@ -95,7 +97,7 @@ folder_settings() {
     say "repo1-path=$folder"
 }
 
-# With what AWS's own programs have in their environment.
+# Prints the settings for a bucket, from the standard AWS environment variables.
 bucket_settings() {
     local bucket=${1%%/*} prefix=/ endpoint=${AWS_ENDPOINT_URL:-}
     if [[ $1 == */?* ]]; then prefix=/${1#*/}; fi
@@ -115,12 +117,12 @@ bucket_settings() {
     endpoint=${endpoint#https://}
     say "repo1-s3-endpoint=${endpoint%%[:/]*}"
     if [[ $endpoint =~ :([0-9]+) ]]; then say "repo1-storage-port=${BASH_REMATCH[1]}"; fi
-    # Who has a service of one's own has no name for each bucket.
+    # Self-hosted services usually have no host name per bucket.
     say "repo1-s3-uri-style=path"
     if [[ -n ${AWS_CA_BUNDLE:-} ]]; then say "repo1-storage-ca-file=$AWS_CA_BUNDLE"; fi
 }
 
-# first_backup: since when the stores can be put back, in seconds since 1970; fails where there is no backup.
+# first_backup: prints the earliest time that the stores can be restored to, in Unix seconds. Fails if there is no backup.
 first_backup() {
     backrest info --output=json | python3 -c '
 import json, sys

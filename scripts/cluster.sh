@@ -1,20 +1,19 @@
 # shellcheck shell=bash
-# Starting, stopping and asking the processes of a cluster on this machine. Sourced by lib.sh, never run. Every function is
-# idempotent.
+# Starts, stops and queries the processes of a local cluster. Sourced by lib.sh; do not run it. Every function is idempotent.
 
-# Seconds that a process gets to become ready, or to stop when asked to.
+# Time allowed for a process to become ready.
 READY_SECONDS=60
-# As systemd and Kubernetes have it: above the longest drain.
+# Time allowed for a process to stop. Longer than the longest drain, and the same as in the systemd and Kubernetes files.
 STOP_SECONDS=60
-# Postgres syncs every file that has changed first: some fifty for each slot after a cluster was made.
+# Postgres syncs every changed file before it stops: about fifty per slot in a new cluster.
 POSTGRES_STOP_SECONDS=600
-# A log above this size is put aside (one older copy is kept) when its process starts.
+# A larger log is rotated when its process starts. One old copy is kept.
 LOG_BYTES_MAX=$((64 * 1024 * 1024))
 
 # --- one process -----------------------------------------------------------------------------------------------------
 
-# A pid file holds the pid and the process's start time, so that a reused pid is never taken for ours.
-# Asked many times a second while something starts or stops, so without starting a program. A zombie has none.
+# start_time PID: prints the process's start time, or nothing for a zombie. Pid files hold it next to the pid, so that a reused pid
+# is never mistaken for ours. Uses only builtins, because it is polled many times a second during starts and stops.
 start_time() {
     local stat fields
     read -r stat 2>/dev/null <"/proc/$1/stat" || return 0
@@ -29,19 +28,20 @@ pid_of() {
     printf '%s' "$pid"
 }
 
-# spawn NAME COMMAND…: in the background, in a session of its own, with all the open files it may have.
+# spawn NAME COMMAND…: runs the command in the background, in its own session, with the highest allowed open-file limit.
 spawn() {
     local name=$1 log=$DATA/log/$1.log pid
     shift
     if [[ -f $log && $(stat -c %s "$log") -gt $LOG_BYTES_MAX ]]; then mv -f "$log" "$log.1"; fi
     ulimit -n "$(ulimit -Hn)"
-    # 9 is the lock of the calling script: it must not outlive it.
+    # Close descriptor 9, the calling script's lock, so that the lock does not outlive the script.
     setsid "$@" </dev/null >>"$log" 2>&1 9>&- &
     pid=$!
     printf '%s\n%s\n' "$pid" "$(start_time "$pid")" >"$DATA/run/$name.pid"
 }
 
-# wait_until NAME COMMAND…: until the command succeeds; fails with the log's end when the process dies or takes too long.
+# wait_until NAME COMMAND…: waits until the command succeeds. If the process dies or time runs out, prints the end of its log and
+# exits.
 wait_until() {
     local name=$1 deadline=$((SECONDS + READY_SECONDS))
     shift
@@ -54,10 +54,10 @@ wait_until() {
     done
 }
 
-# takes_connections PORT: whether anybody on this machine does there.
+# takes_connections PORT: whether a local process listens on the port.
 takes_connections() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 
-# http_get HOST:PORT PATH: prints the answer, with its head. No curl needed.
+# http_get HOST:PORT PATH: prints the response, including its headers. Does not need curl.
 http_get() (
     exec 2>/dev/null
     exec 3<>"/dev/tcp/${1%:*}/${1##*:}" || exit 1
@@ -66,10 +66,10 @@ http_get() (
     printf '%s' "$answer"
 )
 
-# http_ok HOST:PORT PATH [TEXT]: whether a GET is answered with 200, and with TEXT in the answer.
+# http_ok HOST:PORT PATH [TEXT]: whether a GET returns 200 and the response contains TEXT.
 http_ok() { [[ $(http_get "$1" "$2") == "HTTP/1.1 200"*"${3-}"* ]]; }
 
-# stop_process NAME [SIGNAL]: asks, waits, and kills what does not go.
+# stop_process NAME [SIGNAL]: sends the signal and waits. Kills the process if it does not stop in time.
 stop_process() {
     local name=$1 signal=${2:-TERM} pid deadline=$((SECONDS + STOP_SECONDS))
     if [[ $name == postgres || $name == standby ]]; then deadline=$((SECONDS + POSTGRES_STOP_SECONDS)); fi
@@ -90,12 +90,12 @@ stop_process() {
 
 # --- the cluster's processes -----------------------------------------------------------------------------------------
 
-# Reads what runs where from the configuration, through the one program that knows how to.
+# Reads the processes and their addresses from the configuration, which tertuliactl parses.
 read_endpoints() {
     NODES=() ROUTERS=() WORKERS=() DATABASES=() CONFIGURED_BUCKET=''
     declare -gA ADDRESS
     local endpoints kind id rest
-    # What is wrong with the configuration, it says itself.
+    # tertuliactl prints configuration errors itself.
     endpoints=$(ctl endpoints) || exit 1
     while read -r kind id rest; do
         case $kind in
@@ -113,16 +113,16 @@ read_endpoints() {
     [[ ${#NODES[@]} -gt 0 && ${#ROUTERS[@]} -gt 0 ]] || die "no nodes or no routers in $CONFIG"
 }
 
-# Whether the stores have a standby here: scripts/up --replicas.
+# Whether the stores have a standby (scripts/up --replicas).
 has_standby() { [[ -e $DATA/replicas ]]; }
 
-# tell_of_standby STORE: the processes that are started from here on, by way of the environment.
+# tell_of_standby STORE: adds the standby to the store's settings, in the environment of processes started from now on.
 tell_of_standby() {
     export "TERTULIA__STORES__$1__DSN=host=$PG_HOST,$PG_HOST port=$PG_PORT,$((PG_PORT + 1)) user=$PG_USER dbname=$database"
     export "TERTULIA__STORES__$1__COPIES=2"
 }
 
-# Whether all that has the same number is one process here: scripts/up --together.
+# Whether the roles with the same id share one process (scripts/up --together).
 is_together() { [[ -e $DATA/together ]]; }
 
 role_names() {
@@ -132,7 +132,7 @@ role_names() {
     for id in "${WORKERS[@]}"; do printf 'worker-%s\n' "$id"; done
 }
 
-# process_of ROLE: node-1 is itself, or a part of server-1.
+# process_of ROLE: prints the process that runs the role. For node-1 that is node-1, or server-1 with --together.
 process_of() { if is_together; then printf 'server-%s' "${1#*-}"; else printf '%s' "$1"; fi; }
 
 own_names() {
@@ -165,7 +165,7 @@ is_ready() {
     esac
 }
 
-# slots_missing NODE: how many of its slots it has not taken over yet. Fails where it does not say that there are any.
+# slots_missing NODE: prints how many of its slots the node has yet to take over. Fails if the node reports none.
 slots_missing() { [[ $(http_get "${ADDRESS[$1]}" /health/ready) =~ ([0-9]+)" of "[0-9]+" slots" ]] && say "${BASH_REMATCH[1]}"; }
 
 # has_fewer_missing NODE COUNT
@@ -174,7 +174,7 @@ has_fewer_missing() {
     if missing=$(slots_missing "$1"); then ((missing < $2)); else is_ready "$1"; fi
 }
 
-# wait_for_slots NODE: for as long as it gets on. To make the tables of thousands of slots takes minutes.
+# wait_for_slots NODE: waits as long as the node makes progress. Creating the tables of thousands of slots takes minutes.
 wait_for_slots() {
     local missing=1000000
     while wait_until "$(process_of "$1")" has_fewer_missing "$1" "$missing" && missing=$(slots_missing "$1"); do
@@ -187,10 +187,10 @@ reaches_all() {
     http_ok "${ADDRESS[$1]}" /health/ready '"warnings":[]'
 }
 
-# Whether nodes have given each other their shares back. Slots that an operator has not had moved to other stores stay where they are.
+# Whether every node has its share of slots again. Pending moves between stores are ignored: only an operator starts those.
 is_settled() { [[ $(ctl plan 2>/dev/null) =~ "every slot is where it should be"|" 0 to change owner" ]]; }
 
-# start NAME: does nothing where it runs already. Does not wait.
+# start NAME: starts the process unless it is running. Does not wait until it is ready.
 start() {
     if pid_of "$1" >/dev/null; then return; fi
     case $1 in
@@ -211,32 +211,32 @@ start() {
     say "started $1"
 }
 
-# What the environment has already, wins.
+# Sets defaults for a local cluster. Variables that are already set take precedence.
 tune_for_this_machine() {
     : "${TERTULIA__NODE__WORKER_THREADS=$(worker_threads)}"
     : "${TERTULIA__ROUTER__WORKER_THREADS=$(worker_threads)}"
     : "${TERTULIA__WORKER__WORKER_THREADS=$(worker_threads)}"
-    # All clients are this machine's own, and scripts/bench opens sessions as fast as it can: that is no storm.
+    # All clients are local, and scripts/bench opens sessions as fast as it can. Do not throttle that as a reconnect storm.
     : "${TERTULIA__ROUTER__HANDSHAKES_PER_SECOND=10000}"
-    # And each of its people sends more than people do.
+    # Its simulated users also send faster than the rate limits allow.
     : "${TERTULIA__LIMITS__ENABLED=false}"
     export TERTULIA__{NODE,ROUTER,WORKER}__WORKER_THREADS TERTULIA__ROUTER__HANDSHAKES_PER_SECOND TERTULIA__LIMITS__ENABLED
-    # The chat page suggests people by name. A release whose configuration has no such section would refuse the key.
+    # The chat page suggests people by name. A release whose configuration has no [search] section would reject the key.
     if grep -q '^\[search\]' "$CONFIG"; then export TERTULIA__SEARCH__PEOPLE=${TERTULIA__SEARCH__PEOPLE-true}; fi
 }
 
-# Threads for each node and router: they share this machine's cores, where a process on a machine of its own takes one a
-# core. With more they get in each other's way.
+# Prints the number of threads per process. The default, one per core, suits a dedicated machine. Here nodes and routers share the
+# cores, and more threads would only compete.
 worker_threads() {
     local threads=$(($(nproc) / (${#NODES[@]} + ${#ROUTERS[@]})))
     echo $((threads > 0 ? threads : 1))
 }
 
-# Postgres refuses to run as root: there it runs as the package's own user.
+# Postgres refuses to run as root, so root runs it as the package's user, postgres.
 PG_RUN=()
 if [[ $EUID == 0 ]]; then PG_RUN=(setpriv --reuid=postgres --regid=postgres --init-groups --); fi
 
-# Makes the database folder, once; prints where it is.
+# Creates the database folder if it is missing, and prints its path.
 postgres_dir() {
     local dir=$DATA/postgres elsewhere
     if [[ ! -e $dir ]]; then
@@ -244,7 +244,7 @@ postgres_dir() {
         if [[ $EUID == 0 ]]; then
             id postgres >/dev/null 2>&1 || die "no user 'postgres' to run PostgreSQL as (as root it does not run)"
             chown postgres: "$dir"
-            # A checkout under /root, say, is closed to other users: the database then lives elsewhere, behind a link.
+            # Other users cannot enter a checkout under /root, for example. Keep the database elsewhere and link to it.
             if ! "${PG_RUN[@]}" test -w "$dir" 2>/dev/null; then
                 elsewhere=/var/tmp/tertulia-$(printf '%s' "$DATA" | sha256sum | cut -c1-12)
                 rmdir "$dir"
@@ -256,20 +256,21 @@ postgres_dir() {
     readlink -f "$dir"
 }
 
-# make_database FOLDER LOG PROGRAM ARGUMENT…: once. Renamed last: a half-made folder is never taken for a whole one.
+# make_database FOLDER LOG PROGRAM ARGUMENT…: creates a Postgres data folder. It is renamed into place last, so that a partial
+# folder is never mistaken for a complete one.
 make_database() {
     local folder=$1 log=$2 program=$3
     shift 3
     rm -rf "$folder.new"
     "${PG_RUN[@]}" "$PG_BIN/$program" --pgdata="$folder.new" --username="$PG_USER" "$@" >>"$log" 2>&1 ||
         die "$program failed; see $log"
-    # What was copied has the line already.
+    # A copy of the primary already has the line.
     "${PG_RUN[@]}" sh -c "grep -q tertulia.conf '$folder.new/postgresql.conf' ||
         echo \"include '../tertulia.conf'\" >>'$folder.new/postgresql.conf'"
     mv "$folder.new" "$folder"
 }
 
-# At every start, so that it follows the configuration and these scripts.
+# Runs at every start, so that the settings follow changes to the configuration and these scripts.
 configure_postgres() {
     local dir
     dir=$(postgres_dir)
@@ -279,13 +280,13 @@ configure_postgres() {
 start_postgres() {
     local dir log=$DATA/log/postgres.log
     dir=$(postgres_dir)
-    # From the root folder: the user postgres may have no access to ours.
+    # Run from /, because the user postgres may have no access to the current folder.
     cd / || return
     if [[ ! -f $dir/data/PG_VERSION ]]; then
         make_database "$dir/data" "$log" initdb --auth=trust --encoding=UTF8 --locale=C
     fi
     configure_postgres
-    # One that was just killed leaves children, which keep the next from starting until they have noticed.
+    # A killed Postgres leaves child processes that block a new start until they exit, so retry.
     local deadline=$((SECONDS + STOP_SECONDS))
     until is_ready postgres || ((SECONDS >= deadline)); do
         pid_of postgres >/dev/null || spawn postgres "${PG_RUN[@]}" "$PG_BIN/postgres" -D "$dir/data"
@@ -294,13 +295,13 @@ start_postgres() {
     cd "$ROOT" || return
 }
 
-# Of all stores: a copy of the primary, which it then follows. Wants the primary up.
+# Starts one standby for all stores: it copies the primary, then follows it. The primary must be running.
 start_standby() {
     local dir log=$DATA/log/standby.log
     dir=$(postgres_dir)
     cd / || return
     if [[ ! -f $dir/standby/PG_VERSION ]]; then
-        # Of a copy that was broken off.
+        # Drop the replication slot that an interrupted copy may have left.
         psql_admin -c "SELECT pg_drop_replication_slot('standby') FROM pg_replication_slots WHERE slot_name = 'standby'" >>"$log"
         make_database "$dir/standby" "$log" pg_basebackup --host="$PG_HOST" --port="$PG_PORT" --checkpoint=fast \
             --write-recovery-conf --create-slot --slot=standby
@@ -315,9 +316,9 @@ is_synchronous() {
     [[ $(psql_admin -c "SELECT sync_state FROM pg_stat_replication WHERE application_name = 'standby'") == sync ]]
 }
 
-# For a development machine of two cores. Durability is not negotiable: fsync and synchronous_commit stay on.
+# Settings for a two-core development machine. fsync and synchronous_commit stay on, so commits are durable.
 postgres_settings() {
-    # A Unix socket's path may have 107 bytes.
+    # A Unix socket's path is limited to 107 bytes.
     local sockets=
     if ((${#1} < 80)); then sockets=$1; fi
     cat <<END
@@ -325,7 +326,7 @@ listen_addresses = '$PG_HOST'
 port = $PG_PORT
 unix_socket_directories = '$sockets'
 max_connections = 200
-# The tables have one partition per slot: one migration locks them all.
+# Tables have one partition per slot, and a migration locks them all.
 max_locks_per_transaction = 512
 fsync = on
 synchronous_commit = on
@@ -341,11 +342,11 @@ wal_buffers = 16MB
 min_wal_size = 1GB
 max_wal_size = 4GB
 checkpoint_timeout = 15min
-# After a crash it would sync each of many thousand files by itself: see docs/RECOVERY.md.
+# By default, crash recovery syncs many thousands of files one by one: see docs/RECOVERY.md.
 recovery_init_sync_method = syncfs
-# What people write comes as parameters, and has no place in a log of slow statements.
+# Message content is passed in parameters. Keep it out of the log of slow statements.
 log_parameter_max_length = 0
-# Statements are short: compiling them or showing them in the process list costs more than it gives.
+# Statements are short, so compiling them or showing them in the process list is not worth the cost.
 jit = off
 update_process_title = off
 autovacuum_max_workers = 2
@@ -377,11 +378,11 @@ END
 
 # --- files -----------------------------------------------------------------------------------------------------------
 
-# The bucket takes the first free port from here on, so that several clusters can run on one machine.
+# The bucket uses the first free port starting at this one, so that several clusters can run on one machine.
 BUCKET_PORT=${TERTULIA_BUCKET_PORT:-7401}
 BUCKET_PORTS=99
 
-# Whether this cluster has an S3 server of its own. Packages do not contain the program.
+# Whether this cluster runs its own S3 server. Packages do not include that program.
 has_own_bucket() {
     [[ -z $CONFIGURED_BUCKET && ${TERTULIA__ATTACHMENTS__ENABLED:-} != false && -x $BIN/tertulia-bucket ]]
 }
@@ -398,7 +399,7 @@ start_bucket() {
     local dir=$DATA/bucket ports=(--port "$BUCKET_PORT" --tries "$BUCKET_PORTS")
     if any_router_runs; then
         if [[ -e $dir/router.env ]]; then
-            # They know it by the port that it had.
+            # Running routers still use the previous port.
             ports=(--port "$(sed -n 's/^TERTULIA__ATTACHMENTS__ENDPOINT=.*://p' "$dir/router.env")")
         else
             say "the routers were started without a bucket: they accept files after scripts/rolling-restart"
@@ -408,19 +409,21 @@ start_bucket() {
     spawn bucket "$BIN/tertulia-bucket" --dir "$dir" "${ports[@]}"
 }
 
-# Exports the bucket's settings. Call it in a subshell: read_endpoints would take them for the operator's own.
+# Exports the bucket's settings. Call it in a subshell, or read_endpoints would mistake them for a bucket that the operator
+# configured.
 use_own_bucket() {
     local setting
     if ! has_own_bucket || [[ ! -e $DATA/bucket/router.env ]]; then return; fi
     while read -r setting; do export "${setting?}"; done <"$DATA/bucket/router.env"
 }
 
-# --- watching it -----------------------------------------------------------------------------------------------------
+# --- monitoring ------------------------------------------------------------------------------------------------------
 
 PROMETHEUS_PORT=9090
 GRAFANA_ADDRESS=127.0.0.1:3000
 
-# Scrapes the cluster of $CONFIG, which may be another than that of deploy/prometheus/prometheus.yml, by the same rules.
+# Writes a Prometheus configuration for the cluster in $CONFIG, with the rules in deploy/prometheus. That cluster may differ from
+# the one in deploy/prometheus/prometheus.yml.
 configure_prometheus() {
     local folder=$DATA/prometheus rules=$ROOT/deploy/prometheus kind name
     mkdir -p "$folder"
@@ -448,7 +451,7 @@ start_prometheus() {
         --storage.tsdb.retention.time=2d --web.listen-address="127.0.0.1:$PROMETHEUS_PORT"
 }
 
-# Whoever is on this machine may look, without signing in.
+# Local users can view the dashboards without signing in.
 start_grafana() {
     if http_ok "$GRAFANA_ADDRESS" /api/health; then die "another Grafana has $GRAFANA_ADDRESS"; fi
     mkdir -p "$DATA/grafana"

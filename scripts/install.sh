@@ -1,8 +1,8 @@
 # shellcheck shell=bash
-# Installing what scripts need and this machine lacks. Sourced by lib.sh, never run. Every function is idempotent.
+# Installs missing dependencies of the scripts. Sourced by lib.sh; do not run it. Every function is idempotent.
 #
-# want… notes down the distribution's packages, and install_wanted installs all that were noted in one go; install_… makes folders
-# of this checkout, with what other registries have.
+# The want… functions collect distribution packages, and install_wanted installs them all at once. The other install_… functions
+# install packages from npm and PyPI into folders of this checkout.
 
 WANTED=()
 
@@ -16,7 +16,7 @@ as_root() {
     fi
 }
 
-# want COMMAND PACKAGE…: what the command comes with, where it is missing.
+# want COMMAND PACKAGE…: adds the packages to the list if the command is missing.
 want() {
     command -v "$1" >/dev/null || [[ -x /usr/sbin/$1 ]] || WANTED+=("${@:2}")
 }
@@ -40,7 +40,7 @@ want_node() {
     want npm npm
 }
 
-# With what makes environments, and what the program in README.md needs.
+# Python with venv, and the websockets package for the program in README.md.
 want_python() {
     local python
     python3 -c 'import ensurepip' 2>/dev/null || WANTED+=(python3 python3-venv)
@@ -50,13 +50,13 @@ want_python() {
     WANTED+=(python3-websockets)
 }
 
-# A store on several machines, as deploy/patroni has it.
+# For a store on several machines, as configured in deploy/patroni.
 want_patroni() {
     want patroni patroni
     want etcd etcd-server
 }
 
-# For the faults of disks, and for those of the network, which only root can make.
+# Tools that inject disk faults and network faults. Network faults need root.
 want_fault_tools() {
     want strace strace
     [[ $EUID == 0 ]] || return 0
@@ -69,18 +69,18 @@ install_wanted() {
     command -v apt-get >/dev/null || die "this needs ${WANTED[*]}, and there is no apt-get here: install them, then run me again"
     say "installing ${WANTED[*]}"
     if [[ " ${WANTED[*]} " == *" postgresql "* ]]; then
-        # The distribution's own "main" cluster is not needed: keep it from being made and started.
+        # The distribution's "main" cluster is not needed: do not let the package create and start it.
         as_root sh -c 'cd /etc && mkdir -p postgresql-common/createcluster.d &&
             echo "create_main_cluster = false" >postgresql-common/createcluster.d/tertulia.conf' || true
     fi
     local output service install=(apt-get install -y -qq --no-install-recommends -o Dpkg::Use-Pty=0 "${WANTED[@]}")
-    # The package lists may be missing or stale: fetched only where it does not work without.
+    # The package lists may be missing or stale. Update them only if the first attempt fails.
     if ! output=$(as_root env DEBIAN_FRONTEND=noninteractive "${install[@]}" 2>&1) &&
         ! output=$(as_root apt-get update -qq 2>&1 && as_root env DEBIAN_FRONTEND=noninteractive "${install[@]}" 2>&1); then
         [[ -z $output ]] || say "$output" >&2
         die "could not install what is missing; as root, run: apt-get update && apt-get install -y ${WANTED[*]}"
     fi
-    # The scripts start their own.
+    # Disable the services just installed: the scripts start their own instances.
     for service in redis-server prometheus haproxy patroni etcd; do
         if [[ -d /run/systemd/system && " ${WANTED[*]} " == *" $service "* ]]; then
             as_root systemctl disable --quiet --now "$service" || true
@@ -89,10 +89,11 @@ install_wanted() {
     WANTED=()
 }
 
-# install_meanwhile NAME [COMMAND…]: installs what is wanted in the background, then runs the command there; together waits for both.
+# install_meanwhile NAME [COMMAND…]: installs the collected packages and then runs the command, both in the background. `together`
+# waits for them.
 install_meanwhile() {
     if ((${#WANTED[@]} > 0)); then
-        # Asks for a password, or fails, now and not after the build.
+        # Ask for a password, or fail, now rather than after the build.
         if command -v apt-get >/dev/null && as_root true; then say "installing ${WANTED[*]} meanwhile"; else install_wanted; fi
     fi
     beside "$1" install_and "${@:2}"
@@ -103,7 +104,7 @@ install_and() {
     "$@"
 }
 
-# The newest installed PostgreSQL's programs; empty where there is none from version 15 on.
+# Sets PG_BIN to the program folder of the newest installed PostgreSQL. Fails and leaves it empty if none is version 15 or later.
 postgres_bin() {
     local candidate best=0 version dir
     PG_BIN=
@@ -117,13 +118,13 @@ postgres_bin() {
     [[ -n $PG_BIN ]]
 }
 
-# made_of FOLDER WANTED COMMAND…: runs the command, unless it has made the folder of just this before.
+# made_of FOLDER WANTED COMMAND…: runs the command, unless the folder was already built from the same input, identified by WANTED.
 made_of() {
     local folder=$1 wanted=$2
     shift 2
     if [[ $(cat "$folder/installed" 2>/dev/null) == "$wanted" ]]; then return; fi
     "$@"
-    # Written last: a half-made folder is never taken for a whole one.
+    # Written last, so that a partial folder is never mistaken for a complete one.
     printf '%s\n' "$wanted" >"$folder/installed"
 }
 
@@ -133,7 +134,7 @@ make_venv() {
         die "no Python environment could be made in $1: is python3-venv installed?"
 }
 
-# pip_install FOLDER REQUIREMENTS: an environment of its own, as a lock file says.
+# pip_install FOLDER REQUIREMENTS: creates a virtual environment with exactly the packages in the lock file.
 pip_install() {
     make_venv "$1/venv"
     "$1/venv/bin/python3" -m pip install --quiet --disable-pip-version-check --no-deps -r "$2" ||
@@ -146,18 +147,19 @@ npm_install() {
 
 npm_and_pip_install() { npm_install "$1" && pip_install "$1" "$2"; }
 
-# The official Socket.IO clients that the scenario suite drives (tests/skins), in a folder that
-# tests/support/src/actor/bridge.rs knows.
+# Installs the official Socket.IO clients for the scenario suite (tests/skins), in the folder where
+# tests/support/src/actor/bridge.rs expects them.
 install_socketio_clients() {
     local from=$ROOT/tests/skins to=$ROOT/target/socketio-clients
     mkdir -p "$to"
-    # Beside its packages, where node looks for them.
+    # Copy the programs next to node_modules, so that node finds their packages.
     install -m 644 "$from/app.mjs" "$from/bridge.mjs" "$from/package.json" "$from/package-lock.json" "$from/.npmrc" "$to"
     made_of "$to" "$(cat "$from/package-lock.json" "$from/requirements.txt" | sha256sum)" npm_and_pip_install "$to" \
         "$from/requirements.txt"
 }
 
-# install_node_tools FOLDER…: what its package-lock.json names. These are for checks and tests; no build needs them.
+# install_node_tools FOLDER…: installs the packages in each folder's package-lock.json. Only checks and tests need them; builds do
+# not.
 install_node_tools() {
     local package
     for package in "${@/#/$ROOT/}"; do
@@ -165,7 +167,7 @@ install_node_tools() {
     done
 }
 
-# python_tools REQUIREMENTS FOLDER: programs of Python.
+# python_tools REQUIREMENTS FOLDER: installs Python tools into the folder.
 python_tools() {
     mkdir -p "$2"
     made_of "$2" "$(sha256sum <"$1")" pip_install "$2" "$1"
@@ -174,5 +176,5 @@ python_tools() {
 # For the test of the OpenAPI document (tests/cluster/tests/openapi.rs).
 install_schemathesis() { python_tools "$ROOT/tests/rest/requirements.txt" "$ROOT/target/schemathesis"; }
 
-# Builds the Python package of the client, and tries it (tests/cluster/tests/bindings.rs).
+# For building and testing the client's Python package (tests/cluster/tests/bindings.rs).
 install_maturin() { python_tools "$ROOT/client/python/requirements.txt" "$ROOT/target/python-tools"; }
