@@ -123,7 +123,8 @@ impl TertuliaClient {
         self.0.set_stage(Stage::Offline);
     }
 
-    /// Reports the system's network state, so that the client reconnects without waiting for its backoff.
+    /// Reports the system's network state. Up: reconnects at once, or probes the connection. Down: disconnects, and
+    /// still tries again after 60 s.
     pub fn network_changed(&self, is_up: bool) {
         self.0.network_changed(if is_up { Reachability::Up } else { Reachability::Down });
     }
