@@ -48,7 +48,6 @@ mod phone_disk;
 mod presence;
 mod prometheus;
 mod push;
-mod readme;
 mod reference;
 mod restart;
 mod resume;

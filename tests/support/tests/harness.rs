@@ -182,3 +182,13 @@ async fn nothing_stays_behind_when_the_test_is_killed() {
     })
     .await;
 }
+
+#[tokio::test]
+async fn routers_send_uploads_to_the_clusters_bucket() {
+    let cluster = Cluster::builder().nodes(1).routers(1).stores(1).with_bucket().start().await;
+    let (token, file) =
+        (cluster.token("ana").await, r#"{"filename": "a", "content_type": "text/plain", "size_bytes": 1}"#);
+    let answer = cluster.ask_as(&token, Member::Router(1), "POST", "/v1/attachments", Some(file)).await.unwrap();
+    let url = answer.json()["upload_url"].as_str().map(str::to_owned);
+    assert!(url.is_some_and(|url| url.starts_with(&format!("{}/files/", cluster.bucket_url()))), "{}", answer.body);
+}

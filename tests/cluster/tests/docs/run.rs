@@ -17,31 +17,18 @@ macro_rules! pages {
 }
 
 pages! {
-    architecture: "ARCHITECTURE.md",
-    client: "docs/CLIENT.md",
-    client_api: "docs/CLIENT-API.md",
     console: "docs/CONSOLE.md",
-    dependencies: "docs/DEPENDENCIES.md",
     deploy: "deploy/README.md",
     encryption: "docs/ENCRYPTION.md",
     encryption_api: "docs/ENCRYPTION-API.md",
-    kubernetes: "deploy/kubernetes/README.md",
-    metrics: "docs/METRICS.md",
     notifications: "docs/NOTIFICATIONS.md",
     operations: "docs/OPERATIONS.md",
-    page: "docs/PAGE.md",
-    performance: "docs/PERFORMANCE.md",
     protocol: "docs/PROTOCOL.md",
-    python: "client/python/README.md",
     recovery: "docs/RECOVERY.md",
-    reliability: "docs/RELIABILITY.md",
     rest: "docs/REST.md",
     scaling: "docs/SCALING.md",
     terminal: "docs/TERMINAL.md",
-    threat_model: "docs/THREAT-MODEL.md",
-    typescript: "client/typescript/README.md",
     uploads: "docs/UPLOADS.md",
-    vectors: "client/vectors/README.md",
     webhooks: "docs/WEBHOOKS.md",
 }
 

@@ -13,6 +13,7 @@ use tertulia_test_support::{GuardedFolder, binary, target_folder};
 use crate::{
     page::{Marker, Page, checkout_files, root},
     ports::{self, Ports},
+    shell,
 };
 
 pub const PROGRAMS: [&str; 7] = [
@@ -85,6 +86,9 @@ impl Stage {
             *line.unwrap_or_else(|| panic!("cluster.toml has no {key}")) = format!("{key} = {value}");
         }
         fs::write(path, lines.join("\n") + "\n").unwrap();
+        // It must agree with cluster.toml.
+        let scrapes = self.checkout().join("deploy/prometheus/prometheus.yml");
+        fs::write(&scrapes, self.ports.replace(&fs::read_to_string(&scrapes).unwrap())).unwrap();
     }
 
     fn install_programs(&self) {
@@ -151,11 +155,7 @@ impl Stage {
                 lines.push(format!("{begin}; install -D '{}' '{name}'", saved.display()));
                 continue;
             }
-            // A block has a cluster, even after an earlier one has stopped it, unless it starts its own or needs none.
-            let mentions = |words: &[&str]| words.iter().any(|word| text.contains(word));
-            let starts_it = crate::shell::commands(&text).first().is_some_and(|it| it.words[0] == "scripts/up");
-            let needs_it = mentions(&["scripts/", "tertulia", "127.0.0.1", "localhost", "python3", "node ", "psql"]);
-            lines.push(if needs_it && !starts_it { format!("{begin}; cluster_is_up") } else { begin });
+            lines.push(if needs_a_cluster(&block.text) { format!("{begin}; cluster_is_up") } else { begin });
             lines.extend(text.lines().map(str::to_owned));
         }
         lines.push(format!("echo '{PAGE_ENDS}'\n"));
@@ -174,6 +174,13 @@ impl Stage {
         // What `mktemp` makes goes with the stage.
         command.env("TMPDIR", self.folder.path()).env_remove("CARGO_TARGET_DIR");
     }
+}
+
+/// Whether the cluster is started before the block, if it is not up: an earlier block may have stopped it.
+fn needs_a_cluster(block: &str) -> bool {
+    let signs = ["scripts/", "tertulia", ":800", ":720", ":730", "python3", "node ", "psql", "redis-cli"];
+    let starts_it = shell::commands(block).first().is_some_and(|first| first.words[0] == "scripts/up");
+    !starts_it && signs.iter().any(|sign| block.contains(sign))
 }
 
 fn wrapper(path: &Path, body: &str) {
