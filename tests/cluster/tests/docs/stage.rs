@@ -176,6 +176,14 @@ impl Stage {
     }
 }
 
+impl Drop for Stage {
+    /// The folder's guard kills all processes, but a killed Postgres would leave its segments in `/dev/shm`.
+    fn drop(&mut self) {
+        let stop = "source scripts/lib.sh; DATA=.tertulia; stop_process postgres QUIT; stop_process standby QUIT";
+        let _ = Command::new("bash").args(["-c", stop]).current_dir(self.checkout()).output();
+    }
+}
+
 /// Whether the cluster is started before the block, if it is not up: an earlier block may have stopped it.
 fn needs_a_cluster(block: &str) -> bool {
     let signs = ["scripts/", "tertulia", ":800", ":720", ":730", "python3", "node ", "psql", "redis-cli"];
