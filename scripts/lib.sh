@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# What the scripts share: where things are, how they are built, and what runs beside what. Sourced, never run.
+# Shared by all scripts: paths, builds and background jobs. Source this file; do not run it.
 
 ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 CONFIG=${TERTULIA_CONFIG:-$ROOT/cluster.toml}
@@ -21,17 +21,17 @@ source "$ROOT/scripts/backups.sh"
 
 # --- building --------------------------------------------------------------------------------------------------------
 
-# Programs come in two profiles (Cargo.toml): "quick" is built soon, "release" is what packages have and benchmarks measure. Those of a
-# package are used as they are: TERTULIA_BIN is their folder.
+# There are two build profiles (Cargo.toml): "quick" compiles fast, and "release" is for packages and benchmarks. To use a package's
+# programs without building, set TERTULIA_BIN to their folder.
 use_profile() { PROFILE=$1 BIN=${TERTULIA_BIN:-$TARGET/$1}; }
 use_profile quick
 
-# What a cluster consists of.
+# The programs that a cluster needs.
 # shellcheck disable=SC2034
 SERVERS=(tertulia-node tertulia-router tertulia-worker tertuliactl)
 
-# build PROGRAM…: as the profile in use has it. Other arguments of Cargo begin with a hyphen. With --workspace, all programs use the
-# same features of their dependencies, which are then built once.
+# build PROGRAM…: builds with the current profile. Arguments that begin with a hyphen go to Cargo unchanged. --workspace gives all
+# programs the same dependency features, so dependencies are built once.
 build() {
     [[ -z ${TERTULIA_BIN:-} ]] || return 0
     local argument arguments=()
@@ -41,13 +41,13 @@ build() {
     (cd "$ROOT" && cargo build --locked --workspace --profile "$PROFILE" "${arguments[@]}")
 }
 
-# What the docs call target/release/tertuliactl is there after a quick build too.
+# Links quick builds into target/release, so that paths in the docs such as target/release/tertuliactl work.
 link_programs() {
     local program
     [[ $PROFILE != release && -z ${TERTULIA_BIN:-} ]] || return 0
     mkdir -p "$TARGET/release"
     for program in tertulia-node tertulia-router tertulia-worker tertulia-server tertuliactl tertulia; do
-        # An older one would be of an earlier release.
+        # Replace an older file: it comes from an earlier version.
         if [[ -x $BIN/$program && ! $TARGET/release/$program -nt $BIN/$program ]]; then
             ln -sfn "$BIN/$program" "$TARGET/release/$program"
         fi
@@ -56,7 +56,7 @@ link_programs() {
 
 # --- a cluster's folder ----------------------------------------------------------------------------------------------
 
-# Where everything that a running cluster writes lives. The configuration's paths are inside it, whatever it is.
+# use_data FOLDER: sets the folder for everything that a cluster writes, and overrides the configuration's paths to lie inside it.
 use_data() {
     mkdir -p "$1"
     DATA=$(cd "$1" && pwd)
@@ -66,11 +66,11 @@ use_data() {
     export TERTULIA__TLS__DIR=$DATA/pki
     export TERTULIA__AUTH__PUBLIC_KEY_FILE=$DATA/pki/jwt.pub.pem
     export TERTULIA__AUTH__DEV_SIGNING_KEY_FILE=$DATA/pki/jwt.key.pem
-    # What scripts/up has started it with.
+    # The profile that scripts/up started the cluster with.
     if [[ -e $DATA/profile ]]; then use_profile "$(<"$DATA/profile")"; fi
 }
 
-# use_cluster FOLDER: of one that scripts/up has made.
+# use_cluster FOLDER: like use_data, but the folder must hold a cluster that scripts/up created.
 use_cluster() {
     [[ -d $1/run ]] || die "no cluster in $1: scripts/up makes one"
     use_data "$1"
@@ -79,12 +79,12 @@ use_cluster() {
 
 ctl() { "$BIN/tertuliactl" --config "$CONFIG" "$@"; }
 
-# --- side by side ----------------------------------------------------------------------------------------------------
+# --- background jobs -------------------------------------------------------------------------------------------------
 
 declare -A BESIDE=()
 
-# beside NAME COMMAND…: in the background, its output put by; together waits for it. 9 is the lock of a cluster's folder, which must
-# not outlive the script.
+# beside NAME COMMAND…: runs the command in the background and saves its output; `together` waits for it. Descriptor 9, the lock on
+# the cluster's folder, is closed so that the lock does not outlive the script.
 beside() {
     local name=$1 log
     shift
@@ -94,7 +94,7 @@ beside() {
     trap stop_beside EXIT
 }
 
-# Where the script ends before its time.
+# Stops the background jobs if the script exits early.
 stop_beside() {
     local name pid log
     for name in "${!BESIDE[@]}"; do
@@ -104,7 +104,7 @@ stop_beside() {
     done
 }
 
-# Waits for all that runs beside; shows what one that failed has said, and ends then.
+# Waits for all background jobs. If any failed, prints their output and exits.
 together() {
     local name pid log broken=()
     for name in "${!BESIDE[@]}"; do
@@ -124,7 +124,7 @@ together() {
 
 # --- testing ---------------------------------------------------------------------------------------------------------
 
-# Where clusters of tests live: in memory, where this machine and this process's control group have enough of it.
+# Prints the folder for test clusters: /dev/shm if both the machine and this process's cgroup have enough free memory, else /tmp.
 test_folder() {
     local memory=/dev/shm wanted_kib=$((8 * 1024 * 1024)) group=/sys/fs/cgroup limit kib
     local free=("$(df --output=avail -k "$memory" 2>/dev/null | tail -1)" "$(awk '/^MemAvailable:/ { print $2 }' /proc/meminfo)")
@@ -134,22 +134,23 @@ test_folder() {
     for kib in "${free[@]}"; do
         if ((${kib:-0} < wanted_kib)); then memory=/tmp; fi
     done
-    # Programs are run from there, too.
+    # Tests also execute programs from this folder.
     if [[ ! -w $memory ]] || grep -Eq "^[^ ]+ /dev/shm [^ ]+ [^ ]*noexec" /proc/mounts; then memory=/tmp; fi
     printf '%s\n' "$memory"
 }
 
-# The chat page's modules that need no browser, and the client that it is written with: its types, its tests, and whether a
-# program in TypeScript can use the package as npm packs it.
+# Checks and tests the web pages' modules that need no browser, and the TypeScript client: its types, its tests, and whether a
+# TypeScript program can use the package that npm packs.
 test_page() {
     local tests=("$ROOT"/router/page/tests/*.mjs "$ROOT"/node/console/tests/*.mjs "$ROOT"/client/typescript/tests/*.test.mjs) file
     for file in "${tests[@]}"; do [[ -e $file ]] || die "no tests: $file"; done
     (cd "$ROOT/client/typescript" && npm run --silent check && node_modules/.bin/tsc --project "$ROOT/router/reference")
     (cd "$ROOT/router/page" && npm run --silent check)
+    "$ROOT/client/typescript/node_modules/.bin/tsc" --project "$ROOT/node/console"
     node --test "${tests[@]}"
 }
 
-# The ten slowest tests of the last run.
+# Prints the ten slowest tests of the last run.
 slowest_tests() {
     say "the slowest tests, in seconds:"
     python3 - "$TARGET/nextest/default/junit.xml" <<'END'

@@ -1,107 +1,114 @@
-// Entry point: asks the node for the state of the cluster each second, as long as somebody looks, and shows it.
+// Entry point: lays the page out, and polls the node while the page is visible.
 
-import { Trails, allIsWell, commitMs, findings, total } from "./cluster.js";
+import { chartsPane } from "./charts.js";
+import { countWaiting, findings } from "./cluster.js";
 import { h, rows, setText } from "./dom.js";
+import { NO_HISTORY, RANGES, periodOf } from "./history.js";
 import { nodesPane, storesPane } from "./members.js";
 import { Operator } from "./operator.js";
-import { busyPane, changesPane, movesPane, queuesPane } from "./panes.js";
+import { busyPane, movesPane, queuesPane } from "./panes.js";
+import { processesPane } from "./processes.js";
 import { Ring } from "./ring.js";
-import { spark } from "./spark.js";
-import { clockTime, nodeName, number, size } from "./words.js";
+import { timelinePane } from "./timeline.js";
+import { clockTime, nodeName } from "./words.js";
 
-const ASK_EVERY_MS = 1_000;
-/** The node waits for others for less. */
+const STATE_EVERY_MS = 1_000;
+/** Half of the history's step. */
+const HISTORY_EVERY_MS = 5_000;
+/** The node waits for others for less than this. */
 const ANSWER_WITHIN_MS = 3_000;
+const MARKS = { bad: "✕", warn: "!", note: "i", good: "✓" };
 
+/** @type {State | null} */
 let state = null;
-const trails = new Trails();
+let history = NO_HISTORY;
+let historyAskedAt = -Infinity;
+let range = RANGES[0];
+/** @type {Map<number, number>} */
+let waiting = new Map();
+
 const operator = new Operator(() => {
   showLock();
-  ask();
+  poll();
 });
 const ring = new Ring();
-
 const where = h("h1", {}, "Tertulia");
-const live = h("span", { class: "live", testid: "live", role: "status" }, "asking…");
-const lock = h("button", { type: "button", class: "small", testid: "operator", onclick: switchOperator });
+const live = h("span", { class: "live", testid: "live", role: "status" }, "connecting…");
+const lock = h("button", { type: "button", class: "small", testid: "operator", hidden: true, onclick: switchOperator });
 const verdict = h("ul", { class: "verdict", testid: "verdict", "aria-live": "polite" });
-const showVerdict = rows(verdict, ({ text }) => text, findingRow);
-const figures = [
-  figure("Events/s", "events", 5, (now) => total(now.stores, "events_per_s"), number),
-  figure("Sessions", "sessions", 10, (now) => total(now.nodes, "sessions"), number),
-  figure("Commit", "commit", 5, (now) => commitMs(now.stores), (ms) => (ms === null ? "–" : `${number(ms)} ms`)),
-  figure("Waits for a commit", "queued", 1e5, (now) => total(now.stores, "queued_bytes"), (bytes) => size(bytes ?? 0)),
-];
+const showVerdict = rows(verdict, (/** @type {Finding} */ { text }) => text, findingRow);
 const panes = {
-  nodes: nodesPane((node) => operator.changeNode(node, state)),
+  charts: chartsPane(),
+  nodes: nodesPane((node) => state && operator.changeNode(node, state)),
   stores: storesPane(),
-  moves: movesPane((line) => operator.abort(line, state)),
+  timeline: timelinePane(),
+  processes: processesPane(),
+  moves: movesPane((line) => state && operator.abort(line, state)),
   queues: queuesPane(),
   busy: busyPane(),
-  changes: changesPane(),
 };
-const move = h(
-  "button",
-  { type: "button", class: "small for-operator", testid: "move-slots", onclick: () => operator.move(ring.slot, state) },
-  "Move slots…",
-);
+const move = h("button", { type: "button", class: "small for-operator", testid: "move-slots" }, "Move slots…");
+move.addEventListener("click", () => state && operator.move(ring.slot, state));
 const main = h(
   "main",
   { hidden: true },
   verdict,
-  h("dl", { class: "figures" }, ...figures.map(({ element }) => element)),
+  panes.charts.element,
   h(
     "div",
     { class: "columns" },
-    h("div", { class: "column" }, card("Slots", ring.element, legend()), card("Busiest slots", panes.busy.element)),
     h(
       "div",
       { class: "column" },
       card("Nodes", panes.nodes.element),
       card("Stores", panes.stores.element),
-      h(
-        "div",
-        { class: "pair" },
-        card("Moves between stores", panes.moves.element, move),
-        card("Queues for workers", panes.queues.element),
-      ),
-      card("Recent changes", panes.changes.element),
+      card("Timeline", panes.timeline.element),
+    ),
+    h(
+      "div",
+      { class: "column" },
+      card("Slots", ring.element, legend()),
+      card("Moves between stores", panes.moves.element, move),
+      card("Job queues", panes.queues.element),
+      card("Busiest slots", panes.busy.element),
     ),
   ),
+  card("Processes", panes.processes.element),
 );
-document.getElementById("root").append(h("header", {}, where, live, lock), main);
+document.body.append(h("header", {}, where, live, rangeSwitch(), lock), main);
 
-function card(title, content, more) {
-  return h("section", { "aria-label": title }, h("h2", {}, title), content, more);
+/** @type {(title: string, ...content: Element[]) => Element} */
+function card(title, ...content) {
+  return h("section", { "aria-label": title }, h("h2", {}, title), ...content);
 }
 
 function legend() {
-  const entry = (mark, text) => h("li", {}, h("span", { class: `legend-${mark}`, "aria-hidden": "true" }), text);
-  return h(
-    "ul",
-    { class: "legend" },
-    entry("absent", "owner absent"),
-    entry("moving", "moving"),
-    entry("fresh", "changed lately"),
-    entry("load", "events/s"),
+  const marks = { absent: "owner absent", moving: "moving", fresh: "new owner", load: "events/s" };
+  const entries = Object.entries(marks).map(([mark, text]) =>
+    h("li", {}, h("span", { class: `legend-${mark}`, "aria-hidden": "true" }), text),
   );
+  return h("ul", { class: "legend" }, ...entries);
 }
 
-/** A number of the whole cluster, with its last minutes. */
-function figure(title, key, floor, valueOf, wordsOf) {
-  const [shown, line] = [h("span", {}), spark(floor)];
-  const update = () => {
-    const value = valueOf(state);
-    trails.add(key, state.at_ms, value);
-    setText(shown, wordsOf(value));
-    line.update(trails.of(key), state.at_ms);
-  };
-  return { element: h("div", { testid: key }, h("dt", {}, title), h("dd", {}, shown, line.element)), update };
+function rangeSwitch() {
+  const choices = RANGES.map((it) => {
+    const choose = () => {
+      [range, historyAskedAt] = [it, -Infinity];
+      poll();
+    };
+    return h(
+      "label",
+      {},
+      h("input", { type: "radio", name: "range", checked: it === range, onchange: choose }),
+      it.name,
+    );
+  });
+  return h("div", { class: "ranges", role: "radiogroup", "aria-label": "Period of the charts" }, ...choices);
 }
 
+/** @param {Finding} finding */
 function findingRow({ level, text }) {
-  const marks = { bad: "✕", warn: "!", note: "i", good: "✓" };
-  const mark = h("span", { class: "verdict-mark", "aria-hidden": "true" }, marks[level]);
+  const mark = h("span", { class: "verdict-mark", "aria-hidden": "true" }, MARKS[level]);
   return { element: h("li", { "data-level": level }, mark, text), update: () => {} };
 }
 
@@ -110,65 +117,69 @@ function switchOperator() {
   else operator.signIn();
 }
 
-function show() {
-  for (const node of state.nodes) trails.add(`events of node ${node.node}`, state.at_ms, node.events_per_s);
-  for (const store of state.stores) {
-    trails.add(`events of store ${store.store}`, state.at_ms, store.events_per_s);
-    trails.add(`queue of store ${store.store}`, state.at_ms, store.queued_bytes);
-  }
-  for (const { update } of figures) update();
-  trails.forgetBefore(state.at_ms);
-  const found = findings(state, trails);
-  showVerdict(found.length > 0 ? found : [{ level: "good", text: allIsWell(state) }]);
-  ring.update(state);
-  for (const pane of Object.values(panes)) pane.update(state, trails);
-  setText(where, `Tertulia · ${nodeName(state.node)}`);
-  const worst = found[0]?.level ?? "good";
-  document.title = `${{ bad: "✕ ", warn: "! " }[worst] ?? ""}Tertulia ${nodeName(state.node)}`;
+/** @param {State} now */
+function show(now) {
+  if (now.at_ms !== state?.at_ms) waiting = countWaiting(waiting, now);
+  state = now;
+  const found = findings(now, waiting);
+  showVerdict(found);
+  ring.update(now);
+  const period = periodOf(history, range.ms, now.at_ms);
+  for (const pane of Object.values(panes)) pane.update(now, period);
+  setText(where, `Tertulia · ${nodeName(now.node)}`);
+  const [{ level }] = found;
+  document.title = `${level === "good" ? "" : `${MARKS[level]} `}Tertulia ${nodeName(now.node)}`;
   showLock();
   main.hidden = false;
+  // For scripts that wait for the page: it has a state, and enough history to draw lines.
+  main.toggleAttribute("data-ready", period.at_ms.length > 1);
 }
 
 function showLock() {
-  lock.hidden = !state.can_change;
+  lock.hidden = !state?.can_change;
   setText(lock, operator.isOn ? "Lock" : "Operator…");
 }
 
+/** @param {boolean} isLive */
 function showLive(isLive) {
   document.body.classList.toggle("is-lost", !isLive);
-  const since = state ? `: what follows is of ${clockTime(state.at_ms)}` : "";
-  const readOnly = state?.can_change ? "" : " · read-only";
-  setText(live, isLive ? `live${readOnly}` : `${state ? nodeName(state.node) : "The node"} does not answer${since}`);
+  if (isLive) setText(live, state?.can_change ? "live" : "live · read-only");
+  else if (state) setText(live, `${nodeName(state.node)} does not answer. Last update: ${clockTime(state.at_ms)}`);
+  else setText(live, "The node does not answer.");
 }
 
-let isAsking = false;
-let waiting = null;
+let isPolling = false;
+/** @type {number | undefined} */
+let nextPoll;
 
-/** Now, and from then on each second while the page is seen. */
-async function ask() {
-  clearTimeout(waiting);
-  if (document.hidden || isAsking) return;
+/** Now, and then each second while the page is visible. */
+async function poll() {
+  if (document.hidden || isPolling) return;
+  clearTimeout(nextPoll);
   const began = performance.now();
-  isAsking = true;
-  const now = await look();
-  isAsking = false;
-  waiting = setTimeout(ask, Math.max(0, ASK_EVERY_MS - (performance.now() - began)));
-  if (now) {
-    state = now;
-    show();
-  }
+  isPolling = true;
+  const wantsHistory = began - historyAskedAt >= HISTORY_EVERY_MS;
+  if (wantsHistory) historyAskedAt = began;
+  const [now, columns] = await Promise.all([get("state"), wantsHistory ? get(`history/${range.source}`) : null]);
+  isPolling = false;
+  nextPoll = setTimeout(poll, Math.max(0, STATE_EVERY_MS - (performance.now() - began)));
+  history = columns ?? history;
+  if (now) show(now);
   showLive(now !== null);
 }
 
-/** `null` where the node does not answer. */
-async function look() {
+/**
+ * `null` if the node does not answer.
+ * @param {string} path
+ */
+async function get(path) {
   try {
-    const answer = await fetch("console/state", { signal: AbortSignal.timeout(ANSWER_WITHIN_MS) });
+    const answer = await fetch(`console/${path}`, { signal: AbortSignal.timeout(ANSWER_WITHIN_MS) });
     return answer.ok ? await answer.json() : null;
   } catch {
     return null;
   }
 }
 
-document.addEventListener("visibilitychange", () => ask());
-ask();
+document.addEventListener("visibilitychange", () => poll());
+poll();

@@ -4,6 +4,8 @@
 import { h, setText } from "./dom.js";
 import { count, nodeName, parseSlots } from "./words.js";
 
+/** @typedef {{ title?: string, text: string, fields?: Element[], action: string, isDanger?: boolean, act: () => unknown }} DialogPart */
+
 const KEY = "tertulia-operator-token";
 /** A change waits for a majority of the nodes. */
 const ANSWER_WITHIN_MS = 10_000;
@@ -14,7 +16,10 @@ export class Operator {
   #token = sessionStorage.getItem(KEY);
   #changed;
 
-  /** `changed()` is called after each change, and whenever the token came or went. */
+  /**
+   * `changed()` is called after each change, and whenever the token came or went.
+   * @param {() => void} changed
+   */
   constructor(changed) {
     this.#changed = changed;
     this.#show();
@@ -30,7 +35,7 @@ export class Operator {
     const field = h("input", { type: "password", testid: "token", ...rules });
     openDialog({
       title: "Operator token",
-      text: "With it this page can drain and weigh nodes, and begin and abort moves. It is forgotten with the tab.",
+      text: "The token lets this page drain nodes, set weights, and start and abort moves. It is kept until the tab closes.",
       fields: [h("label", {}, "Token", field)],
       action: "Unlock",
       act: async () => {
@@ -44,8 +49,13 @@ export class Operator {
     this.#keep(null);
   }
 
+  /**
+   * @param {number} node
+   * @param {State} state
+   */
   changeNode(node, state) {
     const line = state.nodes.find((it) => it.node === node);
+    if (!line) return;
     const name = nodeName(node);
     const owned = count(line.slots_owned, "slot");
     const isLast = !state.nodes.some((it) => it.node !== node && it.answers && !it.draining);
@@ -59,11 +69,11 @@ export class Operator {
       required: true,
     });
     const drain = line.draining
-      ? { text: `${name} is draining. It can have its share of the slots back.`, action: "Let it own slots again" }
+      ? { text: `${name} is draining. If you stop that, it gets its share of the slots back.`, action: "Stop draining" }
       : {
           text: isLast
-            ? `No other node is there to take the ${owned} of ${name}.`
-            : `Draining gives its ${owned} to other nodes, 16 at a time, while they are served. It still votes.`,
+            ? `No other node is available to take the ${owned} of ${name}.`
+            : `Draining hands its ${owned} to other nodes, 16 at a time, without downtime. It stays a Raft voter.`,
           action: `Drain ${name}`,
         };
     openDialog(
@@ -75,7 +85,7 @@ export class Operator {
         act: () => this.#change({ change: line.draining ? "undrain" : "drain", node }),
       },
       {
-        text: "Its weight is its share of the slots relative to the other nodes.",
+        text: "The weight sets its share of the slots, relative to the other nodes with the same home store.",
         fields: [h("label", {}, "Weight", weight)],
         action: "Set the weight",
         act: () => this.#change({ change: "weight", node, weight: weight.valueAsNumber }),
@@ -83,18 +93,26 @@ export class Operator {
     );
   }
 
+  /**
+   * @param {MoveLine} line
+   * @param {State} state
+   */
   abort(line, state) {
     const source = state.stores.find((store) => store.store === line.source)?.name;
     openDialog({
       title: `Abort move ${line.move}?`,
-      text: `Its ${count(line.slots.length, "slot")} stay in ${source}. What was copied of them is thrown away.`,
+      text: `The slots stay in store ${source}. The partial copy is deleted.`,
       action: "Abort the move",
       isDanger: true,
       act: () => this.#change({ change: "abort", move: line.move }),
     });
   }
 
-  /** `slot`: the one that is looked at, or `null`. */
+  /**
+   * `slot`: the one that is looked at, or `null`.
+   * @param {number | null} slot
+   * @param {State} state
+   */
   move(slot, state) {
     const slots = h("input", {
       testid: "slots",
@@ -104,7 +122,8 @@ export class Operator {
       autocomplete: "off",
     });
     // The likely ones first: slots of another store may be typed in place of the chosen one.
-    const isHere = (store) => store.store === state.slots.store[slot];
+    /** @param {StoreLine} store */
+    const isHere = (store) => slot !== null && store.store === state.slots.store[slot];
     const open = state.stores.filter((store) => !store.draining);
     const targets = [...open.filter((store) => !isHere(store)), ...open.filter(isHere)];
     const options = targets.map(({ store, name }) => h("option", { value: `${store}` }, name));
@@ -112,26 +131,34 @@ export class Operator {
     openDialog({
       title: "Move slots to another store",
       text:
-        "They are copied while they are served, then take no writes for some tens of milliseconds. " +
-        `${MOVED_SLOTS_MAX} at most from here: tertuliactl move and rebalance take any number.`,
+        "The slots stay in service while they are copied. Writes then pause for some tens of milliseconds. " +
+        `To move more than ${MOVED_SLOTS_MAX}, use tertuliactl move or rebalance.`,
       fields: [h("label", {}, "Slots", slots), h("label", {}, "To store", target)],
       action: "Move them",
       act: () => {
         const wanted = parseSlots(slots.value);
         if (wanted === null) throw new Error("Write slots as 3,17,40-47.");
-        if (wanted.length > MOVED_SLOTS_MAX) throw new Error(`At most ${MOVED_SLOTS_MAX} slots from here.`);
+        if (wanted.length > MOVED_SLOTS_MAX) throw new Error(`The console moves at most ${MOVED_SLOTS_MAX} slots.`);
         return this.#change({ change: "move", slots: wanted, store: Number(target.value) });
       },
     });
   }
 
+  /** @param {object} change */
   async #change(change) {
     await this.#ask("POST", "console/changes", this.#token, change);
     this.#changed();
   }
 
-  /** Throws what the node says against it. */
+  /**
+   * Throws what the node says against it.
+   * @param {string} method
+   * @param {string} path
+   * @param {string | null} token
+   * @param {object} [body]
+   */
   async #ask(method, path, token, body) {
+    /** @type {Record<string, string>} */
     const headers = { authorization: `Bearer ${token}` };
     if (body) headers["content-type"] = "application/json";
     const signal = AbortSignal.timeout(ANSWER_WITHIN_MS);
@@ -139,14 +166,15 @@ export class Operator {
     try {
       answer = await fetch(path, { method, headers, body: body && JSON.stringify(body), signal });
     } catch {
-      throw new Error("The node does not answer: what became of it will show.");
+      throw new Error("The node did not answer. Check the timeline to see whether the change was made.");
     }
     if (answer.ok) return;
     const { reason } = await answer.json().catch(() => ({}));
     if (answer.status === 401 && token === this.#token) this.#keep(null);
-    throw new Error(sentence(reason ?? `The node answers ${answer.status}.`));
+    throw new Error(sentence(reason ?? `The node answered with status ${answer.status}.`));
   }
 
+  /** @param {string | null} token */
   #keep(token) {
     this.#token = token;
     if (token === null) sessionStorage.removeItem(KEY);
@@ -160,11 +188,13 @@ export class Operator {
   }
 }
 
+/** @param {string} text */
 const sentence = (text) => text[0].toUpperCase() + text.slice(1) + (/[.?!]$/.test(text) ? "" : ".");
 
 /**
  * A window over the page with one form for each thing that can be done in it: `{ title, text, fields, action, isDanger,
  * act }`. It closes when `act` is through, and says what it throws. Escape closes it, as does a click beside it.
+ * @param {DialogPart[]} parts
  */
 function openDialog(...parts) {
   const [{ title }] = parts;
@@ -184,9 +214,11 @@ function openDialog(...parts) {
   if (parts[0].isDanger) cancel.focus();
 }
 
+/** @type {(part: DialogPart, close: () => void) => HTMLFormElement} */
 function form({ text, fields = [], action, isDanger = false, act }, close) {
   const error = h("p", { class: "bad-text", role: "alert" });
   const button = h("button", { class: isDanger ? "primary danger" : "primary", testid: "do" }, action);
+  /** @param {Event} event */
   const submit = async (event) => {
     event.preventDefault();
     button.disabled = true;
@@ -195,7 +227,7 @@ function form({ text, fields = [], action, isDanger = false, act }, close) {
       await act();
       close();
     } catch (failed) {
-      setText(error, failed.message);
+      setText(error, /** @type {Error} */ (failed).message);
     }
     button.disabled = false;
   };

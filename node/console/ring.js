@@ -5,6 +5,8 @@ import { h, s, setText } from "./dom.js";
 import { layOut, pieces, placeAt, point, sector, textLine } from "./ring-shape.js";
 import { count, nodeName, number } from "./words.js";
 
+/** @typedef {import("./ring-shape.js").Arc} Arc */
+
 /** Half of the picture's width, in its own units, which are pixels or a little more. */
 const EDGE = 180;
 const [STORE_INNER, STORE_OUTER, OWNER_INNER, OWNER_OUTER, LOAD_INNER, LOAD_OUTER] = [88, 108, 112, 150, 155, 178];
@@ -20,23 +22,31 @@ const FRESH_MS = 20_000;
 const BUSY_EVENTS_PER_S = 10;
 const COLOURS = 8;
 
+/** @param {number | null} node */
 export const colourOf = (node) => (node === null ? "owner-none" : `owner-${(node - 1) % COLOURS}`);
 
 export class Ring {
+  /** @type {Record<string, Element>} */
   #picture = {};
+  /** @type {State | null} */
   #state = null;
-  #layout = null;
+  #layout = layOut({ owner: [], store: [] });
   /** What is drawn, but for the load. */
   #drawn = "";
+  /** @type {number[]} */
   #epochs = [];
   #seenAt = 0;
+  /** @type {Map<number, number>} */
   #changedAt = new Map();
-  /** The place that is looked at, by pointer or else by keys. */
+  /** The place that is looked at, by pointer or else by keys. @type {number | null} */
   #pointed = null;
+  /** @type {number | null} */
   #chosen = null;
 
   constructor() {
+    /** @type {(name: string, more?: Record<string, string>) => SVGElement} */
     const layer = (name, more = {}) => (this.#picture[name] = s("path", { class: `ring-${name}`, ...more }));
+    /** @param {string} name */
     const group = (name) => (this.#picture[name] = s("g", { class: `ring-${name}` }));
     const svg = s(
       "svg",
@@ -78,6 +88,7 @@ export class Ring {
     return this.#chosen === null ? null : this.#layout.places[this.#chosen];
   }
 
+  /** @param {State} state */
   update(state) {
     const chosen = this.slot;
     this.#state = state;
@@ -89,13 +100,16 @@ export class Ring {
       this.#drawn = drawn;
       this.#layout = layOut(state.slots);
       if (chosen !== null) this.#chosen = this.#layout.places.indexOf(chosen);
-      this.#draw(new Set(absent), new Set(fresh));
+      this.#draw(state, new Set(absent), new Set(fresh));
     }
-    this.#drawLoad();
-    this.#tell();
+    this.#drawLoad(state);
+    this.#tell(state);
   }
 
-  /** When each slot changed hands, as far as the page has seen it. */
+  /**
+   * When each slot changed hands, as far as the page has seen it.
+   * @param {State} state
+   */
   #remember({ at_ms: now, slots }) {
     // Of what changed while nobody looked it is not known when.
     const isFresh = now - this.#seenAt < FRESH_MS;
@@ -108,17 +122,24 @@ export class Ring {
     for (const [slot, at] of this.#changedAt) if (at < now - FRESH_MS) this.#changedAt.delete(slot);
   }
 
-  #draw(absent, fresh) {
-    const { owner, store } = this.#state.slots;
-    const moving = new Set(this.#state.moves.flatMap((move) => move.slots));
+  /**
+   * @param {State} state
+   * @param {Set<number>} absent
+   * @param {Set<number>} fresh
+   */
+  #draw(state, absent, fresh) {
+    const { owner, store } = state.slots;
+    const moving = new Set(state.moves.flatMap((move) => move.slots));
     const layout = this.#layout;
     const owners = pieces(layout, (slot) => `${store[slot]} ${owner[slot]}`).map((piece) => {
       const node = owner[layout.places[piece.first]];
       return { ...piece, node, isAbsent: node === null || absent.has(node) };
     });
     const stores = pieces(layout, (slot) => store[slot]);
-    const nameOf = (id) => this.#state.stores.find((line) => line.store === id)?.name ?? `${id}`;
+    /** @param {number} id */
+    const nameOf = (id) => state.stores.find((line) => line.store === id)?.name ?? `${id}`;
     this.#picture.owners.replaceChildren(...owners.map(ownerPart));
+    /** @param {Arc} piece */
     const inStores = (piece) => s("path", { d: sector(piece, STORE_INNER, STORE_OUTER) });
     this.#picture.stores.replaceChildren(...stores.map(inStores));
     const ownerNames = owners.flatMap((piece, at) => {
@@ -132,39 +153,45 @@ export class Ring {
       return name({ piece, id: `store-line-${at}`, radius, texts, className: "store-name" });
     });
     this.#picture.names.replaceChildren(...ownerNames, ...storeNames);
+    /** @type {(slots: Set<number>, inner: number, outer: number) => string} */
     const shape = (slots, inner, outer) =>
-      pieces(layout, (slot) => (slots.has(slot) ? 1 : null)).map((piece) => sector(piece, inner, outer)).join("");
+      pieces(layout, (slot) => (slots.has(slot) ? 1 : null))
+        .map((piece) => sector(piece, inner, outer))
+        .join("");
     this.#picture.moving.setAttribute("d", shape(moving, OWNER_INNER, OWNER_OUTER));
     this.#picture.fresh.setAttribute("d", shape(fresh, OWNER_OUTER + 1, OWNER_OUTER + 4));
+    /** @param {number} angle */
     const line = (angle) => `M${point(angle, OWNER_INNER)}L${point(angle, OWNER_OUTER)}`;
     const isParted = layout.places.length <= PARTED_SLOTS_MAX;
     this.#picture.lines.setAttribute("d", isParted ? layout.starts.map(line).join("") : "");
-    this.element.setAttribute("aria-valuemax", layout.places.length - 1);
+    this.element.setAttribute("aria-valuemax", `${layout.places.length - 1}`);
   }
 
-  #drawLoad() {
+  /** @param {State} state */
+  #drawLoad(state) {
     const { places, starts, width } = this.#layout;
     const placeOf = new Map(places.map((slot, place) => [slot, place]));
-    const busy = this.#state.busy_slots;
+    const busy = state.busy_slots;
     const top = Math.max(BUSY_EVENTS_PER_S, busy[0]?.events_per_s ?? 0);
     const bars = busy.map(({ slot, events_per_s: rate }) => {
-      const from = starts[placeOf.get(slot)];
+      const from = starts[placeOf.get(slot) ?? 0];
       const length = Math.max(1.5, (rate / top) * (LOAD_OUTER - LOAD_INNER));
       return sector({ from: from + width * 0.1, to: from + width * 0.9 }, LOAD_INNER, LOAD_INNER + length);
     });
     this.#picture.load.setAttribute("d", bars.join(""));
   }
 
-  #tell() {
+  /** @param {State} state */
+  #tell(state) {
     const place = this.#pointed ?? this.#chosen;
-    const { slots, moves, stores, nodes, map_version: version, busy_slots: busy } = this.#state;
-    if (place === null || place === undefined) {
+    const { slots, moves, stores, nodes, map_version: version, busy_slots: busy } = state;
+    if (place === null) {
       setText(this.#picture.title, count(slots.owner.length, "slot"));
       const members = `${count(nodes.length, "node")}, ${count(stores.length, "store")}`;
       setText(this.#picture.details, `${members}\nmap ${version}`);
       this.#picture.cursor.setAttribute("d", "");
       this.element.setAttribute("aria-valuenow", "0");
-      this.element.setAttribute("aria-valuetext", "no slot is chosen");
+      this.element.setAttribute("aria-valuetext", "no slot selected");
       return;
     }
     const slot = this.#layout.places[place];
@@ -179,19 +206,20 @@ export class Ring {
     const from = this.#layout.starts[place];
     const at = { from: from - 0.004, to: from + this.#layout.width + 0.004 };
     this.#picture.cursor.setAttribute("d", sector(at, OWNER_INNER - 1, OWNER_OUTER + 1));
-    this.element.setAttribute("aria-valuenow", slot);
+    this.element.setAttribute("aria-valuenow", `${slot}`);
     // Without the rate, which a screen reader would read aloud each second.
     this.element.setAttribute("aria-valuetext", `slot ${slot}: ${lines.join(", ")}`);
   }
 
+  /** @param {{ pointed?: number | null, chosen?: number | null }} places */
   #look({ pointed = this.#pointed, chosen = this.#chosen }) {
     this.#pointed = pointed;
     this.#chosen = chosen;
-    if (this.#state) this.#tell();
+    if (this.#state) this.#tell(this.#state);
   }
 
+  /** @param {PointerEvent} event */
   #placeOf(event) {
-    if (!this.#layout) return null;
     const box = this.element.getBoundingClientRect();
     const scale = (2 * EDGE) / box.width;
     const [x, y] = [(event.clientX - box.left) * scale - EDGE, (event.clientY - box.top) * scale - EDGE];
@@ -199,18 +227,21 @@ export class Ring {
     return distance < STORE_INNER || distance > EDGE ? null : placeAt(this.#layout, x, y);
   }
 
+  /** @param {PointerEvent} event */
   #point(event) {
     this.#look({ pointed: this.#placeOf(event) });
   }
 
+  /** @param {PointerEvent} event */
   #choose(event) {
     const place = this.#placeOf(event);
     // The pointer of a finger does not stay.
     this.#look({ pointed: null, chosen: place === this.#chosen ? null : place });
   }
 
+  /** @param {KeyboardEvent} event */
   #press(event) {
-    if (!this.#layout?.places.length || event.ctrlKey || event.metaKey || event.altKey) return;
+    if (!this.#layout.places.length || event.ctrlKey || event.metaKey || event.altKey) return;
     const last = this.#layout.places.length - 1;
     const at = this.#chosen ?? -1;
     const next = {
@@ -230,20 +261,28 @@ export class Ring {
   }
 }
 
-/** Only the busiest slots are told; beyond, no more is known than that a slot has less. */
+/**
+ * Only the busiest slots are told; beyond, no more is known than that a slot has less.
+ * @type {(slot: number, busy: State["busy_slots"]) => string}
+ */
 function rateOf(slot, busy) {
   const rate = busy.find((it) => it.slot === slot)?.events_per_s;
-  if (rate === undefined && busy.length >= BUSY_SLOTS_TOLD) return `at most ${number(busy.at(-1).events_per_s)} events/s`;
+  if (rate === undefined && busy.length >= BUSY_SLOTS_TOLD)
+    return `at most ${number(busy[busy.length - 1].events_per_s)} events/s`;
   return `${number(rate ?? 0)} events/s`;
 }
 
+/** @param {Arc & { first: number, last: number, node: number | null, isAbsent: boolean }} piece */
 function ownerPart(piece) {
   const inner = piece.isAbsent ? { class: "absent", fill: "url(#absent)" } : { class: colourOf(piece.node) };
   const told = { "data-owner": piece.node ?? "none", "data-slots": piece.last - piece.first + 1 };
   return s("path", { d: sector(piece, OWNER_INNER, OWNER_OUTER), ...inner, ...told });
 }
 
-/** The first of the texts that fits along the piece, and the line that it stands on. */
+/**
+ * The first of the texts that fits along the piece, and the line that it stands on.
+ * @param {{ piece: Arc, id: string, radius: number, texts: string[], className: string }} label
+ */
 function name({ piece, id, radius, texts, className }) {
   const room = (piece.to - piece.from) * radius;
   const text = texts.find((it) => it.length * LETTER_WIDTH + 6 < room);
@@ -253,6 +292,7 @@ function name({ piece, id, radius, texts, className }) {
   return [line, s("text", { class: className }, along)];
 }
 
+/** @type {(id: string, step: number, thickness: number) => SVGElement} */
 function stripes(id, step, thickness) {
   const line = s("rect", { width: thickness, height: step, class: `stripe-${id}` });
   const units = { patternUnits: "userSpaceOnUse", patternTransform: "rotate(45)" };

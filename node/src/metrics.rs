@@ -9,6 +9,10 @@ pub const FENCED_BATCHES_TOTAL: &str = "tertulia_node_fenced_batches_total";
 pub const DUPLICATE_BATCHES_TOTAL: &str = "tertulia_node_duplicate_batches_total";
 pub const LANE_REOPEN_FAILURES_TOTAL: &str = "tertulia_node_lane_reopen_failures_total";
 pub const STORE_COPIES_MISSING: &str = "tertulia_node_store_copies_missing";
+pub const STORE_SIZE_BYTES: &str = "tertulia_node_store_size_bytes";
+pub const DATA_BYTES: &str = "tertulia_node_data_bytes";
+pub const DISK_FREE_BYTES: &str = "tertulia_node_disk_free_bytes";
+pub const DISK_SIZE_BYTES: &str = "tertulia_node_disk_size_bytes";
 pub const LANE_QUEUED_BYTES: &str = "tertulia_node_lane_queued_bytes";
 pub const QUERY_SECONDS: &str = "tertulia_node_query_seconds";
 pub const QUERY_FAILURES_TOTAL: &str = "tertulia_node_query_failures_total";
@@ -77,6 +81,7 @@ pub fn describe() {
     describe_stores();
     describe_mailboxes();
     describe_slots();
+    describe_disks();
     for name in ALERTING {
         counter!(name).increment(0);
     }
@@ -215,6 +220,17 @@ fn describe_mailboxes() {
         Unit::Count,
         "New users of whom the app's back end is not told, since too many waited"
     );
+}
+
+fn describe_disks() {
+    describe_gauge!(
+        STORE_SIZE_BYTES,
+        Unit::Bytes,
+        "Size of a {store} on disk, without its write-ahead log. The Raft leader measures it; NaN on other nodes"
+    );
+    describe_gauge!(DATA_BYTES, Unit::Bytes, "Size of the files in this node's data folder");
+    describe_gauge!(DISK_FREE_BYTES, Unit::Bytes, "Free space on the file system of this node's data folder");
+    describe_gauge!(DISK_SIZE_BYTES, Unit::Bytes, "Size of the file system of this node's data folder");
 }
 
 fn describe_slots() {

@@ -23,6 +23,7 @@ use crate::{
     cache,
     console::{Console, ConsoleParts},
     controller::{Controller, Levels},
+    disk_usage,
     fanout::{self, Backlog, COMMITTED_CHANNEL, Fanout, FanoutHandle, TYPING_CHANNEL},
     gauges::Gauges,
     keys,
@@ -221,6 +222,7 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
         load: load.clone(),
     };
     rendered.before_scrape(move || gauges.record());
+    disk_usage::start(dir, &stores, &raft.leadership(), &supervisor);
 
     let progresses = Progresses::default();
     let mover = Mover {
@@ -261,8 +263,11 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
         own: service.own(),
         peers,
         redis: console_redis,
-        token: tuning.operator_token.clone(),
-    });
+        config: config.clone(),
+        metrics: rendered.clone(),
+    })
+    .context("cannot make the console's HTTP client")?;
+    supervisor.spawn(TaskSpec::log_and_end("console history"), console.clone().sample(token.clone()));
     endpoint.serve(Arc::new(service));
 
     let started = Change::NodeStarted { node, incarnation, address: own.cluster_address.to_string() };

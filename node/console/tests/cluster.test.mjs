@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { TRAIL_MS, Trails, allIsWell, commitMs, findings, progressOf } from "../cluster.js";
+import { countWaiting, findings, progressOf } from "../cluster.js";
 
 const node = (id, more = {}) => ({
   node: id,
@@ -12,8 +12,30 @@ const node = (id, more = {}) => ({
   slots_serving: 4,
   ...more,
 });
-const store = (more = {}) => ({ store: 1, name: "a", commits_per_s: 5, commit_ms: 2, queued_bytes: 0, ...more });
+const store = (more = {}) => ({
+  store: 1,
+  name: "a",
+  slots: 8,
+  commits_per_s: 5,
+  queued_bytes: 0,
+  unreachable_from: [],
+  ...more,
+});
 const queue = (more = {}) => ({ queue: "push", waiting: 1, retrying: 0, dead: 0, oldest_waiting_s: 1, ...more });
+const process = (name, more = {}) => ({
+  name,
+  role: name.split("-")[0],
+  answers: true,
+  not_ready: [],
+  version: "0.2.0",
+  memory_bytes: null,
+  memory_limit_bytes: null,
+  disk_free_bytes: null,
+  disk_size_bytes: null,
+  sends_per_s: null,
+  failed_sends_per_s: null,
+  ...more,
+});
 const state = (more = {}) => ({
   node: 1,
   cluster: "01K",
@@ -23,66 +45,96 @@ const state = (more = {}) => ({
   stores: [store()],
   moves: [],
   queues: [queue()],
+  processes: [process("node-1"), process("router-1"), process("router-2"), process("worker-1")],
+  latency: { ack: null, delivery: null, commit: null },
   ...more,
 });
-const levels = (state, trails = new Trails()) => findings(state, trails).map(({ level }) => level);
+const levels = (more, waiting = new Map()) => findings(state(more), waiting).map(({ level }) => level);
+const texts = (more) => findings(state(more), new Map()).map(({ text }) => text);
 
-test("where nothing is wrong nothing is found", () => {
-  assert.deepEqual(findings(state(), new Trails()), []);
-  assert.equal(allIsWell(state()), "All is well: 3 nodes serve 8 slots.");
+test("a healthy cluster gets one line", () => {
+  assert.deepEqual(texts({}), ["All is well: 3 nodes serve 8 slots. 2 routers and 1 worker are connected."]);
 });
 
-test("a node that is away is bad as long as it owns slots", () => {
+test("an absent node is bad as long as it owns slots", () => {
   const away = (slots_owned) => node(2, { answers: false, slots_owned, slots_serving: null });
-  assert.deepEqual(levels(state({ nodes: [node(1), away(4), node(3)] })), ["bad"]);
-  assert.deepEqual(levels(state({ nodes: [node(1), away(0), node(3)] })), ["warn"]);
+  assert.deepEqual(levels({ nodes: [node(1), away(4), node(3)] }), ["bad"]);
+  assert.deepEqual(levels({ nodes: [node(1), away(0), node(3)] }), ["warn"]);
 });
 
-test("a node that hears no majority blames nobody: it may be cut off itself", () => {
+test("a node without a majority blames nobody: it may be cut off itself", () => {
   const away = (id) => node(id, { answers: false, slots_serving: null });
-  const [finding, ...others] = findings(state({ nodes: [node(1), away(2), away(3)] }), new Trails());
-  assert.match(finding.text, /^node-1 hears 1 of 3 voters/);
+  const processes = [process("router-1", { answers: false })];
+  const [finding, ...others] = texts({ nodes: [node(1), away(2), away(3)], processes });
+  assert.match(finding, /^node-1 reaches only 1 of 3 voters/);
   assert.deepEqual(others, []);
 });
 
 test("the worst comes first", () => {
   const nodes = [node(1, { draining: true }), node(2, { slots_serving: 1 })];
-  assert.deepEqual(levels(state({ nodes, leader: null, queues: null })), ["bad", "warn", "warn", "note"]);
+  assert.deepEqual(levels({ nodes, leader: null, queues: null }), ["bad", "warn", "warn", "note"]);
 });
 
-test("deliveries that are late are told of, those of a moment are not", () => {
-  const late = (delivery_lag_ms) => findings(state({ nodes: [node(1, { delivery_lag_ms })] }), new Trails());
-  assert.deepEqual(late(9_000), []);
-  assert.match(late(75_000)[0].text, /node-1's slots are more than 10 s late/);
+test("one missing router is a warning, and all of them are an outage", () => {
+  const routers = (...answers) => answers.map((it, index) => process(`router-${index + 1}`, { answers: it }));
+  assert.deepEqual(texts({ processes: routers(true, false) }), ["router-2 is not connected."]);
+  assert.deepEqual(levels({ processes: routers(false, false) }), ["bad"]);
+  assert.deepEqual(levels({ processes: [process("worker-1", { answers: false })] }), ["warn"]);
 });
 
-test("workers that are late and dead letters are told of, by queue", () => {
-  const queues = [queue({ oldest_waiting_s: 90 }), queue({ queue: "webhook", oldest_waiting_s: null, dead: 2 })];
-  const texts = findings(state({ queues }), new Trails()).map(({ text }) => text);
-  assert.match(texts[0], /queue push wait for 1 min: do workers run/);
-  assert.match(texts[1], /^2 dead letters in the queue webhook/);
+test("memory, disk and readiness are warnings only near their limits", () => {
+  const of = (more) => levels({ processes: [process("node-1", more)] })[0];
+  const memory = (memory_bytes) => of({ memory_bytes, memory_limit_bytes: 100 });
+  const disk = (disk_free_bytes, disk_size_bytes) => of({ disk_free_bytes, disk_size_bytes });
+  assert.deepEqual([memory(80), memory(95)], ["good", "warn"]);
+  assert.deepEqual([disk(2e10, 1e12), disk(5e8, 1e9), disk(5e8, 1e11)], ["good", "good", "warn"]);
+  assert.equal(of({ not_ready: ["Redis cannot be reached"] }), "warn");
 });
 
-test("jobs that fail are not blamed on workers that run", () => {
-  const failing = queue({ waiting: 0, retrying: 3, oldest_waiting_s: 90 });
-  assert.match(findings(state({ queues: [failing] }), new Trails())[0].text, /they fail, and are tried again/);
+test("an upgrade in progress is a note beside all is well", () => {
+  assert.deepEqual(levels({ processes: [process("node-1"), process("node-2", { version: "0.1.0" })] }), [
+    "good",
+    "note",
+  ]);
 });
 
-test("a store is stuck where something waits at each look and nothing is committed", () => {
-  const stuck = state({ stores: [store({ commits_per_s: 0, commit_ms: null, queued_bytes: 5 })] });
-  const trails = new Trails();
-  for (const second of [1, 2, 3]) trails.add("queue of store 1", second * 1_000, 5);
-  assert.deepEqual(levels(stuck, trails), []);
-  trails.add("queue of store 1", 4_000, 5);
-  assert.deepEqual(levels(stuck, trails), ["bad"]);
-  trails.add("queue of store 1", 5_000, 0);
-  assert.deepEqual(levels(stuck, trails), []);
+test("slow and failing sends are reported, and a few slow ones are not", () => {
+  const slow = (count) => levels({ latency: { ack: { p95_ms: 900, count }, delivery: null } });
+  assert.deepEqual([slow(3), slow(500)], [["good"], ["warn"]]);
+  const failing = (failed) =>
+    levels({ processes: [process("router-1", { sends_per_s: 100, failed_sends_per_s: failed })] });
+  assert.deepEqual([failing(0.5), failing(2)], [["good"], ["bad"]]);
 });
 
-test("each commit counts alike in their mean time", () => {
-  const stores = [store({ commits_per_s: 30, commit_ms: 2 }), store({ commits_per_s: 10, commit_ms: 6 })];
-  assert.equal(commitMs(stores), 3);
-  assert.equal(commitMs([store({ commits_per_s: 0, commit_ms: null })]), null);
+test("deliveries that are far behind are reported", () => {
+  const late = (delivery_lag_ms) => texts({ nodes: [node(1, { delivery_lag_ms })] })[0];
+  assert.match(late(9_000), /^All is well/);
+  assert.equal(late(75_000), "Deliveries from node-1 are more than 10 s behind.");
+});
+
+test("late jobs and dead letters are reported by queue, and failing jobs are not blamed on workers", () => {
+  const found = texts({ queues: [queue({ oldest_waiting_s: 90 }), queue({ queue: "webhook", dead: 2 })] });
+  assert.match(found[0], /push queue have waited for 1 min. Check the workers/);
+  assert.match(found[1], /^2 dead letters in the webhook queue/);
+  assert.match(
+    texts({ queues: [queue({ waiting: 0, retrying: 3, oldest_waiting_s: 90 })] })[0],
+    /fail and are retried/,
+  );
+});
+
+test("a store that no node reaches is an outage, even without traffic", () => {
+  assert.deepEqual(levels({ stores: [store({ unreachable_from: [1, 2, 3] })] }), ["bad"]);
+  assert.deepEqual(texts({ stores: [store({ unreachable_from: [3] })] }), ["node-3 cannot reach store a."]);
+});
+
+test("a store is stuck if writes wait four times in a row and nothing is committed", () => {
+  let waiting = new Map();
+  const seen = [5, 5, 5, 5, 0, 5].map((queued_bytes) => {
+    const stores = [store({ commits_per_s: 0, queued_bytes })];
+    waiting = countWaiting(waiting, { stores });
+    return levels({ stores }, waiting)[0];
+  });
+  assert.deepEqual(seen, ["good", "good", "good", "bad", "good", "good"]);
 });
 
 test("a move says how far it is", () => {
@@ -93,15 +145,4 @@ test("a move says how far it is", () => {
   });
   assert.equal(progressOf({ step: "aborted (it took too long)", progress: copying }).part, null);
   assert.deepEqual(progressOf({ step: "copying", progress: null }), { part: null, text: "copying" });
-});
-
-test("what is older than some minutes is forgotten", () => {
-  const trails = new Trails();
-  for (let at = 0; at <= 2 * TRAIL_MS; at += 1_000) trails.add("a", at, 1);
-  assert.equal(trails.of("a").length, TRAIL_MS / 1_000 + 1);
-  trails.add("a", 2 * TRAIL_MS, 7);
-  assert.deepEqual(trails.of("a").at(-1), { atMs: 2 * TRAIL_MS, value: 7 });
-  trails.add("b", 1, 1);
-  trails.forgetBefore(2 * TRAIL_MS);
-  assert.deepEqual([trails.of("a").length > 0, trails.of("b")], [true, []]);
 });

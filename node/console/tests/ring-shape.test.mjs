@@ -22,7 +22,12 @@ test("neighbours of one kind are one piece, but not across the gap between store
   const layout = layOut(slots);
   const owners = pieces(layout, (slot) => slots.owner[slot]).map(({ key, first, last }) => [key, first, last]);
   // The slot without an owner is no piece.
-  assert.deepEqual(owners, [[1, 0, 1], [2, 2, 3], [1, 5, 5], [3, 6, 7]]);
+  assert.deepEqual(owners, [
+    [1, 0, 1],
+    [2, 2, 3],
+    [1, 5, 5],
+    [3, 6, 7],
+  ]);
   assert.equal(pieces(layout, () => "all").length, 2);
 });
 

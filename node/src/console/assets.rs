@@ -14,24 +14,29 @@ macro_rules! assets {
     };
 }
 
-/// All but the tests; one of ours fails where a file is not listed.
+/// All files but tests and types. A test fails if one is missing here.
 pub static ASSETS: LazyLock<Vec<Asset>> = LazyLock::new(|| {
     assets! {
         "index.html",
         "icon.svg",
         "app.js",
+        "charts.css",
+        "charts.js",
         "cluster.js",
         "console.css",
         "controls.css",
         "dom.js",
+        "history.js",
         "members.js",
         "operator.js",
         "panes.css",
         "panes.js",
+        "processes.js",
         "ring-shape.js",
         "ring.css",
         "ring.js",
         "spark.js",
+        "timeline.js",
         "words.js",
     }
 });
@@ -48,6 +53,7 @@ mod tests {
     fn every_file_of_the_page_is_embedded_with_a_type_that_browsers_take() {
         let mut on_disk = files_below(&Path::new(env!("CARGO_MANIFEST_DIR")).join("console")).unwrap();
         let mut embedded: Vec<&str> = ASSETS.iter().map(|asset| asset.path).collect();
+        on_disk.retain(|path| !["tsconfig.json", "types.d.ts"].contains(&path.as_str()));
         on_disk.sort();
         embedded.sort();
         assert_eq!(on_disk, embedded, "list every file of node/console/ in ASSETS");

@@ -51,7 +51,7 @@ pub enum NotDone {
     #[error("{0}")]
     Refused(String),
     /// Perhaps it is done later, perhaps never: the page shows it.
-    #[error("no majority of the nodes has answered in time: it may be carried out still, or never")]
+    #[error("a majority of the nodes did not answer in time; the change may still be applied")]
     Unknown,
 }
 
@@ -78,21 +78,21 @@ impl Wanted {
 fn new_move(map: &ShardMap, nodes: &[Heard], slots: &[Slot], target: StoreId) -> Result<NewMove, NotDone> {
     let refused = |reason: String| Err(NotDone::Refused(reason));
     if slots.len() > MOVED_SLOTS_MAX {
-        return refused(format!("at most {MOVED_SLOTS_MAX} slots from here: tertuliactl move takes any number"));
+        return refused(format!("the console moves at most {MOVED_SLOTS_MAX} slots: use tertuliactl move for more"));
     }
     let mut moving = Vec::new();
     let mut source = None;
     for &slot in slots {
         let Some(entry) = map.get(slot) else { return refused(ChangeRefused::UnknownSlot(slot).to_string()) };
         if entry.store == target {
-            return refused(format!("slot {slot} is in store {target}"));
+            return refused(format!("slot {slot} is in store {target} already"));
         }
         if *source.get_or_insert(entry.store) != entry.store {
-            return refused("these slots are in several stores: move those of one at a time".to_owned());
+            return refused("these slots are in several stores: move from one store at a time".to_owned());
         }
         moving.push(MovingSlot { slot, expected_epoch: entry.epoch });
     }
-    let Some(source) = source else { return refused("no slots are named".to_owned()) };
+    let Some(source) = source else { return refused("no slots were given".to_owned()) };
     if map.store(target).is_none() {
         return refused(ChangeRefused::UnknownStore(target).to_string());
     }
@@ -100,7 +100,7 @@ fn new_move(map: &ShardMap, nodes: &[Heard], slots: &[Slot], target: StoreId) ->
     for (node, _) in map.nodes() {
         let load = nodes.iter().find(|heard| heard.node == node).and_then(|heard| heard.load.as_ref());
         let Some(load) = load else {
-            return refused(format!("node-{node} does not answer, so whether it knows store {target} is open"));
+            return refused(format!("node-{node} does not answer, so it may not know store {target}"));
         };
         if !load.stores.iter().any(|it| it.store == target) {
             return refused(format!("node-{node} runs with a configuration that has no [stores.{target}]"));

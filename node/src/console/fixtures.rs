@@ -1,6 +1,8 @@
-//! A map for the tests of this module.
+//! Maps for the tests of this module.
 
-use tertulia_shard_map::{Change, ClusterId, NewNode, NewStore, NodeId, ShardMap, SlotCount, StoreId, Weight, apply};
+use tertulia_shard_map::{
+    Change, ClusterId, Incarnation, NewNode, NewStore, NodeId, ShardMap, SlotCount, StoreId, Weight, apply,
+};
 
 /// 8 slots in two stores, of three nodes: 1 and 3 are at home in store 1, 2 in store 2. Nobody has started.
 pub fn two_stores() -> ShardMap {
@@ -19,4 +21,16 @@ pub fn two_stores() -> ShardMap {
         inherited: None,
     };
     apply(None, &genesis).unwrap()
+}
+
+/// [`two_stores`] after all nodes have started.
+pub fn started() -> ShardMap {
+    (1..=3).fold(two_stores(), |map, id| {
+        let (node, address) = (NodeId::new(id), format!("10.0.0.{id}:7100"));
+        after(&map, &Change::NodeStarted { node, incarnation: Incarnation::new(1), address })
+    })
+}
+
+pub fn after(map: &ShardMap, change: &Change) -> ShardMap {
+    apply(Some(map), change).unwrap()
 }

@@ -25,11 +25,11 @@ pub struct Guard {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Denied {
-    #[error("changes are off here: the node has no operator token (TERTULIA__NODE__OPERATOR_TOKEN)")]
+    #[error("changes are turned off: the node has no operator token (TERTULIA__NODE__OPERATOR_TOKEN)")]
     Off,
-    #[error("the request comes from another page; a proxy has to pass the Host header on")]
+    #[error("the request comes from another page; a proxy must forward the Host header")]
     OtherPage,
-    #[error("the operator token is missing, or another")]
+    #[error("the operator token is missing or wrong")]
     Token,
 }
 

@@ -1,12 +1,12 @@
-//! Asks everybody at once how they are: the nodes, whoever drives the moves, Redis. Who does not answer in time is left out.
+//! Asks the nodes, the driver of the moves and Redis for their status, all at once. A late answer counts as none.
 
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use tertulia_queue::{Depth, Operator, QueueName};
-use tertulia_runtime::rpc::CallOptions;
+use tertulia_runtime::{PeerName, rpc::CallOptions};
 use tertulia_shard_map::{NodeId, ShardMap};
-use tertulia_wire::cluster::{Answer, Call, MoveProgress, NodeLoad, NodeStatus};
+use tertulia_wire::cluster::{Answer, Call, MoveProgress, NodeLoad, NodeStatus, ProcessLevel};
 use tokio::time::timeout;
 
 use crate::{clock, peers::Peers, service::Own};
@@ -77,6 +77,12 @@ impl Sources {
         let all = join_all(self.queues.iter().map(|(queue, operator)| look_into(*queue, operator)));
         timeout(REDIS_WITHIN, all).await.ok()?.into_iter().collect()
     }
+}
+
+/// The node itself and the processes that are connected to it. Empty for a node of the first release.
+pub fn connected(status: &NodeStatus) -> impl Iterator<Item = (PeerName, &ProcessLevel)> {
+    let processes = status.levels.iter().flat_map(|levels| &levels.processes);
+    processes.filter_map(|process| Some((process.name.parse().ok()?, process)))
 }
 
 async fn look_into(queue: QueueName, operator: &Operator) -> Option<QueueSeen> {

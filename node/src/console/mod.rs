@@ -1,25 +1,34 @@
-//! The operator's console: a page on the admin port that shows the cluster as it is, and takes changes from whoever has the
-//! operator's token.
+//! The operator's console: a page on the admin port that shows the cluster, and takes changes from holders of the operator token.
 //!
-//! `look` asks everybody, `state` makes of it what the page shows; `changes` is what an operator may do, `guard` who may. The
-//! page is in `node/console/`, embedded by `assets`.
+//! `look` asks the nodes and Redis, `measure` reads the metrics of all processes, and `state` combines both with `share` and
+//! `timeline` into what the page shows. `sampler` records it in `past`. `changes` is what an operator may do, `guard` who may.
+//! The page is in `node/console/`, embedded by `assets`.
 //!
 //! Invariants:
-//! - It shows nothing of a user, and without the token it changes nothing.
-//! - However many pages are open, everybody is asked once a second at most, and nobody is waited for for longer than that.
-//! - A change goes the way of `tertuliactl`: to the Raft leader, which holds it against the rules of the map.
+//! - It shows no user data, and changes nothing without the token.
+//! - The load on the cluster does not grow with the number of open pages, and no request waits for a scrape.
+//! - A change takes the same way as one of `tertuliactl`: the Raft leader checks it against the rules of the map.
 //!
-//! Deliberately absent: rates of the past. The page remembers what it has seen itself; Prometheus has the rest.
+//! Deliberately absent: a history on disk. Prometheus keeps the long term.
 
 mod assets;
 mod changes;
 #[cfg(test)]
-mod fixtures;
+pub(crate) mod fixtures;
 mod guard;
 mod look;
+mod measure;
+mod past;
+mod sampler;
+mod share;
 mod state;
+mod timeline;
+mod words;
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{self, Arc, MutexGuard, PoisonError},
+    time::Duration,
+};
 
 use axum::{
     Json, Router,
@@ -31,16 +40,22 @@ use axum::{
 use bytes::Bytes;
 use serde::Serialize;
 use tertulia_queue::{Operator, QueueName};
-use tertulia_runtime::config::Secret;
+use tertulia_runtime::{PeerName, config::Config, telemetry::Metrics};
 use tertulia_shard_map::NodeId;
-use tokio::{sync::Mutex, time::Instant};
+use tokio::{
+    sync::{Mutex, Notify},
+    time::Instant,
+};
 
 use self::{
     assets::ASSETS,
     changes::{NotDone, Wanted},
     guard::Guard,
     look::Sources,
+    measure::{Scraper, Targets, Windows},
+    past::{Columns, Past},
     state::{Seen, State},
+    timeline::{Observations, timeline},
 };
 use crate::{clock, peers::Peers, raft::Raft, service::Own};
 
@@ -57,7 +72,8 @@ pub struct ConsoleParts {
     pub peers: Peers,
     /// `None` where nothing is left for workers.
     pub redis: Option<redis::Client>,
-    pub token: Option<Secret>,
+    pub config: Arc<Config>,
+    pub metrics: Metrics,
 }
 
 /// Cheap to clone.
@@ -72,6 +88,17 @@ struct Inner {
     guard: Guard,
     /// Held while everybody is asked: who comes meanwhile gets the same.
     shown: Mutex<Option<(Instant, Bytes)>>,
+    scraper: Scraper,
+    /// Tells the sampler that a page is open.
+    watched: Notify,
+    recorded: sync::Mutex<Recorded>,
+}
+
+/// What the sampler writes and requests read.
+struct Recorded {
+    windows: Windows,
+    past: Past,
+    observations: Observations,
 }
 
 /// What became of a change.
@@ -84,18 +111,40 @@ enum ChangeAnswer {
 }
 
 impl Console {
-    pub fn new(parts: ConsoleParts) -> Self {
-        let ConsoleParts { node, raft, own, peers, redis, token } = parts;
+    pub fn new(parts: ConsoleParts) -> reqwest::Result<Self> {
+        let ConsoleParts { node, raft, own, peers, redis, config, metrics } = parts;
         let of_redis =
             |client: redis::Client| QueueName::ALL.map(|queue| (queue, Operator::new(client.clone(), queue))).into();
         let queues = redis.map(of_redis).unwrap_or_default();
         let sources = Sources { node, own, peers, queues };
-        Self { inner: Arc::new(Inner { raft, sources, guard: Guard::new(token), shown: Mutex::new(None) }) }
+        let recorded = Recorded {
+            windows: Windows::default(),
+            past: Past::new(sampler::STEP),
+            observations: Observations::default(),
+        };
+        let inner = Inner {
+            raft,
+            sources,
+            guard: Guard::new(config.node.operator_token.clone()),
+            shown: Mutex::new(None),
+            scraper: Scraper::new(PeerName::Node(node), metrics, Targets::of(&config))?,
+            watched: Notify::new(),
+            recorded: sync::Mutex::new(recorded),
+        };
+        Ok(Self { inner: Arc::new(inner) })
     }
 
     pub fn routes(self) -> Router {
         let mut routes = Router::new()
             .route("/console/state", get(state))
+            .route(
+                "/console/history/hour",
+                get(|Part(console): Part<Self>| async move { console.history(|past| &past.hour) }),
+            )
+            .route(
+                "/console/history/day",
+                get(|Part(console): Part<Self>| async move { console.history(|past| &past.day) }),
+            )
             .route("/console/operator", get(operator))
             .route("/console/changes", post(change));
         for asset in ASSETS.iter() {
@@ -105,8 +154,17 @@ impl Console {
         routes.layer(DefaultBodyLimit::max(BODY_BYTES)).with_state(self)
     }
 
+    fn recorded(&self) -> MutexGuard<'_, Recorded> {
+        self.inner.recorded.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn history(&self, range: fn(&Past) -> &Columns) -> Response {
+        answer(StatusCode::OK, range(&self.recorded().past))
+    }
+
     /// As JSON.
     async fn state(&self) -> Bytes {
+        self.inner.watched.notify_one();
         let mut shown = self.inner.shown.lock().await;
         if let Some((at, state)) = &*shown
             && at.elapsed() < STATE_KEPT
@@ -120,7 +178,7 @@ impl Console {
     }
 
     async fn look(&self) -> State {
-        let Inner { raft, sources, guard, .. } = &*self.inner;
+        let Inner { raft, sources, guard, scraper, .. } = &*self.inner;
         let (map, status) = (raft.map().borrow().clone(), raft.status());
         let nodes = async {
             match &map {
@@ -129,6 +187,11 @@ impl Console {
             }
         };
         let (nodes, moves, queues) = tokio::join!(nodes, sources.moves(status.leader), sources.queues());
+        let changes = raft.history().newest_first();
+        let (measured, timeline) = {
+            let recorded = self.recorded();
+            (recorded.windows.measured(), timeline(&changes, recorded.observations.entries()))
+        };
         State::new(Seen {
             at_ms: clock::unix_ms(),
             node: sources.node,
@@ -138,7 +201,10 @@ impl Console {
             nodes: &nodes,
             moves: &moves,
             queues: queues.as_deref(),
-            changes: raft.history().newest_first(),
+            changes,
+            targets: scraper.targets(),
+            measured: &measured,
+            timeline,
         })
     }
 

@@ -1,14 +1,25 @@
-//! What there is to see of the cluster at one moment, as the page and programs get it: `docs/CONSOLE.md` has it in words.
+//! The cluster at one moment, as the page and programs get it. `docs/CONSOLE.md` describes the fields.
+
+mod point;
+mod processes;
 
 use std::collections::BTreeMap;
 
 use serde::Serialize;
+use tertulia_runtime::PeerName;
 use tertulia_shard_map::{
-    ClusterId, Epoch, MoveId, MoveStep, NodeEntry, NodeId, NodeState, ShardMap, Slot, StoreId, StoreState,
+    ClusterId, Epoch, Level, MoveId, MoveStep, NodeEntry, NodeId, NodeState, Outages, ShardMap, Slot, StoreId,
+    StoreState,
 };
 use tertulia_wire::cluster::{MoveProgress, StoreLoad};
 
-use super::look::{Heard, QueueSeen};
+use self::processes::{Latency, ProcessLine, Processes};
+use super::{
+    look::{Heard, QueueSeen},
+    measure::{Measured, Percentiles, Targets},
+    share::Shares,
+    timeline::TimelineEntry,
+};
 use crate::raft::{AppliedChange, Member, RaftStatus, Voting};
 
 /// Slots that are told with their rates.
@@ -26,6 +37,9 @@ pub struct Seen<'a> {
     pub moves: &'a [MoveProgress],
     pub queues: Option<&'a [QueueSeen]>,
     pub changes: Vec<AppliedChange>,
+    pub targets: &'a Targets,
+    pub measured: &'a BTreeMap<PeerName, Option<Measured>>,
+    pub timeline: Vec<TimelineEntry>,
 }
 
 #[derive(Debug, Serialize)]
@@ -48,6 +62,11 @@ pub struct State {
     queues: Option<Vec<QueueLine>>,
     /// The newest first.
     changes: Vec<ChangeLine>,
+    level: Option<Level>,
+    processes: Vec<ProcessLine>,
+    latency: Latency,
+    /// The newest first.
+    timeline: Vec<TimelineEntry>,
 }
 
 /// By slot. Columns, because there may be 16,384 of them each second.
@@ -82,6 +101,8 @@ struct NodeLine {
     queued_bytes: Option<u64>,
     /// Of the oldest event that a mailbox does not have yet; 0 where there is none.
     delivery_lag_ms: Option<u64>,
+    /// Why it owns as many slots as it does.
+    share: String,
 }
 
 /// As all nodes that answer see it together.
@@ -97,6 +118,10 @@ struct StoreLine {
     /// Mean time of a commit; `None` where there was none.
     commit_ms: Option<f64>,
     queued_bytes: u64,
+    commit: Option<Percentiles>,
+    size_bytes: Option<u64>,
+    /// Nodes that answer, and get no answer from the store.
+    unreachable_from: Vec<NodeId>,
 }
 
 #[derive(Debug, Serialize)]
@@ -133,7 +158,9 @@ struct ChangeLine {
 
 impl State {
     pub fn new(seen: Seen<'_>) -> Self {
-        let Seen { at_ms, node, can_change, raft, map, nodes, moves, queues, changes } = seen;
+        let Seen { at_ms, node, can_change, raft, map, nodes, moves, queues, changes, targets, measured, timeline } =
+            seen;
+        let processes = Processes::new(map, nodes, targets, measured);
         let rates = rates(nodes);
         Self {
             at_ms,
@@ -146,10 +173,14 @@ impl State {
             slots: map.map(SlotColumns::new).unwrap_or_default(),
             busy_slots: busy_slots(&rates),
             nodes: map.map_or_else(Vec::new, |map| node_lines(map, raft, nodes)),
-            stores: map.map_or_else(Vec::new, |map| store_lines(map, nodes, &rates)),
+            stores: map.map_or_else(Vec::new, |map| store_lines(map, nodes, &rates, &processes)),
             moves: map.map_or_else(Vec::new, |map| move_lines(map, moves)),
             queues: queues.map(|queues| queues.iter().map(|queue| QueueLine::new(queue, at_ms)).collect()),
             changes: changes.into_iter().map(ChangeLine::new).collect(),
+            level: map.map(ShardMap::level),
+            processes: processes.lines(),
+            latency: processes.latency(),
+            timeline,
         }
     }
 }
@@ -172,7 +203,28 @@ fn busy_slots(rates: &BTreeMap<Slot, f64>) -> Vec<BusySlot> {
     busy
 }
 
+fn unreachable_from(store: StoreId, nodes: &[Heard]) -> Vec<NodeId> {
+    let statuses = nodes.iter().filter_map(|heard| heard.status.as_ref());
+    statuses.filter(|status| status.stores_away().any(|away| away == store)).map(|status| status.node).collect()
+}
+
+/// As the controller counts them: a node that never started is not absent, and a store that nobody reaches cuts nobody off.
+fn outages(map: &ShardMap, nodes: &[Heard]) -> Outages {
+    let has_started = |node: &NodeId| map.node(*node).is_some_and(|entry| entry.incarnation.get() > 0);
+    let silent = || nodes.iter().filter(|heard| heard.status.is_none()).map(|heard| heard.node);
+    let mut outages = Outages { absent: silent().filter(has_started).collect(), ..Outages::default() };
+    for (store, _) in map.stores() {
+        let cut_off = unreachable_from(store, nodes);
+        if cut_off.len() + silent().count() < nodes.len() {
+            outages.cut_off.extend(cut_off.into_iter().map(|node| (node, store)));
+        }
+    }
+    outages
+}
+
 fn node_lines(map: &ShardMap, raft: &RaftStatus, nodes: &[Heard]) -> Vec<NodeLine> {
+    let outages = outages(map, nodes);
+    let shares = Shares::new(map, &outages);
     let line = |(node, entry): (NodeId, &NodeEntry)| {
         let heard = nodes.iter().find(|heard| heard.node == node);
         let status = heard.and_then(|heard| heard.status.as_ref());
@@ -192,12 +244,18 @@ fn node_lines(map: &ShardMap, raft: &RaftStatus, nodes: &[Heard]) -> Vec<NodeLin
             events_per_s: load.map(|load| total(load.slots.iter().map(|slot| slot.events_per_s))),
             queued_bytes: load.map(|load| load.stores.iter().map(|store| store.queued_bytes).sum()),
             delivery_lag_ms: load.map(|load| load.delivery_lag_ms.unwrap_or_default()),
+            share: shares.explain(node, entry),
         }
     };
     map.nodes().map(line).collect()
 }
 
-fn store_lines(map: &ShardMap, nodes: &[Heard], rates: &BTreeMap<Slot, f64>) -> Vec<StoreLine> {
+fn store_lines(
+    map: &ShardMap,
+    nodes: &[Heard],
+    rates: &BTreeMap<Slot, f64>,
+    processes: &Processes<'_>,
+) -> Vec<StoreLine> {
     let mut loads: BTreeMap<StoreId, Vec<StoreLoad>> = BTreeMap::new();
     for load in nodes.iter().filter_map(|heard| heard.load.as_ref()).flat_map(|load| &load.stores) {
         loads.entry(load.store).or_default().push(*load);
@@ -222,6 +280,9 @@ fn store_lines(map: &ShardMap, nodes: &[Heard], rates: &BTreeMap<Slot, f64>) -> 
             commits_per_s,
             commit_ms: (commits_per_s > 0.0).then(|| rounded(busy_ms / commits_per_s)),
             queued_bytes: loads.iter().map(|load| load.queued_bytes).sum(),
+            commit: processes.commits_to(store),
+            size_bytes: processes.size_of(store),
+            unreachable_from: unreachable_from(store, nodes),
         }
     });
     lines.collect()
@@ -243,7 +304,7 @@ fn move_lines(map: &ShardMap, progress: &[MoveProgress]) -> Vec<MoveLine> {
 
 /// Everybody who reaches this port may look, and an error of Postgres names hosts and users.
 fn without_details(progress: MoveProgress) -> MoveProgress {
-    let error = progress.error.map(|_| "a store gives an error: tertuliactl moves shows it".to_owned());
+    let error = progress.error.map(|_| "a store returned an error, which tertuliactl moves shows".to_owned());
     MoveProgress { error, ..progress }
 }
 
@@ -274,7 +335,7 @@ impl QueueLine {
 
 impl ChangeLine {
     fn new(change: AppliedChange) -> Self {
-        let AppliedChange { version, at_ms, told } = change;
+        let AppliedChange { version, at_ms, told, .. } = change;
         Self { version: version.get(), at_ms, what: told.what, why: told.why }
     }
 }

@@ -11,6 +11,8 @@ use std::{
 
 use tertulia_shard_map::{MapVersion, Told};
 
+use crate::map_event::MapEvent;
+
 const CHANGES_KEPT: usize = 200;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -20,6 +22,8 @@ pub struct AppliedChange {
     /// When this node applied it, in milliseconds since 1970; `None` where it happened before its last start.
     pub at_ms: Option<i64>,
     pub told: Told,
+    /// `None` if the timeline does not show it.
+    pub event: Option<MapEvent>,
 }
 
 /// Cheap to clone; all clones are one.
@@ -56,7 +60,7 @@ mod tests {
         let history = History::default();
         for version in 1..=CHANGES_KEPT as u64 + 5 {
             let told = Told { what: String::new(), why: None };
-            history.add(AppliedChange { version: MapVersion::new(version), at_ms: None, told });
+            history.add(AppliedChange { version: MapVersion::new(version), at_ms: None, told, event: None });
         }
         let versions: Vec<u64> = history.newest_first().iter().map(|change| change.version.get()).collect();
         assert_eq!((versions.len(), versions[0], versions[CHANGES_KEPT - 1]), (CHANGES_KEPT, 205, 6));

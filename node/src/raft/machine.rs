@@ -14,7 +14,7 @@ use super::{
     history::{AppliedChange, History},
     types::{Entry, EntryOutcome, LogId, Membership, Snapshot, SnapshotMeta, State, StorageError, Types},
 };
-use crate::clock;
+use crate::{clock, map_event::MapEvent};
 
 /// What has been applied so far.
 #[derive(Debug, Clone, Default)]
@@ -76,7 +76,8 @@ impl Machine {
             Ok(map) => {
                 let version = map.version();
                 let at_ms = self.is_current.then(clock::unix_ms);
-                self.history.add(AppliedChange { version, at_ms, told: change.tell(before) });
+                let (told, event) = (change.tell(before), MapEvent::of(change, before));
+                self.history.add(AppliedChange { version, at_ms, told, event });
                 self.applied.state.map = Some(Arc::new(map));
                 EntryOutcome::Applied(version)
             }

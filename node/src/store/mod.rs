@@ -30,6 +30,7 @@ mod schedule;
 mod schema;
 mod search;
 mod sign;
+mod size;
 mod standby;
 mod threads;
 mod turns;

@@ -6,7 +6,7 @@ use std::{collections::BTreeSet, path::PathBuf};
 use crate::chatting::Chatting;
 use serde_json::{Value, json};
 use tertulia_test_support::{
-    Cluster, Member,
+    Cluster, Member, Release,
     browser::{Browser, ColourScheme, Page},
     eventually,
 };
@@ -42,6 +42,33 @@ fn says(testid: &str, text: &str) -> String {
     format!("document.querySelector('[data-testid={testid}]').textContent.includes('{text}')")
 }
 
+/// An expression for the text of a process's row.
+fn row(process: &str) -> String {
+    format!("document.querySelector('[data-process={process}]').textContent")
+}
+
+/// Waits until the state of node 1 has such a line for the process.
+async fn process(cluster: &Cluster, name: &str, is_wanted: impl Fn(&Value) -> bool) -> Value {
+    eventually(&format!("the console's line of {name}"), async || {
+        let state = cluster.get(NODE, "/console/state").await.ok()?.json();
+        state["processes"].as_array()?.iter().find(|line| line["name"] == name && is_wanted(line)).cloned()
+    })
+    .await
+}
+
+/// Each kind of figure comes from the real metrics of a real process.
+async fn assert_measured(page: &Page) {
+    for chart in ["ack", "commit", "delivery"] {
+        let readings = format!("document.querySelector('[data-testid={chart}] .readings').textContent");
+        page.wait_for(&format!("/p95 [0-9.]+ m?s.*p50 [0-9.]+ m?s.*p99 [0-9.]+ m?s/.test({readings})")).await;
+    }
+    let version = env!("CARGO_PKG_VERSION");
+    page.wait_for(&format!("/{version} level [1-9].*[1-9][0-9]* sessions?.* sends.*%.* MB/.test({})", row("router-1")))
+        .await;
+    page.wait_for(&format!("/B of data.*B free/.test({})", row("node-2"))).await;
+    page.wait_for(&says("store", " MB")).await;
+}
+
 /// Errors other than those of requests that were to be refused, or to nobody.
 async fn unexpected_errors(page: &Page) -> Vec<String> {
     let errors = page.errors().await;
@@ -74,7 +101,7 @@ async fn tab_to(page: &Page, selector: &str) {
 
 /// From nothing chosen to a slot, and to what moves it, by keys alone.
 async fn assert_usable_by_keys(page: &Page) {
-    tab_to(page, "[role=slider]").await;
+    tab_to(page, "[data-testid=ring]").await;
     let mut chosen = BTreeSet::new();
     for _ in 0..2 {
         page.press("ArrowUp").await;
@@ -93,10 +120,14 @@ async fn an_operator_drains_a_node_in_the_console_and_sees_its_slots_go() {
     let cluster = Cluster::builder().slots(64).patient().set("node.operator_token", TOKEN).start().await;
     let chatting = Chatting::start(&cluster).await;
     let browser = Browser::launch().await;
+    // Deliveries are measured only for recipients who are online.
+    let _recipient = cluster.connect(2, "b0").await;
     let page = open(&browser, &cluster).await;
     page.wait_for(&says("verdict", "All is well: 3 nodes serve 64 slots.")).await;
     page.wait_for(&format!("{} > 0", shown_slots(2))).await;
     let owned: u32 = page.eval(&shown_slots(2)).await;
+    page.wait_for(&says("share-2", "Owns all 28 slots of its home store store-2, because no other node")).await;
+    assert_measured(&page).await;
     assert_readable(&page).await;
     page.screenshot(&picture("console-light.png")).await;
 
@@ -122,7 +153,8 @@ async fn an_operator_drains_a_node_in_the_console_and_sees_its_slots_go() {
     page.screenshot(&picture("console-drain.png")).await;
     page.wait_for(&format!("{} === 0", shown_slots(2))).await;
     page.wait_for(&format!("{} + {} === 64", shown_slots(1), shown_slots(3))).await;
-    page.wait_for(&says("changes", "node-2 is draining")).await;
+    page.wait_for(&says("timeline", "slots drained from node-2")).await;
+    page.wait_for(&says("share-1", "of store store-2, because node-2 is draining")).await;
     eventually("node 2 to serve nothing", async || (cluster.slots_serving(2).await == 0.0).then_some(())).await;
 
     // What the rules of the map refuse is answered with the reason.
@@ -130,7 +162,14 @@ async fn an_operator_drains_a_node_in_the_console_and_sees_its_slots_go() {
     let refused = cluster.ask_as(TOKEN, NODE, "POST", "/console/changes", Some(&abort)).await.expect("it answers");
     assert_eq!((refused.status, &refused.json()["reason"]), (409, &"move 1 is ended, or never began".into()));
 
-    page.resize(400, 900).await;
+    // The node has the history: a page that is opened anew has it with its first state.
+    page.wait_for("document.querySelector('main[data-ready]')").await;
+    page.reload().await;
+    page.wait_for("document.querySelector('main:not([hidden])')").await;
+    let curve = "document.querySelector('[data-series=events_per_s]').getAttribute('d')";
+    assert!(page.eval::<String>(curve).await.contains('L'), "the chart has no line");
+
+    page.resize(390, 900).await;
     page.prefer(ColourScheme::Dark).await;
     assert_readable(&page).await;
     page.screenshot(&picture("console-narrow-dark.png")).await;
@@ -167,7 +206,7 @@ async fn a_move_is_begun_watched_and_aborted_in_the_console() {
 
     page.click("abort").await;
     page.click("do").await;
-    page.wait_for(&says("changes", "an operator wanted it")).await;
+    page.wait_for(&says("timeline", "12 slots from store store-1 to store store-2 Aborted by an operator.")).await;
     page.wait_for("!document.querySelector('[data-testid=move]')").await;
     assert_eq!(unexpected_errors(&page).await, Vec::<String>::new());
     chatting.check().await;
@@ -176,18 +215,25 @@ async fn a_move_is_begun_watched_and_aborted_in_the_console() {
 
 #[tokio::test]
 async fn the_console_says_who_is_away_and_when_its_own_node_is() {
-    let cluster = Cluster::builder().start().await;
+    let cluster = Cluster::builder().workers(1).start().await;
     let browser = Browser::launch().await;
     let page = open(&browser, &cluster).await;
     page.wait_for(&says("live", "read-only")).await;
     let off = cluster.ask_as(TOKEN, NODE, "POST", "/console/changes", Some("{}")).await.expect("it answers");
     assert_eq!(off.status, 403, "{}", off.body);
 
+    page.wait_for(&says("verdict", "2 routers and 1 worker are connected")).await;
+    page.wait_for(&format!("{}.includes('0 jobs running')", row("worker-1"))).await;
+
     cluster.kill(Member::Node(3));
+    cluster.kill(Member::Router(2));
+    page.wait_for(&says("verdict", "router-2 is not connected")).await;
+    page.wait_for(&says("timeline", "router-2 disconnected")).await;
     page.wait_for(&says("verdict", "node-3 does not answer")).await;
     page.screenshot(&picture("console-absent.png")).await;
     page.wait_for(&format!("{} === 0", shown_slots(3))).await;
-    page.wait_for(&says("changes", "node-3 was not heard of")).await;
+    page.wait_for(&says("timeline", "failed over from node-3")).await;
+    page.wait_for(&says("share-1", "because node-3 does not answer")).await;
 
     cluster.kill(NODE);
     page.wait_for(&says("live", "node-1 does not answer")).await;
@@ -195,4 +241,22 @@ async fn the_console_says_who_is_away_and_when_its_own_node_is() {
     cluster.start(NODE);
     page.wait_for(&says("live", "live")).await;
     assert_eq!(unexpected_errors(&page).await, Vec::<String>::new());
+}
+
+#[tokio::test]
+async fn the_console_shows_processes_of_the_first_release_and_outlasts_one_that_hangs() {
+    let Some(first) = Release::kept("7dd36f5") else { return };
+    let cluster = Cluster::builder().routers(1).release(&first).start().await;
+    cluster.upgrade(NODE);
+    cluster.terminate(NODE).await;
+    cluster.start(NODE);
+    for name in ["node-2", "router-1"] {
+        let line = process(&cluster, name, |line| line["memory_bytes"].is_u64()).await;
+        assert_eq!((&line["version"], &line["level"], &line["answers"]), (&json!("0.1.0"), &json!(0), &json!(true)));
+    }
+    cluster.pause(Member::Router(1));
+    let line = process(&cluster, "router-1", |line| line["answers"] == false).await;
+    assert!(line["memory_bytes"].is_null(), "old figures pass for current ones: {line}");
+    cluster.resume(Member::Router(1));
+    process(&cluster, "router-1", |line| line["memory_bytes"].is_u64()).await;
 }

@@ -5,10 +5,18 @@ use tertulia_queue::{Depth, QueueName};
 use tertulia_shard_map::{
     Change, Incarnation, MapVersion, MovingSlot, NewMove, NewNode, NewStore, SlotCount, Told, Weight, apply,
 };
-use tertulia_wire::cluster::{NodeLoad, NodeStatus, SlotLoad};
+use tertulia_wire::cluster::{Levels, NodeLoad, NodeStatus, ProcessLevel, SlotLoad, StoreSeen};
+use tokio::time::Instant;
 
 use super::*;
-use crate::raft::Role;
+use crate::{
+    console::{
+        measure::{Reading, Scrape, Windows},
+        timeline::timeline,
+    },
+    map_event::MapEvent,
+    raft::Role,
+};
 
 const NOW_MS: i64 = 1_766_000_000_000;
 const NODE: NodeId = NodeId::new(1);
@@ -39,8 +47,41 @@ fn map() -> ShardMap {
     since.iter().fold(apply(None, &genesis).unwrap(), |map, change| apply(Some(&map), change).unwrap())
 }
 
+fn name(text: &str) -> PeerName {
+    text.parse().unwrap()
+}
+
+/// Two scrapes, ten seconds apart. Router 1 is of the first release; router 2 has disconnected since.
+fn measured() -> BTreeMap<PeerName, Option<Measured>> {
+    let (mut windows, start) = (Windows::default(), Instant::now());
+    for round in 0..2 {
+        let count = round * 100;
+        let node = format!(
+            "process_resident_memory_bytes 5000\nprocess_cpu_seconds_total {round}\n\
+             tertulia_node_store_size_bytes{{store=\"1\"}} 9000\n\
+             tertulia_node_commit_seconds_bucket{{store=\"1\",le=\"0.002\"}} {count}"
+        );
+        let router = format!(
+            "tertulia_build_info{{version=\"0.1.0\"}} 1\nactive_websocket_connections 40\n\
+             messages_sent_total{{status=\"ok\"}} {count}\n\
+             tertulia_router_command_latency_seconds_bucket{{type=\"dm:send\",le=\"0.01\"}} {count}"
+        );
+        let at = start + Duration::from_secs(10 * round);
+        let scrape = |text: &str| Some(Scrape { at, reading: Reading::parse(text), not_ready: Vec::new() });
+        let texts = [("node-1", &node), ("router-1", &router), ("router-2", &router)];
+        windows.add(texts.map(|(process, text)| (name(process), scrape(text))).to_vec());
+    }
+    windows.measured()
+}
+
 /// Node 1 answers, and has all that goes on.
 fn shown(map: Option<&ShardMap>) -> State {
+    let process = |name: &str, version: Option<&str>, level| ProcessLevel {
+        name: name.to_owned(),
+        version: version.map(str::to_owned),
+        level: Level::new(level),
+    };
+    let processes = vec![process("node-1", Some("0.2.0"), 3), process("router-1", None, 0)];
     let status = NodeStatus {
         node: NODE,
         cluster: None,
@@ -52,8 +93,8 @@ fn shown(map: Option<&ShardMap>) -> State {
         slots_owned: 4,
         slots_serving: 4,
         sessions: 40,
-        levels: None,
-        stores: Vec::new(),
+        levels: Some(Levels { level: Level::ZERO, processes }),
+        stores: vec![StoreSeen { store: FIRST, copies: Some(1) }, StoreSeen { store: SECOND, copies: None }],
     };
     let slots = [(0, 0.0), (1, 2.04), (2, 30.0)];
     let slots = slots.map(|(slot, events_per_s)| SlotLoad { slot: Slot::new(slot), events_per_s }).to_vec();
@@ -61,6 +102,8 @@ fn shown(map: Option<&ShardMap>) -> State {
     let stores = vec![of_store(FIRST, 10.0, Some(2.0)), of_store(SECOND, 0.0, None)];
     let load = NodeLoad { slots, stores, delivery_lag_ms: Some(12) };
     let told = Told { what: "node-1 has started (start 1)".to_owned(), why: None };
+    let event = Some(MapEvent::NodeStarted { node: NODE, is_first: true });
+    let changes = vec![AppliedChange { version: MapVersion::new(4), at_ms: None, told, event }];
     let member = Member { address: String::new(), voting: Voting::Voter };
     State::new(Seen {
         at_ms: NOW_MS,
@@ -84,7 +127,10 @@ fn shown(map: Option<&ShardMap>) -> State {
             depth: Depth { waiting: 3, retrying: 2, dead: 1, oldest: Some(Duration::from_millis(4_700)) },
             oldest_dead_ms: Some(NOW_MS - 60_000),
         }]),
-        changes: vec![AppliedChange { version: MapVersion::new(4), at_ms: None, told }],
+        timeline: timeline(&changes, std::iter::empty()),
+        changes,
+        targets: &Targets::new([(name("router-2"), "10.0.1.2:8000".to_owned())]),
+        measured: &measured(),
     })
 }
 
@@ -97,6 +143,14 @@ async fn json(state: State) -> String {
 async fn programs_find_everything_where_it_was() {
     let expected: String = include_str!("golden.json").lines().map(str::trim_start).collect();
     assert_eq!(json(shown(Some(&map()))).await, expected);
+}
+
+#[test]
+fn the_history_gets_what_is_known_and_nothing_of_a_process_that_has_gone() {
+    let point: BTreeMap<String, f64> = shown(Some(&map())).point().into_iter().collect();
+    let names = ["sends_per_s", "ack.p95_ms", "jobs_waiting", "store-1.size_bytes", "node-1.cpu_percent"];
+    assert_eq!(names.map(|name| point[name]), [10.0, 9.5, 5.0, 9_000.0, 10.0]);
+    assert!(!point.keys().any(|name| name.starts_with("router-2") || name.starts_with("delivery")), "{point:?}");
 }
 
 #[tokio::test]

@@ -1,0 +1,65 @@
+//! The processes of the configuration, and the address at which this node reaches the HTTP port of each.
+
+use std::{collections::BTreeMap, net::SocketAddr};
+
+use tertulia_runtime::{PeerName, config::Config};
+
+/// `host:port` by process; `None` if the configuration does not say where to find it.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Targets(BTreeMap<PeerName, Option<String>>);
+
+impl Targets {
+    pub fn of(config: &Config) -> Self {
+        let nodes = config.nodes.iter().map(|(id, node)| {
+            (PeerName::Node(*id), reachable(node.admin_address.as_str(), Some(node.cluster_address.as_str())))
+        });
+        let routers =
+            config.routers.iter().map(|(id, it)| (PeerName::Router(*id), reachable(it.client_address.as_str(), None)));
+        let workers =
+            config.workers.iter().map(|(id, it)| (PeerName::Worker(*id), reachable(it.admin_address.as_str(), None)));
+        Self::new(nodes.chain(routers).chain(workers))
+    }
+
+    /// An address that several processes have (`127.0.0.1:7201` on each machine) is not used: one would be taken for another.
+    pub fn new(addresses: impl IntoIterator<Item = (PeerName, String)>) -> Self {
+        let all: Vec<(PeerName, String)> = addresses.into_iter().collect();
+        let is_unique = |address: &String| all.iter().filter(|(_, other)| other == address).count() == 1;
+        Self(all.iter().map(|(name, address)| (*name, Some(address.clone()).filter(is_unique))).collect())
+    }
+
+    pub fn names(&self) -> impl Iterator<Item = PeerName> {
+        self.0.keys().copied()
+    }
+
+    pub fn address(&self, name: PeerName) -> Option<&str> {
+        self.0.get(&name)?.as_deref()
+    }
+}
+
+/// A listener on all interfaces is looked for on the host of the process's other address, or else on this machine.
+fn reachable(listen: &str, other: Option<&str>) -> String {
+    let wildcard = |address: &str| address.parse::<SocketAddr>().ok().filter(|it| it.ip().is_unspecified());
+    let Some(address) = wildcard(listen) else { return listen.to_owned() };
+    let host = other.filter(|other| wildcard(other).is_none()).and_then(|other| other.rsplit_once(':'));
+    format!("{}:{}", host.map_or("127.0.0.1", |(host, _)| host), address.port())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_wildcard_is_replaced_by_a_host() {
+        assert_eq!(reachable("admin.example:7201", Some("10.0.0.2:7100")), "admin.example:7201");
+        assert_eq!(reachable("0.0.0.0:7201", Some("10.0.0.2:7100")), "10.0.0.2:7201");
+        assert_eq!(reachable("[::]:8001", None), "127.0.0.1:8001");
+    }
+
+    #[test]
+    fn an_address_of_two_processes_is_used_for_neither() {
+        let name = |text: &str| text.parse::<PeerName>().unwrap();
+        let all = [("router-1", "127.0.0.1:8001"), ("router-2", "127.0.0.1:8001"), ("worker-1", "127.0.0.1:7301")];
+        let targets = Targets::new(all.map(|(process, address)| (name(process), address.to_owned())));
+        assert_eq!(all.map(|(process, _)| targets.address(name(process))), [None, None, Some("127.0.0.1:7301")]);
+    }
+}

@@ -1,0 +1,69 @@
+//! The console's background work. None of it runs on the path of a message.
+//!
+//! | how often | what |
+//! |---|---|
+//! | each second | notes who is connected, from this node's memory |
+//! | each [`STEP`] | scrapes the connected processes and adds a point to the history |
+//! | each [`WATCHED_EVERY`], while a page is open | scrapes them |
+
+use std::time::Duration;
+
+use tertulia_runtime::PeerName;
+use tokio::time::{Instant, MissedTickBehavior, interval, sleep_until, timeout_at};
+use tokio_util::sync::CancellationToken;
+
+use super::{Console, look::connected, timeline::View};
+use crate::clock;
+
+pub const STEP: Duration = Duration::from_secs(10);
+/// Every node scrapes every process. The step grows with each this many nodes, so a process is scraped once a second at most.
+const NODES_PER_STEP: usize = 10;
+const WATCHED_EVERY: Duration = Duration::from_secs(2);
+const OBSERVE_EVERY: Duration = Duration::from_secs(1);
+
+impl Console {
+    /// Until `stop`.
+    pub async fn sample(self, stop: CancellationToken) -> anyhow::Result<()> {
+        tokio::select! {
+            () = stop.cancelled() => {}
+            () = self.observe() => {}
+            () = self.measure() => {}
+        }
+        Ok(())
+    }
+
+    async fn observe(&self) {
+        let mut ticks = interval(OBSERVE_EVERY);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        loop {
+            ticks.tick().await;
+            let Some(map) = self.inner.raft.map().borrow().clone() else { continue };
+            let view = View::of(&self.inner.sources.own.status(), &map);
+            self.recorded().observations.add(clock::unix_ms(), view);
+        }
+    }
+
+    async fn measure(&self) {
+        let mut next_point = Instant::now() + WATCHED_EVERY;
+        sleep_until(next_point).await;
+        loop {
+            let began = Instant::now();
+            self.scrape().await;
+            if began >= next_point {
+                let state = self.look().await;
+                let step = STEP * state.node_count().div_ceil(NODES_PER_STEP).max(1) as u32;
+                self.recorded().past.add(clock::unix_ms(), step, &state.point());
+                next_point = began + step;
+            }
+            sleep_until(next_point.min(began + WATCHED_EVERY)).await;
+            let _watched_or_due = timeout_at(next_point, self.inner.watched.notified()).await;
+        }
+    }
+
+    /// Only processes that are connected: the address of one that is gone may belong to somebody else by now.
+    async fn scrape(&self) {
+        let names: Vec<PeerName> = connected(&self.inner.sources.own.status()).map(|(name, _)| name).collect();
+        let round = self.inner.scraper.all(names).await;
+        self.recorded().windows.add(round);
+    }
+}

@@ -1,0 +1,58 @@
+use tertulia_shard_map::{MapVersion, NodeId, Told};
+
+use super::*;
+
+/// `events` has the oldest first.
+fn entries(events: Vec<(Option<i64>, MapEvent)>) -> Vec<TimelineEntry> {
+    let changes = (1..).zip(events).map(|(version, (at_ms, event))| AppliedChange {
+        version: MapVersion::new(version),
+        at_ms,
+        told: Told { what: String::new(), why: None },
+        event: Some(event),
+    });
+    let mut changes: Vec<AppliedChange> = changes.collect();
+    changes.reverse();
+    timeline(&changes, std::iter::empty())
+}
+
+fn sixteen(cause: HandoverCause) -> MapEvent {
+    MapEvent::Handover(Handover { cause, from: [NodeId::new(3)].into(), to: [(NodeId::new(1), 16)].into() })
+}
+
+fn texts(entries: &[TimelineEntry]) -> Vec<&str> {
+    entries.iter().map(|entry| entry.text.as_str()).collect()
+}
+
+#[test]
+fn batches_that_follow_each_other_are_one_entry_but_each_fail_over_is_its_own() {
+    let (failed, balanced) = (HandoverCause::FailOver, HandoverCause::Balance);
+    let events = [(0, failed), (900, failed), (2_000, balanced), (2_250, balanced), (60_000, balanced)];
+    let entries = entries(events.map(|(at_ms, cause)| (Some(at_ms), sixteen(cause))).to_vec());
+    let fail_over = "16 slots failed over from node-3";
+    assert_eq!(
+        texts(&entries),
+        ["16 slots rebalanced from node-3", "32 slots rebalanced from node-3", fail_over, fail_over]
+    );
+    assert_eq!((entries[1].at_ms, entries[1].until_ms), (Some(2_000), Some(2_250)));
+    assert_eq!(entries[1].detail.as_deref(), Some("Now with node-1 (32)."));
+}
+
+#[test]
+fn a_move_is_one_entry_from_its_start_to_its_outcome() {
+    let step = |id, phase| MapEvent::Move { id: MoveId::new(id), route: "1 slot".to_owned(), phase };
+    let entries = entries(vec![
+        (Some(10), step(1, MovePhase::Running)),
+        (Some(20), step(2, MovePhase::Running)),
+        (Some(30), step(1, MovePhase::Done)),
+    ]);
+    let spans: Vec<_> = entries.iter().map(|entry| (entry.at_ms, entry.until_ms, entry.is_running)).collect();
+    assert_eq!(spans, [(Some(20), None, true), (Some(10), Some(30), false)]);
+    assert_eq!(entries[1].detail.as_deref(), Some("Completed."));
+}
+
+#[test]
+fn changes_from_before_the_start_come_last_and_keep_their_order() {
+    let setting = |at_ms, text: &str| (at_ms, MapEvent::Setting(text.to_owned()));
+    let entries = entries(vec![setting(None, "first"), setting(None, "second"), setting(Some(5), "third")]);
+    assert_eq!(texts(&entries), ["third", "second", "first"]);
+}
