@@ -28,7 +28,7 @@ pub const PROGRAMS: [&str; 7] = [
 
 /// Few slots start quickly; long timeouts keep a loaded machine from failing nodes over.
 const SETTINGS: [(&str, u32); 5] = [
-    ("slots", 16),
+    ("slots", 8),
     ("node_timeout_ms", 4_000),
     ("raft_heartbeat_ms", 150),
     ("raft_election_min_ms", 450),
