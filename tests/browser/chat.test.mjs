@@ -46,6 +46,9 @@ const focused = (page, selector) => page.waitForFunction((it) => document.active
 const hasValue = (page, value) =>
   page.waitForFunction((it) => document.querySelector("[data-testid=composer]")?.value === it, value);
 
+const sticksOut = () =>
+  [document.body, ...document.querySelectorAll(".scroller")].some((it) => it.scrollWidth > it.clientWidth);
+
 function isInView(locator) {
   return locator.evaluate((element) => {
     const [inner, outer] = [element, element.closest(".scroller")].map((it) => it.getBoundingClientRect());
@@ -64,7 +67,7 @@ function handOver(locator, kind, name) {
   return locator.evaluate(dispatch, [kind, name, PNG]);
 }
 
-describe("the chat page", { concurrency: 2 }, () => {
+describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
   for (const [name, options] of [
     ["a laptop", {}],
     ["a phone at night", { ...PHONE, colorScheme: "dark" }],
@@ -73,8 +76,7 @@ describe("the chat page", { concurrency: 2 }, () => {
       const found = [];
       const errors = await tour(browser, options, async (state, page) => {
         found.push(...(await violations(page)).map((violation) => `${state}: ${violation}`));
-        if (await page.evaluate(() => document.body.scrollWidth > innerWidth))
-          found.push(`${state}: wider than the window`);
+        if (await page.evaluate(sticksOut)) found.push(`${state}: wider than the window`);
         if (await page.evaluate(() => document.activeElement === document.body))
           found.push(`${state}: the focus is lost`);
       });
@@ -124,7 +126,11 @@ describe("the chat page", { concurrency: 2 }, () => {
   test("a conversation with 300 unread messages opens where reading stopped, and only what is seen is read", async (context) => {
     const { ana, bruno, page } = await ofAnaAndBruno(context, {}, async (ana, bruno) => {
       await ana.write(bruno, "Read before");
-      await bruno.writeMany(ana, 300, (number) => `News ${number}.`);
+      await bruno.writeMany(
+        ana,
+        300,
+        (number) => `News ${number}. It is long enough to take two lines in a narrow column.`,
+      );
     });
     await page
       .getByTestId("jump-latest")
@@ -137,6 +143,19 @@ describe("the chat page", { concurrency: 2 }, () => {
       .getByTestId("unread")
       .getByText(/^2[78]\d$/)
       .waitFor();
+
+    // The column gets narrower, and what was in view stays there.
+    await page.getByTestId("scroller").evaluate((it) => (it.scrollTop = it.scrollHeight / 2));
+    await page
+      .getByTestId("jump-latest")
+      .getByText(/^1\d\d unread$/)
+      .waitFor();
+    const top = await page
+      .getByTestId("scroller")
+      .evaluate((it) => [...it.querySelectorAll("article")].find((row) => row.offsetTop >= it.scrollTop).dataset.seq);
+    await page.setViewportSize({ width: 720, height: 800 });
+    await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))));
+    assert.ok(await isInView(page.locator(`[data-seq="${top}"]`)));
 
     await page.getByTestId("jump-latest").click();
     await rowOf(otherDevice, "Bruno").getByTestId("unread").waitFor({ state: "hidden" });
@@ -165,9 +184,9 @@ describe("the chat page", { concurrency: 2 }, () => {
     await page.getByRole("option", { name: /The needle/ }).click();
     await focused(page, ".panel [data-seq='1']");
     await page.getByTestId("replies").getByText("60 replies").click();
-    await page.getByText("Show earlier replies").click();
+
     await page.waitForFunction(() => document.querySelectorAll(".panel article").length === 61);
-    assert.equal(await page.getByText("Show earlier replies").count(), 0);
+    assert.ok(await isInView(messageWith(page, "The needle")));
   });
 
   test("files are pasted, dropped, cancelled, refused, tried again, and shown to the other side", async (context) => {
@@ -201,7 +220,8 @@ describe("the chat page", { concurrency: 2 }, () => {
     await (await nextUpload(() => handOver(page.getByTestId("scroller"), "drop", "el gato ñ.png"))).abort();
     const again = await nextUpload(() => uploads.getByText("Try again").click());
     await page.getByTestId("send").click();
-    await page.getByText("The message is sent when its files are uploaded.").waitFor();
+    await page.getByText("“Look” is sent when its files are uploaded.").waitFor();
+    await page.keyboard.press("Escape");
     await again.continue();
     page.errors = page.errors.filter((error) => !/status of 422|ERR_FAILED/.test(error));
 
@@ -242,16 +262,22 @@ describe("the chat page", { concurrency: 2 }, () => {
     const keys = async (...names) => {
       for (const name of names) await page.keyboard.press(name);
     };
+    const pressUntilFocused = async (key, locator) => {
+      for (let presses = 0; (await locator.and(page.locator(":focus")).count()) === 0; presses++) {
+        assert.ok(presses < 20, `${key} does not lead to ${locator}`);
+        await keys(key);
+      }
+    };
     const fromMenu = async (item) => {
       await keys("Enter");
       const wanted = page.getByRole("menuitem", { name: item, exact: true });
       await wanted.waitFor();
-      while (!(await wanted.evaluate((it) => it === document.activeElement))) await keys("ArrowDown");
+      await pressUntilFocused("ArrowDown", wanted);
       await keys("Enter");
     };
     const toMessage = async () => {
       await focused(page, "[data-testid=composer]");
-      while (!(await page.evaluate(() => document.activeElement.matches("article")))) await keys("Shift+Tab");
+      await pressUntilFocused("Shift+Tab", page.getByTestId("message"));
     };
     await messageWith(page, "Hello").waitFor();
     await toMessage();

@@ -57,9 +57,10 @@ async function showChat(/** @type {import("./model/accounts.js").Account} */ acc
     view.close();
     await client.stop();
     session.clear();
-    // A new page has nothing of this user in its memory.
-    if (message) showSignIn(message);
-    else location.replace(location.pathname);
+    if (message) return showSignIn(message);
+    // Whoever comes next finds no message of this user: neither in the window's storage, nor in a new page's memory.
+    sessionStorage.clear();
+    location.replace(location.pathname);
   };
   const view = new ChatView(app, signOut);
   client.on("stopped", (code) => code === "client_outdated" || signOut("Your sign-in was refused. Sign in again."));

@@ -23,11 +23,11 @@ test("what happened to a group is a sentence", () => {
 });
 
 test("a name that turns the direction of writing turns nothing but itself", () => {
-  const turned = (id) => (id === ANA ? "\u202eana" : nameOf(id));
+  const turned = (id) => (id === ANA ? "\u2069\u202eana" : nameOf(id));
   const event = group(1, "renamed", { sender_id: BRUNO, name: "\u202eFilms" });
-  assert.equal(groupText(event, { me: ME, nameOf: turned }), "Bruno named the group “\u2068\u202eFilms\u2069”");
+  assert.equal(groupText(event, { me: ME, nameOf: turned }), "Bruno named the group “\u2068Films\u2069”");
   const client = { userId: ME, nameOf: turned, typing: { in: () => [ANA] } };
-  assert.equal(typingText(client, { isGroup: true }), "\u2068\u202eana\u2069 is typing…");
+  assert.equal(typingText(client, { isGroup: true }), "\u2068ana\u2069 is typing…");
 });
 
 test("a preview ends between characters", () => {

@@ -29,6 +29,10 @@ test("what people write stays as they wrote it", () => {
     "[press](javascript:alert(1)) [or](data:text/html,x) [or](/here)",
     "![x](https://example.org/tracker.png)",
     "two\nlines",
+    "```call me at five",
+    "```SELECT * FROM a\nWHERE b\n```",
+    "~~~ hello ~~~",
+    '[a](https://example.org "b")',
     "-",
     ">",
     "1.",
@@ -38,10 +42,10 @@ test("what people write stays as they wrote it", () => {
 });
 
 test("a link with a label shows where it leads", () => {
-  const [link, host] = markupOf("[bank.example](https://thief.example/x)")[0].children;
+  const [link, , host] = markupOf("[bank.example](https://thief.example/x)")[0].children;
   assert.deepEqual(
-    [link.attributes.href, link.children, host],
-    ["https://thief.example/x", ["bank.example"], " (thief.example)"],
+    [link.attributes.href, link.children, host.children[0]],
+    ["https://thief.example/x", ["bank.example"], "(thief.example)"],
   );
 });
 
@@ -49,6 +53,8 @@ test("a text that would keep the parser busy is shown unformatted, and long code
   for (const text of [
     "*a **b ".repeat(1000) + " b** a*".repeat(1000),
     ">".repeat(16_000),
+    `${"- ".repeat(8000)}x`,
+    `\`\`\`\n\`\`\`\`\n${"*a ".repeat(2600)}b${" a*".repeat(2600)}\n\`\`\``,
     `http://a${")".repeat(16_000)}`,
   ]) {
     assert.deepEqual(markupOf(text), [{ tag: "p", children: [text] }]);

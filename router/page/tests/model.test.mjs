@@ -85,6 +85,22 @@ test("a draft that is too long for the server stays in the window", () => {
   assert.deepEqual([drafts.get(conversation), conversation.kept.draft, stored.size], ["short", "short", 0]);
 });
 
+test("a message waits for its files, and is not sent without one that was removed", async () => {
+  const finish = new Map();
+  const tray = new Tray({ upload: ({ name }) => new Promise((resolve) => finish.set(name, () => resolve(name))) });
+  const sent = [];
+  const message = { text: "See the files", send: (attachments) => sent.push(attachments) };
+  const finished = (name) => (finish.get(name)(), new Promise(setImmediate));
+  tray.add(["a", "b", "c"].map((name) => ({ name, type: "text/plain" })));
+  tray.sendWith(message);
+  await finished("a");
+  assert.equal(tray.remove(tray.uploads[2]), message);
+  await finished("b");
+  assert.deepEqual(sent, []);
+  tray.sendWith(message);
+  assert.deepEqual([sent, tray.uploads, tray.waiting], [[["a", "b"]], [], null]);
+});
+
 test("a tray takes as many files as a message may have", () => {
   const tray = new Tray({ upload: () => new Promise(() => {}) });
   assert.ok(!tray.add(Array.from({ length: FILES_MAX + 1 }, () => ({ type: "text/plain" }))));

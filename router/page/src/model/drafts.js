@@ -32,7 +32,9 @@ export class Drafts {
   set(conversation, thread, text) {
     const key = this.#key(conversation, thread);
     const fits = !thread && new TextEncoder().encode(text).length <= KEPT_BYTES_MAX;
-    if (fits && text !== conversation.kept.draft) this.#client.keep(conversation, { draft: text });
+    // Other devices must not offer the beginning of a long draft as if it were all.
+    const draft = fits ? text : "";
+    if (!thread && draft !== conversation.kept.draft) this.#client.keep(conversation, { draft });
     try {
       if (fits || !text) this.#storage.removeItem(key);
       else this.#storage.setItem(key, text);

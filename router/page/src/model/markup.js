@@ -3,13 +3,15 @@
 // `marked` only splits the text into tokens. Its HTML is never used, and whatever is not listed here stays as it was
 // typed: tags, entities, headings, tables, backslashes.
 
-import { Marked } from "../vendor/marked.js";
+import { Lexer, Marked } from "../vendor/marked.js";
+import { withoutControls } from "../words/names.js";
 
 /** @typedef {string | { tag: string, attributes?: Record<string, string>, children: Markup[] }} Markup */
 /** @typedef {import("marked").MarkedToken} Token */
 
 /** The parser takes seconds for thousands of nested marks. People do not write so many, outside of code. */
 const MARKS_MAX = 400;
+const DEPTH_MAX = 12;
 const LONE_EMOJI_MAX = 3;
 const SCHEMES = ["http:", "https:", "mailto:"];
 
@@ -26,18 +28,15 @@ const characters = new Intl.Segmenter();
  * @returns {Markup[]}
  */
 export function markupOf(text, mentioned = []) {
-  const prose = text.replace(/^```[^`\n]*\n[^]*?^```$/gm, "");
-  const isCostly = (prose.match(/[*_~`>[(){]| {8}|^[ \t]*(?:[-+] +){2}/gm)?.length ?? 0) > MARKS_MAX;
   const names = [...mentioned]
     .sort((a, b) => b.length - a.length)
     .map((name) => name.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&"));
   const mention = names.length > 0 ? new RegExp(`(@(?:${names.join("|")}))(?![\\p{L}\\p{N}_-])`, "iu") : null;
   try {
-    if (!isCostly) return new Reader(mention).all(parser.lexer(text));
+    return new Reader(mention).all(new BoundedLexer(parser.defaults).lex(text));
   } catch {
-    // Nested too deeply.
+    return [{ tag: "p", children: [text] }];
   }
-  return [{ tag: "p", children: [text] }];
 }
 
 /** The text without its marks, for a line of preview. */
@@ -54,6 +53,27 @@ export function isLoneEmoji(/** @type {string} */ text) {
   const parts = [...characters.segment(text.replace(/\s/g, ""))].map(({ segment }) => segment);
   const isEmoji = (/** @type {string} */ part) => /\p{Emoji_Presentation}|\p{Emoji}\uFE0F/u.test(part);
   return parts.length > 0 && parts.length <= LONE_EMOJI_MAX && parts.every(isEmoji);
+}
+
+/** Gives up, before the costly work, on a text with too many marks or too deep lists and quotes. */
+class BoundedLexer extends Lexer {
+  #marks = 0;
+  #depth = 0;
+
+  /** @returns {any} */
+  blockTokens(/** @type {[string, any?, boolean?]} */ ...parameters) {
+    if (++this.#depth > DEPTH_MAX) throw new RangeError("nested too deeply");
+    const tokens = super.blockTokens(...parameters);
+    this.#depth--;
+    return tokens;
+  }
+
+  /** Is given all prose, and no code block. */
+  inline(/** @type {Parameters<Lexer["inline"]>} */ ...[prose, tokens]) {
+    this.#marks += prose.match(/[*_~`[()]| {8}/g)?.length ?? 0;
+    if (this.#marks > MARKS_MAX) throw new RangeError("too many marks");
+    return super.inline(prose, tokens);
+  }
 }
 
 class Reader {
@@ -86,6 +106,9 @@ class Reader {
         if (token.items.some((item) => !item.text)) return { tag: "p", children: [token.raw] };
         return { tag: token.ordered ? "ol" : "ul", children: token.items.map((item) => this.#item(item)) };
       case "code":
+        // The first line of a block is not shown, so it may only name a language.
+        if (!token.text || !/^ *```+[\w+#-]{0,20} *\n[^]*\n *```+\s*$/.test(token.raw))
+          return { tag: "p", children: [token.raw.trimEnd()] };
         return { tag: "pre", children: [{ tag: "code", children: [token.text] }] };
       case "codespan":
         return { tag: "code", children: [token.text] };
@@ -107,10 +130,11 @@ class Reader {
   /** A link with a label of its own also shows where it leads. */
   #link(/** @type {import("marked").Tokens.Link} */ token) {
     const url = URL.canParse(token.href) ? new URL(token.href) : null;
-    if (!url || !SCHEMES.includes(url.protocol)) return token.raw;
+    if (!url || !SCHEMES.includes(url.protocol) || token.title) return token.raw;
     const attributes = { href: url.href, target: "_blank", rel: "noopener noreferrer" };
-    if (!token.raw.startsWith("[")) return { tag: "a", attributes, children: [token.text] };
-    return [{ tag: "a", attributes, children: [token.text] }, ` (${url.host || url.pathname})`];
+    if (!token.raw.startsWith("[")) return { tag: "a", attributes, children: [withoutControls(token.text)] };
+    const host = { tag: "bdi", attributes: { dir: "ltr" }, children: [`(${url.host || url.pathname})`] };
+    return [{ tag: "a", attributes, children: [token.text] }, " ", host];
   }
 
   #text(/** @type {string} */ text) {

@@ -22,6 +22,15 @@ export function matches(name, typed) {
   return wanted.every((beginning) => words.some((word) => word.startsWith(beginning)));
 }
 
+/**
+ * Whether the whole name was typed.
+ * @param {{ name?: string }} user
+ * @param {string} typed
+ */
+export function isNamed({ name = "" }, typed) {
+  return wordsOf(name).join() === wordsOf(typed).join();
+}
+
 export class People {
   #client;
   #accounts;
@@ -49,7 +58,7 @@ export class People {
     const found = answers.flatMap((answer) => (answer.status === "fulfilled" ? answer.value : []));
     for (const user of found) this.#client.met(user);
     const people = new Map([...this.#known(typed), ...found].map((user) => [user.user_id, user]));
-    const isExact = (/** @type {Profile} */ { name = "" }) => Number(wordsOf(name).join() === wordsOf(typed).join());
+    const isExact = (/** @type {Profile} */ user) => Number(isNamed(user, typed));
     return [...people.values()].sort((a, b) => isExact(b) - isExact(a)).slice(0, SUGGESTIONS_MAX);
   }
 

@@ -19,20 +19,23 @@ export class Upload {
   }
 }
 
+/**
+ * A message that the user has sent, and whose files are not all uploaded.
+ * @typedef {{ text: string, send: (attachments: Attachment[]) => void, failed: () => void }} Waiting
+ */
+
 /** The files of one composer. */
 export class Tray {
   #files;
   /** @type {Upload[]} */
   uploads = [];
+  /** @type {Waiting | null} */
+  waiting = null;
   /** Set by the view that shows it. */
   changed = () => {};
 
   constructor(/** @type {Pick<import("./files.js").Files, "upload">} */ files) {
     this.#files = files;
-  }
-
-  get isUploading() {
-    return this.uploads.some((upload) => !upload.attachment && !upload.failure);
   }
 
   get hasFailure() {
@@ -65,22 +68,33 @@ export class Tray {
       update({ attachment: await this.#files.upload(upload.file, options), progress: 1 });
     } catch (error) {
       update({ failure: /** @type {Error} */ (error).message });
+      if (this.uploads.includes(upload)) this.waiting?.failed();
     }
+    this.#sendIfDone();
   }
 
+  /** The files go with this message: at once, or when they are uploaded, whatever is open then. */
+  sendWith(/** @type {Waiting} */ message) {
+    this.waiting = message;
+    this.#sendIfDone();
+    this.changed();
+  }
+
+  /** Returns the message that waited for it. That is not sent: its text may speak of the file. */
   remove(/** @type {Upload} */ upload) {
+    const { waiting } = this;
+    this.waiting = null;
     upload.abort.abort();
     if (upload.previewUrl) URL.revokeObjectURL(upload.previewUrl);
     this.uploads = this.uploads.filter((it) => it !== upload);
     this.changed();
+    return waiting;
   }
 
-  /** What is uploaded. */
-  get attachments() {
-    return this.uploads.flatMap(({ attachment }) => attachment ?? []);
-  }
-
-  clear() {
+  #sendIfDone() {
+    const attachments = this.uploads.flatMap(({ attachment }) => attachment ?? []);
+    if (!this.waiting || attachments.length < this.uploads.length) return;
+    this.waiting.send(attachments);
     for (const upload of this.uploads) this.remove(upload);
   }
 }
@@ -92,6 +106,11 @@ export class Uploads {
 
   constructor(/** @type {import("./files.js").Files} */ files) {
     this.#files = files;
+  }
+
+  /** Whether closing the page would lose files. */
+  get hasFiles() {
+    return [...this.#trays.values()].some((tray) => tray.uploads.length > 0);
   }
 
   /** The tray of a conversation or a thread, until `release`. */

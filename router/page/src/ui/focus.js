@@ -26,9 +26,9 @@ export function moveFocus(event, elements, { columns = 1, wraps = false } = {}) 
 }
 
 /**
- * When the focused element is removed, hidden or moved, browsers put the focus nowhere. Call the result after drawing:
- * it gives the focus back to that element, or else to what `fallback` finds.
- * @param {(lost: HTMLElement) => HTMLElement | null | undefined} fallback
+ * When the focused element is removed, hidden or moved, browsers put the focus nowhere. This gives it back to that
+ * element, or else to what `fallback` finds.
+ * @param {() => HTMLElement | null | undefined} fallback
  * @param {AbortSignal} signal
  */
 export function guardFocus(fallback, signal) {
@@ -37,16 +37,16 @@ export function guardFocus(fallback, signal) {
   const restore = () => {
     const { activeElement: active, body } = document;
     if (!last || (active !== body && active?.checkVisibility())) return;
-    (last.checkVisibility() ? last : fallback(last))?.focus({ preventScroll: true });
+    (last.checkVisibility() ? last : fallback())?.focus({ preventScroll: true });
   };
   const options = { capture: true, signal };
   document.addEventListener("focusin", (event) => (last = /** @type {HTMLElement} */ (event.target)), options);
-  // A click on nothing takes the focus away on purpose.
-  document.addEventListener(
-    "pointerdown",
-    (event) => /** @type {Element} */ (event.target).closest("button, a, dialog") || (last = null),
-    options,
-  );
-  document.addEventListener("close", () => setTimeout(restore), options);
-  return restore;
+  // Where the element is still there a moment later, the user has taken the focus away.
+  const forget = () => document.activeElement === document.body && last?.checkVisibility() && (last = null);
+  document.addEventListener("focusout", () => setTimeout(forget), options);
+
+  // Not at once: while the focus moves from one element to the next, it is nowhere.
+  const changes = new MutationObserver(() => setTimeout(restore));
+  changes.observe(document.body, { subtree: true, childList: true, attributeFilter: ["hidden", "class", "open"] });
+  signal.addEventListener("abort", () => changes.disconnect());
 }

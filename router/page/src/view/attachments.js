@@ -4,6 +4,7 @@ import { attempt } from "../ui/announce.js";
 import { openDialog } from "../ui/dialog.js";
 import { button, h } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
+import { withoutControls } from "../words/names.js";
 import { sizeText } from "../words/summaries.js";
 
 /** What every browser can show. */
@@ -18,7 +19,8 @@ const [RATIO_MIN, RATIO_MAX] = [0.6, 2.5];
  * @param {Attachment[]} attachments
  */
 export function attachmentsView({ files }, message, attachments) {
-  return attachments.map((attachment, index) => {
+  return attachments.map((given, index) => {
+    const attachment = { ...given, name: withoutControls(given.name) };
     const link = message && (() => files.link(message, index));
     return PICTURE.test(attachment.content_type) ? picture(attachment, link) : file(attachment, link);
   });
@@ -68,10 +70,11 @@ async function view(name, link) {
 function file({ name, content_type: type, size_bytes: bytes }, link) {
   const player = /** @type {"video" | "audio" | undefined} */ (/^(video|audio)\//.exec(type)?.[1]);
   const activate = async () => {
-    const url = await link?.();
-    if (!url) return;
-    if (!player || !h(player).canPlayType(type)) return void open(url, "_blank", "noopener,noreferrer");
-    const media = h(player, { src: url, controls: true, autoplay: true, "aria-label": name });
+    if (!link) return;
+    if (!player || !h(player).canPlayType(type)) return openTab(link);
+    // Its link expires. The button gets a new one.
+    const onerror = () => media.replaceWith(element);
+    const media = h(player, { src: await link(), controls: true, autoplay: true, "aria-label": name, onerror });
     element.replaceWith(media);
     media.focus();
   };
@@ -83,4 +86,17 @@ function file({ name, content_type: type, size_bytes: bytes }, link) {
   );
   const element = button({ class: "file", testid: "file", onclick: () => attempt(activate()) }, icons.file(), words);
   return element;
+}
+
+/** The tab opens before the link is known: Safari allows that only during the click. */
+async function openTab(/** @type {NonNullable<Link>} */ link) {
+  const tab = open();
+  if (!tab) throw new Error("The browser does not allow this page to open a tab.");
+  tab.opener = null;
+  try {
+    tab.location.replace(await link());
+  } catch (error) {
+    tab.close();
+    throw error;
+  }
 }

@@ -4,7 +4,7 @@ import { unreadTotal } from "../model/listing.js";
 import { hashOf, routeOf } from "../model/route.js";
 import { announce, attempt } from "../ui/announce.js";
 import { confirmed, hasDialog } from "../ui/dialog.js";
-import { h } from "../ui/dom.js";
+import { composes, h } from "../ui/dom.js";
 import { guardFocus } from "../ui/focus.js";
 import { paced } from "../ui/pace.js";
 import { nameOf } from "../words/names.js";
@@ -26,7 +26,6 @@ export class ChatView {
   #followed = "";
   #drawing = paced(() => this.#render());
   #end = new AbortController();
-  #restoreFocus = guardFocus(() => this.#focusTarget(), this.#end.signal);
 
   /**
    * @param {App} app
@@ -45,6 +44,7 @@ export class ChatView {
   start() {
     const { client } = this.#app;
     const { signal } = this.#end;
+    guardFocus(() => this.#focusTarget(), signal);
     addEventListener("hashchange", () => this.#render(), { signal });
     addEventListener("online", () => client.online(), { signal });
     addEventListener("offline", () => client.offline(), { signal });
@@ -57,6 +57,8 @@ export class ChatView {
         signal,
       });
     }
+    addEventListener("beforeunload", (event) => this.#app.uploads.hasFiles && event.preventDefault(), { signal });
+    document.addEventListener("close", () => this.#render(), { signal, capture: true });
     document.addEventListener("visibilitychange", () => this.#cameIntoView(), { signal });
     const endings = [
       client.on("change", () => this.#drawing.ask()),
@@ -94,7 +96,6 @@ export class ChatView {
     this.#open?.render();
     const unread = unreadTotal(conversations);
     document.title = unread > 0 ? `(${unread}) Tertulia` : "Tertulia";
-    this.#restoreFocus();
   }
 
   #follow() {
@@ -156,7 +157,7 @@ export class ChatView {
     ) {
       event.preventDefault();
       if (!hasDialog()) openPalette(this.#app);
-    } else if (event.key === "Escape" && !event.defaultPrevented && !event.isComposing && !hasDialog() && this.#open) {
+    } else if (event.key === "Escape" && !event.defaultPrevented && !composes(event) && !hasDialog() && this.#open) {
       this.#app.go(this.#open.hasPanel ? this.#open.conversation : null);
     }
   }

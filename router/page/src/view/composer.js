@@ -2,7 +2,7 @@
 
 import { may } from "../model/rights.js";
 import { FILES_MAX } from "../model/uploads.js";
-import { attempt } from "../ui/announce.js";
+import { attempt, toast } from "../ui/announce.js";
 import { button, composes, h, iconButton, isTouch, redraw, setText } from "../ui/dom.js";
 import { errorLine } from "../ui/fields.js";
 import * as icons from "../ui/icons.js";
@@ -31,8 +31,7 @@ export class Composer {
   #notice = h("div", { class: "notice", role: "status", testid: "notice" });
   /** @type {{ kind: "reply" | "edit", event: ChatEvent } | null} */
   #mode = null;
-  /** The user has sent the message, and its files are still uploading. */
-  #waitsForFiles = false;
+
   /** @type {number | undefined} */
   #typingTimer;
 
@@ -51,7 +50,7 @@ export class Composer {
     input.addEventListener("keydown", (event) => this.#key(event));
     input.addEventListener("paste", (event) => this.#pasted(event));
     this.#mentions = new Mentions(app.client, conversation, this.#field);
-    this.#tray = new TrayView(app.uploads, options.thread ?? conversation.id, () => this.#filesChanged());
+    this.#tray = new TrayView(app.uploads, options.thread ?? conversation.id, (text) => this.#giveBack(text));
     const chooser = h("input", { type: "file", multiple: true, hidden: true, testid: "file-input" });
     chooser.onchange = () => {
       this.#attach([...(chooser.files ?? [])]);
@@ -107,7 +106,9 @@ export class Composer {
   }
 
   edit(/** @type {ChatEvent} */ event) {
-    this.#setMode({ kind: "edit", event });
+    // An earlier edit may still be in the outbox.
+    const shown = this.#app.client.excerpt(this.#conversation, [event]).find((item) => item.type === "message");
+    this.#setMode({ kind: "edit", event: { ...event, content: shown?.text } });
     this.#field.element.focus();
   }
 
@@ -139,6 +140,7 @@ export class Composer {
 
   #setMode(/** @type {{ kind: "reply" | "edit", event: ChatEvent } | null} */ mode) {
     this.#mode = mode;
+    this.#mentions.close();
     this.#field.borrow(mode?.kind === "edit" ? (mode.event.content ?? "") : null);
     redraw(this.#about, [mode?.kind, mode?.event.id], () => {
       if (!mode) return [];
@@ -164,39 +166,40 @@ export class Composer {
 
   #attach(/** @type {File[]} */ files) {
     if (this.#mode?.kind === "edit") return setText(this.#error, "Files cannot be added to a message that was sent.");
+    if (this.#tray.model.waiting) return setText(this.#error, "Wait until the files above are uploaded.");
     setText(this.#error, this.#tray.model.add(files) ? "" : `A message has at most ${FILES_MAX} files.`);
     this.#field.element.focus();
   }
 
-  #filesChanged() {
-    if (!this.#waitsForFiles || this.#tray.model.isUploading) return;
-    this.#wait(false);
-    this.#send();
-  }
-
-  #wait(/** @type {boolean} */ waits) {
-    this.#waitsForFiles = waits;
-    this.#tray.setWaiting(waits);
+  #giveBack(/** @type {string} */ text) {
+    if (!text) return;
+    this.#setMode(null);
+    this.#field.insert(this.#field.text ? `\n${text}` : text);
   }
 
   #typed() {
     const tell = (/** @type {boolean} */ isTyping) => this.#app.client.typing.tell(this.#conversation, isTyping);
     const isTyping = this.#field.text !== "" && this.#mode?.kind !== "edit";
     clearTimeout(this.#typingTimer);
-    this.#wait(false);
     tell(isTyping);
     if (isTyping) this.#typingTimer = setTimeout(() => tell(false), TYPING_PAUSE_MS);
   }
 
   #key(/** @type {KeyboardEvent} */ event) {
     if (composes(event) || this.#mentions.key(event)) return;
-    const last = event.key === "ArrowUp" && !this.#field.text && !this.#mode ? this.#options.lastEditable() : null;
+    const last = event.key === "ArrowUp" && !this.#field.text && !this.#mode ? this.#lastEditable() : null;
     // On a touch keyboard Enter is a new line, and the button sends.
     if (event.key === "Enter" && !event.shiftKey && !isTouch()) this.#send();
     else if (event.key === "Escape" && this.#mode) this.#setMode(null);
     else if (last) this.edit(last);
     else return;
     event.preventDefault();
+  }
+
+  /** Not while the newest message is unsent: it would be the one before. */
+  #lastEditable() {
+    const isSending = this.#app.client.outgoing(this.#conversation).some(({ type }) => type === "dm:send");
+    return isSending ? null : this.#options.lastEditable();
   }
 
   #submit(/** @type {Event} */ event) {
@@ -209,8 +212,9 @@ export class Composer {
     const { text } = this.#field;
     const { model: tray } = this.#tray;
     const edited = this.#mode?.kind === "edit" ? this.#mode.event : null;
-    if (!text && (edited || tray.uploads.length === 0)) return;
-    const obstacle = this.#obstacle(text, edited === null);
+    const hasFiles = !edited && !tray.waiting && tray.uploads.length > 0;
+    if (!text && !hasFiles) return;
+    const obstacle = this.#obstacle(text, hasFiles);
     setText(this.#error, obstacle);
     if (obstacle) return;
     const content = { content: text || undefined, ...this.#mentions.in(text) };
@@ -218,18 +222,14 @@ export class Composer {
       if (text !== edited.content) attempt(client.edit(this.#conversation, edited, content));
       return this.#setMode(null);
     }
-    if (tray.isUploading) return this.#wait(true);
-    const attachments = tray.uploads.length > 0 ? tray.attachments : undefined;
-    attempt(
-      client.send(this.#conversation, {
-        ...content,
-        attachments,
-        reply_to: this.#mode?.event.id,
-        thread: this.#options.thread,
-      }),
-    );
+    const message = { ...content, reply_to: this.#mode?.event.id, thread: this.#options.thread };
+    const send = (/** @type {Attachment[] | undefined} */ attachments) =>
+      attempt(client.send(this.#conversation, { ...message, attachments }));
+    const failed = () =>
+      toast(`A file for ${isolated(titleOf(client, this.#conversation))} was not uploaded. Its message waits.`);
+    if (hasFiles) tray.sendWith({ text, send, failed });
+    else send(undefined);
     clearTimeout(this.#typingTimer);
-    tray.clear();
     this.#setMode(null);
     this.#field.clear();
     this.#options.sent();

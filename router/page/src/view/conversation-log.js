@@ -9,11 +9,10 @@ import { toast } from "../ui/announce.js";
 import { button, h, redraw, setText } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
 import { dayOf } from "../words/time.js";
-import { MessageList } from "./message-list.js";
+import { MessageList, isWatched } from "./message-list.js";
 
 const NEAR_TOP_PX = 600;
-/** What stays visible above the first unread message: the line, and the end of what was read. */
-const ABOVE_UNREAD_PX = 120;
+
 /** The column fetches no further back by itself, to reach the first unread message or a search hit. */
 const REACH_EVENTS = 2_000;
 const LARGE_PAGE = { limit: 200 };
@@ -112,11 +111,10 @@ export class ConversationLog {
 
   #follow() {
     const conversation = this.#conversation;
-    const scroller = this.#list.element;
     const isUnread = (/** @type {import("../model/rows.js").Row} */ row) =>
       (messageOf(row)?.message_no ?? 0) > conversation.readNo;
     const firstUnread = conversation.unread > 0 && !this.#lacksUnread ? this.#list.rows.find(isUnread) : undefined;
-    scroller.scrollTop = firstUnread ? this.#list.topOf(firstUnread) - ABOVE_UNREAD_PX : scroller.scrollHeight;
+    this.#list.scrollToEndOr(firstUnread);
     this.#follows = this.#list.isAtEnd;
     if (this.#follows || conversation.unreadFromNo === conversation.readNo) return;
     conversation.unreadFromNo = conversation.readNo;
@@ -135,8 +133,8 @@ export class ConversationLog {
     redraw(this.#jump, [this.#follows, unread], () =>
       this.#follows ? [] : [icons.down(), h("span", {}, unread > 0 ? `${unread} unread` : "Latest")],
     );
-    if (document.hidden || this.#lacksUnread || unread === 0 || this.#client.shown !== this.#conversation) return;
-    const seen = this.#list.rowsSeen().map(messageOf).findLast(Boolean);
+    if (!isWatched() || this.#lacksUnread || unread === 0 || this.#client.shown !== this.#conversation) return;
+    const seen = this.#list.lastSeen();
     if (this.#follows) this.#client.markRead();
     else if (seen) this.#client.markRead(seen);
   }

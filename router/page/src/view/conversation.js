@@ -2,13 +2,14 @@
 
 import { ThreadCounts } from "../model/thread-counts.js";
 import { hashOf } from "../model/route.js";
-import { lastEditable } from "../tertulia-client/index.js";
+import { isEditable } from "../tertulia-client/index.js";
 import { h, isTouch } from "../ui/dom.js";
 import { Composer } from "./composer.js";
 import { ConversationBar } from "./conversation-bar.js";
 import { ConversationLog } from "./conversation-log.js";
 import { detailsPanel } from "./details-panel.js";
-import { contextPanel, pinsPanel, threadPanel } from "./message-panels.js";
+import { contextPanel, pinsPanel } from "./message-panels.js";
+import { ThreadPanel } from "./thread-panel.js";
 
 export class ConversationView {
   #app;
@@ -37,7 +38,7 @@ export class ConversationView {
     this.#bar = new ConversationBar(app, conversation);
     this.#composer = new Composer(app, conversation, {
       sent: () => this.#log.toLatest(),
-      lastEditable: () => lastEditable(conversation, client.userId),
+      lastEditable: () => conversation.log.events.findLast((it) => !it.thread && isEditable(it, client.userId)) ?? null,
     });
     const unreadReplies = (/** @type {ChatEvent} */ message) => this.#counts.of(message);
     this.#log = new ConversationLog({ app, conversation, composer: this.#composer, unreadReplies });
@@ -55,7 +56,7 @@ export class ConversationView {
   show(/** @type {import("../model/route.js").Place | undefined} */ place) {
     const context = /** @type {const} */ ([this.#app, this.conversation, this.#changed]);
     this.#wantedSeq = place?.kind === "at" ? place.seq : null;
-    if (place?.kind === "thread") this.#setPanel(threadPanel(...context, place.id));
+    if (place?.kind === "thread") this.#setPanel(new ThreadPanel(...context, place.id));
     else if (place?.kind === "pins") this.#setPanel(pinsPanel(...context));
     else if (place?.kind === "details") this.#setPanel(detailsPanel(this.#app, this.conversation));
     else this.#setPanel(null);

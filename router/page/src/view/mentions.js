@@ -1,6 +1,6 @@
 // Suggests a group's members after an `@`, and finds whom a text mentions.
 
-import { matches } from "../model/people.js";
+import { isNamed, matches } from "../model/people.js";
 import { may } from "../model/rights.js";
 import { mentionsIn } from "../tertulia-client/index.js";
 import { avatar } from "../ui/avatar.js";
@@ -28,7 +28,11 @@ export class Mentions {
     this.#list = new Listbox(field.element, "People to mention");
     this.element = this.#list.element;
     field.element.addEventListener("input", () => this.#suggest());
-    for (const name of ["blur", "click"]) field.element.addEventListener(name, () => this.#list.show([]));
+    for (const name of ["blur", "click"]) field.element.addEventListener(name, () => this.close());
+  }
+
+  close() {
+    this.#list.show([]);
   }
 
   /** Returns whether the key was for the suggestions. */
@@ -36,7 +40,7 @@ export class Mentions {
     if (this.#list.isEmpty || this.#list.key(event)) return event.defaultPrevented;
     if (event.key === "Tab") this.#list.choose();
     // Suggestions are for the place where the cursor was.
-    else if (/^(Escape|Arrow|Home|End)/.test(event.key)) this.#list.show([]);
+    else if (/^(Escape|Arrow|Home|End)/.test(event.key)) this.close();
     if (event.key === "Tab" || event.key === "Escape") event.preventDefault();
     return event.defaultPrevented;
   }
@@ -51,12 +55,13 @@ export class Mentions {
   #suggest() {
     const { value, selectionStart } = this.#field.element;
     const typed = /(?:^|\s)@([\p{L}\p{M}\p{N}_-]{0,30})$/u.exec(value.slice(0, selectionStart))?.[1];
-    if (typed === undefined) return this.#list.show([]);
+    if (typed === undefined) return this.close();
     const others = [...(this.#conversation.members?.keys() ?? [])].filter((id) => id !== this.#client.userId);
     const people = others.map((id) => ({ id, name: nameOf(this.#client, id) }));
     if (may(this.#conversation, "who_mentions_all")) people.push({ id: "", name: "all" });
     const options = people
       .filter(({ name }) => matches(name, typed))
+      .sort((a, b) => Number(isNamed(b, typed)) - Number(isNamed(a, typed)))
       .slice(0, SUGGESTIONS_MAX)
       .map(({ id, name }) => ({
         key: id,

@@ -1,6 +1,8 @@
 // Rows of messages that scroll: in the main column and in panels. What is in view stays there when rows come or go.
 // The list is one stop for the Tab key; arrow keys move between messages, and Tab goes into the focused one.
 
+import { messageOf } from "../model/rows.js";
+import { hasDialog } from "../ui/dialog.js";
 import { KeyedList, h } from "../ui/dom.js";
 import { moveFocus } from "../ui/focus.js";
 import { lineView } from "./lines.js";
@@ -13,7 +15,15 @@ const NEAR_END_PX = 40;
 const SEEN_PX = 24;
 const FLASH_MS = 2_000;
 
+/** What stays visible above the first unread message: the line, and the end of what was read. */
+const ABOVE_UNREAD_PX = 120;
+
+/** Whether the user can see the lists at all. */
+export const isWatched = () => !document.hidden && !hasDialog();
+
 export class MessageList {
+  /** The first row in view, and how far below the top it was, when the list had this width. */
+  #place = { anchor: /** @type {HTMLElement | undefined} */ (undefined), offset: 0, width: 0 };
   #surroundings;
   #list;
   #views;
@@ -41,11 +51,16 @@ export class MessageList {
       row.type === "message" ? new MessageView(surroundings, row) : lineView(surroundings, row);
     this.#views = new KeyedList(this.#list, (/** @type {Row} */ row) => row.key, make);
     this.column = h("div", { class: "column" }, this.head, this.#list);
+    const onscroll = () => {
+      this.#keepPlace();
+      scrolled?.();
+    };
     this.element = h(
       "div",
-      { class: "scroller", role: "group", "aria-label": label, testid: "scroller", onscroll: scrolled },
+      { class: "scroller", role: "group", "aria-label": label, testid: "scroller", onscroll },
       this.column,
     );
+    new ResizeObserver(() => this.#keepPlace()).observe(this.element);
   }
 
   get isAtEnd() {
@@ -54,11 +69,10 @@ export class MessageList {
   }
 
   show(/** @type {Row[]} */ rows) {
-    const anchor = this.#stops().find((it) => it.offsetTop >= this.element.scrollTop);
-    const top = anchor?.offsetTop ?? 0;
+    this.#keepPlace();
     this.rows = rows;
     this.#views.show(rows);
-    if (anchor?.isConnected && anchor.offsetTop !== top) this.element.scrollTop += anchor.offsetTop - top;
+    this.#restorePlace();
     const stops = this.#stops();
     const bottom = this.element.scrollTop + this.element.clientHeight;
     this.#makeStop(
@@ -68,14 +82,17 @@ export class MessageList {
     );
   }
 
-  topOf(/** @type {Row} */ row) {
-    return this.#views.elementOf(row)?.offsetTop ?? 0;
+  /** Scrolls to the end, but not past `firstUnread`. */
+  scrollToEndOr(/** @type {Row | undefined} */ firstUnread) {
+    this.element.scrollTop = firstUnread ? this.#topOf(firstUnread) - ABOVE_UNREAD_PX : this.element.scrollHeight;
+    this.#keepPlace();
   }
 
-  /** Those in view and above it. */
-  rowsSeen() {
+  /** The newest message that is in view, or above it. */
+  lastSeen() {
     const bottom = this.element.scrollTop + this.element.clientHeight - SEEN_PX;
-    return this.rows.filter((row) => this.topOf(row) < bottom);
+    const row = this.rows.findLast((it) => messageOf(it) && this.#topOf(it) < bottom);
+    return row && messageOf(row);
   }
 
   /** Returns whether the message is in the list. */
@@ -83,10 +100,30 @@ export class MessageList {
     const element = this.#stops().find((it) => it.dataset.id === id);
     if (!element) return false;
     this.element.scrollTop = element.offsetTop - this.element.clientHeight / 3;
+    this.#keepPlace();
     element.focus({ preventScroll: true });
     element.classList.add("flash");
     setTimeout(() => element.classList.remove("flash"), FLASH_MS);
     return true;
+  }
+
+  #topOf(/** @type {Row} */ row) {
+    return this.#views.elementOf(row)?.offsetTop ?? 0;
+  }
+
+  /** Notes where the list is. If its width has changed, and with it the height of its rows, it first goes back there. */
+  #keepPlace() {
+    const { element } = this;
+    if (element.clientWidth === 0) return void (this.#place.width = 0);
+    if (element.clientWidth !== this.#place.width) this.#restorePlace();
+    const anchor = this.#stops().find((it) => it.offsetTop >= element.scrollTop);
+    this.#place = { anchor, offset: (anchor?.offsetTop ?? 0) - element.scrollTop, width: element.clientWidth };
+  }
+
+  #restorePlace() {
+    const { anchor, offset } = this.#place;
+    const top = anchor?.isConnected ? anchor.offsetTop - offset : this.element.scrollTop;
+    if (Math.abs(top - this.element.scrollTop) >= 1) this.element.scrollTop = top;
   }
 
   #stops() {

@@ -1,53 +1,12 @@
-// The panels that show some of a conversation's messages: a thread, the pinned ones, the context of an old search hit.
+// The panels that show some of a conversation's messages: the pinned ones, and the context of an old search hit.
 
-import { Excerpt, contextSource, pinsSource, threadSource } from "../model/excerpts.js";
-import { isEditable } from "../tertulia-client/index.js";
-import { button, h, isTouch, redraw } from "../ui/dom.js";
+import { Excerpt, contextSource, pinsSource } from "../model/excerpts.js";
+import { button, h, redraw } from "../ui/dom.js";
 import { dayOf } from "../words/time.js";
-import { Composer } from "./composer.js";
 import { MessageList } from "./message-list.js";
 import { panelFrame } from "./panel.js";
 
 /** @typedef {import("./panel.js").Panel} Panel */
-
-/**
- * @param {App} app
- * @param {Conversation} conversation
- * @param {() => void} changed
- * @param {string} id of its first message
- * @returns {Panel}
- */
-export function threadPanel(app, conversation, changed, id) {
-  const { client } = app;
-  const excerpt = new Excerpt(conversation, { ...threadSource(client, conversation, id), changed });
-  const composer = new Composer(app, conversation, {
-    thread: id,
-    sent: () => (list.element.scrollTop = list.element.scrollHeight),
-    lastEditable: () => excerpt.events.findLast((event) => isEditable(event, client.userId)) ?? null,
-  });
-  const list = new MessageList(
-    { app, conversation, composer, isThread: true, reveal: (it) => list.reveal(it) },
-    "Messages of the thread",
-  );
-  const { element, heading } = panelFrame(app, conversation, "Thread", list.element, composer.element);
-  composer.takeDropsOn(element);
-  const render = () => {
-    const follows = list.isAtEnd;
-    const { events } = excerpt;
-    composer.render();
-    show(client, list, excerpt, client.excerpt(conversation, events, { thread: id, dayOf }), events[1]?.seq);
-    if (follows) list.element.scrollTop = list.element.scrollHeight;
-    const first = events.find((event) => event.id === id);
-    const readSeq = conversation.kept.threads_read.find((mark) => mark.thread_seq === first?.seq)?.read_seq ?? 0;
-    if (!first?.replies || first.replies.last_seq <= Math.max(readSeq, marked) || document.hidden) return;
-    marked = first.replies.last_seq;
-    client.threads.markRead(conversation, first);
-  };
-  // Only the newest marks are kept, so that of an old thread may never show.
-  let marked = 0;
-  const focusTarget = () => (isTouch() ? null : composer.focusTarget()) ?? heading;
-  return { element, render, focusTarget, close: () => composer.close(), reveal: (it) => list.reveal(it) };
-}
 
 /**
  * @param {App} app
@@ -98,7 +57,7 @@ function readingPanel(app, conversation, title, excerpt) {
   /** @type {MessageList} */
   const list = new MessageList({ app, conversation, reveal }, title);
   const { element, heading } = panelFrame(app, conversation, title, list.element);
-  const render = () => show(client, list, excerpt, client.excerpt(conversation, excerpt.events, { dayOf }));
+  const render = () => showExcerpt(client, list, excerpt, client.excerpt(conversation, excerpt.events, { dayOf }));
   return { element, render, reveal, focusTarget: () => heading, close: () => {} };
 }
 
@@ -109,7 +68,7 @@ function readingPanel(app, conversation, title, excerpt) {
  * @param {TimelineItem[]} items
  * @param {number} [oldestSeq] where earlier ones would be fetched from
  */
-function show(client, list, excerpt, items, oldestSeq = 0) {
+export function showExcerpt(client, list, excerpt, items, oldestSeq = 0) {
   if (client.state === "online") excerpt.refresh();
   list.show(items);
   const { state, hasOlder } = excerpt;

@@ -1,6 +1,6 @@
 // One field for conversations, people and messages (Ctrl+K). It also chooses where a message is forwarded to.
 
-import { matches } from "../model/people.js";
+import { isNamed, matches } from "../model/people.js";
 import { avatar, setAvatar } from "../ui/avatar.js";
 import { openModal } from "../ui/dialog.js";
 import { composes, h, iconButton, setText } from "../ui/dom.js";
@@ -124,9 +124,9 @@ class Palette {
       content: personContent(client, user, users),
       choose: () => this.#open(client.direct(user.user_id)),
     }));
-    // Enter came before the answer. It stands for a choice only if there is no other.
-    if (found === this.#found && this.#dialog.open && found.choosesOnlyOne && users.length === 1)
-      found.people[0].choose();
+    // Enter came before the answer. It stands for a choice only if there is no other; to forward, only for the whole name.
+    const isClear = users.length === 1 && (!this.#mode.choose || isNamed(users[0], text));
+    if (found === this.#found && this.#dialog.open && found.choosesOnlyOne && isClear) found.people[0].choose();
   }
 
   /**

@@ -1,21 +1,24 @@
 // The files in a composer: a preview, the progress of the upload, and a button that cancels or removes.
 
-import { KeyedList, button, h, iconButton, redraw } from "../ui/dom.js";
+import { KeyedList, button, h, iconButton, redraw, setText } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
-import { sizeText } from "../words/summaries.js";
+import { isolated } from "../words/names.js";
+import { messageText, sizeText } from "../words/summaries.js";
 
 /** @typedef {import("../model/uploads.js").Upload} Upload */
 
 export class TrayView {
   #release;
+  #giveBack;
   #waiting = h("small", { role: "status" });
 
   /**
    * @param {App["uploads"]} uploads
    * @param {string} id of the conversation or the thread
-   * @param {() => void} changed
+   * @param {(text: string) => void} giveBack takes the text of a waiting message whose file was removed
    */
-  constructor(uploads, id, changed) {
+  constructor(uploads, id, giveBack) {
+    this.#giveBack = giveBack;
     const list = h("ul", { "aria-label": "Attached files" });
     const rows = new KeyedList(
       list,
@@ -25,19 +28,15 @@ export class TrayView {
     const render = () => {
       this.element.hidden = this.model.uploads.length === 0;
       rows.show(this.model.uploads);
+      const { waiting } = this.model;
+      const what = waiting?.text ? `“${isolated(messageText({ content: waiting.text }))}”` : "The message";
+      setText(this.#waiting, waiting ? `${what} is sent when its files are uploaded.` : "");
     };
     this.element = h("div", { class: "tray" }, list, this.#waiting);
     this.model = uploads.trayOf(id);
-    this.model.changed = () => {
-      render();
-      changed();
-    };
+    this.model.changed = render;
     this.#release = () => uploads.release(id);
     render();
-  }
-
-  setWaiting(/** @type {boolean} */ waits) {
-    this.#waiting.textContent = waits ? "The message is sent when its files are uploaded." : "";
   }
 
   close() {
@@ -50,7 +49,9 @@ export class TrayView {
     const state = h("small");
     const onerror = (/** @type {Event} */ { target }) => /** @type {Element} */ (target).replaceWith(icons.file());
     const preview = upload.previewUrl ? h("img", { src: upload.previewUrl, alt: "", onerror }) : icons.file();
-    const remove = iconButton(`Remove ${name}`, icons.close, { onclick: () => this.model.remove(upload) });
+    const remove = iconButton(`Remove ${name}`, icons.close, {
+      onclick: () => this.#giveBack(this.model.remove(upload)?.text ?? ""),
+    });
     const element = h(
       "li",
       { class: "upload", testid: "upload" },

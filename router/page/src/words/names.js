@@ -15,9 +15,12 @@ const TURNS = /[\u0590-\u08ff\u200e\u200f\u202a-\u202e\u2066-\u2069\ufb1d-\ufdff
 
 export const hasRightToLeft = (/** @type {string} */ text) => TURNS.test(text);
 
+/** Without the characters that override the direction of writing, or end an isolation. */
+export const withoutControls = (/** @type {string} */ text) => text.replace(/[\u202a-\u202e\u2066-\u2069]/g, "");
+
 /** A name for the middle of a sentence: it cannot turn the direction of the rest. */
 export function isolated(/** @type {string} */ name) {
-  return hasRightToLeft(name) ? `\u2068${name}\u2069` : name;
+  return hasRightToLeft(name) ? `\u2068${withoutControls(name)}\u2069` : name;
 }
 
 /**
