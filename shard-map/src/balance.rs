@@ -1,24 +1,24 @@
-//! Balancing: the fewest slots change hands so that every member is within its bounds, and the ring says which.
+//! Balancing: brings every member within its bounds with the fewest slot moves. The ring chooses which slots move.
 //!
-//! This is consistent hashing with bounded loads, made sticky. A member's *share* is the slots divided by weight; its
-//! load has to be from its share less a slack, rounded down, to its share plus that slack, rounded up. A slot moves
-//! only if it has to:
-//! - it is with nobody here (it never was placed, or its member left), or
-//! - its member is above its bounds, or
-//! - another member is below its own.
+//! This is consistent hashing with bounded loads, made sticky. A member's *share* is its weighted part of the slots.
+//! Its load must be between the share minus a slack (rounded down) and the share plus that slack (rounded up). A slot
+//! moves only if:
+//! - it has no member (it was never placed, or its member left), or
+//! - its member is above its upper bound, or
+//! - another member is below its lower bound.
 //!
-//! Where nothing is placed yet this is the bounded ring walk: each slot goes to the first member it meets that has room.
-//! The number of moves is exactly the larger of what must leave (the homeless, and what is above the upper bounds) and
-//! what must arrive (what lacks to the lower bounds).
+//! With nothing placed yet, this is the bounded ring walk: each slot goes to the first member on the ring that has
+//! room. The number of moves is exactly the larger of two counts: slots that must leave (unplaced, or above an upper
+//! bound) and slots that must arrive (to reach the lower bounds).
 //!
-//! Not here: what members and slots are. Stores and nodes are balanced by the same rules, with different slacks.
+//! Stores and nodes are balanced by the same rules, with different slacks.
 
 use crate::{
     Slot,
     ring::{Member, MemberKind, Ring},
 };
 
-/// Who is balanced, and how closely.
+/// The members to balance, and the allowed slack.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Balance<'a> {
     pub(crate) kind: MemberKind,
@@ -28,14 +28,14 @@ pub(crate) struct Balance<'a> {
     pub(crate) slack_percent: u32,
 }
 
-/// A slot, and the index of the member it is with; `None` where it is with none of the members.
+/// A slot and the index of its current member, or `None` if it has none of them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Seat {
     pub(crate) slot: Slot,
     pub(crate) member: Option<usize>,
 }
 
-/// Where a slot goes.
+/// A slot's new placement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Seated {
     pub(crate) slot: Slot,
@@ -46,7 +46,7 @@ pub(crate) struct Seated {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Cause {
     Stays,
-    /// It was with none of the members.
+    /// The slot had none of the members.
     Homeless,
     /// Its member was above its bounds.
     AboveBound,
@@ -54,7 +54,7 @@ pub(crate) enum Cause {
     BelowBound,
 }
 
-/// The loads that are allowed to one member, both inclusive.
+/// The allowed loads of one member, both inclusive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Bounds {
     pub(crate) low: usize,
@@ -62,7 +62,7 @@ pub(crate) struct Bounds {
 }
 
 impl Balance<'_> {
-    /// In the members' order, for that many slots in total.
+    /// Each member's bounds for this total of slots, in the members' order.
     pub(crate) fn bounds(&self, slots: usize) -> Vec<Bounds> {
         let total: u64 = self.members.iter().map(|member| u64::from(member.weight.thousandths())).sum();
         let whole = 100 * total;
@@ -77,7 +77,7 @@ impl Balance<'_> {
         self.members.iter().map(of).collect()
     }
 
-    /// Where each of the slots goes, in the order given. The same for the same arguments, always.
+    /// Places each slot, in the order given. The result is deterministic.
     pub(crate) fn seat(&self, seats: &[Seat]) -> Vec<Seated> {
         let bounds = self.bounds(seats.len());
         let mut loads = vec![0; self.members.len()];
@@ -105,10 +105,10 @@ impl Balance<'_> {
     }
 }
 
-/// A slot's order of choice among the members.
+/// A slot's order of preference among the members.
 struct Walk {
     order: Vec<u16>,
-    /// By member: its place in `order`.
+    /// Each member's position in `order`.
     rank: Vec<u16>,
 }
 
@@ -131,7 +131,7 @@ impl Walk {
     }
 }
 
-/// The slots while they are being seated. All vectors but the first two are by place in the given seats.
+/// The working state of a placement. All vectors but the first two are indexed like the given seats.
 struct Table {
     bounds: Vec<Bounds>,
     loads: Vec<usize>,
@@ -144,13 +144,13 @@ impl Table {
         self.loads[member] < self.bounds[member].low
     }
 
-    /// Slots still to be given to members below their bounds.
+    /// The number of slots that members below their bounds still need.
     fn lacking(&self) -> usize {
         self.loads.iter().zip(&self.bounds).map(|(&load, bounds)| bounds.low.saturating_sub(load)).sum()
     }
 
-    /// Takes from members above their bounds: those slots first that rank a member that lacks the most higher than
-    /// their own, or, where none lacks, that rank their own the lowest.
+    /// Takes slots from members above their bounds. It first takes those that most prefer a member below its bounds to
+    /// their own; if there is no such member, those that rank their own lowest.
     fn evict(&mut self) {
         let lacking: Vec<usize> = (0..self.loads.len()).filter(|&member| self.lacks(member)).collect();
         let mut candidates = Vec::new();
@@ -169,8 +169,8 @@ impl Table {
         }
     }
 
-    /// Gives each slot that is with nobody to the first member on its walk that has room, as long as enough slots
-    /// remain for the members that lack; from then on, only to those.
+    /// Gives each unplaced slot to its first preference that has room. Once the remaining slots are all needed by
+    /// members below their bounds, only those are considered.
     fn place(&mut self) {
         let mut lacking = self.lacking();
         let homeless: Vec<usize> = (0..self.now.len()).filter(|&place| self.now[place].0.is_none()).collect();
@@ -192,7 +192,7 @@ impl Table {
         }
     }
 
-    /// Takes for the members that still lack, from those that can give: the largest gain of rank first.
+    /// Fills members that are still below their bounds from those that can spare slots, largest gain in rank first.
     fn pull(&mut self) {
         let lacking: Vec<usize> = (0..self.loads.len()).filter(|&member| self.lacks(member)).collect();
         let mut candidates = Vec::new();

@@ -1,9 +1,8 @@
 //! Changes of the shard map: the commands that Raft replicates, and the one function that carries them out.
 //!
-//! [`apply`] checks every rule before it touches anything, on a copy: a change is carried out whole, or refused with a
-//! reason and the map is as it was. It is a function of its arguments alone, so all replicas reach the same map, or
-//! the same refusal. A change that would change nothing is refused as well ([`ChangeRefused::Unchanged`]): each
-//! version of the map differs from the one before it.
+//! [`apply`] works on a copy, so a change is either applied whole or refused with a reason. It is pure, so all replicas
+//! reach the same map or the same refusal. A change without effect is also refused ([`ChangeRefused::Unchanged`]), so
+//! each version of the map differs from the previous one.
 //!
 //! Not here: the rules of moves between stores, which have a file of their own.
 
@@ -19,7 +18,7 @@ use crate::{
     plan,
 };
 
-/// A store as it joins.
+/// A store that joins the cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewStore {
     pub id: StoreId,
@@ -27,7 +26,7 @@ pub struct NewStore {
     pub weight: Weight,
 }
 
-/// A node as it joins. It counts as never started until its [`Change::NodeStarted`].
+/// A node that joins the cluster. It counts as never started until its [`Change::NodeStarted`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewNode {
     pub id: NodeId,
@@ -41,7 +40,7 @@ pub struct NewNode {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OwnerChange {
     pub slot: Slot,
-    /// The slot's epoch that the proposer saw. Where it is another by now, the proposer decided on an old map.
+    /// The slot's epoch as the proposer saw it. If it differs now, the proposer used an old map.
     pub expected_epoch: Epoch,
     pub to: NodeId,
 }
@@ -49,32 +48,32 @@ pub struct OwnerChange {
 /// One change of the shard map.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Change {
-    /// The first change of a cluster, and only that: places every slot. Each slot has an owner, at epoch 1.
+    /// The first change of a cluster. It gives every slot a store and an owner, at epoch 1.
     Genesis {
         cluster: ClusterId,
         slots: SlotCount,
         stores: Vec<NewStore>,
         nodes: Vec<NewNode>,
-        /// Over stores of a cluster whose nodes are lost. Since level 1.
+        /// Set when adopting the stores of a cluster that lost its nodes. Since level 1.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         inherited: Option<Inherited>,
     },
-    /// A node has started (again). Its incarnation is above all that it ever had. A restart is a change of owner:
-    /// the epoch of each slot it owns grows by one.
+    /// A node has started, with an incarnation above all its earlier ones. A restart is a change of owner, so the epoch
+    /// of each of its slots grows by one.
     NodeStarted {
         node: NodeId,
         incarnation: Incarnation,
         address: String,
     },
-    /// Joins with no slots: the planner gives it its share. An id that was removed never comes back.
+    /// Adds a node without slots; the planner gives it its share. The id of a removed node cannot be reused.
     AddNode(NewNode),
-    /// Only a node that owns nothing.
+    /// Removes a node that owns no slots.
     RemoveNode {
         node: NodeId,
     },
-    /// Joins with no slots.
+    /// Adds a store without slots.
     AddStore(NewStore),
-    /// Only a store that holds nothing, is no node's home, and has no part in a move.
+    /// Removes a store that holds no slots, is no node's home and is not part of a move.
     RemoveStore {
         store: StoreId,
     },
@@ -98,17 +97,17 @@ pub enum Change {
         store: StoreId,
         state: StoreState,
     },
-    /// Hands slots over, or takes them over from a node that died. All of them or none.
+    /// Hands slots over, or takes them from a dead node, atomically.
     Reassign {
         slots: Vec<OwnerChange>,
     },
-    /// Begins to move slots to another store. The move's id is the version of the map that this leads to.
+    /// Starts moving slots to another store. The move's id is the version of the resulting map.
     BeginMove(NewMove),
-    /// From [`MoveStep::Copying`]: the slots take no more writes.
+    /// From [`MoveStep::Copying`]: stops writes to the slots.
     SealMove {
         id: MoveId,
     },
-    /// From [`MoveStep::Sealed`]: the slots are in the target from now on, with the owners that they have.
+    /// From [`MoveStep::Sealed`]: switches the slots to the target, keeping their owners.
     FlipMove {
         id: MoveId,
     },
@@ -117,33 +116,34 @@ pub enum Change {
         id: MoveId,
         reason: AbortReason,
     },
-    /// From [`MoveStep::Flipped`] or [`MoveStep::Aborted`], once the stores are cleaned up: forgets the move.
+    /// From [`MoveStep::Flipped`] or [`MoveStep::Aborted`], once the stores are cleaned up: removes the move from the
+    /// map.
     EndMove {
         id: MoveId,
     },
-    /// All processes speak this level: what it brought may be written and sent from now on. It never falls.
+    /// All processes support this level, so its features may be used from now on. The level never falls.
     RaiseLevel {
         to: Level,
     },
-    /// Stores have lost what was committed last: a standby took over that was behind, say. Whoever owns a slot takes it anew, and clients are
-    /// told to begin anew. Since level 1.
+    /// A store lost its newest commits, for example because a lagging standby was promoted. Owners take their slots
+    /// over again, and clients are told to sync from the start. Since level 1.
     GoBack {
-        /// As the proposer knew it: several may find the same loss.
+        /// The value that the proposer saw, because several nodes may report the same loss.
         known: Rev,
-        /// Above each rev that any client was ever told: see [`ShardMap::told_rev`].
+        /// Higher than any rev ever sent to a client: see [`ShardMap::told_rev`].
         revs_from: Rev,
     },
 }
 
-/// What is there already when a cluster is made.
+/// The existing state of adopted stores.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Inherited {
     pub slots: Vec<HeldSlot>,
-    /// Above each rev that any client was ever told: see [`ShardMap::told_rev`].
+    /// Higher than any rev ever sent to a client: see [`ShardMap::told_rev`].
     pub revs_from: Rev,
 }
 
-/// A slot that a store has, and the last epoch at which it had an owner there.
+/// A slot that a store holds, and the last epoch at which it had an owner there.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HeldSlot {
     pub slot: Slot,
@@ -151,7 +151,7 @@ pub struct HeldSlot {
     pub epoch: Epoch,
 }
 
-/// Why a change was not carried out.
+/// Why a change was refused.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum ChangeRefused {
     #[error("the cluster is not initialised")]
@@ -232,7 +232,7 @@ pub enum ChangeRefused {
     Unchanged,
 }
 
-/// The map after the change. `None` is the map of a cluster that is not initialised yet.
+/// Returns the map after the change. Pass `None` for a cluster that is not initialised yet.
 pub fn apply(map: Option<&ShardMap>, change: &Change) -> Result<ShardMap, ChangeRefused> {
     let Some(map) = map else {
         return match change {
@@ -319,7 +319,7 @@ fn genesis(
     Ok(map)
 }
 
-/// The rules, one function per change. Each works on the copy that `apply` throws away on an error.
+/// The rules, one function per change. Each works on a copy that `apply` discards on an error.
 impl ShardMap {
     fn known_node(&mut self, node: NodeId) -> Result<&mut NodeEntry, ChangeRefused> {
         self.nodes.get_mut(&node).ok_or(ChangeRefused::UnknownNode(node))

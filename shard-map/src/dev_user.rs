@@ -1,5 +1,4 @@
-//! Users of the development sign-in: a name is enough, and the id is derived from it. Routers that sign them in and the
-//! operator's command derive the same id.
+//! Derives the id of a development user from the name, so that routers and `tertuliactl` get the same id.
 
 use std::str::FromStr;
 
@@ -23,8 +22,7 @@ impl DevName {
         &self.0
     }
 
-    /// The same id for the same name, everywhere: `SHA-256("tertulia/dev-user/v1" ‖ name)`, first 16 bytes, top bit
-    /// cleared.
+    /// The user's id: `SHA-256("tertulia/dev-user/v1" ‖ name)`, first 16 bytes, top bit cleared.
     pub fn user_id(&self) -> UserId {
         let digest = Sha256::new().chain_update(DOMAIN).chain_update(&self.0).finalize();
         let mut bytes = [0; 16];

@@ -1,4 +1,4 @@
-//! The id of a device is derived from what the push service knows it by: registered again, it is the same device.
+//! Derives a device's id from its push token, so that registering it again gives the same id.
 
 use sha2::{Digest, Sha256};
 

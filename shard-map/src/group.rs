@@ -1,5 +1,5 @@
-//! The id of a group whose creator named none is derived from the creator and the command's `temp_id`: a retry names the
-//! same group.
+//! Derives a group's id from the creator and the command's `temp_id`, if the creator gave none. A retry therefore names
+//! the same group.
 
 use sha2::{Digest, Sha256};
 

@@ -109,7 +109,8 @@ macro_rules! ulid_id {
 }
 
 ulid_id!(
-    /// Names one cluster for ever; stamped into every store, so that a node can never write into a foreign one.
+    /// Identifies a cluster permanently. It is stamped into every store, so that a node never writes to another
+    /// cluster's.
     ClusterId
 );
 ulid_id!(
@@ -129,20 +130,20 @@ ulid_id!(
     SessionId
 );
 ulid_id!(
-    /// A file that a user uploads, to be named by messages. Its time is that of the announcement.
+    /// An uploaded file. The id's timestamp is the time of its announcement.
     AttachmentId
 );
 ulid_id!(
-    /// A device of a user that is pushed to: derived from what the push service knows it by.
+    /// A device that receives push notifications. The id is derived from its push token.
     DeviceId
 );
 ulid_id!(
-    /// A device of a user that has keys of its own for end-to-end encryption, named by itself. Not the [`DeviceId`] of one
-    /// that is pushed to: an app without push has keys, and one without encryption has a token.
+    /// A device with keys for end-to-end encryption, which chooses its own id. It is separate from [`DeviceId`],
+    /// because an app can have keys without push, or push without keys.
     KeyDeviceId
 );
 ulid_id!(
-    /// A message from one device to another, named by its sender.
+    /// A message from one device to another. The sender chooses the id.
     DeviceMessageId
 );
 
@@ -233,11 +234,11 @@ number_id!(
     StoreId, u32
 );
 number_id!(
-    /// A move of slots between stores: the version of the map that it began with, so never used twice.
+    /// A move of slots between stores. The id is the map version at its start, so it is never reused.
     MoveId, u64
 );
 counter!(
-    /// Which start of a node: an owner is (node, incarnation), so a restart is a change of owner.
+    /// Counts a node's starts. An owner is (node, incarnation), so a restart is a change of owner.
     Incarnation
 );
 counter!(
@@ -249,7 +250,7 @@ counter!(
     MapVersion
 );
 counter!(
-    /// What all processes of a cluster understand: see [`ShardMap::level`](crate::ShardMap::level).
+    /// The feature level that all processes of a cluster support: see [`ShardMap::level`](crate::ShardMap::level).
     Level
 );
 counter!(
@@ -270,7 +271,7 @@ counter!(
 );
 
 impl From<MapVersion> for MoveId {
-    /// The move that a [`Change::BeginMove`](crate::Change::BeginMove) began, whose version this is.
+    /// The id of the move that a [`Change::BeginMove`](crate::Change::BeginMove) started at this version.
     fn from(version: MapVersion) -> Self {
         Self(version.0)
     }

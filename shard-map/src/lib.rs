@@ -1,5 +1,5 @@
-//! The pure heart of the cluster: what a key hashes to, where a slot should live, where it does live, and which
-//! changes of that are allowed.
+//! The pure core of the cluster: how keys hash to slots, where each slot is and should be, and which changes are
+//! allowed.
 //!
 //! Nothing here knows of a clock, a socket, a task or a database: every function is a function of its arguments, so the
 //! same change applied to the same map gives the same map on every node, in every test and in the simulation.

@@ -1,10 +1,10 @@
-//! The shard map: which store holds each slot, which node owns it, at which epoch; and what is on its way elsewhere.
+//! The shard map: each slot's store, owner and epoch, and the moves in progress.
 //!
-//! A map changes only through [`apply`](crate::apply), which gives a new map one version above the old one. What is
-//! always true of a map is written once, in [`ShardMap::check`]; decoding checks it too, so a map in hand is a sound one.
+//! A map changes only through [`apply`](crate::apply), which returns the next version. [`ShardMap::check`] states the
+//! invariants. Decoding runs it too, so every map in memory is valid.
 //!
-//! Deliberately absent: bounds on load (a wish, see [`plan()`](crate::plan()), not an invariant: a map out of balance still
-//! routes), and data source names (secrets: each process finds a store's in its configuration, by id).
+//! Not here: load bounds, which are a goal of [`plan()`](crate::plan()) (an unbalanced map still routes), and
+//! connection strings, which are secret and come from each process's configuration.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -19,11 +19,11 @@ use crate::{
     moves::{MAX_MOVES, MAX_SLOTS_PER_MOVE},
 };
 
-/// Most stores of a cluster.
+/// The maximum number of stores in a cluster.
 pub const MAX_STORES: usize = 256;
-/// Most nodes of a cluster.
+/// The maximum number of nodes in a cluster.
 pub const MAX_NODES: usize = 256;
-/// Most ids of removed stores, and of removed nodes, that a map remembers so that they are never used again.
+/// How many ids of removed stores, and of removed nodes, a map remembers to prevent their reuse.
 pub const MAX_RETIRED_IDS: usize = 4_096;
 /// Longest name of a store.
 pub const MAX_NAME_BYTES: usize = 64;
@@ -32,12 +32,12 @@ pub const MAX_ADDRESS_BYTES: usize = 259;
 /// Counters are kept in signed 64-bit columns of the stores.
 pub(crate) const MAX_COUNTER: u64 = i64::MAX as u64;
 
-/// Whether a member takes part in placement.
+/// Whether a node takes part in placement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum NodeState {
     /// May own slots.
     Active,
-    /// Keeps what it owns until the planner has handed it to others; gets nothing new.
+    /// Keeps its slots until the planner has reassigned them, and gets no new ones.
     Draining,
 }
 
@@ -46,13 +46,13 @@ pub enum NodeState {
 pub enum StoreState {
     /// May hold slots.
     Active,
-    /// Keeps what it holds until the planner has moved it to others; gets nothing new.
+    /// Keeps its slots until they have moved, and gets no new ones.
     Draining,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoreEntry {
-    /// For people: unique, 1 to 64 bytes of `[a-z0-9_-]`.
+    /// A unique name for people: 1 to 64 bytes of `[a-z0-9_-]`.
     pub name: String,
     pub weight: Weight,
     pub state: StoreState,
@@ -65,7 +65,7 @@ pub struct NodeEntry {
     /// The node's newest start; 0 until it has started for the first time.
     pub incarnation: Incarnation,
     pub weight: Weight,
-    /// The store whose slots this node is the first choice for.
+    /// The store whose slots this node owns by preference.
     pub home_store: StoreId,
     pub state: NodeState,
 }
@@ -77,14 +77,13 @@ pub struct SlotEntry {
     /// Grows by one at each change of owner, store or seal, and never goes down; 0 only while the slot has never had an
     /// owner.
     pub epoch: Epoch,
-    /// The move that has sealed the slot. Until that is flipped or aborted nobody writes the slot's partitions: the owner
-    /// takes the slot at this epoch to answer for it, and to read.
+    /// The move that has sealed the slot. Nobody writes the slot until that move flips or aborts. The owner still takes
+    /// the slot at this epoch, to serve reads.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sealed_by: Option<MoveId>,
 }
 
-/// Who may write a slot's partitions, and with which fence. A slot that is sealed takes no writes, of its owner neither: see
-/// [`SlotEntry::sealed_by`].
+/// Who may write a slot, and with which fence. Even the owner cannot write a sealed slot: see [`SlotEntry::sealed_by`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Owner {
     pub node: NodeId,
@@ -93,7 +92,7 @@ pub struct Owner {
     pub store: StoreId,
 }
 
-/// One version of the shard map. Always sound: see [`ShardMap::check`].
+/// One version of the shard map. It is always valid: see [`ShardMap::check`].
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(remote = "Self")]
 pub struct ShardMap {
@@ -113,8 +112,8 @@ pub struct ShardMap {
     pub(crate) revs_from: Rev,
 }
 
-/// What came after the first release stands at the end, and is left out while there is nothing of it: then the bytes are the
-/// first release's. A form without names tells fields by their places, so whoever stands before one that is there is there too.
+/// Fields added after the first release come last and are omitted while empty, so the bytes then match the first
+/// release's. In a positional format, every field before a present one must be present too.
 impl Serialize for ShardMap {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let has_revs = self.revs_from > Rev::ZERO;
@@ -152,7 +151,7 @@ impl<'de> Deserialize<'de> for ShardMap {
     }
 }
 
-/// An invariant of the map that does not hold.
+/// A violated invariant of the map.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum UnsoundMap {
     #[error("the map's version is {0}: want 1 or more")]
@@ -212,31 +211,31 @@ impl ShardMap {
         self.version
     }
 
-    /// What all processes of the cluster understand. What a release brings that others could not read is of a level above
-    /// the ones before, and neither written nor sent while the cluster is below it.
+    /// The feature level that all processes support. Anything that an older release cannot read belongs to a higher
+    /// level, and is neither written nor sent until the cluster reaches it.
     pub fn level(&self) -> Level {
         self.level
     }
 
-    /// The map as processes read it that have never heard of levels.
+    /// The map for processes of a release without levels.
     #[must_use]
     pub fn without_level(&self) -> Self {
         Self { level: Level::ZERO, revs_from: Rev::ZERO, ..self.clone() }
     }
 
-    /// What [`Self::told_rev`] begins above.
+    /// The offset that [`Self::told_rev`] adds.
     pub fn revs_from(&self) -> Rev {
         self.revs_from
     }
 
-    /// A mailbox's rev as its user's clients are told it. Stores that were put back to an earlier state count on from there, and so come
-    /// by revs that clients know already, with other things behind them. Told from above these on, none ever means two.
+    /// Converts a mailbox's rev to the one that clients see. A restored store reuses revs that clients already know
+    /// with other contents. Adding an offset above all of those keeps each rev unambiguous.
     pub fn told_rev(&self, rev: Rev) -> Rev {
         Rev::new(self.revs_from.get().saturating_add(rev.get()))
     }
 
-    /// The mailbox's own rev, of one that a client was told. `None` where that was before the stores were put back: nobody knows whether what
-    /// the client has heard since is still true.
+    /// Converts a client's rev back to the mailbox's. Returns `None` if it predates a restore, in which case the
+    /// client's state cannot be trusted.
     pub fn own_rev(&self, told: Rev) -> Option<Rev> {
         told.get().checked_sub(self.revs_from.get()).map(Rev::new)
     }
@@ -245,13 +244,15 @@ impl ShardMap {
         self.slot_count
     }
 
+    /// Returns a slot's entry.
+    ///
     /// # Panics
-    /// Where the slot is not one of this cluster's: a slot that came over the wire goes through [`Self::get`].
+    /// If the cluster has no such slot. Use [`Self::get`] for a slot that came over the wire.
     pub fn slot(&self, slot: Slot) -> &SlotEntry {
         &self.slots[slot.index()]
     }
 
-    /// `None` where the slot is not one of this cluster's.
+    /// Returns a slot's entry, or `None` if the cluster has no such slot.
     pub fn get(&self, slot: Slot) -> Option<&SlotEntry> {
         self.slots.get(slot.index())
     }
@@ -260,7 +261,7 @@ impl ShardMap {
         self.slot_count.slots().zip(&self.slots)
     }
 
-    /// `None` where the slot has no owner, or is not one of this cluster's.
+    /// Returns a slot's owner, or `None` if it has none or the cluster has no such slot.
     pub fn owner(&self, slot: Slot) -> Option<Owner> {
         let entry = self.get(slot)?;
         let node = entry.owner?;
@@ -280,7 +281,7 @@ impl ShardMap {
         self.nodes.get(&node)
     }
 
-    /// In order of id.
+    /// The nodes, in id order.
     pub fn nodes(&self) -> impl ExactSizeIterator<Item = (NodeId, &NodeEntry)> + DoubleEndedIterator {
         self.nodes.iter().map(|(&id, entry)| (id, entry))
     }
@@ -289,7 +290,7 @@ impl ShardMap {
         self.stores.get(&store)
     }
 
-    /// In order of id.
+    /// The stores, in id order.
     pub fn stores(&self) -> impl ExactSizeIterator<Item = (StoreId, &StoreEntry)> + DoubleEndedIterator {
         self.stores.iter().map(|(&id, entry)| (id, entry))
     }
@@ -302,7 +303,7 @@ impl ShardMap {
         self.slot_count.of_conversation(conversation)
     }
 
-    /// Every invariant of a map.
+    /// Checks every invariant of the map.
     pub fn check(&self) -> Result<(), UnsoundMap> {
         if !in_counter_range(self.version.get(), 1) {
             return Err(UnsoundMap::Version(self.version));
@@ -388,7 +389,7 @@ pub(crate) fn is_store_name(name: &str) -> bool {
     (1..=MAX_NAME_BYTES).contains(&name.len()) && name.bytes().all(allowed)
 }
 
-/// `host:port`, where an IPv6 host stands in brackets and the port is not 0. Whether it resolves is not known here.
+/// Whether the text is `host:port`, with an IPv6 host in brackets and a port other than 0. The name is not resolved.
 pub(crate) fn is_address(address: &str) -> bool {
     let Some((host, port)) = address.rsplit_once(':') else { return false };
     let host_is_sound = match host.strip_prefix('[') {

@@ -1,6 +1,6 @@
-//! Live moves of slots between stores: what of a move is replicated.
+//! The replicated state of live slot moves between stores.
 //!
-//! A move is a record in the map, and its step says how far it is. Only changes take it further:
+//! A move is a record in the map. Only these changes advance its step:
 //!
 //! ```text
 //! BeginMove ─ Copying ─ SealMove ─ Sealed ─ FlipMove ─ Flipped ─ EndMove
@@ -8,19 +8,19 @@
 //!                └────── AbortMove ───┴──────────────── Aborted ─ EndMove
 //! ```
 //!
-//! Whoever drives a move does in the stores what its step asks for, then proposes the change to the next one. All that
-//! it does is idempotent, so another driver goes on from the map alone.
+//! The driver performs the current step in the stores, then proposes the next change. All its work is idempotent, so
+//! another driver can continue from the map alone.
 //!
-//! - Nothing but [`Change::FlipMove`] and [`Change::AbortMove`] ends a seal. Whichever is committed first wins: the other
-//!   is refused. The flip is the commit point: after it there is no way back.
-//! - A slot is in one move until that is ended, clean-up included, so nobody cleans up what another move just made.
-//! - A move ties no node down. Owners change in every step as they always do, and the seal stays with the slot. The flip
-//!   keeps the owner, whoever that is: where another should own the slot in its new store, that is a hand-over of its own.
-//! - A slot's epoch grows whenever its owner, its store or its seal changes, and never depends on the store. So an epoch
-//!   of a slot means one thing for ever, and the flip's is above every other that either store has seen, as long as a
-//!   store is only ever told epochs that the map had.
+//! - Only [`Change::FlipMove`] and [`Change::AbortMove`] end a seal. The first to commit wins, and the other is
+//!   refused. The flip is the commit point and cannot be undone.
+//! - A slot stays in its move until the clean-up has ended, so no clean-up removes what another move just created.
+//! - A move does not pin owners. They may change in any step, and the seal stays with the slot. The flip keeps the
+//!   current owner; giving the slot to another node is a separate hand-over.
+//! - A slot's epoch grows whenever its owner, store or seal changes, and never depends on the store's contents. So an
+//!   epoch always has one meaning, and the flip's epoch exceeds any that either store has seen, provided that stores
+//!   only ever receive epochs from the map.
 //!
-//! A release without moves reads a map without moves, and no other: the first one waits until every process knows them.
+//! A release without moves cannot read a map that has one, so the first move waits until every process supports them.
 //!
 //! Deliberately absent: how slots are copied, sealed and compared in the stores, how long each may take, and which slots
 //! should move ([`plan()`](crate::plan())).
@@ -37,9 +37,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::{ChangeRefused, Epoch, MoveId, ShardMap, Slot, SlotCount, SlotEntry, StoreId, StoreState, UnsoundMap};
 
-/// Most slots of one move.
+/// The maximum number of slots in one move.
 pub const MAX_SLOTS_PER_MOVE: usize = 1_024;
-/// Most moves that are not ended.
+/// The maximum number of moves in progress.
 pub const MAX_MOVES: usize = 256;
 
 const _: () = assert!(MAX_MOVES * MAX_SLOTS_PER_MOVE >= SlotCount::MAX as usize, "all slots may be under way");
@@ -48,21 +48,21 @@ const _: () = assert!(MAX_MOVES * MAX_SLOTS_PER_MOVE >= SlotCount::MAX as usize,
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MovingSlot {
     pub slot: Slot,
-    /// The slot's epoch that the proposer saw. Where it is another by now, the proposer decided on an old map.
+    /// The slot's epoch as the proposer saw it. If it differs now, the proposer used an old map.
     pub expected_epoch: Epoch,
 }
 
-/// A move as it begins.
+/// A move to start.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewMove {
     pub source: StoreId,
-    /// Not draining, as long as the move has not begun.
+    /// It must not be draining when the move starts.
     pub target: StoreId,
     /// 1 to [`MAX_SLOTS_PER_MOVE`], all in the source and in no other move.
     pub slots: Vec<MovingSlot>,
 }
 
-/// A move that is not ended.
+/// A move in progress.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MoveEntry {
     pub source: StoreId,
@@ -71,33 +71,33 @@ pub struct MoveEntry {
     pub step: MoveStep,
 }
 
-/// How far a move is.
+/// The current step of a move.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum MoveStep {
-    /// The slots are served from the source as ever, while the target is prepared, filled and caught up.
+    /// The source serves the slots while the target is prepared, filled and caught up.
     Copying,
-    /// The slots take no writes, in neither store.
+    /// Neither store takes writes for the slots.
     Sealed,
-    /// The slots are served from the target. What is left of them in the source is to be cleaned up.
+    /// The target serves the slots. Their data in the source awaits clean-up.
     Flipped,
-    /// The slots are served from the source. What was made for them in the target is to be cleaned up.
+    /// The source serves the slots. Their copy in the target awaits clean-up.
     Aborted(AbortReason),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum AbortReason {
     Operator,
-    /// Source or target failed over: what was copied may not be what the store now has.
+    /// The source or target failed over, so the copy may no longer match.
     TimelineChanged,
-    /// Longer in a step than is allowed.
+    /// A step exceeded its time limit.
     Stalled,
-    /// The target's copy is not the source's data.
+    /// The target's copy differs from the source.
     VerificationFailed,
     StoreUnavailable,
 }
 
 impl MoveEntry {
-    /// The store that the slots are in.
+    /// The store that currently holds the slots.
     pub fn store(&self) -> StoreId {
         match self.step {
             MoveStep::Copying | MoveStep::Sealed | MoveStep::Aborted(_) => self.source,
@@ -105,7 +105,7 @@ impl MoveEntry {
         }
     }
 
-    /// The store that the slots are in once the move is through.
+    /// The store that will hold the slots when the move ends.
     pub fn destination(&self) -> StoreId {
         match self.step {
             MoveStep::Copying | MoveStep::Sealed | MoveStep::Flipped => self.target,
@@ -117,7 +117,8 @@ impl MoveEntry {
         [self.source, self.target].contains(&store)
     }
 
-    /// The entry of a slot of this move: store and seal follow from the step, and a new epoch from any change of them.
+    /// Computes the entry of one of this move's slots. The step determines its store and seal, and a change to either
+    /// raises the epoch.
     fn slot_entry(&self, id: MoveId, was: SlotEntry) -> SlotEntry {
         let seal = (self.step == MoveStep::Sealed).then_some(id);
         let is = SlotEntry { store: self.store(), sealed_by: seal, ..was };
@@ -126,7 +127,7 @@ impl MoveEntry {
 }
 
 impl MoveStep {
-    /// Whether a change takes a move from this step to that one.
+    /// Whether a move may go from this step to `next`.
     fn leads_to(self, next: Self) -> bool {
         matches!(
             (self, next),
@@ -142,12 +143,12 @@ impl MoveStep {
 
 /// Readers.
 impl ShardMap {
-    /// Those that are not ended, in order of id.
+    /// The moves in progress, in id order.
     pub fn moves(&self) -> impl ExactSizeIterator<Item = (MoveId, &MoveEntry)> + DoubleEndedIterator {
         self.moves.iter().map(|(&id, entry)| (id, entry))
     }
 
-    /// `None` where the move is ended, or never was.
+    /// Returns a move, or `None` if it has ended or never existed.
     pub fn move_entry(&self, id: MoveId) -> Option<&MoveEntry> {
         self.moves.get(&id)
     }
@@ -157,7 +158,7 @@ impl ShardMap {
         self.moves().find(|(_, entry)| entry.slots.contains(&slot))
     }
 
-    /// By slot that is in a move: the store that it will be in.
+    /// The destination store of each moving slot.
     pub(crate) fn destinations(&self) -> BTreeMap<Slot, StoreId> {
         let of_move = |entry: &MoveEntry| {
             let destination = entry.destination();
@@ -167,7 +168,7 @@ impl ShardMap {
     }
 }
 
-/// The rules. Each works on the copy that `apply` throws away on an error.
+/// The rules. Each works on a copy that `apply` discards on an error.
 impl ShardMap {
     /// The move's id is the version of the map that it begins with.
     pub(crate) fn begin_move(&mut self, new: &NewMove) -> Result<(), ChangeRefused> {
@@ -231,7 +232,7 @@ impl ShardMap {
         Ok(())
     }
 
-    /// The objects of a move are cleaned up in the store before that is removed.
+    /// Refuses to remove a store until the moves that involve it are cleaned up.
     pub(crate) fn no_move_involves(&self, store: StoreId) -> Result<(), ChangeRefused> {
         match self.moves().find(|(_, entry)| entry.involves(store)) {
             Some((id, _)) => Err(ChangeRefused::StoreInMove { store, id }),

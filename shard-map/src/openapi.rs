@@ -1,5 +1,4 @@
-//! How ids and counters are described in an OpenAPI document. Only with the feature `openapi`, which routers turn on:
-//! everybody else builds without it.
+//! OpenAPI schemas of ids and counters. Compiled only with the feature `openapi`, which the router enables.
 
 use utoipa::{
     PartialSchema, ToSchema,
@@ -17,7 +16,8 @@ use crate::{
 /// Stores keep counters as signed 64-bit integers.
 const COUNTER_MAX: i64 = i64::MAX;
 
-/// `first` are the characters that it may begin with. Written in capitals, read in either case.
+/// The schema of a ULID that starts with one of the characters in `first`. It is written in upper case and read in
+/// either.
 fn ulid(first: &str, description: &str, example: &str) -> RefOr<Schema> {
     let object = ObjectBuilder::new()
         .schema_type(Type::String)

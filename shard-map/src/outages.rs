@@ -1,4 +1,5 @@
-//! Who cannot serve what at the moment. It is no part of the map: whoever observes the nodes says so, and the planner works around it.
+//! The nodes that currently cannot serve some or all stores. This is not part of the map: the controller supplies it,
+//! and the planner avoids those nodes.
 
 use std::collections::BTreeSet;
 
@@ -6,9 +7,9 @@ use crate::{NodeId, SlotEntry, StoreId};
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Outages {
-    /// Nodes that are not heard of, or stop.
+    /// Nodes that are silent or stopping.
     pub absent: BTreeSet<NodeId>,
-    /// Nodes that are there, and do not reach a store that others reach.
+    /// Live nodes that cannot reach a store that others reach.
     pub cut_off: BTreeSet<(NodeId, StoreId)>,
 }
 

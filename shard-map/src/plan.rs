@@ -1,20 +1,19 @@
-//! The planner: which slots should move, and why. Pure, and printable, so that an operator can see a plan before it
-//! runs; whoever carries it out (the controller, in `node`) proposes changes, and plans again on the map that results.
+//! The planner: decides which slots should move, and why. Plans are pure and printable, so an operator can review one
+//! first. The controller (in `node`) proposes the changes and plans again on the resulting map.
 //!
-//! Slots are balanced over the active stores within a tenth of their weighted shares ([`STORE_SLACK_PERCENT`]), then over
-//! nodes. A store's slots go to the nodes that have it as their home, by weight, as evenly as whole slots allow (a hand-over
-//! takes milliseconds, a move between stores copies data: hence the different slacks); those of a store that is nobody's
-//! home go to all nodes. Draining members get nothing and lose all. See the balancing rules for which slots move.
+//! Slots are balanced over the active stores, within a tenth of their weighted shares ([`STORE_SLACK_PERCENT`]), and
+//! then over nodes. A store's slots go to the nodes whose home it is, by weight, as evenly as possible; if it is no
+//! node's home, they go to all nodes. Stores get more slack because a move copies data, while a hand-over takes
+//! milliseconds. Draining members lose all their slots.
 //!
-//! - A plan moves the fewest slots that bring every member within its bounds, so a member that joins takes no more than
-//!   its share, and one that leaves moves its own slots (and what the others then lack).
-//! - A plan carried out leaves nothing to plan: the planner never goes back and forth.
-//! - A slot that is in a move counts as being where that takes it, and is not planned for again until the move is ended.
-//! - A slot that moves between stores keeps its owner until it is there, unless that has to go before. Then it is handed
-//!   over.
+//! - A plan moves the fewest slots that bring every member within its bounds. A new member takes no more than its
+//!   share. A leaving member moves its own slots, plus any that the others then lack.
+//! - After a plan is carried out, the next plan is empty, so the planner never oscillates.
+//! - A slot in a move counts as being at its destination, and is not planned again until the move ends.
+//! - A moving slot keeps its owner until it arrives, unless that owner must go earlier. Then it is handed over.
 //!
-//! Deliberately absent: which nodes are alive, and which stores they reach. The controller says so ([`Outages`]): [`take_over`] plans
-//! for the slots of those that cannot serve them, and [`plan_around`] gives them none.
+//! Not here: detecting which nodes are alive and which stores they reach. The controller supplies that ([`Outages`]).
+//! [`take_over`] reassigns the slots that their owners cannot serve, and [`plan_around`] gives those nodes none.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -31,13 +30,13 @@ use crate::{
 
 /// How far, in percent of its weighted share, a store's number of slots may be from that share.
 pub const STORE_SLACK_PERCENT: u32 = 10;
-/// Nodes of one home store are balanced to the slot.
+/// The nodes of one home store are balanced as evenly as whole slots allow.
 const OWNER_SLACK_PERCENT: u32 = 0;
 
-/// What should change in one version of the map.
+/// The changes planned for one version of the map.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Plan {
-    /// The version of the map that was planned on.
+    /// The version of the map that the plan is based on.
     pub version: MapVersion,
     /// In order of slot.
     pub store_moves: Vec<StoreMove>,
@@ -52,7 +51,7 @@ pub struct StoreMove {
     pub expected_epoch: Epoch,
     pub from: StoreId,
     pub to: StoreId,
-    /// Who should own the slot once it is there, by a hand-over of its own; `None` where no node can.
+    /// The slot's intended owner after the move, set by a separate hand-over. `None` if no node can serve it.
     pub then_owner: Option<NodeId>,
     pub reason: MoveReason,
 }
@@ -64,7 +63,7 @@ pub enum MoveReason {
     TargetBelowBound,
 }
 
-/// A slot should get another owner where it is.
+/// A slot should change owner within its store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PlannedOwnerChange {
     pub change: OwnerChange,
@@ -78,18 +77,18 @@ pub enum OwnerReason {
     NodeAbsent,
     NodeCutOff,
     NodeDraining,
-    /// The slot's store has nodes at home there, and the owner is not one of them.
+    /// The slot's store has home nodes, and its owner is not one of them.
     NodeNotAtHome,
     NodeAboveShare,
     TargetBelowShare,
 }
 
-/// What should change in this map.
+/// Plans the changes that balance this map.
 pub fn plan(map: &ShardMap) -> Plan {
     plan_around(map, &Outages::default())
 }
 
-/// What should change as long as these nodes cannot serve these stores.
+/// Plans the changes that balance this map, giving no node slots that it cannot serve.
 pub fn plan_around(map: &ShardMap, outages: &Outages) -> Plan {
     let moving = map.destinations();
     let mut goal: Vec<StoreId> =
@@ -132,8 +131,8 @@ pub fn plan_around(map: &ShardMap, outages: &Outages) -> Plan {
     plan
 }
 
-/// Who should own the slots whose owners cannot serve them. Whoever can keeps what it has, however uneven that becomes: the
-/// balance is restored when everybody is back. Empty where nobody is left.
+/// Plans new owners for the slots whose owners cannot serve them. Other slots stay, however uneven the result; balance
+/// is restored when all nodes are back. The plan is empty if no node is left.
 pub fn take_over(map: &ShardMap, outages: &Outages) -> Plan {
     let mut plan = Plan { version: map.version, store_moves: Vec::new(), owner_changes: Vec::new() };
     if !map.slots.iter().any(|entry| outages.concern(entry)) {
@@ -164,8 +163,8 @@ impl Plan {
         (!slots.is_empty()).then_some(Change::Reassign { slots })
     }
 
-    /// The plan's moves between stores, each of at most so many slots (and of 1 to [`MAX_SLOTS_PER_MOVE`] in any case), in
-    /// order of source and target. How many of them are begun at once is for whoever drives them to say.
+    /// The plan's store moves, ordered by source and target. Each has at most `slots_max` slots, clamped to 1 to
+    /// [`MAX_SLOTS_PER_MOVE`]. The caller decides how many to start at once.
     pub fn new_moves(&self, slots_max: usize) -> Vec<NewMove> {
         let mut by_stores: BTreeMap<(StoreId, StoreId), Vec<MovingSlot>> = BTreeMap::new();
         for &StoreMove { slot, expected_epoch, from, to, .. } in &self.store_moves {
@@ -186,7 +185,7 @@ pub(crate) struct Placed {
     pub(crate) owner: NodeId,
 }
 
-/// Places all slots of a new cluster, in their order. Wants at least one store and one node, all active.
+/// Places all slots of a new cluster, in order. It needs at least one store and one node, all active.
 pub(crate) fn place_all(
     slots: SlotCount,
     stores: &BTreeMap<StoreId, StoreEntry>,
@@ -204,7 +203,7 @@ struct InStore {
     cause: Cause,
 }
 
-/// Empty where no store is active.
+/// Assigns slots to stores. The result is empty if no store is active.
 fn seat_in_stores(
     stores: &BTreeMap<StoreId, StoreEntry>,
     slots: impl Iterator<Item = (Slot, Option<StoreId>)>,
@@ -226,8 +225,8 @@ struct WithNode {
     cause: Cause,
 }
 
-/// The nodes that may own slots. One that never started and owns nothing has joined ahead of its first start: until then
-/// nothing is put where nobody would serve it.
+/// The nodes that may own slots. A node that has never started and owns nothing is excluded, because nobody would serve
+/// its slots.
 fn candidates(map: &ShardMap) -> BTreeMap<NodeId, &NodeEntry> {
     let mut owns: Vec<NodeId> = map.slots.iter().filter_map(|slot| slot.owner).collect();
     owns.sort_unstable();
@@ -238,7 +237,7 @@ fn candidates(map: &ShardMap) -> BTreeMap<NodeId, &NodeEntry> {
     map.nodes().filter(may_own).collect()
 }
 
-/// Each slot, its store and its owner become the slot's new seat. Those of a store that no node can serve have none.
+/// Assigns slots to nodes, given each slot's store and owner. Slots of a store that no node can serve get none.
 fn seat_with_nodes(
     nodes: &BTreeMap<NodeId, &NodeEntry>,
     outages: &Outages,

@@ -1,8 +1,7 @@
-//! The consistent-hash ring: for each slot, the order in which it would choose among the members.
+//! The consistent-hash ring, which gives each slot an order of preference among the members.
 //!
-//! A member stands on the ring at 512 points per unit of weight, a slot at one; a slot prefers the members in the
-//! order in which it meets them clockwise. So a member that joins changes no order among the others, and takes from
-//! each of them about as much as its weight says.
+//! A member has 512 points on the ring per unit of weight, and a slot has one. A slot prefers members in clockwise
+//! order. So a new member does not change the order of the others, and takes from each in proportion to its weight.
 //!
 //! Points are xxh3 over explicit big-endian bytes: the same on every platform and in every release. The ring is only
 //! walked to compute a placement, which the map then keeps as a table; no message is ever routed by it.
@@ -14,18 +13,18 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::{Slot, Weight};
 
-/// More make shares more even, and the ring slower to build: with 512, the largest of equal shares is within about a
-/// tenth of the mean.
+/// More points make shares more even and the ring slower to build. With 512, the largest of equal shares is within
+/// about a tenth of the mean.
 const POINTS_PER_UNIT_OF_WEIGHT: u32 = 512;
 
-/// What the members of a ring are. Stores and nodes with the same number stand at different points.
+/// The kind of a ring's members. A store and a node with the same number get different points.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum MemberKind {
     Store,
     Node,
 }
 
-/// One who may be chosen.
+/// A store or node that slots can be assigned to.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Member {
     pub(crate) id: u32,
@@ -65,8 +64,8 @@ impl Hash for Point {
     }
 }
 
-/// A point is a hash already: the ring takes it as it is. (Hashing through [`Hash`] proper would be neither the same on
-/// all platforms, which differ in byte order and in the size of lengths, nor in all releases.)
+/// The identity hasher, because a point is already a hash. [`Hash`] itself is not stable across platforms (byte order,
+/// size of lengths) or releases.
 #[derive(Clone, Default)]
 struct AsItIs(u64);
 
@@ -86,7 +85,7 @@ impl Hasher for AsItIs {
 
 type Points = HashRing<Point, BuildHasherDefault<AsItIs>>;
 
-/// Each member's points are a ring of their own: the next of them is all that a slot's order of choice needs.
+/// One ring per member. A slot's order of preference needs only each member's next point.
 pub(crate) struct Ring {
     members: Vec<Points>,
 }
@@ -100,7 +99,7 @@ impl Ring {
         Self { members: members.iter().map(points_of).collect() }
     }
 
-    /// The members' indexes, the slot's first choice first.
+    /// The members' indexes, in the slot's order of preference.
     pub(crate) fn walk(&self, slot: Slot) -> Vec<u16> {
         let at = Point::of_slot(slot);
         let mut walk: Vec<_> =
@@ -116,7 +115,7 @@ fn points_from(points: Vec<Point>) -> Points {
     ring
 }
 
-/// How far clockwise from `at` the next of the points is.
+/// The clockwise distance from `at` to the next point.
 fn distance(at: Point, points: &Points) -> u64 {
     let next = points.get(&at).expect("a member has at least one point: weights have a minimum");
     next.0.wrapping_sub(at.0)

@@ -1,26 +1,26 @@
-//! What a change of the map did, and why, in words for people.
+//! Describes a change of the map and its reason in words.
 //!
-//! Only what the map before the change knows is told, so every replica tells the same. A [`Change::Reassign`] has no reason with
-//! it: whoever loses all of its slots at once without draining was taken for dead, or was stopping; what goes otherwise goes for
-//! the balance.
+//! The text depends only on the change and the previous map, so all replicas agree. A [`Change::Reassign`] carries no
+//! reason, so one is inferred: a node that loses all its slots at once without draining was considered dead or was
+//! stopping. Any other reassignment is for balance.
 
 use std::{collections::BTreeMap, fmt::Write as _};
 
 use crate::{AbortReason, Change, MapVersion, NodeId, NodeState, OwnerChange, ShardMap, StoreId, StoreState};
 
-/// Ways from one owner to another that are listed, and reasons. Of the ways the rest is counted.
+/// The most owner-to-owner transfers, and reasons, that are listed. Further transfers are only counted.
 const WAYS_MAX: usize = 6;
 
-/// Each is a sentence without its full stop.
+/// The description of a change. Each part is a sentence without its full stop.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Told {
     pub what: String,
-    /// `None` where there is no more to it.
+    /// The reason, if there is more to say.
     pub why: Option<String>,
 }
 
 impl Change {
-    /// Of a change that was applied to this map.
+    /// Describes this change, given the map that it was applied to.
     pub fn tell(&self, before: Option<&ShardMap>) -> Told {
         let what = match self {
             Self::Genesis { slots, stores, nodes, .. } => {
