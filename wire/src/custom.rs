@@ -1,4 +1,4 @@
-//! An app's own JSON object on a message, a conversation or a profile. No server looks into it.
+//! An app's own JSON object on a message, a conversation or a profile. Servers do not interpret it.
 
 use std::str::FromStr;
 

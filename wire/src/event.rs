@@ -1,5 +1,5 @@
-//! Events as they are stored and passed between processes. Of a message's content a node reads whom it mentions, in
-//! large groups, and nothing else: it hashes, stores and relays the bytes. Routers turn events into the client's view.
+//! Events as they are stored and passed between processes. A node hashes, stores and relays a message's bytes; it
+//! decodes them only for search, and for mentions in large groups. Routers turn events into the client's view.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -34,7 +34,7 @@ pub enum EventKind {
     RoleChanged,
     /// A conversation's own fields changed. Body: a [`GroupBody`] with its settings as they are now. Since level 2.
     Updated,
-    /// Of a later release. It has its place in the log, and is stored, delivered and shown as it came.
+    /// A kind from a later release. It has a position in the log, and is stored and delivered unchanged.
     Later(LaterKind),
 }
 
@@ -43,7 +43,7 @@ pub enum EventKind {
 pub struct LaterKind(u8);
 
 impl EventKind {
-    /// Those that this release knows. The first has number 1, and so on.
+    /// The kinds that this release knows, numbered from 1.
     pub const ALL: [Self; 10] = [
         Self::Message,
         Self::Edit,
@@ -57,7 +57,7 @@ impl EventKind {
         Self::Updated,
     ];
 
-    /// Whether no direct conversation has it.
+    /// Whether only groups have this kind.
     pub const fn is_of_groups(self) -> bool {
         match self {
             Self::Created | Self::Renamed | Self::Joined | Self::Left | Self::RoleChanged => true,
@@ -139,11 +139,12 @@ pub struct EventRecord {
     /// The owner's clock at the commit, in milliseconds since 1970 (UTC). For display, never for order.
     pub created_at_ms: i64,
     pub temp_id: String,
-    /// As its kind says; empty where the content was deleted.
+    /// Its format depends on the kind. Empty if the content was deleted.
     pub body: Bytes,
-    /// The message that an edit, a deletion or a reaction is about; of a reply in a thread, the first message of that.
+    /// The message that an edit, a deletion or a reaction refers to; for a reply in a thread, the thread's first
+    /// message.
     pub target: Option<Target>,
-    /// What later events made of a message, at the time of the read. `None` where nothing happened, and in live events.
+    /// The effects of later events on a message, at the time of the read. `None` if there are none, and in live events.
     pub since: Option<Box<Since>>,
 }
 
@@ -153,15 +154,15 @@ pub struct Target {
     pub seq: Seq,
 }
 
-/// What became of a message after it was sent. Its record's body is the newest content.
+/// Changes to a message since it was sent. Its record's body is the newest content.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Since {
     pub edited_at_ms: Option<i64>,
-    /// Set: the body is empty.
+    /// If set, the body is empty.
     pub deleted_at_ms: Option<i64>,
     /// In order of the emoji.
     pub reactions: Vec<ReactionCount>,
-    /// Of the first message of a thread. Since level 2.
+    /// For a thread's first message: its replies. Since level 2.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replies: Option<Replies>,
 }
@@ -185,7 +186,7 @@ pub struct MessageBody {
     pub reply_to: Option<EventId>,
     #[serde(rename = "a", default, skip_serializing_if = "Vec::is_empty")]
     pub attachments: Vec<Attachment>,
-    /// Users whom the sender wants to be told.
+    /// The users that the message mentions.
     #[serde(rename = "m", default, skip_serializing_if = "Vec::is_empty")]
     pub mentions: Vec<UserId>,
     #[serde(rename = "l", default, skip_serializing_if = "std::ops::Not::not")]
@@ -197,7 +198,7 @@ pub struct MessageBody {
 }
 
 impl MessageBody {
-    /// The lowest level at which routers show all of it.
+    /// The lowest level whose routers can show all its fields.
     pub const fn level(&self) -> Level {
         let Self {
             content: _,
@@ -213,7 +214,7 @@ impl MessageBody {
     }
 }
 
-/// What is known of a file beside the message; the bytes are elsewhere.
+/// The description of an attached file. The file itself is stored elsewhere.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Attachment {
     /// Where the app finds the file.
@@ -231,12 +232,12 @@ pub struct Attachment {
     pub height: Option<u32>,
     #[serde(rename = "d", default, skip_serializing_if = "Option::is_none")]
     pub duration_ms: Option<u64>,
-    /// Of a forwarded file, which may be another user's: the receipt that a router has checked.
+    /// For a forwarded file, which may be another user's: the receipt that a router has checked.
     #[serde(rename = "r", default, skip_serializing_if = "Option::is_none")]
     pub receipt: Option<String>,
 }
 
-/// A reaction, or the end of one.
+/// An added or removed reaction.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReactionBody {
     #[serde(rename = "x")]
@@ -263,12 +264,12 @@ pub struct GroupBody {
     /// With this event the group has become larger than `fanout_limit`, for good.
     #[serde(rename = "l", default, skip_serializing_if = "std::ops::Not::not")]
     pub became_large: bool,
-    /// Of an update: all of them, and the names of those that it changed.
+    /// For an update: all settings. `changed` names those that changed.
     #[serde(rename = "s", default, skip_serializing_if = "Open::is_empty")]
     pub settings: Open<ConversationSettings>,
     #[serde(rename = "c", default, skip_serializing_if = "Vec::is_empty")]
     pub changed: Vec<String>,
-    /// For those who join: the newest update before.
+    /// For joining members: the last update before this event.
     #[serde(rename = "q", default, skip_serializing_if = "Option::is_none")]
     pub settings_seq: Option<Seq>,
 }

@@ -1,11 +1,11 @@
-//! Who has a device, in Redis: a set of users, which routers write and workers read.
+//! The Redis set of a device's users, which routers write and workers read.
 
 use tertulia_shard_map::DeviceId;
 
-/// In the set of a device that several users share: who is not there may have it all the same.
+/// Marks the set of a shared device. Users who are not in such a set may still hold the device.
 pub const SHARED: &str = "shared";
 
-/// Where the set is.
+/// The set's key in Redis.
 pub fn key(device: DeviceId) -> String {
     format!("tertulia:device:{device}")
 }

@@ -1,8 +1,8 @@
-//! What Tertulia promises, whatever dies and whatever moves. Named here once, for the checkers of tests and for counters.
+//! The names of Tertulia's invariants, shared by test checkers and metrics.
 
 use std::fmt;
 
-/// One of the promises. They are never renumbered.
+/// One of the invariants. They are never renumbered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum Invariant {

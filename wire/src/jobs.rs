@@ -1,7 +1,7 @@
-//! What nodes leave for workers to do: the payloads of the queues' jobs. A version, then MessagePack with names, so that nodes and
-//! workers of two versions understand each other.
+//! The payloads of queue jobs: a version, then MessagePack with named fields, so that nodes and workers of different
+//! releases understand each other.
 //!
-//! Never content: a worker asks the owners for that, when it needs it.
+//! Payloads never contain message content; a worker fetches that from the owners.
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use tertulia_shard_map::{ConversationId, EventId, Seq, UserId};
@@ -10,26 +10,26 @@ use crate::Trace;
 
 const VERSION: u8 = 1;
 
-/// To tell the user's devices of a message.
+/// A job that notifies a user's devices of a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PushJob {
     pub user: UserId,
     pub conversation: ConversationId,
     pub seq: Seq,
     pub event: EventId,
-    /// Of the message; not there where it was found again in the store.
+    /// The message's trace. Absent if the job was rebuilt from the store.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trace: Option<Trace>,
 }
 
 impl PushJob {
-    /// The same message is told the same user once.
+    /// The job's id, which is unique per message and user.
     pub fn id(&self) -> String {
         format!("{}:{}", self.user, self.event)
     }
 }
 
-/// What the app's back end can be told of. The names are those of the configuration and of the requests.
+/// The events that cause webhooks. The configuration and the requests use the same names.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum WebhookEvent {
     #[serde(rename = "message.created")]
@@ -44,7 +44,7 @@ impl WebhookEvent {
     pub const ALL: [Self; 3] = [Self::MessageCreated, Self::UserFirstSeen, Self::DeliveryFailed];
 }
 
-/// To tell the app's back end.
+/// A job that sends a webhook.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum WebhookJob {
     MessageCreated {
@@ -58,7 +58,7 @@ pub enum WebhookJob {
     UserFirstSeen {
         user: UserId,
     },
-    /// No device of the user could be told of the message.
+    /// The message's notification reached none of the user's devices.
     DeliveryFailed {
         user: UserId,
         conversation: ConversationId,
@@ -71,7 +71,7 @@ pub enum WebhookJob {
 }
 
 impl WebhookJob {
-    /// What a receiver knows it by, however often it comes. Without a dot, which parts the text that is signed.
+    /// The id by which a receiver detects duplicates. It has no dot, which separates the parts of the signed text.
     pub fn id(&self) -> String {
         match self {
             Self::MessageCreated { event, .. } => format!("message_{event}"),

@@ -69,7 +69,7 @@ client_limits! {
     BLOCKS_PAGE_DEFAULT: u32 = 100;
     /// Most users whose presence one session has subscribed to.
     PRESENCE_USERS_MAX: usize = 200;
-    /// How long a `dm:typing` holds unless it is said again, in milliseconds.
+    /// How long a `dm:typing` lasts unless it is repeated, in milliseconds.
     TYPING_EXPIRES_MS: u64 = 6000;
     /// Longest URL of an avatar, in bytes.
     AVATAR_URL_BYTES: usize = 2048;
@@ -138,11 +138,11 @@ client_limits! {
     SCHEDULED_BYTES: u32 = 524_288;
     /// How far ahead a message may be scheduled.
     SCHEDULED_DAYS_MAX: u32 = 366;
-    /// What is searched for.
+    /// The longest search text.
     SEARCH_TEXT_BYTES: usize = 256;
     /// Results of a search that names no `limit`.
     SEARCH_PAGE_DEFAULT: u32 = 20;
-    /// The same, at most.
+    /// The largest page of search results.
     SEARCH_PAGE_MAX: u32 = 50;
     /// The most recent conversations that a search in all of them covers.
     SEARCH_CONVERSATIONS_MAX: u32 = 2000;
@@ -152,7 +152,7 @@ client_limits! {
 pub const ERROR_MESSAGE_BYTES: usize = 300;
 /// A page of history stops growing here, in bytes of bodies, so that a reply stays well below a cluster frame.
 pub const HISTORY_PAGE_BYTES: usize = 512 * 1024;
-/// Most devices with keys that a user has ever had: the id of one that was removed does not come back.
+/// The most devices with keys that a user can ever have had. Ids of removed devices are not reused.
 pub const KEY_DEVICES_EVER_MAX: usize = 1000;
 /// Largest frame between two processes of the cluster, in bytes.
 pub const CLUSTER_FRAME_BYTES: usize = 8 * 1024 * 1024;

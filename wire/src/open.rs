@@ -1,4 +1,4 @@
-//! Open fields: a struct that can grow without a new column, and without a new place in the cluster protocol.
+//! Open fields: structs that can gain fields without a new column or a new position in the cluster protocol.
 
 use std::sync::Arc;
 
@@ -10,8 +10,9 @@ use serde::{
 
 use crate::event::{BodyError, decode, encode};
 
-/// Stored and sent as the bytes of an event's body: a version, then a map. While all fields have their defaults it is nothing at all:
-/// `NULL` in a store, and left out at the end of a frame, which an older release can then read. Cheap to clone.
+/// A struct that is stored and sent like an event's body: a version, then a map. While all fields have their defaults
+/// it takes no space: it is `NULL` in a store and omitted at the end of a frame, so an older release can read the
+/// frame. Cheap to clone.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Open<T>(Option<Arc<(T, Bytes)>>);
 
@@ -29,7 +30,7 @@ impl<T> Open<T> {
         self.0.as_deref().map(|(_, bytes)| &bytes[..])
     }
 
-    /// Of its [`bytes`](Self::bytes).
+    /// The length of its [`bytes`](Self::bytes).
     pub fn len(&self) -> usize {
         self.bytes().map_or(0, <[u8]>::len)
     }

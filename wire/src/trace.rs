@@ -1,5 +1,4 @@
-//! What ties the log lines of one message together, and the recorded steps of its way, in every process that it
-//! touches.
+//! The trace id that links one message's log lines and spans across processes.
 
 use std::{
     fmt,
@@ -17,14 +16,13 @@ pub struct TraceId(NonZeroU128);
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct SpanId(NonZeroU64);
 
-/// What a command is part of, and everything that follows from it. Shown as its id alone.
+/// The trace of a command and everything that it causes. It is displayed as its id.
 ///
-/// On the wire the 16 bytes of the id, and behind them the 8 of the span where there is one.
+/// On the wire it is the id's 16 bytes, followed by the span's 8 if there is one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Trace {
     pub id: TraceId,
-    /// The step that comes next follows on this one. It is there where the trace is sampled: then each step is
-    /// recorded.
+    /// The parent of the next step. It is present only if the trace is sampled.
     pub span: Option<SpanId>,
 }
 
@@ -67,8 +65,8 @@ impl From<TraceId> for Trace {
 }
 
 impl Trace {
-    /// As W3C has it, for whoever comes next. That one wants a step to follow on, also where none is recorded: then it
-    /// is named after the trace.
+    /// Formats the trace as a W3C `traceparent`. That requires a span id, so an unsampled trace derives one from its
+    /// own id.
     pub fn traceparent(&self) -> String {
         let (id, sampled) = (self.id.get(), u8::from(self.span.is_some()));
         let span = self.span.map_or((id as u64).max(1), SpanId::get);

@@ -1,9 +1,9 @@
-//! A text as a search compares it: in words of any script, without case, accents, and the other ways of writing the same.
+//! Normalises text for search: splits it into words of any script, and removes case, accents and other variant forms.
 //!
-//! Words are those of Unicode (UAX #29). Of scripts without spaces between words each character is one, and what is looked for is found where
-//! its characters follow each other.
+//! Word boundaries follow Unicode (UAX #29). In scripts without spaces each character is a word, and a query matches
+//! consecutive characters.
 //!
-//! The indexes of clients and stores hold the result: a change here needs a migration that empties them.
+//! The indexes of clients and stores hold the result, so a change here needs a migration that empties them.
 
 use std::ops::Range;
 
@@ -11,9 +11,9 @@ use unicode_normalization::{UnicodeNormalization, char::is_combining_mark};
 use unicode_segmentation::UnicodeSegmentation;
 
 pub struct Word {
-    /// Its bytes in the text.
+    /// Its byte range in the text.
     pub at: Range<usize>,
-    /// As it is compared.
+    /// Its normalised form.
     pub folded: String,
 }
 
@@ -21,7 +21,7 @@ pub fn words(text: &str) -> impl Iterator<Item = Word> {
     text.unicode_word_indices().flat_map(|(start, word)| parts(start, word))
 }
 
-/// What a table of words keeps of a text.
+/// The normalised text that an index stores.
 pub fn folded(text: &str) -> String {
     words(text).map(|word| word.folded).collect::<Vec<_>>().join(" ")
 }

@@ -1,8 +1,8 @@
-//! Frames of the client protocol to and from values, in both formats.
+//! Encodes and decodes frames of the client protocol, in JSON and MessagePack.
 //!
-//! Decoding takes two passes: the first cuts the frame into envelopes and reads `id` and `type` only, the second reads
-//! the payload as what the type says. So an envelope that is wrong inside is answered under its own `id`, and its
-//! neighbours in the frame are carried out.
+//! Decoding takes two passes. The first splits the frame into envelopes and reads only `id` and `type`; the second
+//! reads each payload. So an invalid envelope gets an error under its own `id`, and the others in the frame are still
+//! carried out.
 
 use std::borrow::Cow;
 
@@ -19,7 +19,7 @@ use crate::{
     limits::{CLIENT_FRAME_BYTES, ERROR_MESSAGE_BYTES, SERVER_FRAME_BYTES},
 };
 
-/// How frames are written; chosen by the WebSocket subprotocol.
+/// The encoding of frames, chosen by the WebSocket subprotocol.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Format {
     /// Text frames.
@@ -65,17 +65,17 @@ impl FrameError {
         Self::Malformed(cut(error.to_string()))
     }
 
-    /// What the client is told; without an `id`, for none could be trusted.
+    /// The error for the client. It has no `id`, because none in the frame can be trusted.
     pub fn to_reply(&self) -> ErrorReply {
         ErrorReply::new(ErrorCode::BadFrame, self.to_string())
     }
 }
 
-/// One envelope from a client. An error in it is to be sent as its reply.
+/// One envelope from a client. If it holds an error, that is sent as its reply.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DecodedCommand {
     pub id: Option<CommandId>,
-    /// What the client names for the cluster's logs and traces.
+    /// The trace id that the client supplied for the cluster's logs and traces.
     pub trace: Option<Trace>,
     pub command: Result<Command, ErrorReply>,
 }
@@ -123,7 +123,7 @@ impl ReadPayload for FromClient<'_, '_> {
     }
 }
 
-/// What a command without fields may carry as its data.
+/// The `data` that a command without fields accepts.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct NoFields {}
@@ -140,13 +140,13 @@ fn payload<T: DeserializeOwned>(format: Format, envelope: &Envelope<'_>) -> Resu
     })
 }
 
-/// For what is right, and written in another way than usual.
+/// Decodes a valid payload that is written in an unusual way, such as `7.0` for `7`.
 fn decode_settled<T: DeserializeOwned>(json: &[u8]) -> Result<T, ()> {
     let mut value = decode_value(Format::Json, json)?;
     if settle(&mut value) { decode_value(Format::Json, value.to_string().as_bytes()) } else { Err(()) }
 }
 
-/// What the slow paths read: a type is compiled once more for each format that it is read from.
+/// Converts a payload to JSON for the slow paths, because each input format compiles every type once more.
 fn in_json(format: Format, bytes: &[u8]) -> Cow<'_, [u8]> {
     match format {
         Format::Json => bytes.into(),
@@ -162,7 +162,7 @@ fn in_json(format: Format, bytes: &[u8]) -> Cow<'_, [u8]> {
     }
 }
 
-/// The fast path: says only whether it worked.
+/// The fast path, which reports no error details.
 fn decode_value<T: DeserializeOwned>(format: Format, bytes: &[u8]) -> Result<T, ()> {
     match format {
         Format::Json => serde_json::from_slice(bytes).map_err(|_| ()),
@@ -170,7 +170,7 @@ fn decode_value<T: DeserializeOwned>(format: Format, bytes: &[u8]) -> Result<T, 
     }
 }
 
-/// What is wrong and where, for a payload that [`decode_value`] refused.
+/// Describes the error and its location in a payload that [`decode_value`] rejected.
 fn explain<T: DeserializeOwned>(json: &[u8]) -> String {
     let Err(error) = serde_path_to_error::deserialize::<_, T>(&mut serde_json::Deserializer::from_slice(json)) else {
         return "`data` is malformed".into();
@@ -229,10 +229,10 @@ impl WritePayload for EnvelopeWriter<'_> {
     }
 }
 
-/// The one type whose payload is not `data`, so that no client takes an error for an answer.
+/// The only type whose payload is not under `data`, so that no client mistakes an error for a result.
 const ERROR: &str = "error";
 
-/// A client's frame: one envelope, or a list where there are several. For a client's side: the SDK, tests, load.
+/// Encodes a client's frame: one envelope, or a list of several. Used by the SDK, tests and load generators.
 pub fn encode_commands(format: Format, commands: &[(CommandId, &Command)]) -> Vec<u8> {
     let mut frame = super::FrameBuilder::new(format, usize::MAX);
     let mut envelope = Vec::with_capacity(256);
@@ -244,8 +244,8 @@ pub fn encode_commands(format: Format, commands: &[(CommandId, &Command)]) -> Ve
     frame.finish().into()
 }
 
-/// Reads a frame from a router: its envelopes in order, without those of a type that this version does not know, which
-/// a client must ignore. For a client's side.
+/// Decodes a frame from a router, on the client's side. Returns its envelopes in order, and skips those of unknown
+/// types, as clients must.
 pub fn decode_outbound(format: Format, frame: &[u8]) -> Result<Vec<Outbound>, FrameError> {
     if frame.len() > SERVER_FRAME_BYTES {
         return Err(FrameError::TooBig { max_bytes: SERVER_FRAME_BYTES });
@@ -283,7 +283,7 @@ impl ReadPayload for FromRouter<'_, '_> {
     }
 }
 
-/// Writing into memory can fail only on a value that is no map of plain fields; no payload is.
+/// Encoding into memory fails only for a value that is not a map of plain fields, and every payload is one.
 const ENCODES: &str = "payloads always encode into memory";
 
 fn write_envelope<T: Serialize>(format: Format, id: Option<CommandId>, kind: &str, payload: &T, buffer: &mut Vec<u8>) {
@@ -339,7 +339,7 @@ fn write_message_pack_head(other_entries: u32, id: Option<CommandId>, kind: &str
     rmp::encode::write_str(buffer, kind).expect(ENCODES);
 }
 
-/// Error texts quote what a client sent: keeps them short.
+/// Shortens an error text, which may quote the client's input.
 fn cut(mut message: String) -> String {
     if message.len() > ERROR_MESSAGE_BYTES {
         let end = (0..=ERROR_MESSAGE_BYTES).rev().find(|&end| message.is_char_boundary(end)).unwrap_or(0);

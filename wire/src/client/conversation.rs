@@ -12,11 +12,12 @@ use crate::Role;
 pub enum ConversationKind {
     Direct,
     Group,
-    /// A group above the cluster's `fanout_limit`: no receipts of others, no typing, and its messages do not move `rev`.
+    /// A group with more members than the cluster's `fanout_limit`. It has no receipts from others and no typing
+    /// indicators, and its messages do not change `rev`.
     LargeGroup,
 }
 
-/// A member's role as it is written.
+/// A member's role.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
@@ -53,22 +54,22 @@ pub struct MemberRole {
     pub role: RoleName,
 }
 
-/// `conversation:create`: a group, of which the creator is the owner.
+/// `conversation:create`: creates a group. The creator becomes its owner.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct CreateConversation {
-    /// A ULID that the client made, once per group and kept over retries; if left out, one is derived from the user and
-    /// `temp_id`, always the same.
+    /// A ULID that the client generates once per group and keeps across retries. If omitted, the id is derived from the
+    /// user and `temp_id`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub conversation_id: Option<ConversationId>,
     pub temp_id: String,
     pub name: String,
-    /// The first members beside the creator.
+    /// The initial members besides the creator.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub user_ids: Vec<UserId>,
 }
 
-/// `conversation:rename`, by an admin.
+/// `conversation:rename`: renames a group. By default only admins may.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RenameConversation {
@@ -77,7 +78,8 @@ pub struct RenameConversation {
     pub name: String,
 }
 
-/// `conversation:add`, `conversation:remove`, by an admin. Those who are members already, or are none, are passed over.
+/// `conversation:add` and `conversation:remove`: change a group's members. By default only admins may. Users who are
+/// already members, or already not, are skipped.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct MembersChange {
@@ -86,7 +88,7 @@ pub struct MembersChange {
     pub user_ids: Vec<UserId>,
 }
 
-/// `conversation:role`, by an owner.
+/// `conversation:role`: sets a member's role. Only an owner may.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct RoleChange {
@@ -96,7 +98,8 @@ pub struct RoleChange {
     pub role: RoleName,
 }
 
-/// `conversation:leave`. The last owner's place goes to the longest-standing admin, or member.
+/// `conversation:leave`: leaves a group. If the last owner leaves, the longest-standing admin becomes the owner, or
+/// else the longest-standing member.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct LeaveConversation {
@@ -104,7 +107,7 @@ pub struct LeaveConversation {
     pub temp_id: String,
 }
 
-/// `conversation:get`
+/// `conversation:get`: returns one conversation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ConversationQuery {
@@ -120,26 +123,26 @@ pub struct ConversationInfo {
     /// The other user of a direct conversation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub peer_id: Option<UserId>,
-    /// Of a group.
+    /// The group's name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
     pub created_by: UserId,
     pub created_at_ms: i64,
     pub members: u64,
-    /// The asker's.
+    /// The caller's role.
     pub role: RoleName,
     pub last_seq: Seq,
-    /// Absent until they are changed for the first time.
+    /// Absent until the settings are first changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settings: Option<ConversationSettings>,
 }
 
-/// `conversation:members`: in order of the ids.
+/// `conversation:members`: lists the members, ordered by user id.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct MembersQuery {
     pub conversation_id: ConversationId,
-    /// Ids above this one.
+    /// Return only ids above this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<UserId>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -154,7 +157,7 @@ pub struct MemberPage {
     pub has_more: bool,
 }
 
-/// A member and their watermarks. In a large group, and across a block, the watermarks of others are 0.
+/// A member and their watermarks. Others' watermarks are 0 in a large group, and between users with a block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Member {

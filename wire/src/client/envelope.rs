@@ -15,7 +15,7 @@ use crate::{Trace, limits::CLIENT_FRAME_ENVELOPES};
 /// One envelope, its payloads still encoded.
 pub(super) struct Envelope<'a> {
     pub id: Option<CommandId>,
-    /// What is not one is ignored, as are fields that nobody knows.
+    /// An invalid trace id is ignored, as are unknown fields.
     pub trace: Option<Trace>,
     pub kind: Cow<'a, str>,
     pub data: Option<&'a [u8]>,
@@ -30,7 +30,7 @@ pub(super) fn split(format: Format, frame: &[u8]) -> Result<Vec<Envelope<'_>>, F
     }
 }
 
-/// Whether an encoded value is a map: a payload must be one, although serde would take a list for a struct too.
+/// Whether an encoded value is a map. A payload must be one, although serde would also accept a list for a struct.
 pub(super) fn is_map(format: Format, value: &[u8]) -> bool {
     match format {
         Format::Json => value.first() == Some(&b'{'),
@@ -146,7 +146,7 @@ fn text_of(value: &[u8]) -> Option<&str> {
     rmp::decode::read_str_from_slice(value).ok().map(|(text, _)| text)
 }
 
-/// What a MessagePack value begins with.
+/// The header of a MessagePack value.
 enum Head {
     /// This many values follow.
     Array(u64),
@@ -156,7 +156,7 @@ enum Head {
     Scalar(u64),
 }
 
-/// Takes one whole value off the front. Counts the values still to come instead of descending into them.
+/// Takes one whole value off the front. It counts the remaining values instead of recursing.
 fn take_value<'a>(rest: &mut &'a [u8]) -> Result<&'a [u8], FrameError> {
     let start = *rest;
     let mut pending = 1_u64;

@@ -1,11 +1,11 @@
-//! Errors and close codes: closed sets.
+//! The closed sets of error codes and close codes.
 
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ErrorReply {
     pub code: ErrorCode,
-    /// For developers, in English; not for users, never parsed.
+    /// An English explanation for developers. Do not show it to users or parse it.
     pub message: String,
     pub retryable: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -13,7 +13,7 @@ pub struct ErrorReply {
 }
 
 impl ErrorReply {
-    /// Retryable where the code is.
+    /// Creates an error whose `retryable` follows from the code.
     pub fn new(code: ErrorCode, message: impl Into<String>) -> Self {
         Self { code, message: message.into(), retryable: code.retryable(), retry_after_ms: None }
     }
@@ -37,30 +37,30 @@ pub enum ErrorCode {
     UnknownType,
     /// A command came before `hello`, or `hello` came twice.
     NotExpected,
-    /// The token is missing, malformed, of a wrong signature or for somebody else.
+    /// The token is missing, malformed, wrongly signed or meant for someone else.
     Unauthorized,
     TokenExpired,
-    /// The client's version is older than this cluster takes from its platform: only an update helps.
+    /// The client's version is below the cluster's minimum for its platform. The app must be updated.
     ClientOutdated,
-    /// The conversation does not exist, or the user is not a member: the same answer for both.
+    /// The conversation does not exist, or the user is not a member. Both get the same error.
     NotFound,
-    /// The `temp_id` was used before with another payload, or the conversation's id for another group.
+    /// The `temp_id` was already used with another payload, or the conversation id belongs to another group.
     Conflict,
     /// One of the two users of this direct conversation has blocked the other.
     Blocked,
-    /// The user may not do this: a member's role, a disabled user.
+    /// The user's role does not allow this, or the user is disabled.
     Forbidden,
-    /// It is so already: the reaction is there, or not; the user is a member, or not; the name is the same.
+    /// The command would change nothing: the reaction, membership or name is already as requested.
     NoChange,
-    /// More would exceed a limit of the conversation or the message.
+    /// The command would exceed a limit of the conversation or the message.
     LimitReached,
-    /// The user did too much of this in a while: try again after `retry_after_ms`. It was not carried out.
+    /// The user exceeded a rate limit, and the command was not carried out. Retry after `retry_after_ms`.
     RateLimited,
-    /// A queue is full: try again after `retry_after_ms`.
+    /// A queue is full. Retry after `retry_after_ms`.
     Overloaded,
-    /// The owner of the shard cannot be reached in time: try again, with the same `temp_id`.
+    /// The slot's owner could not be reached in time. Retry with the same `temp_id`.
     Unavailable,
-    /// A fault of the server's; the session goes on. A client takes a code that it does not know for this one, and goes by `retryable`.
+    /// A server error; the session continues. Clients treat unknown codes as this one, and follow `retryable`.
     #[serde(other)]
     Internal,
 }
@@ -86,7 +86,7 @@ impl ErrorCode {
         Self::Internal,
     ];
 
-    /// As it is written.
+    /// The code as it appears on the wire.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::BadFrame => "bad_frame",
@@ -118,9 +118,9 @@ impl ErrorCode {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u16)]
 pub enum CloseCode {
-    /// The router stops; reconnect (1001).
+    /// The router is stopping; reconnect (1001).
     GoingAway = 1001,
-    /// Something that is no WebSocket frame, or is not to come where it came (1002).
+    /// An invalid or unexpected WebSocket frame (1002).
     ProtocolError = 1002,
     /// A binary frame on a JSON session, or a text frame on a MessagePack one (1003).
     WrongFrameType = 1003,
@@ -134,7 +134,7 @@ pub enum CloseCode {
     HelloTimeout = 4408,
     /// The client did not answer pings (4409).
     PingTimeout = 4409,
-    /// The client reads too slowly to be told even that (4410).
+    /// The client reads too slowly to receive even a `resync` (4410).
     TooSlow = 4410,
     /// The client is too old: update it first (4426).
     ClientOutdated = 4426,

@@ -9,7 +9,7 @@ use crate::{
     decode_reaction,
 };
 
-/// An event as clients see it. Which fields are there depends on `kind`.
+/// An event in a conversation. Its `kind` determines which fields are present.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Event {
@@ -39,32 +39,32 @@ pub struct Event {
     pub attachments: Vec<FileAttachment>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub mentions: Vec<UserId>,
-    /// Of a message that was edited: its content is the newest.
+    /// When the message was last edited. The content is the newest version.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub edited_at_ms: Option<i64>,
-    /// Of a message that was deleted: it has no content.
+    /// When the message was deleted. It then has no content.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deleted_at_ms: Option<i64>,
-    /// Of a message, as of the read.
+    /// The message's reactions at the time of the read.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub reactions: Vec<Reactions>,
-    /// Of an edit, a deletion or a reaction: the message that it is about.
+    /// The message that an edit, a deletion or a reaction refers to.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message_id: Option<EventId>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message_seq: Option<Seq>,
-    /// Of a reaction.
+    /// The emoji of a reaction.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub emoji: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub change: Option<ReactionChange>,
-    /// Of a group that was created or renamed.
+    /// The name of a group that was created or renamed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// The users whom a change of members is about.
+    /// The users affected by a membership change.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub members: Vec<MemberRole>,
-    /// With this event the group became a large one.
+    /// Whether this event made the group a large one.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub became_large: bool,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -73,18 +73,18 @@ pub struct Event {
     pub forwarded_from: Option<ForwardedFrom>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub custom: Option<Custom>,
-    /// Of a reply in a thread: the first message of that.
+    /// For a reply in a thread: the thread's first message.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub thread: Option<EventId>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub thread_seq: Option<Seq>,
-    /// Of the first message of a thread, as of the read.
+    /// For a thread's first message: its replies at the time of the read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replies: Option<Box<Replies>>,
-    /// Of an update: all settings as they are now.
+    /// For an update: all settings after the change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settings: Option<Box<ConversationSettings>>,
-    /// Of an update: `name`, and the names of settings, as far as they changed.
+    /// For an update: the names of the changed settings, and `name` if the name changed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub changed: Vec<String>,
 }
@@ -103,7 +103,7 @@ pub enum ClientEventKind {
     Left,
     RoleChanged,
     Updated,
-    /// Of a later version: it has its place among the others, and apps do not show it.
+    /// A kind from a later version. The event has a `seq` like any other, and apps do not show it.
     #[serde(other)]
     Unknown,
 }
@@ -136,7 +136,7 @@ pub struct Reactions {
     pub mine: bool,
 }
 
-/// What every [`Event`] has, of whichever kind.
+/// The fields that every [`Event`] has.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EventHead {
     pub id: EventId,
@@ -150,8 +150,8 @@ pub struct EventHead {
 }
 
 impl Event {
-    /// The client's view of a stored event, whatever it is: one whose body this release cannot read is of an unknown kind to
-    /// clients. So a log has no hole for them.
+    /// Converts a stored event to the client's view. An event whose body this release cannot read gets the unknown
+    /// kind, so that clients see no gap in the log.
     pub fn of_record(record: &EventRecord) -> (Self, Option<BodyError>) {
         match Self::from_record(record) {
             Ok(event) => (event, None),
@@ -159,7 +159,7 @@ impl Event {
         }
     }
 
-    /// The same; fails on a body that this release cannot read.
+    /// Converts a stored event, and fails if this release cannot read its body.
     pub fn from_record(record: &EventRecord) -> Result<Self, BodyError> {
         let mut event = Self::bare(record);
         if let Some(since) = &record.since {
@@ -197,7 +197,7 @@ impl Event {
         Ok(event)
     }
 
-    /// Without anything that the body says.
+    /// Converts a stored event without reading its body.
     pub fn bare(record: &EventRecord) -> Self {
         let head = EventHead {
             id: record.id,
@@ -220,7 +220,7 @@ impl Event {
         event
     }
 
-    /// With none of the fields that depend on the kind.
+    /// Creates an event without any kind-specific fields.
     pub fn new(head: EventHead) -> Self {
         let EventHead { id, conversation_id, seq, message_no, kind, sender_id, created_at_ms, temp_id } = head;
         Self {
@@ -262,7 +262,7 @@ impl Event {
         }
     }
 
-    /// Of a message or an edit.
+    /// Sets the content of a message or an edit.
     pub fn set_content(&mut self, body: MessageBody) {
         self.content = body.content;
         if let Some(encrypted) = body.encrypted {

@@ -1,4 +1,4 @@
-//! Fields that clients set one by one, each described once.
+//! A macro that defines individually settable fields once, for both the state and its change.
 
 /// Makes two structs of one list: the state, which readers take with whatever a later release adds, and a change, in which every
 /// field is optional and an unknown one is refused. A field reads
@@ -42,7 +42,7 @@ macro_rules! fields {
                 *self == Self::default()
             }
 
-            /// The lowest level of a cluster that takes it.
+            /// The lowest cluster level that accepts this change.
             pub fn level(&self) -> tertulia_shard_map::Level {
                 [$( self.$name.is_some().then_some($level), )*].into_iter().flatten().max().unwrap_or_default()
             }
@@ -54,7 +54,7 @@ macro_rules! fields {
                 Ok(())
             }
 
-            /// Returns the names of the fields that had other values.
+            /// Applies the change, and returns the names of the fields whose values changed.
             pub fn apply(&self, state: &mut $state) -> Vec<&'static str> {
                 let mut changed = Vec::new();
                 $( if let Some(value) = self.$name.as_ref().filter(|value| **value != state.$name) {
@@ -64,7 +64,7 @@ macro_rules! fields {
                 changed
             }
 
-            /// One change that does what this one does after an earlier one.
+            /// Merges an earlier change and this one into one.
             #[must_use]
             pub fn after(self, earlier: Self) -> Self {
                 Self { $( $name: self.$name.or(earlier.$name), )* }

@@ -5,7 +5,7 @@ use bytes::Bytes;
 use super::Format;
 use crate::limits::CLIENT_FRAME_ENVELOPES;
 
-/// Where the envelopes begin in the buffer: what is before is the room for the list's head, written by `finish`.
+/// The bytes reserved at the start of the buffer for the list's header, which `finish` writes.
 const JSON_HEAD_BYTES: usize = 1;
 const MESSAGE_PACK_HEAD_BYTES: usize = 3;
 
@@ -42,7 +42,7 @@ impl FrameBuilder {
                 && self.buffer.len().saturating_add(envelope_bytes).saturating_add(2) <= self.max_bytes)
     }
 
-    /// Adds one encoded envelope of the same format. The caller asked [`fits`](Self::fits).
+    /// Adds one encoded envelope of the same format. The caller must check [`fits`](Self::fits) first.
     pub fn push(&mut self, envelope: &[u8]) {
         if self.is_empty() {
             self.buffer.reserve(MESSAGE_PACK_HEAD_BYTES + envelope.len() + 1);
@@ -57,7 +57,7 @@ impl FrameBuilder {
         self.envelopes += 1;
     }
 
-    /// The frame; empty where nothing was pushed. The builder is empty afterwards.
+    /// Returns the frame and empties the builder. The frame is empty if nothing was pushed.
     pub fn finish(&mut self) -> Bytes {
         let mut buffer = std::mem::take(&mut self.buffer);
         let envelopes = std::mem::take(&mut self.envelopes);

@@ -1,4 +1,4 @@
-//! How a user keeps a conversation: the same on all of the user's devices, and unknown to other members.
+//! A user's own state of a conversation. It is shared by the user's devices and hidden from other members.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, Seq};
@@ -14,28 +14,28 @@ use crate::{
     limits::{DRAFT_BYTES, THREADS_MAX},
 };
 
-/// March 1973 in milliseconds; in seconds it is far from now.
+/// Detects timestamps in seconds: as milliseconds this is March 1973, and as seconds it is far in the future.
 pub const MILLISECONDS_MIN: i64 = 100_000_000_000;
 
 fields! {
-    /// How a user keeps a conversation.
+    /// A user's own state of a conversation.
     state Kept {
-        /// Counts the changes: of two copies, the one with the higher `version` counts.
+        /// Grows with each change. Of two copies, the one with the higher `version` is newer.
         version: u64,
-        /// The highest marks first.
+        /// The read positions in threads, highest first.
         threads_read: Vec<ThreadMark>,
     }
-    /// What is left out stays as it is.
+    /// A change to the user's own state of a conversation. Omitted fields keep their values.
     change KeptChange at "change.";
 
     pinned: bool = false, since OPEN_FIELDS;
     archived: bool = false, since OPEN_FIELDS;
-    /// Hidden until there is an event after this one; 0 for not hidden.
+    /// The conversation is hidden until it has an event after this `seq`. 0 means not hidden.
     hidden_seq: Seq = Seq::ZERO, since OPEN_FIELDS, checked by check_seq;
     marked_unread: bool = false, since OPEN_FIELDS;
-    /// No notifications until then, except of mentions; 0 for not muted.
+    /// Until this time, only mentions cause notifications. 0 means not muted.
     muted_until_ms: i64 = 0, since OPEN_FIELDS, checked by check_until;
-    /// Empty for none.
+    /// The user's unsent text. Empty if there is none.
     draft: String = String::new(), since OPEN_FIELDS, checked by check_draft;
     custom: Custom = Custom::default(), since OPEN_FIELDS, checked by check_custom;
 }
@@ -60,13 +60,13 @@ fn check_draft(field: &str, text: &str) -> Result<(), ErrorReply> {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ThreadMark {
-    /// Of its first message.
+    /// The `seq` of the thread's first message.
     pub thread_seq: Seq,
     pub read_seq: Seq,
 }
 
 impl ThreadMark {
-    /// Marks only grow. Beyond [`THREADS_MAX`] the lowest are dropped.
+    /// Merges marks, which only grow. Above [`THREADS_MAX`] the lowest are dropped.
     pub fn merge(marks: &mut Vec<Self>, more: &[Self]) {
         marks.extend(more);
         marks.sort_unstable_by_key(|mark| (mark.thread_seq, std::cmp::Reverse(mark.read_seq)));
@@ -75,13 +75,13 @@ impl ThreadMark {
         marks.truncate(THREADS_MAX);
     }
 
-    /// Up to where a thread without a mark counts as read: its mark may have been dropped.
+    /// The position up to which a thread without a mark counts as read, because its mark may have been dropped.
     pub fn floor(marks: &[Self]) -> Seq {
         marks.get(THREADS_MAX - 1).map_or(Seq::ZERO, |lowest| lowest.read_seq)
     }
 }
 
-/// `conversation:keep`
+/// `conversation:keep`: changes the user's own state of a conversation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct KeepConversation {
@@ -107,7 +107,7 @@ impl KeepConversation {
 }
 
 impl Kept {
-    /// Leaves `version` to the server.
+    /// Applies a change. It does not touch `version`, which the server sets.
     pub fn apply(&mut self, change: &KeptChange, threads_read: &[ThreadMark]) {
         change.apply(self);
         ThreadMark::merge(&mut self.threads_read, threads_read);

@@ -1,7 +1,7 @@
 //! Every command, reply and push of version 1, each with the `type` that names it in an envelope.
 //!
-//! The three lists below are the protocol's table of contents: names, decoding and encoding all come from them, and a
-//! test holds `docs/PROTOCOL.md` against them.
+//! The three lists below define the protocol's names, decoding and encoding. A test compares `docs/PROTOCOL.md` with
+//! them.
 
 use serde::{Serialize, de::DeserializeOwned};
 
@@ -75,8 +75,8 @@ macro_rules! kinds {
     };
 }
 
-/// [`kinds!`] for commands. One that makes an event names the field that keeps a retry harmless (`once by`), and one that is about a
-/// message the field that says which (`about`).
+/// [`kinds!`] for commands. A command that creates an event names its idempotency field (`once by`). A command that
+/// targets a message names the field with the message's id (`about`).
 macro_rules! commands {
     (
         $(#[$enum_doc:meta])*
@@ -93,7 +93,8 @@ macro_rules! commands {
         relayed! { $( $relayed = $relayed_name -> $reply { $($description)* } )* }
 
         impl $enum {
-            /// Gives a command that makes an event its `temp_id`, and validates it as a router will. `None` of any other.
+            /// Sets the `temp_id` of a command that creates an event, and validates it as a router would. Returns
+            /// `None` for other commands.
             pub fn name_event(&mut self, temp_id: &str) -> Option<Result<(), ErrorReply>> {
                 match self {
                     $($( Self::$variant(it) => {
@@ -104,7 +105,7 @@ macro_rules! commands {
                 }
             }
 
-            /// The message that it changes.
+            /// The message that this command changes, if any.
             pub const fn target(&self) -> Option<tertulia_shard_map::EventId> {
                 match self {
                     $($( Self::$variant(it) => Some(it.$about), )?)*
@@ -119,7 +120,7 @@ macro_rules! commands {
 pub trait ReplyData: Sized {
     const TYPE: &str;
 
-    /// `None` of a reply of another kind.
+    /// Returns `None` for a reply of another kind.
     fn of(reply: Reply) -> Option<Self>;
 }
 
@@ -139,7 +140,7 @@ macro_rules! replies {
 }
 
 commands! {
-    /// What a client asks for.
+    /// A request from a client.
     Command
     bare {
         /// Answered with `pong`; for clients that cannot see WebSocket pings.
@@ -226,20 +227,20 @@ commands! {
 }
 
 replies! {
-    /// The one answer to a command.
+    /// The single reply to a command.
     Reply
     bare {
-        /// To `ping`.
+        /// The reply to `ping`.
         Pong = "pong",
-        /// Done; there is nothing to tell.
+        /// Success, without data.
         Ok = "ok",
     }
     data {
-        /// To `hello`.
+        /// The reply to `hello`.
         Welcome(Welcome) = "welcome",
-        /// To every command that makes an event: it is durably committed.
+        /// The reply to every command that creates an event. The event is durably committed.
         Ack(Ack) = "dm:ack",
-        /// To `dm:delivered` and `dm:read`: the user's watermarks, durably committed.
+        /// The reply to `dm:delivered` and `dm:read`: the user's watermarks, durably committed.
         Marked(Marked) = "dm:marked",
         Conversation(ConversationInfo) = "conversation",
         MemberPage(MemberPage) = "member:page",
@@ -255,43 +256,43 @@ replies! {
         Threads(ThreadList) = "threads",
         Schedule(Schedule) = "schedule",
         SearchPage(SearchPage) = "search:page",
-        /// To any command.
+        /// The reply to any command that failed.
         Error(ErrorReply) = "error",
     }
 }
 
 kinds! {
-    /// What the server says without being asked.
+    /// A message that the server sends without a request.
     Push
     bare {}
     data {
-        /// A message for this user, by another user or from another session of the same.
+        /// A new message from another user, or from another session of this user.
         New(NewMessage) = "dm:new",
-        /// A message has new content.
+        /// A message was edited.
         Edited(EventPush) = "dm:edited",
-        /// A message lost its content.
+        /// A message was deleted.
         Deleted(EventPush) = "dm:deleted",
-        /// A reaction came or went.
+        /// A reaction was added or removed.
         Reacted(EventPush) = "dm:reacted",
-        /// A group began, or changed its name or its members; a conversation changed its settings.
+        /// A group was created, or its name or members changed; or a conversation's settings changed.
         ConversationChanged(EventPush) = "conversation:changed",
-        /// Watermarks of a member: of another, or one's own from another session.
+        /// Another member's watermarks, or this user's own from another session.
         Receipt(Receipt) = "dm:receipt",
-        /// Ephemeral.
+        /// A member started or stopped typing. Ephemeral.
         Typing(TypingState) = "dm:typing",
-        /// Ephemeral: of a user that this session has subscribed to.
+        /// The presence of a user that this session subscribes to. Ephemeral.
         Presence(PresenceState) = "presence",
-        /// Ephemeral: a message waits for a device of this user.
+        /// A message is queued for one of this user's devices. Ephemeral.
         KeysWaiting(KeysWaiting) = "keys:waiting",
-        /// One's own profile, changed by another session or by the app's back end.
+        /// This user's profile was changed by another session or by the app's back end.
         ProfileChanged(Profile) = "profile:changed",
-        /// From another session of the same user.
+        /// Another session of this user blocked or unblocked someone.
         BlockChanged(BlockChanged) = "block:changed",
-        /// From another session of the same user.
+        /// Another session of this user changed the user's own state of a conversation.
         Kept(KeptConversation) = "conversation:kept",
-        /// The server dropped pushes for this session, or cannot say that it did not: `sync` from the last `rev`.
+        /// Pushes for this session may have been dropped. Call `sync` from the last `rev`.
         Resync(Resync) = "resync",
-        /// The router is about to stop: reconnect, after a random wait up to `retry_after_ms`.
+        /// The router is about to stop. Reconnect after a random wait of up to `retry_after_ms`.
         GoAway(GoAway) = "goaway",
     }
 }

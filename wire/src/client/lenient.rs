@@ -1,11 +1,11 @@
-//! What JSON libraries write in more than one way: `7.0` for `7`, and `null` for a field that is not there.
+//! Accepts variations between JSON libraries: `7.0` for `7`, and `null` for an absent field.
 
 use serde_json::Value;
 
-/// 2^63: below it a whole `f64` is an `i64`, which every number of the protocol is.
+/// 2^63. A whole `f64` below it fits an `i64`, as every number of the protocol does.
 const I64_BELOW: f64 = 9_223_372_036_854_775_808.0;
 
-/// Brings it into the one way that types are read from. Whether it was in another.
+/// Normalises the value for decoding, and returns whether that changed it.
 pub fn settle(value: &mut Value) -> bool {
     match value {
         Value::Number(number) => {

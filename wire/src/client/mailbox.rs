@@ -1,11 +1,11 @@
-//! What a user has: the conversation list, its delta sync, the history of a conversation, watermarks, blocks.
+//! The conversation list, delta sync, history, watermarks and blocks.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Rev, Seq, UserId};
 
 use super::{ConversationKind, Event, Kept};
 
-/// `sync`: which of my conversations changed after `rev`? 0 asks for all.
+/// `sync`: returns the conversations that changed after `rev`. With 0 it returns all.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SyncQuery {
@@ -19,18 +19,18 @@ pub struct SyncQuery {
 pub struct SyncPage {
     /// Changed rows, least recently changed first. The last page ends with the rows of all large groups, changed or not.
     pub conversations: Vec<ConversationRow>,
-    /// Ask from here next; keep it once the page is stored.
+    /// The `rev` for the next request. Save it after storing the page.
     pub rev: Rev,
     pub has_more: bool,
-    /// True where the asked `rev` is unknown to this cluster (from the future, or of another life): forget all rows and
-    /// sync from 0.
+    /// Whether the requested `rev` is unknown to this cluster, as after a restore. If so, discard all rows and sync
+    /// from 0.
     #[serde(default)]
     pub reset: bool,
-    /// Messages that this user has not read, over all conversations, as of this page.
+    /// The user's unread messages in all conversations, as of this page.
     pub unread_total: u64,
 }
 
-/// One line of the conversation list.
+/// One row of the conversation list.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ConversationRow {
@@ -39,12 +39,12 @@ pub struct ConversationRow {
     /// The other user of a direct conversation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub peer_id: Option<UserId>,
-    /// Of a group.
+    /// The group's name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
     /// The first event that this user may read.
     pub joined_seq: Seq,
-    /// Set once the user is no longer a member: the event that ended it.
+    /// The event that ended the user's membership. Absent while the user is a member.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub left_seq: Option<Seq>,
     pub last_seq: Seq,
@@ -54,21 +54,21 @@ pub struct ConversationRow {
     pub last_message_no: MessageNo,
     /// Events up to here count as read by this user.
     pub read_seq: Seq,
-    /// Messages after `read_seq`: `last_message_no` less the `message_no` there.
+    /// The number of messages after `read_seq`: `last_message_no` minus the `message_no` at `read_seq`.
     pub unread: u64,
-    /// The farthest that the other members' watermarks have come: in a direct conversation, the other user's.
+    /// The highest watermark among the other members. In a direct conversation it is the other user's.
     pub others_delivered_seq: Seq,
     pub others_read_seq: Seq,
-    /// `seq` of the conversation's settings, where it has any: a client with older ones gets the conversation.
+    /// The `seq` of the conversation's settings, if it has any. A client with older settings fetches the conversation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settings_seq: Option<Seq>,
-    /// Absent until it is changed for the first time.
+    /// The user's own state of the conversation. Absent until it is first changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kept: Option<Kept>,
 }
 
-/// `history`: events of one conversation in order of `seq`. At most one of `after_seq` and `before_seq`; with neither,
-/// the newest page.
+/// `history`: returns a conversation's events in `seq` order. Give at most one of `after_seq` and `before_seq`. With
+/// neither, it returns the newest page.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct HistoryQuery {
@@ -85,20 +85,20 @@ pub struct HistoryQuery {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct HistoryPage {
     pub conversation_id: ConversationId,
-    /// In ascending order of `seq`, without a hole.
+    /// The events in ascending `seq` order, without gaps.
     pub events: Vec<Event>,
-    /// Whether there are more in the direction asked: later ones with `after_seq`, earlier ones otherwise.
+    /// Whether there are more events in the requested direction: later ones with `after_seq`, earlier ones otherwise.
     pub has_more: bool,
     /// The conversation's newest `seq` at the time of the read.
     pub last_seq: Seq,
 }
 
-/// `history:batch`: what is new in many conversations. Carried out fastest where all of them are of the same slot.
+/// `history:batch`: returns the new events of many conversations. It is fastest if all are in the same slot.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct HistoryBatch {
     pub conversations: Vec<HistoryFrom>,
-    /// Events of each.
+    /// The maximum number of events per conversation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<u32>,
 }
@@ -107,19 +107,19 @@ pub struct HistoryBatch {
 #[serde(deny_unknown_fields)]
 pub struct HistoryFrom {
     pub conversation_id: ConversationId,
-    /// Without it, the newest events.
+    /// Return the events after this one. If omitted, the newest events are returned.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after_seq: Option<Seq>,
 }
 
-/// One page of each conversation for which there was room, and whose owner has answered. The others are to be asked for by
-/// `history`, which says why where they cannot be read.
+/// One page for each conversation that fitted in the reply and whose owner answered. Request the others with `history`,
+/// which returns the error if one cannot be read.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HistoryPages {
     pub pages: Vec<HistoryPage>,
 }
 
-/// `dm:delivered`, `dm:read`: everything up to `seq`. Lower than before changes nothing.
+/// `dm:delivered` and `dm:read`: mark all events up to `seq`. A lower `seq` than before has no effect.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Mark {
@@ -141,22 +141,22 @@ pub struct Receipt {
     pub user_id: UserId,
     pub delivered_seq: Seq,
     pub read_seq: Seq,
-    /// `message_no` at `read_seq`: what `unread` is counted from.
+    /// The `message_no` at `read_seq`, from which `unread` is counted.
     pub read_message_no: MessageNo,
 }
 
-/// `block`, `unblock`.
+/// `block` and `unblock`: block or unblock a user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BlockQuery {
     pub user_id: UserId,
 }
 
-/// `block:list`: whom have I blocked? In order of the ids.
+/// `block:list`: lists the blocked users, ordered by id.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ListBlocks {
-    /// Ids above this one.
+    /// Return only ids above this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<UserId>,
     #[serde(default, skip_serializing_if = "Option::is_none")]

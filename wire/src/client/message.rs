@@ -1,4 +1,4 @@
-//! The commands that write in a conversation, and how their events come back.
+//! The commands that write messages, and their acknowledgements and pushes.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, EventId, UserId};
@@ -6,8 +6,8 @@ use tertulia_shard_map::{ConversationId, EventId, UserId};
 use super::Event;
 use crate::{Attachment, Custom, MessageBody, ReactionChange};
 
-/// `dm:send`. Exactly one of `conversation_id` and `to`; exactly one of `content` and the five encryption fields, or
-/// neither where there are attachments.
+/// `dm:send`: sends a message. Give exactly one of `conversation_id` and `to`. Give either `content` or the five
+/// encryption fields; a message with attachments may have neither.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -17,7 +17,7 @@ pub struct SendMessage {
     /// The other user of a direct conversation, which the first message creates.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub to: Option<UserId>,
-    /// Chosen by the client, once per message and kept over retries: makes a retry harmless, for ever.
+    /// The idempotency key. The client chooses it once per message and keeps it across retries. It never expires.
     pub temp_id: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub content: Option<String>,
@@ -36,7 +36,7 @@ pub struct SendMessage {
     pub reply_to: Option<EventId>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub attachments: Vec<FileAttachment>,
-    /// Users whom the sender wants to be told.
+    /// The users that the message mentions.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub mentions: Vec<UserId>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -45,12 +45,12 @@ pub struct SendMessage {
     pub forwarded_from: Option<ForwardedFrom>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub custom: Option<Custom>,
-    /// The message under which this one belongs.
+    /// The first message of the thread that this message replies in.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub thread: Option<EventId>,
 }
 
-/// The content alone.
+/// Copies only the content.
 impl From<MessageBody> for SendMessage {
     fn from(body: MessageBody) -> Self {
         let MessageBody { content, encrypted, reply_to, attachments, mentions, mentions_all, forwarded_from, custom } =
@@ -65,7 +65,7 @@ impl From<MessageBody> for SendMessage {
     }
 }
 
-/// `dm:edit`: new content for an own message, in place of all of the old. Fields as in `dm:send`.
+/// `dm:edit`: replaces the whole content of one of the user's own messages. The fields are those of `dm:send`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct EditMessage {
@@ -88,7 +88,7 @@ pub struct EditMessage {
     pub reply_to: Option<EventId>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub attachments: Vec<FileAttachment>,
-    /// Users whom the sender wants to be told.
+    /// The users that the message mentions.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub mentions: Vec<UserId>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -103,12 +103,12 @@ pub struct EditMessage {
 }
 
 impl EditMessage {
-    /// A message that is nothing but this text from now on.
+    /// An edit that replaces the message's content with plain text.
     pub fn plain(conversation_id: ConversationId, message_id: EventId, temp_id: String, content: String) -> Self {
         Self::to(conversation_id, message_id, SendMessage { temp_id, content: Some(content), ..SendMessage::default() })
     }
 
-    /// A message that has the content of `new` from now on.
+    /// An edit that replaces the message's content with that of `new`.
     pub fn to(conversation_id: ConversationId, message_id: EventId, new: SendMessage) -> Self {
         let SendMessage {
             conversation_id: _,
@@ -148,7 +148,7 @@ impl EditMessage {
         }
     }
 
-    /// The message as it would be sent.
+    /// Converts the edit to a send with the same content.
     pub fn into_message(self) -> SendMessage {
         let Self {
             conversation_id,
@@ -189,7 +189,7 @@ impl EditMessage {
     }
 }
 
-/// Who wrote a forwarded message first, and when, as the user who forwards it says.
+/// The original sender and time of a forwarded message, as claimed by the user who forwards it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -198,7 +198,8 @@ pub struct ForwardedFrom {
     pub created_at_ms: i64,
 }
 
-/// `dm:delete`: an own message, or another's for an admin of the group, loses its content, for everybody and for good.
+/// `dm:delete`: permanently removes a message's content for everyone. Users can delete their own messages; group admins
+/// can delete anyone's.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct DeleteMessage {
@@ -207,7 +208,7 @@ pub struct DeleteMessage {
     pub temp_id: String,
 }
 
-/// `dm:react`: adds a reaction to a message, or takes one's own back.
+/// `dm:react`: adds a reaction to a message, or removes the user's own.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ReactToMessage {
@@ -215,7 +216,7 @@ pub struct ReactToMessage {
     pub message_id: EventId,
     pub temp_id: String,
     pub emoji: String,
-    /// `add` if left out.
+    /// Defaults to `add`.
     #[serde(default = "add", skip_serializing_if = "is_add")]
     pub change: ReactionChange,
 }
@@ -228,27 +229,27 @@ fn is_add(change: &ReactionChange) -> bool {
     *change == ReactionChange::Add
 }
 
-/// What a message says of a file. The bytes are elsewhere.
+/// The description of a file attached to a message. The file itself is stored elsewhere.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct FileAttachment {
-    /// Where the app finds the file.
+    /// The key under which the file is stored.
     pub key: String,
-    /// The file's name, as people know it.
+    /// The file name to show to users.
     pub name: String,
-    /// A media type: `image/jpeg`.
+    /// The media type, such as `image/jpeg`.
     pub content_type: String,
     pub size_bytes: u64,
-    /// Of an image or a video, in pixels.
+    /// The width of an image or a video, in pixels.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub width: Option<u32>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub height: Option<u32>,
-    /// Of a video or a recording.
+    /// The length of a video or a recording.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub duration_ms: Option<u64>,
-    /// Shows that the sender has uploaded the file, who says it again in an edit.
+    /// Proof that the sender uploaded the file. Include it again in an edit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub receipt: Option<String>,
 }
@@ -257,7 +258,7 @@ pub struct FileAttachment {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Ack {
     pub temp_id: String,
-    /// The committed event: a message, or any other.
+    /// The committed event, which may be of any kind.
     pub message: Event,
 }
 
@@ -279,7 +280,7 @@ impl From<Attachment> for FileAttachment {
 }
 
 impl From<FileAttachment> for Attachment {
-    /// The receipt has done its part by then.
+    /// Drops the receipt, which has been checked by this point.
     fn from(it: FileAttachment) -> Self {
         let FileAttachment { key, name, content_type, size_bytes, width, height, duration_ms, receipt: _ } = it;
         Self { key, name, content_type, size_bytes, width, height, duration_ms, receipt: None }

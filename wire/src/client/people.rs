@@ -15,7 +15,7 @@ pub struct ProfileQuery {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ProfileList {
-    /// Those that are known; the order is not that of the query.
+    /// The known users among those requested, in any order.
     pub users: Vec<Profile>,
 }
 
@@ -27,31 +27,31 @@ pub struct Profile {
     pub name: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub avatar_url: Option<String>,
-    /// One's own only: whether others see when one is online and typing.
+    /// Whether others can see that the user is online or typing. Only in the user's own profile.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shares_presence: Option<bool>,
-    /// One's own only; absent for `everybody`.
+    /// Who may add the user to groups. Only in the user's own profile, and absent for `everybody`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub who_adds_me: Option<WhoAddsMe>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub custom: Option<Custom>,
 }
 
-/// `profile:set`: what is left out stays as it is.
+/// `profile:set`: changes the user's profile. Omitted fields keep their values.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ProfileChange {
-    /// From now on the token's `name` no longer counts.
+    /// The display name. Once set, it overrides the token's `name`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// Empty text: none.
+    /// The avatar's URL. An empty string removes it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub avatar_url: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shares_presence: Option<bool>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub who_adds_me: Option<WhoAddsMe>,
-    /// An empty object: none.
+    /// The app's own data. An empty object removes it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub custom: Option<Custom>,
 }
@@ -63,7 +63,7 @@ impl ProfileChange {
 }
 
 fields! {
-    /// What a profile has beside its columns.
+    /// A profile's open fields, which have no columns of their own.
     state ProfileFields {}
     change ProfileFieldsChange at "";
 
@@ -71,7 +71,7 @@ fields! {
     custom: Custom = Custom::default(), since OPEN_FIELDS, checked by check_custom;
 }
 
-/// Who may add a user to groups. Those whom the user has blocked never may; the app's back end always may.
+/// Who may add a user to groups. Blocked users never may, and the app's back end always may.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
@@ -91,7 +91,7 @@ pub struct PresenceQuery {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PresenceList {
-    /// Of every user that was asked for. Who does not share it with the asker looks offline.
+    /// The presence of every requested user. A user who does not share it with the caller appears offline.
     pub users: Vec<PresenceState>,
 }
 
@@ -99,12 +99,12 @@ pub struct PresenceList {
 pub struct PresenceState {
     pub user_id: UserId,
     pub online: bool,
-    /// When the last session ended, where that is known; absent while online.
+    /// When the user's last session ended, if known. Absent while the user is online.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_seen_ms: Option<i64>,
 }
 
-/// `dm:typing`. Said again every few seconds for as long as it lasts.
+/// `dm:typing`: starts or stops the typing indicator. Repeat it every few seconds while the user types.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct SetTyping {
@@ -117,11 +117,11 @@ pub struct TypingState {
     pub conversation_id: ConversationId,
     pub user_id: UserId,
     pub typing: bool,
-    /// Over after this time, unless said again; 0 where `typing` is false.
+    /// The indicator expires after this time unless it is repeated. 0 if `typing` is false.
     pub expires_in_ms: u64,
 }
 
-/// A message waits for this device of the user.
+/// A message is queued for this device of the user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeysWaiting {
     pub device_id: KeyDeviceId,

@@ -1,6 +1,8 @@
-//! Relayed commands: a router validates one, counts it, and passes it whole to the owner of the user's slot, which makes the reply.
+//! Relayed commands. A router validates one, applies the rate limit and passes it whole to the owner of the user's
+//! slot, which builds the reply.
 //!
-//! Its entry in `kinds` is all that routers, REST, OpenAPI and the Rust client know of it. Routers retry it, so it must be harmless to repeat.
+//! Its entry in `kinds` is all that routers, REST, OpenAPI and the Rust client need. Routers retry it, so it must be
+//! idempotent.
 
 use serde::{Serialize, de::DeserializeOwned};
 use tertulia_shard_map::Level;
@@ -12,22 +14,22 @@ pub struct CommandDescription {
     /// The `type` of the command, and of its reply.
     pub name: &'static str,
     pub reply: &'static str,
-    /// Its title and its chapter in the OpenAPI document.
+    /// The operation's title and tag in the OpenAPI document.
     pub summary: &'static str,
     pub tag: &'static str,
-    /// The lowest level of a cluster that takes it.
+    /// The lowest cluster level that accepts the command.
     pub level: Level,
     pub rate: RateClass,
 }
 
 impl CommandDescription {
-    /// Over REST, the command's `data` is posted here.
+    /// The REST path to which the command's `data` is posted.
     pub fn path(&self) -> String {
         format!("/v1/{}", self.name.replace(':', "/"))
     }
 }
 
-/// The limit of `[limits]` that counts a command.
+/// The rate limit in `[limits]` that a command counts against.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum RateClass {
     Read,
@@ -40,7 +42,7 @@ pub trait RelayedCommand: Into<Command> + DeserializeOwned + Send + 'static {
     const DESCRIPTION: CommandDescription;
 }
 
-/// Is shown the types of each relayed command.
+/// Visits the types of each relayed command.
 #[cfg(feature = "openapi")]
 pub trait RelayedVisitor {
     #[must_use]

@@ -1,4 +1,4 @@
-//! Scheduled messages. One is named as its event will be: by its conversation and its `temp_id`.
+//! Scheduled messages. Like its future event, each is identified by its conversation and `temp_id`.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, UserId};
@@ -8,18 +8,18 @@ use super::{
     validate::{bad, check_temp_id},
 };
 
-/// A message for later, in place of the one of its conversation and `temp_id`.
+/// A message to send later. It replaces a scheduled message with the same conversation and `temp_id`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct SetSchedule {
-    /// Milliseconds since 1970. What is in the past is sent at once.
+    /// Unix time in milliseconds. A time in the past sends the message at once.
     pub send_at_ms: i64,
     pub message: SendMessage,
 }
 
 impl SetSchedule {
-    /// The message is validated as any.
+    /// Validates the message like any other send.
     pub fn validate(&self) -> Result<(), ErrorReply> {
         match self.send_at_ms {
             MILLISECONDS_MIN.. => Ok(()),
@@ -28,7 +28,7 @@ impl SetSchedule {
     }
 }
 
-/// Names a scheduled message.
+/// Identifies a scheduled message.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -43,17 +43,17 @@ impl CancelSchedule {
     }
 }
 
-/// `schedule:list`
+/// `schedule:list`: lists the user's scheduled messages.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
 #[serde(deny_unknown_fields)]
 pub struct ListSchedule {
-    /// Of all conversations if left out.
+    /// If omitted, all conversations are included.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub conversation_id: Option<ConversationId>,
 }
 
-/// The messages of a user that wait or have failed, the earliest first.
+/// A user's pending and failed scheduled messages, earliest first.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Schedule {
@@ -66,9 +66,9 @@ pub struct Schedule {
 pub struct ScheduledMessage {
     pub conversation_id: ConversationId,
     pub send_at_ms: i64,
-    /// Why it was refused at its time.
+    /// The error, if sending failed at the scheduled time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failed: Option<ErrorCode>,
-    /// As it can be scheduled again.
+    /// The message, in a form that can be scheduled again.
     pub message: SendMessage,
 }

@@ -9,23 +9,23 @@ use super::{
 };
 use crate::limits::{SEARCH_PAGE_DEFAULT, SEARCH_PAGE_MAX, SEARCH_TEXT_BYTES};
 
-/// Finds messages that are not encrypted, in conversations of which the user is a member.
+/// Finds unencrypted messages in the user's conversations.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct SearchMessages {
-    /// Words or parts of words, all of which a message must have. Case and accents do not matter.
+    /// Words or parts of words. A message must contain all of them. Case and accents are ignored.
     pub text: String,
-    /// All conversations if left out.
+    /// If omitted, all conversations are searched.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub conversation_id: Option<ConversationId>,
-    /// `newest` if left out.
+    /// Defaults to `newest`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub order: Option<SearchOrder>,
-    /// The `next` of the page before.
+    /// The `next` value of the previous page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cursor: Option<String>,
-    /// 1 to 50; 20 if left out.
+    /// 1 to 50; the default is 20.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<u32>,
 }
@@ -38,7 +38,7 @@ impl SearchMessages {
         check_search(&self.text, self.limit)
     }
 
-    /// What the cursor stands for.
+    /// The rank that the cursor encodes.
     pub fn below(&self) -> Option<SearchRank> {
         let (score, message) = self.cursor.as_deref()?.split_once('.')?;
         Some(SearchRank { score: score.parse().ok()?, message: message.parse().ok()? })
@@ -50,11 +50,11 @@ impl SearchMessages {
 #[serde(rename_all = "snake_case")]
 pub enum SearchOrder {
     Newest,
-    /// Whole words come before beginnings, and those before other parts. Words in the order of the search count more.
+    /// Whole words rank above prefixes, and prefixes above other substrings. Words in the query's order rank higher.
     Best,
 }
 
-/// The place of a hit among all: the highest comes first.
+/// A hit's position in the results. The highest comes first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct SearchRank {
     pub score: i32,
@@ -71,10 +71,11 @@ impl SearchRank {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct SearchPage {
     pub hits: Vec<FoundMessage>,
-    /// Absent on the last page.
+    /// The cursor for the next page. Absent on the last page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
-    /// Some messages are still being indexed, or their store is away: search again in a moment.
+    /// Whether results may be missing, because messages are still being indexed or their store is down. Retry in a
+    /// moment.
     pub incomplete: bool,
 }
 
@@ -94,18 +95,18 @@ pub struct FoundMessage {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ExcerptPart {
     pub text: String,
-    /// Whether to highlight it.
+    /// Whether this part matches the query and should be highlighted.
     pub found: bool,
 }
 
-/// Finds users by name, where the operator allows it.
+/// Finds users by name, if the operator allows it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct SearchPeople {
-    /// The beginning of the name, or of a later word of it. Case and accents do not matter.
+    /// A prefix of the name, or of any word in it. Case and accents are ignored.
     pub text: String,
-    /// 1 to 50; 20 if left out.
+    /// 1 to 50; the default is 20.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<u32>,
 }

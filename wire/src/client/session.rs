@@ -1,17 +1,17 @@
-//! Sessions: how they begin, what they must keep to, how they end.
+//! The start, limits and end of a session.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{Rev, SessionId, SlotCount};
 
 use super::Profile;
 
-/// The client's request id, echoed in the reply. Chosen by the client; need not be unique, should be.
+/// The request id that the client chooses and the reply echoes. It should be unique, but need not be.
 pub type CommandId = u64;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Hello {
-    /// A JWT; may be absent where the handshake carried `Authorization: Bearer`.
+    /// A JWT. It may be omitted if the handshake had `Authorization: Bearer`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub token: Option<String>,
     pub client: ClientInfo,
@@ -32,19 +32,21 @@ pub struct ClientInfo {
 pub struct Welcome {
     pub user: Profile,
     pub session_id: SessionId,
-    /// The mailbox's current `rev`: equal to the client's own means that nothing was missed, large groups apart.
+    /// The mailbox's current `rev`. If it equals the client's, nothing was missed, except in large groups.
     pub rev: Rev,
-    /// Whether the user is in a large group, whose messages do not move `rev`: then `sync` also where `rev` is the same.
+    /// Whether the user is in a large group. Its messages do not change `rev`, so call `sync` even if `rev` is
+    /// unchanged.
     pub in_large_group: bool,
     /// The server pings at this interval and closes a session that is silent for twice as long.
     pub ping_interval_ms: u64,
-    /// Hash partitions of all conversations, by [`SlotCount::of_conversation`]: see [`HistoryBatch`](super::HistoryBatch).
+    /// The number of slots, for grouping conversations with [`SlotCount::of_conversation`]: see
+    /// [`HistoryBatch`](super::HistoryBatch).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub slots: Option<SlotCount>,
     pub limits: SessionLimits,
 }
 
-/// What a client must keep to; units as named.
+/// The limits that a client must observe. The names include the units.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SessionLimits {
     pub frame_bytes: u64,
@@ -52,7 +54,7 @@ pub struct SessionLimits {
     pub content_bytes: u64,
     pub ciphertext_bytes: u64,
     pub temp_id_bytes: u64,
-    /// Commands without a reply yet; one more is answered `overloaded`.
+    /// The maximum number of unanswered commands. Further ones get `overloaded`.
     pub commands_in_flight: u64,
 }
 
@@ -66,7 +68,7 @@ pub struct Resync {
 pub enum ResyncReason {
     /// This session's queue was full and pushes were dropped.
     Overflow,
-    /// The owner of this user's mailbox changed, and pushes may have been missed. Any other reason means the same.
+    /// The owner of this user's mailbox changed, and pushes may have been missed. Treat unknown reasons like this one.
     #[serde(other)]
     OwnerChanged,
 }

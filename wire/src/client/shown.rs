@@ -1,7 +1,7 @@
-//! Whether a text shows anything.
+//! Detects text that has no visible characters.
 
-/// Characters that take up room, or none, and have no mark of their own, beside white space and control characters: fillers, joiners, marks of
-/// direction, variants and tags. Most are `Default_Ignorable_Code_Point` of Unicode.
+/// Invisible characters other than white space and controls: fillers, joiners, direction marks, variation selectors and
+/// tags. Most are `Default_Ignorable_Code_Point` in Unicode.
 const WITHOUT_A_MARK: [(char, char); 16] = [
     ('\u{ad}', '\u{ad}'),
     ('\u{34f}', '\u{34f}'),
@@ -21,7 +21,7 @@ const WITHOUT_A_MARK: [(char, char); 16] = [
     ('\u{e0000}', '\u{e0fff}'),
 ];
 
-/// Nothing of it is to be seen: it is as good as empty.
+/// Whether the text has no visible character, and so counts as empty.
 pub fn is_blank(text: &str) -> bool {
     let is_without_a_mark = |letter: char| {
         letter.is_whitespace()

@@ -1,11 +1,11 @@
-//! Threads: messages of a conversation's log that belong under an earlier one.
+//! Threads: messages in a conversation's log that are grouped under an earlier message.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, EventId, Seq, UserId};
 
 use super::{ErrorReply, Event, HistoryQuery, ValidHistory};
 
-/// What the first message of a thread says of it. Deleted replies keep their places, and count.
+/// A summary of a thread's replies, carried by its first message. Deleted replies are counted too.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Replies {
@@ -16,7 +16,7 @@ pub struct Replies {
     pub last_at_ms: i64,
 }
 
-/// `thread:get`: as `history`, of one message and its replies.
+/// `thread:get`: returns a message and its replies, paged like `history`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ThreadQuery {
@@ -41,13 +41,13 @@ impl ThreadQuery {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ThreadPage {
     pub conversation_id: ConversationId,
-    /// In ascending order of `seq`. The oldest page begins with the thread's first message.
+    /// The messages in ascending `seq` order. The oldest page starts with the thread's first message.
     pub messages: Vec<Event>,
-    /// Whether there are more in the direction asked.
+    /// Whether there are more messages in the requested direction.
     pub has_more: bool,
 }
 
-/// The threads in which the user has written, the one with the newest reply first.
+/// The threads in which the user has written, ordered by newest reply first.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ThreadList {
@@ -58,8 +58,8 @@ pub struct ThreadList {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ThreadSummary {
-    /// Its first.
+    /// The thread's first message.
     pub message: Event,
-    /// Replies after the user's mark, and after the user's own last one.
+    /// The number of replies after both the user's read mark and the user's own last reply.
     pub unread: u64,
 }

@@ -1,4 +1,4 @@
-//! What the types alone cannot say about a command: limits, and fields that exclude or need each other.
+//! Validation that types cannot express: limits, and fields that exclude or require each other.
 //!
 //! Every refusal is a `bad_request` that names the field.
 
@@ -20,7 +20,7 @@ use crate::{
     },
 };
 
-/// A `dm:send` that may be carried out.
+/// A validated `dm:send`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ValidSend {
     pub target: SendTarget,
@@ -36,7 +36,7 @@ pub enum SendTarget {
     User(UserId),
 }
 
-/// A `history` that may be carried out.
+/// A validated `history`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ValidHistory {
     pub conversation_id: ConversationId,
@@ -51,7 +51,7 @@ pub enum HistoryPosition {
     Before(Seq),
 }
 
-/// A `sync` that may be carried out.
+/// A validated `sync`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ValidSync {
     pub rev: Rev,
@@ -62,7 +62,7 @@ pub(super) fn bad(message: impl Into<String>) -> ErrorReply {
     ErrorReply::new(ErrorCode::BadRequest, message)
 }
 
-/// For what people are to read.
+/// Rejects text without a visible character.
 fn check_shown(field: &str, text: &str) -> Result<(), ErrorReply> {
     if is_blank(text) { Err(bad(format!("`data.{field}`: must not be empty, and this shows nothing"))) } else { Ok(()) }
 }
@@ -109,7 +109,7 @@ impl SendMessage {
 }
 
 impl EditMessage {
-    /// The new content.
+    /// Validates the edit and returns the new content.
     pub fn validate(self) -> Result<MessageBody, ErrorReply> {
         self.into_message().validate().map(|valid| valid.body)
     }
@@ -214,7 +214,7 @@ impl ProfileChange {
     }
 }
 
-/// Empty for none.
+/// Checks a URL. An empty string means none.
 pub(super) fn check_url(field: &str, url: &str) -> Result<(), ErrorReply> {
     if url.is_empty() {
         return Ok(());
@@ -227,7 +227,7 @@ pub(super) fn check_url(field: &str, url: &str) -> Result<(), ErrorReply> {
     }
 }
 
-/// For texts of any number of lines, which may be empty.
+/// Checks a text that may be empty or have several lines.
 pub(super) fn check_lines(field: &str, text: &str, max_bytes: usize) -> Result<(), ErrorReply> {
     if text.is_empty() { Ok(()) } else { check_text(field, &text.replace(['\n', '\r', '\t'], " "), max_bytes) }
 }
@@ -249,7 +249,7 @@ pub(super) fn check_temp_id(temp_id: &str) -> Result<(), ErrorReply> {
     check_text("temp_id", temp_id, TEMP_ID_BYTES)
 }
 
-/// For texts of one line.
+/// Checks a single-line text.
 pub(super) fn check_text(field: &str, text: &str, max_bytes: usize) -> Result<(), ErrorReply> {
     check_bytes(field, text, max_bytes)?;
     if text.chars().any(char::is_control) {
@@ -368,7 +368,7 @@ impl HistoryQuery {
 }
 
 impl HistoryBatch {
-    /// The events of each that it may have.
+    /// Validates the batch and returns the event limit per conversation.
     pub fn validate(&self) -> Result<u32, ErrorReply> {
         if !(1..=HISTORY_BATCH_MAX).contains(&self.conversations.len()) {
             return Err(bad(format!("`data.conversations`: want 1 to {HISTORY_BATCH_MAX}")));

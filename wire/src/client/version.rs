@@ -1,15 +1,15 @@
-//! Versions of clients, as far as they can be compared.
+//! Parses and compares client versions.
 
 use std::{fmt, num::ParseIntError, str::FromStr};
 
 use serde::{Deserialize, Serialize};
 
-/// Numbers between dots, the first one counting most: `2`, `2.10`, `2.10.3`. What is left out is 0. Whatever follows the numbers
-/// after a `-`, a `+` or a space, such as a build's name, does not count.
+/// Dot-separated numbers, most significant first: `2`, `2.10`, `2.10.3`. Missing parts are 0. A suffix after `-`, `+`
+/// or a space, such as a build name, is ignored.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct ClientVersion {
-    /// Without zeros at the end, so that versions that are the same are equal.
+    /// Has no trailing zeros, so that equivalent versions compare equal.
     numbers: Vec<u64>,
 }
 

@@ -1,4 +1,4 @@
-//! What an append does, and all that routers and nodes need to know of each action before it is decided.
+//! The actions of an append, and the properties of each that routers and nodes need before it is decided.
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
@@ -84,7 +84,7 @@ impl Action {
         settings.map_or(Level::ZERO, |it| it.level()).max(self.description().2)
     }
 
-    /// Those whom it makes members, removes, or gives a role.
+    /// The users whom it adds, removes or gives a role.
     pub fn users(&self) -> &[UserId] {
         match self {
             Self::Create { users, .. } | Self::Add { users } | Self::Remove { users } => users,
@@ -102,7 +102,8 @@ impl Action {
         }
     }
 
-    /// All that it says, piece by piece. Stores have the hashes of these bytes for ever, so they never change.
+    /// Feeds its payload to `take`, piece by piece. Stores keep hashes of these bytes forever, so they must never
+    /// change.
     pub fn payload(&self, mut take: impl FnMut(&[u8])) {
         for user in self.users() {
             take(&user.to_bytes());

@@ -26,7 +26,7 @@ pub enum CodecError {
     Unencodable(#[from] rmp_serde::encode::Error),
 }
 
-/// What can be told of a frame that cannot be read.
+/// What is known about an unreadable frame.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum UnknownFrame {
     #[error("a call")]
@@ -59,7 +59,7 @@ impl UnknownFrame {
     }
 }
 
-/// Appends one frame. On an error `out` is as it was.
+/// Appends one frame. On an error `out` is unchanged.
 pub fn encode_frame(frame: &Frame, out: &mut BytesMut) -> Result<(), CodecError> {
     let start = out.len();
     out.put_u32(0);

@@ -1,4 +1,4 @@
-//! What the owner of a conversation's slot is asked: to append, to mark, to block, to tell.
+//! Calls to the owner of a conversation's slot: appends, watermarks, blocks and reads.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, Level, MessageNo, Seq, SessionId, Slot, UserId};
@@ -16,7 +16,7 @@ pub struct Append {
     pub direct_peer: Option<UserId>,
     pub sender: UserId,
     pub authority: Authority,
-    /// The session that sent it, which is not told of its own event.
+    /// The sending session, which gets no push of its own event.
     pub origin: Option<SessionId>,
     pub temp_id: String,
     pub action: Action,
@@ -34,20 +34,20 @@ impl Append {
     }
 }
 
-/// What a router has found out about an append, so that the owner need not look into its body or ask other owners.
+/// Facts that a router has established about an append, so that the owner need not decode its body or ask other owners.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Terms {
-    /// The lowest that has all of the body and of these terms.
+    /// The lowest level that supports the body and these terms.
     pub level: Level,
-    /// The message under which this one belongs.
+    /// The first message of the thread that this one replies in.
     pub thread: Option<EventId>,
     pub mentions_all: bool,
-    /// Users who do not let the sender add them. May differ between two attempts, and is no part of the payload.
+    /// Users who do not allow the sender to add them. This may differ between attempts, and is not part of the payload.
     pub unwilling: Vec<UserId>,
 }
 
-/// On whose word something is done.
+/// Whose rights an action uses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Authority {
     /// The sender's, who must be a member and have the role for it.
@@ -66,27 +66,26 @@ pub struct Appended {
     pub record: Option<Box<EventRecord>>,
 }
 
-/// Watermarks of a user in a conversation: at least these from now on.
+/// Raises a user's watermarks in a conversation to at least these.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mark {
     pub conversation: ConversationId,
     pub user: UserId,
-    /// The session that said so, which is not told.
+    /// The originating session, which gets no push.
     pub origin: Option<SessionId>,
     pub delivered: Seq,
-    /// Above `delivered`, it raises that too.
+    /// A value above `delivered` raises that too.
     pub read: Seq,
 }
 
-/// What is committed now.
+/// The committed watermarks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Marked {
     pub delivered: Seq,
     pub read: Seq,
 }
 
-/// `user` blocks `peer`, or no longer does. To the owner of their direct conversation, which comes into being where it is
-/// missing.
+/// `user` blocks or unblocks `peer`. It goes to the owner of their direct conversation, which is created if missing.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Block {
     pub conversation: ConversationId,
@@ -144,7 +143,7 @@ pub enum ConversationView {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum GroupSize {
-    /// Each member's mailbox is told of each event.
+    /// Every event is delivered to every member's mailbox.
     Small,
     /// Was above `fanout_limit` once: mailboxes ask.
     Large,
@@ -156,7 +155,7 @@ pub struct ConversationRecord {
     pub created_by: UserId,
     pub created_at_ms: i64,
     pub members: u64,
-    /// The reader's; `Owner` for `App`.
+    /// The reader's role; `Owner` for `App`.
     pub role: Role,
     pub last_seq: Seq,
     #[serde(default, skip_serializing_if = "Open::is_empty")]
@@ -167,7 +166,7 @@ pub struct ConversationRecord {
 pub struct MembersRead {
     pub conversation: ConversationId,
     pub reader: Reader,
-    /// In order of the ids, those above.
+    /// Return members with ids above this one, in order.
     pub after: Option<UserId>,
     pub limit: u32,
 }
@@ -203,13 +202,14 @@ pub enum HistoryRange {
     Before(Seq),
 }
 
-/// What follows in conversations of one slot. What the reader may not read is left out of the answer, and what there is no room for.
+/// Reads new events of several conversations in one slot. The answer omits those that the reader may not read, or that
+/// do not fit.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HistoryBatchRead {
     pub slot: Slot,
     pub reader: Reader,
     pub conversations: Vec<HistoryFrom>,
-    /// Events of each.
+    /// The maximum number of events per conversation.
     pub limit: u32,
 }
 
@@ -246,7 +246,7 @@ pub struct ThreadRead {
 pub struct ThreadsRead {
     pub conversation: ConversationId,
     pub user: UserId,
-    /// As the user's mailbox has them.
+    /// The user's read marks, from the mailbox.
     pub marks: Vec<ThreadMark>,
 }
 

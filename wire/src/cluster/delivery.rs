@@ -1,4 +1,4 @@
-//! What was committed, on its way to mailboxes, and from there to sessions.
+//! Committed entries on their way to mailboxes, and from there to sessions.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, EventId, KeyDeviceId, MessageNo, Seq, SessionId, Slot, UserId};
@@ -13,7 +13,7 @@ pub struct Deliver {
     pub streams: Vec<DeliverStream>,
 }
 
-/// What a slot's log holds, in order of the ids: events, and the newest state of members that changed theirs.
+/// An entry of a slot's log, in id order: an event, or a member's newest standing.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum DeliverEntry {
     Event(DeliverEvent),
@@ -25,7 +25,7 @@ pub struct DeliverEvent {
     pub record: EventRecord,
     pub view: ConversationView,
     pub origin: Option<SessionId>,
-    /// Of the command that made it. Not there where the event was read from the log. Since version 2.
+    /// The trace of the command that created it. Absent if the event was read from the log. Since version 2.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub trace: Option<Trace>,
 }
@@ -86,7 +86,7 @@ pub enum Membership {
     Leaves,
 }
 
-/// What became of one stream of a [`Deliver`], in its order.
+/// The result of one stream of a [`Deliver`], in the same order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum StreamResult {
     /// Every row that these entries touch is committed.
@@ -103,7 +103,7 @@ pub struct Announcement {
     pub leaving: Vec<UserId>,
 }
 
-/// Where a large group is now: its name and its newest event.
+/// A large group's current name and newest event.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Head {
     pub name: String,
@@ -116,12 +116,12 @@ pub struct Head {
     pub settings_seq: Option<Seq>,
 }
 
-/// What sessions of one router are told.
+/// Pushes for the sessions of one router.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PushBatch {
     pub items: Vec<PushItem>,
     pub targets: Vec<PushTarget>,
-    /// Of the items, in their order; empty where none has one. Since version 2.
+    /// The items' traces, in order; empty if none has one. Since version 2.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub traces: Vec<Option<Trace>>,
 }

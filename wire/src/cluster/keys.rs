@@ -1,5 +1,5 @@
-//! What the owner of a user's slot keeps for end-to-end encryption: devices with their public keys, messages that wait for
-//! a device, and the backup of keys. All of it is text that the cluster does not look into, but for the length of keys.
+//! Calls for end-to-end encryption: devices' public keys, messages queued for a device, and the key backup. The cluster
+//! treats all of it as opaque text, and checks only the length of keys.
 
 use std::{collections::HashSet, fmt};
 
@@ -14,11 +14,11 @@ use crate::limits::{
     ONE_TIME_KEYS_MAX,
 };
 
-/// Of Curve25519 and Ed25519, whose keys are as long.
+/// The length of both Curve25519 and Ed25519 keys.
 const CURVE_KEY_BYTES: usize = 32;
 const ED25519_SIGNATURE_BYTES: usize = 64;
 
-/// A public key under its id, signed by the device that it is of.
+/// A public key with its id, signed by its device.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SignedKey {
     pub id: String,
@@ -26,7 +26,7 @@ pub struct SignedKey {
     pub signature: String,
 }
 
-/// Whose device.
+/// Identifies a user's device.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct DeviceAddress {
     pub user: UserId,
@@ -40,11 +40,11 @@ pub struct KeyDeviceRecord {
     pub identity_key: String,
     pub signing_key: String,
     pub signature: String,
-    /// How many nobody has claimed yet.
+    /// The number of unclaimed one-time keys.
     pub one_time_keys: u32,
 }
 
-/// A device is new, or has more keys. What is `None` stays as it is.
+/// Creates a device or adds keys to it. Fields that are `None` keep their values.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PutKeyDevice {
     pub address: DeviceAddress,
@@ -53,7 +53,7 @@ pub struct PutKeyDevice {
     pub identity_key: String,
     pub signing_key: String,
     pub signature: String,
-    /// Those whose ids the device has, or had lately, are passed over.
+    /// Keys with an id that the device has, or had recently, are skipped.
     pub one_time_keys: Vec<SignedKey>,
     pub fallback_key: Option<SignedKey>,
 }
@@ -77,7 +77,7 @@ pub struct ClaimedKey {
 pub struct NewDeviceMessage {
     pub id: DeviceMessageId,
     pub to: DeviceAddress,
-    /// Which device of the sender's it is from, by the sender's word.
+    /// The sending device, as claimed by the sender.
     pub sender_device: KeyDeviceId,
     pub body: String,
 }
@@ -92,7 +92,7 @@ impl fmt::Debug for NewDeviceMessage {
 /// What became of a message to a device.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum SentToDevice {
-    /// It waits for the device; or it did already; or the user has blocked the sender, and nothing waits.
+    /// The message is queued, was queued already, or was dropped because the user has blocked the sender.
     Ok,
     /// No such device.
     NotFound,
@@ -134,7 +134,7 @@ impl fmt::Debug for BackupEntry {
     }
 }
 
-/// All users are of one slot.
+/// A read of key data. All its users are in one slot.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum KeysRead {
     /// The active devices of these users.
@@ -142,7 +142,7 @@ pub enum KeysRead {
         slot: Slot,
         users: Vec<UserId>,
     },
-    /// What waits for a device after a position, in order.
+    /// A device's queued messages after a position, in order.
     Messages {
         to: DeviceAddress,
         after: QueuePosition,
@@ -167,7 +167,7 @@ pub enum KeysFound {
     BackupEntries { entries: Vec<BackupEntry>, has_more: bool },
 }
 
-/// All users are of one slot, but for senders.
+/// A write of key data. All its users, except senders, are in one slot.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum KeysWrite {
     PutDevice(PutKeyDevice),
@@ -211,7 +211,7 @@ pub enum KeysWrite {
     },
 }
 
-/// Durably committed.
+/// The result of a durably committed write.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum KeysWritten {
     /// How many one-time keys nobody has claimed yet.
@@ -219,20 +219,20 @@ pub enum KeysWritten {
         one_time_keys: u32,
     },
     RemoveDevice,
-    /// Of devices that have none, nothing.
+    /// The claimed keys. Devices without any are omitted.
     Claim(Vec<ClaimedKey>),
     /// In the order of the call.
     Send(Vec<SentToDevice>),
     Acknowledge,
     PutBackupHeader,
     PutBackupEntries,
-    /// The last of those that were emptied; `None` where there are no more.
+    /// The last of the entries that were emptied; `None` if no more remain.
     EmptyBackup {
         next: Option<String>,
     },
 }
 
-/// What is beyond a limit, or no text that is kept.
+/// Key data that exceeds a limit or is not storable text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidKeys {
     #[error("`{field}`: want 1 to {max_bytes} printable ASCII characters")]
@@ -250,7 +250,7 @@ pub enum InvalidKeys {
 }
 
 impl KeysRead {
-    /// Where it is kept; `None` where not all of it is in one slot.
+    /// The slot of the data, or `None` if it spans several.
     pub fn slot(&self, map: &ShardMap) -> Option<Slot> {
         match self {
             Self::Devices { slot, users } => of_one_slot(map, *slot, users.iter().copied()),
@@ -259,7 +259,7 @@ impl KeysRead {
         }
     }
 
-    /// Whether a store can be asked that.
+    /// Checks that a store can run the read.
     pub fn validate(&self) -> Result<(), InvalidKeys> {
         match self {
             Self::Devices { users, .. } => count("user_ids", users.len(), 1, KEYS_QUERY_USERS_MAX),
@@ -271,7 +271,7 @@ impl KeysRead {
 }
 
 impl KeysWrite {
-    /// The same.
+    /// The slot of the data, or `None` if it spans several.
     pub fn slot(&self, map: &ShardMap) -> Option<Slot> {
         match self {
             Self::PutDevice(put) => Some(map.slot_of_user(put.address.user)),
@@ -286,7 +286,7 @@ impl KeysWrite {
         }
     }
 
-    /// Whether a store may keep it.
+    /// Checks that a store may keep the data.
     pub fn validate(&self) -> Result<(), InvalidKeys> {
         match self {
             Self::PutDevice(put) => put.validate(),

@@ -1,4 +1,4 @@
-//! What the owner of a user's slot is asked: to attach sessions, to sync, to tell of the user.
+//! Calls to the owner of a user's slot: attaching sessions, sync, and user data.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, Epoch, EventId, MessageNo, Rev, Seq, SessionId, Slot, UserId};
@@ -22,7 +22,7 @@ pub struct Attached {
     pub rev: Rev,
     pub in_large_group: bool,
     pub profile: ProfileRecord,
-    /// Of the owner that answers: an attachment to an owner that has been deposed is not one.
+    /// The answering owner's epoch. An attachment to a deposed owner is void.
     pub epoch: Epoch,
 }
 
@@ -40,7 +40,7 @@ pub struct SyncRows {
     pub rev: Rev,
     pub has_more: bool,
     pub reset: bool,
-    /// Of large groups that the page does not show, as they are stored: it is exact on the last page.
+    /// Uses the stored counts of large groups that are not on this page, so it is exact only on the last page.
     pub unread_total: u64,
 }
 
@@ -63,7 +63,7 @@ pub struct InboxPosition {
 pub struct InboxRows {
     pub rows: Vec<InboxRow>,
     pub has_more: bool,
-    /// Of large groups that are above the page, as they are stored: it is exact on the first page.
+    /// Uses the stored counts of large groups above this page, so it is exact only on the first page.
     pub unread_total: u64,
 }
 
@@ -73,7 +73,7 @@ pub struct InboxRow {
     pub conversation: ConversationId,
     /// The other user of a direct conversation; `None` for a group.
     pub peer: Option<UserId>,
-    /// Of a group.
+    /// The group's name.
     pub name: Option<String>,
     pub size: GroupSize,
     pub joined_seq: Seq,
@@ -84,7 +84,7 @@ pub struct InboxRow {
     pub last_message_no: MessageNo,
     pub read_seq: Seq,
     pub read_message_no: MessageNo,
-    /// The farthest that others' watermarks have come.
+    /// The highest watermarks of the other members.
     pub others_delivered_seq: Seq,
     pub others_read_seq: Seq,
     #[serde(default, skip_serializing_if = "Open::is_empty")]
@@ -92,7 +92,7 @@ pub struct InboxRow {
 }
 
 impl InboxRow {
-    /// Never counted up: always what the log says. Who is no longer a member has nothing to read.
+    /// The unread count, derived from log positions. It is 0 for a former member.
     pub const fn unread(&self) -> u64 {
         match self.left_seq {
             Some(_) => 0,
@@ -101,14 +101,14 @@ impl InboxRow {
     }
 }
 
-/// What a row has beside its columns.
+/// A row's open fields.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RowFields {
     /// The newest update of the conversation.
     pub settings_seq: Option<Seq>,
     pub kept: Option<Kept>,
-    /// Whether `kept` was ever told of a mute. Until then one counts that was set beside the row, as before level 2.
+    /// Whether a mute was ever set through `kept`. Until then, a mute stored beside the row applies, as before level 2.
     pub decides_mute: bool,
 }
 
@@ -118,12 +118,12 @@ impl RowFields {
     }
 }
 
-/// Changes how a user keeps a conversation; with nothing to change, only tells.
+/// Changes a user's own state of a conversation. An empty change only returns it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Keep {
     pub user: UserId,
     pub conversation: ConversationId,
-    /// The session that said so, which is not told.
+    /// The originating session, which gets no push.
     pub origin: Option<SessionId>,
     pub change: Open<KeptChange>,
     pub threads_read: Vec<ThreadMark>,
@@ -170,14 +170,14 @@ pub struct ProfileRecord {
     pub fields: Open<ProfileFields>,
 }
 
-/// What is `None` stays as it is.
+/// Changes a profile. Fields that are `None` keep their values.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetProfile {
     pub user: UserId,
-    /// The session that said so, which is not told.
+    /// The originating session, which gets no push.
     pub origin: Option<SessionId>,
     pub name: Option<String>,
-    /// Empty: none.
+    /// An empty string removes it.
     pub avatar_url: Option<String>,
     pub shares_presence: Option<bool>,
     pub disabled: Option<bool>,
@@ -185,8 +185,9 @@ pub struct SetProfile {
     pub fields: Open<ProfileFieldsChange>,
 }
 
-/// Tells the session when these users, all of one slot, come and go. Silently never, where they do not share it with the
-/// watcher: presence is shared between the two users of a direct conversation of which neither has blocked the other.
+/// Subscribes the session to the presence of these users, who are all in one slot. A user who does not share presence
+/// with the watcher is silently never reported. Presence is shared between the two users of a direct conversation
+/// without a block.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WatchPresence {
     pub slot: Slot,

@@ -1,8 +1,8 @@
-//! The cluster protocol: what routers, nodes and the operator's command say to each other over QUIC.
+//! The cluster protocol, which routers, nodes, workers and `tertuliactl` speak over QUIC.
 //!
-//! Frames are MessagePack in array form, compact but rigid: a new field stands at the end, and is left out while there is nothing
-//! of it, or while the cluster's [level](LEVEL) does not have it. For a process of another release [`Frame::for_version`] makes
-//! frames as that one knows them.
+//! Frames are MessagePack arrays, which are compact but positional. A new field goes at the end, and is omitted while
+//! it is empty or the cluster's [level](LEVEL) lacks it. [`Frame::for_version`] converts a frame for a process of
+//! another release.
 
 mod action;
 mod codec;

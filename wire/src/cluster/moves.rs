@@ -1,4 +1,4 @@
-//! How far the live moves are, as their driver tells it.
+//! The progress of live moves, as their driver reports it.
 
 use std::fmt;
 
@@ -13,19 +13,19 @@ pub struct MoveProgress {
     pub slots: u32,
     pub slots_copied: u32,
     pub slots_compared: u32,
-    /// Copied so far and to copy in all, without indexes. What is written meanwhile comes on top.
+    /// The bytes copied so far. Like `bytes_total`, it excludes indexes and later writes.
     pub bytes: u64,
     pub bytes_total: u64,
-    /// The same in rows, as the source estimates them.
+    /// The rows copied so far, as the source estimates them.
     pub rows: u64,
     pub rows_total: u64,
-    /// Of the source's log: what has not come to the target.
+    /// The amount of the source's WAL that has not reached the target.
     pub lag_bytes: Option<u64>,
     /// Since this driver began.
     pub elapsed_ms: u64,
-    /// What is left of the copying at the pace so far.
+    /// The estimated remaining copy time.
     pub left_ms: Option<u64>,
-    /// Why it does not go on; it is tried again.
+    /// The error that is holding the move up. It is retried.
     pub error: Option<String>,
 }
 

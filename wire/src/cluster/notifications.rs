@@ -1,10 +1,9 @@
-//! What the owner of a user's slot is asked about notifications: which devices there are, what the user wants to be told of,
-//! and whether something is still to be told.
+//! Calls about notifications: a user's devices and preferences, and whether a notification is still needed.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, DeviceId, Seq, UserId};
 
-/// Whose push service knows a device.
+/// A device's platform, which determines its push service.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Platform {
     Ios,
@@ -25,7 +24,7 @@ impl Platform {
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NewDevice {
     pub platform: Platform,
-    /// What the push service knows it by. Whoever has it can push to the device.
+    /// The push token. Anyone who has it can push to the device.
     pub token: String,
     pub app_version: String,
 }
@@ -40,7 +39,7 @@ impl std::fmt::Debug for NewDevice {
     }
 }
 
-/// Of one user.
+/// A change to one user's devices.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DeviceChange {
     pub user: UserId,
@@ -64,7 +63,7 @@ pub struct DeviceRecord {
     pub registered_at_ms: i64,
 }
 
-/// What a user wants to be told; what is `None` stays as it is.
+/// Changes notification preferences. Fields that are `None` keep their values.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetNotifications {
     pub user: UserId,
@@ -72,7 +71,7 @@ pub struct SetNotifications {
     pub quiet: Option<QuietHours>,
 }
 
-/// Until then the user is told of nothing in the conversation but of mentions.
+/// Until this time, only mentions in the conversation cause notifications.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mute {
     pub conversation: ConversationId,
@@ -80,8 +79,8 @@ pub struct Mute {
     pub until_ms: i64,
 }
 
-/// When the user is told of nothing: from one minute of the user's day to another, over midnight where that is before. None
-/// where they are the same.
+/// A daily period without notifications, in the user's local time. It spans midnight if it ends before it starts. Equal
+/// times mean no quiet hours.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct QuietHours {
     pub from_minute: u16,
@@ -105,11 +104,11 @@ impl QuietHours {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NotificationSettings {
     pub quiet: QuietHours,
-    /// Of conversations that are muted still.
+    /// The conversations that are currently muted.
     pub mutes: Vec<Mute>,
 }
 
-/// Whether a user is still to be told of a message, and where. From workers.
+/// A worker's question whether a notification is still needed, and for which devices.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NotificationRead {
     pub user: UserId,
@@ -117,7 +116,7 @@ pub struct NotificationRead {
     pub seq: Seq,
     pub sender: UserId,
     pub mentioned: bool,
-    /// The job was given up, and is tried again because an operator wants it.
+    /// Whether the job is a dead letter that an operator has retried.
     #[serde(default)]
     pub revived: bool,
 }
@@ -128,10 +127,10 @@ pub enum Notification {
     Unneeded(Unneeded),
 }
 
-/// Why nobody is told.
+/// Why no notification is needed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Unneeded {
-    /// Read, or acknowledged by a session, or told before.
+    /// The message was read, acknowledged by a session, or already notified.
     Seen,
     /// The user has none, or is disabled.
     NoDevice,

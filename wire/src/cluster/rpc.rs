@@ -34,12 +34,12 @@ pub enum Call {
     ChangeMembership(MembershipChange),
     /// Makes a new cluster of the configured nodes and stores. From an operator, once.
     Initialise,
-    /// The same over stores of a cluster whose nodes are lost. Since level 1.
+    /// Initialises a cluster from the stores of one that lost its nodes. Since level 1.
     Adopt,
     Status,
     /// How busy the node is. From an operator, or from a node that shows it to one.
     Load,
-    /// How far the moves are. Of the Raft leader, which drives them; from whoever asks for the load.
+    /// The progress of moves. To the Raft leader, which drives them, from anyone who may ask for the load.
     Moves,
 
     // To the owner of the conversation's slot, from routers.
@@ -85,7 +85,7 @@ pub enum Call {
     SetNotifications(SetNotifications),
     /// To the owner of the user's slot, from workers.
     Notification(NotificationRead),
-    /// What devices with keys, their queues and the backup of keys have. To the owner of the users' slot, from routers.
+    /// Reads devices with keys, their queues or the key backup. From routers to the owner of the users' slot.
     ReadKeys(KeysRead),
     WriteKeys(Box<KeysWrite>),
 
@@ -94,8 +94,8 @@ pub enum Call {
     Deliver(Deliver),
     /// Typing, from a conversation slot's owner to the owners of its members' slots. Promises nothing.
     DeliverTyping(DeliverTyping),
-    /// To the owners of large conversations, from the nodes to whose mailboxes members are attached: tell me of new
-    /// events, for [`INTEREST_MS`] from now. All conversations are of slots of the called node.
+    /// Requests announcements of new events for the next [`INTEREST_MS`]. From nodes with attached members to the owner
+    /// of large conversations, all of which must be in that owner's slots.
     Interest(Vec<ConversationId>),
     /// New events of large conversations, to nodes with an interest in them. Promises nothing: who misses one notices by
     /// `seq`, at the latest with the next interest.
@@ -303,8 +303,8 @@ pub struct NodeStatus {
     /// Since version 3.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub levels: Option<Levels>,
-    /// Those of its configuration, which need not take part, and of the map. Since version 3, and only beside `levels`: fields are told
-    /// by their place.
+    /// The stores in its configuration and in the map. Since version 3, and only together with `levels`, because fields
+    /// are positional.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub stores: Vec<StoreSeen>,
 }
@@ -320,14 +320,14 @@ impl NodeStatus {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoreSeen {
     pub store: StoreId,
-    /// On how many machines a commit is before it is answered; `None` where the store does not answer the node.
+    /// How many machines have a commit before it is confirmed; `None` if the node cannot reach the store.
     pub copies: Option<u32>,
 }
 
-/// What the processes of a cluster understand, as one node sees it.
+/// The levels of the cluster and its processes, as one node sees them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Levels {
-    /// The cluster's.
+    /// The cluster's level.
     pub level: Level,
     /// The node itself, and those that are connected to it.
     pub processes: Vec<ProcessLevel>,
@@ -337,17 +337,17 @@ pub struct Levels {
 pub struct ProcessLevel {
     /// `node-1`, `router-2`, `worker-1`
     pub name: String,
-    /// `None` of one that does not say it.
+    /// `None` if the process does not report it.
     pub version: Option<String>,
     pub level: Level,
 }
 
-/// How busy a node is. All of it is of the last five to ten seconds.
+/// A node's load over the last five to ten seconds.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct NodeLoad {
-    /// Those that it serves, in order.
+    /// The slots that it serves, in order.
     pub slots: Vec<SlotLoad>,
-    /// Those that it has lanes for: all of its configuration.
+    /// All stores in its configuration.
     pub stores: Vec<StoreLoad>,
     /// Age of the oldest event of its slots that a mailbox has not acknowledged; `None` where there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -1,4 +1,4 @@
-//! Scheduled messages are kept by the owner of their sender's slot, as the appends that it will make.
+//! Scheduled messages. The owner of the sender's slot stores each as the append that it will make.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, UserId};

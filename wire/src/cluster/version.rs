@@ -1,19 +1,19 @@
-//! What two processes that are a release apart understand of each other.
+//! Compatibility between processes that are one release apart.
 //!
-//! A connection has a [`Version`], the newest that both ends know: how frames are made. The cluster has a level, in the shard map: what
-//! may be in them. A new field, kind or call belongs to the level that its release adds here, stands at the end, and is left out
-//! while the cluster is below that.
+//! A connection's [`Version`] is the newest that both ends support, and determines the framing. The cluster's level, in
+//! the shard map, determines what frames may contain. A new field, kind or call belongs to the level that its release
+//! adds here. It goes at the end, and is omitted while the cluster is below that level.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::Level;
 
 use super::{Announcement, Answer, Call, Deliver, DeliverEntry, DeliverEvent, Frame, Notice, PushBatch};
 
-/// The level that this release speaks. Who says none speaks 0, as the first release does.
+/// The level that this release supports. A process that announces none, like the first release, has level 0.
 ///
-/// 1: events of unknown kinds, and unknown fields of their bodies, are passed on; a frame that cannot be read costs no connection.
-/// 2: [`OPEN_FIELDS`].
-/// 3: [`SEARCH`].
+/// - 1: unknown event kinds and body fields are passed on, and an unreadable frame does not close the connection.
+/// - 2: [`OPEN_FIELDS`].
+/// - 3: [`SEARCH`].
 pub const LEVEL: Level = SEARCH;
 
 /// The level of settings, kept state, threads, forwarding, mentions of all, scheduled messages, and `custom`.
@@ -23,7 +23,7 @@ pub const OPEN_FIELDS: Level = Level::new(2);
 pub const SEARCH: Level = Level::new(3);
 
 impl Call {
-    /// The lowest level of a cluster in which a router makes it for a client.
+    /// The lowest cluster level at which a router makes this call for a client.
     pub fn level(&self) -> Level {
         match self {
             Self::Append(append) => append.action.level().max(append.terms.get().map_or(Level::ZERO, |it| it.level)),
@@ -41,10 +41,10 @@ impl Call {
     }
 }
 
-/// What a process says of itself on each of its connections, before anything else.
+/// The first thing that a process sends on each connection.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Introduction {
-    /// Of its release: `0.2.0`.
+    /// The release: `0.2.0`.
     pub version: String,
     pub level: Level,
 }
@@ -63,9 +63,9 @@ pub const ALPN: &[&[u8]] = &[b"tertulia-cluster/3", b"tertulia-cluster/2", b"ter
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Version {
     V1,
-    /// Traces go along with events, and say whether they are sampled; nodes say how late they deliver.
+    /// Events carry traces with their sampling decision, and nodes report their delivery lag.
     V2,
-    /// Processes introduce themselves; the map has a level; nodes say which stores they do not reach.
+    /// Processes introduce themselves, the map has a level, and nodes report unreachable stores.
     V3,
 }
 
