@@ -1,6 +1,6 @@
 //! How the binaries start: shared arguments, the runtime, and exit codes.
 //!
-//! Exit codes: 0 asked to end; 1 failed; 2 wrong arguments or configuration, with one line on stderr that says what is wrong.
+//! Exit codes: 0 stopped on request; 1 failed; 2 bad arguments or configuration, explained in one line on stderr.
 
 use std::{future::Future, path::PathBuf, process::ExitCode, time::Duration};
 
@@ -22,22 +22,22 @@ use crate::{
 pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
 const EXIT_FAILURE: u8 = 1;
 const EXIT_USAGE: u8 = 2;
-/// How long threads that block may hold up the exit.
+/// How long blocking threads may delay the exit.
 pub(crate) const RUNTIME_SHUTDOWN: Duration = Duration::from_millis(500);
 
-/// Where the configuration is, for every binary.
+/// The configuration arguments of every binary.
 #[derive(Debug, Clone, Args)]
 pub struct ConfigArgs {
-    /// The configuration of the cluster
+    /// The cluster's configuration file
     #[arg(long, value_name = "FILE", default_value = "cluster.toml", global = true)]
     pub config: PathBuf,
-    /// Overrides a key of the configuration; can be repeated
+    /// Override a configuration key; can be repeated
     #[arg(long = "set", value_name = "SECTION.KEY=VALUE", global = true)]
     pub sets: Vec<String>,
 }
 
 impl ConfigArgs {
-    /// The file, then the environment, then the flags.
+    /// Loads the file, then applies the environment and the flags.
     pub fn load(&self) -> Result<Config, ConfigError> {
         // Not `vars()`, which panics where any variable is not UTF-8.
         let variables =
@@ -51,12 +51,12 @@ impl ConfigArgs {
 pub struct ProcessArgs {
     #[command(flatten)]
     pub config: ConfigArgs,
-    /// Which of the configuration's nodes (or routers, or workers) this process is
+    /// This process's id among the configured nodes, routers or workers
     #[arg(long, value_name = "ID")]
     pub id: u32,
 }
 
-/// What a long-running process is.
+/// The role of a long-running process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Role {
     Node,
@@ -73,7 +73,7 @@ impl Role {
         }
     }
 
-    /// Those that the configuration has.
+    /// The configured ids of this role.
     pub(crate) fn ids(self, config: &Config) -> Vec<u32> {
         match self {
             Self::Node => config.nodes.keys().map(|id| id.get()).collect(),
@@ -108,7 +108,7 @@ pub struct Start {
     pub metrics: Metrics,
     pub traces: Traces,
     pub supervisor: Supervisor,
-    /// What else this process is.
+    /// The other roles in this process.
     pub neighbours: Neighbours,
 }
 
@@ -122,7 +122,8 @@ struct UnknownProcess {
     present: String,
 }
 
-/// Runs a node, a router or a worker: arguments, configuration, logs, metrics, runtime, then `main` until it says why it ended.
+/// Runs a node, a router or a worker: sets up arguments, configuration, logs, metrics and the runtime, then runs
+/// `main`.
 pub fn run_process<F, M>(binary: &'static str, about: &'static str, role: Role, main: M) -> ExitCode
 where
     M: FnOnce(Start) -> F,
@@ -213,15 +214,15 @@ fn prepare(args: &ProcessArgs, role: Role) -> anyhow::Result<(PeerName, Config, 
     Ok((name, config, metrics, traces))
 }
 
-/// One line on stderr, and the exit code.
+/// Prints the error as one line on stderr, and returns the exit code.
 pub(crate) fn fail(binary: &str, error: &anyhow::Error) -> ExitCode {
     let line = format!("{error:#}").replace('\n', "; ");
     eprintln!("{binary}: {line}");
     ExitCode::from(exit_code(error))
 }
 
-/// Whether it is for who started the process to mend. An error that is one of these must be in the chain itself: not
-/// wrapped by a transparent one.
+/// Chooses the exit code by whether the error is in the arguments or configuration. Such an error must appear in the
+/// chain itself, not inside a transparent wrapper.
 fn exit_code(error: &anyhow::Error) -> u8 {
     let usage = error.chain().any(|cause| {
         cause.is::<ConfigError>()

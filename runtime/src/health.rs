@@ -1,4 +1,4 @@
-//! What a process answers to whoever probes it: balancers, Kubernetes, scripts. Every process has the same three pages.
+//! Health probes for balancers, Kubernetes and scripts. Every process has the same three pages.
 //!
 //! | page | asks | 200 |
 //! |---|---|---|
@@ -6,9 +6,9 @@
 //! | `/health/ready` | whether to give it work | where it finds no reason against that |
 //! | `/health/startup` | whether it has come up | once it has, and from then on |
 //!
-//! Any other answer is 503. Invariant: `reasons` is empty where the answer is 200, and only there.
+//! Any other answer is 503. Invariant: `reasons` is empty exactly when the answer is 200.
 //!
-//! Deliberately absent: HTTP, and what makes a process ready. It knows that itself, and looks when it is asked.
+//! Not here: HTTP, and the conditions for readiness, which each process evaluates when it is probed.
 
 use std::sync::{
     Arc,
@@ -37,14 +37,14 @@ impl Probe {
     }
 }
 
-/// What a process finds where it looks at itself.
+/// The result of a process's self-check.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Findings {
-    /// It is a part of the cluster. What it lacks then is others' doing, and to start it again would not help.
+    /// Whether it has joined the cluster. After that, problems lie elsewhere and a restart would not help.
     pub has_started: bool,
-    /// Why it is not to be given work.
+    /// Why it is not ready for work.
     pub reasons: Vec<String>,
-    /// What is not well, and no reason to go elsewhere.
+    /// Problems that do not make it unready.
     pub warnings: Vec<String>,
 }
 
@@ -71,20 +71,20 @@ impl Report {
         Self { status, reasons: Vec::new(), warnings: Vec::new() }
     }
 
-    /// Whether it is sent with 200, or else with 503.
+    /// Whether the status is 200 rather than 503.
     pub const fn is_well(&self) -> bool {
         matches!(self.status, Status::Live | Status::Ready | Status::Started)
     }
 }
 
-/// Answers the probes of one process, and remembers whether it has come up. Clones remember together.
+/// Answers one process's probes, and remembers whether it has started. Clones share that state.
 #[derive(Debug, Clone, Default)]
 pub struct Health {
     has_started: Arc<AtomicBool>,
 }
 
 impl Health {
-    /// `look` is not called where it does not matter.
+    /// `look` is called only if the answer depends on it.
     pub fn report(&self, probe: Probe, look: impl FnOnce() -> Findings) -> Report {
         if probe == Probe::Live {
             return Report::well(Status::Live);

@@ -1,9 +1,9 @@
 //! What every process of the cluster is built on: configuration, telemetry, supervised tasks, TLS identities and RPC
 //! over QUIC.
 //!
-//! Nothing here knows what a message, a slot or a session is; a process hands its meaning in as a
-//! [`rpc::Service`] and an [`rpc::Inbox`]. Deliberately absent: HTTP (each process mounts [`telemetry::Metrics`] and
-//! [`health::Health`] on its own listener) and databases.
+//! Nothing here knows about messages, slots or sessions; a process supplies its behaviour as a [`rpc::Service`] and an
+//! [`rpc::Inbox`]. Not here: HTTP (each process mounts [`telemetry::Metrics`] and [`health::Health`] on its own
+//! listener) and databases.
 
 pub mod cli;
 pub mod config;

@@ -1,4 +1,4 @@
-//! Who a process is: its role and id, as its certificate says.
+//! A process's identity: the role and id in its certificate.
 
 use std::{fmt, str::FromStr};
 
@@ -22,7 +22,7 @@ pub enum PeerName {
 #[error("{0:?} names no process: want node-N, router-N, worker-N or operator")]
 pub struct InvalidPeerName(String);
 
-/// What the certificates of one cluster say, and those of others that the same authority signs do not. A part of a DNS name.
+/// A DNS label that distinguishes this cluster's certificates from others signed by the same authority.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 pub struct ClusterName(String);

@@ -43,7 +43,7 @@ pub struct DevPki {
 }
 
 impl DevPki {
-    /// Makes what is missing of the authority, the certificates of `names` and the token keys; keeps what exists.
+    /// Creates any missing parts of the authority, the certificates of `names` and the token keys.
     pub fn create(
         dir: &Path,
         cluster: Option<&ClusterName>,

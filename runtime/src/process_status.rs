@@ -1,4 +1,4 @@
-//! What Linux says about this process: its memory, its CPU time and its open files.
+//! This process's memory, CPU time and open files, as Linux reports them.
 
 use std::{fs, path::Path};
 
@@ -46,14 +46,14 @@ impl ProcessStatus {
         gauge!(names::PROCESS_MAX_FDS).set(self.max_fds);
     }
 
-    /// A counter as Prometheus knows it; the recorder's counters are whole numbers, and its gauges are gauges.
+    /// Renders CPU time as a Prometheus counter, because the recorder's counters are integers only.
     pub fn cpu_counter(&self) -> String {
         let (name, seconds) = (names::PROCESS_CPU_SECONDS_TOTAL, self.cpu_seconds);
         format!("# HELP {name} {}\n# TYPE {name} counter\n{name} {seconds}\n\n", names::CPU_DESCRIPTION)
     }
 }
 
-/// What the process may take, in bytes: the least of the limits of its control groups, and the memory of the machine.
+/// The process's memory limit in bytes: the lowest of its cgroup limits and the machine's memory.
 pub fn memory_limit() -> Option<u64> {
     let machine = fs::read_to_string("/proc/meminfo").ok()?;
     let total = machine.lines().find_map(|line| line.strip_prefix("MemTotal:"))?;

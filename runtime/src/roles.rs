@@ -1,6 +1,7 @@
 //! Several roles in one process: a node, a router and a worker, each on threads of its own, with its own port, logs and metrics.
 //!
-//! Each is what it would be as a process, but that it reaches the node through memory. Where one fails, all end.
+//! Each role behaves like a separate process, except that it reaches the node through memory. If one role fails, all
+//! stop.
 
 use std::{
     future::Future,
@@ -62,7 +63,7 @@ impl Part {
     }
 }
 
-/// Runs those of these roles that the configuration has under the process's number. The node ends when the others have: they need it.
+/// Runs the roles that are configured under this process's id. The node stops last, because the others need it.
 pub fn run_parts(binary: &'static str, about: &'static str, parts: Vec<Part>) -> ExitCode {
     let args = match parse::<ServerArgs>(binary, about) {
         Ok(args) => args,

@@ -1,5 +1,5 @@
-//! Supervised tasks: each has a name and says what its failure and what a shutdown mean. A token asks tasks to end, a
-//! gate waits for them, and a panic is an error like any other.
+//! Supervised tasks. Each has a name and a policy for failure and for shutdown. A token asks tasks to stop, a gate
+//! waits for them, and a panic counts as an error.
 //!
 //! Invariant: every task that a process starts goes through its [`Supervisor`]; nothing is detached and forgotten.
 
@@ -22,7 +22,7 @@ use tokio::{
 };
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
-/// How a task is called, and what its failure and a shutdown mean for it.
+/// A task's name, and its policies for failure and shutdown.
 #[derive(Debug, Clone)]
 pub struct TaskSpec {
     name: Cow<'static, str>,
@@ -111,7 +111,7 @@ struct Inner {
     aborted: TaskTracker,
     running: AtomicUsize,
     failed: OnceLock<String>,
-    /// Of one of several roles: cancelled in place of a signal, which is for them all.
+    /// Set for one of several roles. It replaces the signal, which goes to the whole process.
     told: Option<CancellationToken>,
 }
 
@@ -149,7 +149,7 @@ impl Supervisor {
         Self::default()
     }
 
-    /// For one of several roles of a process, which end one after the other: `told` is its signal.
+    /// Creates the supervisor of one of a process's roles, which stop in turn. `told` is its stop signal.
     pub fn told_by(told: CancellationToken) -> Self {
         Self { inner: Arc::new(Inner { told: Some(told), ..Inner::default() }) }
     }
@@ -221,7 +221,7 @@ impl Supervisor {
         Ok(reason)
     }
 
-    /// What the process ends with: a fatal failure, also one while it shut down, or else this.
+    /// The process's exit reason: a fatal failure, even one during shutdown, or else `reason`.
     pub fn outcome(&self, reason: ExitReason) -> ExitReason {
         match self.inner.failed.get() {
             Some(task) => ExitReason::TaskFailed { task: task.clone() },

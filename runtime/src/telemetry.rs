@@ -49,8 +49,8 @@ type Look = Box<dyn Fn() + Send + Sync>;
 const UPKEEP_INTERVAL: Duration = Duration::from_secs(5);
 
 impl Metrics {
-    /// Makes this process record metrics, or not: then it shows only what Linux says of it. To be called before anything that
-    /// records, once.
+    /// Installs the metrics recorder. If metrics are disabled, only Linux's process statistics are exported. Call it
+    /// once, before anything records.
     pub fn install(config: &MetricsConfig, version: &'static str) -> Result<Self, TelemetryError> {
         let builder = builder()?;
         let handle = if config.enabled { builder.install_recorder()? } else { builder.build_recorder().handle() };
@@ -58,7 +58,7 @@ impl Metrics {
         Ok(Self { handle, look: Arc::default(), shows_process: true })
     }
 
-    /// The same for one of several roles of this process, whose threads have to [join](RoleRecorder::join) first.
+    /// The same for one of this process's roles, whose threads must [join](RoleRecorder::join) first.
     pub fn of_role(
         config: &MetricsConfig,
         version: &'static str,
@@ -73,7 +73,7 @@ impl Metrics {
         Ok((Self { handle, look: Arc::default(), shows_process }, own))
     }
 
-    /// Has `look` record before each scrape what is there to be looked up, and need not be counted. The first counts.
+    /// Registers `look` to record gauges before each scrape. Only the first registration counts.
     pub fn before_scrape(&self, look: impl Fn() + Send + Sync + 'static) {
         self.look.get_or_init(|| Box::new(look));
     }
@@ -108,12 +108,12 @@ impl Metrics {
     pub const CONTENT_TYPE: &'static str = "text/plain; version=0.0.4; charset=utf-8";
 }
 
-/// Where the threads of one role record. There is one for as long as the process runs.
+/// The recorder of one role's threads. It lives as long as the process.
 #[derive(Clone, Copy)]
 pub struct RoleRecorder(Option<&'static PrometheusRecorder>);
 
 impl RoleRecorder {
-    /// Has this thread record there from now on.
+    /// Makes this thread use the recorder.
     pub fn join(self) {
         if let Some(recorder) = self.0 {
             // Dropped it would end that.

@@ -1,4 +1,4 @@
-//! The identity of a process (certificate, key, and the authority it trusts) and what QUIC makes of it.
+//! A process's TLS identity (certificate, key and trusted authority), and the QUIC configuration built from it.
 //!
 //! TLS 1.3 only, both sides show a certificate, one cipher suite: AES-128-GCM, the fastest that both ends have in
 //! hardware. No session resumption: every connection proves its certificate anew.
@@ -97,7 +97,7 @@ impl Identity {
         Ok(Self { name, files: files.clone(), authorities, chain, key, roots: Arc::new(roots) })
     }
 
-    /// The same process as its files have it now; `None` where they have not changed.
+    /// Reloads the identity from its files. Returns `None` if they have not changed.
     pub(crate) fn read_again(&self) -> Result<Option<Self>, IdentityError> {
         let now = Self::load(self.name, &self.files)?;
         let is_same = (&now.chain, &now.authorities, now.key.secret_der())
@@ -147,8 +147,8 @@ impl Identity {
         Ok(Arc::new(config.try_into()?))
     }
 
-    /// The same after a restart, so that a restarted process can tell its peers at once that their connections to its
-    /// former self are gone. Without it they would find out by the idle timeout.
+    /// A key that survives restarts, so that a restarted process can reset its peers' old connections at once. Without
+    /// it they would wait for the idle timeout.
     pub(crate) fn reset_key(&self) -> Option<Arc<dyn HmacKey>> {
         let hkdf = TLS13_AES_128_GCM_SHA256.tls13()?.hkdf_provider;
         let secret = hkdf.extract_from_secret(Some(b"tertulia/stateless-reset/v1"), self.key.secret_der());

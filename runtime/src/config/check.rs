@@ -1,4 +1,4 @@
-//! Ranges, and what must fit together.
+//! Validates ranges, and keys that depend on each other.
 
 use std::{collections::BTreeMap, fmt::Display, ops::RangeInclusive};
 
@@ -8,9 +8,9 @@ use super::{Config, ConfigError, Problem, tree::Node};
 
 const MILLISECONDS_MAX: u64 = 600_000;
 const NAME_BYTES_MAX: usize = 64;
-/// Each is looked at for each connection.
+/// The list is searched for every connection.
 const TRUSTED_PROXIES_MAX: usize = 256;
-/// What S3 copies in one request.
+/// The largest object that S3 copies in one request.
 const ATTACHMENT_BYTES_MAX: u64 = 5 * 1024 * 1024 * 1024;
 /// A week.
 const SWEEP_INTERVAL_MS_MAX: u64 = 604_800_000;
@@ -20,10 +20,10 @@ const WEB_URL: &str = "an http or https URL without a query";
 
 const LEVELS: [&str; 6] = ["off", "error", "warn", "info", "debug", "trace"];
 
-/// In `push.page_url`.
+/// The placeholder in `push.page_url`.
 const CONVERSATION: &str = "{conversation}";
 
-/// Where somebody may be reached from outside.
+/// Whether the text is a contact URL.
 fn is_contact(text: &str) -> bool {
     let host = match (text.strip_prefix("mailto:"), text.strip_prefix("https://")) {
         (Some(address), _) => address.rsplit_once('@').map(|(_, host)| host),
@@ -49,7 +49,7 @@ impl Config {
         self.check_auth(&check)
     }
 
-    /// A word that is no level would be taken for a part of the program that is to log everything, and nothing else would.
+    /// Rejects a word that is not a log level. It would be read as a module name, which silences all other logs.
     fn check_log(&self, check: &Check<'_>) -> Result<(), ConfigError> {
         let level = &self.log.level;
         let is_level = |word: &str| LEVELS.iter().any(|level| level.eq_ignore_ascii_case(word));
@@ -288,13 +288,13 @@ impl Config {
     }
 }
 
-/// As far as it can be known without a parser of URLs: whoever uses it parses it.
+/// A rough check. The code that uses the URL parses it fully.
 fn is_web_url(text: &str) -> bool {
     let after = text.strip_prefix("https://").or_else(|| text.strip_prefix("http://"));
     after.is_some_and(|after| !after.is_empty() && !text.bytes().any(|byte| byte <= b' ' || b"?#".contains(&byte)))
 }
 
-/// As clients name theirs in `hello`, in lower case.
+/// Whether this is a platform name as in `hello`, in lower case.
 fn is_platform(name: &str) -> bool {
     (1..=CLIENT_INFO_BYTES).contains(&name.len()) && name.to_lowercase() == name
 }
@@ -323,7 +323,7 @@ impl Check<'_> {
     }
 }
 
-/// Values that must differ, by value: the key that had it first.
+/// Detects duplicate values, by mapping each to the first key that had it.
 #[derive(Default)]
 struct Unique<'a> {
     seen: BTreeMap<&'a str, String>,

@@ -1,4 +1,4 @@
-//! What is wrong with a configuration, where, and what would be right: in one line.
+//! Configuration errors: one line with the problem, its location and the allowed values.
 
 use std::{
     fmt,
@@ -9,7 +9,7 @@ use serde::de;
 
 use super::tree::Place;
 
-/// A configuration that is refused.
+/// An invalid configuration.
 #[derive(Debug, thiserror::Error)]
 #[error("{place}: {problem}")]
 pub struct ConfigError {
@@ -17,7 +17,7 @@ pub struct ConfigError {
     pub problem: Problem,
 }
 
-/// Why it is refused. `key` is dotted: `node.pool_size`.
+/// Why a configuration is invalid. `key` is dotted: `node.pool_size`.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Problem {
     #[error("cannot read the configuration: {0}")]
@@ -42,8 +42,8 @@ pub enum Problem {
     Invalid { key: String, reason: String },
 }
 
-/// What the configuration names is of no use: a file that is missing or holds something else, a text that does not
-/// parse. Found only where it is used, when nobody knows any more which layer the key came from.
+/// A configured value that turns out to be unusable, such as a missing or invalid file or a text that does not parse.
+/// This is detected on use, when the key's source is no longer known.
 #[derive(Debug, thiserror::Error)]
 #[error("{key}{} cannot be used", Shown(file))]
 pub struct Unusable {
@@ -53,12 +53,12 @@ pub struct Unusable {
 }
 
 impl Unusable {
-    /// The value of a key, which is not shown: it may be secret.
+    /// An unusable value. It is not shown, because it may be secret.
     pub fn value(key: impl Into<String>, source: impl Into<Box<dyn std::error::Error + Send + Sync>>) -> Self {
         Self { key: key.into(), file: None, source: source.into() }
     }
 
-    /// The file that a key names.
+    /// An unusable file that a key names.
     pub fn file(
         key: impl Into<String>,
         file: &Path,
@@ -76,7 +76,7 @@ impl fmt::Display for Shown<'_> {
     }
 }
 
-/// As serde reports it: the place and the dotted key are filled in on the way up.
+/// An error from serde. The location and the dotted key are added as it propagates.
 #[derive(Debug)]
 pub(super) struct ReadError {
     pub place: Option<Place>,
@@ -84,7 +84,7 @@ pub(super) struct ReadError {
 }
 
 impl ReadError {
-    /// Names the value that the error is about, unless something deeper has.
+    /// Sets the error's location, unless a deeper value already has.
     pub fn at(mut self, place: &Place, path: &str) -> Self {
         if self.place.is_some() {
             return self;
@@ -161,7 +161,7 @@ fn show(found: de::Unexpected<'_>) -> String {
     }
 }
 
-/// What serde calls by its Rust type, in words.
+/// Replaces serde's Rust type names with plain words.
 fn plain(expected: &str) -> String {
     match expected {
         "u8" | "u16" | "u32" | "u64" | "usize" => "a whole number",

@@ -1,8 +1,8 @@
-//! The one configuration that all processes of a cluster share: `cluster.toml`, then environment variables
-//! (`TERTULIA__SECTION__KEY=value`), then flags (`--set section.key=value`), each laid over the one before.
+//! The configuration that all processes of a cluster share. `cluster.toml` is overridden by environment variables
+//! (`TERTULIA__SECTION__KEY=value`), and those by flags (`--set section.key=value`).
 //!
-//! A configuration is accepted as a whole or refused with one line that names the place, the key and what is allowed.
-//! Every key has its unit in its name. Relative paths are relative to the folder of the file.
+//! A configuration is accepted whole, or rejected with one line that names the location, the key and the allowed
+//! values. Key names include their unit. Relative paths start at the file's folder.
 
 mod check;
 mod error;
@@ -40,11 +40,12 @@ pub use values::{
     InvalidWebhookSecret, MediaRange, Network, Secret, Sha256Hash, WebhookSecret,
 };
 
-/// Sections by the ids of processes and stores.
+/// The sections that are keyed by the id of a process or store.
 const BY_ID: [&str; 4] = ["stores", "nodes", "routers", "workers"];
 
-/// `TERTULIA_NODE_POOL_SIZE` and `TERTULIA_NODE__POOL_SIZE` name a key in the wrong way, and would be passed over. What names none
-/// is another's: Kubernetes sets variables such as `TERTULIA_NODE_PORT` and `TERTULIA_NODES_1_PORT`.
+/// Rejects misspelt variables such as `TERTULIA_NODE_POOL_SIZE` and `TERTULIA_NODE__POOL_SIZE`, which would otherwise
+/// be ignored. Variables that match no key are allowed, because Kubernetes sets some, such as `TERTULIA_NODE_PORT` and
+/// `TERTULIA_NODES_1_PORT`.
 fn refuse_misspelt(tree: &Node, name: &str) -> Result<(), ConfigError> {
     let Some((section, key)) = name.strip_prefix("TERTULIA_").and_then(|rest| rest.split_once('_')) else {
         return Ok(());
@@ -115,7 +116,7 @@ pub struct Config {
 }
 
 impl Config {
-    /// Reads the file, then lays `variables` (those that start with `TERTULIA__`) and `sets` over it.
+    /// Reads the file, then applies `variables` (those that start with `TERTULIA__`) and `sets`.
     pub fn load(
         file: &Path,
         variables: impl IntoIterator<Item = (String, String)>,
@@ -128,7 +129,7 @@ impl Config {
         Self::read(&text, file, variables, sets)
     }
 
-    /// Like [`Config::load`], with the text of the file in hand.
+    /// Like [`Config::load`], but takes the file's text.
     pub fn read(
         text: &str,
         file: &Path,
@@ -159,7 +160,7 @@ impl Config {
         Ok(config)
     }
 
-    /// Whether the app's back end is told of this.
+    /// Whether webhooks are sent for this event.
     pub fn tells_of(&self, event: WebhookEvent) -> bool {
         self.queue.enabled && self.webhooks.url.is_some() && self.webhooks.events.contains(&event)
     }

@@ -1,4 +1,4 @@
-//! Reads typed sections off the tree, so that every complaint knows its place.
+//! Reads typed sections from the tree, so that every error has a location.
 
 use std::collections::btree_map;
 
@@ -24,7 +24,7 @@ impl<'a> Reader<'a> {
         Self { node: root, path: String::new() }
     }
 
-    /// An untyped value as what the key wants it to be.
+    /// Parses an untyped value as the key's type.
     fn parse<T: std::str::FromStr>(&self, text: &str, expected: &'static str) -> Result<T, ReadError> {
         text.parse().map_err(|_| de::Error::invalid_type(Unexpected::Str(text), &expected))
     }
@@ -87,7 +87,7 @@ impl<'de> Deserializer<'de> for Reader<'_> {
         self.located(outcome)
     }
 
-    /// An empty variable or flag takes an optional key away.
+    /// An empty variable or flag unsets an optional key.
     fn deserialize_option<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ReadError> {
         match &self.node.value {
             Value::Untyped(text) if text.is_empty() => visitor.visit_none(),
@@ -112,7 +112,7 @@ impl<'de> Deserializer<'de> for Reader<'_> {
         self.located(outcome)
     }
 
-    /// A list in a variable or a flag is parted by commas.
+    /// A list in a variable or a flag is separated by commas.
     fn deserialize_seq<V: Visitor<'de>>(self, visitor: V) -> Result<V::Value, ReadError> {
         let Value::Untyped(text) = &self.node.value else { return self.deserialize_any(visitor) };
         let items: Vec<Node> = text

@@ -1,4 +1,4 @@
-//! The layers of a configuration as one tree whose every value knows where it came from.
+//! Merges the configuration's layers into one tree, in which each value records its source.
 
 use std::{collections::BTreeMap, fmt, ops::Range, path::Path, sync::Arc};
 
@@ -9,7 +9,7 @@ use toml::{
 
 use super::{ConfigError, Problem};
 
-/// Where a value was written.
+/// The source of a value.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Place {
     /// A file as a whole.
@@ -50,7 +50,7 @@ pub(super) enum Value {
     Float(f64),
     Boolean(bool),
     Text(String),
-    /// From a variable or a flag: whatever the key wants it to be.
+    /// Text from a variable or a flag, to be parsed as the key's type.
     Untyped(String),
 }
 
@@ -71,14 +71,14 @@ impl Node {
         Ok(Self { place: Place::File(file.clone()), value })
     }
 
-    /// Lays `TERTULIA__SECTION__KEY=value` over what is there; any other variable is not ours.
+    /// Applies `TERTULIA__SECTION__KEY=value`. Other variables are ignored.
     pub fn overlay_variable(&mut self, name: &str, value: &str) -> Result<(), ConfigError> {
         let Some(path) = name.strip_prefix(ENV_PREFIX) else { return Ok(()) };
         let keys: Vec<String> = path.split(ENV_SEPARATOR).map(str::to_ascii_lowercase).collect();
         self.overlay(&keys, value, Place::Variable(name.to_owned()))
     }
 
-    /// Lays `section.key=value` over what is there.
+    /// Applies `section.key=value`.
     pub fn overlay_flag(&mut self, flag: &str) -> Result<(), ConfigError> {
         let place = Place::Flag(flag.to_owned());
         let Some((path, value)) = flag.split_once('=') else {
@@ -101,7 +101,7 @@ impl Node {
         Ok(())
     }
 
-    /// Where the value of a dotted path was written; of the deepest part that is there.
+    /// The source of a dotted path's value, or of its deepest existing part.
     pub fn place_of(&self, path: &str) -> &Place {
         let mut node = self;
         for key in path.split('.') {

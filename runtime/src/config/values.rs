@@ -1,4 +1,4 @@
-//! Values of a configuration with a meaning of their own.
+//! Configuration values that have their own types.
 
 use std::{
     fmt, io,
@@ -49,7 +49,7 @@ impl fmt::Display for Address {
     }
 }
 
-/// The addresses that begin alike: `10.0.0.0/8`, `2001:db8::/32`, or one address alone.
+/// An IP network: `10.0.0.0/8`, `2001:db8::/32`, or a single address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Deserialize)]
 #[serde(try_from = "String")]
 pub struct Network {
@@ -93,7 +93,7 @@ impl TryFrom<String> for Network {
     }
 }
 
-/// Media types: one, as `image/png`, or all of a kind, as `image/*`. In lower case.
+/// One media type (`image/png`) or a family (`image/*`), in lower case.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 pub struct MediaRange(String);
@@ -103,7 +103,7 @@ pub struct MediaRange(String);
 pub struct InvalidMediaRange(String);
 
 impl MediaRange {
-    /// Of a text that is one.
+    /// Creates one from a constant that is known to be valid.
     pub(super) fn known(text: &'static str) -> Self {
         Self(text.to_owned())
     }
@@ -128,7 +128,7 @@ impl TryFrom<String> for MediaRange {
     }
 }
 
-/// A host and all below it: `push.apple.com` is `web.push.apple.com` too. In lower case.
+/// A host and its subdomains, in lower case: `push.apple.com` includes `web.push.apple.com`.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 pub struct Domain(String);
@@ -138,12 +138,12 @@ pub struct Domain(String);
 pub struct InvalidDomain(String);
 
 impl Domain {
-    /// Of a text that is one.
+    /// Creates one from a constant that is known to be valid.
     pub(super) fn known(text: &'static str) -> Self {
         Self(text.to_owned())
     }
 
-    /// `host` as a parsed URL has it, in lower case.
+    /// Whether this includes `host`, which must be in lower case, as in a parsed URL.
     pub fn contains(&self, host: &str) -> bool {
         host.strip_suffix(self.0.as_str()).is_some_and(|below| below.is_empty() || below.ends_with('.'))
     }
@@ -227,12 +227,12 @@ impl fmt::Debug for Secret {
     }
 }
 
-/// What webhooks are signed with, as the Standard Webhooks specification writes it: `whsec_` and the key in base64. Never in logs.
+/// The webhook signing secret, in the format of Standard Webhooks: `whsec_` and the key in base64. It is never logged.
 #[derive(Clone, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
 pub struct WebhookSecret(Vec<u8>);
 
-/// Without the text: it may be a key with a slip.
+/// An invalid secret. It omits the text, which may be a mistyped real key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("not a secret for webhooks: want whsec_ and 24 to 64 bytes in base64")]
 pub struct InvalidWebhookSecret;

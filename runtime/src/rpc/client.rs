@@ -1,4 +1,4 @@
-//! The calling side, as its users see it. The connection behind it is kept by `link.rs`.
+//! The API of the calling side. `link.rs` maintains the connection behind it.
 
 use std::{
     sync::Arc,
@@ -71,7 +71,7 @@ pub enum CallError {
 }
 
 impl CallError {
-    /// Whether the peer may have carried the call out all the same.
+    /// Whether the peer may have carried out the call despite the error.
     pub const fn outcome_unknown(&self) -> bool {
         matches!(self, Self::Deadline | Self::Closed)
     }
@@ -163,7 +163,7 @@ impl Client {
         }
     }
 
-    /// Has the connection made now, not only for the first call.
+    /// Connects now instead of at the first call.
     pub fn connect(&self) {
         self.shared.want();
     }
@@ -182,7 +182,7 @@ impl Client {
         self.shared.watch_state()
     }
 
-    /// Of the current connection; `None` while there is none.
+    /// The current connection's generation, or `None` if there is none.
     pub fn generation(&self) -> Option<u64> {
         self.shared.link().map(|link| link.generation())
     }

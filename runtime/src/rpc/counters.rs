@@ -1,4 +1,4 @@
-//! What the RPC layer counts. Handles are looked up once, the first time that a label combination is seen.
+//! RPC metrics. Handles are looked up once per label combination.
 
 use std::{
     sync::OnceLock,

@@ -1,4 +1,4 @@
-//! What an endpoint shows and believes: certificate, key and authority, as their files have them now.
+//! An endpoint's certificate, key and trusted authority, as currently stored in their files.
 
 use std::{
     net::SocketAddr,
@@ -71,7 +71,7 @@ impl Credentials {
         endpoint.connect_with(client, address, &peer.dns_name(identity.cluster()))
     }
 
-    /// Reads the files again. Where they have changed, new connections go by them; those that are there go on.
+    /// Reloads the files. New connections use the changed credentials, and existing ones continue.
     pub fn renew(&self, endpoint: &quinn::Endpoint) -> Result<bool, RenewError> {
         let Some(identity) = self.identity().read_again()? else { return Ok(false) };
         self.held.send_replace(hold(Arc::new(identity), &self.transport)?);
@@ -81,7 +81,7 @@ impl Credentials {
         Ok(true)
     }
 
-    /// For as long as the process runs: whoever replaces the files need not restart it.
+    /// Reloads the files periodically, so that replacing them needs no restart.
     pub async fn keep_renewing(self, endpoint: quinn::Endpoint) -> anyhow::Result<()> {
         let trouble = Recurring::default();
         loop {

@@ -156,7 +156,8 @@ impl Endpoint {
         });
     }
 
-    /// Reads certificate, key and authority again, which happens by itself once in a minute. Whether they have changed.
+    /// Reloads the certificate, key and authority, and returns whether they changed. This also happens automatically
+    /// once a minute.
     pub fn renew_credentials(&self) -> Result<bool, RenewError> {
         self.credentials.renew(&self.quic)
     }
@@ -180,7 +181,7 @@ pub(super) struct Way {
 }
 
 impl Way {
-    /// `None` where the peer is another process.
+    /// Connects through memory, or returns `None` if the peer is another process.
     pub fn through_memory(&self, peer: PeerName, class: Class) -> Option<Result<(Line, Out, In), NobodyThere>> {
         self.neighbours.connect(self.name, peer, class)
     }

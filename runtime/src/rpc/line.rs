@@ -1,6 +1,6 @@
-//! What the bytes of a connection go through: QUIC between processes, memory between the roles of one.
+//! The transport of a connection: QUIC between processes, or memory between the roles of one process.
 //!
-//! Frames are the same on both, and so is all that is built on them.
+//! Both carry the same frames, so the layers above do not differ.
 
 use std::{
     collections::HashMap,
@@ -38,7 +38,7 @@ pub(super) struct Ending {
 }
 
 impl Line {
-    /// What both sides speak. Without a word on it, what the first release did.
+    /// The negotiated version. Without negotiation it is the first release's.
     pub fn version(&self) -> Version {
         let Self::Quic(connection) = self else { return Version::V3 };
         let handshake = connection.handshake_data().and_then(|data| data.downcast::<HandshakeData>().ok());

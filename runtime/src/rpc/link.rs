@@ -1,4 +1,4 @@
-//! Keeps one connection to one peer: connects, proves it with a ping, runs it, and starts over.
+//! Maintains one connection to one peer: connects, verifies it with a ping, runs it and reconnects.
 
 use std::{
     collections::HashMap,

@@ -5,11 +5,14 @@
 //! cost several times as much CPU. The side that connects calls; the side that accepts answers, and may send notices.
 //!
 //! Invariants:
-//! - Calls reach [`Service::call`], and notices [`Inbox::notice`], in the order in which they were sent on their connection.
-//! - Everything is bounded: calls in flight, queued bytes, frames, connections, attempts in time.
-//! - A link is `Up` only after its first call was answered: TLS alone does not prove that the peer accepted our certificate.
-//! - With that call a process introduces itself. One that is too old for the cluster is cut off, learns why, and ends.
-//! - A lost connection fails every call in flight at once, as [`CallError::Closed`]: its outcome is unknown.
+//! - Calls reach [`Service::call`], and notices [`Inbox::notice`], in the order in which they were sent on their
+//!   connection.
+//! - Calls in flight, queued bytes, frames, connections and the rate of attempts are all bounded.
+//! - A link is `Up` only after its first call is answered, because TLS alone does not prove that the peer accepted our
+//!   certificate.
+//! - That call announces the process's level. A process that is too old for the cluster is disconnected with the
+//!   reason, and exits.
+//! - A lost connection fails every call in flight at once with [`CallError::Closed`], an unknown outcome.
 //!
 //! Deliberately absent: retries of calls (only the caller knows whether a call may be repeated), and more than one stream per
 //! class (a slow large answer delays what is behind it, so what must not wait gets a class of its own).
@@ -62,14 +65,14 @@ impl Class {
 
 /// A connection that has heard nothing for this long is lost.
 pub const IDLE_TIMEOUT: Duration = Duration::from_millis(1500);
-/// How often the connecting side makes sure that there is something to hear.
+/// The interval of the connecting side's keep-alives.
 pub const KEEP_ALIVE: Duration = Duration::from_millis(300);
 /// Longest time from the first packet to the answered ping.
 const CONNECT_TIMEOUT: Duration = IDLE_TIMEOUT;
 /// Calls in flight on one connection, as the calling side counts them; a call beyond fails at once.
 pub const CALLS_IN_FLIGHT_MAX: usize = 32_768;
-/// The same as the answering side counts them, which stops reading there. More, because it still works on calls that
-/// their callers have given up on.
+/// The answering side's limit, at which it stops reading. It is higher, because that side still works on calls that
+/// their callers have abandoned.
 const SERVED_IN_FLIGHT_MAX: usize = CALLS_IN_FLIGHT_MAX * 2;
 /// Encoded calls (or notices) that wait for the connection; a call (or notice) beyond fails at once.
 pub const QUEUE_BYTES_MAX: usize = 32 * 1024 * 1024;
@@ -88,6 +91,6 @@ mod close {
     pub const ENDED: VarInt = VarInt::from_u32(0);
     pub const PROTOCOL_ERROR: VarInt = VarInt::from_u32(1);
     pub const UNWELCOME: VarInt = VarInt::from_u32(2);
-    /// The other side is too old for the cluster, and has to end.
+    /// The other side is too old for the cluster, and must exit.
     pub const OUTDATED: VarInt = VarInt::from_u32(3);
 }

@@ -1,7 +1,7 @@
-//! Frames on their way to one connection's writer.
+//! The send buffer of one connection.
 //!
-//! Senders encode straight into the buffer that the writer then hands to QUIC as it is: no channel, no copy, and the
-//! bound is in bytes as they will be on the wire. What is sent while the writer waits for its turn becomes one write.
+//! Senders encode directly into the buffer that the writer hands to QUIC, with no channel and no copy. The bound is in
+//! wire bytes. Frames that are queued while the writer waits go out in one write.
 
 use std::{
     mem,
@@ -90,7 +90,7 @@ impl Outbox {
         Ok(())
     }
 
-    /// No more frames; what is inside is still taken.
+    /// Refuses further frames. Those already queued are still delivered.
     pub fn close(&self) {
         self.state().closed = true;
         self.readable.notify_one();

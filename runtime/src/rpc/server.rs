@@ -102,7 +102,7 @@ impl Connection {
         self.push(notice, Bound::Limited)
     }
 
-    /// The same for what nobody misses: refused as `Full` where the connection is merely busy.
+    /// Queues a notice that may be dropped. It is refused as `Full` as soon as the connection is busy.
     pub fn notify_ephemeral(&self, notice: Notice) -> Result<(), NotifyError> {
         self.push(notice, Bound::Spare)
     }
@@ -119,7 +119,7 @@ impl Connection {
         self.inner.outbox.is_closed()
     }
 
-    /// Hangs up once what is queued is sent: on a peer that missed something, and learns so by having to start anew.
+    /// Closes the connection after sending what is queued. The reconnect tells the peer that it missed something.
     pub fn close(&self, reason: &'static str) {
         tracing::info!(peer = %self.peer(), reason, "hanging up");
         self.inner.outbox.close();
@@ -206,7 +206,7 @@ pub(super) async fn accept(endpoint: quinn::Endpoint, acceptor: Arc<Acceptor>, s
     }
 }
 
-/// The same for those of other roles of this process.
+/// Accepts connections from other roles of this process.
 pub(super) async fn receive(mut visitors: mpsc::Receiver<Visitor>, acceptor: Arc<Acceptor>, supervisor: Supervisor) {
     while let Some(visitor) = visitors.recv().await {
         // One that comes during a shutdown sees that its connection is dropped.

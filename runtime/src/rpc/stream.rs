@@ -1,4 +1,4 @@
-//! Frames off and onto a connection.
+//! Reads and writes frames on a connection.
 
 use bytes::BytesMut;
 use quinn::WriteError;

@@ -1,7 +1,7 @@
-//! Logs to stderr: JSON for programs, and a form for people.
+//! Logs to stderr, as JSON or as readable text.
 //!
-//! Every line names its process, and what belongs to one message its `trace_id`, by which `tertuliactl trace` finds it.
-//! Nothing of what people write is ever logged.
+//! Every line names its process. Lines about a message carry its `trace_id`, which `tertuliactl trace` searches for.
+//! Message content is never logged.
 
 use std::{
     cell::OnceCell,
@@ -28,7 +28,7 @@ use crate::config::{LogConfig, LogFormat};
 const QUIET: &str = "openraft=off";
 
 thread_local! {
-    /// Of a process with several roles: that of this thread.
+    /// This thread's role, in a process with several.
     static ROLE: OnceCell<Arc<str>> = const { OnceCell::new() };
 }
 

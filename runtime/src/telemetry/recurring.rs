@@ -1,4 +1,4 @@
-//! Something that fails again and again, in few lines: one when it begins, one a minute while it lasts, and one when it is over.
+//! Logs a recurring failure sparingly: once when it starts, once a minute while it lasts, and once when it ends.
 
 use std::{
     sync::{
@@ -13,7 +13,7 @@ const TOLD_AGAIN: Duration = Duration::from_secs(60);
 /// Without a failure for so long, a success ends it: others may still fail.
 const SETTLED: Duration = Duration::from_secs(5);
 
-/// Cheap while all is well.
+/// Tracks a recurring failure. It is cheap while nothing fails.
 #[derive(Debug, Default)]
 pub struct Recurring {
     fails: AtomicBool,
@@ -28,16 +28,16 @@ struct Course {
     failures: u64,
 }
 
-/// What is to be told.
+/// A report to log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Trouble {
-    /// Since it began.
+    /// The number of failures since they began.
     pub failures: u64,
     pub seconds: u64,
 }
 
 impl Recurring {
-    /// It has failed. What is to be told of it now, if anything.
+    /// Records a failure, and returns a report if one is due.
     pub fn failed(&self, now: Instant) -> Option<Trouble> {
         self.fails.store(true, Ordering::Relaxed);
         let mut course = self.course.lock().unwrap_or_else(PoisonError::into_inner);
@@ -51,7 +51,7 @@ impl Recurring {
         Some(course.trouble())
     }
 
-    /// It has worked. What is to be told, once, where it had failed before.
+    /// Records a success, and returns a report if it ends a series of failures.
     pub fn worked(&self, now: Instant) -> Option<Trouble> {
         if !self.fails.load(Ordering::Relaxed) {
             return None;

@@ -1,11 +1,10 @@
-//! Traces: the steps of a message's way, for a collector that speaks OTLP over HTTP.
+//! Records the steps of a message as traces, for a collector that speaks OTLP over HTTP.
 //!
-//! Whether a trace is sampled is decided once, where its command comes in ([`Traces::begin`]). From then on the
-//! [`Trace`] says so itself, in every process. A step of one that is not sampled costs a look at that, and no more; so
-//! do all where no collector is configured.
+//! Sampling is decided once, when a command arrives ([`Traces::begin`]), and the [`Trace`] carries the decision to
+//! every process. An unsampled step costs one check, as does every step if no collector is configured.
 //!
-//! Invariant: nobody waits for the collector. What finds the queue full is dropped and counted. Deliberately absent:
-//! anything of what people write.
+//! Invariant: nothing waits for the collector. If the queue is full, spans are dropped and counted. Message content is
+//! never recorded.
 
 mod export;
 
@@ -29,7 +28,7 @@ use crate::config::TracesConfig;
 /// everybody.
 const ASKED_PER_SECOND: u32 = 20;
 
-/// Records steps, or does not: the default does not. Cheap to clone.
+/// Records the steps of sampled traces. The default records nothing. Cheap to clone.
 #[derive(Clone, Default)]
 pub struct Traces(Option<Arc<Recorder>>);
 
@@ -39,14 +38,14 @@ struct Recorder {
 }
 
 impl Traces {
-    /// For this process (`node-1`). To be called outside of a runtime; connects to nobody yet.
+    /// Starts tracing for this process (`node-1`), without connecting. Call it outside a runtime.
     pub fn start(config: &TracesConfig, process: &str, version: &'static str) -> Result<Self, TracesError> {
         let Some(endpoint) = &config.endpoint else { return Ok(Self::default()) };
         let export = Export::start(endpoint, config.queue_spans, process, version)?;
         Ok(Self(Some(Arc::new(Recorder { export, sampler: Sampler::new(config.sample_percent) }))))
     }
 
-    /// The first step of a command, which decides whether those that follow are recorded too.
+    /// Starts a command's first step, which decides whether the trace is sampled.
     pub fn begin(&self, name: &'static str, trace: Trace) -> Step {
         match &self.0 {
             Some(recorder) if recorder.sampler.takes(&trace) => Step::open(recorder, name, trace, SystemTime::now()),
@@ -54,8 +53,7 @@ impl Traces {
         }
     }
 
-    /// The same for a command that was tried before, with the trace as [`Step::decided`] had it then: it is recorded if it
-    /// was then.
+    /// The same for a retried command. It keeps the sampling decision from [`Step::decided`].
     pub fn begin_again(&self, name: &'static str, trace: Trace) -> Step {
         match &self.0 {
             Some(recorder) if recorder.sampler.took(&trace) => Step::open(recorder, name, trace, SystemTime::now()),
@@ -63,7 +61,7 @@ impl Traces {
         }
     }
 
-    /// A step that follows on another, perhaps of another process.
+    /// Starts a step that follows another, possibly in another process.
     pub fn step(&self, name: &'static str, trace: Option<Trace>) -> Step {
         match (&self.0, trace) {
             (Some(recorder), Some(trace)) if trace.span.is_some() => {
@@ -73,7 +71,7 @@ impl Traces {
         }
     }
 
-    /// Sends what is left, for a second or so. For the end of the process; blocks.
+    /// Flushes pending spans at exit, blocking for about a second at most.
     pub fn finish(&self) {
         if let Some(recorder) = &self.0 {
             recorder.export.finish();
@@ -87,8 +85,7 @@ impl fmt::Debug for Traces {
     }
 }
 
-/// Something that is under way for a command. It ends when it is dropped, and is recorded then, where its trace is
-/// sampled.
+/// A step of a command. It ends on drop, and is then recorded if its trace is sampled.
 #[derive(Default)]
 pub struct Step {
     trace: Option<Trace>,
@@ -110,7 +107,7 @@ impl Step {
         Self { trace: Some(Trace { id: trace.id, span: Some(span) }), open }
     }
 
-    /// For whatever follows on this step.
+    /// The trace to pass to the following steps.
     pub fn trace(&self) -> Option<Trace> {
         self.trace
     }
@@ -120,7 +117,7 @@ impl Step {
         self.trace.map(|trace| tracing::field::display(trace.id))
     }
 
-    /// A part of this step that began earlier. It ends as every step does.
+    /// Creates a child step that started at an earlier time.
     pub fn part_since(&self, name: &'static str, started: SystemTime) -> Self {
         match (&self.open, self.trace) {
             (Some(open), Some(trace)) => Self::open(&open.recorder, name, trace, started),
@@ -132,7 +129,7 @@ impl Step {
         self.open.is_some()
     }
 
-    /// The trace that this step began with, and whether it is recorded: for [`Traces::begin_again`].
+    /// The step's trace with its sampling decision, for [`Traces::begin_again`].
     pub fn decided(&self, trace: Trace) -> Trace {
         decided(trace, self.is_recorded())
     }
@@ -143,14 +140,14 @@ impl Step {
         }
     }
 
-    /// Ids and the names of things. Never what people write.
+    /// Adds an attribute. Use it for ids and names, never for message content.
     pub fn note(&mut self, key: &'static str, value: impl fmt::Display) {
         if let Some(open) = &mut self.open {
             open.step.attributes.push((key, Value::Text(value.to_string())));
         }
     }
 
-    /// It came to nothing.
+    /// Marks the step as failed.
     pub fn fail(&mut self, why: impl fmt::Display) {
         if let Some(open) = &mut self.open {
             open.step.error = Some(why.to_string());
@@ -194,7 +191,7 @@ impl Sampler {
         (trace.span.is_some() && self.has_room_for_asked()) || self.draws(trace.id)
     }
 
-    /// Of a trace that was [`decided`] on.
+    /// Whether a trace that was [`decided`] on is sampled.
     fn took(&self, trace: &Trace) -> bool {
         trace.span.is_some() || self.draws(trace.id)
     }

@@ -1,4 +1,4 @@
-//! What can be had beside the log of messages, or turned off.
+//! The configuration of optional features.
 
 use std::path::PathBuf;
 
@@ -7,12 +7,12 @@ use tertulia_wire::WebhookEvent;
 
 use crate::config::{Domain, MediaRange, Secret, WebhookSecret};
 
-/// `[limits]`: what a user, or whoever is at one address, may do in a while, at all routers together. 0: as much as they like.
+/// `[limits]`: rate limits per user or address, across all routers. 0 means unlimited.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct LimitsConfig {
     pub enabled: bool,
-    /// The counts are of any stretch of time that is so long.
+    /// The length of the sliding window.
     pub window_ms: u64,
     /// `dm:send`.
     pub sends: u32,
@@ -24,17 +24,17 @@ pub struct LimitsConfig {
     pub account: u32,
     /// Files announced by `POST /v1/attachments`.
     pub uploads: u32,
-    /// The same in 24 hours.
+    /// Files announced in 24 hours.
     pub uploads_per_day: u32,
-    /// Requests about keys for end-to-end encryption, but for those that get what one has, and acknowledgements.
+    /// Requests about encryption keys, except reads of the user's own data and acknowledgements.
     pub keys: u32,
     /// `search:messages`
     pub searches: u32,
-    /// Pages of conversations, of their members, of the list of conversations and of blocks. At each router by itself.
+    /// Pages of history, members, conversations and blocks. Each router counts these separately.
     pub reads: u32,
-    /// Requests over HTTP and handshakes of sessions from one address (of IPv6: from one /64).
+    /// HTTP requests and session handshakes from one address (for IPv6, one /64).
     pub requests_per_address: u32,
-    /// Longest time that a command waits for Redis. Beyond, the router counts alone for a while.
+    /// The longest that a command waits for Redis. After a timeout, the router counts locally for a while.
     pub redis_patience_ms: u64,
 }
 
@@ -58,11 +58,11 @@ impl Default for LimitsConfig {
     }
 }
 
-/// `[attachments]`: files beside messages, in a bucket of S3 or of anything that speaks its protocol.
+/// `[attachments]`: files in an S3-compatible bucket.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct AttachmentsConfig {
-    /// Off: attachments of messages are passed on as they came, and nobody can upload. What follows then may be empty.
+    /// If false, uploads are disabled, attachments in messages pass through unchecked, and the keys below may be empty.
     pub enabled: bool,
     /// URL of the S3 API, for routers and for clients.
     pub endpoint: String,
@@ -71,17 +71,17 @@ pub struct AttachmentsConfig {
     pub url_style: BucketUrlStyle,
     pub access_key_id: String,
     pub secret_access_key: Secret,
-    /// What receipts of uploads are signed with, by all routers alike.
+    /// The key that signs upload receipts. It must be the same on all routers.
     pub receipt_key: Secret,
-    /// Largest file.
+    /// The maximum file size.
     pub max_bytes: u64,
-    /// Which files may be uploaded.
+    /// The allowed media types.
     pub content_types: Vec<MediaRange>,
-    /// What the store is asked to encrypt files with.
+    /// The encryption that the bucket is asked to apply.
     pub server_side_encryption: ServerSideEncryption,
-    /// Where a CDN serves the bucket to everybody. Without it, a file is read by a link of a few minutes.
+    /// The URL of a CDN that serves the bucket publicly. Without it, download links expire after a few minutes.
     pub cdn_base_url: Option<String>,
-    /// How often uploads that nobody completed are looked for; each wait differs from it by up to a half.
+    /// How often incomplete uploads are swept. Each interval varies by up to a half.
     pub sweep_interval_ms: u64,
 }
 
@@ -107,7 +107,7 @@ impl Default for AttachmentsConfig {
     }
 }
 
-/// Where the URL of an object has the bucket's name.
+/// Where an object's URL has the bucket's name.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum BucketUrlStyle {
@@ -116,29 +116,29 @@ pub enum BucketUrlStyle {
     VirtualHost,
 }
 
-/// As the header `x-amz-server-side-encryption` has it.
+/// The value of the header `x-amz-server-side-encryption`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 pub enum ServerSideEncryption {
-    /// Whatever the bucket does by itself.
+    /// No header: the bucket's default applies.
     #[serde(rename = "none")]
     None,
     #[serde(rename = "AES256")]
     Aes256,
 }
 
-/// `[queue]`: what is left for workers, in Redis.
+/// `[queue]`: the workers' job queues in Redis.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct QueueConfig {
-    /// False: nothing is left for workers, and so nobody is notified.
+    /// If false, no jobs are queued, so no notifications are sent.
     pub enabled: bool,
-    /// Attempts at one job, after which it is a dead letter.
+    /// The number of attempts before a job becomes a dead letter.
     pub attempts_max: u32,
-    /// Dead letters that each queue keeps, at most: then the oldest are forgotten.
+    /// The most dead letters per queue. Above it, the oldest are dropped.
     pub dead_letters_max: u32,
-    /// Longest time of one attempt. A job that was taken twice as long ago is another worker's.
+    /// The timeout of one attempt. After twice this time, another worker may claim the job.
     pub job_timeout_ms: u64,
-    /// How often whoever left a job asks what became of it, and leaves it again where Redis has lost it.
+    /// How often a node checks on its jobs, and queues again those that Redis has lost.
     pub resweep_ms: u64,
 }
 
@@ -152,32 +152,35 @@ impl Default for QueueConfig {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct PushConfig {
-    /// False: nobody is notified. Devices are kept all the same.
+    /// If false, no notifications are sent. Devices can still be registered.
     pub enabled: bool,
-    /// How long a connected client has to acknowledge a message, before the user's devices are notified.
+    /// How long a connected client has to acknowledge a message before the user's devices are notified.
     pub push_after_ms: u64,
-    /// Nobody is notified of a message that is older.
+    /// Messages older than this cause no notification.
     pub expires_ms: u64,
     /// The scheme of the app's links: `tertulia` for `tertulia://chat/{conversation}`.
     pub link_scheme: String,
-    /// Service account (JSON) that may send by FCM. Without one, Android and iOS devices are not notified.
+    /// The service account (JSON) for FCM. Without it, Android and iOS devices are not notified.
     pub fcm_service_account_file: Option<PathBuf>,
-    /// The Firebase project whose app the devices run; by default that of the service account.
+    /// The app's Firebase project. The default is the service account's.
     pub fcm_project: Option<String>,
-    /// Where FCM is.
+    /// The URL of FCM.
     pub fcm_endpoint: String,
     pub android_messages: AndroidMessages,
-    /// Private key (PEM, ECDSA P-256) that browsers' push services know this cluster by. Without one, browsers are not notified.
+    /// The private key (PEM, ECDSA P-256) that identifies this cluster to browsers' push services. Without it, browsers
+    /// are not notified.
     pub vapid_private_key_file: Option<PathBuf>,
-    /// Whom push services may write to about what is sent: `mailto:` or `https:`. Goes with the key.
+    /// A `mailto:` or `https:` contact for the operators of push services. Set it together with the key.
     pub vapid_contact: Option<String>,
-    /// The app's page of a conversation, `https:` with `{conversation}` in it: what a browser opens that is notified by FCM.
+    /// The `https:` URL of a conversation's page, containing `{conversation}`. A browser opens it from an FCM
+    /// notification.
     pub page_url: Option<String>,
-    /// Hosts that senders' pictures are shown from. Any other learns where those live who are notified.
+    /// The hosts from which senders' pictures may be shown. Other hosts are excluded because they would learn the
+    /// recipients' addresses.
     pub picture_hosts: Vec<Domain>,
-    /// Where browsers' push services are. A subscription that names another host is taken for one that is gone.
+    /// The hosts of browsers' push services. A subscription with any other host is treated as expired.
     pub browser_services: Vec<Domain>,
-    /// Longest time of one request to a push service.
+    /// The timeout of one request to a push service.
     pub request_timeout_ms: u64,
 }
 
@@ -210,26 +213,26 @@ impl Default for PushConfig {
     }
 }
 
-/// Who draws a notification on Android.
+/// Who displays a notification on Android.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum AndroidMessages {
-    /// The system. FCM delays them where a device gets many, and keeps the last one only while it is away.
+    /// The system. FCM delays these if a device gets many, and keeps only the last while it is offline.
     Notification,
-    /// The app, of what is in the message's data.
+    /// The app, from the message's data.
     Data,
 }
 
-/// `[webhooks]`: what the app's back end is told of.
+/// `[webhooks]`: requests to the app's back end.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct WebhooksConfig {
-    /// Where its receiver is. Without one there are no webhooks.
+    /// The receiver's URL. Without it, no webhooks are sent.
     pub url: Option<String>,
-    /// What they are signed with. Goes with `url`.
+    /// The signing secret. Set it together with `url`.
     pub secret: Option<WebhookSecret>,
     pub events: Vec<WebhookEvent>,
-    /// Longest time of one request to the receiver.
+    /// The timeout of one request to the receiver.
     pub request_timeout_ms: u64,
 }
 
@@ -239,19 +242,19 @@ impl Default for WebhooksConfig {
     }
 }
 
-/// `[cache]`: what nodes keep in Redis of what readers ask for.
+/// `[cache]`: the nodes' read cache in Redis.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct CacheConfig {
-    /// False: everything is read from the stores.
+    /// If false, all reads go to the stores.
     pub enabled: bool,
-    /// Pages of conversations.
+    /// Whether history pages are cached.
     pub pages: bool,
-    /// Profiles of users.
+    /// Whether user profiles are cached.
     pub profiles: bool,
-    /// How long Redis keeps what nobody writes again.
+    /// How long an entry stays in Redis after it is written.
     pub ttl_ms: u64,
-    /// What one node has there at a time; beyond, it puts nothing more. The queues need Redis's memory more.
+    /// The most that one node keeps in Redis. At the limit it stops adding entries, to leave memory for the queues.
     pub bytes_max: usize,
 }
 
@@ -261,14 +264,14 @@ impl Default for CacheConfig {
     }
 }
 
-/// `[search]`: what users may search on the server.
+/// `[search]`: search on the server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct SearchConfig {
     pub messages: bool,
     /// Lets every user find every other by name.
     pub people: bool,
-    /// A conversation that nobody searches for so long leaves the index.
+    /// A conversation that is not searched for this long is removed from the index.
     pub keep_days: u64,
     /// How often edited and deleted texts are removed from the index.
     pub tidy_ms: u64,

@@ -1,4 +1,4 @@
-//! Which processes there are, how they know each other, and their tuning.
+//! The configuration of the processes: addresses, identities and tuning.
 
 use std::{collections::BTreeMap, num::NonZeroU32, path::PathBuf};
 
@@ -15,11 +15,12 @@ use crate::{
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct ClusterConfig {
-    /// Hash partitions of all keys. Read when the cluster is initialised, fixed from then on.
+    /// The number of slots. It is read when the cluster is initialised, and fixed from then on.
     pub slots: SlotCount,
-    /// Each process keeps its files in a folder of its own in here: `node-1`, …
+    /// The parent of each process's own data folder: `node-1`, …
     pub data_dir: PathBuf,
-    /// The cluster's level is raised no higher: the release that speaks this one can be started again. `None`: as high as all speak.
+    /// Caps the cluster's level, so that you can still roll back to the release of that level. With `None`, it rises as
+    /// far as all processes support.
     pub level_max: Option<Level>,
 }
 
@@ -35,9 +36,9 @@ impl Default for ClusterConfig {
 pub struct TlsConfig {
     /// The authority (PEM) that has signed the certificates of all processes.
     pub ca_file: PathBuf,
-    /// Where a process finds its own `node-1.pem` and `node-1.key`.
+    /// The folder with each process's certificate and key, such as `node-1.pem` and `node-1.key`.
     pub dir: PathBuf,
-    /// What the certificates call this cluster, where the authority signs for others too.
+    /// This cluster's name in certificates, if the authority also signs for other clusters.
     pub cluster: Option<ClusterName>,
 }
 
@@ -47,13 +48,13 @@ impl Default for TlsConfig {
     }
 }
 
-/// `[auth]`: whose tokens clients may show.
+/// `[auth]`: how clients and the app's back end authenticate.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct AuthConfig {
     /// Public key (PEM, ECDSA P-256) that verifies tokens.
     pub public_key_file: PathBuf,
-    /// What a token's `iss` must be.
+    /// The required `iss` of a token.
     pub issuer: String,
     /// Private key (PEM) for the development sign-in, which exists only where this is set. Never in production.
     pub dev_signing_key_file: Option<PathBuf>,
@@ -76,17 +77,19 @@ impl Default for AuthConfig {
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct StoreConfig {
-    /// Unique, for people.
+    /// A unique name, for people.
     pub name: String,
     /// libpq keywords, or a `postgresql://` URL.
     pub dsn: Secret,
-    /// By which the Postgres of another store connects, to copy slots that move. Without it, by `dsn`, without the files that that names.
+    /// The connection string that another store's Postgres uses to copy moving slots. The default is `dsn` without the
+    /// files that it names.
     #[serde(default)]
     pub replication_dsn: Option<Secret>,
-    /// On how many machines a message is before it is acknowledged: 1, and Postgres's synchronous standbys. Who finds fewer says so.
+    /// How many machines should have a message before it is acknowledged: 1 plus the synchronous standbys. A shortfall
+    /// is reported.
     #[serde(default = "one")]
     pub copies: NonZeroU32,
-    /// Old messages are read from standbys, where `dsn` names several hosts.
+    /// Whether old messages are read from standbys, if `dsn` names several hosts.
     #[serde(default = "yes")]
     pub standby_reads: bool,
     /// Share of the slots, relative to the other stores.
@@ -123,10 +126,10 @@ pub struct RouterConfig {
 pub struct RedisConfig {
     /// `redis://USER:PASSWORD@HOST:PORT/DATABASE`; `rediss://` with TLS.
     pub url: Secret,
-    /// The authority that Redis's certificate is held against, and not those of the system.
+    /// The authority that verifies Redis's certificate, instead of the system's.
     #[serde(default)]
     pub ca_file: Option<PathBuf>,
-    /// What is shown to a Redis that wants a certificate.
+    /// The client certificate, if Redis requires one.
     #[serde(default)]
     pub cert_file: Option<PathBuf>,
     #[serde(default)]
@@ -141,27 +144,28 @@ pub struct NodeTuning {
     pub worker_threads: usize,
     /// Committers per store: each has a connection, and a fixed part of the store's slots.
     pub append_lanes_per_store: usize,
-    /// Most events in one commit.
+    /// The most events in one commit.
     pub append_batch_max: usize,
-    /// Appends that wait for one lane; beyond, clients are told to come back.
+    /// The size of one lane's queue. When it is full, clients are told to retry.
     pub append_queue_bytes: usize,
-    /// Members of a group beyond which its messages reach mailboxes by interest, and no row is written for each.
+    /// Above this many members a group is large: its messages are announced to interested nodes instead of updating
+    /// every member's row.
     pub fanout_limit: u64,
-    /// Longest time for which a mailbox collects changes of its rows before it writes them.
+    /// The longest that a mailbox collects row changes before it writes them.
     pub fold_interval_ms: u64,
     /// Connections per store, besides the committers'.
     pub pool_size: usize,
-    /// A node that the others have not heard for this long loses its slots to them.
+    /// A node that is silent for this long loses its slots.
     pub node_timeout_ms: u64,
-    /// What one live move copies in a second, so that the stores have time for their owners.
+    /// Limits the copy rate of one live move, to leave the stores capacity for normal traffic.
     pub move_bytes_per_second: u64,
     pub raft_heartbeat_ms: u64,
-    /// An election starts at a random time between these two without a heartbeat.
+    /// Without a heartbeat, an election starts after a random time between these two.
     pub raft_election_min_ms: u64,
     pub raft_election_max_ms: u64,
-    /// Longest time that a stopping node takes to finish what it has accepted.
+    /// The longest that a stopping node takes to finish accepted work.
     pub drain_ms: u64,
-    /// By which the console on the admin port takes changes. Without one it takes none.
+    /// The token that authorises changes from the console. Without it, the console is read-only.
     pub operator_token: Option<Secret>,
 }
 
@@ -192,29 +196,29 @@ impl Default for NodeTuning {
 pub struct RouterTuning {
     /// Threads that run tasks; 0: one per core.
     pub worker_threads: usize,
-    /// Sessions that one router takes; beyond, it refuses new ones.
+    /// The most sessions on one router. Further ones are refused.
     pub sessions_max: usize,
-    /// Connections from one client address (of IPv6: from one /64); beyond, more are refused.
+    /// The most connections from one address (for IPv6, one /64). Further ones are refused.
     pub connections_per_address: usize,
-    /// WebSocket handshakes that one router takes in a second; beyond, clients are told when to come again.
+    /// The WebSocket handshakes that one router accepts per second. Further clients are told when to retry.
     pub handshakes_per_second: u32,
-    /// Handshakes that are taken at once after a quiet time, before the pace counts.
+    /// The handshakes accepted at once after a quiet period, before the rate limit applies.
     pub handshakes_burst: u32,
-    /// Load balancers, which say in `X-Forwarded-For` for whom they connect.
+    /// The load balancers whose `X-Forwarded-For` is trusted.
     pub trusted_proxies: Vec<Network>,
-    /// By platform, in lower case: the oldest version of a client that may sign in. Of other platforms any may.
+    /// The oldest client version that may sign in, by platform in lower case. Other platforms have no minimum.
     pub min_client_version: BTreeMap<String, ClientVersion>,
-    /// How long a new connection may take to say `hello`.
+    /// How long a new connection may take to send `hello`.
     pub hello_timeout_ms: u64,
     /// How often an idle client is pinged.
     pub ping_interval_ms: u64,
-    /// What may wait for one client; beyond, pushes are dropped and it is told to resync.
+    /// The size of one client's push queue. When it is full, pushes are dropped and the client gets `resync`.
     pub session_queue_bytes: usize,
-    /// Commands of one session that may wait for their replies; beyond, a command is answered `overloaded`.
+    /// The most unanswered commands per session. Further ones get `overloaded`.
     pub commands_in_flight: usize,
     /// How long a command is held while its slot has no owner.
     pub hold_ms: u64,
-    /// Longest time that a stopping router takes to finish what it has accepted.
+    /// The longest that a stopping router takes to finish accepted work.
     pub drain_ms: u64,
 }
 
@@ -238,7 +242,7 @@ impl Default for RouterTuning {
     }
 }
 
-/// `[workers.ID]`: a process that carries out what the cluster leaves in queues.
+/// `[workers.ID]`: a process that runs queued jobs.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct WorkerConfig {
@@ -252,9 +256,9 @@ pub struct WorkerConfig {
 pub struct WorkerTuning {
     /// Threads that run tasks; 0: one per core.
     pub worker_threads: usize,
-    /// Jobs of each queue that one worker has under way.
+    /// The concurrent jobs per queue on one worker.
     pub jobs_at_once: usize,
-    /// Longest time that a stopping worker takes to finish the jobs that it has under way.
+    /// The longest that a stopping worker takes to finish its running jobs.
     pub drain_ms: u64,
 }
 

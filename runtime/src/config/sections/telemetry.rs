@@ -1,4 +1,4 @@
-//! What processes tell of themselves.
+//! The configuration of logs, metrics and traces.
 
 use serde::Deserialize;
 
@@ -21,7 +21,7 @@ impl Default for LogConfig {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct MetricsConfig {
-    /// Whether anything is counted.
+    /// Whether metrics are collected.
     pub enabled: bool,
 }
 
@@ -31,15 +31,15 @@ impl Default for MetricsConfig {
     }
 }
 
-/// `[traces]`: the steps of some messages' ways, for a collector.
+/// `[traces]`: sampled traces for a collector.
 #[derive(Debug, Clone, PartialEq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct TracesConfig {
-    /// Where it takes OTLP over HTTP, without `/v1/traces`. Without one nothing is recorded.
+    /// The collector's URL for OTLP over HTTP, without `/v1/traces`. Without it, nothing is recorded.
     pub endpoint: Option<String>,
-    /// So many of a hundred commands are recorded.
+    /// The percentage of commands that are recorded.
     pub sample_percent: f64,
-    /// Steps that wait for the collector; beyond, they are dropped.
+    /// The most spans that wait for the collector. Further ones are dropped.
     pub queue_spans: usize,
 }
 

@@ -1,7 +1,7 @@
-//! The way to the collector. The only place that knows of OpenTelemetry's crates.
+//! Exports spans to the collector. This is the only module that uses the OpenTelemetry crates.
 //!
-//! They bring the encoding, the batches and a thread of their own, in which requests are made. The bound on what waits
-//! is ours, so that what is dropped can be counted.
+//! They provide the encoding, batching and a thread for requests. The queue's bound is ours, so that dropped spans can
+//! be counted.
 
 use std::{
     fmt,
