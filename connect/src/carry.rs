@@ -1,11 +1,11 @@
-//! What a connection to Postgres does behind its client.
+//! Drives a Postgres connection in the background, and closes it if a commit may have missed the standbys.
 
 use std::future::poll_fn;
 
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_postgres::{AsyncMessage, Connection, error::DbError};
 
-/// Ends with the client, or with the connection, whichever goes first; the client's calls report either.
+/// Drives the connection until it or its client ends. The client's calls report either.
 pub async fn carry<S, T>(mut connection: Connection<S, T>)
 where
     S: AsyncRead + AsyncWrite + Unpin,

@@ -1,4 +1,4 @@
-//! Where a Postgres is, and how it is reached.
+//! The address of a Postgres server, and how to connect to it.
 
 use std::ops::{Deref, DerefMut};
 
@@ -16,7 +16,7 @@ use crate::{
     trust::{Untrusted, client_config},
 };
 
-/// A connection string that is understood: libpq's keywords, or a URL. It can be changed as the [`Config`] that it is otherwise.
+/// A parsed connection string: libpq keywords or a URL. It can be modified as a [`Config`].
 #[derive(Clone)]
 pub struct Dsn {
     config: Config,
@@ -25,7 +25,7 @@ pub struct Dsn {
     newest: Newest,
 }
 
-/// Never says what the string was: there is a password in it.
+/// An invalid connection string. The error never quotes it, because it contains a password.
 #[derive(Debug, thiserror::Error)]
 pub enum InvalidDsn {
     #[error(transparent)]
@@ -55,13 +55,14 @@ impl Dsn {
         Ok(Self { config, options, tls, newest: Newest::default() })
     }
 
-    /// The connection is there for as long as the client. Where a commit was answered before its standbys had it, the answer is withheld and
-    /// the connection ends: whoever waits has to look for what became of it. So it does where another host has become the primary.
+    /// Connects. The connection lives as long as the client. It is closed if another host becomes the primary, or if
+    /// Postgres confirms a commit before its standbys have it. That confirmation is withheld, so the caller sees an
+    /// unknown outcome.
     pub async fn connect(&self) -> Result<Client, tokio_postgres::Error> {
         Ok(self.open().await?.0)
     }
 
-    /// The same, with the task that ends with the connection.
+    /// Connects, and also returns the task that ends with the connection.
     pub async fn open(&self) -> Result<(Client, JoinHandle<()>), tokio_postgres::Error> {
         if self.wants_primary_of_several() {
             return self.newest.connect(&self.hosts(TargetSessionAttrs::ReadWrite), &self.tls).await;
@@ -70,15 +71,15 @@ impl Dsn {
         Ok((client, tokio::spawn(carry(connection))))
     }
 
-    /// Looks which of the hosts is the primary, for as long as it is polled. Ends at once where there is nothing to find out.
+    /// Tracks which host is the primary while it is polled. Returns at once if there is nothing to track.
     pub async fn follow_primary(&self) {
         if self.wants_primary_of_several() {
             self.newest.follow(&self.hosts(TargetSessionAttrs::Any), &self.tls).await;
         }
     }
 
-    /// The same for reading from any standby among the hosts; `None` where there is one host. It may be behind, and one that is promoted stays
-    /// connected.
+    /// A connection string for any standby among the hosts, or `None` if there is one host. A standby may lag, and
+    /// stays connected if it is promoted.
     pub fn standby(&self) -> Option<Self> {
         let mut standby = self.wants_primary_of_several().then(|| self.clone())?;
         standby.target_session_attrs(TargetSessionAttrs::ReadOnly).load_balance_hosts(LoadBalanceHosts::Random);
@@ -94,7 +95,8 @@ impl Dsn {
         (0..self.config.get_hosts().len()).map(|index| one_host(&self.config, index, wanted)).collect()
     }
 
-    /// For another Postgres, which has none of the files that `sslrootcert`, `sslcert` and `sslkey` name.
+    /// The `sslmode` for use by another Postgres, which lacks the files that `sslrootcert`, `sslcert` and `sslkey`
+    /// name.
     pub fn sslmode(&self) -> &'static str {
         match self.options.mode {
             SslMode::Disable => "disable",

@@ -1,6 +1,6 @@
-//! How processes reach the servers that are not theirs: Postgres ([`Dsn`]) and Redis ([`redis_client`]), with TLS as configured.
+//! Connections to external servers: Postgres ([`Dsn`]) and Redis ([`redis_client`]), with TLS as configured.
 //!
-//! *Absent*: pools, time limits and retries, which whoever connects decides.
+//! Not here: pools, timeouts and retries, which are up to the caller.
 
 mod carry;
 mod dsn;

@@ -1,4 +1,4 @@
-//! A connection string of libpq, taken apart: what it says of TLS, and the rest, which `tokio-postgres` understands.
+//! Splits a libpq connection string into its TLS options and the rest, which `tokio-postgres` parses.
 
 use std::path::PathBuf;
 
@@ -49,7 +49,7 @@ pub enum InvalidOption {
     Form,
 }
 
-/// What of the string is not about TLS, in the same form, and what is.
+/// Splits the string into its non-TLS part, in the same syntax, and its TLS options.
 pub fn part(text: &str) -> Result<(String, TlsOptions), InvalidOption> {
     let is_url = ["postgres://", "postgresql://"].iter().any(|scheme| text.starts_with(scheme));
     let (rest, about_tls) = if is_url { part_url(text)? } else { part_words(text)? };

@@ -1,5 +1,5 @@
-//! Which of several hosts is the primary, also while an old one does not know that it is none any more: each that is promoted begins a new
-//! timeline, and the newest counts.
+//! Finds the primary among several hosts, even if a deposed one still claims the role. Each promotion starts a new
+//! timeline, and the newest timeline wins.
 
 use std::{pin::pin, sync::Arc, time::Duration};
 
@@ -23,7 +23,7 @@ const GRACE: Duration = Duration::from_millis(300);
 const PAUSE: Duration = Duration::from_millis(500);
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 
-/// The newest timeline that was seen of a database. Cheap to clone; all clones are one.
+/// The newest timeline seen for a database. Clones are cheap and share it.
 #[derive(Clone, Default)]
 pub struct Newest(Arc<watch::Sender<u32>>);
 
@@ -34,7 +34,7 @@ struct Primary {
 }
 
 impl Newest {
-    /// To the newest primary. As long as only older ones than are known answer, it waits for one.
+    /// Connects to the primary with the newest timeline. It waits while only older primaries answer.
     pub async fn connect(&self, hosts: &[Config], tls: &MakeRustlsConnect) -> Result<(Client, JoinHandle<()>), Error> {
         loop {
             let found = newest_of(hosts, tls).await?;
@@ -45,7 +45,7 @@ impl Newest {
         }
     }
 
-    /// Keeps a connection to each host, and asks it again and again.
+    /// Keeps a connection to each host, and polls it.
     pub async fn follow(&self, hosts: &[Config], tls: &MakeRustlsConnect) {
         join_all(hosts.iter().map(|host| self.follow_host(host, tls))).await;
     }

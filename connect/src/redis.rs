@@ -1,11 +1,11 @@
-//! Redis: `redis://`, or `rediss://` with TLS.
+//! Connects to Redis: `redis://`, or `rediss://` for TLS.
 
 use std::{fs, path::Path};
 
 use redis::{Client, ClientTlsConfig, TlsCertificates};
 use tertulia_runtime::config::{RedisConfig, Unusable};
 
-/// Connects to nothing yet.
+/// Creates a client without connecting.
 pub fn redis_client(config: &RedisConfig) -> Result<Client, Unusable> {
     let RedisConfig { url, ca_file, cert_file, key_file } = config;
     let root_cert = ca_file.as_deref().map(|path| read("redis.ca_file", path)).transpose()?;

@@ -1,4 +1,4 @@
-//! Whose certificates are believed.
+//! Chooses which server certificates to trust.
 
 use std::{
     path::{Path, PathBuf},

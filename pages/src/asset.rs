@@ -1,4 +1,4 @@
-//! A file of a page, embedded, with its type and a tag by which browsers keep it.
+//! An embedded file of a page, with its media type and its entity tag for browser caches.
 
 use std::{io, path::Path};
 
@@ -10,7 +10,7 @@ use axum::{
 use sha2::{Digest, Sha256};
 
 pub struct Asset {
-    /// Below the page's own; the page itself is `index.html`.
+    /// The path relative to the page, which is itself `index.html`.
     pub path: &'static str,
     pub content_type: &'static str,
     bytes: &'static [u8],
@@ -65,7 +65,7 @@ fn content_type(path: &str) -> &'static str {
     }
 }
 
-/// The files of a page as they are on the disk, but for its tests and what these need: for a test of whether each is embedded.
+/// Lists a page's files on disk, without its tests and their helpers. Tests use it to check that each is embedded.
 pub fn files_below(root: &Path) -> io::Result<Vec<String>> {
     const NOT_SERVED: [&str; 2] = ["tests", "package.json"];
     let mut folders = vec![root.to_owned()];

@@ -1,7 +1,7 @@
-//! What the HTTP listeners of nodes, routers and workers have in common: how they listen, what a process says of itself, and
-//! pages that are embedded in it.
+//! Shared parts of the HTTP listeners of nodes, routers and workers: the port, health and metrics routes, and embedded
+//! pages.
 //!
-//! Deliberately absent: what a process finds of itself, and what its pages show.
+//! Not here: how a process determines its health, and the content of its pages.
 
 mod asset;
 mod port;

@@ -1,8 +1,7 @@
-//! A port that speaks HTTP/1, and that nobody who reaches it can use up.
+//! An HTTP/1 port that clients cannot exhaust.
 //!
-//! `axum::serve` has neither a header timeout nor a bound on connections; hence this. [`serve`] is for admin ports: where too many
-//! are connected, who came first has to go, so that a probe is answered whoever else is there. Clients have a port of their own
-//! in the router, which is made of the same parts.
+//! `axum::serve` has no header timeout and no connection limit. [`serve`] is for admin ports: at the limit it closes
+//! the oldest connection, so that a probe always gets through. The router builds its client port from the same parts.
 
 use std::{collections::VecDeque, io, net::SocketAddr, pin::pin, time::Duration};
 
@@ -23,7 +22,7 @@ use tokio_util::sync::CancellationToken;
 const HEADER_READ: Duration = Duration::from_secs(10);
 const HEADER_BYTES: usize = 16 * 1024;
 const HEADERS_MAX: usize = 64;
-/// Of an admin port.
+/// The most connections to an admin port.
 const CONNECTIONS_MAX: usize = 256;
 /// What requests that are under way get once an admin port is closed.
 const CLOSE_WITHIN: Duration = Duration::from_secs(1);
@@ -33,7 +32,7 @@ const BACKOFF_MAX: Duration = Duration::from_secs(1);
 /// At most one log line about it in this time.
 const WARN_EVERY: Duration = Duration::from_secs(10);
 
-/// With deadlines and bounds on all that comes before a request.
+/// An HTTP/1 server with deadlines and size limits on request headers.
 pub fn http() -> http1::Builder {
     let mut builder = http1::Builder::new();
     builder
@@ -44,7 +43,7 @@ pub fn http() -> http1::Builder {
     builder
 }
 
-/// Takes connections, and waits a while where that is not possible.
+/// Accepts connections, and backs off after errors.
 pub struct Acceptor {
     listener: TcpListener,
     on_error: fn(),
@@ -54,12 +53,12 @@ pub struct Acceptor {
 }
 
 impl Acceptor {
-    /// `on_error` hears of errors that are not of one connection alone.
+    /// `on_error` is called for errors that affect more than one connection.
     pub fn new(listener: TcpListener, on_error: fn()) -> Self {
         Self { listener, on_error, backoff: BACKOFF_MIN, not_before: None, warned: None }
     }
 
-    /// May be dropped at any time: nothing is lost.
+    /// Accepts the next connection. This is cancel-safe.
     pub async fn accept(&mut self) -> (TcpStream, SocketAddr) {
         loop {
             if let Some(instant) = self.not_before {

@@ -13,7 +13,7 @@ use tertulia_runtime::{
     telemetry::Metrics,
 };
 
-/// One page for each [`Probe`]; `look` is asked where it matters.
+/// One route for each [`Probe`]. `look` is called only if the answer depends on it.
 pub fn health<S>(look: impl Fn() -> Findings + Clone + Send + Sync + 'static) -> Router<S>
 where
     S: Clone + Send + Sync + 'static,
@@ -30,7 +30,7 @@ where
     })
 }
 
-/// What this process has counted, for Prometheus.
+/// The route that serves this process's metrics to Prometheus.
 pub fn metrics<S>(metrics: Metrics) -> Router<S>
 where
     S: Clone + Send + Sync + 'static,

@@ -5,13 +5,15 @@ use std::time::Duration;
 /// After the first failed attempt, the second, …; the last counts for all that follow.
 const LONGEST_S: [u64; 5] = [10, 30, 60, 120, 300];
 
-/// Exponential, with full jitter: what failed together is not tried together again. `random` is from 0 to 1.
+/// Exponential backoff with full jitter, so that jobs that failed together are not retried together. `random` is from 0
+/// to 1.
 pub fn backoff(attempts: u32, random: f64) -> Duration {
     let place = usize::try_from(attempts.saturating_sub(1)).unwrap_or(usize::MAX).min(LONGEST_S.len() - 1);
     Duration::from_secs(LONGEST_S[place]).mul_f64(random.clamp(0.0, 1.0))
 }
 
-/// How long something waits that nobody had room for: the longer it has been there the longer, so that what waits does not keep everybody busy.
+/// The delay for a job that found no capacity. It grows with the job's age, so that waiting jobs do not keep workers
+/// busy.
 pub fn postponement(age: Duration, random: f64) -> Duration {
     const LEAST: Duration = Duration::from_secs(1);
     const MOST: Duration = Duration::from_secs(60);

@@ -1,4 +1,4 @@
-//! Takes jobs, and ends them.
+//! Takes jobs and finishes them.
 
 use std::{
     collections::HashSet,
@@ -21,16 +21,16 @@ const ERROR_CHARACTERS_MAX: usize = 300;
 /// Where claiming begins.
 const START: &str = "0-0";
 
-/// A job that is this worker's until it ends it, or for [`Rules::claim`].
+/// A job that this worker holds until it finishes it, or until [`Rules::claim`] expires.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Taken {
     entry: String,
     pub id: String,
-    /// With this one; 1 or more.
+    /// The number of attempts, including this one.
     pub attempts: u32,
-    /// When it was offered first, by Redis's clock, in milliseconds since 1970.
+    /// When it was first offered, as Unix time in milliseconds by Redis's clock.
     pub first_ms: i64,
-    /// It was a dead letter, which an operator has had tried again. Whoever left it believes that it is final.
+    /// Whether it is a dead letter that an operator has retried. Its producer believes that it is final.
     pub is_revived: bool,
     pub payload: Vec<u8>,
 }
@@ -52,7 +52,7 @@ pub enum Failed {
     NotMine,
 }
 
-/// Calls may run beside each other.
+/// A worker's connection to a queue. Calls may run concurrently.
 pub struct Consumer {
     link: Link,
     queue: QueueName,
@@ -62,12 +62,12 @@ pub struct Consumer {
 }
 
 impl Consumer {
-    /// `name` is this worker's among all of them.
+    /// `name` must be unique among the workers.
     pub fn new(client: redis::Client, queue: QueueName, name: String, rules: Rules) -> Self {
         Self { link: Link::new(client), queue, name, rules, cursor: Mutex::new(START.to_owned()) }
     }
 
-    /// At most `count` jobs, at once: none where there are none. What is due and what others have left come first.
+    /// Takes up to `count` jobs without waiting. Due retries and abandoned jobs come first.
     pub async fn take(&self, count: usize) -> Result<Vec<Taken>, QueueError> {
         // Held over the call: two that claim at the same time would only claim the same.
         let mut cursor = self.cursor.lock().await;
@@ -97,17 +97,17 @@ impl Consumer {
         Ok(answer.1.into_iter().map(taken).collect())
     }
 
-    /// Whether the job has used up its attempts before this one: its workers did not live to tell.
+    /// Whether the job used up its attempts before this one, because its workers died without reporting.
     pub fn is_spent(&self, job: &Taken) -> bool {
         job.attempts > self.rules.attempts_max
     }
 
-    /// Whether the job is a dead letter where this attempt fails.
+    /// Whether the job becomes a dead letter if this attempt fails.
     pub fn is_last(&self, job: &Taken) -> bool {
         job.attempts >= self.rules.attempts_max
     }
 
-    /// It is done, or not needed. Answers for how long it was to be done, where that is known.
+    /// Finishes a job that is done or unneeded. Returns how long it was pending, if known.
     pub async fn finish(&self, job: &Taken) -> Result<Option<Duration>, QueueError> {
         let queue = self.queue;
         let of_final = format!("{}{}", queue.finals(), job.id);
@@ -127,7 +127,7 @@ impl Consumer {
         Ok(fields.iter().filter_map(|field| field.strip_prefix(PART)).map(str::to_owned).collect())
     }
 
-    /// So that a later attempt leaves this part out.
+    /// Records a finished part, so that later attempts skip it.
     pub async fn part_is_done(&self, job: &Taken, part: &str) -> Result<(), QueueError> {
         self.link
             .script(PART_IS_DONE, &[self.job_key(job)], |call| {
@@ -136,7 +136,8 @@ impl Consumer {
             .await
     }
 
-    /// It was tried and did not succeed: to be tried again, not before `not_before` from now, or, after the last attempt, a dead letter.
+    /// Records a failed attempt. The job is retried no sooner than `not_before`, or becomes a dead letter after its
+    /// last attempt.
     pub async fn fail(&self, job: &Taken, error: &str, not_before: Duration) -> Result<Failed, QueueError> {
         if self.is_last(job) {
             return self.give_up(job, error).await;
@@ -149,7 +150,7 @@ impl Consumer {
         })
     }
 
-    /// It can never succeed: a dead letter.
+    /// Turns a job that can never succeed into a dead letter.
     pub async fn give_up(&self, job: &Taken, error: &str) -> Result<Failed, QueueError> {
         Ok(match self.end(job, error, None, 0).await? {
             0 => Failed::NotMine,
@@ -157,12 +158,12 @@ impl Consumer {
         })
     }
 
-    /// It was not tried to the end, since this worker stops: the next may have it at once, and nothing is counted.
+    /// Returns a job because this worker is stopping. Another may take it at once, and no attempt is counted.
     pub async fn give_back(&self, job: &Taken) -> Result<(), QueueError> {
         self.end(job, "the worker stopped", Some(Duration::ZERO), -1).await.map(drop)
     }
 
-    /// There was no room to try it: it counts as no attempt, and comes back after a while.
+    /// Postpones a job for lack of capacity. No attempt is counted.
     pub async fn postpone(&self, job: &Taken, why: &str) -> Result<(), QueueError> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         let age = now.saturating_sub(Duration::from_millis(job.first_ms.unsigned_abs()));

@@ -1,15 +1,15 @@
 //! Work queues on Redis Streams: nodes offer jobs, any number of workers take them.
 //!
-//! A job is a hash, under its id. The stream, the retries that wait (a sorted set, by the time at which they are due) and the
-//! dead letters (a stream) hold ids only. Every step is one script, so that a job is always in exactly one of the three, or final.
-//! A second sorted set has all that is to be done, by the time at which it was offered: for whoever looks.
+//! A job is a hash under its id. The stream, the waiting retries (a sorted set by due time) and the dead letters (a
+//! stream) hold only ids. Every step is one script, so a job is always in exactly one of the three, or final. A second
+//! sorted set lists all unfinished jobs by offer time, for monitoring.
 //!
 //! Invariants:
-//! - Offering a job again changes nothing while it is known, and says where it stands. So whoever offers keeps the truth of what is to
-//!   be done, offers until it hears that a job is final, and a Redis that is flushed, restarted or away costs lateness only.
-//! - A job that a worker has taken and not ended is another's after [`Rules::claim`]; it counts as an attempt.
-//! - A full Redis refuses what would add, and lets end what is there.
-//! - Dead letters are bounded ([`Rules::dead_max`]): the oldest make room for new ones.
+//! - Offering a known job again changes nothing and returns its state. The producer is the source of truth and offers a
+//!   job until it is final, so a Redis that is flushed, restarted or down only causes delay.
+//! - Another worker may claim an unfinished job after [`Rules::claim`]. That counts as an attempt.
+//! - A full Redis refuses new jobs, but existing ones can finish.
+//! - Dead letters are bounded ([`Rules::dead_max`]); the oldest are dropped.
 //!
 //! Deliberately absent: `MAXLEN`, which would trim what is pending; order among jobs; what a payload means.
 
@@ -106,7 +106,7 @@ impl FromStr for QueueName {
 pub struct Rules {
     /// Attempts before a job is a dead letter.
     pub attempts_max: u32,
-    /// A job that was taken so long ago and not ended is taken by another. Longer than any attempt may take.
+    /// After this time, another worker may take an unfinished job. It must exceed the longest attempt.
     pub claim: Duration,
     /// Dead letters that are kept.
     pub dead_max: u32,

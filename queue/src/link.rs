@@ -1,4 +1,4 @@
-//! One connection to Redis, made when it is needed and again after whatever went wrong.
+//! One Redis connection, opened on demand and reopened after any error.
 
 use std::time::Duration;
 
@@ -44,7 +44,7 @@ impl Link {
         }
     }
 
-    /// By its text: Redis knows a script again by that, and forgets none of it.
+    /// Runs a script, which Redis caches permanently by its text.
     pub async fn script<T: FromRedisValue>(
         &self,
         text: &'static str,

@@ -1,4 +1,4 @@
-//! What an operator sees of a queue, and does with its dead letters.
+//! Inspects a queue and manages its dead letters, for operators.
 
 use std::{collections::HashMap, time::Duration};
 
@@ -13,26 +13,26 @@ use crate::{
 /// Ids that are read together.
 const PAGE: usize = 1_000;
 
-/// How much there is to do.
+/// The amount of pending work.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Depth {
-    /// To be taken, or taken and not ended.
+    /// Jobs that are waiting or running.
     pub waiting: u64,
-    /// To be tried again later.
+    /// Jobs that wait for a retry.
     pub retrying: u64,
     pub dead: u64,
-    /// For how long the oldest of those that wait, or are to be tried again, has been to be done.
+    /// The age of the oldest waiting or retrying job.
     pub oldest: Option<Duration>,
 }
 
-/// Where a job that is not final stands.
+/// The state of a job that is not final.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum JobState {
     /// To be taken, or taken and not ended.
     Waiting,
     /// To be tried again later.
     Retrying,
-    /// It was given up.
+    /// It is a dead letter.
     Dead,
 }
 
@@ -42,9 +42,9 @@ pub struct KnownJob {
     pub id: String,
     pub state: JobState,
     pub attempts: u32,
-    /// In milliseconds since 1970, by Redis's clock: when it was offered first.
+    /// When it was first offered, as Unix time in milliseconds by Redis's clock.
     pub first_ms: i64,
-    /// When it failed last, and why; 0 and empty where it has not.
+    /// When and why it last failed; 0 and empty if it has not.
     pub last_ms: i64,
     pub error: String,
     pub payload: Vec<u8>,
@@ -74,7 +74,7 @@ impl Operator {
         Ok(Depth { waiting, retrying, dead, oldest: u64::try_from(oldest_ms).ok().map(Duration::from_millis) })
     }
 
-    /// The oldest of those that wait, or are to be tried again.
+    /// The oldest waiting or retrying jobs.
     pub async fn to_do(&self, limit: usize) -> Result<Vec<KnownJob>, QueueError> {
         let Some(last) = limit.checked_sub(1) else { return Ok(Vec::new()) };
         let ids: Vec<String> = self.link.command(cmd("ZRANGE").arg(self.queue.open()).arg(0).arg(last)).await?;
@@ -87,7 +87,7 @@ impl Operator {
         self.all(&letters.into_iter().map(|(_, id)| id).collect::<Vec<_>>()).await
     }
 
-    /// Of all dead letters.
+    /// The ids of all dead letters.
     pub async fn dead_ids(&self) -> Result<Vec<String>, QueueError> {
         let (mut ids, mut from) = (Vec::new(), "-".to_owned());
         loop {
@@ -144,7 +144,7 @@ impl Operator {
         })
     }
 
-    /// Has workers try a dead letter again, as often as a new job.
+    /// Queues a dead letter again, with as many attempts as a new job.
     pub async fn retry(&self, id: &str) -> Result<(), QueueError> {
         let keys = [self.queue.stream(), self.queue.dead(), self.queue.open(), self.job_key(id)];
         let kept = JOB_KEPT.as_millis() as u64;
@@ -157,7 +157,7 @@ impl Operator {
         )
     }
 
-    /// Forgets a dead letter.
+    /// Deletes a dead letter.
     pub async fn discard(&self, id: &str) -> Result<(), QueueError> {
         let keys = [self.queue.dead(), self.job_key(id), format!("{}{id}", self.queue.finals())];
         let kept = FINAL_KEPT.as_millis() as u64;

@@ -28,8 +28,8 @@ impl Producer {
         Self { link: Link::new(client), queue }
     }
 
-    /// Where each of at most [`OFFER_MAX`] jobs stands, in their order; those that are new are to do from now on. An error
-    /// means that some may be.
+    /// Offers up to [`OFFER_MAX`] jobs, and returns the status of each in order. New ones are queued. After an error,
+    /// some may have been queued.
     pub async fn offer(&self, jobs: &[Job]) -> Result<Vec<JobStatus>, QueueError> {
         debug_assert!(jobs.len() <= OFFER_MAX, "an offer has at most {OFFER_MAX} jobs");
         debug_assert!(FINAL_KEPT < JOB_KEPT, "a job outlives the memory of its end");

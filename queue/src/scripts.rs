@@ -1,7 +1,8 @@
-//! The steps of a job, each atomic. In each, what a full Redis refuses comes before what removes.
+//! The atomic steps of a job. In each script, commands that a full Redis refuses come before commands that remove data.
 //!
-//! A job is a hash: `payload`, `attempts`, `first_ms` (when it was offered first), `entry` while it is in the stream, `dead` while it is a dead
-//! letter, `revived` once an operator has had it tried again, `error` and `last_ms` of its last failure, and a field for each part that is done.
+//! A job is a hash with `payload`, `attempts`, `first_ms` (its first offer), `entry` (while it is in the stream),
+//! `dead` (while it is a dead letter), `revived` (once an operator has retried it), `error` and `last_ms` (its last
+//! failure), and one field for each finished part.
 
 /// KEYS: stream, later, open, then for each job its key and its final key. ARGV: how long a job is kept (ms), then for each job its
 /// id and its payload. Answers for each 1 where it is final, 0 where it is still to be done.

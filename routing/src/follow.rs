@@ -41,7 +41,7 @@ pub struct Seed {
     pub address: String,
 }
 
-/// Where maps that nodes send are put: of each cluster the newest, whichever came last.
+/// Collects the maps that nodes send, keeping each cluster's newest regardless of arrival order.
 #[derive(Clone)]
 pub struct Offers {
     newest: Arc<watch::Sender<BTreeMap<ClusterId, Arc<ShardMap>>>>,
@@ -87,7 +87,7 @@ impl Default for Offers {
 enum Offered {
     Newer,
     Known,
-    /// Of another cluster: somebody's configuration is wrong.
+    /// The map belongs to another cluster, so some configuration is wrong.
     Foreign,
 }
 

@@ -1,10 +1,10 @@
-//! Where a command goes: the shard map, a connection to every node that it names, and what to do when the right node
-//! cannot be found or does not answer. For routers and workers.
+//! Routing for routers and workers: the shard map, a connection to each of its nodes, and what to do when an owner is
+//! unknown or does not answer.
 //!
 //! Invariants: only newer maps of the same cluster are accepted; a command goes to the owner that the newest map names;
 //! sends are idempotent by `temp_id`, so an unknown outcome is retried.
 //!
-//! Deliberately absent: any copy of the nodes' data. Who has routes can be killed at any time and loses nothing.
+//! Not here: copies of the nodes' data. A process loses nothing of this crate's when it is killed.
 
 mod follow;
 pub mod metrics;

@@ -1,4 +1,4 @@
-//! Every metric of the routes, by name.
+//! Names and descriptions of the routing metrics.
 
 use metrics::{describe_counter, describe_gauge};
 

@@ -1,4 +1,4 @@
-//! The routing table: what every session reads for every command, and nobody but the follower writes.
+//! The routing table. Sessions read it for every command, and only the follower writes it.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -42,12 +42,12 @@ impl Key {
     }
 }
 
-/// Where a mailbox's owner knows a session: on one connection to one owner at one epoch. Any other is a new beginning.
+/// Identifies a session's attachment: one connection to one owner at one epoch. Any change needs a new attachment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Attachment {
     pub node: NodeId,
     pub epoch: Epoch,
-    /// Of the connection to the node.
+    /// The generation of the connection to the node.
     pub generation: u64,
 }
 
@@ -130,12 +130,12 @@ impl Routes {
         self.table.load().map.clone()
     }
 
-    /// The users of each slot; `None` where there is no map yet.
+    /// Groups users by slot. Returns `None` if there is no map yet.
     pub fn users_by_slot(&self, users: &[UserId]) -> Option<BTreeMap<Slot, Vec<UserId>>> {
         self.by_slot(users, |slots, user| slots.of_user(*user))
     }
 
-    /// What there is of each slot; `None` where there is no map yet.
+    /// Groups items by slot. Returns `None` if there is no map yet.
     pub fn by_slot<T: Clone>(
         &self,
         all: &[T],
@@ -180,7 +180,7 @@ impl Routes {
         self.changes.subscribe()
     }
 
-    /// Has whoever waits for a change look again.
+    /// Wakes the tasks that wait for a change.
     pub fn changed(&self) {
         self.changes.send_modify(|count| *count = count.wrapping_add(1));
     }
@@ -217,8 +217,8 @@ impl Routes {
         let _late = timeout_at(deadline, known).await;
     }
 
-    /// One attempt at the current owner, until `deadline` or until the key has another: an owner that was deposed may never
-    /// answer. The second part is the owner that it went to.
+    /// Calls the current owner once. It gives up at `deadline` or when the owner changes, because a deposed owner may
+    /// never answer. It also returns the owner that was called.
     pub async fn attempt(
         &self,
         key: Key,
@@ -273,7 +273,7 @@ impl Routes {
         }
     }
 
-    /// Attempts until one is not to be repeated, or until `deadline`: then the verdict is the last `Hold`.
+    /// Retries until the verdict is final. At `deadline` it returns the last `Hold`.
     pub async fn hold(
         &self,
         key: Key,
@@ -298,9 +298,8 @@ impl Routes {
         }
     }
 
-    /// Waits for the backoff after `failures` failed attempts, or shorter: until the key has another target, and never past
-    /// `deadline`. Under a new map the backoff begins anew: an owner that it names may be serving in a moment, however long
-    /// the last one was not.
+    /// Waits out the backoff after `failures` attempts, ending early at `deadline` or when the key's target changes. A
+    /// new map resets the backoff, because its owner may be ready at once.
     pub async fn wait_to_retry(&self, key: Key, failures: u32, deadline: Instant) {
         let (known, since) = {
             let table = self.table.load();

@@ -1,4 +1,4 @@
-//! What an attempt's end means, and how long to wait before the next one. Pure.
+//! Classifies the result of an attempt, and chooses the delay before a retry. Pure.
 
 use std::time::Duration;
 
@@ -24,7 +24,7 @@ pub enum HoldReason {
     /// No answer before there was another owner: the outcome is unknown.
     Moved,
     NotOwner,
-    /// The owner answered as that of another epoch than the map says: it is deposed, or the map is behind.
+    /// The owner answered with another epoch than the map's: it is deposed, or the map is stale.
     OtherEpoch,
     NotServing,
     StoreUnavailable,
@@ -50,7 +50,7 @@ impl HoldReason {
     }
 }
 
-/// What to do with an attempt's end.
+/// What to do after an attempt.
 #[derive(Debug, PartialEq)]
 pub enum Verdict {
     Answered(Answer),
@@ -63,7 +63,7 @@ pub enum Verdict {
     Refused(Refusal),
 }
 
-/// `epoch` is the one of the owner that the map names, which was called.
+/// Classifies an attempt. `epoch` is that of the owner that was called.
 pub fn judge(outcome: Result<Answer, CallError>, epoch: Epoch) -> Verdict {
     let hold = |reason| Verdict::Hold { reason, newer: None };
     match outcome {

@@ -1,4 +1,4 @@
-//! `tertulia-server --config cluster.toml --id 1`
+//! A node, a router and a worker in one process: `tertulia-server --config cluster.toml --id 1`.
 
 use std::process::ExitCode;
 
