@@ -1,4 +1,4 @@
-//! The admin listener: health, metrics and the console over plain HTTP, for operators and scrapers. It shows nothing of a user.
+//! The admin listener: health, metrics and the console over plain HTTP. It exposes no user data.
 
 use tertulia_runtime::{health::Findings, telemetry::Metrics};
 use tokio::{net::TcpListener, sync::watch};

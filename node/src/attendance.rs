@@ -1,8 +1,7 @@
-//! Which processes are connected to this node, and what they understand: by this the leader raises the cluster's level.
+//! Tracks the connected processes and the levels that they support. The leader uses this to raise the cluster's level.
 //!
-//! Every node, router and worker keeps a connection to every node, and says on it which level it speaks. So whoever leads hears
-//! from all of them, save from those that are away at the moment: they count for [`AWAY_COUNTS`], for they may be about to return
-//! as they were.
+//! Every node, router and worker connects to every node and announces its level, so any leader knows all of them. A
+//! disconnected process still counts for [`AWAY_COUNTS`], because it may come back at the same level.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -63,7 +62,7 @@ impl Attendance {
         }
     }
 
-    /// Of who was turned away: it takes no part.
+    /// Forgets a rejected process, so that it does not count for the level.
     pub fn forget(&self, connection: &Connection) {
         self.seen().here.remove(&connection.id());
     }
@@ -75,7 +74,7 @@ impl Attendance {
         }
     }
 
-    /// Those that are connected, in order of their names.
+    /// The connected processes, ordered by name.
     pub fn processes(&self) -> Vec<ProcessLevel> {
         let seen = self.seen();
         let mut by_name = BTreeMap::new();

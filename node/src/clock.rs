@@ -1,4 +1,4 @@
-//! The wall clock, read in drivers only, and an error's causes in one line.
+//! The wall clock, which only drivers read, and a helper that prints an error's causes on one line.
 
 use std::{
     error::Error,

@@ -1,5 +1,5 @@
-//! An entry of a slot's log on its way to mailboxes: the same whether it comes straight from its commit or from a read of
-//! the store.
+//! A log entry on its way to mailboxes. It has the same form whether it comes from a commit or from a read of the
+//! store.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use tertulia_wire::{
     decode_message,
 };
 
-/// Who is to have an entry.
+/// The recipients of an entry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Reach {
     /// Its recipients, by their mailboxes.
@@ -43,7 +43,7 @@ impl LogEntry {
         }
     }
 
-    /// Those for whom it is the first or the last event.
+    /// The users for whom this is the first or the last event.
     pub fn changing(&self, membership: Membership) -> Vec<UserId> {
         self.recipients.iter().filter(|it| it.membership == membership).map(|it| it.user).collect()
     }

@@ -1,4 +1,4 @@
-//! What a scrape is told that nobody counts: it is looked up each time.
+//! Metrics that are read at scrape time instead of being counted.
 
 use std::{collections::BTreeMap, sync::Arc};
 

@@ -1,10 +1,9 @@
-//! A bounded cache that forgets what was not used lately.
+//! A bounded cache that evicts entries that were not used recently.
 
 use std::{collections::HashMap, hash::Hash, mem};
 
-/// Two maps: what was used since the last turn, and what was used in the turn before. When the young one is full it
-/// becomes the old one, and what nobody touched for a whole turn goes. Costs one look-up on a hit; holds at most twice
-/// `turn` of weight, and what came in since the last chance to turn.
+/// A cache of two generations. When the young one is full it becomes the old one, and the previous old one is dropped.
+/// A hit costs one look-up. It holds at most twice `turn` of weight, plus what was added since the last chance to turn.
 pub struct Generations<K, V> {
     young: HashMap<K, Weighed<V>>,
     old: HashMap<K, Weighed<V>>,
@@ -51,7 +50,7 @@ impl<K: Eq + Hash + Copy, V> Generations<K, V> {
         self.young.get_mut(key).map(|weighed| &mut weighed.value)
     }
 
-    /// Without counting it as used.
+    /// Looks a key up without marking it as used.
     pub fn peek(&self, key: &K) -> Option<&V> {
         self.young.get(key).or_else(|| self.old.get(key)).map(|weighed| &weighed.value)
     }

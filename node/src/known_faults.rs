@@ -1,5 +1,5 @@
-//! Faults that a chat server can have, put back one at a time to see that the chaos runs find them: see docs/RELIABILITY.md.
-//! Without the feature `known-faults` none of this is in the binary; with it, the environment names the one that is on.
+//! Deliberate bugs, enabled one at a time to confirm that chaos runs find them: see docs/RELIABILITY.md. They are
+//! compiled only with the feature `known-faults`, and an environment variable selects one.
 
 /// Names the fault that is on.
 #[cfg(feature = "known-faults")]

@@ -1,11 +1,17 @@
 //! The slot owner: commits conversations' events into its slots' partitions, keeps its users' mailboxes, and agrees with
 //! the other nodes on the shard map by Raft.
 //!
-//! A request's way through the modules: [`service`] takes a call off the wire and finds the slot in [`slots`];
-//! [`append`] commits events in groups; [`fanout`] tails the committed log and sends it to the mailboxes of the members;
-//! [`mailbox`] pushes to attached sessions and folds inbox rows; [`notify`] has workers tell the devices of those who do not
-//! acknowledge, [`webhooks`] the app's back end; [`keys`] has what users' devices need to encrypt among themselves; [`schedule`] sends messages at their time; [`search`] finds them. [`controller`] watches who is alive and gives slots to others; [`moves`] takes slots from one store to another. All SQL
-//! is in [`store`]; all of openraft in [`raft`].
+//! - [`service`] receives a call and finds its slot in [`slots`].
+//! - [`append`] commits events in batches.
+//! - [`fanout`] tails the committed log and sends it to the members' mailboxes.
+//! - [`mailbox`] pushes to attached sessions and folds inbox rows.
+//! - [`notify`] queues notifications for users who do not acknowledge, and [`webhooks`] queues calls to the app's back
+//!   end.
+//! - [`keys`] stores what devices need for end-to-end encryption.
+//! - [`schedule`] sends scheduled messages, and [`search`] finds messages and people.
+//! - [`controller`] reassigns the slots of dead nodes, and [`moves`] moves slots between stores.
+//!
+//! All SQL is in [`store`], and all use of openraft is in [`raft`].
 
 pub mod admin;
 pub mod append;

@@ -1,8 +1,7 @@
-//! How busy this node is: the events that it appends to each slot, its commits to each store, and what waits for them.
+//! Measures this node's load: events per slot, commits per store, and queue lengths.
 //!
-//! Lanes only count. A rate is the difference between the counters now and as they were five to ten seconds ago, so it
-//! is of the last moments, and costs the append path one addition for each event. A slot that was just taken over counts
-//! from zero, and shows less than its rate for as long.
+//! Lanes only increment counters, at one addition per event. A rate is the difference from the counters of five to ten
+//! seconds ago. A slot that was just taken over counts from zero, so its rate reads low for that long.
 
 use std::{
     collections::BTreeMap,
@@ -105,7 +104,7 @@ impl Meter {
         slots.map(|slot| f64::from(counted(slot).unwrap_or(0)) / seconds).collect()
     }
 
-    /// Of each store, with what waits in its lanes.
+    /// Each store's load, including its lanes' queues.
     pub fn stores(&self, lanes: &BTreeMap<StoreId, Vec<LaneHandle>>, now: Instant) -> Vec<StoreLoad> {
         let since = self.since.load();
         let seconds = since.seconds_until(now);

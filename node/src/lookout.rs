@@ -1,5 +1,5 @@
-//! Which stores this node reaches: it asks each of them, all the time. The other nodes hear it with every heartbeat, so that the
-//! controller can give slots to whoever reaches their store.
+//! Probes every store continuously. Heartbeats carry the result, so that the controller can give slots to nodes that
+//! reach their store.
 
 use std::{
     collections::BTreeMap,
@@ -56,8 +56,8 @@ impl Lookout {
         lookout
     }
 
-    /// What the stores have said when they were last asked. Those that were not asked yet, and those of the map that the configuration
-    /// lacks, do not answer.
+    /// The result of each store's last probe. Stores that were not probed yet, or are in the map but not configured,
+    /// count as unreachable.
     pub fn seen(&self, map: Option<&ShardMap>) -> Vec<StoreSeen> {
         let answers = self.lock();
         let silent = |store| StoreSeen { store, copies: None };

@@ -1,7 +1,8 @@
-//! Stores that have lost what was committed last: a standby took over that was behind, or a backup was played back under running nodes.
+//! Detects a store that lost its newest commits, because a lagging standby was promoted or a backup was restored under
+//! running nodes.
 //!
-//! Whoever finds that has the map say so, once. Then each slot has a new epoch: its owner forgets what it remembers of it and reads what there
-//! is, and clients are told to do the same.
+//! The node that detects the loss records it in the map, once. Each slot then gets a new epoch: its owner drops its
+//! caches and reloads, and clients are told to do the same.
 
 use std::time::Duration;
 
@@ -15,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{clock, raft::Raft};
 
-/// Each lane tells of one at a time; one that is told of stands for all.
+/// Each lane reports one loss at a time, and one report stands for all.
 const WAITING: usize = 8;
 const PROPOSE_WITHIN: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(250);
@@ -27,7 +28,7 @@ const LEVEL_RISES_WITHIN: Duration = Duration::from_secs(15);
 #[derive(Clone)]
 pub struct Losses(mpsc::Sender<(Slot, Epoch)>);
 
-/// What was told.
+/// Receives reports of losses.
 pub struct Found(mpsc::Receiver<(Slot, Epoch)>);
 
 impl Losses {
@@ -36,20 +37,21 @@ impl Losses {
         (Self(sender), Found(receiver))
     }
 
-    /// By the slot's owner at this epoch.
+    /// Reports a loss that the slot's owner found at this epoch.
     pub fn found(&self, slot: Slot, epoch: Epoch) {
         // Where it is full, another one is being told of; where it is closed, the process ends.
         let _ = self.0.try_send((slot, epoch));
     }
 }
 
-/// Clients are told revs from here on. No mailbox changes a million times a second: so what it has counted since the last time is below.
+/// The new base of clients' revs. No mailbox changes a million times a second, so all earlier revs are below it.
 pub fn new_revs() -> Rev {
     Rev::new(clock::unix_ms().unsigned_abs() * 1_000)
 }
 
-/// Runs until `stop`. An earlier release could not read the change. Beside one this process ends after a while, and takes its slots anew when it
-/// starts: then clients learn of the loss only where they ask.
+/// Records losses in the map until `stop`. An earlier release cannot read that change. While one is in the cluster,
+/// this process instead exits after a while and retakes its slots on restart; clients then learn of the loss only when
+/// they ask.
 pub async fn run(raft: Raft, mut found: Found, stop: CancellationToken) -> anyhow::Result<()> {
     loop {
         let (slot, epoch) = tokio::select! {

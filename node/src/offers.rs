@@ -1,4 +1,4 @@
-//! Offers what is due to a queue. One offer at a time, so that a Redis that is away or slow keeps nobody waiting but whoever offers.
+//! Offers due jobs to a queue, one request at a time. A Redis that is down or slow blocks only this task.
 
 use tertulia_queue::{Job, JobStatus, OFFER_MAX, Producer, QueueError, QueueName};
 use tertulia_runtime::tasks::{Supervisor, TaskSpec};
@@ -20,7 +20,7 @@ pub struct Offered<T> {
 /// What became of an offer.
 pub struct OfferOutcome<T> {
     pub offered: Vec<T>,
-    /// In the same order; `None` where the queue did not take them.
+    /// The jobs' statuses in order, or `None` if the queue did not accept them.
     pub statuses: Option<Vec<JobStatus>>,
 }
 

@@ -1,4 +1,4 @@
-//! The other nodes, as the map names them.
+//! Clients for the other nodes in the map.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -48,7 +48,7 @@ impl Peers {
         }
     }
 
-    /// For bulk and commands. `None` where the map has no such node.
+    /// The client for bulk data and commands, or `None` if the map has no such node.
     pub fn data(&self, node: NodeId) -> Option<Client> {
         let map = self.inner.map.borrow().clone()?;
         let address = map.node(node)?.address.clone();
@@ -106,7 +106,7 @@ impl Peers {
         }
     }
 
-    /// One attempt, at the owner of the conversation.
+    /// Sends an append to the conversation's owner, without retrying.
     pub async fn append(&self, append: Append) -> Result<(), CallError> {
         let owner = self.owner(append.conversation).and_then(|owner| self.data(owner)).ok_or(CallError::Unreachable)?;
         owner.call(Call::Append(Box::new(append)), CallOptions::within(APPEND_DEADLINE)).await.map(drop)
@@ -124,7 +124,7 @@ impl Peers {
         self.ask_owners(conversations, Call::Interest).await
     }
 
-    /// Where these large groups are now; `None` as for [`interest`](Self::interest).
+    /// Fetches the heads of these large groups; `None` as for [`interest`](Self::interest).
     pub async fn heads(&self, conversations: Vec<ConversationId>) -> Vec<(ConversationId, Option<Head>)> {
         self.ask_owners(conversations, Call::Heads).await
     }

@@ -1,4 +1,4 @@
-//! Puts a node together and runs it.
+//! Assembles a node and runs it.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -43,9 +43,9 @@ use crate::{
     webhooks::{self, LedgerSettings, Wanted, WebhookParts},
 };
 
-/// Messages that users of one node are still to be told of; beyond, they are read from the stores later.
+/// The most pending notifications on one node. Further ones are read from the stores later.
 const NOTIFICATIONS_MAX: usize = 200_000;
-/// Messages that the app's back end is still to be told of, of one slot and of all of one node; beyond, they wait in the logs.
+/// The most pending message webhooks per slot, and per node. Further ones wait in the logs.
 const WEBHOOKS_PER_SLOT: usize = 1_000;
 const WEBHOOKS_MAX: usize = 50_000;
 /// New users of whom it is still to be told; beyond, they are forgotten.

@@ -1,5 +1,5 @@
-//! Which slots this node serves: follows the map, takes over in the stores what the map gives to this incarnation, opens
-//! it in every part of the node, and closes what the map takes away.
+//! Tracks the slots that this node serves. It follows the map, takes newly assigned slots over in the stores, opens
+//! them in every part of the node, and closes lost ones.
 
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
@@ -32,7 +32,7 @@ use crate::{
 const TAKEN_AT_ONCE: usize = 128;
 /// Migrations, partitions and the fence of so many slots.
 const TAKE_TIMEOUT: Duration = Duration::from_secs(60);
-/// The same where no slot waits for it.
+/// The timeout for preparing a store when no slot waits for it.
 const PREPARE_AHEAD_TIMEOUT: Duration = Duration::from_secs(2);
 /// After a take-over that a store did not answer.
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
@@ -63,7 +63,7 @@ impl SlotTable {
         self.len() == 0
     }
 
-    /// In no order.
+    /// The served slots, in no particular order.
     pub fn slots(&self) -> Vec<Slot> {
         self.serving.load().keys().copied().collect()
     }

@@ -1,4 +1,4 @@
-//! The commands of a lane that wait, and how many of them may go into the next batch.
+//! A lane's waiting commands, and how many of them fit in the next batch.
 
 use std::{collections::VecDeque, mem};
 
@@ -91,20 +91,20 @@ impl Backlog {
         self.commands.drain(..count).collect()
     }
 
-    /// To the front, in their order.
+    /// Puts commands back at the front, in order.
     pub fn back(&mut self, commands: Vec<Command>) {
         for command in commands.into_iter().rev() {
             self.commands.push_front(command);
         }
     }
 
-    /// To the front: what is left of a batch with duplicates, to be tried by itself.
+    /// Puts the rest of a batch with duplicates at the front, to be tried on its own.
     pub fn settle(&mut self, left: Vec<Command>) {
         self.settling = left.len();
         self.back(left);
     }
 
-    /// To the front, in their order, after an attempt that led nowhere. Returns those for which it was the last.
+    /// Puts commands back at the front after a failed attempt. Returns those that have no attempts left.
     pub fn try_again(&mut self, mut commands: Vec<Command>) -> Vec<Command> {
         commands.iter_mut().for_each(|command| command.attempts += 1);
         let (given_up, again) = commands.into_iter().partition(|command| command.attempts > MAX_ATTEMPTS);
@@ -112,7 +112,7 @@ impl Backlog {
         given_up
     }
 
-    /// The same, one by one.
+    /// The same, but each command is then tried alone.
     pub fn try_one_by_one(&mut self, commands: Vec<Command>) -> Vec<Command> {
         self.one_by_one = commands.len();
         self.try_again(commands)

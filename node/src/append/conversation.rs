@@ -1,4 +1,4 @@
-//! A conversation as its lane remembers it.
+//! A conversation's state as cached by its lane.
 
 use std::{
     collections::{HashMap, VecDeque},
@@ -67,7 +67,7 @@ pub enum Existence {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Completeness {
     Complete,
-    /// Of a large group: those who were asked for.
+    /// In a large group, only the members that were looked up.
     Partial,
 }
 
@@ -88,7 +88,7 @@ pub struct Recent {
 }
 
 impl Conversation {
-    /// One that does not exist yet.
+    /// A conversation that does not exist yet.
     pub fn imagined(slot: Slot, kind: Kind, created_by: UserId, created_at_ms: i64) -> Self {
         let mut conversation = Self {
             slot,
@@ -146,7 +146,7 @@ impl Conversation {
         }
     }
 
-    /// For the bound on what is remembered in all.
+    /// Its size for the cache's bound.
     pub fn weight(&self) -> usize {
         1 + self.members.len() / MEMBERS_PER_WEIGHT + self.settings.len() / SETTINGS_BYTES_PER_WEIGHT
     }
@@ -203,7 +203,7 @@ impl Conversation {
         self.newest.drain(..excess);
     }
 
-    /// What the store says of a user of a large group.
+    /// Caches the store's answer about a user of a large group.
     pub fn learn(&mut self, user: UserId, found: Option<StoredMember>) {
         self.members.insert(user, found.map(Member::from));
     }
@@ -218,7 +218,7 @@ impl Conversation {
         }
     }
 
-    /// Without a change of who is a member.
+    /// Updates a standing without changing the membership.
     pub fn set_standing(&mut self, standing: Standing) {
         if let Some(Some(member)) = self.members.get_mut(&standing.user) {
             member.standing = standing;
@@ -231,7 +231,7 @@ impl Conversation {
         }
     }
 
-    /// All members are still remembered, until there are too many.
+    /// Makes the group large. Its members stay cached until there are too many.
     pub fn become_large(&mut self) {
         if let Kind::Group { size, .. } = &mut self.kind {
             *size = GroupSize::Large;
@@ -289,7 +289,7 @@ impl Conversation {
         self.newest.iter().find(|position| position.seq == seq).map(|position| position.message_no)
     }
 
-    /// Who wrote a message after `seq`, as far as is remembered; each once.
+    /// The distinct senders of cached messages after `seq`.
     pub fn senders_after(&self, seq: Seq) -> Vec<UserId> {
         let mut senders: Vec<UserId> = self
             .newest

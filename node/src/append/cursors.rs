@@ -1,4 +1,4 @@
-//! How far the consumers of each slot's log have come, until that is committed.
+//! The uncommitted positions of the consumers of each slot's log.
 
 use std::{collections::BTreeMap, mem};
 
@@ -18,7 +18,7 @@ impl Cursors {
         self.waiting.is_empty()
     }
 
-    /// The consumer has come to this entry. The last one told counts.
+    /// Records a consumer's position. The last call wins.
     pub fn advance(&mut self, slot: Slot, epoch: Epoch, consumer: Consumer, event: EventId) {
         self.waiting.insert((slot, consumer), (epoch, event));
     }
@@ -28,7 +28,7 @@ impl Cursors {
         self.waiting.retain(|(of, _), _| *of != slot);
     }
 
-    /// All of them go with this batch.
+    /// Adds all pending cursors to this batch.
     pub fn go_with(&mut self, batch: &mut AppendBatch) {
         for ((slot, consumer), (epoch, event)) in mem::take(&mut self.waiting) {
             if !batch.slots.iter().any(|&(it, _)| it == slot) {

@@ -1,5 +1,5 @@
-//! What the commands of one batch need to know beyond their conversations: looked up afresh for each batch, since only
-//! this lane changes it.
+//! Extra state that the commands of one batch need beyond their conversations. It is looked up for each batch, and
+//! stays valid meanwhile because only this lane changes it.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 

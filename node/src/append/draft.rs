@@ -1,4 +1,4 @@
-//! The next batch while it is put together: what is to be written, and what fan-out is to have once it is committed.
+//! The batch being built: the rows to write, and the entries for fan-out after the commit.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -13,7 +13,7 @@ use crate::{
 #[derive(Default)]
 pub struct Draft {
     pub batch: AppendBatch,
-    /// Of each slot, in the order of their ids.
+    /// Each slot's entries, in id order.
     pub entries: BTreeMap<Slot, Vec<LogEntry>>,
     /// The keys of the batch's events: a retry of one of them waits for the next batch.
     pub keys: HashSet<(ConversationId, UserId, String)>,
@@ -34,7 +34,7 @@ impl Draft {
         self.conversations.contains_key(&conversation)
     }
 
-    /// In place of what the batch has of this conversation already.
+    /// Adds a conversation, replacing the batch's earlier version of it.
     pub fn conversation(&mut self, written: WrittenConversation) {
         let conversations = &mut self.batch.conversations;
         match self.conversations.get(&written.id) {
@@ -46,7 +46,7 @@ impl Draft {
         }
     }
 
-    /// In place of what the batch has of this membership already.
+    /// Adds a membership, replacing the batch's earlier version of it.
     pub fn member(&mut self, written: WrittenMember) {
         let members = &mut self.batch.members;
         match self.members.get(&(written.conversation, written.user)) {
@@ -86,7 +86,7 @@ impl Draft {
         });
     }
 
-    /// In place of what the batch has of this standing already, for whoever was to have that.
+    /// Adds a standing, replacing the batch's earlier version and keeping its recipients.
     pub fn standing(&mut self, slot: Slot, mut entry: LogEntry) {
         let DeliverEntry::Standing(told) = &mut entry.entry else { return };
         let (id, conversation, standing) = (told.id, told.conversation, told.standing);

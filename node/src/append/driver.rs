@@ -42,7 +42,7 @@ const LOOK_AGAIN_AFTER: Duration = Duration::from_millis(50);
 pub struct LaneSettings {
     /// Most events in one commit.
     pub batch_max: usize,
-    /// A group with more members than this is a large one, for good.
+    /// A group with more members than this becomes large, permanently.
     pub fanout_limit: u64,
 }
 

@@ -1,4 +1,4 @@
-//! Decisions about messages, edits, deletions and reactions; and how any event comes into a batch.
+//! Decides messages, edits, deletions and reactions, and adds events of any kind to a batch.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Decisions about groups: how they begin, who is in them, who may what.
+//! Decides group commands: creation, membership and roles.
 
 use std::collections::HashSet;
 
@@ -114,7 +114,7 @@ fn is_willing(append: &Append, user: UserId) -> bool {
     append.terms.get().is_none_or(|terms| !terms.unwilling.contains(&user))
 }
 
-/// Of a sender whom the group admits.
+/// Adds a sender whom the group admits.
 fn enter(scene: &mut Scene<'_, '_>, append: &Append) -> Result<NewEvent, Refusal> {
     if scene.conversation.member(append.sender).is_some() {
         return Err(Refusal::NoChange("you are a member".into()));

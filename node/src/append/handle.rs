@@ -1,4 +1,4 @@
-//! The bounded way into a lane.
+//! The bounded queue into a lane.
 
 use std::sync::{
     Arc,
@@ -75,7 +75,7 @@ impl Request {
 pub(super) struct Queued {
     pub slot: Slot,
     pub request: Request,
-    /// Until it is answered.
+    /// The trace step, which lasts until the command is answered.
     pub step: Step,
     pub reply: Responder,
 }
@@ -169,7 +169,8 @@ impl LaneHandle {
         let _ = self.control.send(Control::Cursor { slot, epoch, consumer, event });
     }
 
-    /// A consumer has handled everything of the slot up to this entry. Dropped while too many wait: the next one says more.
+    /// Records that a consumer has handled the slot up to this entry. It is dropped if too many are queued, because the
+    /// next one supersedes it.
     pub fn advance_cursor(&self, slot: Slot, epoch: Epoch, consumer: Consumer, event: EventId) {
         if self.cursors_waiting.fetch_add(1, Ordering::Relaxed) >= CURSORS_WAITING_MAX
             || self.control.send(Control::Cursor { slot, epoch, consumer, event }).is_err()

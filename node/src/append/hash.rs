@@ -1,4 +1,4 @@
-//! What makes two commands the same: the hash of a payload, and what no store could hold.
+//! Hashes a payload to recognise retries, and detects content that a store cannot hold.
 
 use tertulia_shard_map::DirectPair;
 use tertulia_wire::{

@@ -1,8 +1,7 @@
-//! What a lane knows of the conversations that it writes, and the decision what becomes of each command. Pure: the
-//! driver beside it reads and writes the store.
+//! A lane's cache of its conversations, and the decision on each command. Pure: the driver reads and writes the store.
 //!
-//! Everything here may be stale, and that is safe: an epoch that has passed is stopped by the fence, a seq that is taken
-//! and a duplicate by a unique index. What is found stale is forgotten and loaded anew.
+//! The cache may safely be stale. The fence rejects an old epoch, and a unique index rejects a used seq or a duplicate.
+//! Stale entries are dropped and reloaded.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -93,7 +92,7 @@ pub(super) struct Scene<'a, 'm> {
 }
 
 impl Scene<'_, '_> {
-    /// Has the batch committed under this slot's epoch, whether it writes anything or not.
+    /// Makes the batch commit under this slot's epoch, even if it writes nothing.
     pub fn touch(&mut self) {
         self.draft.touch(self.slot, self.owned.epoch);
     }
@@ -134,7 +133,7 @@ impl Log {
         self.slots.get(&slot).map(|owned| owned.last_entry)
     }
 
-    /// All that are open.
+    /// The open slots.
     pub fn open_slots(&self) -> Vec<Slot> {
         self.slots.keys().copied().collect()
     }
@@ -206,7 +205,7 @@ impl Log {
         wanted
     }
 
-    /// What the store says of a user of a large group.
+    /// Caches the store's answer about a user of a large group.
     pub fn learn(&mut self, key: &MemberKey, found: Option<StoredMember>) {
         if let Some(conversation) = self.conversations.get_mut(&key.conversation) {
             conversation.learn(key.user, found);
@@ -355,7 +354,7 @@ impl Log {
         }
     }
 
-    /// The batch is not committed, or not known to be: what it assumed is loaded anew.
+    /// Drops the cached state of a batch that failed or has an unknown outcome, so that it is reloaded.
     pub fn forget(&mut self, batch: &AppendBatch) {
         let events = batch.events.iter().map(|event| event.record.conversation);
         let standings = batch.standings.iter().map(|standing| standing.conversation);
@@ -440,7 +439,8 @@ pub fn answer_duplicate(append: &Append, stored: &StoredEvent) -> Result<Appende
     if stored.payload_hash == payload_hash(append) { Ok(appended(&stored.record)) } else { Err(Refusal::Conflict) }
 }
 
-/// The sender of a message outside threads knows all else of it; of everything else the event as it was committed is told.
+/// Builds the answer to an append. It includes the committed event, except for a message outside threads, whose sender
+/// already has the body.
 pub fn appended(record: &EventRecord) -> Appended {
     Appended {
         id: record.id,

@@ -1,9 +1,9 @@
-//! The append path: a lane per store and share of its slots, each drained by one committer, so that commit order is log
-//! order within a slot.
+//! The append path. A store's slots are divided among lanes. Each lane has one committer, so within a slot commit order
+//! is log order.
 //!
-//! Commands wait in a [`backlog`]. [`log`] decides each from memory (pure), with what [`details`] looked up for it, and
-//! gathers what is to be written in a [`draft`]; the [`driver`] reads and writes the store, answers, and hands on to
-//! fan-out. How far that has come ([`cursors`]) goes back with later batches.
+//! Commands wait in a [`backlog`]. [`log`] (pure) decides each from memory and from what [`details`] looked up, and
+//! collects the writes in a [`draft`]. The [`driver`] reads and writes the store, answers, and passes the batch to
+//! fan-out. Fan-out's progress ([`cursors`]) is written with later batches.
 
 mod backlog;
 mod conversation;
@@ -35,7 +35,7 @@ pub use log::{Decision, Due, Log, Moment, answer_duplicate, appended};
 
 use crate::{entry::LogEntry, load::Meter, losses::Losses};
 
-/// Where committed entries go, and what is not committed but told.
+/// The destinations of committed entries and of ephemeral notices.
 pub struct Outlets {
     pub committed: tokio::sync::mpsc::Sender<Committed>,
     /// Ephemeral: dropped where it is full.
@@ -49,7 +49,7 @@ pub struct Outlets {
 pub struct Committed {
     pub slot: Slot,
     pub epoch: Epoch,
-    /// The newest entry of the slot before these: whoever has not seen it has missed something.
+    /// The slot's last entry before these. A receiver that has not seen it has missed something.
     pub previous: EventId,
     pub entries: Vec<LogEntry>,
 }

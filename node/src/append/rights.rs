@@ -1,4 +1,4 @@
-//! Who may do what in a conversation, by role and by its settings.
+//! Permissions in a conversation, by role and settings.
 
 use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
@@ -9,7 +9,7 @@ use tertulia_wire::{
 
 use super::conversation::{Conversation, Kind};
 
-/// The sender of what the app says itself.
+/// The sender id of the app's own messages.
 pub const APP: UserId = UserId::from_u128(0);
 
 /// What the settings give to a role and to those above it.
@@ -38,7 +38,7 @@ impl Conversation {
         }
     }
 
-    /// Of a sender who is known to be a member, or the app.
+    /// Checks a right of a sender who is known to be a member or the app.
     pub fn allow(&self, append: &Append, right: Right) -> Result<(), Refusal> {
         match self.lowest_role(right) {
             Role::Member => Ok(()),

@@ -1,5 +1,5 @@
-//! What becomes of refused commands: a retry of what was committed may look like something that is not allowed, and then
-//! its first answer counts. Looked up beside the lane, which does not wait for it.
+//! Checks whether a refused command is the retry of a committed one, which must get its original answer. The look-up
+//! runs beside the lane and does not block it.
 
 use std::{
     collections::BTreeMap,
@@ -58,7 +58,7 @@ impl Settler {
         });
     }
 
-    /// Until everybody is told.
+    /// Waits until all commands are answered.
     pub async fn finish(&self) {
         self.tasks.close();
         self.tasks.wait().await;

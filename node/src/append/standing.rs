@@ -1,4 +1,4 @@
-//! Decisions about members' standings: watermarks and blocks; and whom to tell that somebody is typing.
+//! Decides changes to members' standings (watermarks and blocks), and who receives a typing indicator.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Decisions about a conversation's own fields. An update is made on a copy, so that it counts whole or not at all.
+//! Decides updates of a conversation's own fields. An update is applied to a copy, so that it is atomic.
 
 use tertulia_wire::{
     EventKind, GroupBody, Open, Role,

@@ -1,4 +1,4 @@
-//! How much one node has in Redis at a time.
+//! Limits how many bytes one node keeps in Redis.
 
 use std::time::Duration;
 

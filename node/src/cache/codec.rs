@@ -1,7 +1,7 @@
-//! How a value lies in Redis: a version byte, a checksum, then the value's own key and the value, as MessagePack.
+//! The format of a value in Redis: a version byte, a checksum, then the key and the value as MessagePack.
 //!
-//! What does not decode, is not intact, or does not name the key that it was found under, is not a value. The checksum finds
-//! accidents, not forgers: a Redis with this in it has to be guarded as the stores are.
+//! A value that does not decode, fails its checksum or names another key is a miss. The checksum detects corruption,
+//! not forgery, so this Redis needs the same protection as the stores.
 
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use xxhash_rust::xxh3::xxh3_64;

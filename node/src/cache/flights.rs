@@ -1,7 +1,7 @@
-//! Who asks first for something loads it; who asks for the same meanwhile waits for that.
+//! Merges concurrent loads: the first caller loads a value, and later callers wait for it.
 //!
-//! A load that fails, or whose asker goes away, tells those who wait, and they go on by themselves. So nobody waits in vain, and
-//! nobody is answered with another's failure.
+//! If the load fails or its caller goes away, the waiting callers are woken and continue on their own. None of them
+//! receives another's error.
 
 use std::{
     collections::HashMap,
@@ -22,7 +22,7 @@ pub enum Turn<'a, K: Eq + Hash, V> {
     Follow(Follow<V>),
 }
 
-/// Whoever has it loads. Dropped, it tells the others that nothing comes.
+/// The duty to load a value. Dropping it tells the waiting callers that no value will come.
 pub struct Lead<'a, K: Eq + Hash, V> {
     flights: &'a Flights<K, V>,
     key: K,

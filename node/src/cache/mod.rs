@@ -1,13 +1,13 @@
-//! What readers ask for often, kept in Redis beside the stores: pages of conversations ([`pages`]) and profiles ([`profiles`]).
+//! A Redis cache for frequent reads: history pages ([`pages`]) and profiles ([`profiles`]).
 //!
-//! - Nothing from Redis is an answer by itself. Each read asks the store as well, which says in one snapshot whether this node still
-//!   owns the slot, and of a conversation who may read and how far it has come; what Redis has is held against that, or against
-//!   what this owner knows to be committed. So Redis may lag, be slow, full, flushed or away, and have anything under any key:
-//!   that costs time, within a bound, and never changes an answer.
-//! - Nothing is deleted to keep answers right, so no deletion can be lost.
+//! - A cached value is never returned unchecked. Each read also asks the store, in one snapshot, whether this node
+//!   still owns the slot and, for a conversation, who may read it and what its newest event is. The value is checked
+//!   against that, or against what this owner knows to be committed. So a Redis that is stale, slow, full, flushed,
+//!   down or corrupt costs bounded time and never changes an answer.
+//! - Correctness needs no invalidation, so no invalidation can be lost.
 //!
-//! Absent: writes of messages, which never come here; a cache of rows that change with every message (inboxes), or that decide
-//! something (members, blocks, devices).
+//! Not here: message writes, and rows that change with every message (inboxes) or that decide permissions (members,
+//! blocks, devices).
 
 mod budget;
 mod codec;
@@ -57,7 +57,7 @@ pub fn start(config: CacheConfig, client: redis::Client, supervisor: &Supervisor
 }
 
 impl Cache {
-    /// As [`Store::history`](crate::store::Store::history).
+    /// A cached [`Store::history`](crate::store::Store::history).
     pub async fn history(&self, at: At<'_>, read: &HistoryRead) -> Result<Option<HistoryEvents>, StoreError> {
         match &self.pages {
             Some(pages) => pages.history(at, read).await,
@@ -65,7 +65,7 @@ impl Cache {
         }
     }
 
-    /// As [`Store::profiles`](crate::store::Store::profiles).
+    /// A cached [`Store::profiles`](crate::store::Store::profiles).
     pub async fn profiles(&self, at: At<'_>, users: &[UserId]) -> Result<Vec<ProfileRecord>, StoreError> {
         match &self.profiles {
             Some(profiles) => profiles.read(at, users).await,
@@ -80,15 +80,15 @@ impl Cache {
         }
     }
 
-    /// All of the batch is committed.
+    /// Records that the whole batch is committed.
     pub fn profiles_changed(&self, batch: &FoldBatch) {
         if let Some(profiles) = &self.profiles {
             profiles.changed(batch);
         }
     }
 
-    /// Of this batch nothing is committed as far as is known: its slots' profiles are read from the store as long as this epoch
-    /// lasts.
+    /// Records that the batch is not known to be committed. Its slots' profiles bypass the cache for the rest of the
+    /// epoch.
     pub fn profiles_in_doubt(&self, batch: &FoldBatch) {
         if let Some(profiles) = &self.profiles {
             profiles.in_doubt(batch);

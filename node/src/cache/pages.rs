@@ -1,12 +1,12 @@
-//! Pages of conversations.
+//! Cached history pages.
 //!
-//! A page says as of which event it is. Every change of a conversation is an event: so while that event is the newest one, the
-//! page is what the store would say, and once it is not, the page is of no use to anybody. Nothing has to be deleted for that. The
-//! reader's one question to the store says, in one snapshot, who owns the slot, what the reader may see, which event is
-//! the newest, and which reactions are the reader's; the shared page has nothing that depends on the reader.
+//! A page records the conversation's newest event at the time. Every change to a conversation is an event, so the page
+//! is valid exactly as long as that event is the newest, and needs no invalidation. One query returns, in one snapshot,
+//! the slot's owner, what the reader may see, the newest event and the reader's own reactions. The shared page has
+//! nothing specific to a reader.
 //!
-//! An event's id, not its seq: seqs come again where a store has lost its newest commits, and in another cluster on the same
-//! Redis, ids do not.
+//! The page records the event's id, not its seq. Seqs repeat after a store loses commits, and in another cluster on the
+//! same Redis; ids do not.
 
 use std::{sync::Arc, time::Duration};
 
@@ -55,7 +55,7 @@ enum Verdict {
     Unfit,
 }
 
-/// Where a read asks. Slot and epoch are as in the table of what this node serves.
+/// The target of a read, with the slot and epoch from this node's slot table.
 #[derive(Clone, Copy)]
 pub struct At<'a> {
     pub store: &'a Store,
@@ -73,7 +73,7 @@ impl Pages {
         Self { shelf, flights: Flights::default() }
     }
 
-    /// What [`Store::history`] says.
+    /// A cached [`Store::history`].
     pub async fn history(&self, at: At<'_>, read: &HistoryRead) -> Result<Option<HistoryEvents>, StoreError> {
         let key = PageKey { conversation: read.conversation, range: read.range, limit: read.limit };
         for _ in 0..FLIGHTS_MAX {

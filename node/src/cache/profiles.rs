@@ -1,7 +1,7 @@
-//! Profiles of users.
+//! Cached user profiles.
 //!
-//! A profile from Redis is an answer where its hash is that of what this node, as the slot's owner, knows to be committed
-//! ([`Versions`]), after the store has said that it still is the owner. Of what nothing is known, Redis is not asked.
+//! A cached profile is used if the store confirms that this node owns the slot, and its hash matches the committed one
+//! ([`Versions`]). If no hash is known, Redis is not asked.
 
 use std::{
     collections::HashMap,
@@ -40,7 +40,7 @@ impl Profiles {
         self.versions.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// What [`Store::profiles`](crate::store::Store::profiles) says.
+    /// A cached [`Store::profiles`](crate::store::Store::profiles).
     pub async fn read(&self, at: At<'_>, users: &[UserId]) -> Result<Vec<ProfileRecord>, StoreError> {
         let mut users = users.to_vec();
         users.sort_unstable();

@@ -1,5 +1,5 @@
-//! The cache's part of Redis. Answers soon or not at all: a Redis that is away or slow is skipped for a while, and who asks reads
-//! the store.
+//! The cache's access to Redis, with short timeouts. A Redis that is down or slow is skipped for a while, and callers
+//! read the store.
 
 use std::{sync::Arc, time::Duration};
 

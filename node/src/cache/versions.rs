@@ -1,7 +1,7 @@
-//! What this node knows of the profiles that it has committed, or read as their owner: of each a hash. Pure.
+//! Hashes of the profiles that this node has committed, or read as their owner. Pure.
 //!
-//! During an epoch only its owner writes, so what is known at an epoch holds until this node itself changes it. From the moment
-//! at which a change is handed to the store until its outcome is here, nothing is known of that profile.
+//! Only the owner writes during an epoch, so a hash stays valid until this node changes the profile. While a change is
+//! in flight, the profile's hash is unknown.
 
 use std::collections::{HashMap, HashSet};
 
@@ -31,7 +31,8 @@ pub struct Ticket(u64);
 pub struct Versions {
     known: Generations<UserId, (Slot, Epoch, Version)>,
     changing: HashSet<(UserId, Epoch)>,
-    /// Of which an outcome is open: what is committed cannot be known before another epoch. One entry per slot at most.
+    /// The slots with a write of unknown outcome. Their profiles stay unknown until the next epoch. At most one entry
+    /// per slot.
     doubtful: HashMap<Slot, Epoch>,
     changes: u64,
 }
@@ -49,12 +50,12 @@ impl Versions {
         ((of, at) == (slot, epoch)).then_some(version)
     }
 
-    /// Before the store is asked.
+    /// Takes a ticket. Call it before querying the store.
     pub fn begin(&self) -> Ticket {
         Ticket(self.changes)
     }
 
-    /// What the store has said, unless anything has changed since, which that may be older than.
+    /// Records a profile from the store, unless something has changed since the ticket was taken.
     pub fn learn(&mut self, ticket: Ticket, slot: Slot, epoch: Epoch, record: &ProfileRecord) {
         let user = record.user;
         if ticket.0 == self.changes && !self.changing.contains(&(user, epoch)) {

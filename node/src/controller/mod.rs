@@ -1,10 +1,10 @@
 //! The controller: observes which nodes are alive and which stores they reach, plans, and proposes changes of the map.
 //!
-//! It also raises the cluster's level once all processes speak a higher one.
+//! It also raises the cluster's level once all processes support a higher one.
 //!
-//! It runs on every node and hears every node, so that a new Raft leader starts warm; only the leader proposes. It may be
-//! wrong about a death: the fence makes that safe ([`crate::store`]), so `node_timeout` only decides when to try. What it
-//! decided on is checked again where the change is applied: each slot's epoch is named.
+//! It runs on every node and receives all heartbeats, so a new Raft leader starts with current knowledge. Only the
+//! leader proposes. Wrongly declaring a node dead is safe because of the fence ([`crate::store`]), so `node_timeout`
+//! only decides when to try. A proposal names each slot's epoch, which is checked again when it is applied.
 
 mod pulse;
 mod reach;
@@ -43,11 +43,11 @@ const BALANCE_PAUSE: Duration = Duration::from_millis(250);
 const HAND_OVER_WITHIN: Duration = Duration::from_secs(2);
 const HAND_OVER_POLL: Duration = Duration::from_millis(50);
 
-/// By what the cluster's level is raised.
+/// The inputs for raising the cluster's level.
 #[derive(Clone)]
 pub struct Levels {
     pub attendance: Attendance,
-    /// As configured, for an operator who may want to go back to the release before.
+    /// The configured cap, which keeps a rollback possible.
     pub max: Level,
 }
 

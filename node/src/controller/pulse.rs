@@ -1,4 +1,4 @@
-//! Who was heard when, and what it said of itself.
+//! The time and content of each node's last heartbeat.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -25,7 +25,7 @@ struct Heard {
     looked: Option<Instant>,
 }
 
-/// What a node says with each heartbeat.
+/// The content of a node's heartbeat.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Pulse {
     pub is_stopping: bool,
@@ -50,8 +50,9 @@ impl Pulses {
         };
     }
 
-    /// Absent are the nodes of the map that were not heard for `timeout`, or have said that they stop. One that is new in the map has
-    /// that long from now on; one that never started is not expected. This node is there.
+    /// Computes the outages. A node is absent if it was silent for `timeout` or announced that it is stopping. A node
+    /// that is new in the map gets `timeout` from now, and one that never started is not expected. This node is always
+    /// present.
     pub fn outages(&self, map: &ShardMap, own: NodeId, timeout: Duration, now: Instant) -> Outages {
         let mut heard = self.lock();
         let Heard { at, stopping, reach, looked } = &mut *heard;

@@ -1,8 +1,8 @@
-//! Which nodes are cut off from stores that others reach, by what all of them say. Pure.
+//! Finds nodes that cannot reach a store that others can reach. Pure.
 //!
-//! A store that nobody reaches cuts nobody off: its slots would be served as little elsewhere. And whoever was cut off gets nothing of
-//! that store back before it has reached it for a while, which doubles each time: a connection that comes and goes costs few changes of
-//! owner. As soon as nobody else reaches the store, that no longer matters.
+//! If no node reaches a store, none counts as cut off, because moving the slots would not help. A node that was cut off
+//! must reach the store for a probation period before it gets those slots back. The period doubles each time, so a
+//! flapping connection causes few owner changes. It is waived if no other node reaches the store.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -12,8 +12,8 @@ use std::{
 use tertulia_shard_map::{NodeId, StoreId};
 use tokio::time::Instant;
 
-/// How long a node has said that it does not reach a store, and another that it does, before that counts. Longer than it takes all to
-/// notice that a store is down.
+/// How long one node must fail to reach a store that another reaches, before it counts as cut off. It is longer than
+/// all nodes need to notice that a store is down.
 pub const CUT_OFF_AFTER: Duration = Duration::from_secs(3);
 const PROBATION_MIN: Duration = Duration::from_secs(10);
 const PROBATION_MAX: Duration = Duration::from_secs(600);
@@ -26,10 +26,10 @@ pub struct Reach {
     cuts: BTreeMap<(NodeId, StoreId), Cut>,
 }
 
-/// Of a node that says which stores it reaches.
+/// A node's reports of the stores that it reaches.
 struct Said {
     since: Instant,
-    /// Of which it said something else before, and since when it has said what it says now.
+    /// The stores whose reported state has changed, with the current state and its start.
     stores: BTreeMap<StoreId, (StoreIs, Instant)>,
 }
 
@@ -53,7 +53,8 @@ impl Cut {
 }
 
 impl Reach {
-    /// `None` of a node of a release that says nothing of it, or does not know yet.
+    /// Records the stores that a node cannot reach. `None` if it does not know yet, or its release does not report
+    /// them.
     pub fn heard(&mut self, node: NodeId, away: Option<&[StoreId]>, now: Instant) {
         let Some(away) = away else {
             self.said.remove(&node);
@@ -79,7 +80,7 @@ impl Reach {
         self.cuts.retain(|(node, _), _| is_there(*node));
     }
 
-    /// As things stand, where these nodes are absent.
+    /// The nodes that are currently cut off, given these absent nodes.
     pub fn cut_off(&mut self, absent: &BTreeSet<NodeId>, now: Instant) -> BTreeSet<(NodeId, StoreId)> {
         let mut candidates: BTreeSet<(NodeId, StoreId)> = self.cuts.keys().copied().collect();
         for (&node, said) in &self.said {

@@ -1,5 +1,5 @@
-//! What is told at once and promised to nobody: new events of large groups to the nodes that want to hear of them, and who
-//! is typing. Dropped where too much of it is under way; who misses an event notices by its seq.
+//! Best-effort announcements: new events of large groups for interested nodes, and typing indicators. They are dropped
+//! when too many are in flight; a missed event shows as a gap in seq.
 
 use std::{
     collections::{BTreeMap, HashMap},

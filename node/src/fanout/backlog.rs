@@ -1,4 +1,4 @@
-//! How far the mailboxes are behind the log, for whoever watches.
+//! Measures how far the mailboxes lag behind the log.
 
 use std::{
     sync::{
@@ -11,7 +11,7 @@ use std::{
 use super::tail::Tail;
 use crate::clock;
 
-/// As fan-out saw it last. Cheap to clone.
+/// The backlog as fan-out last measured it. Cheap to clone.
 #[derive(Clone, Default)]
 pub struct Backlog(Arc<Counts>);
 
@@ -41,7 +41,7 @@ impl Backlog {
         (oldest_ms > 0).then(|| Duration::from_millis(lag_ms))
     }
 
-    /// Those to mailboxes that are fed from the log.
+    /// The number of streams that are fed from the log.
     pub fn streams_behind(&self) -> usize {
         self.0.streams_behind.load(Ordering::Relaxed)
     }

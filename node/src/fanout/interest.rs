@@ -1,7 +1,7 @@
-//! Which nodes want to hear of new events of large groups at once. Pure.
+//! Tracks which nodes want immediate announcements of a large group's events. Pure.
 //!
-//! A declaration holds for a while and is renewed by who still wants it; nothing is promised to anybody. Bounded: beyond
-//! the bound a node hears of a group with its next look at the group's head.
+//! A declaration of interest expires unless it is renewed, and guarantees nothing. The table is bounded; a node that
+//! does not fit learns of new events when it next polls the group's head.
 
 use std::{
     collections::HashMap,
@@ -37,7 +37,7 @@ impl Interest {
         }
     }
 
-    /// Who wants to hear of it now.
+    /// The nodes that are currently interested in the conversation.
     pub fn of(&self, conversation: ConversationId, now: Instant) -> impl Iterator<Item = NodeId> {
         let nodes = self.until.get(&conversation).map_or(&[][..], Vec::as_slice);
         nodes.iter().filter(move |(_, until)| *until > now).map(|(node, _)| *node)

@@ -77,7 +77,8 @@ struct Declared {
     conversations: Vec<ConversationId>,
 }
 
-/// Tells fan-out of slots, as long as the map changes, no longer: nobody waits; and of who wants to hear of large groups.
+/// Reports slot changes and interest in large groups to fan-out. Reporting a slot never waits, because changes of the
+/// map bound that queue.
 #[derive(Clone)]
 pub struct FanoutHandle {
     control: mpsc::UnboundedSender<Control>,
@@ -106,7 +107,7 @@ impl FanoutHandle {
         let _ = self.control.send(Control::Close(slot));
     }
 
-    /// From now on the node is told of new events of these groups, for a while.
+    /// Announces new events of these groups to the node, until the declaration expires.
     pub fn declare_interest(&self, node: NodeId, conversations: Vec<ConversationId>) {
         // Where there is no room it comes again.
         let _ = self.interest.try_send(Declared { node, conversations });

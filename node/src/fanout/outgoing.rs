@@ -1,4 +1,4 @@
-//! What goes to one node, for one store, in one call. An entry that several streams carry is sent once.
+//! Builds one delivery call for one node and store. An entry that several streams carry is sent once.
 
 use std::collections::HashMap;
 

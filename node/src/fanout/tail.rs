@@ -1,10 +1,11 @@
 //! Fan-out of one slot's log, as a pure state machine: what to send where, what to read again, how far the cursor is.
 //!
-//! - The head moves along the log, fed from memory while that is without a hole and from the store otherwise.
-//! - Each mailbox slot has an ordered stream. What was sent and not acknowledged is remembered by id only. A stream that
-//!   fails or does not keep up falls *behind*: it is fed from the store, page by page, until it has caught up with the
-//!   head. Nothing is ever held in memory for it, and the others do not wait.
-//! - Streams mostly fall behind together. They take turns at reading, and a page feeds all that wait for a part of it.
+//! - The head moves along the log. It is fed from memory while there is no gap, and from the store otherwise.
+//! - Each mailbox slot has an ordered stream. Only the ids of unacknowledged entries are kept. A stream that fails or
+//!   cannot keep up falls *behind*, and is fed from the store page by page until it reaches the head. Nothing is
+//!   buffered for it, and other streams do not wait.
+//! - Streams usually fall behind together. They take turns reading, and a page feeds every stream that needs part of
+//!   it.
 //! - The cursor is the id up to which every stream has acknowledged everything.
 
 use std::{
@@ -30,7 +31,7 @@ pub const PAGE_ENTRIES: u32 = 500;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct SendId {
     pub from: Slot,
-    /// Of `from`: numbers start anew with each.
+    /// The epoch of `from`. Numbering restarts with each epoch.
     pub epoch: Epoch,
     pub to: Slot,
     pub number: u64,
@@ -267,12 +268,12 @@ impl Tail {
         self.streams.iter().filter(|(_, stream)| paused(stream)).map(|(&to, _)| to).collect()
     }
 
-    /// Where everything is acknowledged there is none.
+    /// The oldest unacknowledged entry, if any.
     pub fn oldest_unacknowledged(&self) -> Option<EventId> {
         self.streams.values().filter_map(Stream::acknowledged_up_to).chain(self.unread).min()
     }
 
-    /// Those that are fed from the log.
+    /// The number of streams that are fed from the log.
     pub fn streams_behind(&self) -> usize {
         self.streams.values().filter(|stream| stream.behind.is_some()).count()
     }

@@ -1,6 +1,7 @@
-//! How many one-time keys of a device somebody has taken lately: nobody is to take them all, for then everybody shares the fallback key.
+//! Counts how many one-time keys of a device each user has claimed recently. This stops one user from taking them all,
+//! which would force everyone onto the fallback key.
 //!
-//! Counted in memory, by the owner of the device's slot: who comes to another owner begins anew.
+//! The counts are in the memory of the slot's owner, and restart when the owner changes.
 
 use std::{
     collections::HashMap,

@@ -1,4 +1,4 @@
-//! Writes what concerns keys: takes whatever queued, commits all of one kind in one round trip, and answers.
+//! The writer of key data: takes the queued requests, commits each kind in one round trip, and answers.
 
 use std::{collections::BTreeMap, mem::discriminant, time::Instant};
 

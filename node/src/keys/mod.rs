@@ -1,10 +1,10 @@
-//! End-to-end encryption, as far as servers take part in it: the public keys of users' devices, the messages that wait for a
-//! device, and the backups of keys. `docs/ENCRYPTION.md` says what of it can be seen here.
+//! The server side of end-to-end encryption: devices' public keys, messages queued for devices, and key backups.
+//! `docs/THREAT-MODEL.md` says what the server can see.
 //!
-//! A [`keeper`] per store writes, in a lane of its own, fenced as every write of a slot is. Nothing is remembered between two
-//! commits: what decides is in the store, where one statement sees and changes it.
+//! One [`keeper`] per store writes in its own fenced lane. It keeps no state between commits: each decision is made in
+//! the store, by the statement that also applies it.
 //!
-//! Deliberately absent: any look into what is kept.
+//! The node never interprets the stored data.
 
 mod claims;
 mod keeper;

@@ -1,5 +1,5 @@
-//! A delivery on its way through the mailboxes: its bytes count until it is answered, and it is answered when the last
-//! of its streams is. They count for its store, so that one that is away does not stop what is for the others.
+//! Tracks a delivery through the mailboxes. It is answered when its last stream is, and its bytes count against a
+//! budget until then. Budgets are per store, so a store that is down does not block the others.
 
 use std::sync::{
     Arc, Mutex, PoisonError,
@@ -69,7 +69,7 @@ impl DeliverReply {
         }
     }
 
-    /// Nothing is promised.
+    /// Answers that the streams must be sent again.
     pub fn retry(self, streams: usize) {
         self.send(vec![StreamResult::Retry; streams]);
     }
@@ -82,7 +82,7 @@ pub(super) struct Ticket {
     /// Taken once, on drop.
     reply: Mutex<Option<DeliverReply>>,
     _bytes: OwnedSemaphorePermit,
-    /// Of its events, where they are recorded.
+    /// The trace steps of its sampled events.
     _steps: Vec<Step>,
 }
 

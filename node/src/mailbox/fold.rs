@@ -1,5 +1,5 @@
-//! The fold of the log and of the members' standings into one inbox row. Pure; applying the log from the start gives what
-//! applying its news gives, whatever comes twice or again from an earlier place.
+//! Folds the log and the members' standings into one inbox row. Pure. Incremental folding gives the same row as folding
+//! from the start, even if entries are duplicated or replayed.
 
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 use tertulia_wire::{
@@ -23,7 +23,7 @@ pub struct EventFacts {
     pub view: ConversationView,
     /// The newest update of the conversation, where the event is one, or tells newcomers of it.
     pub settings_seq: Option<Seq>,
-    /// Of no concern to the row, but to what else follows from the event.
+    /// Not used by the row; it is passed on to later steps.
     pub trace: Option<Trace>,
 }
 
@@ -76,8 +76,8 @@ pub fn is_told(recipient: UserId, standing: &DeliverStanding) -> bool {
     standing.standing.user == recipient || !blocked
 }
 
-/// Whether the recipient's sessions are pushed this standing. One without a mark tells of a block only: whoever was never
-/// written to, and is unblocked, must not learn of that.
+/// Whether this standing is pushed to the recipient's sessions. A standing without a watermark only reports a block,
+/// and a user who was never written to must not learn of being unblocked.
 pub fn is_pushed(recipient: UserId, standing: &DeliverStanding) -> bool {
     is_told(recipient, standing) && standing.standing.delivered_seq > Seq::ZERO
 }
@@ -114,8 +114,8 @@ pub fn fold(row: Option<&InboxRow>, user: UserId, membership: Membership, event:
     }
 }
 
-/// Ids of a log grow with its seqs. Where one does and the other does not, the log's store has lost its end, and what the row was told of that
-/// is no more.
+/// Detects that the log's store has lost its end. Ids grow with seqs, so if only one of them has grown, the row refers
+/// to events that no longer exist.
 fn has_gone_back(row: &InboxRow, event: &EventFacts) -> bool {
     event.seq <= row.last_seq && event.id > row.last_event_id
 }
@@ -137,8 +137,8 @@ fn before(row: &InboxRow, event: &EventFacts) -> InboxRow {
     }
 }
 
-/// The row once the missing events, as far as they could be had, are in it. All that a row says is absolute: it is right but
-/// for the beginning and the reads that events still missing would have told.
+/// Folds in the missing events that could be fetched. A row's values are absolute, so it is correct except for the
+/// start and the read marks that still-missing events would imply.
 pub fn fill(
     row: Option<&InboxRow>,
     user: UserId,

@@ -1,14 +1,14 @@
 //! Mailboxes: each user's attached sessions and inbox rows, in the slot of the user's id.
 //!
-//! The tasks that share the work, each with its state to itself:
-//! - [`sessions`] takes every delivery first, pushes it to the attached sessions at once and hands it on. It never waits.
-//! - A [`folder`] per store folds what queued into inbox rows, mirrors blocks and keeps profiles; it commits, and only then
-//!   is the delivery acknowledged. So a push never waits for a commit, and an acknowledgement always does.
-//! - [`interest`] tells the owners of large groups that members are attached here, and finds what was missed of them.
-//! - [`presence`] knows who is online and tells those who may know; beside it Redis is told.
+//! Each of these tasks owns its state:
+//! - [`sessions`] receives every delivery, pushes it to the attached sessions and passes it on. It never waits.
+//! - A [`folder`] per store folds deliveries into inbox rows, mirrors blocks and stores profiles. A delivery is
+//!   acknowledged after its commit. So a push never waits for a commit, and an acknowledgement always does.
+//! - [`interest`] tells the owners of large groups that members are attached here, and fetches missed events.
+//! - [`presence`] tracks who is online, and publishes it to permitted watchers and to Redis.
 //!
-//! What is ephemeral is dropped where something is busy: typing for good, presence until soon after. Everything else that a router's connection does
-//! not take ends the connection, so that its clients learn of it.
+//! Ephemeral pushes are dropped under load: typing is lost, and presence is sent again soon. If a router's connection
+//! cannot take any other push, it is closed, so that its clients resync.
 
 mod delivery;
 pub mod fold;
@@ -244,7 +244,7 @@ impl MailboxHandle {
         reply.send(Answer::UnwatchPresence);
     }
 
-    /// Sessions and watches of a connection that is gone are dropped: the router makes them anew.
+    /// Drops the sessions and watches of a closed connection. The router recreates them.
     pub async fn connection_closed(&self, connection: ConnectionId) {
         let _ = self.inputs.send(Input::ConnectionClosed(connection)).await;
         self.presence.connection_closed(connection);

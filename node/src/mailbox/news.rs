@@ -1,4 +1,4 @@
-//! What the sessions are told by the other parts of the mailboxes.
+//! Messages from the other mailbox tasks to the sessions task.
 
 use tertulia_shard_map::{ConversationId, Epoch, Seq, SessionId, Slot, UserId};
 use tertulia_wire::{

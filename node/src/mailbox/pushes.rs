@@ -1,4 +1,4 @@
-//! What sessions are told, gathered per router's connection: each item once, with the sessions that it is for.
+//! Batches pushes per router connection. Each item appears once, with the sessions that receive it.
 
 use std::collections::HashMap;
 
@@ -52,7 +52,7 @@ impl Pushes {
         batch.targets += 1;
     }
 
-    /// Something else, for these sessions of one connection.
+    /// Adds any other item for these sessions of one connection.
     pub fn add(&mut self, connection: ConnectionId, sessions: Vec<SessionId>, item: PushItem) {
         let batch = self.by_connection.entry(connection).or_default();
         batch.targets += sessions.len();
@@ -69,7 +69,7 @@ impl Batch {
         self.targets
     }
 
-    /// In parts that fit into a frame many times over.
+    /// Returns the pushes in batches that are much smaller than a frame.
     pub fn finish(self) -> Vec<PushBatch> {
         let mut parts = Vec::new();
         let empty = || PushBatch { items: Vec::new(), targets: Vec::new(), traces: Vec::new() };

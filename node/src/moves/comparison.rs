@@ -1,5 +1,5 @@
-//! Whether the target has what the source has: first all of it, then again and again what differed or changed since. The
-//! last time nobody writes, and then nothing may differ.
+//! Checks that the target matches the source. It compares everything once, then repeatedly compares what differed or
+//! changed. The last round runs while writes are stopped, and must find no difference.
 
 use tertulia_shard_map::Slot;
 
@@ -12,7 +12,7 @@ pub struct Comparison {
 
 /// A copy that is as good as its source, with the connections that found that out: sealed, there is no time for new ones.
 pub struct Compared {
-    /// What was compared: it says nothing of another filling.
+    /// The filling that was compared. The result is invalid for any other.
     pub filling: Filling,
     pub source: MoveEnd,
     pub target: MoveEnd,

@@ -20,7 +20,7 @@ pub const STALL_MAX: Duration = Duration::from_millis(500);
 /// How long a copy may meet errors without getting on before it is aborted.
 pub const GIVE_UP_AFTER: Duration = Duration::from_secs(60);
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
-/// The same for slots that are sealed.
+/// The pause between retries while slots are sealed.
 const RETRY_PAUSE_SEALED: Duration = Duration::from_millis(10);
 /// And for changes that were not applied.
 const PROPOSE_PAUSE: Duration = Duration::from_millis(50);
@@ -46,7 +46,7 @@ impl Failing {
 }
 
 impl Driver {
-    /// Until the move is ended.
+    /// Drives the move until it ends.
     pub async fn run(self) {
         let mut map = self.raft.map();
         let mut compared = None;

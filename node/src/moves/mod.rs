@@ -1,13 +1,13 @@
-//! Drives the moves of the map: does in the two stores what a move's step asks for, then proposes the change to the next.
+//! Drives moves between stores: performs each step in the two stores, then proposes the next step.
 //!
-//! It runs on every node, and the Raft leader's is the one that works. What a move needs to go on is in the map and in the
-//! stores: another leader goes on from there. Two may drive at once, where one does not know yet that it is deposed; the
-//! marks in the target stop whichever is late (`migrations/functions.sql`). Which changes are allowed, and when a move can
-//! still be aborted, is the map's business ([`tertulia_shard_map::MoveStep`]).
+//! It runs on every node, but only the Raft leader's instance works. All state of a move is in the map and the stores,
+//! so a new leader can continue it. A deposed leader may briefly drive too; the marks in the target stop the late one
+//! (`migrations/functions.sql`). The map decides which changes are allowed, and until when a move can be aborted
+//! ([`tertulia_shard_map::MoveStep`]).
 //!
-//! Failures: before the seal everything is tried again for [`driver::GIVE_UP_AFTER`], then the move is aborted. Sealed, there is
-//! [`driver::STALL_MAX`] for all of it; then an abort is proposed, and Raft decides. After the flip, and after an abort, the
-//! clean-up is tried until it succeeds.
+//! Before the seal, failures are retried for [`driver::GIVE_UP_AFTER`], and then the move is aborted. The sealed step
+//! must finish within [`driver::STALL_MAX`]; otherwise an abort is proposed, and Raft decides. After a flip or an
+//! abort, clean-up is retried until it succeeds.
 
 mod comparison;
 mod driver;
@@ -44,7 +44,7 @@ pub struct Mover {
 }
 
 impl Mover {
-    /// Until `stop`.
+    /// Drives moves until `stop`.
     pub async fn run(self, stop: CancellationToken) -> anyhow::Result<()> {
         let (mut map, mut leadership) = (self.raft.map(), self.raft.leadership());
         let mut looks = interval(LOOK_INTERVAL);

@@ -1,4 +1,4 @@
-//! How far the moves are that this node drives, for operators.
+//! The progress of the moves that this node drives, for operators.
 
 use std::{
     collections::BTreeMap,
@@ -34,7 +34,7 @@ impl Progresses {
         self.lock().retain(|id, _| is_under_way(id));
     }
 
-    /// The stage is as it was unless `change` says otherwise; an error is over with the next change.
+    /// Updates a move's progress and clears its error. The stage stays unless `change` sets it.
     pub fn update(&self, id: MoveId, change: impl FnOnce(&mut MoveProgress)) {
         let now = Instant::now();
         let mut all = self.lock();

@@ -1,6 +1,6 @@
-//! What each step of a move asks for, in the stores.
+//! The work in the stores for each step of a move.
 //!
-//! Everything here may be dropped at any point, and done again by another: it looks first at what there is.
+//! Any of it may be cancelled at any point and repeated by another driver, because it inspects the current state first.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -42,7 +42,7 @@ pub struct Stage<'a> {
 
 /// Copying.
 impl Stage<'_> {
-    /// Until the target is as good as the source, but for what was written a moment ago.
+    /// Copies until the target lacks only the most recent writes.
     pub async fn copy(&self) -> Result<Result<Compared, AbortReason>, StoreError> {
         self.tell(MoveStage::Preparing);
         // The target may be a store that no node has used yet.
@@ -256,7 +256,7 @@ impl Stage<'_> {
 
 /// Cleaning up.
 impl Stage<'_> {
-    /// After the flip.
+    /// Cleans up the source after the flip.
     pub async fn clean_up_source(&self) -> Result<(), StoreError> {
         self.tell(MoveStage::CleaningUp);
         let (source, target) = tokio::try_join!(self.end_to_clean(self.source), self.end_to_clean(self.target))?;
@@ -266,7 +266,7 @@ impl Stage<'_> {
         self.drop_slots(&source).await
     }
 
-    /// After an abort. The target may be away for good: what is left in it is removed when it is back.
+    /// Cleans up the target after an abort. If it is down, its leftovers are removed when it returns.
     pub async fn clean_up_target(&self) -> Result<(), StoreError> {
         self.tell(MoveStage::CleaningUp);
         let source = self.end_to_clean(self.source).await?;

@@ -1,10 +1,10 @@
-//! What users with devices are still to be told of. Pure: time and what others say come in, what is due goes out.
+//! Tracks pending notifications. Pure: it takes the time and events, and returns what is due.
 //!
-//! An item is a message that a user was sent and has not acknowledged. It leaves when a session of the user acknowledges it, when the
-//! user has read it, or when its job is final. Until then it is offered to the queue, again and again: the queue says where it stands.
-//! What was handled is noted in the store, so that it is not told again after a take-over.
+//! An item is a message that a user with devices has not acknowledged. It is removed when a session acknowledges it,
+//! the user reads it, or its job is final. Until then it is offered to the queue repeatedly, and the queue returns its
+//! state. Handled items are recorded in the store, so that a take-over does not notify them again.
 //!
-//! Invariant: an item is either here or handled, or its slot is behind, and then to be loaded from the store.
+//! Invariant: an item is pending here or handled, or its slot is marked as behind and will be loaded from the store.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
@@ -16,17 +16,17 @@ use tertulia_wire::Trace;
 pub struct DeskSettings {
     /// How long a session of the user may take to acknowledge.
     pub push_after_ms: i64,
-    /// For so long after a take-over sessions may still have to attach again.
+    /// How long sessions may take to re-attach after a take-over.
     pub grace_ms: i64,
     /// Between two offers of an item.
     pub offer_every_ms: i64,
-    /// Older messages are not told of.
+    /// Older messages cause no notification.
     pub expires_ms: i64,
-    /// Of all slots together.
+    /// The limit over all slots.
     pub items_max: usize,
 }
 
-/// A message that a user is to be told of.
+/// A pending notification of one message to one user.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Item {
     pub slot: Slot,
@@ -51,7 +51,7 @@ impl Fact {
     }
 }
 
-/// To be offered.
+/// An item to offer to the queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Due {
     pub item: Item,
@@ -59,7 +59,7 @@ pub struct Due {
     pub trace: Option<Trace>,
 }
 
-/// Whether a user is still to be told of an item.
+/// Whether a notification is still needed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Wish {
     Wanted,
@@ -98,7 +98,7 @@ struct Slate {
 }
 
 impl Slate {
-    /// Whether all that is to be told of is here.
+    /// Whether all pending notifications are loaded.
     const fn is_whole(&self) -> bool {
         self.is_loaded && !self.is_loading && !self.is_behind
     }
@@ -189,7 +189,7 @@ impl Desk {
         }
     }
 
-    /// The store did not answer, or has more than it said: it is to be asked again.
+    /// Marks the slot for another load, because the store did not answer or has more.
     pub fn not_loaded(&mut self, slot: Slot, epoch: Epoch) {
         if let Some(slate) = self.slots.get_mut(&slot).filter(|slate| slate.epoch == epoch) {
             slate.is_loading = false;
@@ -197,7 +197,7 @@ impl Desk {
         }
     }
 
-    /// What the store says of a slot: who has devices, and what is to be told of. `None` of a slot that is not open at that epoch.
+    /// Records a slot's users with devices and pending notifications from the store, if the slot is open at that epoch.
     pub fn loaded(&mut self, slot: Slot, epoch: Epoch, users: Vec<UserId>, untold: Vec<(Due, i64)>, now_ms: i64) {
         let Some(slate) = self.slots.get_mut(&slot).filter(|slate| slate.epoch == epoch) else { return };
         slate.users.extend(users);
@@ -255,7 +255,7 @@ impl Desk {
         }
     }
 
-    /// There was no room for these: the store has what they tell of.
+    /// Records facts that did not fit. They are read from the store later.
     pub fn missed(&mut self, facts: &[Fact]) {
         for fact in facts {
             let (Fact::Message { item, .. } | Fact::Seen(item)) = fact;
@@ -363,7 +363,7 @@ impl Desk {
             .collect()
     }
 
-    /// Whether the user is still to be told of it; `None` where the slot is not known yet.
+    /// Whether the notification is still needed; `None` if the slot is not loaded yet.
     pub fn wants(&self, item: &Item) -> Option<Wish> {
         let slate = self.slots.get(&item.slot)?;
         let key = (item.user, item.conversation);
@@ -399,7 +399,7 @@ impl Desk {
         }
     }
 
-    /// Of a conversation with nothing to tell of, nothing is remembered.
+    /// Forgets a conversation that has no pending notifications.
     fn tidy(&mut self, item: &Item) {
         let Some(slate) = self.slots.get_mut(&item.slot) else { return };
         let key = (item.user, item.conversation);

@@ -1,4 +1,4 @@
-//! Feeds the [`desk`](super::desk), and does what it finds due.
+//! Feeds the [`desk`](super::desk) and performs the work that is due.
 
 use std::{
     collections::{BTreeMap, HashMap},

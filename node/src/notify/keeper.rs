@@ -1,4 +1,4 @@
-//! Writes devices and notices: takes whatever queued, commits it in one round trip, and answers.
+//! The writer of devices and notices: takes the queued requests, commits them in one round trip, and answers.
 
 use std::collections::{BTreeMap, HashMap, HashSet, btree_map::Entry};
 
@@ -166,7 +166,7 @@ impl Round {
         }
     }
 
-    /// Of these slots nothing is committed.
+    /// Refuses the requests of slots whose writes were not committed.
     fn drop_slots(&mut self, gone: &HashSet<Slot>, refusal: &Refusal) {
         self.slots.retain(|slot, _| !gone.contains(slot));
         self.devices.retain(|(slot, _), _| !gone.contains(slot));

@@ -1,4 +1,4 @@
-//! What the users of a slot are still to be told of, as the stores and the conversations' owners say.
+//! Rebuilds a slot's pending notifications from the stores and the conversations' owners.
 
 use std::time::Duration;
 
@@ -24,7 +24,7 @@ const ATTEMPTS: u32 = 10;
 const PAUSE: Duration = Duration::from_millis(500);
 
 pub(super) struct Loaded {
-    /// Who has a device.
+    /// The users who have a device.
     pub users: Vec<UserId>,
     /// Each with the time when it was sent.
     pub untold: Vec<(Due, i64)>,
@@ -63,7 +63,7 @@ async fn insist<T, F: Future<Output = anyhow::Result<T>>>(attempt: impl Fn() -> 
     attempt().await
 }
 
-/// The messages that the user has neither acknowledged nor been told of.
+/// Fetches the messages that the user has neither acknowledged nor been notified of.
 async fn ask(peers: &Peers, slot: Slot, untold: Untold) -> anyhow::Result<Vec<(Due, i64)>> {
     insist(|| ask_once(peers, slot, untold)).await
 }

@@ -1,12 +1,12 @@
-//! Notifications: which devices users have, what they want to be told of, and what they are still to be told.
+//! Push notifications: users' devices, their preferences, and pending notifications.
 //!
-//! - [`desk`] decides, and is pure. What mailboxes have committed comes to it, and what it finds due is offered to the queue, from
-//!   which workers take it. Before a worker pushes, it asks here whether that is still wanted.
-//! - A [`keeper`] per store writes devices and notices, in a lane of its own, fenced as every write of a slot is.
-//! - [`load`] finds after a take-over what is still to be told, from what the store has. Nothing else remembers it: Redis may lose
-//!   all that it has, and workers may die.
+//! - [`desk`] (pure) receives what mailboxes commit and decides what is due. Due items are offered to the queue. Before
+//!   a worker pushes, it asks here whether the notification is still needed.
+//! - One [`keeper`] per store writes devices and notices in its own fenced lane.
+//! - [`load`] rebuilds pending notifications from the store after a take-over. The store is the only durable record, so
+//!   Redis may lose everything and workers may die.
 //!
-//! Nothing here stands between a message and its acknowledgement, nor between it and the sessions.
+//! Nothing here delays a message's acknowledgement or its delivery to sessions.
 
 mod desk;
 mod driver;
@@ -41,7 +41,7 @@ use crate::{
     store::{Lane, LaneId, Store},
 };
 
-/// Lots of facts that wait; beyond, what they tell of is read from the store later.
+/// The most queued batches of facts. Further ones are read from the store later.
 const LOTS: usize = 1024;
 const RETRY_AFTER_MS: u64 = 250;
 
@@ -65,11 +65,11 @@ pub struct NotifyParts {
     pub stores: Arc<BTreeMap<StoreId, Store>>,
     pub peers: Peers,
     pub redis: redis::Client,
-    /// `None` where nobody is told of anything. Devices are kept all the same.
+    /// `None` if notifications are off. Devices can still be registered.
     pub desk: Option<DeskSettings>,
 }
 
-/// Cheap to clone. What is told is taken at once.
+/// The handle of the notification service. Cheap to clone. Reports are consumed at once.
 #[derive(Clone)]
 pub struct NotifyHandle {
     told: Option<Tell>,
@@ -120,7 +120,7 @@ pub fn start(parts: NotifyParts, supervisor: &Supervisor) -> NotifyHandle {
 }
 
 impl NotifyHandle {
-    /// Tells nobody of anything.
+    /// A handle that sends no notifications.
     #[cfg(test)]
     pub fn off() -> Self {
         Self { told: None, keepers: Arc::default() }
@@ -159,7 +159,8 @@ impl NotifyHandle {
         }
     }
 
-    /// Whether the user is still to be told of it; `None` where that is not known yet. Where nobody is told of anything, no.
+    /// Whether the notification is still needed; `None` if that is not known yet. It is never needed if notifications
+    /// are off.
     pub async fn wants(&self, item: Item) -> Option<Wish> {
         if !self.is_on() {
             return Some(Wish::Unneeded);

@@ -1,4 +1,4 @@
-//! Bytes of everything that Raft stores or sends: a version byte, then MessagePack with named fields.
+//! The format of everything that Raft stores or sends: a version byte, then MessagePack with named fields.
 //!
 //! Named fields let a later version add one without breaking this one; the version byte is for changes that named
 //! fields cannot absorb. Trailing bytes are refused: MessagePack would ignore them silently.

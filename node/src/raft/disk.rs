@@ -2,10 +2,13 @@
 //!
 //! One redb database per node. Everything here blocks; [`Disk::run`] moves it off the async threads.
 //!
-//! Invariants: whatever a method wrote is fsynced when it returns, the committed position excepted (losing it only
-//! delays the re-apply at a start). The log has no hole: purging records its position in the transaction that deletes.
-//! A snapshot never goes back. The file names its format, its node and its level, and is refused under another node and to a
-//! release that does not speak the level.
+//! Invariants:
+//! - Every write is fsynced before its method returns, except the committed position. Losing that only delays
+//!   re-applying the log at start.
+//! - The log has no gap: a purge records its position in the transaction that deletes.
+//! - A snapshot is never replaced by an older one.
+//! - The file records its format, node and level. It does not open for another node, or for a release that lacks the
+//!   level.
 
 use std::{path::Path, sync::Arc};
 

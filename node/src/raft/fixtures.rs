@@ -1,4 +1,4 @@
-//! What the tests of this module share.
+//! Shared fixtures for this module's tests.
 
 use tertulia_shard_map::{Change, ClusterId, NewNode, NewStore, NodeId, SlotCount, StoreId, Weight};
 

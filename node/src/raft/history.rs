@@ -1,8 +1,8 @@
-//! What has changed in the map lately, and why: for the operator's console.
+//! Recent changes of the map and their reasons, for the operator's console.
 //!
-//! Every node keeps what it has applied itself, at most [`CHANGES_KEPT`] changes, in memory. After a start it applies again what
-//! was in its log behind the last snapshot, and then what it has missed: those changes have no time, for nobody wrote it down.
-//! What came with a snapshot of another node is not here.
+//! Each node keeps the last [`CHANGES_KEPT`] changes that it applied, in memory. After a start it applies its log since
+//! the last snapshot, then what it missed; those changes have no timestamp, because the log stores none. Changes that
+//! arrived within another node's snapshot are not listed.
 
 use std::{
     collections::VecDeque,

@@ -1,4 +1,4 @@
-//! Answering the requests of other members.
+//! Answers the requests of other Raft members.
 
 use bytes::Bytes;
 use tertulia_shard_map::NodeId;

@@ -1,4 +1,4 @@
-//! How often this node has started: an owner is (node, incarnation), so a number must never come twice.
+//! Counts this node's starts. An owner is (node, incarnation), so a number must never repeat.
 
 use std::{
     fs::{self, File},

@@ -1,4 +1,4 @@
-//! Making a new cluster: once, by an operator's command.
+//! Creates a new cluster, once, on an operator's command.
 
 use std::{collections::BTreeMap, time::Duration};
 

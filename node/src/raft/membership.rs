@@ -1,4 +1,4 @@
-//! Who takes part in Raft: nodes are added and removed one at a time, by an operator's command.
+//! Raft membership. An operator adds and removes nodes one at a time.
 
 use std::{collections::BTreeSet, time::Duration};
 

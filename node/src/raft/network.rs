@@ -1,4 +1,4 @@
-//! openraft's way to the other members: the process's one connection of class Raft to each.
+//! openraft's transport: the process's one Raft-class connection to each other member.
 
 use std::{error::Error, future::Future, iter, sync::Arc, time::Duration};
 

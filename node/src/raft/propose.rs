@@ -1,4 +1,4 @@
-//! Getting a change into the log, and reading what the log has led to.
+//! Proposes changes to the log, and reads the resulting map.
 
 use std::{sync::Arc, time::Duration};
 

@@ -1,4 +1,4 @@
-//! What Raft's members say to each other, inside the opaque `Call::Raft` and `Answer::Raft`.
+//! The messages between Raft members, carried inside the opaque `Call::Raft` and `Answer::Raft`.
 
 use openraft::{BasicNode, raft};
 use serde::{Deserialize, Serialize};

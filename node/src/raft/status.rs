@@ -1,4 +1,4 @@
-//! What openraft says of itself, in our words.
+//! Converts openraft's status to our own types.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -12,8 +12,8 @@ use super::types::{RaftNodeId, node_id};
 
 type Metrics = RaftMetrics<RaftNodeId, BasicNode>;
 
-/// Who leads, as far as a node knows: another may have been elected since, and only a commit or a linearizable read
-/// proves that none has.
+/// The leader, as far as a node knows. Another may have been elected since; only a commit or a linearizable read rules
+/// that out.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Leadership {
     /// No leader is known: none is elected, or the cluster is not initialised.

@@ -1,4 +1,4 @@
-//! What openraft is told about our log, state and nodes.
+//! openraft's type configuration for our log, state and nodes.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Takes claimed messages to the owners of their conversations.
+//! Sends claimed messages to the owners of their conversations.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! The one writer of a node's scheduled messages in a store. While nothing is due, it asks the store nothing.
+//! A node's only writer of scheduled messages in one store. It makes no queries while nothing is due.
 
 use std::{collections::HashMap, time::Duration};
 

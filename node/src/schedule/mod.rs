@@ -1,10 +1,10 @@
-//! Scheduled messages: kept in the slot of their sender, and sent by its owner as a client would send them.
+//! Scheduled messages. They are stored in the sender's slot, and its owner sends them as a client would.
 //!
-//! A [`keeper`] per store *claims* what is due, after which it cannot be changed; the [`courier`] appends it under its `temp_id`; then it is
-//! *settled*. What is claimed and not settled becomes due again, for whoever owns the slot then. The log takes a `temp_id` once, so a message is
-//! sent once, whatever dies in between.
+//! One [`keeper`] per store *claims* due messages, which can then no longer be changed. The [`courier`] appends each
+//! under its `temp_id`, and then it is *settled*. A claimed message that is not settled becomes due again, for
+//! whichever node owns the slot by then. The log accepts a `temp_id` once, so a message is sent once, whatever crashes.
 //!
-//! Deliberately absent: anything in memory that the store does not have.
+//! No state exists only in memory.
 
 mod courier;
 mod keeper;

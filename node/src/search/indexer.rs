@@ -1,4 +1,4 @@
-//! Work on a store's index that no search waits for. What fails is left to the next search, or the next round.
+//! Background work on a store's search index. Failed work is left to the next search or the next round.
 
 use std::{sync::Arc, time::Duration};
 

@@ -1,4 +1,4 @@
-//! A search for messages: in all stores at once, and then the best of what they found.
+//! Searches all stores for messages concurrently, and merges the best hits.
 
 use std::{cmp::Reverse, collections::BTreeMap, time::Duration};
 
@@ -21,7 +21,7 @@ use super::{
 };
 use crate::store::{Located, MessageQuery, Searchable, StoreError};
 
-/// Of one statement, which locks the partitions of each.
+/// The most conversations per statement, which locks the partitions of each.
 const CONVERSATIONS_AT_ONCE: usize = 128;
 /// A store that hangs must not cost the hits of the others: routers wait five seconds.
 const STORE_TIMEOUT: Duration = Duration::from_secs(4);

@@ -1,9 +1,10 @@
-//! Search for messages and people. The owner of the user's slot asks the stores themselves, whoever owns their slots.
+//! Search for messages and people. The owner of the user's slot queries the stores directly, whichever nodes own their
+//! slots.
 //!
-//! A search first brings the index up to date, from the log. What it cannot wait for goes to the [`indexer`]. The index only proposes: each hit is
-//! read from the log, for a member, and compared again.
+//! A search first updates the index from the log, and leaves what takes too long to the [`indexer`]. The index only
+//! yields candidates: each hit is read from the log with a membership check, and matched again.
 //!
-//! Deliberately absent: any work for a conversation that nobody searches.
+//! A conversation that nobody searches is never indexed.
 
 mod indexer;
 mod messages;

@@ -1,4 +1,4 @@
-//! A search for people, in all stores at once.
+//! Searches all stores for people concurrently.
 
 use futures_util::future::try_join_all;
 use tertulia_shard_map::{ShardMap, StoreId, UserId};

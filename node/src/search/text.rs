@@ -1,7 +1,7 @@
-//! Texts as the index has them, and as a search compares and quotes them. Pure.
+//! Turns text into index terms, matches it and makes excerpts. Pure.
 //!
-//! The *terms* of a message are the id of its conversation and each three characters in a row of its folded text. They narrow a search down;
-//! the folded text decides.
+//! A message's *terms* are its conversation id and the trigrams of its folded text. Terms narrow the candidates; the
+//! folded text decides the match.
 
 use std::ops::Range;
 
@@ -14,7 +14,7 @@ use tertulia_wire::{
 
 use crate::store::IndexedText;
 
-/// Of a search: more would narrow it down no further.
+/// The most terms per search. More would not narrow it further.
 const TERMS_MAX: usize = 24;
 const EXCERPT_CHARACTERS: usize = 160;
 const EXCERPT_CHARACTERS_BEFORE: usize = 40;

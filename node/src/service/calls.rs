@@ -1,4 +1,4 @@
-//! Every call once: who may make it, and which part of the node carries it out.
+//! The table of calls: who may make each, and which part of the node handles it.
 
 use tertulia_runtime::PeerName;
 use tertulia_wire::cluster::Call;

@@ -1,4 +1,4 @@
-//! Calls about conversations, to the owner of their slots.
+//! Handles calls about conversations whose slots this node owns.
 
 use std::{collections::BTreeMap, sync::Arc};
 

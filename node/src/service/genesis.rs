@@ -1,4 +1,4 @@
-//! The first map of a cluster: of empty stores, or of those that a cluster has left whose nodes are lost.
+//! Builds a cluster's first map, from empty stores or from the stores of a cluster that lost its nodes.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -33,7 +33,7 @@ pub async fn initialise(shared: &Shared) -> Result<Answer, Refusal> {
     begin(shared, cluster, None).await
 }
 
-/// All nodes of the former cluster are lost. Done again where it was broken off.
+/// Adopts the stores of a cluster that lost all its nodes. It can be repeated after an interruption.
 pub async fn adopt(shared: &Shared) -> Result<Answer, Refusal> {
     refuse_where_there_is_one(shared)?;
     let refuse =

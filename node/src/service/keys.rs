@@ -1,4 +1,4 @@
-//! Calls about keys, queues of devices and backups, from routers to the owner of the user's slot.
+//! Handles routers' calls about keys, device queues and backups.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Calls about users, to the owner of their slots, and what owners of conversations send to mailboxes.
+//! Handles calls about users, and deliveries from the owners of conversations.
 
 use std::{collections::HashMap, sync::Arc, time::Duration};
 

@@ -1,4 +1,4 @@
-//! Calls from routers, nodes and operators: who may make them, who carries them out.
+//! Authorises and dispatches calls from routers, nodes, workers and operators.
 
 mod calls;
 mod conversations;
@@ -62,9 +62,10 @@ use crate::{
 
 /// Reads of one store under way; the next is refused as `Overloaded`. A store that hangs takes no room from the others.
 const READS_MAX: usize = 1024;
-/// The same for reads of other nodes, some of which are parts of those: they never ask further, and so never wait in a circle.
+/// The limit for reads by other nodes, which may be part of clients' reads. They call no further node, so waits form no
+/// cycle.
 const NODE_READS_MAX: usize = 1024;
-/// The same for heads of conversations, which are of any store.
+/// The limit for reads of conversations' heads, over all stores.
 const HEAD_READS_MAX: usize = 1024;
 const RETRY_AFTER_MS: u64 = 250;
 const PROPOSE_WITHIN: Duration = Duration::from_secs(5);
@@ -140,7 +141,7 @@ pub struct Parts {
     pub traces: Traces,
 }
 
-/// What there is to tell of how busy the node is.
+/// The sources of the node's load report.
 #[derive(Clone)]
 pub struct Load {
     pub meter: Meter,
@@ -258,7 +259,7 @@ impl NodeService {
         }
     }
 
-    /// The same for whoever may be another node.
+    /// The same, for a caller that may be another node.
     fn read_for<F>(
         &self,
         peer: PeerName,

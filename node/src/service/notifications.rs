@@ -1,4 +1,4 @@
-//! Calls about notifications, to the owner of the user's slot: from routers on behalf of users, and from workers.
+//! Handles calls about notifications, from routers and workers.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! What this node says of itself, for whoever is in the same process: the same as it answers to calls.
+//! This node's status for callers in the same process. It matches the answers to the corresponding calls.
 
 use std::sync::Arc;
 

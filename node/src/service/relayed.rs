@@ -1,4 +1,4 @@
-//! Commands that routers pass on whole, to the owner of the user's slot.
+//! Handles relayed commands, which routers pass whole to the owner of the user's slot.
 
 use std::sync::Arc;
 

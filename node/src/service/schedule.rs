@@ -1,4 +1,4 @@
-//! Calls about scheduled messages, from routers to the owner of the sender's slot.
+//! Handles routers' calls about scheduled messages.
 
 use tertulia_runtime::rpc::Responder;
 use tertulia_wire::{

@@ -1,4 +1,4 @@
-//! A store of a cluster whose nodes are lost, for a new cluster: who it was, what it has, and how it changes hands.
+//! Lets a new cluster adopt a store whose cluster lost its nodes: reads its identity and contents, and transfers it.
 
 use tertulia_shard_map::{ClusterId, Epoch, Slot};
 use tokio_postgres::Row;
@@ -21,7 +21,7 @@ const UNOWNED: &str = "SELECT f.slot, f.epoch FROM slot_fence f WHERE f.node = 0
 const DISOWN: &str = "UPDATE slot_fence SET node = 0, incarnation = 0, sealed = false WHERE slot = ANY ($1)";
 const IS_UNUSED: &str = "SELECT NOT EXISTS (SELECT 1 FROM lane)";
 
-/// What a store says of the cluster that it was of.
+/// A store's record of the cluster that it belonged to.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Former {
     pub cluster: ClusterId,

@@ -1,4 +1,4 @@
-//! The blocks that concern a user, mirrored from direct conversations, and what they decide: who sees whom.
+//! A user's blocks, mirrored from direct conversations, and the visibility between users that follows from them.
 
 use tertulia_shard_map::{DirectPair, Epoch, Slot, UserId};
 use tertulia_wire::cluster::BlocksPage;
@@ -13,7 +13,7 @@ use super::{
     slot_column, user_column,
 };
 
-/// Of one slot, by primary key.
+/// Reads one slot, by primary key.
 const LOAD: &str = "SELECT want.ord, b.by_user, b.by_other \
      FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (user_id, other_id, ord) \
      JOIN block b ON b.slot = $1 AND b.user_id = want.user_id AND b.other_id = want.other_id";
@@ -41,7 +41,7 @@ pub struct BlockKey {
     pub other: UserId,
 }
 
-/// Who of two users blocks the other, as the mailbox of `user` has it.
+/// The blocks between two users, as stored in the mailbox of `user`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct StoredBlock {
     pub by_user: bool,
@@ -56,7 +56,7 @@ pub struct Sight {
 }
 
 impl Store {
-    /// For each key, in order, what is stored.
+    /// Loads the stored blocks for each key, in order.
     pub async fn load_blocks(&self, keys: &[BlockKey]) -> Result<Vec<StoredBlock>, StoreError> {
         let columns = |keys: &[&BlockKey]| {
             vec![column_of(keys, |key| user_column(key.user)), column_of(keys, |key| user_column(key.other))]

@@ -1,4 +1,4 @@
-//! Who this node takes itself for: what each question says first that only a slot's owner may ask. The statement holds it against the fence.
+//! This node's claim to own a slot. Every owner-only query starts with it, and checks it against the fence.
 
 use deadpool_postgres::Object;
 use tertulia_shard_map::{Epoch, Slot};

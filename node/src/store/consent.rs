@@ -1,4 +1,5 @@
-//! Whether users let another one add them to a group. One snapshot decides that this node owns the slot, and what is stored.
+//! Reads whether users allow another user to add them to a group. The same snapshot checks that this node owns the
+//! slot.
 
 use tertulia_shard_map::{ConversationId, Epoch, Slot, UserId};
 use tertulia_wire::{

@@ -1,6 +1,6 @@
-//! Conversations as their owner loads them before it writes: the conversation, the end of its log, its members.
+//! Loads a conversation, the end of its log and its members before the owner writes.
 //!
-//! Reads of an owner about to write: what they say may be stale, and then the write is fenced.
+//! These reads may be stale; the fence then rejects the write.
 
 use futures_util::future::{try_join, try_join_all, try_join3};
 use tertulia_shard_map::{ConversationId, DirectPair, MessageNo, Seq, Slot, UserId};
@@ -48,12 +48,12 @@ pub struct StoredConversation {
     pub created_at_ms: i64,
     /// Up to [`NEWEST_EVENTS`], newest first.
     pub newest: Vec<StoredPosition>,
-    /// All present members; none of a large group.
+    /// All current members; empty for a large group.
     pub members: Vec<StoredMember>,
     pub settings: Open<ConversationSettings>,
 }
 
-/// An event's place, and whose it is.
+/// An event's position and sender.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct StoredPosition {
     pub seq: Seq,
@@ -74,7 +74,7 @@ pub struct StoredMember {
 }
 
 impl Store {
-    /// Those of the conversations that exist.
+    /// Loads those of the conversations that exist.
     pub async fn load_conversations(&self, keys: &[ConversationKey]) -> Result<Vec<StoredConversation>, StoreError> {
         let client = self.loader().await?;
         let of_slot = |(slot, places): (Slot, Vec<usize>)| {

@@ -1,4 +1,4 @@
-//! Consumers of a slot's log, and what the one reads that only wants to know of messages.
+//! The cursors of a slot's log consumers, and the read for the consumer that needs only messages.
 
 use tertulia_shard_map::{ConversationId, Epoch, EventId, Seq, Slot};
 use tertulia_wire::{EventKind, Trace};
@@ -37,7 +37,7 @@ pub struct LoggedMessage {
     pub event: EventId,
     pub conversation: ConversationId,
     pub seq: Seq,
-    /// Only straight from its commit.
+    /// Present only if it comes straight from its commit.
     pub trace: Option<Trace>,
 }
 

@@ -1,5 +1,5 @@
-//! What an owner looks up for single commands before it decides them: the messages that they are about, members of large
-//! groups, positions in the log.
+//! Look-ups that individual commands need before they are decided: target messages, members of large groups, and log
+//! positions.
 
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, Slot, UserId};
 use tertulia_wire::{EventKind, Role, limits::REACTIONS_PER_MESSAGE_MAX};
@@ -14,7 +14,7 @@ use super::{
     slot_column, user_column, user_from,
 };
 
-/// Of one slot: the message by the leaf's (id), reactions to it by primary key.
+/// Reads one slot: the message by the leaf's (id), and its reactions by primary key.
 const TARGETS: &str = "SELECT want.ord, e.seq, e.kind, e.sender_id, e.deleted_at_ms IS NOT NULL, \
             ARRAY(SELECT r.emoji FROM reaction r WHERE r.slot = $1 AND r.conversation_id = want.conversation \
                   AND r.message_seq = e.seq AND r.user_id = want.user_id), \
@@ -23,11 +23,11 @@ const TARGETS: &str = "SELECT want.ord, e.seq, e.kind, e.sender_id, e.deleted_at
      FROM unnest($2::uuid[], $3::uuid[], $4::uuid[]) WITH ORDINALITY AS want (conversation, message, user_id, ord) \
      JOIN LATERAL (SELECT * FROM event x WHERE x.slot = $1 AND x.id = want.message \
                    AND x.conversation_id = want.conversation) e ON true";
-/// Of one slot, present ones, by primary key.
+/// Reads current members in one slot, by primary key.
 const MEMBERS_OF: &str = "SELECT want.ord, m.user_id, m.role, m.joined_seq, m.delivered_seq, m.read_seq, m.read_message_no, m.blocks_peer \
      FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (conversation, user_id, ord) \
      JOIN member m ON m.slot = $1 AND m.conversation_id = want.conversation AND m.user_id = want.user_id AND m.left_seq IS NULL";
-/// Of one slot, by the leaf's (conversation_id, seq).
+/// Reads one slot, by the leaf's (conversation_id, seq).
 const POSITIONS: &str = "SELECT want.ord, e.message_no FROM unnest($2::uuid[], $3::bigint[]) WITH ORDINALITY AS want (conversation, seq, ord) \
      JOIN LATERAL (SELECT * FROM event x WHERE x.slot = $1 AND x.conversation_id = want.conversation AND x.seq = want.seq) e ON true";
 /// By primary key; sorts all members of one group.

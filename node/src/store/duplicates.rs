@@ -1,4 +1,4 @@
-//! The look-up of what is committed under a key already.
+//! Looks up the event that is already committed under an idempotency key.
 
 use tertulia_shard_map::{ConversationId, Slot, UserId};
 use tertulia_wire::EventRecord;
@@ -11,7 +11,7 @@ use super::{
     user_column,
 };
 
-/// Of one slot, by the leaf's (conversation_id, sender_id, temp_id).
+/// Reads one slot, by the leaf's (conversation_id, sender_id, temp_id).
 const DUPLICATES: &str = concat!(
     "SELECT want.ord, ",
     record_columns!(),

@@ -21,7 +21,7 @@ const END_BACKENDS: &str = "SELECT count(pg_terminate_backend(pid)) FROM pg_stat
 const ENDS: &str = "SELECT e.slot, e.last_entry, e.mailbox_cursor, \
         (SELECT k.event_id FROM slot_cursor k WHERE k.slot = e.slot AND k.consumer = 'webhook') FROM slot_ends($1) e";
 
-/// Of those that are in this store still.
+/// The log ends of the slots that are still in this store.
 const LOG_ENDS: &str = "SELECT slot, last_entry FROM slot_ends( \
      ARRAY(SELECT here FROM unnest($1::int[]) AS here WHERE to_regclass('event_s' || here) IS NOT NULL))";
 
@@ -56,7 +56,7 @@ impl Store {
         ends(&client, wanted, &taken).await
     }
 
-    /// Those of the slots that are this owner's at these epochs.
+    /// Returns the slots that this owner still holds at these epochs.
     pub async fn owned(&self, slots: &[(Slot, Epoch)]) -> Result<HashSet<Slot>, StoreError> {
         let (node, incarnation) = self.writer_columns();
         let (slots, epochs): (Vec<i32>, Vec<i64>) =

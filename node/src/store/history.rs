@@ -1,5 +1,5 @@
-//! What readers see of a conversation: its events, itself, its members. Each statement decides in one snapshot that this
-//! node owns the slot, that the reader may read, and what there is.
+//! Reads a conversation's events, details and members. Each statement checks slot ownership and the reader's access in
+//! the same snapshot as the read.
 
 use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, MessageNo, Seq, Slot, UserId};
 use tertulia_wire::{
@@ -93,8 +93,8 @@ const HISTORY_BEFORE: &str = history!("event", "e.seq < $8 ORDER BY e.seq DESC")
 /// What columns of [`sight!`] there are before a record.
 pub(super) const SIGHT_COLUMNS: usize = 5;
 
-/// The same of many conversations of one slot: planning a statement costs several times what carrying it out for one
-/// conversation does. The events that fit into `$10` bytes. Where a conversation has none to be read, a row without one.
+/// The history of many conversations in one slot, because planning costs several times as much as reading one. Returns
+/// the events that fit in `$10` bytes, and a row without an event for a conversation that has none to read.
 const HISTORY_BATCH: &str = concat!(
     "SELECT * FROM (SELECT head.owner, head.first_seq, head.last_seq, want.id AS conversation, ",
     record_columns!(),
@@ -167,7 +167,7 @@ const HEADS: &str = concat!(
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Sight {
     pub first_seq: Seq,
-    /// Where the reader has left: less than `log_seq`.
+    /// Less than `log_seq` if the reader has left.
     pub last_seq: Seq,
     pub log_seq: Seq,
     /// The newest event. While it is, nothing of the conversation has changed, membership and reactions included: each change is
@@ -363,7 +363,7 @@ impl Store {
         Ok(Some(MembersPage { members, has_more }))
     }
 
-    /// Where groups of one slot are now, in order; `None` where there is no such group, or the slot is another's.
+    /// The heads of groups in one slot, in order. `None` if there is no such group, or another node owns the slot.
     pub async fn heads(
         &self,
         slot: Slot,

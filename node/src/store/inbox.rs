@@ -1,7 +1,7 @@
 //! Inbox rows: one per user and conversation, with the rev that delta sync follows.
 //!
-//! The rows of large groups that the user is in are not in the pages of [`Store::sync_page`] and [`Store::inbox_page`]
-//! but beside them: what they say of the newest event is old, and the reader derives it anew.
+//! [`Store::sync_page`] and [`Store::inbox_page`] return the rows of the user's large groups separately from the page.
+//! Their newest event is out of date, and the caller derives the current one.
 
 use tertulia_shard_map::{ConversationId, Epoch, EventId, MessageNo, Rev, Seq, Slot, UserId};
 use tertulia_wire::cluster::{GroupSize, InboxPosition, InboxRow};
@@ -19,14 +19,14 @@ macro_rules! row_columns {
     };
 }
 
-/// Of one slot, by primary key.
+/// Reads one slot, by primary key.
 const ROWS: &str = concat!(
     "SELECT want.ord, ",
     row_columns!(),
     " FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (user_id, conversation_id, ord) \
      JOIN inbox i ON i.slot = $1 AND i.user_id = want.user_id AND i.conversation_id = want.conversation_id"
 );
-/// Of one slot, by the primary key's (slot, user_id): reads all rows of the user, once per loaded mailbox.
+/// Reads one slot, by the primary key's (slot, user_id). It reads all of a user's rows, once per loaded mailbox.
 const MAILBOXES: &str = "SELECT want.ord, m.rev, m.large, m.joined \
      FROM unnest($2::uuid[]) WITH ORDINALITY AS want (user_id, ord) \
      JOIN LATERAL (SELECT max(x.rev) AS rev, \
@@ -95,15 +95,15 @@ pub struct MailboxHead {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct InboxPage {
-    /// As asked for, without those of large groups that the user is in.
+    /// The requested rows, without the user's large groups.
     pub rows: Vec<StoredInboxRow>,
     /// More than `rows` as asked for.
     pub has_more: bool,
-    /// All those of large groups that the user is in, in no order.
+    /// The rows of all the user's large groups, in no particular order.
     pub large: Vec<InboxRow>,
     /// The newest rev of the mailbox.
     pub rev: Rev,
-    /// Of all rows but the large ones.
+    /// The unread count of all rows except the large groups'.
     pub unread: u64,
 }
 

@@ -1,4 +1,4 @@
-//! What is read for end-to-end encryption: devices with keys, what waits for them, and backups. Written by `lane::keys`.
+//! Reads for end-to-end encryption: devices with keys, their queued messages, and backups. `lane::keys` writes them.
 
 use tertulia_shard_map::{DeviceMessageId, Epoch, KeyDeviceId, QueuePosition, Slot, UserId};
 use tertulia_wire::cluster::{BackupEntry, DeviceAddress, DeviceMessageRecord, KeyDeviceRecord};
@@ -13,8 +13,8 @@ const DEVICES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = 
             d.user_id, d.device_id, d.name, d.identity_key, d.signing_key, d.signature, cardinality(d.one_time_ids) \
      FROM (VALUES (1)) one LEFT JOIN key_device d ON d.slot = $1 AND d.user_id = ANY ($5) AND d.state = 1 \
      ORDER BY d.user_id, d.device_id";
-/// The same, of one device: whether there is such a one, and a page of its queue. By primary keys: of the queue, the rows of the
-/// device, of which there are a thousand at most.
+/// Checks the fence, and reads whether a device exists and a page of its queue. By primary keys; a device's queue has
+/// at most a thousand rows.
 const MESSAGES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                                AND f.incarnation = $4) AS owner, \
             d.newest_position, m.position, m.message_id, m.sender_id, m.sender_device_id, m.body, m.created_at_ms \
@@ -24,11 +24,11 @@ const MESSAGES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot =
          AND m.position > greatest(d.acknowledged, $7) \
          AND m.position <= least(d.newest_position, greatest(d.acknowledged, $7) + $8) \
      ORDER BY m.position";
-/// The same. By primary key.
+/// Checks the fence, and reads the backup's header by primary key.
 const BACKUP_HEADER: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                                     AND f.incarnation = $4) AS owner, b.body \
      FROM (VALUES (1)) one LEFT JOIN key_backup b ON b.slot = $1 AND b.user_id = $5 AND b.entry_id = ''";
-/// The same. In the order of the primary key.
+/// Checks the fence, and reads the backup's entries in primary key order.
 const BACKUP_ENTRIES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                                      AND f.incarnation = $4) AS owner, b.entry_id, b.body \
      FROM (VALUES (1)) one LEFT JOIN LATERAL \
@@ -44,7 +44,7 @@ pub const HOT_KEY_STATEMENTS: [(&str, &str); 4] = [
 ];
 
 impl Store {
-    /// Those of these users that are active.
+    /// The active devices of these users.
     pub async fn key_devices(
         &self,
         slot: Slot,
@@ -89,7 +89,7 @@ impl Store {
         Ok(row.try_get::<_, Option<String>>(1)?.filter(|body| !body.is_empty()))
     }
 
-    /// In order of the ids, those above `after`, and whether there are more than `limit`.
+    /// The entries with ids above `after`, in order, and whether there are more than `limit`.
     pub async fn key_backup_entries(
         &self,
         slot: Slot,
@@ -154,7 +154,7 @@ fn device(row: &Row) -> Result<Option<KeyDeviceRecord>, StoreError> {
     }))
 }
 
-/// The same.
+/// Decodes a row of a device's queue.
 fn message(row: &Row) -> Result<Option<DeviceMessageRecord>, StoreError> {
     let Some(position) = row.try_get::<_, Option<i64>>(2)? else { return Ok(None) };
     Ok(Some(DeviceMessageRecord {

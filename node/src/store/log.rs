@@ -1,4 +1,4 @@
-//! The tail of a slot's log, for fan-out: events, and members' standings as they are now, in the order of their ids.
+//! Reads a slot's log for fan-out: events and current member standings, in id order.
 
 use std::{
     collections::{HashMap, HashSet},
@@ -49,7 +49,7 @@ const LOG: &str = concat!(
 /// Every member that groups have now or had, by primary key.
 const MEMBERS: &str = "SELECT m.conversation_id, m.user_id, m.joined_seq, m.left_seq FROM member m \
      WHERE m.slot = $1 AND m.conversation_id = ANY ($2)";
-/// Of these users those that large groups have now or had, by primary key.
+/// Those of these users who are or were members of the large groups, by primary key.
 const MENTIONED: &str = "SELECT m.conversation_id, m.user_id, m.joined_seq, m.left_seq \
      FROM unnest($2::uuid[], $3::uuid[]) AS want (id, user_id) \
      JOIN member m ON m.slot = $1 AND m.conversation_id = want.id AND m.user_id = want.user_id";
@@ -64,9 +64,9 @@ const SENDERS: &str = "SELECT DISTINCT want.id, e.sender_id FROM unnest($2::uuid
 struct Found {
     entry: DeliverEntry,
     conversation: ConversationId,
-    /// Of an event that changes a group's members.
+    /// Set for an event that changes a group's members.
     change: Option<GroupBody>,
-    /// Of an event of a large group, whether its sender is a member (and not the app).
+    /// For an event of a large group: whether its sender is a member rather than the app.
     sender_is_member: bool,
     /// By a message of a large group, members or not.
     mentioned: Mentions,

@@ -1,7 +1,7 @@
 //! Look-ups of many keys at once: one statement for each slot, all of them in one pipeline.
 //!
-//! A statement names one slot, by which Postgres prunes the partitions when it plans; over several slots it would plan,
-//! and lock, all of them.
+//! Each statement names one slot, so that Postgres prunes the other partitions when it plans. A statement over several
+//! slots would plan and lock all partitions.
 
 use std::collections::BTreeMap;
 

@@ -1,5 +1,5 @@
-//! What is measured of one store. Handles are looked up once: some are touched for every read and every commit. What clients
-//! wait for is all asked by [`Store::ask`], and measured there.
+//! Metrics of one store. Handles are looked up once, because some are used on every read and commit. All queries that
+//! clients wait for go through [`Store::ask`], which measures them.
 
 use std::{
     sync::OnceLock,
@@ -121,7 +121,7 @@ impl StoreMeter {
         self.duplicates.increment(1);
     }
 
-    /// Whoever wanted to write.
+    /// Records that a writer could not reach the store.
     pub fn could_not_reach(&self) {
         self.unreachable.increment(1);
     }

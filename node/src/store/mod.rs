@@ -173,7 +173,7 @@ impl StoreError {
     }
 }
 
-/// Who a process is to its stores.
+/// A process's identity towards its stores.
 #[derive(Debug, Clone, Copy)]
 pub struct Writer {
     pub node: NodeId,
@@ -236,7 +236,7 @@ impl Store {
         Ok(Self { id, writer, dsn, replication_dsn: None, pool, turns, search_turns, loads, standbys, meter })
     }
 
-    /// All is read from the primary.
+    /// Sends all reads to the primary.
     #[must_use]
     pub fn without_standbys(self) -> Self {
         Self { standbys: None, ..self }
@@ -327,7 +327,7 @@ fn writer_name(writer: Writer) -> String {
     format!("tertulia node-{} i{}", writer.node, writer.incarnation)
 }
 
-/// The same, for all incarnations of a node, as a LIKE pattern.
+/// A LIKE pattern that matches the writer names of all incarnations of a node.
 fn writer_pattern(node: i64) -> String {
     format!("tertulia node-{node} i%")
 }

@@ -1,4 +1,4 @@
-//! Devices that are pushed to, and notices: what users were told of, and want to be told of.
+//! Push devices and notices: what users have been notified of, and their notification preferences.
 
 use tertulia_shard_map::{ConversationId, DeviceId, Epoch, EventId, Seq, Slot, UserId};
 use tertulia_wire::cluster::{Mute, NotificationDevice, Platform, QuietHours, RowFields};
@@ -18,17 +18,17 @@ const DEVICES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = 
                               AND f.incarnation = $4) AS owner, \
             d.device_id, d.platform, d.token, d.app_version, d.registered_at_ms \
      FROM (VALUES (1)) one LEFT JOIN device d ON d.slot = $1 AND d.user_id = $5 AND d.state = 1";
-/// The same. By the primary key's (slot, user_id).
+/// Checks the fence, and reads notices by the primary key's (slot, user_id).
 const NOTICES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                               AND f.incarnation = $4) AS owner, \
             n.conversation_id, n.muted_until_ms, n.quiet_from, n.quiet_to, n.utc_offset \
      FROM (VALUES (1)) one LEFT JOIN notice n ON n.slot = $1 AND n.user_id = $5 \
          AND (n.quiet_from IS NOT NULL OR n.muted_until_ms > $6)";
-/// The same, of the rows that may say so themselves.
+/// Checks the fence, and reads the inbox rows that may hold a mute themselves.
 const KEPT: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                            AND f.incarnation = $4) AS owner, i.conversation_id, i.fields \
      FROM (VALUES (1)) one LEFT JOIN inbox i ON i.slot = $1 AND i.user_id = $5 AND i.fields IS NOT NULL";
-/// The same. By primary keys.
+/// Checks the fence, and reads a notification's facts by primary keys.
 const FACTS: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                             AND f.incarnation = $4) AS owner, \
             (SELECT n.muted_until_ms FROM notice n WHERE n.slot = $1 AND n.user_id = $5 AND n.conversation_id = $6), \
@@ -40,8 +40,8 @@ const FACTS: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1
      FROM (VALUES (1)) one LEFT JOIN notice a ON a.slot = $1 AND a.user_id = $5 AND a.conversation_id = $8";
 /// Who of a slot has a device: all of the leaf, once per take-over.
 const USERS: &str = "SELECT DISTINCT d.user_id FROM device d WHERE d.slot = $1 AND d.state = 1";
-/// Of those, the conversations with something to read after what they were told of. The row of a large group is as the newest
-/// event left it that concerns the user. By the primary keys, and in their order: times change from one page to the next. Once per
+/// Those users' conversations with unread events after their last notification. A large group's row reflects the newest
+/// event that concerns the user. Paged in primary key order, because times change between pages. Runs once per
 /// take-over.
 const UNTOLD: &str = "SELECT i.user_id, i.conversation_id, greatest(coalesce(n.handled_seq, 0), i.read_seq), \
             i.large, i.last_seq, i.last_event_id, i.last_at_ms \
@@ -102,7 +102,7 @@ impl StoredDevice {
         }
     }
 
-    /// As it is once it is not pushed to any more.
+    /// The device's record after it is deactivated.
     pub fn ended(self, state: DeviceState) -> Self {
         Self { state, token: String::new(), ..self }
     }
@@ -137,14 +137,14 @@ impl WrittenNotice {
     }
 }
 
-/// What a user wants to be told of.
+/// A user's notification preferences.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct StoredNotice {
     pub quiet: QuietHours,
     pub mutes: Vec<Mute>,
 }
 
-/// What decides whether a user is told of a message.
+/// The facts that decide whether a user is notified of a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NoticeFacts {
     pub muted_until_ms: i64,
@@ -164,7 +164,7 @@ pub struct Untold {
     pub after: Seq,
     /// The newest event that the row knows.
     pub last: Seq,
-    /// Where all that concerns the user is the newest event that the row knows: in a large group.
+    /// Set in a large group, where only the row's newest event concerns the user.
     pub only: Option<UntoldEvent>,
 }
 
@@ -176,14 +176,14 @@ pub struct UntoldEvent {
 }
 
 impl Store {
-    /// Those that are active.
+    /// A user's active devices.
     pub async fn devices(&self, slot: Slot, epoch: Epoch, user: UserId) -> Result<Vec<StoredDevice>, StoreError> {
         let rows = self.ask(Query::Notifications, DEVICES, &self.claim(slot, epoch).and(&[&user_column(user)])).await?;
         check_owner(&rows)?;
         rows.iter().filter_map(|row| device(row, user).transpose()).collect()
     }
 
-    /// Of mutes, those that end after `now_ms`.
+    /// A user's notices. Only mutes that end after `now_ms` are included.
     pub async fn notices(
         &self,
         slot: Slot,
@@ -234,7 +234,7 @@ impl Store {
         Ok(NoticeFacts { muted_until_ms, quiet: quiet(row, 2)?, blocked, disabled, read_seq })
     }
 
-    /// Who of the slot has a device.
+    /// The slot's users who have a device.
     pub async fn device_users(&self, slot: Slot) -> Result<Vec<UserId>, StoreError> {
         let client = self.loader().await?;
         let slot = slot_column(slot);
@@ -242,8 +242,8 @@ impl Store {
         rows.iter().map(|row| user(row, 0)).collect()
     }
 
-    /// Conversations of the slot's users with devices that have something newer than `since_ms` to be told of: those that follow
-    /// `after`, the last of the page before. A page of less than `limit` is the last.
+    /// A page of the conversations in which the slot's users with devices have pending notifications newer than
+    /// `since_ms`. `after` is the last item of the previous page. A page shorter than `limit` is the last.
     pub async fn untold(
         &self,
         slot: Slot,

@@ -1,7 +1,7 @@
-//! Makes the partitions of slots.
+//! Creates the partitions of slots.
 //!
-//! Postgres syncs each new index to the disk by itself, so most of the time goes into waiting. Slots of different groups are attached to
-//! different parents (`slot_parent`), and are made at the same time: by several connections, and by all nodes.
+//! Postgres syncs each new index to disk separately, so most of the time is spent waiting. Slots of different groups
+//! attach to different parents (`slot_parent`), so several connections and all nodes can create them concurrently.
 
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use tertulia_shard_map::Slot;
@@ -19,7 +19,7 @@ const GROUPS_AT_ONCE: usize = 4;
 /// With the number of a group, the advisory lock of whoever makes a slot of it: "slot" in ASCII.
 const GROUP_LOCK: i32 = 0x736c_6f74;
 
-/// Of a slot that an earlier version made, some may be missing. By primary key of slot_fence.
+/// A slot that an earlier version created may lack some partitions. By primary key of slot_fence.
 const MISSING_SLOTS: &str = "SELECT want.slot FROM unnest($1::int[]) AS want (slot) \
      WHERE NOT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = want.slot) \
         OR EXISTS (SELECT 1 FROM slot_leaves(ARRAY[want.slot]) AS leaf WHERE to_regclass(leaf) IS NULL) \

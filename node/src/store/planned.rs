@@ -1,14 +1,16 @@
-//! Statements about one slot, planned once.
+//! Caches the query plans of single-slot statements.
 //!
-//! Postgres takes several times as long to plan such a statement as to carry it out. With the slot as a parameter it has to, each time anew, or it would
-//! lock the partitions of all slots. So the slot's number is written out, and each connection keeps one plan for each statement and slot.
+//! Planning such a statement takes several times as long as running it. With the slot as a parameter, Postgres must
+//! replan every time or lock all slots' partitions. So the slot number is part of the SQL text, and each connection
+//! keeps one plan per statement and slot.
 
 use deadpool_postgres::Object;
 use tokio_postgres::{Error, Statement, types::Type};
 
-/// Of one connection; Postgres has some 60 KB for each. Beyond, it begins anew.
+/// The most plans per connection, at about 60 KB each in Postgres. Above it the cache is cleared.
 const KEPT_MAX: usize = 512;
-/// For connections that ask such statements. A plan serves small tables and large ones, so it is always by an index, in its order.
+/// Planner settings for connections that run these statements. One plan serves small and large tables, so it must
+/// always use an index, in index order.
 pub const PLANNING: [(&str, &str); 5] = [
     ("plan_cache_mode", "force_generic_plan"),
     ("enable_seqscan", "off"),

@@ -1,4 +1,4 @@
-//! Profiles: a user's name and avatar, and what others may know of the user.
+//! Profiles: a user's name, avatar and privacy settings.
 
 use tertulia_shard_map::{Epoch, Slot, UserId};
 use tertulia_wire::cluster::ProfileRecord;
@@ -24,7 +24,7 @@ const PROFILES: &str = concat!(
 /// By primary key.
 const OWNS: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                                    AND f.incarnation = $4)";
-/// Of one slot, by primary key.
+/// Reads one slot, by primary key.
 const LOAD: &str = concat!(
     "SELECT want.ord, p.own_name, ",
     profile_columns!(),
@@ -48,7 +48,7 @@ pub enum NameFrom {
 }
 
 impl Store {
-    /// Those of the users that have a profile.
+    /// The profiles of those users who have one.
     pub async fn profiles(&self, slot: Slot, epoch: Epoch, users: &[UserId]) -> Result<Vec<ProfileRecord>, StoreError> {
         let users: Vec<Uuid> = users.iter().copied().map(user_column).collect();
         let rows = self.ask(Query::Profiles, PROFILES, &self.claim(slot, epoch).and(&[&users])).await?;

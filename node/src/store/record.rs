@@ -1,4 +1,4 @@
-//! Reading an event's row, and the open fields of any row.
+//! Decodes an event's row, and the open fields of any row.
 
 use bytes::Bytes;
 use serde::de::DeserializeOwned;

@@ -1,4 +1,4 @@
-//! What is read of scheduled messages. Written by `lane::schedule`.
+//! Reads scheduled messages. `lane::schedule` writes them.
 
 use tertulia_shard_map::{ConversationId, Epoch, Slot, UserId};
 use tertulia_wire::{

@@ -1,4 +1,5 @@
-//! The search index. Any node reads and writes it, without a fence: it only repeats what the same store has committed.
+//! The search index. Any node reads and writes it without a fence, because it is derived from what the same store has
+//! committed.
 
 use std::collections::BTreeMap;
 
@@ -106,7 +107,7 @@ impl Store {
         Ok(owned(&rows)?.try_get::<_, Vec<Uuid>>(1)?.into_iter().map(conversation_from).collect())
     }
 
-    /// Without those of which the user is no member.
+    /// Looks up the conversations to search, omitting those of which the user is not a member.
     pub async fn searchable(&self, user: UserId, conversations: &[Located]) -> Result<Vec<Searchable>, StoreError> {
         let (slots, ids) = columns(conversations.iter().copied());
         let read = |row: &Row| {
@@ -235,7 +236,7 @@ impl Store {
 /// The parameters of [`INDEX`].
 type Entries = (Vec<Uuid>, Vec<i64>, Vec<Uuid>, Vec<String>, Vec<String>);
 
-/// Of the rows of [`UNINDEXED`]; with the number of conversations that are done.
+/// Builds index entries from the rows of [`UNINDEXED`], and counts the finished conversations.
 fn entries(rows: &[Row], text: fn(ConversationId, &[u8]) -> IndexedText) -> Result<(Entries, usize), StoreError> {
     // A message comes once more for each of its edits.
     let (mut messages, mut done) = (BTreeMap::new(), 0);

@@ -1,5 +1,5 @@
-//! A sign of life: whether a store can be reached and written to, whoever else keeps its connections busy, and what its commits
-//! stand for.
+//! Probes a store: whether it is reachable and writable even while other connections are busy, and how many machines
+//! have a commit.
 
 use std::time::Duration;
 

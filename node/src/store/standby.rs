@@ -1,9 +1,9 @@
-//! What standbys answer: old pages of conversations, and mailboxes that a device reads as a whole. That is most of what is read.
+//! Reads from standbys: old history pages and whole mailboxes, which are most of the data read.
 //!
-//! A standby may be behind, and does not know who owns a slot now. So the primary is asked at the same time, for little: who owns the slot,
-//! what the reader may see, and what is the newest there. Where both name the same, the standby has all that the primary has of it, since
-//! each change has an id, or a rev, of its own. Else the primary answers all of it. One that has another past than the primary, after a loss, has the
-//! slots at older epochs.
+//! A standby may lag, and does not know the slot's current owner. So a small query asks the primary at the same time
+//! for the owner, the reader's access and the newest change. Every change has its own id or rev, so if both report the
+//! same one, the standby is current. Otherwise the primary serves the whole read. A standby whose history diverged
+//! after a loss has the slots at older epochs.
 
 use std::{
     sync::atomic::{AtomicBool, Ordering},

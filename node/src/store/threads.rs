@@ -1,4 +1,5 @@
-//! Threads. A reply is a message whose target is the first one of its thread, so all that is said of a thread is read from the log.
+//! Reads threads. A reply is a message whose target is the thread's first message, so all thread data comes from the
+//! log.
 
 use tertulia_shard_map::{Epoch, Slot};
 use tertulia_wire::{

@@ -1,4 +1,4 @@
-//! Who reads next where more is asked than there are connections: users take turns, however much one of them asks.
+//! Fair queueing for read connections: users take turns, however many requests each has.
 
 use std::{
     collections::{HashMap, VecDeque},
@@ -26,7 +26,7 @@ pub struct Turn {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 enum Line {
     Of(UserId),
-    /// Of a read that is made for nobody in particular, and stands alone.
+    /// A read that belongs to no user, and gets its own turn.
     Alone(u64),
 }
 

@@ -1,4 +1,4 @@
-//! Feeds the [`ledger`](super::ledger), and does what it finds due.
+//! Feeds the [`ledger`](super::ledger) and performs the work that is due.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 

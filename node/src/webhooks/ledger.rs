@@ -1,10 +1,10 @@
-//! What of the slots' logs the app's back end is still to be told of. Pure: time and what others say come in, what is due goes out.
+//! Tracks the pending webhooks of each slot's log. Pure: it takes the time and events, and returns what is due.
 //!
-//! A message is open from when it is seen in its slot's log until the queue says that its job is final. Until then it is offered
-//! again and again: soon after the first time, so that the cursor follows closely, then less and less often.
+//! A message is *open* from when it is seen in the log until the queue reports its job as final. An open message is
+//! offered repeatedly: soon at first, so that the cursor follows closely, then at growing intervals.
 //!
-//! Invariant: everything of a slot's log up to `read_to` is open here, or its job is final, or is no message. What is farther in the log is
-//! told of when it is committed, or [`Slate::is_behind`] says that it is to be read.
+//! Invariant: every message in a slot's log up to `read_to` is open or has a final job. Later messages are reported as
+//! they commit, unless [`Slate::is_behind`] says that the log must be read.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 
@@ -15,7 +15,7 @@ use crate::store::{LoggedMessage, MessagePage, PageReach};
 /// Times in milliseconds.
 #[derive(Debug, Clone, Copy)]
 pub struct LedgerSettings {
-    /// From the first offer of a job to the second; twice as long to the next one, and so on.
+    /// The delay between a job's first and second offer. It doubles with each offer.
     pub ask_after_ms: i64,
     /// The longest time between two offers.
     pub offer_every_ms: i64,
@@ -39,7 +39,7 @@ pub struct Lot {
     pub messages: Vec<LoggedMessage>,
 }
 
-/// To be offered.
+/// A webhook to offer to the queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Due {
     Message(Slot, LoggedMessage),
@@ -122,7 +122,7 @@ impl Ledger {
         self.timers.len()
     }
 
-    /// How many users are to be told of.
+    /// The number of pending user webhooks.
     pub fn users(&self) -> usize {
         self.users.len()
     }
@@ -165,7 +165,7 @@ impl Ledger {
         }
     }
 
-    /// There was no room for what was committed in the slot.
+    /// Records that a commit in the slot did not fit, and must be read from the log.
     pub fn missed(&mut self, slot: Slot, epoch: Epoch) {
         if self.slots.get(&slot).is_some_and(|slate| slate.epoch == epoch) {
             self.fall_behind(slot);

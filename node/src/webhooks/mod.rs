@@ -1,16 +1,14 @@
-//! Webhooks: what the app's back end is still to be told of.
+//! Webhooks: tracks what still has to be sent to the app's back end.
 //!
-//! - [`ledger`] decides, and is pure. What lanes have committed comes to it, and what it finds due is offered to the queue, from
-//!   which workers take it.
-//! - The [`driver`] feeds it, reads the slots' logs where it says so, and has the lanes write how far each slot has come.
+//! - [`ledger`] (pure) receives what lanes commit and decides what is due. Due items are offered to the workers' queue.
+//! - The [`driver`] feeds it, reads the slots' logs on request, and has the lanes write each slot's cursor.
 //!
-//! Invariant: a message is told of, or its slot's cursor stands before it. The cursor is written by the slot's lane, fenced as
-//! every write of a slot is, and passes a message only when the queue says that its job is final; so Redis may lose all that it
-//! has, and the next owner goes on from there. A slot that has no cursor yet begins where its log ends, and that is written down
-//! with the first commit after it.
+//! Invariant: a slot's cursor passes a message only when its job is final. The slot's fenced lane writes the cursor, so
+//! Redis may lose everything and the next owner continues from there. A slot without a cursor starts at the end of its
+//! log, which is recorded with the next commit.
 //!
-//! Nothing here stands between a message and its acknowledgement. Deliberately absent: order, and what a message says; a worker asks
-//! its owner.
+//! Nothing here delays a message's acknowledgement. Not here: ordering, and message content, which a worker fetches
+//! from the owner.
 
 mod driver;
 mod ledger;
@@ -37,9 +35,9 @@ use crate::{
     store::{LoggedMessage, Store, TakenSlot},
 };
 
-/// Lots that wait; beyond, what they tell of is read from the store.
+/// The most queued batches. Further ones are read from the store later.
 const LOTS: usize = 1024;
-/// Users who wait to be told of; beyond, they are not.
+/// The most queued user webhooks. Further ones are dropped.
 const USERS: usize = 1024;
 
 const OFFERED: Offered<Due> = Offered {
@@ -67,18 +65,18 @@ pub struct WebhookParts {
     pub lanes: Lanes,
     pub redis: redis::Client,
     pub settings: LedgerSettings,
-    /// Of what is to be told.
+    /// The events for which webhooks are sent.
     pub wanted: Wanted,
 }
 
-/// What nodes can tell of.
+/// Which of the nodes' webhook events are enabled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Wanted {
     pub messages: bool,
     pub users: bool,
 }
 
-/// Cheap to clone. What is told is taken at once. The default tells nobody of anything.
+/// The handle of the webhook service. Cheap to clone. Reports are consumed at once. The default sends nothing.
 #[derive(Clone, Default)]
 pub struct WebhooksHandle {
     messages: Option<Tell>,
@@ -92,7 +90,7 @@ struct Tell {
     control: mpsc::UnboundedSender<Told>,
 }
 
-/// Starts the tasks, where there is anything to tell of.
+/// Starts the tasks, if any event is enabled.
 pub fn start(parts: WebhookParts, supervisor: &Supervisor) -> WebhooksHandle {
     let WebhookParts { stores, lanes, redis, settings, wanted } = parts;
     if !wanted.messages && !wanted.users {
@@ -108,7 +106,8 @@ pub fn start(parts: WebhookParts, supervisor: &Supervisor) -> WebhooksHandle {
 }
 
 impl WebhooksHandle {
-    /// Before the slot's lane is opened. Where webhooks begin with this slot now, the lane is to write down that they begin here.
+    /// Call it before the slot's lane is opened. If the slot has no webhook cursor yet, returns the position that the
+    /// lane must record.
     pub fn open(&self, taken: &TakenSlot, store: StoreId) -> Option<EventId> {
         let tell = self.messages.as_ref()?;
         let from = taken.webhook_cursor.unwrap_or(taken.last_entry);
@@ -122,7 +121,7 @@ impl WebhooksHandle {
         }
     }
 
-    /// Of each slot in order, and all of them.
+    /// Reports committed batches. Each slot's must be complete and in order.
     pub fn committed(&self, groups: &[Committed]) {
         let Some(tell) = &self.messages else { return };
         for group in groups {

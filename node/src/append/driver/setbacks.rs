@@ -1,4 +1,4 @@
-//! What becomes of commands whose batch the store did not take, or of which nobody knows whether it did.
+//! Handles the commands of a batch that the store rejected, or whose outcome is unknown.
 
 use std::sync::atomic::AtomicUsize;
 

@@ -1,4 +1,4 @@
-//! What one round makes of the mailboxes, before it is committed.
+//! The uncommitted changes of one round.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -27,15 +27,15 @@ pub(super) struct Changes {
 }
 
 pub(super) struct ChangedBlock {
-    /// As committed.
+    /// The committed state.
     pub before: StoredBlock,
     pub now: StoredBlock,
     pub seen: BlockSeen,
-    /// Of the newest change by the user.
+    /// The session of the user's newest change.
     pub origin: Option<SessionId>,
 }
 
-/// The newest standings that told of a block, so that an older one that comes late does not bring it back.
+/// The newest standings that reported a block, so that a late older one cannot restore it.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct BlockSeen {
     pub by_user: Option<EventId>,
@@ -54,7 +54,7 @@ pub(super) struct ChangedProfile {
     pub standing: ProfileStanding,
     /// Whether presence was shared before.
     pub before_shared: bool,
-    /// `None` where several said so.
+    /// `None` if several sessions made changes.
     pub origin: Option<SessionId>,
 }
 
@@ -100,7 +100,7 @@ impl Changes {
         (batch, lost)
     }
 
-    /// Of these nothing, or not all, is committed.
+    /// Drops the changes of slots that were not fully committed.
     pub fn drop_slots(&mut self, failed: &HashSet<Slot>) {
         self.facts.retain(|fact| !failed.contains(&fact.slot()));
         self.begun.retain(|(slot, _)| !failed.contains(slot));

@@ -1,4 +1,4 @@
-//! Commits a batch, whatever the store does.
+//! Commits a batch, and handles every way in which the store can fail.
 
 use std::{
     collections::{BTreeSet, HashSet},

@@ -1,4 +1,4 @@
-//! Folds the entries of a round, and asks for what is missing.
+//! Folds the entries of a round, and fetches missing ones.
 
 use std::time::Duration;
 

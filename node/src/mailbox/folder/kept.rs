@@ -1,4 +1,5 @@
-//! How users keep their conversations: part of their rows, and committed with them.
+//! A user's own state of a conversation (pinned, archived, draft and so on), which is committed as part of the inbox
+//! row.
 
 use tertulia_shard_map::Slot;
 use tertulia_wire::{

@@ -1,4 +1,4 @@
-//! What a folder remembers of the store: committed things only.
+//! A folder's cache of the store. It holds only committed state.
 
 use std::collections::HashSet;
 
@@ -65,7 +65,7 @@ impl Memory {
         self.blocks.get_mut(key).copied()
     }
 
-    /// Whether the standing tells of another block than is remembered. Where nothing is, whether it tells of one.
+    /// Whether the standing's block differs from the cached one or, if none is cached, whether it has one.
     pub fn would_change_block(&self, slot: Slot, item: &FoldItem) -> bool {
         let Some(key) = block_key(slot, item) else { return false };
         let FoldEntry::Standing(told) = &*item.entry else { return false };
@@ -183,7 +183,7 @@ impl Memory {
         }
     }
 
-    /// The same for blocks, also for those of which only the time is new.
+    /// Caches the committed blocks, including those of which only the time changed.
     pub fn note_blocks(&mut self, changes: &Changes) {
         for (key, change) in &changes.blocks {
             self.blocks.insert(*key, (change.now, change.seen));

@@ -1,7 +1,8 @@
-//! Folds deliveries into inbox rows, mirrors blocks, and keeps profiles: takes whatever queued, loads what it does not know,
-//! folds, commits it all in one round trip, and acknowledges.
+//! Folds deliveries into inbox rows, mirrors blocks and stores profiles. Each round takes the queued work, loads
+//! missing state, folds, commits in one round trip and acknowledges.
 //!
-//! Memory holds only what is committed. What a round makes of it is in its [`Changes`], and enters memory after the commit.
+//! The cache holds only committed state. A round collects its results in [`Changes`], which enter the cache after the
+//! commit.
 
 mod changes;
 mod commit;
@@ -125,7 +126,7 @@ impl Folder {
         }
     }
 
-    /// Of a slot that is not open nothing is remembered.
+    /// Drops the cached state of a closed slot.
     fn forget_slot(&mut self, slot: Slot) {
         if self.slots.remove(&slot).is_none() {
             return;

@@ -1,4 +1,4 @@
-//! Attachments and profiles: what a user asks of the mailbox, and waits for.
+//! Requests that a user waits for: attaching a session, and changing a profile.
 
 use std::collections::HashSet;
 
@@ -48,7 +48,7 @@ pub(super) fn decide(memory: &mut Memory, changes: &mut Changes, job: &PersonJob
     true
 }
 
-/// Of a user who was never here.
+/// The profile of a new user.
 fn new_profile(user: UserId) -> StoredProfile {
     let record = ProfileRecord {
         user,

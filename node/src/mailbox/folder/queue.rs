@@ -1,4 +1,4 @@
-//! The way into a folder: what it is asked, and how the jobs of one commit are gathered.
+//! A folder's request queue, and how the requests of one commit are collected.
 
 use std::{collections::HashSet, sync::Arc};
 
@@ -32,7 +32,7 @@ pub enum Job {
     Flush(oneshot::Sender<()>),
 }
 
-/// Which slots are here. As long as the map changes, no longer: nobody waits.
+/// Opens and closes slots. Senders never wait, because changes of the map bound this queue.
 pub enum Control {
     Open(Slot, Epoch),
     Close(Slot),

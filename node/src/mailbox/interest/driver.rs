@@ -1,4 +1,4 @@
-//! Tells the owners of large groups that members are attached here, again and again, and asks them where the groups are.
+//! Periodically tells the owners of large groups that members are attached here, and polls the groups' newest events.
 
 use std::{
     collections::{HashMap, VecDeque},
@@ -36,7 +36,7 @@ enum Command {
     Fetch(ConversationId),
 }
 
-/// Says which large groups matter here. Never waits; what is said is bounded by the attached users' groups.
+/// Reports which large groups are of interest here. It never waits; the attached users' groups bound its queue.
 #[derive(Clone)]
 pub struct InterestHandle(mpsc::UnboundedSender<Command>);
 

@@ -1,8 +1,8 @@
-//! The large groups of the users that are attached here, and how far their events have come here. Pure; [`driver`] beside it
-//! tells the owners, and asks them.
+//! Tracks the large groups of attached users, and the newest event received of each. Pure; [`driver`] talks to the
+//! groups' owners.
 //!
-//! What is known of a user's groups comes on two ways: from the rows, at attach, and from the user's own stream and what is
-//! announced, at once. So everything has a seq, and the higher one counts.
+//! Knowledge of a user's groups has two sources: the inbox rows at attach time, and live deliveries and announcements.
+//! Every fact therefore carries a seq, and the higher one wins.
 
 mod driver;
 #[cfg(test)]
@@ -47,7 +47,7 @@ impl Interest {
         self.users.entry(user).or_default();
     }
 
-    /// What the rows say. The groups that nobody here was in before.
+    /// Records a user's groups from the inbox rows. Returns the groups that are new on this node.
     pub fn loaded(&mut self, user: UserId, groups: Vec<(ConversationId, Seq)>, now_ms: i64) -> Vec<ConversationId> {
         groups
             .into_iter()
@@ -87,7 +87,7 @@ impl Interest {
         is_new
     }
 
-    /// The group, where nobody here is in it any more.
+    /// Records that a user left a group. Returns the group if it has no attached member left.
     pub fn leaves(&mut self, user: UserId, conversation: ConversationId, seq: Seq) -> Option<ConversationId> {
         let places = self.users.get_mut(&user)?;
         let since = self.groups.get(&conversation).and_then(|group| group.members.get(&user));
@@ -102,7 +102,7 @@ impl Interest {
         self.remove(user, conversation)
     }
 
-    /// The user's last session ended. The groups that nobody here is in any more.
+    /// Records that the user's last session ended. Returns the groups that have no attached member left.
     pub fn left(&mut self, user: UserId) -> Vec<ConversationId> {
         let places = self.users.remove(&user).unwrap_or_default();
         places.into_keys().filter_map(|conversation| self.remove(user, conversation)).collect()
@@ -143,7 +143,7 @@ impl Interest {
         behind
     }
 
-    /// What was fetched: whether members are still to be told of it.
+    /// Records a fetch, and returns whether members still need its result.
     pub fn fetched(&mut self, conversation: ConversationId, seq: Option<Seq>) -> bool {
         let Some(group) = self.groups.get_mut(&conversation) else { return false };
         group.fetching = false;

@@ -1,4 +1,4 @@
-//! Does what the board says: looks up who may see whom, answers routers, pushes.
+//! Performs the board's effects: looks up visibility, answers routers and pushes.
 
 use std::{
     collections::{BTreeMap, HashMap, HashSet},

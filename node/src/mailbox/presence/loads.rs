@@ -1,7 +1,7 @@
-//! Look-ups that wait for their turn: few go to a store at a time, so that they leave its connections to others, and what
-//! waits meanwhile for the same slot goes as one. Pure.
+//! Queues visibility look-ups. Only a few per store run at once, to leave connections for other work, and waiting
+//! look-ups for the same slot are merged. Pure.
 //!
-//! No bound of its own: of each watch there is at most one sight here, or under way.
+//! It needs no bound of its own, because each watch has at most one look-up queued or in flight.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
@@ -40,7 +40,7 @@ impl Loads {
         }
     }
 
-    /// One that may start now: it is under way until [`done`](Self::done).
+    /// Returns a load that may start now. It counts as running until [`done`](Self::done).
     pub fn start(&mut self) -> Option<Load> {
         self.stores.values_mut().find_map(OfStore::start)
     }

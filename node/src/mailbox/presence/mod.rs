@@ -1,8 +1,10 @@
-//! Who is online, and who is told: other users through their routers, the app's other services through Redis.
+//! Presence: tracks who is online, and publishes it to other users through routers and to the app's services through
+//! Redis.
 //!
-//! A user is online while a session is attached, and a little longer, so that a reconnect or the restart of a router does
-//! not flicker. Who may see whom is asked of the store, at each watch and whenever something changes that it depends on.
-//! [`board`] decides, [`driver`] does. Nothing here is stored, and what a busy router does not take is told a little later.
+//! A user is online while a session is attached and for a short grace period, so that a reconnect or a router restart
+//! causes no flicker. Visibility is read from the store for each new watch, and again when something that it depends on
+//! changes. [`board`] decides and [`driver`] does the IO. Nothing is stored. An update that a busy router cannot take
+//! is sent a little later.
 
 mod board;
 mod driver;
@@ -65,7 +67,7 @@ enum Request {
     ConnectionClosed(ConnectionId),
 }
 
-/// Tells of users. Never waits: what is told is bounded by attachments and commits, and taken at once.
+/// Reports changes of users. It never waits: attachments and commits bound the reports, and they are consumed at once.
 #[derive(Clone)]
 pub struct PresenceHandle {
     facts: mpsc::UnboundedSender<Fact>,

@@ -1,8 +1,8 @@
 //! Publishes who is online to Redis, for the app's other services: `user:online:{user id}` exists while the user is
 //! online.
 //!
-//! Nothing in the cluster reads it back. A Redis that is away, slow or flushed costs lateness only: the keys expire, and
-//! everybody who is online is written again at each refresh.
+//! Nothing in the cluster reads these keys. A Redis that is down, slow or flushed only causes delay: the keys expire,
+//! and each refresh rewrites all online users.
 
 use std::{collections::HashSet, time::Duration};
 
@@ -29,7 +29,7 @@ enum Change {
     Gone(UserId),
 }
 
-/// Tells of users. Never waits: what is told is taken at once, also while Redis is away.
+/// Reports changes of presence. It never waits: reports are consumed at once, even while Redis is down.
 #[derive(Clone)]
 pub struct RedisHandle(mpsc::UnboundedSender<Change>);
 

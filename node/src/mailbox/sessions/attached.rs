@@ -1,4 +1,4 @@
-//! Which sessions are attached, and by which router's connection.
+//! The attached sessions, with the router connection of each.
 
 use std::{collections::HashMap, sync::atomic::Ordering};
 
@@ -94,7 +94,7 @@ impl Sessions {
         self.count();
     }
 
-    /// The user is here: others may see so, and large groups are to tell of what happens.
+    /// Completes an attachment: publishes the user's presence, and registers interest in their large groups.
     pub(super) fn attachment_answered(
         &mut self,
         slot: Slot,

@@ -1,4 +1,4 @@
-//! Deliveries: pushed to the attached sessions at once, and handed on to be folded.
+//! Pushes deliveries to the attached sessions at once, then passes them on to be folded.
 
 use std::sync::Arc;
 

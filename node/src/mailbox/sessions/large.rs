@@ -1,4 +1,5 @@
-//! What happens in large groups, for the members that are attached here. No commit, no rev: who misses an event notices.
+//! Pushes events of large groups to the members attached here, without a commit or a new rev. A client detects a missed
+//! event by its seq.
 
 use tertulia_shard_map::{ConversationId, SessionId, UserId};
 use tertulia_wire::{

@@ -1,8 +1,7 @@
 //! The attached sessions, and the first stop of every delivery.
 //!
-//! Nothing here waits: not for a store, not for a router, not for another part of the mailboxes. What a router's connection
-//! does not take is dropped, and the router made to start anew, so that its clients learn that they missed something;
-//! except what is ephemeral, which nobody misses.
+//! Nothing here waits for a store, a router or another mailbox task. If a router's connection cannot take a push, the
+//! push is dropped and the router must reconnect, so that its clients resync. Ephemeral pushes are simply dropped.
 
 mod attached;
 mod deliver;
@@ -89,7 +88,7 @@ struct Sessions {
     folders: Arc<BTreeMap<StoreId, FolderHandle>>,
     slots: HashMap<Slot, MailboxSlot>,
     routers: HashMap<ConnectionId, Router>,
-    /// Of which slot the attached users are, for what names users only.
+    /// The slot of each attached user, for inputs that name only users.
     slot_of: HashMap<UserId, Slot>,
     attached: Arc<AtomicU64>,
     presence: PresenceHandle,

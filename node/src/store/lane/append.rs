@@ -1,4 +1,4 @@
-//! The group commit of the append path: everything that it may write, in one round trip.
+//! The append path's group commit, which writes a whole batch in one round trip.
 
 use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, Seq, Slot, UserId};
 use tertulia_wire::{EventRecord, Open, Role, client::ConversationSettings, cluster::Standing};
@@ -85,12 +85,12 @@ pub struct AppendBatch {
     pub events: Vec<NewEvent>,
     pub reactions: Vec<WrittenReaction>,
     pub standings: Vec<WrittenStanding>,
-    /// Where consumers of a slot's log have come to.
+    /// The positions of the consumers of slots' logs.
     pub cursors: Vec<(Slot, Consumer, EventId)>,
 }
 
 impl AppendBatch {
-    /// A batch that only touches slots is committed too: it says that they are still this owner's.
+    /// A batch that only touches slots is not empty: committing it confirms their ownership.
     pub fn is_empty(&self) -> bool {
         self.slots.is_empty()
     }

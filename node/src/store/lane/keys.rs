@@ -1,5 +1,5 @@
-//! The commits of devices with keys, their queues, and backups. What is said twice changes nothing the second time, but for a
-//! claim, which then takes other keys.
+//! Commits devices with keys, their queues, and backups. These writes are idempotent, except that a repeated claim
+//! takes other keys.
 
 use std::iter::repeat_n;
 

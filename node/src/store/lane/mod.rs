@@ -1,5 +1,5 @@
-//! A lane: one connection that writes, one batch at a time, each in one round trip and one autocommit statement, so that
-//! a process that freezes between two of its instructions holds no lock.
+//! A lane: a connection that writes one batch at a time. Each batch is one autocommit statement in one round trip, so a
+//! frozen process holds no lock.
 
 mod append;
 mod fold;
@@ -102,7 +102,7 @@ impl Lane {
         self.open.as_ref().is_some_and(|open| !open.client.is_closed())
     }
 
-    /// Whether nobody has tried to open it yet.
+    /// Whether it has never been opened.
     pub const fn is_new(&self) -> bool {
         self.token == 0
     }

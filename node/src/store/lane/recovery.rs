@@ -1,7 +1,7 @@
-//! What every writer does after a write has failed.
+//! Recovery after a failed write, shared by all writers.
 //!
-//! Where the outcome is unknown, nothing else may commit before that is settled: the lane is opened anew, which fences the old
-//! connection off, and the very same write is tried again.
+//! If the outcome is unknown, nothing else may commit until it is resolved. The lane is reopened, which fences off the
+//! old connection, and the same write is retried.
 
 use std::time::Duration;
 
@@ -18,7 +18,7 @@ const PAUSE_MAX: Duration = Duration::from_secs(2);
 pub enum Recovery {
     /// The write may be committed or not, and the lane is open again: repeat it.
     Repeat,
-    /// The same, but the store does not answer: repeat it after a [`pause`](Lane::pause).
+    /// The outcome is unknown and the store does not answer. Retry after a [`pause`](Lane::pause).
     Unreachable,
     /// Nothing was written, because these slots belong to another owner or epoch.
     Deposed(Vec<Slot>),

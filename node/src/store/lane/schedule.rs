@@ -1,4 +1,4 @@
-//! The commits of scheduled messages, each of one slot.
+//! Commits scheduled messages, one slot at a time.
 
 use tertulia_shard_map::{Epoch, Slot};
 use tertulia_wire::{
@@ -20,7 +20,7 @@ const CLAIM: &str = "SELECT user_id, conversation_id, temp_id, peer_id, thread_i
      FROM claim_scheduled($1,$2,$3,$4,$5,$6,$7, $8,$9)";
 const SETTLE: &str = "SELECT settle_scheduled($1,$2,$3,$4,$5,$6,$7, $8,$9,$10,$11)";
 
-/// Of one slot.
+/// The most messages claimed at once from one slot.
 const CLAIMED_AT_ONCE: i64 = 32;
 
 impl Lane {
@@ -74,7 +74,7 @@ impl Lane {
         self.ask_of_slot(CLAIM, owned, now_ms, &[&again_ms, &CLAIMED_AT_ONCE]).await?.iter().map(scheduled).collect()
     }
 
-    /// Those that have not `failed` are sent.
+    /// Settles claimed messages. Those not marked `failed` were sent.
     pub async fn settle_scheduled(
         &mut self,
         owned: (Slot, Epoch),

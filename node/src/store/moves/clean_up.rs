@@ -1,4 +1,4 @@
-//! Removing what a move made, and what it leaves behind.
+//! Removes a move's replication objects and leftover data.
 
 use tertulia_shard_map::{ClusterId, MoveId, Slot};
 use tokio_postgres::{Row, types::ToSql};
@@ -18,7 +18,7 @@ const ATTACHED: &str = "SELECT p.relname::text FROM pg_inherits i \
      JOIN pg_class p ON p.oid = i.inhparent WHERE i.inhrelid = to_regclass($1)";
 const LEAVES: &str = "SELECT leaf FROM slot_leaves($1) AS leaf WHERE to_regclass(leaf) IS NOT NULL";
 const IS_GIVEN_UP: &str = "SELECT 1 FROM slot_move WHERE slot = $1 AND move_id = $2 AND NOT filling";
-/// Of whatever kind they are: the name is the only thing that tells.
+/// Finds leftover objects of any kind. Only their names identify them.
 const LEFT_BEHIND: &str = "SELECT DISTINCT split_part(name, '_', 4) FROM (\
          SELECT slot_name::text AS name FROM pg_replication_slots WHERE database = current_database() \
          UNION ALL SELECT pubname::text FROM pg_publication \
@@ -58,7 +58,7 @@ impl MoveEnd {
         Ok(())
     }
 
-    /// In the source: keeps nothing for the target any more.
+    /// In the source: stops retaining data for the target.
     pub async fn unpublish(&self) -> Result<(), StoreError> {
         for row in self.client.query(REPLICATION_SLOTS, &[&self.prefix]).await? {
             let (name, pid): (String, Option<i32>) = (row.try_get(0)?, row.try_get(1)?);
@@ -74,8 +74,8 @@ impl MoveEnd {
         Ok(())
     }
 
-    /// In the store that the slots are not in: nobody owns them here any more, and no driver fills them again. Returns those
-    /// whose partitions are to be dropped.
+    /// In the store that does not hold the slots: removes their owner, and stops any driver from refilling them.
+    /// Returns the slots whose partitions must be dropped.
     pub async fn give_up(&self) -> Result<Vec<Slot>, StoreError> {
         let params: [&(dyn ToSql + Sync); 2] = [&self.id_column(), &self.slot_columns()];
         let rows = self.client.query("SELECT slot FROM give_up_slots($1, $2)", &params).await?;

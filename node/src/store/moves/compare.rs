@@ -1,4 +1,4 @@
-//! Comparing the rows of a move's slots in both stores, while the source is written and after.
+//! Compares the rows of a move's slots in both stores, during and after writes to the source.
 
 use std::collections::{HashMap, HashSet};
 
@@ -26,7 +26,7 @@ pub struct Unit {
 /// How many rows, and the sum of their hashes.
 type Digest = (i64, String);
 
-/// Where a slot's data stood.
+/// The position of a slot's data at one moment.
 #[derive(Debug, Clone, Copy)]
 pub struct Position {
     slot: i32,
@@ -46,7 +46,7 @@ impl MoveEnd {
         rows.iter().map(position).collect()
     }
 
-    /// All of one slot.
+    /// Compares all rows of one slot.
     pub async fn compare_all(&self, target: &Self, slot: Slot) -> Result<Differing, StoreError> {
         let slots = vec![slot_column(slot)];
         let here = digests(&self.client.query(ALL, &[&slots]).await?)?;

@@ -1,4 +1,4 @@
-//! Filling the partitions of a move's slots in the target.
+//! Fills the partitions of a move's slots in the target.
 
 use std::collections::BTreeSet;
 
@@ -65,7 +65,7 @@ pub type ReplicationLag = u64;
 
 /// In the target.
 impl MoveEnd {
-    /// From here on a driver of an earlier filling can do nothing more.
+    /// Starts a new filling, which locks out the drivers of earlier ones.
     pub async fn begin_fill(&self, source_timeline: i32) -> Result<Filling, StoreError> {
         let params: [&(dyn ToSql + Sync); 3] = [&self.id_column(), &self.slot_columns(), &source_timeline];
         let row = self.client.query_one("SELECT begin_fill($1, $2, $3)", &params).await?;
@@ -121,7 +121,7 @@ impl MoveEnd {
         Ok(self.client.batch_execute(&create).await?)
     }
 
-    /// Has Postgres copy what was published since.
+    /// Makes Postgres copy the newly published tables.
     pub async fn copy_published(&self, filling: Filling) -> Result<(), StoreError> {
         let refresh = format!("ALTER SUBSCRIPTION {} REFRESH PUBLICATION", self.name(filling));
         Ok(self.client.batch_execute(&refresh).await?)
@@ -215,7 +215,7 @@ impl MoveEnd {
         Ok(self.client.batch_execute(&add).await?)
     }
 
-    /// As Postgres estimates it.
+    /// The slots' size, as Postgres estimates it.
     pub async fn size(&self, slots: &[Slot]) -> Result<Copied, StoreError> {
         let row = self.client.query_one(SIZE, &[&columns(slots)]).await?;
         Ok(Copied { bytes: counter(row.try_get(0)?), rows: counter(row.try_get(1)?) })

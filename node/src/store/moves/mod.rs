@@ -1,8 +1,8 @@
-//! A store as one end of a live move: what `node/src/moves` has done in it, by the functions of `migrations/functions.sql`.
+//! A store as the source or target of a live move. `node/src/moves` calls these operations, which use the functions of
+//! `migrations/functions.sql`.
 //!
-//! Rows are copied by Postgres's own logical replication, between a publication in the source and a subscription in the
-//! target. These go on whatever becomes of this process, so each is named after the move and its filling, and whoever
-//! goes on finds them by name.
+//! Postgres's logical replication copies the rows, from a publication in the source to a subscription in the target.
+//! Both outlive this process, so they are named after the move and its filling, and the next driver finds them by name.
 
 mod clean_up;
 mod compare;

@@ -1,4 +1,4 @@
-//! Sealing a move's slots in the source, and what is left to do in the target once they are.
+//! Seals a move's slots in the source, and finishes the copy in the target.
 
 use std::collections::HashSet;
 
@@ -25,8 +25,8 @@ pub enum Drained {
 }
 
 impl MoveEnd {
-    /// In the source: nobody writes the slots any more. Returns those that are sealed at these epochs: where the map has
-    /// newer ones by now, some are not.
+    /// In the source: stops writes to the slots. Returns those that were sealed at these epochs; some are not if the
+    /// map has moved on.
     pub async fn seal(&self, wanted: &[(Slot, Epoch)]) -> Result<HashSet<Slot>, StoreError> {
         match self.seal_once(wanted).await {
             Err(error) if error.is_lock_timeout() => {
@@ -45,13 +45,13 @@ impl MoveEnd {
         rows.iter().map(|row| slot_from_column(row.try_get(0)?)).collect()
     }
 
-    /// In the target: whether all is here that the source had when it was sealed.
+    /// In the target: whether it has everything that the source had when it was sealed.
     pub async fn is_drained(&self, filling: Filling) -> Result<Drained, StoreError> {
         let row = self.client.query_one(DRAINED, &[&self.name(filling), &self.id_column()]).await?;
         Ok(if row.try_get(0)? { Drained::Yes } else { Drained::NotYet })
     }
 
-    /// In the target, sealed: the cursors of the source. They are no rows of the slot's partitions.
+    /// In the target, after the seal: copies the source's cursors, which are not in the slots' partitions.
     pub async fn copy_cursors(&self, source: &Self) -> Result<(), StoreError> {
         let (mut slots, mut consumers, mut events) = (Vec::new(), Vec::new(), Vec::new());
         for row in source.client.query(CURSORS, &[&self.slot_columns()]).await? {

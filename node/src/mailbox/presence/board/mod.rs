@@ -1,7 +1,7 @@
-//! Who is here, who watches whom, and what each watcher was told last. Pure: time is handed in, loads and pushes are
-//! effects.
+//! Tracks who is online, who watches whom, and the last state sent to each watcher. Pure: time is an argument, and
+//! loads and pushes are effects.
 //!
-//! [`watches`] keeps who watches whom, [`sights`] finds out who may see whom, and tells.
+//! [`watches`] holds the subscriptions. [`sights`] checks visibility and notifies watchers.
 
 mod sights;
 #[cfg(test)]
@@ -22,7 +22,7 @@ use crate::{generations::Generations, store::Sight};
 
 /// A user stays online for so long after the last session ended.
 pub const LINGER: Duration = Duration::from_secs(5);
-/// After a take-over, who is not attached may still be about to be: nobody is said to be offline before this.
+/// After a take-over, sessions may still be re-attaching. No user is reported offline before this time has passed.
 pub const GRACE: Duration = Duration::from_secs(5);
 /// Users whose last session is remembered, per generation.
 const LAST_SEEN: usize = 64 * 1024;

@@ -1,4 +1,4 @@
-//! Who may see whom: looked up in the store, and what that makes visible told to the watchers.
+//! Looks up in the store who may see whose presence, and sends watchers what they may see.
 
 use std::{collections::BTreeMap, hash::Hash, mem};
 
@@ -165,7 +165,7 @@ impl<C: Copy + Eq + Hash> Board<C> {
         }
     }
 
-    /// What the session was told last of the user did not reach it.
+    /// Resends a user's presence that did not reach the session.
     pub fn tell_again(&self, connection: C, session: SessionId, user: UserId, effects: &mut Vec<Effect<C>>) {
         let sights = self.by_connection.get(&connection).and_then(|sessions| sessions.get(&session));
         let Some(sight) = sights.and_then(|sights| sights.iter().find(|sight| sight.user == user)) else { return };

@@ -1,4 +1,4 @@
-//! Who watches whom, bounded, by which router's connection.
+//! The bounded table of presence subscriptions, with the router connection of each.
 
 use std::{
     collections::{HashMap, HashSet},
