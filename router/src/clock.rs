@@ -1,4 +1,4 @@
-//! The time of day, for what expires and what is shown. Never for order.
+//! The wall clock, for expiry and display. It is never used for ordering.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 

@@ -1,7 +1,7 @@
-//! The WebSocket handshake: `GET /v1/ws`, and what other skins share of it.
+//! The WebSocket handshake for `GET /v1/ws`, parts of which other skins share.
 //!
-//! Done here and not by axum's extractor, for what that hides: the bare TCP stream, which spares an idle session some
-//! memory, and the exact error of an oversized frame, which has a close code of its own.
+//! axum's extractor is not used because it hides two things: the bare TCP stream, which saves memory per idle session,
+//! and the exact error for an oversized frame, which has its own close code.
 
 use axum::{
     body::Body,

@@ -1,9 +1,9 @@
-//! Who has a device: the last user who has registered it, or several who share it. Whoever had it before is notified there no more, also where
-//! the app could not remove it: a phone that changes hands, a token that had expired.
+//! Records who holds a device: the user who registered it last, or several users who share it. The previous user gets
+//! no more notifications on it, even if the app could not unregister it.
 //!
-//! Kept in Redis, for a user's devices are known to the owner of their mailbox alone. What Redis has forgotten by then a worker finds out, before it
-//! notifies a device that another user has. Where Redis is away when the new user registers, the former one has the device until that is done
-//! again; apps register at each start.
+//! The record is in Redis, because only a mailbox's owner knows that user's devices. If Redis has lost the previous
+//! holder, a worker detects the change before it notifies. If Redis is down during a registration, the previous user
+//! keeps the device until the next registration; apps register at every start.
 
 use std::time::Duration;
 
@@ -48,7 +48,7 @@ impl Holders {
         holders.iter().filter_map(|holder| holder.parse().ok()).filter(|holder| *holder != user).collect()
     }
 
-    /// The user has it from now on, as whoever else does.
+    /// Adds the user to the device's holders, keeping the others.
     pub async fn share(&self, device: DeviceId, user: UserId) {
         let (key, kept) = (key(device), KEPT.as_secs().cast_signed());
         let mut share = redis::pipe();

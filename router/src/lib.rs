@@ -1,17 +1,17 @@
 //! The edge router: terminates clients' WebSockets and routes each command to the node that owns its slot.
 //!
-//! - [`edge`]: the client port: its accept loop and its routes
-//! - [`admission`]: who may connect, and who is to come again later
-//! - [`handshake`]: how a request becomes a WebSocket
-//! - [`session`]: one client each; a pure core and its driver
-//! - [`socketio`]: the same for clients that speak Socket.IO
-//! - [`commands`]: what each command means, whichever way it came
-//! - `rest`: what of the protocol is not a stream, over HTTP; and what the app's back end may do
-//! - [`routing`]: the shard map, connections to nodes, hold and retry
-//! - [`limits`]: how much a user may do in a while
-//! - [`holders`]: who has a device
-//! - [`attachments`]: files beside messages, in a bucket
-//! - [`auth`]: who a client is
+//! - [`edge`]: the client port, with its accept loop and routes
+//! - [`admission`]: limits on connections and handshakes
+//! - [`handshake`]: upgrades a request to a WebSocket
+//! - [`session`]: one client's pure core and its driver
+//! - [`socketio`]: the same for Socket.IO clients
+//! - [`commands`]: the meaning of each command, for all skins
+//! - `rest`: the HTTP API for users and for the app's back end
+//! - [`routing`]: the shard map, connections to nodes, holds and retries
+//! - [`limits`]: rate limits
+//! - [`holders`]: which user holds a device
+//! - [`attachments`]: files in a bucket
+//! - [`auth`]: tokens and API keys
 //!
 //! Invariants: a message is acked only when its owner has said that it is durable; a socket never closes because a node
 //! died; everything held for a client is bounded; nothing of a message's content is logged.

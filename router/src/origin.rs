@@ -1,4 +1,4 @@
-//! Where somebody comes from.
+//! The network origin of a client.
 
 use std::{
     fmt,

@@ -1,4 +1,5 @@
-//! Puts the router together, and takes it apart in order: no new sessions, goodbye to the old ones, then the nodes.
+//! Assembles the router, and shuts it down in order: it refuses new sessions, drains the existing ones, then
+//! disconnects from the nodes.
 
 use std::{
     fs, io,

@@ -1,9 +1,8 @@
-//! Who a client is behind load balancers: `X-Forwarded-For`, of which only that is believed which a proxy of ours has
-//! written.
+//! Finds a client's address behind load balancers. Only entries of `X-Forwarded-For` that a trusted proxy wrote are
+//! used.
 //!
-//! Each proxy appends the address that connected to it. So the list is read from its end: as long as the address there is
-//! a trusted proxy's, that one has written the entry before it. The first that is none is the client's. What is left
-//! of it the client may have made up.
+//! Each proxy appends the address that connected to it, so the list is read from the end, skipping trusted proxies. The
+//! first other address is the client's. Entries before it may be forged.
 
 use std::net::{IpAddr, SocketAddr};
 

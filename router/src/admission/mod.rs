@@ -1,9 +1,9 @@
-//! Who may come in: so many connections in all and from each place, and so many handshakes in a second.
+//! Admission control: limits connections in total and per address, and handshakes per second.
 //!
-//! The decisions are pure: [`pace`], [`origins`], [`forwarded`]. What is here counts, and gives back what was counted.
-//! Invariants: a refusal costs no task, and no memory that stays; there is no more to remember than connections are open.
+//! The decisions are pure: [`pace`], [`origins`], [`forwarded`]. This module takes and releases the counts. Invariants:
+//! a refusal costs no task and no lasting memory, and the state never outgrows the open connections.
 //!
-//! Deliberately absent: users and tokens. A user's sessions are counted where its mailbox is.
+//! Not here: users and tokens. The owner of a user's mailbox counts the user's sessions.
 
 mod forwarded;
 mod origins;
@@ -65,7 +65,7 @@ struct State {
 #[derive(Debug, Clone, Copy)]
 pub struct Moment {
     pub now: Instant,
-    /// From 0 to 1.
+    /// A random number from 0 to 1.
     pub dice: f64,
 }
 
@@ -75,7 +75,8 @@ impl Moment {
     }
 }
 
-/// What admission counts for a request's connection. Found in its extensions; whoever upgrades the connection keeps it.
+/// A connection's admission counts. It is in the request's extensions, and code that upgrades the connection must keep
+/// it.
 #[derive(Clone)]
 pub struct ConnectionPermit {
     _connection: Arc<Permit>,
@@ -110,7 +111,7 @@ pub enum Reason {
 }
 
 impl Reason {
-    /// As metrics have it.
+    /// The label in metrics.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Full => "full",
@@ -119,7 +120,7 @@ impl Reason {
         }
     }
 
-    /// For whoever develops the client.
+    /// The explanation for the client's developer.
     pub const fn text(self) -> &'static str {
         match self {
             Self::Full => "this router is full; use another",
@@ -140,7 +141,7 @@ impl Refused {
         Self { reason, retry_after: ROOM_WAIT.mul_f64(1.0 + moment.dice.clamp(0.0, 1.0)) }
     }
 
-    /// As `Retry-After` has it: whole seconds, at least one.
+    /// The value of `Retry-After`: whole seconds, at least one.
     pub fn retry_after_seconds(&self) -> u64 {
         (self.retry_after.as_millis().div_ceil(1000) as u64).max(1)
     }
@@ -209,7 +210,7 @@ impl Admission {
         }
     }
 
-    /// Who asks, also where a proxy asks for them. `None` for this machine itself, and for whom a proxy does not name.
+    /// The client's origin, looking through trusted proxies. `None` for this machine, and if a proxy names no client.
     pub fn origin(&self, peer: IpAddr, headers: &HeaderMap) -> Option<Origin> {
         if self.is_proxy(peer) {
             forwarded::client(peer, headers, &self.inner.trusted_proxies).and_then(Origin::of)

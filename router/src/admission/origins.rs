@@ -1,6 +1,6 @@
-//! How many connections there are from where.
+//! Counts connections per origin.
 //!
-//! Invariant: no more entries than connections, for each entry counts at least one.
+//! Invariant: there are no more entries than connections, because each entry counts at least one.
 
 use std::collections::{HashMap, hash_map::Entry};
 

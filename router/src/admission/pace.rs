@@ -1,7 +1,7 @@
-//! How many handshakes there may be in a second, and when those beyond shall come again.
+//! Limits handshakes per second, and tells refused clients when to retry.
 //!
-//! A token bucket, kept as one point in time (GCRA). Who is refused is given a place in an imaginary queue that moves at
-//! the same pace, and is told how long that takes: a storm comes back as a stream, not as the same storm a second later.
+//! This is a token bucket stored as one timestamp (GCRA). A refused client gets a place in a virtual queue that moves
+//! at the same rate, and is told its waiting time. So a storm returns as a steady stream.
 
 use std::time::{Duration, Instant};
 
@@ -31,7 +31,7 @@ impl Pace {
         Self { interval, tolerance: interval * (burst.max(1) - 1), emptied_until: now, last_place: now }
     }
 
-    /// Takes one handshake, or says when to come again. `dice` is from 0 to 1.
+    /// Admits one handshake, or returns when to retry. `dice` is a random number from 0 to 1.
     pub fn take(&mut self, now: Instant, dice: f64) -> Result<(), ComeAgain> {
         let emptied_until = self.emptied_until.max(now);
         if emptied_until - now <= self.tolerance {

@@ -1,4 +1,4 @@
-//! What a router signs and later believes, without keeping it.
+//! Signs data that a router can verify later without storing it.
 
 use aws_lc_rs::{constant_time::verify_slices_are_equal, hmac};
 use tertulia_runtime::config::Secret;

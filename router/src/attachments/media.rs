@@ -30,8 +30,8 @@ impl MediaType {
         &self.0
     }
 
-    /// Whether a browser may show it as it is. Everything else is only saved: it could hold scripts, which would run as if
-    /// the bucket's host had said them.
+    /// Whether a browser may display it inline. Other types are only downloaded, because they could hold scripts that
+    /// would run with the bucket's origin.
     pub fn is_shown(&self) -> bool {
         let kind = ["image/", "video/", "audio/"].into_iter().any(|kind| self.0.starts_with(kind));
         kind && !self.0.ends_with("+xml")

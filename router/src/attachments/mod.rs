@@ -1,17 +1,19 @@
-//! Files beside messages: clients put them into a bucket of S3, or of anything that speaks its protocol, and get them from
-//! there. Their bytes never pass through a router.
+//! File attachments. Clients upload to and download from an S3-compatible bucket; the bytes never pass through a
+//! router.
 //!
-//! A file goes three steps. It is *announced*: its user gets a URL that takes one file of one type and size, for five
-//! minutes, below `uploads/`. It is *completed*: the router looks at what is there, and has the store copy it to below
-//! `attachments/`, where no URL can change it any more. It is *named*: a message shows the receipt of that.
+//! A file is first *announced*: the user gets a URL below `uploads/` that accepts one file of one type and size, for
+//! five minutes. Then it is *completed*: the router checks the upload and has the bucket copy it below `attachments/`,
+//! where no URL can change it. Finally it is *named*: a message includes its receipt.
 //!
-//! Invariants: only routers write below `attachments/`, and what is there never changes; a message names only what its
-//! sender has uploaded, and only that is linked to; an upload that nobody completes is deleted after a day. Nothing here
-//! stands in the way of a message without files: what a message shows is checked without the store.
+//! Invariants:
+//! - Only routers write below `attachments/`, and files there never change.
+//! - A message can name, and link to, only files that its sender uploaded.
+//! - An upload that is not completed is deleted after a day.
+//! - Messages are checked without contacting the bucket, so it never delays one.
 //!
-//! Deliberately absent: state. What was promised to a user is in the ticket and the receipt that the user keeps, signed
-//! with a key that all routers share. Also absent: the end of a file that no message names, or no longer; the bucket's
-//! owner may know when that is, a router does not. What a user can leave there in a day is bounded by [`crate::limits`].
+//! There is no server state: the user holds the ticket and the receipt, signed with a key that all routers share. Files
+//! that no message names are not deleted, because a router cannot know which they are. [`crate::limits`] bounds a
+//! user's uploads per day.
 
 mod mac;
 mod media;

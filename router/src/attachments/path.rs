@@ -1,6 +1,6 @@
-//! Where a file is in the bucket: `uploads/{user}/{id}/{name}` until it is completed, `attachments/…` from then on.
+//! Object keys: `uploads/{user}/{id}/{name}` until a file is completed, and `attachments/…` afterwards.
 //!
-//! Of a key's characters none needs to be escaped, in a URL or in a header.
+//! No character of a key needs escaping in a URL or a header.
 
 use tertulia_shard_map::{AttachmentId, UserId};
 use tertulia_wire::{
@@ -28,7 +28,7 @@ pub struct FileName {
 }
 
 impl FileName {
-    /// Of any text that an attachment's `name` could be.
+    /// Parses any text that is valid as an attachment's `name`.
     pub fn read(text: &str) -> Result<Self, ErrorReply> {
         if text.is_empty() || text.len() > ATTACHMENT_NAME_BYTES || text.chars().any(char::is_control) {
             let want = format!("want 1 to {ATTACHMENT_NAME_BYTES} bytes without control characters");
@@ -44,13 +44,12 @@ impl FileName {
         Ok(Self { display, safe })
     }
 
-    /// For people: without folders, and without what changes the direction of writing, which can make one ending look like
-    /// another.
+    /// The name for display, without folders or direction marks, which can disguise an extension.
     pub fn display(&self) -> &str {
         &self.display
     }
 
-    /// For keys: letters, digits, `-`, `_` and `.` alone, and the latter not first.
+    /// The name for object keys: only letters, digits, `-`, `_` and `.`, and not starting with `.`.
     pub fn safe(&self) -> &str {
         &self.safe
     }
@@ -115,7 +114,7 @@ pub fn uploader(key: &str) -> Option<UserId> {
     user.parse().ok().filter(|user| is_of(*user, key))
 }
 
-/// The same of a file in an event, where it is the sender's own, or was checked when it was forwarded.
+/// The uploader of a file in an event, if it is the sender or was verified when the file was forwarded.
 pub fn proven_uploader(sender: UserId, file: &FileAttachment) -> Option<UserId> {
     uploader(&file.key).filter(|user| *user == sender || file.receipt.is_some())
 }

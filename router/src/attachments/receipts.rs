@@ -1,4 +1,4 @@
-//! What a user shows in place of a row in a table: a ticket, for what was announced; a receipt, for what was uploaded.
+//! Signed proofs that replace database rows: a ticket for an announced file, and a receipt for an uploaded one.
 
 use tertulia_runtime::config::Secret;
 use tertulia_shard_map::UserId;
@@ -16,7 +16,7 @@ use super::{
 const TICKET: &str = "tertulia/attachment-ticket/v1";
 const RECEIPT: &str = "tertulia/attachment-receipt/v1";
 
-/// Of a ticket: two numbers, a signature, and three points.
+/// A ticket has two numbers, a signature, three dots and a media type.
 const TICKET_BYTES: usize = 20 + 20 + 64 + 3 + CONTENT_TYPE_BYTES;
 const _: () = assert!(TICKET_BYTES <= ATTACHMENT_RECEIPT_BYTES, "every ticket can be shown");
 

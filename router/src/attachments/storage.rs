@@ -1,4 +1,4 @@
-//! The bucket: URLs for clients, and the few requests of the router's own, each bounded in time and in what it reads.
+//! The bucket: presigned URLs for clients, and the router's own requests, each with a timeout and a size limit.
 
 use std::{str::FromStr, time::Duration};
 
@@ -15,7 +15,7 @@ const REQUEST_PATIENCE: Duration = Duration::from_secs(3);
 /// The store copies the bytes meanwhile. With the two requests before it, and a margin, below what the client port gives a
 /// request.
 const COPY_PATIENCE: Duration = Duration::from_secs(6);
-/// Of the router's own URLs: as long as the slowest takes, and a difference between clocks.
+/// The lifetime of the router's own URLs, which covers the slowest request and clock skew.
 const OWN_URL_VALID: Duration = Duration::from_secs(60);
 /// A page of a list takes some 300 bytes an object.
 const PAGE_OBJECTS: usize = 500;
@@ -42,7 +42,7 @@ pub enum StorageError {
     Unreadable,
 }
 
-/// What the store says of an object.
+/// An object's metadata.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Object {
     pub size_bytes: u64,
@@ -54,7 +54,7 @@ pub struct Object {
 /// What an object is to be a copy of.
 pub struct Copy<'a> {
     pub from: &'a str,
-    /// As it was when it was looked at: another content is not copied.
+    /// The entity tag when the object was checked. Different content is not copied.
     pub etag: &'a str,
     pub to: &'a str,
     pub content_type: &'a MediaType,
@@ -138,8 +138,8 @@ impl Storage {
         Ok(Some(Object { size_bytes, content_type, etag: etag.to_owned() }))
     }
 
-    /// Only where there is no target yet, as far as the store can promise that: some cannot, and copy twice where the same is
-    /// asked twice at once.
+    /// Copies an object unless the target exists. Some buckets cannot guarantee that, and copy twice for concurrent
+    /// requests.
     pub async fn copy(&self, copy: &Copy<'_>) -> Result<Copied, StorageError> {
         match self.copy_on(Some(("if-none-match", "*".to_owned())), copy).await {
             Err(StorageError::Refused(StatusCode::NOT_IMPLEMENTED)) => self.copy_on(None, copy).await,

@@ -1,4 +1,4 @@
-//! Uploads that nobody completed are deleted. Every router looks for them now and then; what several find, each deletes.
+//! Deletes uploads that were never completed. Every router sweeps periodically, without coordination.
 
 use std::error::Error;
 
@@ -19,7 +19,7 @@ use crate::{
 const DELETIONS_AT_ONCE: usize = 4;
 
 impl Attachments {
-    /// Until `stop`.
+    /// Sweeps periodically until `stop`.
     pub async fn sweep(self, stop: CancellationToken) {
         loop {
             // Routers that were started together must not list the bucket together.

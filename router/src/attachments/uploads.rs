@@ -1,4 +1,4 @@
-//! The steps of a file, and the way to one that a message names.
+//! Announces and completes uploads, and makes download links for a message's files.
 
 use std::{error::Error, time::Duration};
 
@@ -36,11 +36,11 @@ pub struct Upload {
     pub url: String,
     pub headers: Vec<(&'static str, String)>,
     pub expires_at_ms: i64,
-    /// To be shown when it is completed.
+    /// Needed to complete the upload.
     pub ticket: String,
 }
 
-/// Where a file is read.
+/// A download link.
 #[derive(Debug, Clone)]
 pub struct Link {
     pub url: String,
@@ -49,7 +49,7 @@ pub struct Link {
 }
 
 impl Attachments {
-    /// Without the store. `random` makes the file's id, which nobody can guess.
+    /// Announces a file without contacting the bucket. `random` makes its id unguessable.
     pub fn announce(&self, user: UserId, wanted: &Wanted, now_ms: i64, random: u128) -> Result<Upload, ErrorReply> {
         let name = FileName::read(&wanted.filename)?;
         let content_type = self.inner.allowed.check(&wanted.content_type, wanted.size_bytes)?;
@@ -60,8 +60,7 @@ impl Attachments {
         Ok(Upload { id: path.id, url, headers, expires_at_ms: now_ms + millis(URL_VALID), ticket })
     }
 
-    /// Has the store keep what was uploaded, if it is what was announced. Idempotent; of what was completed before also
-    /// without a ticket.
+    /// Keeps an upload if it matches its announcement. Idempotent; an already completed upload needs no ticket.
     pub async fn complete(
         &self,
         user: UserId,
@@ -122,8 +121,8 @@ impl Attachments {
         Ok(object)
     }
 
-    /// Where a file is read that a message of `sender`'s names; `None` where that is no file of the bucket's: the message was
-    /// sent while nobody looked at what it names.
+    /// A download link for a file in a message of `sender`. `None` if the file is not in the bucket, because the
+    /// message was sent while attachments were unchecked.
     pub fn link(&self, sender: UserId, file: &FileAttachment, now_ms: i64) -> Option<Link> {
         proven_uploader(sender, file)?;
         let key = &file.key;

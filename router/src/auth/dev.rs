@@ -14,7 +14,7 @@ pub struct DevToken {
     pub expires_at_ms: i64,
 }
 
-/// Signs tokens for whoever asks.
+/// Signs a token for any name.
 pub struct DevSigner {
     key: EncodingKey,
     issuer: String,

@@ -1,7 +1,7 @@
-//! API keys: by which the app's back end shows who it is. The configuration has their hashes only, so that whoever reads
-//! it cannot use them.
+//! API keys, which authenticate the app's back end. The configuration holds only their hashes, so reading it does not
+//! reveal a key.
 //!
-//! A key is 32 random bytes, so a plain hash of it cannot be guessed back; a password would need a slow one.
+//! A key is 32 random bytes, so a fast hash is enough; a password would need a slow one.
 
 use aws_lc_rs::constant_time::verify_slices_are_equal;
 use sha2::{Digest, Sha256};

@@ -1,5 +1,5 @@
-//! Who a client is: verification of its token. Only the public key is here; the development sign-in, which has the
-//! private one, is a module of its own and absent in production.
+//! Verifies clients' tokens, using only the public key. The development sign-in, which has the private key, is a
+//! separate module and is off in production.
 
 pub mod dev;
 mod keys;
@@ -23,7 +23,7 @@ pub const LEEWAY_MS: i64 = 5_000;
 /// `exp` is looked at below: it may have a fraction.
 const REQUIRED: [&str; 3] = ["sub", "iss", "aud"];
 
-/// What a token says, in the issuer's words.
+/// A token's claims.
 #[derive(Debug, Serialize, Deserialize)]
 pub struct Claims {
     pub sub: String,
@@ -35,7 +35,7 @@ pub struct Claims {
     pub exp: i64,
     #[serde(default)]
     pub iat: i64,
-    /// Good from then on, where it says so.
+    /// The time from which the token is valid, if it has one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub nbf: Option<i64>,
 }

@@ -1,5 +1,5 @@
-//! Commands whose order within their conversation matters: those that make an event; blocks, which decide whether
-//! one may be made; and kept state, of which the last counts. All are idempotent.
+//! Commands that must stay in order within a conversation: those that create an event, blocks (which decide whether an
+//! event is allowed), and kept state (where the last write wins). All are idempotent.
 
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, derived_group_id};
 use tertulia_wire::{
@@ -21,7 +21,7 @@ use super::{
 };
 use crate::{attachments::Receipts, routing::Key};
 
-/// Something to do in the order of its conversation.
+/// Work that must stay in order within its conversation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[expect(clippy::large_enum_variant, reason = "the largest is the most frequent: a box would only cost an allocation")]
 pub enum Ordered {
@@ -43,7 +43,7 @@ impl Ordered {
         }
     }
 
-    /// The same call at every attempt.
+    /// The call, which is the same for every attempt.
     pub fn routed(&self) -> Routed {
         let call = match self {
             Self::Event { append, .. } => Call::Append(Box::new(append.clone())),

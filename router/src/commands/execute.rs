@@ -1,4 +1,4 @@
-//! Carries work out, holding and retrying it: what a session starts, and whole commands for skins without one.
+//! Executes work with holds and retries: jobs that a session starts, and whole commands for skins without sessions.
 
 use std::sync::Arc;
 
@@ -25,7 +25,7 @@ use crate::{
 
 /// Slots that one `profile:get` asks at the same time.
 const PROFILE_SLOTS_AT_ONCE: usize = 8;
-/// The same of one `history:batch`, where each answer may be half a megabyte.
+/// The concurrent slots of one `history:batch`, whose answers may be half a megabyte each.
 const HISTORY_SLOTS_AT_ONCE: usize = 4;
 
 /// Carries one command out, from validation to reply, holding and retrying until `deadline`. For skins without a

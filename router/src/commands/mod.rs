@@ -1,11 +1,10 @@
-//! What every command means: what it asks of the cluster, and what the client is told of the answer. The same for every
-//! skin.
+//! The meaning of each command, shared by all skins: the call to the cluster, and the reply to the client.
 //!
-//! [`plan`] turns a validated command into something to do, and each [`Planned`] thing makes the reply of its
-//! [`Outcome`]. Both are pure. A session starts the work itself, since it keeps an order and bounds of its own; a skin
-//! without one has [`execute`].
+//! [`plan`] turns a validated command into work, and each [`Planned`] item builds the reply from its [`Outcome`]. Both
+//! are pure. A session starts the work itself, because it has its own ordering and bounds. A skin without sessions uses
+//! [`execute`].
 //!
-//! Deliberately absent: what needs a session (`hello`, `ping`, subscriptions, throttles), and how anything is encoded.
+//! Not here: commands that need a session (`hello`, `ping`, subscriptions, throttles), and encoding.
 
 mod event;
 mod execute;
@@ -36,7 +35,7 @@ pub use self::{
 /// Typing that has not reached its owner by then is not interesting any more.
 pub(crate) const TYPING_DEADLINE: Duration = Duration::from_secs(1);
 
-/// Who asks, and on whose word.
+/// The caller, and whose rights apply.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Caller {
     pub user: UserId,

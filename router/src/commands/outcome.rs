@@ -1,4 +1,4 @@
-//! How a piece of work ended.
+//! The result of a piece of work.
 
 use tertulia_wire::cluster::{Answer, Refusal};
 

@@ -1,4 +1,4 @@
-//! From a command to what is to be done: validated, with the call it takes and the key that says who is called.
+//! Validates a command, and turns it into a call and the key that selects the owner.
 
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
@@ -43,9 +43,9 @@ pub struct Routed {
 #[derive(Debug, Clone, PartialEq)]
 pub enum Work {
     Call(Routed),
-    /// Of users in any slots. Answered as one `Answer::Profiles`.
+    /// Profiles of users in any slots, answered as one `Answer::Profiles`.
     Profiles(Vec<UserId>),
-    /// Of conversations in any slots. Answered as one `Answer::HistoryBatch`, of whoever has answered.
+    /// History of conversations in any slots, answered as one `Answer::HistoryBatch` from the owners that answered.
     HistoryBatch {
         reader: Reader,
         conversations: Vec<HistoryFrom>,

@@ -1,4 +1,4 @@
-//! Why a command failed, in the client's words.
+//! Turns the cluster's refusals into client errors.
 
 use tertulia_wire::{
     client::{ErrorCode, ErrorReply, Reply},

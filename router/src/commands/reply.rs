@@ -1,4 +1,4 @@
-//! From what the cluster answered to what the client is told.
+//! Turns the cluster's answers into client replies.
 
 use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
@@ -191,7 +191,7 @@ pub fn profile(record: ProfileRecord, reader: UserId) -> Profile {
     }
 }
 
-/// Of every user that was asked for; offline where the owner says nothing.
+/// The presence of every requested user; offline if the owner reported none.
 fn presence_list(users: &[UserId], known: &[Presence]) -> PresenceList {
     let state = |user: &UserId| {
         let found = known.iter().find(|it| it.user == *user);

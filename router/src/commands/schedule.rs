@@ -1,4 +1,4 @@
-//! Scheduled messages. One is validated now as `dm:send` is, and kept as the append that it will be.
+//! Scheduled messages. Each is validated like `dm:send`, and stored as its future append.
 
 use tertulia_shard_map::UserId;
 use tertulia_wire::{

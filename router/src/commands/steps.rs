@@ -1,4 +1,4 @@
-//! Calls that need the word of a second owner. The router asks both, so that no owner waits for another one.
+//! Calls that need an answer from a second owner. The router asks both, so that no owner waits for another.
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 use tertulia_shard_map::{ConversationId, DirectPair, UserId};

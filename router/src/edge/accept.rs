@@ -1,5 +1,5 @@
-//! The accept loop and the HTTP/1 connections, with deadlines on everything a peer can delay, and [admission](crate::admission)
-//! before anything is done for it.
+//! The accept loop and the HTTP/1 connections. [admission](crate::admission) runs before any other work, and everything
+//! that a peer can delay has a deadline.
 
 use std::{
     io::{Read, Write},
@@ -40,7 +40,7 @@ const REQUEST: Duration = Duration::from_secs(15);
 /// The two steps in which a port is closed.
 #[derive(Clone, Default)]
 pub struct Closing {
-    /// No new sessions: handshakes are refused by whoever answers them.
+    /// Cancelled when the router drains. The handlers then refuse handshakes.
     pub draining: CancellationToken,
     /// No new connections, and of those that are open each ends with the request that it is in.
     pub closed: CancellationToken,

@@ -1,6 +1,6 @@
-//! The client port: everything that a client, a browser, a balancer or Prometheus asks for over HTTP.
+//! The client port: all HTTP requests from clients, browsers, balancers and Prometheus.
 //!
-//! Invariant: nothing here trusts a peer to be quick, small or well-meaning; every wait and size has a bound.
+//! Invariant: peers are untrusted, so every wait and every size has a bound.
 
 mod accept;
 mod web;

@@ -37,9 +37,9 @@ pub struct Web {
     pub metrics: Option<Metrics>,
     /// Present only in development.
     pub dev: Option<Arc<DevSigner>>,
-    /// Of the app's back end.
+    /// The API keys of the app's back end.
     pub api_keys: Arc<ApiKeys>,
-    /// Where sessions run.
+    /// Tracks the sessions' tasks.
     pub tasks: TaskTracker,
     /// Cancelled when the router begins to stop.
     pub draining: CancellationToken,

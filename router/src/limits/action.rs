@@ -1,4 +1,4 @@
-//! What is limited.
+//! The rate-limited actions.
 
 use std::fmt;
 
@@ -24,7 +24,7 @@ pub enum Action {
     Account,
     /// A file that is announced; only over REST
     Upload,
-    /// The same, counted over a day
+    /// Uploads, counted over a day.
     UploadOfDay,
     /// What is written, asked and claimed of keys for end-to-end encryption; only over REST
     Keys,
@@ -37,7 +37,7 @@ pub enum Action {
 }
 
 impl Action {
-    /// As in the configuration, in metrics and in `RateLimit-Policy`.
+    /// The name in the configuration, in metrics and in `RateLimit-Policy`.
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Send => "sends",
@@ -71,7 +71,7 @@ impl fmt::Display for Subject {
     }
 }
 
-/// Something that somebody is about to do.
+/// An action that is about to be counted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Deed {
     pub subject: Subject,
@@ -88,7 +88,7 @@ impl Deed {
         reader.user().map(|user| Self::of_user(user, Action::Read))
     }
 
-    /// Whoever it is.
+    /// A request from this origin, by any caller.
     pub const fn request(origin: Origin) -> Self {
         Self { subject: Subject::Address(origin), action: Action::Request }
     }

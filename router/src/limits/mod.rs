@@ -1,13 +1,13 @@
-//! How much a user, and whoever is at one address, may do in a while, however many routers they are at: sliding windows, kept in Redis for all routers
-//! together.
+//! Rate limits per user and per address: sliding windows in Redis, shared by all routers.
 //!
-//! Invariants: never more than a limit in any window, as long as Redis is there; a command waits for Redis no longer than
-//! `limits.redis_patience_ms`. Every router also keeps windows of its own, which decide alone while Redis is away: then the limits are
-//! each router's. Only what is counted over a day is then not limited. What a user reads each router always counts alone: it is much, and
-//! is to wait for nothing.
+//! Invariants: while Redis is up, no window exceeds its limit. A command waits for Redis at most
+//! `limits.redis_patience_ms`.
 //!
-//! What the app's back end says is not limited. Deliberately absent: connections, handshakes of a router in a second, and requests under way (`edge` and
-//! `rest` bound these).
+//! Each router also keeps its own windows. While Redis is down, limits apply per router, and daily limits are not
+//! enforced. Reads are always counted per router, because they are frequent and must not wait.
+//!
+//! The app's back end is not limited. Not here: limits on connections, a router's handshake rate and requests in flight
+//! (see `edge` and `rest`).
 
 mod action;
 mod redis;
@@ -38,7 +38,7 @@ use crate::metrics::{LIMITED, LIMITS_ALONE};
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// At most `count` in any window. Of no action where `count` is 0.
+/// At most `count` in any window. A `count` of 0 means no limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Limit {
     pub count: u32,
@@ -51,7 +51,7 @@ pub struct Allowance {
     pub action: Action,
     pub limit: Limit,
     pub remaining: u32,
-    /// Until the oldest deed in the window has left it: one more may be done then.
+    /// The time until the oldest action leaves the window, which allows one more.
     pub resets_in: Duration,
 }
 

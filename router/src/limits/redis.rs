@@ -1,4 +1,4 @@
-//! Windows in Redis, for all routers together.
+//! Rate-limit windows in Redis, shared by all routers.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! The limits of one session, which keeps its commands in order.
+//! Applies rate limits to one session's commands while keeping them in order.
 
 use std::{future::poll_fn, pin::pin, sync::Arc, task::Poll};
 

@@ -1,8 +1,7 @@
-//! How many requests are under way at once: of the router, and of each caller. Beyond, a request is refused at once
-//! rather than queued.
+//! Limits the requests in flight, per router and per caller. Excess requests are refused at once, not queued.
 //!
-//! A caller's counts until its answer is written: who asks and does not read is to have so much in memory, and no more. So the request's
-//! [`Place`] goes with the answer's bytes.
+//! A request counts against its caller until the response is written, which bounds the memory of a caller that does not
+//! read. The request's [`Place`] therefore travels with the response's bytes.
 
 use std::{
     collections::HashMap,
@@ -22,21 +21,21 @@ use crate::session::{HeldBytes, HeldPermit};
 
 const REQUESTS_MAX: usize = 1024;
 const REQUESTS_PER_USER_MAX: usize = 32;
-/// A back end speaks for many users.
+/// Higher than a user's limit, because a back end acts for many users.
 const REQUESTS_PER_KEY_MAX: usize = 256;
 const RETRY_AFTER_MS: u64 = 500;
-/// Answers of the router that are not written yet.
+/// The limit on this router's unwritten responses.
 const ANSWER_BYTES_MAX: usize = 256 * 1024 * 1024;
-/// The same of one caller.
+/// The limit on one caller's unwritten responses.
 const ANSWER_BYTES_PER_CALLER_MAX: usize = 16 * 1024 * 1024;
-/// Smaller ones are never refused.
+/// Responses below this size are never refused.
 const SMALL_ANSWER_BYTES: usize = 64 * 1024;
 
-/// On whose account a request goes.
+/// The caller that a request counts against.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub enum Account {
     User(UserId),
-    /// By its place in the configuration.
+    /// The key's index in the configuration.
     ApiKey(usize),
 }
 
@@ -52,7 +51,7 @@ impl Account {
 #[derive(Clone)]
 pub struct Admission {
     room: Arc<Semaphore>,
-    /// Those with a request under way only.
+    /// Holds only callers with a request in flight.
     under_way: Arc<Mutex<HashMap<Account, UnderWay>>>,
     answers: HeldBytes,
 }
@@ -63,29 +62,29 @@ struct UnderWay {
     answer_bytes: usize,
 }
 
-/// What a request is for.
+/// Whether a request reads or writes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Aim {
-    /// Where there is no room for the answer it is refused: nothing has happened.
+    /// Refused if there is no room for the response, which is safe because nothing has changed.
     Read,
-    /// What was done is said in any case. None of these answers is much larger than a small one.
+    /// Always answered, because the change has happened. These responses are small.
     Change,
 }
 
-/// Where the place of a request is until its answer takes it.
+/// Holds a request's place until its response takes it over.
 #[derive(Clone, Default)]
 pub struct Placed(Arc<Mutex<Option<Place>>>);
 
-/// One of the bounded number of requests of the router, before it is known whose it is.
+/// A permit for one of the router's requests, before the caller is known.
 pub struct Admitted {
     _permit: OwnedSemaphorePermit,
 }
 
-/// One of the bounded number of requests of a caller, until dropped.
+/// A permit for one of a caller's requests, released on drop.
 pub struct Place {
     account: Account,
     admission: Admission,
-    /// Until there is an answer.
+    /// Held until the response exists.
     admitted: Option<Admitted>,
     unread: Option<HeldPermit>,
 }
@@ -123,7 +122,7 @@ impl Placed {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(place);
     }
 
-    /// The answer, which has the request's place until it is written.
+    /// Wraps the response so that it holds the request's place until it is written.
     pub async fn answer(&self, aim: Aim, response: Response) -> Response {
         let place = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
         match place {
@@ -163,7 +162,7 @@ impl Place {
     }
 }
 
-/// Dropped by the connection once it has written them.
+/// Response bytes with their place. The connection drops them once they are written.
 struct Kept {
     bytes: Bytes,
     _place: Place,

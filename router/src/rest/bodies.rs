@@ -1,4 +1,4 @@
-//! Bodies of requests: the protocol's commands without what the path says already.
+//! Request bodies: the protocol's commands without the fields that are in the path.
 
 use serde::Deserialize;
 use tertulia_shard_map::{ConversationId, EventId, Seq, UserId};
@@ -16,7 +16,7 @@ use utoipa::{
 
 use super::schemas;
 
-/// A message: `content`, or the five fields of an encrypted one, or attachments.
+/// A message. It has `content`, the five fields of an encrypted message, or attachments.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct NewMessage {
@@ -51,7 +51,7 @@ impl ToSchema for NewMessage {
     }
 }
 
-/// A reaction, or the end of one.
+/// A reaction to add or remove.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewReaction {
@@ -59,7 +59,7 @@ pub struct NewReaction {
     temp_id: String,
     #[schema(schema_with = schemas::emoji)]
     emoji: String,
-    /// `add` if left out; `remove` takes one's own back.
+    /// `add` (the default), or `remove` to remove the user's own reaction.
     #[serde(default = "add")]
     #[schema(nullable)]
     change: ReactionChange,
@@ -69,7 +69,7 @@ const fn add() -> ReactionChange {
     ReactionChange::Add
 }
 
-/// A group, of which the creator is the owner.
+/// A new group. Its creator becomes the owner.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewConversation {
@@ -94,7 +94,7 @@ pub struct NewName {
     name: String,
 }
 
-/// A change of a conversation's own fields.
+/// An update of a conversation's name, settings, pins or invitations.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ConversationUpdate {
@@ -103,7 +103,7 @@ pub struct ConversationUpdate {
     change: ConversationChange,
 }
 
-/// Users to be members, or no longer. Those who are already, or are none, are passed over.
+/// Users to add or remove. Those who are already members, or already not, are skipped.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct MemberIds {
@@ -122,7 +122,7 @@ pub struct NewRole {
     role: RoleName,
 }
 
-/// Names a change, so that a retry of it is harmless.
+/// Identifies a change, so that it is safe to retry.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct IdempotencyKey {
@@ -130,7 +130,7 @@ pub struct IdempotencyKey {
     pub temp_id: String,
 }
 
-/// How far: everything up to this event.
+/// A position in a conversation. It covers all events up to this one.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Watermark {
@@ -146,7 +146,7 @@ impl NewMessage {
         Command::Send(SendMessage { to: Some(user), ..self.message() })
     }
 
-    /// All of what that message has from now on.
+    /// Builds the edit that replaces all content of that message with this one's.
     pub fn in_place_of(self, conversation_id: ConversationId, message_id: EventId) -> Command {
         Command::Edit(EditMessage::to(conversation_id, message_id, self.message()))
     }

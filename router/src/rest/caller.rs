@@ -1,5 +1,5 @@
-//! Who asks: a user by their token, or the app's back end by an API key. Checked before anything else of a request is
-//! looked at; nobody unknown gets any other answer than 401.
+//! Authenticates the caller: a user by token, or the app's back end by API key. This runs first, so an unauthenticated
+//! request always gets 401.
 
 use axum::{
     extract::FromRequestParts,
@@ -24,7 +24,7 @@ use crate::{
     holders::Holders,
 };
 
-/// The sender of what the app itself says: 26 zeros.
+/// The sender id of the app's own messages: 26 zeros.
 pub const APP: UserId = UserId::from_u128(0);
 
 /// A user with a valid token, who is not disabled.
@@ -66,13 +66,13 @@ impl AsApp {
         self.api.ask(self.trace, self.left.as_ref())
     }
 
-    /// On the app's word, in the name of a user or of the app itself.
+    /// Runs a command with the app's rights, as a user or as the app itself.
     pub async fn command<T: ReplyData>(&self, sender: Option<UserId>, command: Command) -> Result<T, Problem> {
         let caller = Caller { user: sender.unwrap_or(APP), session: None, authority: Authority::App };
         self.ask().command(&caller, command).await
     }
 
-    /// Has a change of who may sign in felt at once, as far as this router goes.
+    /// Makes enabling or disabling a user take effect at once on this router.
     pub fn changed(&self, user: UserId) {
         self.api.sign_ins.forget(user);
     }
@@ -119,7 +119,7 @@ fn placed(parts: &Parts) -> Result<&Placed, Problem> {
     parts.extensions.get().ok_or_else(Problem::internal)
 }
 
-/// The one token of `Authorization: Bearer`.
+/// Extracts the token from the single `Authorization: Bearer` header.
 fn bearer(headers: &HeaderMap) -> Result<&str, Problem> {
     let mut values = headers.get_all(header::AUTHORIZATION).into_iter();
     let (Some(value), None) = (values.next(), values.next()) else {

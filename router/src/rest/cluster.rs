@@ -1,5 +1,5 @@
-//! What REST asks of the cluster: every command that sessions have too, by `commands::execute`; and what only REST has,
-//! by calls of its own, all of them here but for those about keys.
+//! REST's calls to the cluster. Commands that sessions also have go through `commands::execute`. REST-only calls are
+//! here, except those about keys.
 
 use std::{sync::Arc, time::Duration};
 
@@ -23,18 +23,18 @@ use crate::{
     routing::{Key, Routes},
 };
 
-/// Longest hold of a request, whatever sessions' is: the client port gives a whole request 15 s.
+/// The longest hold of a request, whatever the sessions' setting. The client port allows 15 s for a whole request.
 pub const HOLD_MAX: Duration = Duration::from_secs(5);
 
-/// One request's way into the cluster.
+/// One request's access to the cluster.
 pub struct Ask<'a> {
     pub routes: &'a Arc<Routes>,
     pub limits: &'a Limits,
     pub attachments: Option<&'a Attachments>,
-    /// For all that is asked.
+    /// Shared by all calls of the request.
     pub deadline: Instant,
     pub trace: Option<Trace>,
-    /// Where the answer's headers are to be told of a limit.
+    /// Receives the remaining rate limit, for the response's headers.
     pub left: Option<&'a Left>,
 }
 
@@ -65,12 +65,12 @@ impl Ask<'_> {
         }
     }
 
-    /// Counts something that the router does itself.
+    /// Applies a rate limit to an action that the router performs itself.
     pub async fn count(&self, deed: Deed) -> Result<(), Problem> {
         self.count_all(&[deed]).await
     }
 
-    /// The same where several limits count it. The answer's headers tell of the first, or of the one that refuses.
+    /// Applies several rate limits. The response's headers report the first, or the one that refuses.
     pub async fn count_all(&self, deeds: &[Deed]) -> Result<(), Problem> {
         let mut first = None;
         for &deed in deeds {
@@ -97,7 +97,7 @@ impl Ask<'_> {
         }
     }
 
-    /// What is known of a user; `None` of one who has never signed in.
+    /// Returns a user's profile, or `None` if the user has never signed in.
     pub async fn profile(&self, user: UserId) -> Result<Option<ProfileRecord>, Problem> {
         let call = |slot| Call::Profiles { slot, users: vec![user] };
         match self.call(Key::User(user), call).await? {
@@ -113,7 +113,7 @@ impl Ask<'_> {
         }
     }
 
-    /// The user's devices that are notified.
+    /// Returns the user's push devices.
     pub async fn devices(&self, user: UserId) -> Result<Vec<DeviceRecord>, Problem> {
         match self.call(Key::User(user), |_| Call::Devices { user }).await? {
             Answer::Devices(devices) => Ok(devices),
@@ -128,7 +128,7 @@ impl Ask<'_> {
         }
     }
 
-    /// Somebody else has this user's device now. Counts against no limit.
+    /// Removes a device that another user has registered since. Not rate-limited.
     pub async fn take_device(&self, user: UserId, device: DeviceId) -> Result<(), Problem> {
         let change = DeviceChange { user, change: DeviceWork::Remove(device) };
         match self.call(Key::User(user), |_| Call::ChangeDevice(change.clone())).await {
@@ -152,7 +152,7 @@ impl Ask<'_> {
         }
     }
 
-    /// Whether the user may come in; whom the cluster does not know is signed in first.
+    /// Checks whether the user may sign in. An unknown user is signed in first.
     pub async fn let_in(&self, identity: &Identity) -> Result<SignIn, Problem> {
         match self.profile(identity.user).await? {
             Some(profile) if profile.disabled => Ok(SignIn::Disabled),
@@ -161,7 +161,7 @@ impl Ask<'_> {
         }
     }
 
-    /// A session of no length: the cluster then knows the user, by the token's name.
+    /// Attaches and detaches a session, so that the cluster learns the user and the token's name.
     async fn sign_in(&self, identity: &Identity) -> Result<SignIn, Problem> {
         let (user, session) = (identity.user, SessionId::from_u128(rand::random()));
         let attach = |_| Call::Attach(Attach { user, session, name: identity.name.clone() });
@@ -175,7 +175,7 @@ impl Ask<'_> {
         Ok(sign_in)
     }
 
-    /// What counts against a limit of the user.
+    /// Makes a call that counts against one of the user's rate limits.
     async fn limited(&self, key: Key, call: Call) -> Result<Answer, Problem> {
         let work = Work::Call(Routed { key, call });
         let (outcome, left) = commands::carry_out(self.routes, self.limits, &work, self.deadline, self.trace).await;

@@ -1,7 +1,7 @@
-//! Where a page of the conversation list ended, as text that means nothing to clients.
+//! The opaque cursor of the conversation list.
 //!
-//! A version byte, then time and id of the last row: rows of the same millisecond are told apart by their id, so none is
-//! skipped and none comes twice. Not signed: whoever makes one up gets a page of their own list.
+//! It is a version byte, then the time and id of the last row. The id orders rows of the same millisecond, so none is
+//! skipped or repeated. It is not signed, because a forged cursor only yields a page of the caller's own list.
 
 use std::{fmt, str::FromStr};
 
@@ -11,7 +11,7 @@ use tertulia_wire::cluster::InboxPosition;
 use utoipa::openapi::{ObjectBuilder, schema::Type};
 
 const VERSION: u8 = 1;
-/// Version, time, id.
+/// A version byte, the time and the id.
 const BYTES: usize = 1 + 8 + 16;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -54,7 +54,7 @@ impl<'de> Deserialize<'de> for Cursor {
     }
 }
 
-/// Opaque to people; the pattern is for programs that check requests.
+/// The cursor is opaque; the pattern is for programs that validate requests.
 pub fn schema() -> ObjectBuilder {
     ObjectBuilder::new()
         .schema_type(Type::String)

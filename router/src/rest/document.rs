@@ -1,7 +1,7 @@
-//! The OpenAPI document: every route with its handler, and what is true of all of them.
+//! The OpenAPI document: all routes with their handlers, and what they have in common.
 //!
-//! Parameters, bodies and answers are described beside their handlers. Who may ask, and which problems there may be, is
-//! known from the route alone, and said here once.
+//! Parameters, bodies and responses are described beside the handlers. Authentication and error responses follow from
+//! the route, and are added here.
 
 use utoipa::{
     OpenApi,
@@ -50,10 +50,10 @@ const TAGS: [(&str, &str); 14] = [
     ("App: users", "For the app's back end, with an API key: names, pictures, who may sign in."),
 ];
 
-/// Schemas that had other names, for programs that were generated from an earlier document and are again.
+/// Former names of schemas, kept so that regenerated clients still compile.
 const FORMER_NAMES: [(&str, &str); 3] = [("Once", "IdempotencyKey"), ("Reached", "Watermark"), ("Users", "MemberIds")];
 
-/// The problems that there may be, by status.
+/// The error responses, by status.
 const PROBLEMS: [(&str, &str); 12] = [
     ("400", "A part of the request cannot be read"),
     ("401", "No valid token or key"),
@@ -172,7 +172,7 @@ fn complete(document: &mut openapi::OpenApi) {
     }
 }
 
-/// Generators leave a route out that has an optional part in its path.
+/// Marks path parameters as required. Generators skip routes that have optional ones.
 fn require_path(operation: &mut Operation) {
     for parameter in operation.parameters.iter_mut().flatten() {
         if let RefOr::T(parameter) = parameter
@@ -210,7 +210,7 @@ fn limit_attachments(schema: Option<&mut RefOr<Schema>>) {
     }
 }
 
-/// What clients make of what they do not know is nothing that is ever sent.
+/// Removes the fallback variant for unknown values, which the server never sends.
 fn forget_unknown(schema: Option<&mut RefOr<Schema>>) {
     let Some(RefOr::T(Schema::Object(kinds))) = schema else { return };
     kinds.enum_values.iter_mut().for_each(|values| values.retain(|value| value != "unknown"));
@@ -227,7 +227,7 @@ fn operations(item: &mut PathItem) -> impl Iterator<Item = (HttpMethod, &mut Ope
     all.into_iter().filter_map(|(method, operation)| Some((method, operation.as_mut()?)))
 }
 
-/// Which statuses of problems an operation may have.
+/// Adds the error responses that an operation can return.
 fn add_problems(method: &HttpMethod, operation: &mut Operation) {
     let parameters = operation.parameters.as_deref().unwrap_or_default();
     let names_something =

@@ -1,4 +1,4 @@
-//! The parts of a request, each refused as a problem where it cannot be read.
+//! Extractors for the parts of a request. Unreadable input is answered with a problem.
 
 use std::time::Duration;
 
@@ -14,10 +14,9 @@ use tokio::time::timeout;
 
 use super::Problem;
 
-/// Largest body of a request: a native frame's.
+/// The largest request body, which equals the largest native frame.
 pub const BODY_BYTES: usize = tertulia_wire::limits::CLIENT_FRAME_BYTES;
-/// A body must have arrived by then; with what the cluster may take, the whole request stays below the client port's own
-/// limit.
+/// The deadline for reading a body. With the cluster's time added, the request stays within the client port's limit.
 const BODY_READ: Duration = Duration::from_secs(4);
 
 /// The ids in the path.

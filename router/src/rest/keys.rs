@@ -1,4 +1,4 @@
-//! What requests about keys ask of the cluster: of the owner of one user, or of the owners of many, beside each other.
+//! Calls to the cluster for key requests, to one user's owner or to several owners concurrently.
 
 use std::collections::BTreeMap;
 
@@ -19,18 +19,18 @@ use crate::{
     routing::{HoldReason, Key},
 };
 
-/// Slots that one request asks at the same time.
+/// The number of slots that one request calls concurrently.
 const SLOTS_AT_ONCE: usize = 8;
 
-/// What the owner of some of the items said.
+/// One owner's answer for some of the items.
 pub struct Part<T> {
-    /// Which of the items these are.
+    /// The indexes of these items.
     pub places: Vec<usize>,
     pub outcome: Result<T, Problem>,
 }
 
 impl Ask<'_> {
-    /// What all processes of the cluster understand.
+    /// The level that all processes of the cluster support.
     pub fn level(&self) -> Level {
         self.routes.level()
     }
@@ -39,19 +39,19 @@ impl Ask<'_> {
         self.count(Deed::of_user(user, Action::Keys)).await
     }
 
-    /// Of one user.
+    /// Reads key data of one user.
     pub async fn read_keys(&self, user: UserId, read: KeysRead) -> Result<KeysFound, Problem> {
         read.validate().map_err(not_allowed)?;
         found(self.call(Key::User(user), |_| Call::ReadKeys(read.clone())).await?)
     }
 
-    /// The same.
+    /// Writes key data of one user.
     pub async fn write_keys(&self, user: UserId, write: KeysWrite) -> Result<KeysWritten, Problem> {
         valid(&write)?;
         written(self.call(Key::User(user), |_| Call::WriteKeys(Box::new(write.clone()))).await?)
     }
 
-    /// Asks the owners of these users, each of its own.
+    /// Reads key data of several users, each from its owner.
     pub async fn read_keys_of(
         &self,
         users: &[UserId],
@@ -62,7 +62,7 @@ impl Ask<'_> {
         Ok(self.ask_each(calls.collect(), found).await)
     }
 
-    /// The same. Valid as a whole.
+    /// Writes key data of several users. The write is validated as a whole.
     pub async fn write_keys_of(
         &self,
         users: &[UserId],
@@ -76,7 +76,7 @@ impl Ask<'_> {
         Ok(self.ask_each(calls.collect(), written).await)
     }
 
-    /// The places of the users of each slot.
+    /// Groups the users' indexes by slot.
     async fn by_slot(&self, users: &[UserId]) -> Result<BTreeMap<Slot, Vec<usize>>, Problem> {
         self.routes.wait_for_map(self.deadline).await;
         let Some(map) = self.routes.map() else {
@@ -102,7 +102,7 @@ impl Ask<'_> {
     }
 }
 
-/// Said before anything is asked of anybody.
+/// Validates a write before any owner is called.
 pub fn valid(write: &KeysWrite) -> Result<(), Problem> {
     write.validate().map_err(not_allowed)
 }

@@ -1,4 +1,5 @@
-//! What is left of a limit, as headers: `RateLimit-Policy` and `RateLimit` of the IETF's draft "RateLimit header fields for HTTP".
+//! Reports the remaining rate limit in the `RateLimit-Policy` and `RateLimit` headers of the IETF draft "RateLimit
+//! header fields for HTTP".
 
 use axum::{
     http::{HeaderMap, HeaderName, HeaderValue},
@@ -11,7 +12,7 @@ use crate::limits::{Allowance, Limited};
 const POLICY: HeaderName = HeaderName::from_static("ratelimit-policy");
 const LEFT: HeaderName = HeaderName::from_static("ratelimit");
 
-/// Seconds are whole there: windows and waits are rounded up.
+/// Sets the rate-limit headers. They use whole seconds, so windows and waits are rounded up.
 pub fn tell(allowance: &Allowance, headers: &mut HeaderMap) {
     let Allowance { action, limit, remaining, resets_in } = allowance;
     let seconds = |time: &std::time::Duration| time.as_millis().div_ceil(1000).max(1);
@@ -24,7 +25,7 @@ pub fn tell(allowance: &Allowance, headers: &mut HeaderMap) {
     }
 }
 
-/// The answer to a request that is not looked at any further.
+/// The response to a request that is refused by a rate limit before it is read.
 pub fn refusal(limited: &Limited) -> Response {
     let mut response = Problem::from(limited.error()).into_response();
     tell(&limited.allowance, response.headers_mut());

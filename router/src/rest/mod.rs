@@ -1,11 +1,11 @@
-//! REST: what of the protocol is not a stream, as HTTP resources under `/v1`; under `/v1/app` what the app's back end
-//! does, by API key. Described by `/v1/openapi.json`, which is made of the same code, and shown at `/docs`.
+//! The REST API: the protocol's request-response commands under `/v1`, and the back end's routes under `/v1/app`.
+//! `/v1/openapi.json` is generated from this code and shown at `/docs`.
 //!
-//! Invariants: whatever goes wrong is answered as a problem ([`Problem`]); who is not known gets nothing but 401; requests
-//! under way are bounded, of the router and of each caller; nothing of a message's content is logged.
+//! Invariants: every error is a [`Problem`]; an unauthenticated caller gets only 401; requests in flight are bounded
+//! per router and per caller; message content is never logged.
 //!
-//! Deliberately absent: what a command means (that is `commands`), and sessions. A request is told of nothing that happens
-//! later, and sends of one client are in order only where it waits for each answer.
+//! Not here: the meaning of commands (see `commands`), and sessions. A caller gets no pushes, and its sends are ordered
+//! only if it waits for each response.
 
 mod admission;
 mod app;
@@ -58,7 +58,7 @@ use crate::{
 
 const TRACE: HeaderName = HeaderName::from_static("x-trace-id");
 
-/// What is left of the limit that a request counted against, for its answer's headers.
+/// The remainder of the rate limit that a request counted against, for the response's headers.
 type Left = Arc<OnceLock<Allowance>>;
 
 /// What the handlers need. Cheap to clone.
@@ -83,7 +83,7 @@ impl Api {
     }
 }
 
-/// All of it, to be merged into the client port's routes.
+/// All REST routes, to be merged into the client port's.
 pub fn router<S: Clone + Send + Sync + 'static>(api: Api) -> Router<S> {
     let (router, document) = document::routes();
     let document = Bytes::from(serde_json::to_vec(&document).expect("a document is plain data"));
@@ -102,7 +102,7 @@ pub fn router<S: Clone + Send + Sync + 'static>(api: Api) -> Router<S> {
         .merge(reference::router())
 }
 
-/// For what no route matches.
+/// The fallback for paths that match no route.
 pub async fn nothing_here(uri: Uri) -> Response {
     match uri.path() {
         "/v1" => unknown(),
@@ -115,7 +115,7 @@ fn unknown() -> Response {
     Problem::new(ErrorCode::UnknownType, "there is no such resource").into_response()
 }
 
-/// Gives each request a trace, which its answer names, and counts it.
+/// Middleware that counts each request and gives it a trace, which the response names.
 async fn accompany(State(traces): State<Traces>, mut request: Request, next: Next) -> Response {
     let started = Instant::now();
     let path = request.extensions().get::<MatchedPath>().map_or("none", MatchedPath::as_str).to_owned();

@@ -40,9 +40,9 @@ pub struct AttachmentPath {
 #[into_params(parameter_in = Path)]
 pub struct FilePath {
     pub conversation_id: ConversationId,
-    /// Of the message.
+    /// The message's `seq`.
     pub seq: Seq,
-    /// Its place among the message's attachments, from 0.
+    /// The file's index among the message's attachments, from 0.
     #[param(schema_with = schemas::attachment_index)]
     pub index: u32,
 }
@@ -99,7 +99,7 @@ pub struct BlocksParams {
     pub limit: Option<u32>,
 }
 
-/// At most one of `after_seq` and `before_seq`; with neither, the newest page.
+/// Give at most one of `after_seq` and `before_seq`. With neither, the newest page is returned.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct HistoryParams {
@@ -128,7 +128,7 @@ pub struct OnceParams {
     pub temp_id: String,
 }
 
-/// A page of what waits for a device.
+/// A page of a device's queued messages.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct QueueParams {
@@ -142,7 +142,7 @@ pub struct AcknowledgeParams {
     pub up_to: QueuePosition,
 }
 
-/// A page of a backup of keys.
+/// A page of the key backup.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct BackupParams {
@@ -150,7 +150,7 @@ pub struct BackupParams {
     pub limit: Option<u32>,
 }
 
-/// In whose name the app does something.
+/// The user on whose behalf the app acts.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ActingParams {
@@ -230,7 +230,7 @@ fn acting() -> ParameterBuilder {
     optional("as_user", schemas::user_id()).description(Some(description))
 }
 
-/// How many items a page has.
+/// Returns the validated page size, or the default.
 pub fn page_limit(limit: Option<u32>, default: u32, max: u32) -> Result<u32, Problem> {
     match limit {
         None => Ok(default),

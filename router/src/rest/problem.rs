@@ -12,46 +12,46 @@ use utoipa::ToSchema;
 use crate::metrics::ERRORS;
 
 pub const MEDIA_TYPE: &str = "application/problem+json";
-/// Said in `Retry-After` where the error itself names no time: its unit is the second.
+/// The `Retry-After` value for errors that give no time. The header's unit is seconds.
 const RETRY_AFTER_DEFAULT_MS: u64 = 1000;
 
-/// Why a request was not carried out.
+/// An error response.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Problem {
     status: StatusCode,
     error: ErrorReply,
 }
 
-/// Why a request was not carried out: a problem as in RFC 9457.
+/// An error, as a problem in the format of RFC 9457.
 #[derive(Debug, Serialize, ToSchema)]
 #[schema(as = Problem)]
 pub struct ProblemBody {
-    /// Where the code is explained.
+    /// A link to the explanation of the code.
     #[serde(rename = "type")]
     #[schema(examples("/docs#not_found"), format = "uri-reference")]
     kind: String,
-    /// The code in words.
+    /// A short description of the code.
     title: &'static str,
     /// The HTTP status.
     #[schema(minimum = 400, maximum = 599)]
     status: u16,
-    /// What was wrong this time: for developers, in English; it may change.
+    /// An English explanation of this error, for developers. The text may change.
     detail: String,
     code: ErrorCode,
-    /// Whether the same request may work later.
+    /// Whether the same request may succeed later.
     retryable: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     retry_after_ms: Option<u64>,
 }
 
 impl Problem {
-    /// A request that cannot be read: a body that is no JSON, a field, parameter or id of the wrong form. What can be read
-    /// and is not allowed is an [`ErrorReply`] like any other.
+    /// An unreadable request: invalid JSON, or a malformed field, parameter or id. A readable but invalid request gets
+    /// an ordinary [`ErrorReply`].
     pub fn malformed(detail: impl Into<String>) -> Self {
         Self::of_http(StatusCode::BAD_REQUEST, ErrorCode::BadRequest, detail)
     }
 
-    /// What HTTP alone knows of.
+    /// An error that exists only in HTTP.
     pub fn of_http(status: StatusCode, code: ErrorCode, detail: impl Into<String>) -> Self {
         Self { status, error: ErrorReply::new(code, detail) }
     }
@@ -60,7 +60,7 @@ impl Problem {
         ErrorReply::new(code, detail).into()
     }
 
-    /// Something that only a fault of ours can bring about.
+    /// An error that only a bug in the server can cause.
     pub fn internal() -> Self {
         Self::new(ErrorCode::Internal, "a fault of the server's")
     }
@@ -71,7 +71,7 @@ impl Problem {
 }
 
 impl From<ErrorReply> for Problem {
-    /// The native protocol names fields of an envelope's `data`; here they are the request's own.
+    /// Rewrites field names, which the native protocol gives relative to an envelope's `data`.
     fn from(mut error: ErrorReply) -> Self {
         error.message = error.message.replace("`data.", "`").replace("`data`:", "the request:");
         Self { status: status(error.code), error }

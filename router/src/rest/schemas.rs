@@ -1,5 +1,6 @@
-//! Schemas of single fields, with the limits that `wire::limits` has. JSON Schema counts characters where the protocol
-//! counts bytes: what is beyond a limit here is beyond it there too, and what a schema cannot say is answered 422.
+//! Schemas of single fields, with the limits of `wire::limits`. JSON Schema counts characters and the protocol counts
+//! bytes, so a value that the schema rejects is also invalid in the protocol. Violations that a schema cannot express
+//! are answered with 422.
 
 use tertulia_shard_map::{EventId, QueuePosition, Rev, Seq, UserId};
 use tertulia_wire::{
@@ -15,16 +16,16 @@ use utoipa::{
     },
 };
 
-/// Of one line: without control characters.
+/// A single line, without control characters.
 const NO_CONTROLS: &str = r"^[^\u0000-\u001f\u007f-\u009f]*$";
 
-/// What the push service or the app says: a store holds anything else.
+/// Text from a push service or the app. NUL is the only character that a store cannot hold.
 const NO_NUL: &str = r"^[^\u0000]*$";
 
-/// What is kept for end-to-end encryption: base64, JSON, or the like.
+/// Data for end-to-end encryption, such as base64 or JSON.
 const PRINTABLE_ASCII: &str = "^[ -~]*$";
 
-/// A field that may be `null`, which is as good as absent.
+/// Also allows `null`, which means absent.
 fn or_null(schema: ObjectBuilder, kind: Type) -> ObjectBuilder {
     schema.schema_type(SchemaType::from_iter([kind, Type::Null]))
 }
@@ -123,7 +124,7 @@ pub fn queue_limit() -> ObjectBuilder {
     page_limit(limits::DEVICE_QUEUE_PAGE_MAX, limits::DEVICE_QUEUE_PAGE_DEFAULT)
 }
 
-/// Of the header as of an entry.
+/// The body of the backup's header or of an entry.
 pub fn backup_body() -> ObjectBuilder {
     const { assert!(limits::BACKUP_HEADER_BYTES == limits::BACKUP_ENTRY_BYTES) };
     opaque(limits::BACKUP_ENTRY_BYTES).description(Some("Opaque to the server."))
@@ -141,7 +142,7 @@ pub fn emoji() -> ObjectBuilder {
     line(limits::EMOJI_BYTES).examples(["👍"])
 }
 
-/// The body of a message, by what it consists of. Each form allows `null` for the fields of the others.
+/// The alternative forms of a message body. Each allows `null` for the fields of the others.
 pub fn message() -> OneOf {
     let content = text(limits::CONTENT_BYTES).description(Some("Plain text.")).examples(["¿Qué tal?"]);
     let sealed = || {
@@ -199,7 +200,7 @@ pub fn message() -> OneOf {
         .build()
 }
 
-/// The id of a group that is to be: a real ULID, unlike a direct conversation's.
+/// The id of a new group. Unlike a direct conversation's id, it is a real ULID.
 pub fn group_id() -> ObjectBuilder {
     or_null(ObjectBuilder::new(), Type::String).pattern(Some("^[0-3][0-9A-HJKMNP-TV-Za-hjkmnp-tv-z]{25}$")).description(
         Some("A ULID of your making, once per group. Left out, one is derived from the creator and `temp_id`."),
@@ -240,7 +241,7 @@ pub fn blocks_limit() -> ObjectBuilder {
     page_limit(limits::BLOCKS_PAGE_MAX, limits::BLOCKS_PAGE_DEFAULT)
 }
 
-/// Of an attachment, which is a type of the protocol: its limits are laid over its schema.
+/// The limits to add to the schema of the protocol's attachment type.
 pub fn attachment_limits() -> [(&'static str, ObjectBuilder); 8] {
     let number = |max: i64| ObjectBuilder::new().minimum(Some(0)).maximum(Some(max));
     let pixels =

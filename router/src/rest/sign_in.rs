@@ -1,8 +1,7 @@
-//! Whether a user may use the cluster: not if the app has disabled them.
+//! Checks that the app has not disabled a user.
 //!
-//! A session asks when it begins, by attaching. A request has no session, so it asks the owner of the user's mailbox, and
-//! keeps the answer for a moment. Whom the cluster has never heard of is signed in: attached once, so that their name is
-//! known, and detached again.
+//! A session checks this when it attaches. A REST request has no session, so it asks the owner of the user's mailbox
+//! and caches the answer briefly. An unknown user is attached and detached once, so that the cluster learns their name.
 
 use std::{
     collections::HashMap,
@@ -16,9 +15,9 @@ use tertulia_wire::client::ErrorCode;
 use super::{Problem, cluster::Ask};
 use crate::auth::Identity;
 
-/// A user who is disabled gets through for this long, and one who is enabled again has to wait for as long.
+/// How long a result is cached. Disabling or enabling a user can take this long to have an effect.
 const KEPT: Duration = Duration::from_secs(5);
-/// Beyond, all are forgotten: they cost a call each to learn again.
+/// Above this size the cache is cleared. Each entry then costs one call to fetch again.
 const KEPT_MAX: usize = 16 * 1024;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,7 +26,7 @@ pub enum SignIn {
     Disabled,
 }
 
-/// What was found out in the last moments.
+/// Recent results of sign-in checks.
 #[derive(Default)]
 pub struct SignIns {
     known: Mutex<HashMap<UserId, (SignIn, Instant)>>,
@@ -50,7 +49,7 @@ impl SignIns {
         }
     }
 
-    /// What this router itself has changed is not asked again.
+    /// Drops the cached result for a user whom this router has just changed.
     pub fn forget(&self, user: UserId) {
         self.known.lock().unwrap_or_else(PoisonError::into_inner).remove(&user);
     }

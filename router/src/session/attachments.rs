@@ -1,11 +1,10 @@
-//! Keeps every session attached where its mailbox is owned now.
+//! Keeps every session attached to the current owner of its mailbox.
 //!
-//! Level-triggered: after any change of the map or of a connection it compares where each session *is* attached with
-//! where it *should* be, and attaches what differs, until nothing does. What the mailbox sent between the two owners may
-//! be lost, so such a session is told to sync again. The same for those whose presence a session watches, each of whom
-//! has an owner of their own.
+//! It is level-triggered: after any change of the map or a connection, it compares where each session is attached with
+//! where it should be, and re-attaches until they match. Pushes may be lost during an owner change, so a re-attached
+//! session is told to resync. Presence subscriptions are handled in the same way, at each watched user's owner.
 //!
-//! Each node has rounds of its own, one at a time: a node that hangs delays nobody whose owner is another.
+//! Each node has its own rounds, one at a time, so a hanging node does not delay sessions of other owners.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

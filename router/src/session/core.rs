@@ -1,12 +1,14 @@
-//! What a session does, without doing it: frames, outcomes and the passing of time go in, effects come out.
+//! A session's pure state machine: it takes frames, outcomes and timer ticks, and returns effects.
 //!
-//! Invariants: every command is answered once, at the latest when its hold is over; commands in flight are bounded; what
-//! is written to one conversation starts in order (see [`lanes`](super::lanes)); nothing is carried out for a user who
-//! may not sign in; after a `Close` nothing else comes out.
+//! Invariants:
+//! - Every command is answered once, at the latest when its hold expires.
+//! - Commands in flight are bounded.
+//! - Writes to one conversation start in order (see [`lanes`](super::lanes)).
+//! - Nothing is carried out for a user who may not sign in.
+//! - No effect follows a `Close`.
 //!
-//! Deliberately absent: the socket, the pushes' queue, subscriptions to presence and the calls to nodes, which are the
-//! [driver](super::driver)'s, the [mailslot](super::mailslot)'s and [`perform`](super::perform)'s; and what commands
-//! mean, which is in [`commands`](crate::commands).
+//! Not here: the socket ([driver](super::driver)), the push queue ([mailslot](super::mailslot)), presence subscriptions
+//! and calls to nodes ([`perform`](super::perform)), and the meaning of [`commands`](crate::commands).
 
 mod carry;
 mod clock;
@@ -59,7 +61,7 @@ pub struct Policy {
     pub queue_bytes: usize,
     pub commands_in_flight: usize,
     pub hold: Duration,
-    /// What clients are told, so that they ask for conversations of one slot together.
+    /// The number of slots, which clients use to batch requests by slot.
     pub slots: SlotCount,
     /// By platform, in lower case.
     pub min_client_version: BTreeMap<String, ClientVersion>,
@@ -70,9 +72,9 @@ pub struct Shared {
     pub policy: Policy,
     pub verifier: Verifier,
     pub limits: Limits,
-    /// `None` where messages may name whatever they like, and nobody can upload.
+    /// `None` if uploads are off and attachments are unchecked.
     pub attachments: Option<Attachments>,
-    /// `None` where nobody registers devices.
+    /// `None` if devices are not registered.
     pub holders: Option<Holders>,
     pub held: HeldBytes,
     pub meter: Meter,
@@ -148,7 +150,7 @@ pub struct ProfileFlags {
 enum Phase {
     AwaitHello {
         until: Instant,
-        /// Of an earlier `hello`, which failed: what arrives for this user may be on its way to the session.
+        /// The user of an earlier, failed `hello`. Pushes for that user may still reach the session.
         user: Option<UserId>,
     },
     Attaching {
@@ -191,7 +193,7 @@ pub struct Core {
     shared: Arc<Shared>,
     id: SessionId,
     format: Format,
-    /// Of the handshake's `Authorization` header.
+    /// The token from the handshake's `Authorization` header.
     bearer: Option<Box<str>>,
     phase: Phase,
     lanes: Lanes,
@@ -261,7 +263,7 @@ impl Core {
         }
     }
 
-    /// One command, however it came.
+    /// Handles one command from any skin.
     pub fn command(&mut self, id: Option<CommandId>, command: Command, now: Now, effects: &mut Vec<Effect>) {
         let kind = command.type_name();
         match (&mut self.phase, command) {

@@ -1,7 +1,8 @@
-//! Tells mailboxes of sessions that ended, however they did.
+//! Tells mailboxes about sessions that ended, for any reason.
 //!
-//! Invariant: a session is told of after it can no longer be found here, so that whoever attaches it meanwhile sees that
-//! it is gone. Best effort: a mailbox forgets the sessions of a lost connection by itself, and pushes to others go nowhere.
+//! Invariant: a session is reported only after it has left the registry, so a concurrent attach sees that it is gone.
+//! This is best effort: a mailbox drops the sessions of a lost connection by itself, and pushes to an ended session are
+//! discarded.
 
 use std::{sync::Arc, time::Duration};
 
@@ -37,7 +38,7 @@ pub struct Detacher {
 }
 
 impl Detacher {
-    /// With room for `sessions_max`, for all may end at once.
+    /// Creates a queue with room for `sessions_max`, because all sessions may end at once.
     pub fn new(sessions_max: usize) -> (Self, mpsc::Receiver<Ended>) {
         let (queue, ended) = mpsc::channel(sessions_max.max(1));
         (Self { queue }, ended)

@@ -1,12 +1,12 @@
-//! How a stopping router lets its sessions go: a few at a time, so that the other routers, which take so many handshakes
-//! in a second and no more, have time for all of them.
+//! Drains a stopping router. Sessions are released gradually, so that they stay within the other routers' handshake
+//! limits.
 //!
-//! Half of the drain time is for telling the sessions, a quarter for each to leave by itself after it was told, the rest
-//! for what is still in flight. A session that goes in its own time is never closed; one that does not is, with 1001.
-//! Balancers have that quarter too, to hear that this router takes nobody any more.
+//! Sessions are told to leave during the first half of the drain time. Each then has a quarter of it to leave, or is
+//! closed with 1001. Balancers get the same quarter to notice that this router takes no new sessions. The rest is for
+//! commands in flight.
 //!
-//! [`Drain`] decides (pure), [`let_go`] does. Invariant: whoever is there is told before the first half is over, however many
-//! they are; all are to be gone by the end.
+//! [`Drain`] decides (pure), and [`let_go`] acts. Invariant: however many sessions there are, all are told within the
+//! first half, and must be gone by the end.
 
 use std::time::{Duration, Instant};
 
@@ -19,7 +19,7 @@ const TICK: Duration = Duration::from_millis(100);
 /// Nobody needs longer to leave after it was told, and no balancer to hear of it.
 const LEAVE_MAX: Duration = Duration::from_secs(10);
 
-/// What one session is told.
+/// One session's schedule for leaving.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Leave {
     /// The client leaves by itself within this.
@@ -52,7 +52,7 @@ impl Drain {
         }
     }
 
-    /// For how long the port stays open at least, also where nobody is connected.
+    /// The minimum time that the port stays open, even without sessions.
     pub const fn notice(&self) -> Duration {
         self.leave
     }
@@ -62,14 +62,14 @@ impl Drain {
         self.batch(sessions, now) > 2 * self.batch
     }
 
-    /// How many of those that were not told yet are told now.
+    /// How many of the remaining sessions to tell now.
     pub fn batch(&self, untold: usize, now: Instant) -> usize {
         let ticks_left = self.tell_until.saturating_duration_since(now).as_nanos() / TICK.as_nanos();
         let needed = untold.div_ceil((ticks_left as usize).max(1));
         needed.max(self.batch).min(untold)
     }
 
-    /// What a session that is told now is told. `dice`, from 0 to 1, spreads a batch over the time until the next.
+    /// The schedule for a session that is told now. `dice`, from 0 to 1, spreads a batch over the time until the next.
     pub fn leave(&self, now: Instant, dice: f64) -> Leave {
         let close_from = now + self.leave + TICK.min(self.leave).mul_f64(dice.clamp(0.0, 1.0));
         Leave { retry_after: self.leave, close_from: close_from.min(self.end), close_by: self.end }

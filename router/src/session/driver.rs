@@ -1,9 +1,9 @@
-//! Does what a session's [core](super::core) decides: reads and writes the socket, takes pushes from the mailslot, runs
-//! the calls to nodes, keeps the time.
+//! Performs the effects of a session's [core](super::core): socket IO, pushes from the mailslot, calls to nodes and
+//! timers.
 //!
-//! One hand-written future, polled as a whole: a session then costs one small task, and whatever came meanwhile goes out
-//! in one write. Invariants: what waits for a client is bounded in bytes, and where it is full nothing more is read from
-//! the client or taken for it; a client that reads nothing is closed.
+//! It is one hand-written future, so a session costs one small task and pending output goes out in one write.
+//! Invariants: output waiting for a client is bounded in bytes; while that buffer is full, no commands are read and no
+//! pushes are taken; a client that does not read is closed.
 
 use std::{
     collections::VecDeque,
@@ -49,7 +49,7 @@ const FRAME_BYTES: usize = 64 * 1024;
 const READS_PER_POLL: usize = 64;
 /// After the close frame is queued: how long the client gets to take it and to close its side.
 const CLOSE_GRACE: Duration = Duration::from_secs(3);
-/// Of a client that was told off for a frame too large: what is read of the rest, so that it can hear so.
+/// How much of an oversized frame is read and discarded, so that the client receives the close code.
 const DISCARD_BYTES_MAX: usize = 16 * 1024 * 1024;
 
 /// Boxed, because [`FuturesUnordered`] keeps room for one future even where it has none.

@@ -1,7 +1,7 @@
-//! One message to a client on its way out, in frames of bounded size.
+//! Splits a message to a client into frames of bounded size.
 //!
-//! A page may have megabytes. Written as one frame, all of it would wait in the socket's buffer, and a client that reads
-//! slowly, but does, would seem to be stuck until the last byte.
+//! A page can be megabytes long. As one frame it would all wait in the socket's buffer, and a slow reader would look
+//! stuck until the last byte.
 
 use bytes::Bytes;
 use tertulia_wire::client::Format;

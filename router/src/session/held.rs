@@ -1,5 +1,4 @@
-//! The bound on what this router holds for its clients: the bytes of all that is to be written and has no answer yet, and
-//! of what waits for a `welcome`.
+//! Bounds the bytes that this router holds for its clients: unanswered writes, and commands that wait for a `welcome`.
 
 use std::sync::{
     Arc,

@@ -1,13 +1,13 @@
-//! The order of what a session writes: commands to one conversation reach its owner as they came, also where some are
-//! retried.
+//! Keeps a session's writes to each conversation in order, even across retries.
 //!
-//! They are pipelined: as long as nothing goes wrong each starts at once, on the ordered stream to the owner. Where one
-//! could not be carried out, the conversation's lane closes: later ones wait, the oldest is retried alone, and its
-//! success opens the lane again. Only one that was already on its way when the earlier one failed may still pass it.
+//! Commands are pipelined: each normally starts at once, on the ordered stream to the owner. If one fails, the
+//! conversation's lane closes. Later commands wait while the oldest is retried alone, and its success reopens the lane.
+//! Only a command that was already in flight can overtake the failed one.
 //!
-//! A command that takes [several steps](Ordered::has_steps) has no one place on that stream, so it has its lane to itself.
+//! A command with [several steps](Ordered::has_steps) has no single position on that stream, so it runs alone in its
+//! lane.
 //!
-//! Pure: retries and releases are answers to the caller, who performs them.
+//! Pure: the caller performs the retries and releases that this module returns.
 
 use std::time::Instant;
 
@@ -33,7 +33,7 @@ pub struct Pending {
     /// Attempts that failed.
     pub attempts: u32,
     pub state: State,
-    /// Where the client has named one, or an attempt was started.
+    /// Set if the client supplied a trace, or an attempt has started.
     pub trace: Option<Trace>,
     pub held: HeldPermit,
 }
@@ -82,7 +82,7 @@ impl Lanes {
         self.pending.shrink_to_fit();
     }
 
-    /// Adds a command; it is to be started now if this says `Flying`.
+    /// Adds a command. If this returns `Flying`, the caller must start it now.
     pub fn accept(&mut self, mut new: Pending) -> State {
         let lane = new.lane();
         let holds_up = |it: &Pending| it.state != State::Flying || it.ordered.has_steps() || new.ordered.has_steps();

@@ -1,8 +1,8 @@
-//! What the rest of the router sees of a session: a bounded queue of pushes into it, and a few words to it.
+//! The rest of the router's handle to a session: a bounded push queue and a few control signals.
 //!
-//! Writers never wait: what does not fit is dropped, and the session is told with a `resync` once there is room again.
-//! The order of pushes is kept, and a `resync` comes after every push that was queued before the drop. What is ephemeral
-//! is dropped much earlier, and without a word.
+//! Writers never wait. A push that does not fit is dropped, and the session gets a `resync` once there is room. Pushes
+//! stay in order, and the `resync` follows every push queued before the drop. Ephemeral pushes are dropped much
+//! earlier, without a `resync`.
 
 use std::{
     collections::VecDeque,
@@ -60,7 +60,7 @@ struct State {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SignedIn {
     pub user: UserId,
-    /// Where the mailbox's owner knows the session; `None` until the first attach is answered.
+    /// The session's attachment to its mailbox's owner; `None` until the first attach is answered.
     pub attached: Option<Attachment>,
 }
 
@@ -163,19 +163,19 @@ impl Mailslot {
         self.state().watches.as_ref().is_some_and(|it| it.is_news(presence))
     }
 
-    /// The client is told so, by whoever calls this.
+    /// Records presence that the caller is sending to the client.
     pub fn tell(&self, presence: &Presence) {
         if let Some(watches) = &mut self.state().watches {
             watches.tell(presence);
         }
     }
 
-    /// What the client was told of these users.
+    /// The presence last sent to the client for these users.
     pub fn told(&self, users: &[UserId]) -> Vec<Presence> {
         self.state().watches.as_ref().map_or_else(Vec::new, |it| it.told(users))
     }
 
-    /// Those of them that the session does not watch (any more).
+    /// Those of the users that the session does not watch.
     pub fn not_watched(&self, users: &[UserId]) -> Vec<UserId> {
         let state = self.state();
         users.iter().copied().filter(|user| !state.watches.as_ref().is_some_and(|it| it.has(*user))).collect()
@@ -197,7 +197,7 @@ impl Mailslot {
         }
     }
 
-    /// All whom the session watches; it watches nobody afterwards.
+    /// Removes and returns all watched users.
     pub fn take_watches(&self) -> Vec<UserId> {
         self.state().watches.take().map_or_else(Vec::new, |it| it.users().collect())
     }
@@ -217,20 +217,20 @@ impl Mailslot {
         self.state().flags_heard = false;
     }
 
-    /// What the owner answered, unless it has said something newer since.
+    /// Stores the flags from the owner's answer, unless it has pushed newer ones since.
     pub fn answer_flags(&self, flags: ProfileFlags) {
         if !self.state().flags_heard {
             self.set_flags(flags);
         }
     }
 
-    /// Has the client told to sync again.
+    /// Queues a `resync` for the client.
     pub fn resync(&self, reason: ResyncReason) {
         self.state().resync.get_or_insert(reason);
         self.waker.wake();
     }
 
-    /// Has the client told that the router stops, and the session closed in time. What counts is the first word.
+    /// Tells the client that the router is stopping, and schedules the close. Only the first call counts.
     pub fn go_away(&self, leave: Leave) {
         {
             let mut state = self.state();

@@ -1,8 +1,9 @@
-//! Watermarks on their way: at most one call per conversation, those that come meanwhile are merged into the next.
+//! Merges watermarks: each conversation has at most one call in flight, and marks that arrive meanwhile share the next
+//! call. Pure.
 //!
-//! Each command still has an answer of its own. Where a merged call is refused, only the highest of it can be at fault
-//! (it is above the newest event): those that asked for it are told so, and the others are tried without it. It ends with
-//! the first of their deadlines, and those that may wait longer are tried again. Pure.
+//! Each command still gets its own reply. If a merged call is refused, only its highest mark can be the cause (it is
+//! beyond the newest event). The commands with that mark get the error, and the others are retried. A merged call ends
+//! at its earliest deadline, and commands with later deadlines are retried.
 
 use std::time::Instant;
 

@@ -1,4 +1,4 @@
-//! Counts what sessions answer. The counters of success are looked up once: they are touched for every command.
+//! Counts sessions' replies. The success counters are looked up once, because every command uses them.
 
 use std::time::Duration;
 

@@ -1,7 +1,8 @@
 //! Sessions: one client on one WebSocket each.
 //!
-//! A session is one task. Its [`core`] decides (pure), its [`driver`] does; pushes reach it through its [`mailslot`],
-//! which the [`registry`] finds by session id. Memory counts: a router holds tens of thousands of idle ones.
+//! A session is one task. Its [`core`] (pure) decides, and its [`driver`] does the IO. Pushes arrive through its
+//! [`mailslot`], which the [`registry`] finds by session id. Memory matters, because a router holds tens of thousands
+//! of idle sessions.
 
 mod attachments;
 mod core;

@@ -1,4 +1,4 @@
-//! Carries out one job of a session: finds the owner, calls it, and says how that ended.
+//! Runs one job of a session: finds the owner, calls it and returns the outcome.
 
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
-//! Subscribes a session to the presence of users, each where their mailbox is owned, and ends that.
+//! Starts and ends a session's presence subscriptions, at the owner of each watched user's mailbox.
 //!
-//! Invariant: a session's commands about presence are carried out one after another (see [`core`](super::core)), so that a
-//! late end does not undo a new beginning, and the failure of one takes back nothing that another asked for.
+//! Invariant: a session's presence commands run one at a time (see [`core`](super::core)). So a late unsubscribe cannot
+//! undo a newer subscribe, and a failed command cannot roll back another's work.
 
 use futures_util::{StreamExt, stream};
 use tertulia_shard_map::{SessionId, UserId};
@@ -22,7 +22,7 @@ use crate::{
 /// Owners that one command calls at the same time.
 const CALLS_AT_ONCE: usize = 16;
 
-/// From now on the session is told of these users. All of them, or none.
+/// Subscribes the session to all of these users, or to none.
 pub async fn watch(
     routes: &Routes,
     mailslot: &Mailslot,
@@ -95,7 +95,7 @@ async fn subscribe(
     result
 }
 
-/// The same for users whose owner is another now. What is news is pushed.
+/// Renews the subscriptions to users whose owner has changed, and pushes any changes.
 pub async fn renew(routes: &Routes, mailslot: &Mailslot, users: &[UserId], deadline: Instant) -> Result<(), Outcome> {
     mailslot.ask_watches(users);
     let push = |presence: &Presence| {
@@ -126,7 +126,7 @@ async fn settle(
     }
 }
 
-/// The session is not told of these users any more, also where an owner does not hear of it.
+/// Unsubscribes the session from these users, even if an owner cannot be reached.
 pub async fn unwatch(
     routes: &Routes,
     mailslot: &Mailslot,
@@ -139,7 +139,8 @@ pub async fn unwatch(
     Outcome::Answered(Answer::UnwatchPresence)
 }
 
-/// Best effort, one attempt: what an owner still says of them is dropped here, and it forgets the session with the link.
+/// Ends the subscriptions with one attempt. Later updates are dropped here, and an owner forgets the session when the
+/// link closes.
 pub async fn end(routes: &Routes, session: SessionId, users: &[UserId], deadline: Instant, trace: Option<Trace>) {
     let Some(by_slot) = routes.users_by_slot(users) else { return };
     let calls = stream::iter(by_slot)

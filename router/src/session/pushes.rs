@@ -1,7 +1,7 @@
-//! What nodes send without being asked: maps to the follower, everything else to the sessions that it names.
+//! Handles notices from nodes: maps go to the follower, and everything else to the sessions that it names.
 //!
-//! Runs inline in the reader of a node's connection, so nothing here waits. Each item is decoded once, and encoded once
-//! per format however many sessions get it.
+//! It runs inline in the reader of a node's connection, so nothing here waits. Each item is decoded once and encoded
+//! once per format, however many sessions receive it.
 
 use bytes::Bytes;
 use tertulia_runtime::{

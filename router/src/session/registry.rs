@@ -1,4 +1,4 @@
-//! All sessions of this router by id. Looked up for every push, so it is cut into shards with a lock each.
+//! This router's sessions by id. Every push looks one up, so the table is sharded, with a lock per shard.
 
 use std::{
     collections::HashMap,

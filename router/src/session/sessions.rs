@@ -36,11 +36,11 @@ pub struct Sessions {
     pub detacher: Detacher,
 }
 
-/// What the handshake said.
+/// The client's details from the handshake.
 pub struct Client {
     pub format: Format,
     pub bearer: Option<Box<str>>,
-    /// Where it names one.
+    /// The handshake's trace, if it named one.
     pub trace: Option<Trace>,
 }
 

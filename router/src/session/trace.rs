@@ -1,4 +1,4 @@
-//! The traces that a session and its commands are part of.
+//! Starts the traces of a session and its commands.
 
 use tertulia_wire::{Trace, TraceId};
 
@@ -22,7 +22,7 @@ impl SessionTrace {
         named.map_or_else(|| Self::Made(made()), Self::Named)
     }
 
-    /// Of the session itself.
+    /// The session's own trace id.
     pub fn id(self) -> TraceId {
         match self {
             Self::Named(trace) => trace.id,
@@ -30,7 +30,7 @@ impl SessionTrace {
         }
     }
 
-    /// Of one of its commands, however often that is tried.
+    /// The trace of one command, shared by all its attempts.
     pub fn of(self, command: Ticket) -> Trace {
         match self {
             Self::Named(trace) => trace,

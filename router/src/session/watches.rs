@@ -1,7 +1,8 @@
-//! Whose presence a session has subscribed to, where each subscription is known, and what the client was told last.
+//! A session's presence subscriptions: the watched users, the owner that holds each subscription, and the last state
+//! sent. Pure.
 //!
-//! A user is watched where their mailbox is owned: with a new owner, or over a new connection, the subscription begins
-//! anew (see [`attachments`](super::attachments)). Pure.
+//! A subscription lives at the owner of the watched user's mailbox, and is renewed after a change of owner or
+//! connection (see [`attachments`](super::attachments)).
 
 use std::collections::BTreeMap;
 
@@ -99,7 +100,7 @@ impl Watches {
         self.users.get(&presence.user).is_some_and(|watch| watch.told != Some(presence.into()))
     }
 
-    /// The client is told so.
+    /// Records presence that is being sent to the client.
     pub fn tell(&mut self, presence: &Presence) {
         if let Some(watch) = self.users.get_mut(&presence.user) {
             watch.told = Some(presence.into());
@@ -107,7 +108,7 @@ impl Watches {
         }
     }
 
-    /// What the client was told of these users.
+    /// The presence last sent to the client for these users.
     pub fn told(&self, users: &[UserId]) -> Vec<Presence> {
         let told = |user: &UserId| {
             let State { online, last_seen_ms } = self.users.get(user)?.told?;
@@ -116,8 +117,8 @@ impl Watches {
         users.iter().filter_map(told).collect()
     }
 
-    /// The users who are watched elsewhere than `target` says they should be. Those without an answer yet are not among
-    /// them: their subscription is under way.
+    /// The users whose subscription is not at the owner that `target` names. Subscriptions that are still in flight are
+    /// excluded.
     pub fn misplaced(&self, target: impl Fn(UserId) -> Option<Attachment>) -> Vec<UserId> {
         let misplaced = |watch: &Watch, user| watch.at.is_some_and(|at| target(user).is_some_and(|it| it != at));
         self.users.iter().filter(|(user, watch)| misplaced(watch, **user)).map(|(user, _)| *user).collect()

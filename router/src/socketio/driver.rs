@@ -1,8 +1,8 @@
-//! Does what a session's core decides, over the library: the counterpart of the native [driver](crate::session).
+//! Performs a session core's effects through `socketioxide`: the counterpart of the native [driver](crate::session).
 //!
-//! One hand-written future, polled as a whole. Invariants: what waits for a client is bounded in bytes, and where it is
-//! full nothing more is taken from the client or for it; the library's queue holds at most [`TRANSIT_PACKETS_MAX`] of this
-//! session's packets; a client that reads nothing is closed.
+//! It is one hand-written future. Invariants: output waiting for a client is bounded in bytes; while that buffer is
+//! full, no commands are read and no pushes are taken; the library's queue holds at most [`TRANSIT_PACKETS_MAX`] of
+//! this session's packets; a client that does not read is closed.
 
 use std::{
     collections::VecDeque,
@@ -40,7 +40,7 @@ use crate::{
 
 /// Packets handed to the library that are not written yet.
 pub(super) const TRANSIT_PACKETS_MAX: usize = 16;
-/// The same in bytes; one packet may be larger.
+/// The same limit in bytes. A single packet may exceed it.
 const TRANSIT_BYTES_MAX: usize = 64 * 1024;
 /// Commands that one poll takes before other sessions have their turn.
 const COMMANDS_PER_POLL: usize = 64;

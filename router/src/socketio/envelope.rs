@@ -1,4 +1,4 @@
-//! Between Socket.IO's events and the envelopes of the native protocol.
+//! Converts between Socket.IO events and native envelopes.
 //!
 //! An event's name is an envelope's `type`, its only argument is the `data`. Commands go through the native decoder and
 //! replies come from the native encoder, so that validation, texts and payloads cannot differ.

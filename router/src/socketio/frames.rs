@@ -1,5 +1,5 @@
-//! WebSocket frames, as far as the skin has to look at them itself: which of its packets the library has written, and the
-//! one frame that ends a connection.
+//! The minimal WebSocket framing that this skin needs: recognising which packets the library has written, and building
+//! the close frame.
 
 /// Counts the packets of a session among the bytes that a server writes: events, acks and the disconnect. The handshake,
 /// pings and refusals are frames of the library's own.

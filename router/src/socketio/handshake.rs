@@ -1,5 +1,5 @@
-//! The handshake, `GET /socket.io/`: what is no Socket.IO 4 over WebSocket is refused here, with the codes and words of the
-//! reference server.
+//! The handshake for `GET /socket.io/`. Anything other than Socket.IO 4 over WebSocket is refused, with the reference
+//! server's codes and messages.
 
 use std::sync::Arc;
 

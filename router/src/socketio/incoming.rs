@@ -1,4 +1,4 @@
-//! What the library hands over of a client's event.
+//! A client's event, as received from the library.
 
 use std::{convert::Infallible, sync::Arc};
 

@@ -1,7 +1,7 @@
-//! What passes between a connection's stream, the library's handlers and the session's driver.
+//! The channel between a connection's stream, the library's handlers and the session's driver.
 //!
-//! Writers never wait; the driver is woken. Bounded: once the inbox holds [`INBOX_BYTES`] nothing more is read from the
-//! client, so that beyond it lies only what the library had already read.
+//! Writers never wait; they wake the driver. Once the inbox holds [`INBOX_BYTES`], reading from the client stops, so
+//! the only excess is what the library had already read.
 
 use std::{
     collections::VecDeque,
@@ -24,7 +24,7 @@ const INBOX_BYTES: usize = limits::CLIENT_FRAME_BYTES;
 
 /// One connection.
 pub(super) struct Link {
-    /// Of the handshake's `Authorization` header.
+    /// The token from the handshake's `Authorization` header.
     pub(super) bearer: Option<Box<str>>,
     /// Where the handshake names one.
     pub(super) trace: Option<Trace>,

@@ -1,17 +1,17 @@
 //! The Socket.IO skin: apps that speak Socket.IO v4 connect to `/socket.io/` unchanged, over WebSocket.
 //!
-//! The same session as of the native protocol, [`Core`](crate::session) and all, with the same names and payloads; only the
-//! clothes differ. The crate `socketioxide` speaks Engine.IO and Socket.IO. It was made for servers whose handlers own
-//! everything, so three things are added around it:
+//! It uses the native protocol's session [`Core`](crate::session), with the same names and payloads. The crate
+//! `socketioxide` speaks Engine.IO and Socket.IO. It expects its handlers to own everything, so three parts are added
+//! around it:
 //!
-//! - [`transport`]: the TCP stream that the library gets is ours, and counts what went out, holds reads back, and can be
-//!   closed. The library can do none of these for one connection.
-//! - [`link`]: what passes between that stream, the library's handlers and the session, bounded in bytes.
+//! - [`transport`]: our wrapper of the TCP stream. It counts written bytes, pauses reads and closes the connection,
+//!   none of which the library can do per connection.
+//! - [`link`]: the channel between that stream, the library's handlers and the session, bounded in bytes.
 //! - [`driver`]: one future per session, the counterpart of the native one.
 //!
-//! Invariants: commands reach the core in the order in which they came; what waits for a client is bounded in bytes, and
-//! where it is full nothing more is read from the client; the library's queue, which is bounded in packets and whose
-//! overflow would end the connection at the next ping, is never filled.
+//! Invariants: commands reach the core in order. Output waiting for a client is bounded in bytes, and reading stops
+//! while it is full. The library's packet queue never fills, because an overflow would end the connection at the next
+//! ping.
 //!
 //! Deliberately absent: HTTP long-polling (it would need every request of a client to reach the same router), Engine.IO 3
 //! (Socket.IO 2 clients), namespaces other than `/`, rooms, binary attachments.

@@ -1,4 +1,4 @@
-//! The library's server, and the handlers by which it makes sessions of connections.
+//! The library's server, and the handlers that turn its connections into sessions.
 
 use std::{future::ready, sync::Arc, time::Duration};
 

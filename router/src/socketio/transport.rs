@@ -1,7 +1,7 @@
-//! The TCP stream of one connection, as the library gets it.
+//! The wrapper of one connection's TCP stream that the library is given.
 //!
-//! The library can neither say what it has written, nor stop reading, nor close one connection; and where a client takes
-//! nothing, its writer waits for ever. All of that is done here, below it, as the [`Link`] is told.
+//! The library cannot report what it has written, pause reading or close one connection, and its writer waits forever
+//! for a client that does not read. This wrapper does those things below it, controlled through the [`Link`].
 
 use std::{
     io,

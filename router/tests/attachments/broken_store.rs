@@ -12,7 +12,7 @@ use crate::fake::{
     rest::Asker,
 };
 
-/// Beyond what is said in `docs/OPERATIONS.md`.
+/// Longer than the limit that `docs/UPLOADS.md` states.
 const BOUNDED: Duration = Duration::from_secs(10);
 
 const NONE: &str = "HTTP/1.1 404 Not Found\r\ncontent-length: 0\r\nconnection: close\r\n\r\n";

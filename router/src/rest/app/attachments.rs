@@ -1,4 +1,4 @@
-//! Files, by the app.
+//! File routes for the app's back end.
 
 use axum::{Json, http::StatusCode};
 use tertulia_wire::client::{FileAttachment, HistoryPage};
@@ -16,7 +16,7 @@ use crate::rest::{
 
 /// Announce a file
 ///
-/// Of the app itself, or of `as_user`: only their messages may name it.
+/// Announces a file of the app, or of `as_user`. Only that sender's messages can attach it.
 #[utoipa::path(post, path = "/v1/app/attachments", tag = "App: attachments", params(ActingParams),
     request_body = NewAttachment,
     responses((status = 201, description = "Where to upload it", body = AnnouncedAttachment)))]
@@ -30,7 +30,7 @@ pub async fn announce_attachment_as_app(
 
 /// Complete an upload
 ///
-/// With the same `as_user` as the announcement.
+/// Use the same `as_user` as in the announcement.
 #[utoipa::path(post, path = "/v1/app/attachments/{attachment_id}/complete", tag = "App: attachments",
     params(AttachmentPath, ActingParams), request_body = UploadedAttachment,
     responses((status = 200, description = "The attachment, for a message", body = FileAttachment)))]
@@ -45,7 +45,7 @@ pub async fn complete_attachment_as_app(
 
 /// Get a file of a message
 ///
-/// Of any conversation.
+/// Works in any conversation.
 #[utoipa::path(get, path = "/v1/app/conversations/{conversation_id}/messages/{seq}/attachments/{index}",
     tag = "App: attachments", params(FilePath),
     responses((status = 200, description = "Where to read it", body = AttachmentLink)))]

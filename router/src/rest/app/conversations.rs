@@ -1,4 +1,4 @@
-//! Groups and their members, by the app.
+//! Group and member routes for the app's back end.
 
 use axum::{Json, http::StatusCode};
 use tertulia_wire::client::{
@@ -15,7 +15,7 @@ use crate::rest::{
 
 /// Create a group
 ///
-/// In the name of `as_user`, who becomes the owner; without, the first of `user_ids` does.
+/// `as_user` becomes the owner. Without it, the first of `user_ids` does.
 #[utoipa::path(post, path = "/v1/app/conversations", tag = "App: conversations", params(ActingParams),
     request_body = NewConversation, responses((status = 201, description = "The event that began it", body = Ack)))]
 pub async fn create_conversation_as_app(
@@ -28,7 +28,7 @@ pub async fn create_conversation_as_app(
 
 /// Get a conversation
 ///
-/// Any conversation. `role` is `owner`: nothing is closed to the app.
+/// Works for any conversation. `role` is `owner`, because the app has all rights.
 #[utoipa::path(get, path = "/v1/app/conversations/{conversation_id}", tag = "App: conversations",
     params(ConversationPath), responses((status = 200, description = "The conversation", body = ConversationInfo)))]
 pub async fn get_conversation_as_app(
@@ -117,7 +117,7 @@ pub async fn remove_member_as_app(
     app.command(as_user, Command::RemoveMembers(change)).await.map(Json)
 }
 
-/// Give a role
+/// Set a member's role
 #[utoipa::path(patch, path = "/v1/app/conversations/{conversation_id}/members/{user_id}", tag = "App: conversations",
     params(MemberPath, ActingParams), request_body = NewRole,
     responses((status = 200, description = "The event", body = Ack)))]

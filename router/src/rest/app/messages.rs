@@ -1,4 +1,4 @@
-//! Messages, by the app.
+//! Message routes for the app's back end.
 
 use axum::{Json, http::StatusCode};
 use tertulia_wire::client::{Ack, HistoryPage};
@@ -14,7 +14,7 @@ use crate::rest::{
 
 /// Read the history
 ///
-/// Of any conversation, from its first event on.
+/// Works for any conversation, from its first event on.
 #[utoipa::path(get, path = "/v1/app/conversations/{conversation_id}/messages", tag = "App: messages",
     params(ConversationPath, HistoryParams), responses((status = 200, description = "A page", body = HistoryPage)))]
 pub async fn list_messages_as_app(
@@ -27,7 +27,7 @@ pub async fn list_messages_as_app(
 
 /// Send a message
 ///
-/// As the app itself, or in the name of `as_user`: a user or a bot.
+/// The sender is `as_user` (a user or a bot), or else the app itself.
 #[utoipa::path(post, path = "/v1/app/conversations/{conversation_id}/messages", tag = "App: messages",
     params(ConversationPath, ActingParams), request_body = NewMessage,
     responses((status = 201, description = "The message", body = Ack)))]
@@ -43,7 +43,7 @@ pub async fn send_message_as_app(
 
 /// Send a message to a user
 ///
-/// In the direct conversation of `as_user`, or of the app itself, with them.
+/// Sends in the direct conversation between this user and `as_user`, or else the app itself.
 #[utoipa::path(post, path = "/v1/app/users/{user_id}/messages", tag = "App: messages", params(UserPath, ActingParams),
     request_body = NewMessage, responses((status = 201, description = "The message", body = Ack)))]
 pub async fn send_direct_message_as_app(
@@ -57,7 +57,7 @@ pub async fn send_direct_message_as_app(
 
 /// Delete a message
 ///
-/// Anybody's.
+/// Deletes a message of any sender.
 #[utoipa::path(delete, path = "/v1/app/conversations/{conversation_id}/messages/{message_id}", tag = "App: messages",
     params(MessagePath, ActingOnceParams), responses((status = 200, description = "The event", body = Ack)))]
 pub async fn delete_message_as_app(

@@ -1,4 +1,4 @@
-//! What the app's back end may ask for, with an API key: `/v1/app`. Membership, roles and blocks do not stand in its way.
+//! The routes under `/v1/app`, for the app's back end with an API key. They bypass membership, roles and blocks.
 
 pub mod attachments;
 pub mod conversations;

@@ -1,4 +1,4 @@
-//! Users, by the app: what they are called, and whether they may sign in.
+//! User routes for the app's back end: profiles, and disabling users.
 
 use axum::Json;
 use serde::{Deserialize, Serialize};
@@ -21,7 +21,7 @@ use crate::{
     },
 };
 
-/// A user as the app sees them.
+/// A user, as the app's back end sees them.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct AppUser {
     user_id: UserId,
@@ -30,16 +30,16 @@ pub struct AppUser {
     #[serde(skip_serializing_if = "Option::is_none")]
     avatar_url: Option<String>,
     shares_presence: bool,
-    /// Whether they may not sign in.
+    /// Whether the user is barred from signing in.
     disabled: bool,
-    /// Absent for `everybody`.
+    /// Who may add the user to groups. Absent for `everybody`.
     #[serde(skip_serializing_if = "Option::is_none")]
     who_adds_me: Option<WhoAddsMe>,
     #[serde(skip_serializing_if = "Option::is_none")]
     custom: Option<Custom>,
 }
 
-/// What is to change of a user; what is left out stays.
+/// Changes to a user. Omitted fields keep their values.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct UserChange {
@@ -47,12 +47,12 @@ pub struct UserChange {
     name: Option<String>,
     #[schema(schema_with = schemas::optional_avatar_url)]
     avatar_url: Option<String>,
-    /// Whether others see that they are online and typing.
+    /// Whether others can see that the user is online or typing.
     shares_presence: Option<bool>,
-    /// `true`: they may not sign in. Requests of theirs are refused within seconds.
+    /// `true` bars the user from signing in. Their requests are refused within seconds.
     disabled: Option<bool>,
     who_adds_me: Option<WhoAddsMe>,
-    /// An empty object for none.
+    /// The app's own data. An empty object removes it.
     custom: Option<Custom>,
 }
 
@@ -77,7 +77,7 @@ pub async fn get_user_as_app(app: AsApp, Path(path): Path<UserPath>) -> Result<J
 
 /// Change a user
 ///
-/// Also one who has never signed in.
+/// Also works for a user who has never signed in.
 #[utoipa::path(patch, path = "/v1/app/users/{user_id}", tag = "App: users", params(UserPath),
     request_body = UserChange, responses((status = 200, description = "The user now", body = AppUser)))]
 pub async fn change_user_as_app(

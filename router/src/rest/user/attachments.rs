@@ -1,4 +1,4 @@
-//! Files: announced, completed, and read once a message names them.
+//! Routes to announce, complete and download files.
 
 use std::collections::BTreeMap;
 
@@ -34,15 +34,15 @@ pub struct NewAttachment {
     size_bytes: u64,
 }
 
-/// Where a file is uploaded to.
+/// Where to upload an announced file.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct AnnouncedAttachment {
     attachment_id: AttachmentId,
-    /// Takes one `PUT` of the file, with exactly `headers`, until `expires_at_ms`.
+    /// Accepts one `PUT` of the file, with exactly `headers`, until `expires_at_ms`.
     upload_url: String,
     headers: BTreeMap<&'static str, String>,
     expires_at_ms: i64,
-    /// To be shown when the upload is completed, within a day.
+    /// Pass this when you complete the upload, within a day.
     ticket: String,
 }
 
@@ -56,19 +56,19 @@ pub struct UploadedAttachment {
     ticket: Option<String>,
 }
 
-/// Where a file is read.
+/// A link to download a file.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct AttachmentLink {
     url: String,
-    /// Absent where the URL is good for ever.
+    /// When the URL expires. Absent if it never does.
     #[serde(skip_serializing_if = "Option::is_none")]
     expires_at_ms: Option<i64>,
 }
 
 /// Announce a file
 ///
-/// The first of three steps: `PUT` the file to `upload_url` next, then complete it. What may be uploaded is up to the
-/// operator: types, and a largest size.
+/// This is the first of three steps. Next, `PUT` the file to `upload_url`, then complete the upload. The operator sets
+/// the allowed types and the maximum size.
 #[utoipa::path(post, path = "/v1/attachments", tag = "Attachments", request_body = NewAttachment,
     responses((status = 201, description = "Where to upload it", body = AnnouncedAttachment)))]
 pub async fn announce_attachment(
@@ -84,8 +84,8 @@ pub async fn announce_attachment(
 
 /// Complete an upload
 ///
-/// The file is then what was announced, and stays as it is. The answer is the attachment as a message names it, with its
-/// `receipt`; the same again, at any time, for the same id and name.
+/// Checks that the file matches its announcement, and makes it immutable. Returns the attachment to put in a message,
+/// with its `receipt`. Repeating the request with the same id and name returns the same attachment at any time.
 #[utoipa::path(post, path = "/v1/attachments/{attachment_id}/complete", tag = "Attachments", params(AttachmentPath),
     request_body = UploadedAttachment,
     responses((status = 200, description = "The attachment, for a message", body = FileAttachment)))]
@@ -99,7 +99,7 @@ pub async fn complete_attachment(
 
 /// Get a file of a message
 ///
-/// As long as the message has it, and the user may read the message.
+/// Returns a download link, as long as the message has the file and the user may read the message.
 #[utoipa::path(get, path = "/v1/conversations/{conversation_id}/messages/{seq}/attachments/{index}",
     tag = "Attachments", params(FilePath),
     responses((status = 200, description = "Where to read it", body = AttachmentLink)))]
@@ -137,7 +137,7 @@ pub async fn complete(
     Ok(Json(completed.await?))
 }
 
-/// The page of history that has the message alone.
+/// Builds the history query that returns only this message.
 pub fn message(path: &FilePath) -> Result<Command, Problem> {
     let before = path.seq.get().checked_sub(1).ok_or_else(no_file)?;
     let (conversation_id, after_seq) = (path.conversation_id, Some(Seq::new(before)));

@@ -1,4 +1,4 @@
-//! Whom a user has blocked.
+//! Routes for blocking users.
 
 use axum::{Json, http::StatusCode};
 use tertulia_wire::client::{BlockList, BlockQuery, Command, ListBlocks};
@@ -13,7 +13,7 @@ use crate::rest::{
 
 /// List blocked users
 ///
-/// In order of their ids.
+/// The list is ordered by user id.
 #[utoipa::path(get, path = "/v1/blocks", tag = "Blocks", params(BlocksParams),
     responses((status = 200, description = "A page", body = BlockList)))]
 pub async fn list_blocks(user: AsUser, Query(params): Query<BlocksParams>) -> Result<Json<BlockList>, Problem> {
@@ -23,8 +23,8 @@ pub async fn list_blocks(user: AsUser, Query(params): Query<BlocksParams>) -> Re
 
 /// Block a user
 ///
-/// Neither can write to the other in their direct conversation, nor see the other's presence and receipts. The other is
-/// not told.
+/// The two users can no longer write in their direct conversation, or see each other's presence and receipts. The
+/// blocked user is not notified.
 #[utoipa::path(put, path = "/v1/blocks/{user_id}", tag = "Blocks", params(UserPath),
     responses((status = 204, description = "Blocked")))]
 pub async fn block(user: AsUser, Path(path): Path<UserPath>) -> Result<StatusCode, Problem> {

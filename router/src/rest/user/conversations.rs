@@ -1,4 +1,4 @@
-//! The conversation list, and groups as wholes.
+//! Routes for the conversation list and for groups.
 
 use axum::{Json, http::StatusCode};
 use serde::Serialize;
@@ -26,25 +26,25 @@ use crate::{
 pub struct ConversationList {
     conversations: Vec<ConversationRow>,
     pagination: Pagination,
-    /// Messages that this user has not read, over all conversations.
+    /// The user's unread messages in all conversations.
     unread_total: u64,
 }
 
-/// Where a page ends, and how to go on.
+/// How to get the next page.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Pagination {
     has_more: bool,
-    /// Ask with this as `cursor` for the next page; absent on the last one.
+    /// Pass this as `cursor` to get the next page. Absent on the last page.
     #[serde(skip_serializing_if = "Option::is_none")]
     next_cursor: Option<String>,
-    /// Most rows of a page, as asked for.
+    /// The requested page size.
     limit: u32,
 }
 
 /// List conversations
 ///
-/// Those of the user, in order of their newest event, newest first. A conversation that moves up while one pages is on a
-/// page that was read already: to follow changes, use `sync`.
+/// Returns the user's conversations, ordered by their newest event, newest first. A conversation that gets a new event
+/// while you page moves to a page that you have already read. Use `sync` to follow changes.
 #[utoipa::path(get, path = "/v1/conversations", tag = "Conversations", params(ListParams),
     responses((status = 200, description = "A page", body = ConversationList)))]
 pub async fn list_conversations(
@@ -66,7 +66,7 @@ pub async fn list_conversations(
 
 /// Create a group
 ///
-/// Direct conversations need no creating: the first message to a user does it.
+/// Direct conversations need not be created: the first message to a user creates one.
 #[utoipa::path(post, path = "/v1/conversations", tag = "Conversations", request_body = NewConversation,
     responses((status = 201, description = "The event that began it", body = Ack)))]
 pub async fn create_conversation(
@@ -100,7 +100,7 @@ pub async fn rename_conversation(
 
 /// Leave a group
 ///
-/// Where the only owner leaves, the longest-standing admin, else member, becomes owner.
+/// If the only owner leaves, the longest-standing admin becomes the owner, or else the longest-standing member.
 #[utoipa::path(post, path = "/v1/conversations/{conversation_id}/leave", tag = "Conversations",
     params(ConversationPath), request_body = IdempotencyKey, responses((status = 200, description = "The event", body = Ack)))]
 pub async fn leave_conversation(

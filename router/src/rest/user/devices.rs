@@ -1,4 +1,4 @@
-//! The devices that are notified, and what their user wants to be told of.
+//! Routes for push devices and notification preferences.
 
 use axum::{Json, http::StatusCode};
 use serde::{Deserialize, Serialize};
@@ -20,17 +20,17 @@ use crate::rest::{
     schemas,
 };
 
-/// A device that is to be notified.
+/// A device that receives push notifications.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DeviceRegistration {
-    /// What the push service knows it by: of FCM, the registration token; of a browser, its push subscription as JSON.
+    /// The device's push token: the registration token for FCM, or a browser's push subscription as JSON.
     #[schema(schema_with = schemas::device_token)]
     token: String,
     platform: DevicePlatform,
     #[schema(schema_with = schemas::app_version)]
     app_version: String,
-    /// Whether other users of the app are signed in there too, and go on being notified.
+    /// Whether other users are also signed in on this device, and should keep getting notifications.
     #[serde(default)]
     #[schema(nullable)]
     shared: bool,
@@ -59,22 +59,22 @@ pub struct Device {
     registered_at: i64,
 }
 
-/// Those that are notified.
+/// The devices that receive push notifications.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct DeviceList {
     devices: Vec<Device>,
 }
 
-/// What a user wants to be told of.
+/// A user's notification preferences.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct Notifications {
-    /// Absent where there are none.
+    /// Absent if no quiet hours are set.
     #[serde(skip_serializing_if = "Option::is_none")]
     quiet_hours: Option<QuietTimes>,
     muted: Vec<MutedConversation>,
 }
 
-/// A conversation that is muted still.
+/// A conversation that is currently muted.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct MutedConversation {
     conversation_id: ConversationId,
@@ -82,7 +82,8 @@ pub struct MutedConversation {
     until: i64,
 }
 
-/// From one minute of the user's day to another, over midnight where that is before. None where they are the same.
+/// A daily period in the user's local time. It spans midnight if it ends before it starts. Equal times mean no quiet
+/// hours.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct QuietTimes {
@@ -91,12 +92,12 @@ pub struct QuietTimes {
     from_minute: u16,
     #[schema(minimum = 0, maximum = 1439)]
     to_minute: u16,
-    /// Minutes that the user's clock is ahead of UTC. Send it again when that changes, as in summer.
+    /// The user's offset from UTC, in minutes. Send it again when it changes, as with daylight saving time.
     #[schema(minimum = -1439, maximum = 1439)]
     utc_offset: i16,
 }
 
-/// Until when.
+/// When the mute ends.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct MuteUntil {
@@ -106,9 +107,9 @@ pub struct MuteUntil {
 
 /// Register a device
 ///
-/// So that it is notified of messages that no session of the user acknowledges. Again, it is the same device: do so at each
-/// start of the app, and whenever the token changes. Whoever had it before is not notified there any more, unless it is `shared` now.
-/// Of more than 20 devices the one that was registered first is removed.
+/// The device is notified of messages that none of the user's sessions acknowledges. Register at every start of the
+/// app, and whenever the token changes; the same token gives the same device. The device's previous user stops getting
+/// notifications on it, unless `shared` is set. Above 20 devices, the one registered first is removed.
 #[utoipa::path(post, path = "/v1/devices/register", tag = "Devices", request_body = DeviceRegistration,
     responses((status = 200, description = "Registered", body = Registered)))]
 pub async fn register_device(user: AsUser, Body(body): Body<DeviceRegistration>) -> Result<Json<Registered>, Problem> {
@@ -130,7 +131,7 @@ pub async fn register_device(user: AsUser, Body(body): Body<DeviceRegistration>)
 
 /// List devices
 ///
-/// Those that are notified. One that the push service does not know any more is not.
+/// Returns the devices that receive notifications. A device that the push service no longer knows is not listed.
 #[utoipa::path(get, path = "/v1/devices", tag = "Devices",
     responses((status = 200, description = "The devices", body = DeviceList)))]
 pub async fn list_devices(user: AsUser) -> Result<Json<DeviceList>, Problem> {
@@ -140,7 +141,7 @@ pub async fn list_devices(user: AsUser) -> Result<Json<DeviceList>, Problem> {
 
 /// Remove a device
 ///
-/// It is not notified any more: do so at sign-out.
+/// Stops notifications to the device. Call this at sign-out.
 #[utoipa::path(delete, path = "/v1/devices/{device_id}", tag = "Devices", params(DevicePath),
     responses((status = 204, description = "Removed, or not there")))]
 pub async fn remove_device(user: AsUser, Path(path): Path<DevicePath>) -> Result<StatusCode, Problem> {
@@ -151,7 +152,7 @@ pub async fn remove_device(user: AsUser, Path(path): Path<DevicePath>) -> Result
     }
 }
 
-/// Get what one is told of
+/// Get notification preferences
 #[utoipa::path(get, path = "/v1/notifications", tag = "Devices",
     responses((status = 200, description = "What is muted, and when", body = Notifications)))]
 pub async fn get_notifications(user: AsUser) -> Result<Json<Notifications>, Problem> {
@@ -160,7 +161,7 @@ pub async fn get_notifications(user: AsUser) -> Result<Json<Notifications>, Prob
 
 /// Set quiet hours
 ///
-/// In which no device is notified.
+/// No device is notified during these hours.
 #[utoipa::path(put, path = "/v1/notifications/quiet-hours", tag = "Devices", request_body = QuietTimes,
     responses((status = 204, description = "Set")))]
 pub async fn set_quiet_hours(user: AsUser, Body(body): Body<QuietTimes>) -> Result<StatusCode, Problem> {
@@ -171,7 +172,7 @@ pub async fn set_quiet_hours(user: AsUser, Body(body): Body<QuietTimes>) -> Resu
 
 /// Mute a conversation
 ///
-/// Until then no device is notified of its messages, but of those that mention the user.
+/// Until the given time, devices are notified only of messages that mention the user.
 #[utoipa::path(put, path = "/v1/conversations/{conversation_id}/mute", tag = "Devices", params(ConversationPath),
     request_body = MuteUntil, responses((status = 204, description = "Muted")))]
 pub async fn mute(

@@ -13,7 +13,7 @@ use crate::rest::{
 
 /// List members
 ///
-/// In order of their ids.
+/// The list is ordered by user id.
 #[utoipa::path(get, path = "/v1/conversations/{conversation_id}/members", tag = "Members",
     params(ConversationPath, MembersParams), responses((status = 200, description = "A page", body = MemberPage)))]
 pub async fn list_members(
@@ -28,7 +28,8 @@ pub async fn list_members(
 
 /// Add members
 ///
-/// By an admin. New members read from the event on that made them members.
+/// Needs the role in the group's `who_adds` setting, `admin` by default. New members can read from the event that added
+/// them.
 #[utoipa::path(post, path = "/v1/conversations/{conversation_id}/members", tag = "Members", params(ConversationPath),
     request_body = MemberIds, responses((status = 200, description = "The event", body = Ack)))]
 pub async fn add_members(
@@ -41,7 +42,8 @@ pub async fn add_members(
 
 /// Remove members
 ///
-/// By an admin; admins and owners by an owner only. The event is the last that they get.
+/// Admins can remove members. Only an owner can remove admins and owners. The removal is the last event that they
+/// receive.
 #[utoipa::path(post, path = "/v1/conversations/{conversation_id}/members/remove", tag = "Members",
     params(ConversationPath), request_body = MemberIds, responses((status = 200, description = "The event", body = Ack)))]
 pub async fn remove_members(
@@ -54,7 +56,7 @@ pub async fn remove_members(
 
 /// Remove a member
 ///
-/// The same for one. To go oneself: leave.
+/// Works like removing several members. To remove yourself, leave the group.
 #[utoipa::path(delete, path = "/v1/conversations/{conversation_id}/members/{user_id}", tag = "Members",
     params(MemberPath, OnceParams), responses((status = 200, description = "The event", body = Ack)))]
 pub async fn remove_member(
@@ -67,9 +69,9 @@ pub async fn remove_member(
     user.command(Command::RemoveMembers(change)).await.map(Json)
 }
 
-/// Give a role
+/// Set a member's role
 ///
-/// By an owner. The only owner's role cannot be taken.
+/// Only an owner can do this. The only owner cannot be demoted.
 #[utoipa::path(patch, path = "/v1/conversations/{conversation_id}/members/{user_id}", tag = "Members",
     params(MemberPath), request_body = NewRole, responses((status = 200, description = "The event", body = Ack)))]
 pub async fn set_role(

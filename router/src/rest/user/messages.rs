@@ -1,4 +1,4 @@
-//! Messages, what becomes of them, and how far they were read.
+//! Routes for messages, edits, deletions, reactions and receipts.
 
 use axum::{Json, http::StatusCode};
 use tertulia_wire::client::{Ack, Command, DeleteMessage, HistoryPage, HistoryQuery, Marked};
@@ -13,7 +13,8 @@ use crate::rest::{
 
 /// Read the history
 ///
-/// Events in order of `seq`, without a hole, messages as they are now. A page ends at about 512 KiB of content.
+/// Returns events in `seq` order, without gaps. Messages have their current content. A page ends at about 512 KiB of
+/// content.
 #[utoipa::path(get, path = "/v1/conversations/{conversation_id}/messages", tag = "Messages",
     params(ConversationPath, HistoryParams), responses((status = 200, description = "A page", body = HistoryPage)))]
 pub async fn list_messages(
@@ -32,7 +33,8 @@ pub fn history(path: ConversationPath, params: HistoryParams) -> Command {
 
 /// Send a message
 ///
-/// Answered once it is durably committed. A retry with the same `temp_id` and the same content gets the same answer.
+/// The response comes after the message is durably committed. A retry with the same `temp_id` and content gets the same
+/// response.
 #[utoipa::path(post, path = "/v1/conversations/{conversation_id}/messages", tag = "Messages", params(ConversationPath),
     request_body = NewMessage, responses((status = 201, description = "The message", body = Ack)))]
 pub async fn send_message(
@@ -45,7 +47,7 @@ pub async fn send_message(
 
 /// Send a message to a user
 ///
-/// In the direct conversation with them, which the first message creates.
+/// Sends in the direct conversation with this user. The first message creates the conversation.
 #[utoipa::path(post, path = "/v1/users/{user_id}/messages", tag = "Messages", params(UserPath),
     request_body = NewMessage, responses((status = 201, description = "The message", body = Ack)))]
 pub async fn send_direct_message(
@@ -58,8 +60,7 @@ pub async fn send_direct_message(
 
 /// Edit a message
 ///
-/// One's own: it has all of the new content, and nothing of the old, from now on. `message` of the answer is the event
-/// that says so.
+/// Replaces the whole content of one of your own messages. `message` in the response is the edit event.
 #[utoipa::path(put, path = "/v1/conversations/{conversation_id}/messages/{message_id}", tag = "Messages",
     params(MessagePath), request_body = NewMessage, responses((status = 200, description = "The event", body = Ack)))]
 pub async fn edit_message(
@@ -72,7 +73,8 @@ pub async fn edit_message(
 
 /// Delete a message
 ///
-/// One's own, or for an admin anybody's: it loses its content, for everybody and for good. Its place stays.
+/// Permanently removes the content for everyone. The message keeps its `seq`. You can delete your own messages; admins
+/// can delete anyone's.
 #[utoipa::path(delete, path = "/v1/conversations/{conversation_id}/messages/{message_id}", tag = "Messages",
     params(MessagePath, OnceParams), responses((status = 200, description = "The event", body = Ack)))]
 pub async fn delete_message(
@@ -90,7 +92,7 @@ pub fn deletion(path: MessagePath, temp_id: String) -> Command {
 
 /// React to a message
 ///
-/// Or take a reaction back, with `change`: `remove`.
+/// Adds a reaction. Set `change` to `remove` to remove it.
 #[utoipa::path(post, path = "/v1/conversations/{conversation_id}/messages/{message_id}/reactions", tag = "Messages",
     params(MessagePath), request_body = NewReaction, responses((status = 200, description = "The event", body = Ack)))]
 pub async fn react(
@@ -101,9 +103,10 @@ pub async fn react(
     user.command(body.to(path.conversation_id, path.message_id)).await.map(Json)
 }
 
-/// Say what was delivered
+/// Mark as delivered
 ///
-/// Everything up to `seq` has reached one of the user's devices. Watermarks only grow: a lower one changes nothing.
+/// Reports that all events up to `seq` have reached one of the user's devices. Watermarks only grow, so a lower `seq`
+/// has no effect.
 #[utoipa::path(put, path = "/v1/conversations/{conversation_id}/delivered", tag = "Receipts", params(ConversationPath),
     request_body = Watermark, responses((status = 200, description = "The watermarks now", body = Marked)))]
 pub async fn mark_delivered(
@@ -114,9 +117,9 @@ pub async fn mark_delivered(
     user.command(Command::Delivered(body.of(path.conversation_id))).await.map(Json)
 }
 
-/// Say what was read
+/// Mark as read
 ///
-/// The user has seen everything up to `seq`; `unread` falls accordingly, on every device.
+/// Reports that the user has seen all events up to `seq`. This lowers `unread` on all devices.
 #[utoipa::path(put, path = "/v1/conversations/{conversation_id}/read", tag = "Receipts", params(ConversationPath),
     request_body = Watermark, responses((status = 200, description = "The watermarks now", body = Marked)))]
 pub async fn mark_read(

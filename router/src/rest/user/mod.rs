@@ -1,4 +1,4 @@
-//! What a user may ask for: `/v1`, but for `/v1/app`. Each handler is one command of the protocol, or one page.
+//! The routes for users: everything under `/v1` except `/v1/app`. Each handler is one protocol command or one page.
 
 pub mod attachments;
 pub mod blocks;

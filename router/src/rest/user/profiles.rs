@@ -1,4 +1,4 @@
-//! Users, as others and as they themselves see them.
+//! Routes for other users' profiles and the caller's own.
 
 use axum::Json;
 use serde::Deserialize;
@@ -17,7 +17,7 @@ use crate::rest::{
     schemas,
 };
 
-/// What of one's profile is to change; what is left out stays.
+/// Changes to your profile. Omitted fields keep their values.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OwnProfileChange {
@@ -25,16 +25,16 @@ pub struct OwnProfileChange {
     name: Option<String>,
     #[schema(schema_with = schemas::optional_avatar_url)]
     avatar_url: Option<String>,
-    /// Whether others see that one is online and typing.
+    /// Whether others can see that you are online or typing.
     shares_presence: Option<bool>,
     who_adds_me: Option<WhoAddsMe>,
-    /// An empty object for none.
+    /// The app's own data. An empty object removes it.
     custom: Option<Custom>,
 }
 
 /// Get users
 ///
-/// Those who have signed in at least once, in any order.
+/// Returns the given users who have signed in at least once, in any order.
 #[utoipa::path(get, path = "/v1/users", tag = "Users", params(UsersParams),
     responses((status = 200, description = "Those that are known", body = ProfileList)))]
 pub async fn get_users(user: AsUser, Query(params): Query<UsersParams>) -> Result<Json<ProfileList>, Problem> {
@@ -49,7 +49,7 @@ pub async fn get_user(user: AsUser, Path(path): Path<UserPath>) -> Result<Json<P
     profile.map(Json).ok_or_else(|| Problem::new(ErrorCode::NotFound, "nobody of this id has signed in yet"))
 }
 
-/// Get one's own profile
+/// Get your own profile
 #[utoipa::path(get, path = "/v1/profile", tag = "Users",
     responses((status = 200, description = "The profile", body = Profile)))]
 pub async fn get_profile(user: AsUser) -> Result<Json<Profile>, Problem> {
@@ -65,7 +65,7 @@ pub async fn get_profile(user: AsUser) -> Result<Json<Profile>, Problem> {
     Ok(Json(known.unwrap_or_else(bare)))
 }
 
-/// Change one's own profile
+/// Change your own profile
 #[utoipa::path(patch, path = "/v1/profile", tag = "Users", request_body = OwnProfileChange,
     responses((status = 200, description = "The profile now", body = Profile)))]
 pub async fn change_profile(user: AsUser, Body(body): Body<OwnProfileChange>) -> Result<Json<Profile>, Problem> {

@@ -1,4 +1,4 @@
-//! The routes of relayed commands, and their place in the OpenAPI document, made from their descriptions.
+//! Generates the routes and OpenAPI operations of relayed commands from their descriptions.
 
 use axum::{Json, routing::post};
 use tertulia_wire::client::{Relayed, RelayedCommand, RelayedVisitor};
@@ -42,7 +42,7 @@ async fn relay<C: RelayedCommand>(user: AsUser, Body(command): Body<C>) -> Resul
     user.command(command.into()).await.map(Json)
 }
 
-/// A reference to the type. Its schema goes into `schemas`, with all that it refers to.
+/// Returns a reference to the type, and adds its schema and those that it refers to to `schemas`.
 fn content<T: ToSchema>(schemas: &mut Vec<(String, RefOr<Schema>)>) -> Content {
     schemas.push((T::name().into_owned(), T::schema()));
     T::schemas(schemas);

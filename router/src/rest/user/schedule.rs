@@ -12,7 +12,7 @@ use crate::rest::{
 
 /// Schedule a message
 ///
-/// With the conversation and `temp_id` of one that waits or has failed, it changes that one.
+/// If a pending or failed message has the same conversation and `temp_id`, this replaces it.
 #[utoipa::path(post, path = "/v1/schedule", tag = "Messages", request_body = SetSchedule,
     responses((status = 204, description = "It is kept")))]
 pub async fn schedule_message(user: AsUser, Body(body): Body<SetSchedule>) -> Result<StatusCode, Problem> {

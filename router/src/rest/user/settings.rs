@@ -1,4 +1,4 @@
-//! A conversation's own fields, the way in that they open, and how the user keeps the conversation.
+//! Routes to update a conversation, join a group, and change the user's own state of a conversation.
 
 use axum::Json;
 use serde::Deserialize;
@@ -16,17 +16,17 @@ use crate::rest::{
     schemas,
 };
 
-/// What lets the user into a group.
+/// A request to join a group.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct JoinRequest {
     #[schema(schema_with = schemas::temp_id)]
     temp_id: String,
-    /// Of an invitation; not needed for an open group.
+    /// An invitation's code. Not needed for an open group.
     code: Option<String>,
 }
 
-/// What changes of how the user keeps a conversation.
+/// A change to the user's own state of a conversation.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct KeptUpdate {
@@ -36,7 +36,7 @@ pub struct KeptUpdate {
 
 /// Update a conversation
 ///
-/// Its name, description, picture, pins, invitations, rights and `custom`. All of the change is made, or nothing.
+/// Changes its name, description, picture, pins, invitations, rights or `custom`. The change is atomic.
 #[utoipa::path(patch, path = "/v1/conversations/{conversation_id}/settings", tag = "Conversations", params(ConversationPath),
     request_body = ConversationUpdate, responses((status = 200, description = "The event", body = Ack)))]
 pub async fn update_conversation(
@@ -49,7 +49,7 @@ pub async fn update_conversation(
 
 /// Join a group
 ///
-/// An open one, or any with the code of an invitation.
+/// Joins an open group, or any group with an invitation's code.
 #[utoipa::path(post, path = "/v1/conversations/{conversation_id}/join", tag = "Conversations", params(ConversationPath),
     request_body = JoinRequest, responses((status = 200, description = "The event", body = Ack)))]
 pub async fn join_conversation(
@@ -60,9 +60,10 @@ pub async fn join_conversation(
     user.command(Command::Join(JoinConversation { conversation_id, temp_id, code })).await.map(Json)
 }
 
-/// Keep a conversation
+/// Set your own state of a conversation
 ///
-/// Pinned, archived, hidden, marked unread, muted, with a draft: for this user alone, on all devices.
+/// Pins, archives, hides or mutes the conversation, marks it unread, or saves a draft. The change applies only to this
+/// user, on all devices.
 #[utoipa::path(patch, path = "/v1/conversations/{conversation_id}/kept", tag = "Conversations", params(ConversationPath),
     request_body = KeptUpdate, responses((status = 200, description = "How it is kept now", body = KeptConversation)))]
 pub async fn keep_conversation(

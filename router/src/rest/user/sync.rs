@@ -7,7 +7,8 @@ use crate::rest::{Problem, caller::AsUser, extract::Query, params::SyncParams};
 
 /// Get what changed
 ///
-/// Rows of the conversation list that changed after `rev`, the least recently changed first. The protocol's `sync`.
+/// Returns the rows of the conversation list that changed after `rev`, least recently changed first. This is the
+/// protocol's `sync`.
 #[utoipa::path(get, path = "/v1/sync", tag = "Sync", params(SyncParams),
     responses((status = 200, description = "A page", body = SyncPage)))]
 pub async fn sync(user: AsUser, Query(params): Query<SyncParams>) -> Result<Json<SyncPage>, Problem> {

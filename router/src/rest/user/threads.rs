@@ -12,7 +12,7 @@ use crate::rest::{
 
 /// Read a thread
 ///
-/// A message and its replies, in pages as the history has them.
+/// Returns a message and its replies, paged like the history.
 #[utoipa::path(get, path = "/v1/conversations/{conversation_id}/threads/{message_id}", tag = "Messages",
     params(MessagePath, HistoryParams), responses((status = 200, description = "A page", body = ThreadPage)))]
 pub async fn get_thread(
@@ -24,9 +24,9 @@ pub async fn get_thread(
     user.command(Command::Thread(query)).await.map(Json)
 }
 
-/// List one's threads
+/// List your threads
 ///
-/// Those in which the user has written, each with the number of unread replies.
+/// Returns the threads in which the user has written, each with its number of unread replies.
 #[utoipa::path(get, path = "/v1/conversations/{conversation_id}/threads", tag = "Messages", params(ConversationPath),
     responses((status = 200, description = "The threads", body = ThreadList)))]
 pub async fn list_threads(user: AsUser, Path(path): Path<ConversationPath>) -> Result<Json<ThreadList>, Problem> {

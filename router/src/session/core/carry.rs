@@ -1,4 +1,4 @@
-//! How a session's commands are carried out: in lanes, as marks, as queries. From the plan to the reply.
+//! Takes a session's commands from plan to reply, as ordered writes, watermarks or queries.
 
 use std::time::Duration;
 
@@ -25,7 +25,7 @@ use crate::{
 
 /// Queries of one session that are carried out at the same time; the others wait.
 pub(super) const QUERIES_AT_ONCE: usize = 4;
-/// The same of those whose answers may be pages of megabytes.
+/// The most concurrent queries whose answers may be megabytes long.
 pub(super) const LARGE_QUERIES_AT_ONCE: usize = 2;
 /// Calls for marks of one session that are under way at the same time: each may have its owner look into the store.
 pub(super) const MARKS_AT_ONCE: usize = 4;

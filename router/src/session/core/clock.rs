@@ -1,4 +1,4 @@
-//! What the passing of time does to a session: pings, deadlines, the end of its token, the router's stop.
+//! A session's timers: pings, deadlines, token expiry and the router's shutdown.
 
 use std::time::{Duration, Instant};
 
@@ -26,7 +26,7 @@ impl Core {
         effects.push(Effect::Push(Push::GoAway(GoAway { retry_after_ms })));
     }
 
-    /// Time has passed: at least what [`Core::next_deadline`] said.
+    /// Handles the timer, once [`Core::next_deadline`] has passed.
     pub fn tick(&mut self, now: Now, effects: &mut Vec<Effect>) {
         let interval = self.shared.policy.ping_interval;
         match &self.phase {

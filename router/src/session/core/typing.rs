@@ -1,4 +1,4 @@
-//! How often one session may say that its user is typing.
+//! Throttles a session's typing indicators.
 
 use std::time::{Duration, Instant};
 
@@ -9,7 +9,8 @@ const INTERVAL: Duration = Duration::from_secs(1);
 /// Conversations that one user types in within the interval; in others it is not shown.
 const CONVERSATIONS_MAX: usize = 8;
 
-/// Passes one word a second, and besides that the one that takes it back: nobody is shown typing who has stopped.
+/// Passes one typing indicator per second, and always the one that ends it, so that no user appears to type after
+/// stopping.
 #[derive(Default)]
 pub struct Throttle {
     /// Passed within the last interval.

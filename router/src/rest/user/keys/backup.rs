@@ -1,4 +1,4 @@
-//! A backup of keys, sealed by its user.
+//! Routes for the key backup, which the client encrypts.
 
 use axum::{Json, http::StatusCode};
 use serde::{Deserialize, Serialize};
@@ -18,7 +18,7 @@ use crate::rest::{
     schemas,
 };
 
-/// What a client needs to open the backup with what its user knows.
+/// The data that a client needs, with the user's recovery key, to open the backup.
 #[derive(Debug, Deserialize, Serialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct BackupHeader {
@@ -26,7 +26,7 @@ pub struct BackupHeader {
     body: String,
 }
 
-/// Entries that are new, or take the place of those there are.
+/// Entries to add or replace.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewBackupEntries {
@@ -34,11 +34,11 @@ pub struct NewBackupEntries {
     entries: Vec<BackupEntry>,
 }
 
-/// A page of a backup, in order of the ids.
+/// A page of the backup, ordered by id.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct BackupEntries {
     entries: Vec<BackupEntry>,
-    /// Ask again, after the last of these.
+    /// Whether more entries follow the last of these.
     has_more: bool,
 }
 
@@ -73,7 +73,7 @@ pub async fn put_backup(user: AsUser, Body(body): Body<BackupHeader>) -> Result<
 
 /// Empty the backup
 ///
-/// The header and all entries. Where this is not answered, say it again: some of it may be left.
+/// Deletes the header and all entries. Retry if there is no response, because some entries may remain.
 #[utoipa::path(delete, path = "/v1/keys/backup", tag = "Keys",
     responses((status = 204, description = "There is none any more")))]
 pub async fn empty_backup(user: AsUser) -> Result<StatusCode, Problem> {
@@ -92,7 +92,7 @@ pub async fn empty_backup(user: AsUser) -> Result<StatusCode, Problem> {
 
 /// Put entries of the backup
 ///
-/// All of them, or none.
+/// Stores all of the entries, or none.
 #[utoipa::path(post, path = "/v1/keys/backup/entries", tag = "Keys", request_body = NewBackupEntries,
     responses((status = 204, description = "Kept")))]
 pub async fn put_backup_entries(user: AsUser, Body(body): Body<NewBackupEntries>) -> Result<StatusCode, Problem> {
@@ -106,7 +106,7 @@ pub async fn put_backup_entries(user: AsUser, Body(body): Body<NewBackupEntries>
 
 /// List entries of the backup
 ///
-/// In order of their ids.
+/// The entries are ordered by id.
 #[utoipa::path(get, path = "/v1/keys/backup/entries", tag = "Keys", params(BackupParams),
     responses((status = 200, description = "A page", body = BackupEntries)))]
 pub async fn list_backup_entries(

@@ -26,30 +26,30 @@ use crate::rest::{
     schemas,
 };
 
-/// A device with its keys, or more of them.
+/// A new device with its keys, or more keys for an existing one.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct KeyDeviceUpload {
     #[schema(schema_with = schemas::key_device_name)]
     name: Option<String>,
-    /// Never changes.
+    /// The device's public identity key. It never changes.
     #[schema(schema_with = schemas::public_key)]
     identity_key: String,
-    /// Never changes.
+    /// The device's public signing key. It never changes.
     #[schema(schema_with = schemas::public_key)]
     signing_key: String,
-    /// Of the two keys, as clients have agreed.
+    /// A signature over the two keys, in a format that the clients agree on.
     #[schema(schema_with = schemas::public_key)]
     signature: String,
-    /// Those whose ids the device has, or had lately, are passed over.
+    /// Keys to add. Those with an id that the device has, or had recently, are skipped.
     #[serde(default)]
     #[schema(max_items = 100, nullable)]
     one_time_keys: Vec<OneTimeKey>,
-    /// In place of the one there was; left out, that one stays.
+    /// Replaces the current fallback key. If omitted, that key stays.
     fallback_key: Option<OneTimeKey>,
 }
 
-/// A public key that is given to whoever wants to write to the device.
+/// A public key that is handed to a client that wants to write to the device.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OneTimeKey {
@@ -61,13 +61,13 @@ pub struct OneTimeKey {
     signature: String,
 }
 
-/// How many one-time keys nobody has claimed.
+/// The number of unclaimed one-time keys.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct KeysLeft {
     one_time_keys: u32,
 }
 
-/// One's own devices with keys.
+/// The user's own devices that have keys.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct OwnKeyDevices {
     devices: Vec<OwnKeyDevice>,
@@ -81,11 +81,11 @@ pub struct OwnKeyDevice {
     identity_key: String,
     signing_key: String,
     signature: String,
-    /// How many nobody has claimed.
+    /// The number of unclaimed one-time keys.
     one_time_keys: u32,
 }
 
-/// Whose devices.
+/// The users whose devices to return.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct KeysQuery {
@@ -93,7 +93,7 @@ pub struct KeysQuery {
     user_ids: Vec<UserId>,
 }
 
-/// Devices that have keys. Of a user who is not among them there are none.
+/// Devices that have keys. A user who is not listed has none.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct KeyDevices {
     devices: Vec<KeyDevice>,
@@ -110,7 +110,7 @@ pub struct KeyDevice {
     signature: String,
 }
 
-/// Devices to write to.
+/// The devices to claim keys for.
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct KeysClaim {
@@ -127,11 +127,11 @@ pub struct DeviceName {
     device_id: KeyDeviceId,
 }
 
-/// A key of each device that has one.
+/// One key for each device that has one.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct ClaimedKeys {
     keys: Vec<KeyForDevice>,
-    /// Devices that could not be asked in time: claim theirs again.
+    /// Devices whose keys could not be claimed in time. Claim them again.
     unavailable: Vec<DeviceName>,
 }
 
@@ -142,14 +142,15 @@ pub struct KeyForDevice {
     key_id: String,
     key: String,
     signature: String,
-    /// Whether others are given it too, for there was no one-time key.
+    /// Whether this is the shared fallback key, returned instead of a one-time key.
     fallback: bool,
 }
 
 /// Put a device
 ///
-/// The first time, the device is new; from then on it has more one-time keys, or another name, signature or fallback key. The same
-/// again is harmless. Its identity and signing keys never change: `conflict`. A device that was removed does not come back.
+/// The first request creates the device. Later ones add one-time keys, or change its name, signature or fallback key.
+/// It is safe to retry. Changing the identity or signing key fails with `conflict`. The id of a removed device cannot
+/// be reused.
 #[utoipa::path(put, path = "/v1/keys/devices/{device_id}", tag = "Keys", params(KeyDevicePath),
     request_body = KeyDeviceUpload, responses((status = 200, description = "Kept", body = KeysLeft)))]
 pub async fn put_key_device(
@@ -167,7 +168,7 @@ pub async fn put_key_device(
     }
 }
 
-/// List one's own devices with keys
+/// List your own devices with keys
 #[utoipa::path(get, path = "/v1/keys/devices", tag = "Keys",
     responses((status = 200, description = "The devices", body = OwnKeyDevices)))]
 pub async fn list_key_devices(user: AsUser) -> Result<Json<OwnKeyDevices>, Problem> {
@@ -182,7 +183,7 @@ pub async fn list_key_devices(user: AsUser) -> Result<Json<OwnKeyDevices>, Probl
 
 /// Remove a device
 ///
-/// It has no keys any more, gets no messages, and does not come back under that id: do so at sign-out.
+/// Deletes the device's keys and stops its messages. Its id cannot be reused. Call this at sign-out.
 #[utoipa::path(delete, path = "/v1/keys/devices/{device_id}", tag = "Keys", params(KeyDevicePath),
     responses((status = 204, description = "Removed, or not there")))]
 pub async fn remove_key_device(user: AsUser, Path(path): Path<KeyDevicePath>) -> Result<StatusCode, Problem> {
@@ -198,7 +199,7 @@ pub async fn remove_key_device(user: AsUser, Path(path): Path<KeyDevicePath>) ->
 
 /// Find users' devices
 ///
-/// All that have keys, of all these users; a user without is not an error.
+/// Returns all devices with keys of the given users. A user without any is not an error.
 #[utoipa::path(post, path = "/v1/keys/query", tag = "Keys", request_body = KeysQuery,
     responses((status = 200, description = "The devices", body = KeyDevices)))]
 pub async fn query_keys(user: AsUser, Body(body): Body<KeysQuery>) -> Result<Json<KeyDevices>, Problem> {
@@ -223,8 +224,8 @@ pub async fn query_keys(user: AsUser, Body(body): Body<KeysQuery>) -> Result<Jso
 
 /// Claim keys of devices
 ///
-/// A one-time key of each, which nobody else is given; where a device has none left, or you have taken many of it, its fallback key. A device that has neither, or
-/// is not known, is left out.
+/// Returns a one-time key for each device, which nobody else will get. If a device has none left, or you have claimed
+/// many of its keys, you get its fallback key. Unknown devices, and those with neither kind of key, are omitted.
 #[utoipa::path(post, path = "/v1/keys/claim", tag = "Keys", request_body = KeysClaim,
     responses((status = 200, description = "The keys", body = ClaimedKeys)))]
 pub async fn claim_keys(user: AsUser, Body(body): Body<KeysClaim>) -> Result<Json<ClaimedKeys>, Problem> {

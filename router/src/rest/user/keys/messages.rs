@@ -33,18 +33,18 @@ pub struct DeviceMessages {
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DeviceMessage {
-    /// Kept over retries: a message that waits for the device already is not there twice.
+    /// Keep this id across retries. A message that is already queued for the device is not queued twice.
     id: DeviceMessageId,
     #[serde(deserialize_with = "user_id")]
     user_id: UserId,
     device_id: KeyDeviceId,
-    /// The device that it is from. Passed on, not checked.
+    /// The sending device. The server passes it on without checking it.
     sender_device_id: KeyDeviceId,
     #[schema(schema_with = schemas::device_message)]
     body: String,
 }
 
-/// What became of each message, in their order.
+/// The result for each message, in the order of the request.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct SentMessages {
     results: Vec<SentMessage>,
@@ -56,8 +56,8 @@ pub struct SentMessage {
     status: SendStatus,
 }
 
-/// `not_found`: no such device. `limit_reached`: too much waits for it. `unavailable`: its owner could not be asked in time; send it
-/// again.
+/// `not_found`: no such device. `limit_reached`: its queue is full. `unavailable`: its node did not answer in time;
+/// retry.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum SendStatus {
@@ -67,11 +67,11 @@ pub enum SendStatus {
     Unavailable,
 }
 
-/// What waits for a device, the oldest first.
+/// A device's queued messages, oldest first.
 #[derive(Debug, Serialize, ToSchema)]
 pub struct WaitingMessages {
     messages: Vec<WaitingMessage>,
-    /// Ask again, after the last of these.
+    /// Whether more messages follow the last of these.
     has_more: bool,
 }
 
@@ -88,7 +88,8 @@ pub struct WaitingMessage {
 
 /// Send messages to devices
 ///
-/// Each waits until its device acknowledges it. A user who has blocked the sender gets none, and the sender is not told.
+/// Each message is queued until its device acknowledges it. Messages to a user who has blocked the sender are silently
+/// dropped.
 #[utoipa::path(post, path = "/v1/keys/messages", tag = "Keys", request_body = DeviceMessages,
     responses((status = 200, description = "What became of each", body = SentMessages)))]
 pub async fn send_device_messages(
@@ -118,9 +119,9 @@ pub async fn send_device_messages(
     Ok(Json(SentMessages { results }))
 }
 
-/// Get what waits for a device
+/// Get a device's queued messages
 ///
-/// One's own. What is acknowledged is not there any more.
+/// Works only for your own devices. Acknowledged messages are not returned.
 #[utoipa::path(get, path = "/v1/keys/messages/{device_id}", tag = "Keys", params(KeyDevicePath, QueueParams),
     responses((status = 200, description = "A page", body = WaitingMessages)))]
 pub async fn get_device_messages(
@@ -137,7 +138,7 @@ pub async fn get_device_messages(
 
 /// Acknowledge messages
 ///
-/// One's own device has everything up to this position, and has kept it.
+/// Confirms that your device has stored all messages up to this position.
 #[utoipa::path(delete, path = "/v1/keys/messages/{device_id}", tag = "Keys", params(KeyDevicePath, AcknowledgeParams),
     responses((status = 204, description = "They no longer wait")))]
 pub async fn acknowledge_device_messages(
@@ -150,7 +151,7 @@ pub async fn acknowledge_device_messages(
     Ok(StatusCode::NO_CONTENT)
 }
 
-/// Of whoever asks: nobody else's can be named.
+/// Builds the address of one of the caller's own devices. Another user's cannot be named.
 fn own(user: &AsUser, path: KeyDevicePath) -> DeviceAddress {
     DeviceAddress { user: user.id(), device: path.device_id }
 }

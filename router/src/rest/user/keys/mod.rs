@@ -1,5 +1,5 @@
-//! Keys for end-to-end encryption: devices with their public keys, messages from device to device, and a backup of keys.
-//! All of it is text that the cluster does not look into. `docs/ENCRYPTION.md` says what it is for.
+//! Routes for end-to-end encryption: devices' public keys, messages between devices, and the key backup. The cluster
+//! treats all of it as opaque text. See `docs/ENCRYPTION-API.md`.
 
 pub mod backup;
 pub mod devices;
@@ -9,7 +9,7 @@ use tertulia_wire::client::ErrorCode;
 
 use crate::rest::Problem;
 
-/// A problem of this code, in words that fit.
+/// Replaces the detail text of a problem that has this code.
 fn reworded(problem: Problem, code: ErrorCode, detail: &str) -> Problem {
     if problem.code() == code { Problem::new(code, detail) } else { problem }
 }
