@@ -1,4 +1,4 @@
-//! Questions to the owners of conversations and mailboxes.
+//! Calls to the owners of conversations and mailboxes.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ pub async fn ask(routes: &Routes, trace: Option<Trace>, key: Key, call: impl Fn(
     routes.hold(key, call, tokio::time::Instant::now() + ASK_WITHIN, trace).await.0
 }
 
-/// Why there is no answer that helps.
+/// Describes why a call had no usable answer.
 pub fn why(verdict: &Verdict) -> String {
     match verdict {
         Verdict::Answered(_) => "an answer of another kind".to_owned(),

@@ -1,7 +1,7 @@
-//! Who has a device now, as routers note it in Redis. Asked before each notification: a phone may have changed hands when Redis had
-//! forgotten who had it before, and what is for that one is not to be shown there.
+//! Reads a device's current holders, which routers record in Redis. It is checked before each notification, because a
+//! phone may have changed hands while Redis had lost its previous holder.
 //!
-//! What Redis says is a reason to look, and proves nothing: it may have been away when the user registered. The stores know who did last.
+//! Redis is only a hint, because it may have been down when a user registered. The stores decide who registered last.
 
 use std::time::Duration;
 
@@ -24,7 +24,7 @@ impl Holders {
         Self { client, connection: Mutex::default() }
     }
 
-    /// Who has the device in place of this user. `None` where Redis does not say.
+    /// The users who hold the device instead of this one, or `None` if Redis does not say.
     pub async fn in_place_of(&self, user: UserId, device: DeviceId) -> Option<Vec<UserId>> {
         for _ in 0..ATTEMPTS {
             if let Ok(Ok(members)) = timeout(PATIENCE, self.members(device)).await {

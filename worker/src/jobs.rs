@@ -1,5 +1,5 @@
-//! Takes jobs of one queue, runs them beside each other, and ends each, whatever happens: a job that panics or takes too long has
-//! failed, one that is under way at the stop is given back.
+//! Runs the jobs of one queue concurrently, and always finishes them. A job that panics or times out has failed. A job
+//! still running at shutdown is returned to the queue.
 
 use std::{
     future::Future,
@@ -34,7 +34,7 @@ const DEPTH_EVERY: Duration = Duration::from_secs(5);
 /// How an attempt ended.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Done {
-    /// It is done, or not needed; which, for the metrics.
+    /// The job is done or unneeded. The text says which, for metrics.
     Finished(&'static str),
     /// Again, not before so long from now.
     Again { why: String, not_before: Duration },
@@ -73,9 +73,9 @@ impl Health {
 #[derive(Debug, Clone, Copy)]
 pub struct JobSettings {
     pub at_once: usize,
-    /// For one attempt.
+    /// The timeout of one attempt.
     pub timeout: Duration,
-    /// For those under way at the stop.
+    /// How long running jobs may take at shutdown.
     pub drain: Duration,
 }
 
@@ -86,21 +86,21 @@ pub struct Source {
     pub consumer: Arc<Consumer>,
     pub will: Option<Arc<Will>>,
     pub traces: Traces,
-    /// What one attempt is called in traces.
+    /// The name of an attempt in traces.
     pub step: &'static str,
-    /// What a job is part of.
+    /// Extracts a job's trace.
     pub trace: fn(&Taken) -> Option<Trace>,
 }
 
-/// What a job that becomes a dead letter leaves in another queue. Offered before it is one: a worker that dies in between does both
-/// again.
+/// A follow-up job for another queue, offered when a job is about to become a dead letter. If the worker dies between
+/// the two steps, both are repeated.
 pub struct Will {
     pub producer: Producer,
-    /// Of the job, and why it failed.
+    /// Builds the follow-up from the job and its error.
     pub job: fn(&Taken, &str) -> Option<Job>,
 }
 
-/// Runs until `stop`. `job` carries one out, as a part of what it is given.
+/// Runs jobs until `stop`. `job` performs one, within the trace that it is given.
 pub async fn run<F, M>(
     source: Source,
     settings: JobSettings,

@@ -1,13 +1,13 @@
-//! Carries out what the cluster leaves in its queues: what is sent to the world outside.
+//! The worker: runs the cluster's queued jobs, which call external services.
 //!
-//! - [`jobs`]: takes jobs, runs them beside each other, and ends them, whatever happens
-//! - [`notify`]: a notification: asks the owners what it is to say and whether it is still wanted, then sends it
+//! - [`jobs`]: takes jobs, runs them concurrently and always finishes them
+//! - [`notify`]: fetches a notification's content, checks that it is still needed, and sends it
 //! - [`push`]: the push services
-//! - [`webhook`]: what the app's back end is told, and its signature
+//! - [`webhook`]: signed requests to the app's back end
 //!
-//! Any number of workers run beside each other. Each can be killed at any time: what it had is another's after a while.
+//! Any number of workers can run. Any of them can be killed; others claim its jobs after a while.
 //!
-//! Deliberately absent: state that outlives the process, and the decision whom to notify, which is the mailbox's.
+//! Not here: durable state, and the decision whom to notify, which the mailbox makes.
 
 mod admin;
 mod ask;

@@ -1,7 +1,8 @@
-//! A notification: asks the owners what it is to say and whether it is still wanted, then sends it to each of the user's devices.
+//! Sends one notification: fetches its content from the owners, checks that it is still needed, and pushes it to each
+//! of the user's devices.
 //!
-//! A device that has it is noted with the job, and here, before the job ends: a later attempt leaves it out. Where a worker dies
-//! between the one and the other, the device is notified twice; it knows by the event's id, and shows it once.
+//! Each successful device is recorded in the job and in this worker, so that a retry skips it. If the worker dies
+//! between sending and recording, the device is notified twice, and deduplicates by event id.
 
 use std::{sync::Arc, time::Instant};
 
@@ -30,22 +31,22 @@ use crate::{
     recent::Recent,
 };
 
-/// Of one whose text is not to be shown: it is encrypted, or there is none.
+/// The text for a message that is encrypted or has none.
 const NEW_MESSAGE: &str = "New message";
 
-/// What a notification is part of: the message.
+/// The trace of the notification's message.
 pub fn trace_of(taken: &Taken) -> Option<Trace> {
     decode_job::<PushJob>(&taken.payload).ok()?.trace
 }
 
-/// What sends notifications. Shared by all jobs.
+/// Sends notifications. Shared by all jobs.
 pub struct Notifier {
     pub routes: Arc<Routes>,
     pub consumer: Arc<Consumer>,
     pub holders: Holders,
     pub fcm: Option<Fcm>,
     pub webpush: Option<WebPush>,
-    /// Where senders' pictures may be.
+    /// The allowed hosts of senders' pictures.
     pub picture_hosts: Vec<Domain>,
     pub recent: Recent,
 }
@@ -247,7 +248,8 @@ fn is_lost(own_ms: Option<i64>, theirs: &[Option<i64>]) -> bool {
     own_ms.is_none_or(|own_ms| theirs.iter().flatten().any(|their_ms| *their_ms > own_ms))
 }
 
-/// Of two devices' ends that of the job: it is tried again once both may be; where one was refused for good, somebody is to look.
+/// Combines two devices' results into the job's. It is retried once both allow it, and a permanent rejection is left
+/// for an operator to see.
 fn later(one: Done, other: Done) -> Done {
     match (one, other) {
         (Done::Again { why, not_before }, Done::Again { not_before: other, .. }) => {

@@ -1,4 +1,4 @@
-//! Puts a worker together, and takes it apart in order: no new jobs, then the end of those under way.
+//! Assembles a worker, and shuts it down in order: it stops taking jobs, then ends the running ones.
 
 use std::{fs, sync::Arc, time::Duration};
 

@@ -1,4 +1,4 @@
-//! What this worker has done lately, so that it does not do it again where Redis has forgotten.
+//! Remembers this worker's recent work, so that it is not repeated if Redis loses its record.
 
 use std::{
     collections::HashSet,
@@ -11,7 +11,7 @@ const KEPT: Duration = Duration::from_secs(600);
 /// Beyond, the oldest are forgotten early.
 const PARTS_MAX: usize = 100_000;
 
-/// Parts of jobs. Two generations, each of half the time.
+/// Recently finished parts of jobs, in two generations that each cover half the retention time.
 #[derive(Default)]
 pub struct Recent(Mutex<Generations>);
 

@@ -1,8 +1,8 @@
-//! A webhook: asks the owner what there is to tell, and posts it to the app's receiver, signed as the Standard Webhooks
-//! specification (version 1) has it: <https://github.com/standard-webhooks/standard-webhooks>.
+//! Sends one webhook: fetches its content from the owner and posts it to the app's receiver, signed according to
+//! version 1 of Standard Webhooks: <https://github.com/standard-webhooks/standard-webhooks>.
 //!
-//! Invariants: however often a webhook is sent, its id is the same; it is done only when the receiver has answered 2xx. Neither what it
-//! says, nor what the receiver answers, nor where that is, nor the secret is ever logged.
+//! Invariants: a webhook keeps its id across retries, and is done only after a 2xx response. Its content, the response,
+//! the URL and the secret are never logged.
 
 use std::{
     sync::Arc,
@@ -52,7 +52,7 @@ const TOO_MANY_WAIT: Duration = Duration::from_secs(60);
 pub struct WebhookSettings {
     pub url: String,
     pub secret: WebhookSecret,
-    /// For one request.
+    /// The timeout of one request.
     pub timeout: Duration,
 }
 
@@ -64,7 +64,7 @@ pub enum WebhookError {
     Http(#[source] reqwest::Error),
 }
 
-/// What sends webhooks. Shared by all jobs.
+/// Sends webhooks. Shared by all jobs.
 pub struct Webhooks {
     routes: Arc<Routes>,
     url: Url,
@@ -94,7 +94,7 @@ enum Data<'a> {
 struct Ended(Done);
 
 impl Webhooks {
-    /// Connects to nobody yet.
+    /// Creates the sender without connecting.
     pub fn new(settings: WebhookSettings, routes: Arc<Routes>) -> Result<Self, WebhookError> {
         let WebhookSettings { url, secret, timeout } = settings;
         let url = http_url(&url).ok_or(WebhookError::Url)?;
@@ -221,12 +221,12 @@ fn signature(key: &hmac::Key, id: &str, seconds: u64, body: &[u8]) -> String {
     format!("v1,{}", BASE64.encode(signing.sign()))
 }
 
-/// What a webhook is part of: the message, where it is about one.
+/// The trace of the webhook's message, if it has one.
 pub fn trace_of(taken: &Taken) -> Option<Trace> {
     decode_job::<WebhookJob>(&taken.payload).ok()?.trace()
 }
 
-/// What is told where a notification becomes a dead letter.
+/// Builds the webhook job for a notification that becomes a dead letter.
 pub fn delivery_failed(taken: &Taken, why: &str) -> Option<Job> {
     let PushJob { user, conversation, event, trace, .. } = decode_job(&taken.payload).ok()?;
     let job = WebhookJob::DeliveryFailed { user, conversation, event, reason: why.to_owned(), trace };

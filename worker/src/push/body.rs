@@ -2,14 +2,14 @@
 
 use unicode_segmentation::UnicodeSegmentation;
 
-/// Characters as people count them: an emoji of a whole family is one.
+/// Counted in grapheme clusters, so a family emoji is one.
 pub const BODY_GRAPHEMES_MAX: usize = 100;
-/// One character may be of any number of marks, and a push service takes 4 KiB in all.
+/// A grapheme can have any number of marks, and a push service takes 4 KiB in total.
 pub const BODY_BYTES_MAX: usize = 1024;
 
 const ELLIPSIS: &str = "…";
 
-/// What fits of `text`, on one line; with an ellipsis, which counts, where something is left out.
+/// Shortens `text` to one line. An ellipsis marks a cut, and counts towards the limit.
 pub fn preview(text: &str) -> String {
     let line = one_line(text);
     let mut cut_at_bytes = 0;

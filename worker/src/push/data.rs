@@ -1,4 +1,4 @@
-//! What the app itself reads of a notification, the same with every service.
+//! A notification's data for the app, which is the same for every push service.
 
 use serde::Serialize;
 use tertulia_shard_map::{ConversationId, EventId};

@@ -1,4 +1,4 @@
-//! One HTTP request to a push service and what was answered, with a bound on how much of an answer is read.
+//! One HTTP request to a push service, with a limit on the size of the response.
 
 use std::time::{Duration, SystemTime};
 
@@ -16,7 +16,7 @@ const RETRY_AFTER_MAX: Duration = Duration::from_secs(3600);
 /// What came back, whole.
 pub(super) struct Answer {
     pub status: StatusCode,
-    /// How long the service asks to be left alone.
+    /// The delay that the service requests before a retry.
     pub retry_after: Option<Duration>,
     pub body: Vec<u8>,
 }

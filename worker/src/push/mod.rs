@@ -1,6 +1,6 @@
 //! Push notifications: a message as a device shows it while its app is closed.
 //!
-//! Invariant: neither a token nor what a message says is ever logged; `Debug` of the types here leaves both out.
+//! Invariant: tokens and message content are never logged; the `Debug` output of these types omits both.
 //!
 //! Deliberately absent: whom to notify, and when. The mailbox decides that.
 
@@ -29,7 +29,7 @@ pub struct Target {
     /// The device's id.
     pub device: String,
     pub platform: Platform,
-    /// What the push service knows the device by. Whoever has it can send to the device.
+    /// The push token. Anyone who has it can send to the device.
     pub token: String,
 }
 
@@ -67,18 +67,19 @@ impl fmt::Debug for Notification {
     }
 }
 
-/// What came of sending one notification to one device.
+/// The result of sending one notification to one device.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PushOutcome {
     /// The service has it. Whether the device shows it is not known.
     Sent,
     /// The service will never take this token again.
     InvalidToken,
-    /// It may go later; not before `after`, where the service said so. It may also have gone: the answer can be lost.
+    /// Retry later, and not before `after` if the service set it. It may also have been delivered, because a response
+    /// can be lost.
     Retry { after: Option<Duration>, why: String },
     /// Too much is on its way already: nothing was sent.
     Busy,
-    /// It will be refused however often it is sent.
+    /// Rejected permanently.
     Rejected { why: String },
     /// So it will, by the service of the device's own browser: nobody here can mend that.
     Refused { why: String },

@@ -1,4 +1,4 @@
-//! The service account: Google's JSON file with the key that access tokens are asked for with.
+//! The service account: Google's JSON file with the key used to request access tokens.
 
 use std::{
     fmt,
@@ -15,7 +15,7 @@ const ASSERTION_LIFE: Duration = Duration::from_secs(3600);
 /// Google refuses what was signed in its future, and our clock may be ahead.
 const SIGNED_AGO: Duration = Duration::from_secs(10);
 
-/// What cannot be used as a service account. Never says what the file contains: it is a secret.
+/// An invalid service account. The error never quotes the file, which is secret.
 #[derive(Debug, thiserror::Error)]
 pub enum AccountError {
     #[error("not the JSON of a service account: wrong at line {line}, column {column}")]

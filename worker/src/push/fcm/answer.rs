@@ -1,9 +1,9 @@
-//! What FCM's answer means for the device.
+//! Interprets FCM's response.
 //!
-//! Invariant: a token counts as invalid only where FCM itself says so, in its own format: a proxy's 404 must not cost
-//! anybody their notifications. Nor does a message that is refused for its text cost a device its token.
+//! Invariant: a token counts as invalid only if FCM says so in its own format. Neither a proxy's 404 nor a message
+//! rejected for its content removes a device.
 //!
-//! Reasons are made of FCM's codes and field names only: its messages quote values.
+//! Reasons contain only FCM's codes and field names, because its messages quote values.
 
 use serde::Deserialize;
 
@@ -48,7 +48,7 @@ struct Error {
     details: Vec<Detail>,
 }
 
-/// Of several types, told apart by `@type`: one has `errorCode`, another `fieldViolations`.
+/// One of several types, distinguished by `@type`: one has `errorCode`, another `fieldViolations`.
 #[derive(Deserialize)]
 struct Detail {
     #[serde(default, rename = "@type")]

@@ -1,9 +1,9 @@
 //! Firebase Cloud Messaging, HTTP v1: one request for each device.
 //!
-//! Access tokens are fetched here too, rather than by `gcp_auth`: that one cannot be told that a token was refused,
-//! fetches one for each of those who wait, reads answers of any length, and logs those that it does not like.
+//! Access tokens are fetched here instead of by `gcp_auth`. That crate cannot be told that a token was rejected,
+//! fetches one per waiting caller, reads responses of any length, and logs those that it rejects.
 //!
-//! Deliberately absent: retries and deactivation of tokens, which belong to whoever keeps the queue.
+//! Not here: retries and deactivating tokens, which are up to the caller.
 
 mod account;
 mod answer;
@@ -42,18 +42,18 @@ const HTTP2_PING_TIMEOUT: Duration = Duration::from_secs(5);
 /// How to reach FCM, and as whom.
 #[derive(Clone)]
 pub struct FcmSettings {
-    /// Without a path: [`DEFAULT_ENDPOINT`], but for tests.
+    /// The URL without a path: [`DEFAULT_ENDPOINT`], except in tests.
     pub endpoint: String,
     /// The content of the service account's file.
     pub service_account_json: String,
-    /// The project whose app the devices run, where it is another than the account's.
+    /// The app's project, if it differs from the account's.
     pub project: Option<String>,
     /// The scheme of the app's deep links, as `tertulia` in `tertulia://chat/…`.
     pub app_scheme: String,
     /// What browsers open: `https:`, with `{conversation}` in it.
     pub page_url: Option<String>,
     pub android: AndroidMessages,
-    /// For one [`Fcm::send`], access token included.
+    /// The timeout of one [`Fcm::send`], including fetching an access token.
     pub timeout: Duration,
 }
 
@@ -68,7 +68,7 @@ impl fmt::Debug for FcmSettings {
     }
 }
 
-/// Settings with which nothing can be sent.
+/// Unusable settings.
 #[derive(Debug, thiserror::Error)]
 pub enum FcmError {
     #[error("the endpoint is not an http(s) address")]
@@ -95,7 +95,7 @@ struct Inner {
 }
 
 impl Fcm {
-    /// Connects to nobody yet.
+    /// Creates the client without connecting.
     pub fn new(settings: FcmSettings) -> Result<Self, FcmError> {
         let FcmSettings { endpoint, service_account_json, project, app_scheme, page_url, android, timeout } = settings;
         if !is_scheme(&app_scheme) {
@@ -118,7 +118,7 @@ impl Fcm {
         Ok(Self(Arc::new(Inner { url, http, tokens, app, timeout })))
     }
 
-    /// Tries once, but for an access token that FCM no longer takes: then once more, with a new one.
+    /// Sends once. If FCM rejects the access token, it retries once with a new one.
     pub async fn send(&self, target: &Target, notification: &Notification) -> PushOutcome {
         match tokio::time::timeout(self.0.timeout, self.0.deliver(target, notification)).await {
             Ok(Ok(outcome)) => outcome,

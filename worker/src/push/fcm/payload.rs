@@ -1,9 +1,10 @@
-//! A notification in the words of FCM's HTTP v1 API.
+//! Builds a notification for FCM's HTTP v1 API.
 //!
-//! Only the device's own platform gets a block: the others would be bytes for nobody. All of it fits into FCM's 4 KiB,
-//! as the body and the title are bounded.
+//! It includes only the block for the device's own platform. Body and title are bounded, so the payload fits FCM's 4
+//! KiB.
 //!
-//! Where the app draws notifications on Android, those have no `notification` anywhere: FCM would have the system show it.
+//! If the app draws its own notifications on Android, the payload has no `notification`, because FCM would have the
+//! system show it.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
@@ -104,7 +105,8 @@ struct ApnsHeaders {
     apns_push_type: &'static str,
     /// Seconds since 1970: left out, Apple keeps it for 30 days.
     apns_expiration: String,
-    /// Of the event, not of the conversation: iOS stacks a thread's messages itself, and one that is sent twice shows once.
+    /// The event's id, not the conversation's. iOS groups a conversation's messages itself, and this shows a duplicate
+    /// only once.
     apns_collapse_id: EventId,
 }
 
@@ -157,7 +159,7 @@ struct WebpushHeaders {
 
 /// What is known of the app.
 pub(super) struct App {
-    /// Of its deep links.
+    /// The scheme of the app's deep links.
     pub scheme: String,
     /// Its page of a conversation, with `{conversation}` in it.
     pub page_url: Option<String>,

@@ -1,7 +1,7 @@
 //! Access tokens, by the JWT-bearer grant of OAuth 2 (RFC 7523).
 //!
-//! Invariants: one request for a token at a time, whose result all who wait for it share; a token is kept until shortly
-//! before it expires, or until FCM refuses it.
+//! Invariants: one token request runs at a time, and all waiting callers share its result. A token is cached until
+//! shortly before it expires, or until FCM rejects it.
 
 use std::{
     sync::Arc,
@@ -101,7 +101,7 @@ impl Tokens {
         }
     }
 
-    /// FCM refused this one. Others may have noticed before, and fetched the next: that one stays.
+    /// Drops a token that FCM rejected, unless another task has already replaced it.
     pub async fn forget(&self, refused: &AccessToken) {
         let mut held = self.held.lock().await;
         if held.token.as_ref().is_some_and(|token| Arc::ptr_eq(&token.text, &refused.text)) {

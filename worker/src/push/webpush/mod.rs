@@ -1,14 +1,14 @@
-//! Web Push (RFC 8030): browsers that gave a subscription of their own, through the service of their maker.
+//! Web Push (RFC 8030): notifies subscribed browsers through their vendor's push service.
 //!
-//! What is sent is for the app's service worker, which shows it; the service in between cannot read it.
+//! The payload is encrypted for the app's service worker, which shows it. The push service cannot read it.
 //!
-//! Invariant: nobody's subscription makes the worker talk to a private address, or to a host that is none of the known services, see
-//! [`reach`]. Whoever could name a server that never answers could keep all browsers from being told.
+//! Invariant: no subscription can make the worker contact a private address or a host other than the known services
+//! (see [`reach`]). Otherwise a server that never answers could block notifications to all browsers.
 //!
-//! A service may be slow all the same. So only so much is on its way at a time, and what is beyond finds no room here, and takes none from
-//! other devices.
+//! A known service may still be slow, so requests in flight are limited. Excess ones are turned away, and take no
+//! capacity from other devices.
 //!
-//! Deliberately absent: proxies. Behind one, it and not the worker would resolve the names.
+//! Proxies are not supported, because a proxy would resolve names instead of the worker.
 
 mod encrypt;
 mod reach;
@@ -49,21 +49,21 @@ use super::{
 /// For how long a browser may be away and still get it, in seconds.
 const TTL_S: &str = "86400";
 
-/// As whom to send.
+/// The settings of Web Push.
 #[derive(Clone)]
 pub struct WebPushSettings {
-    /// On P-256, in PKCS#8 and PEM.
+    /// A P-256 private key, in PKCS#8 and PEM.
     pub vapid_private_key_pem: String,
     /// Whom a push service may write to: a `mailto:` or `https:` address.
     pub contact: String,
     /// The scheme of the app's deep links.
     pub app_scheme: String,
-    /// For one [`WebPush::send`].
+    /// The timeout of one [`WebPush::send`].
     pub timeout: Duration,
     pub private_hosts: PrivateHosts,
-    /// The only hosts that are asked.
+    /// The only hosts that may be contacted.
     pub services: Vec<Domain>,
-    /// What may be on its way.
+    /// The most requests in flight.
     pub at_once: usize,
 }
 
@@ -80,7 +80,7 @@ impl fmt::Debug for WebPushSettings {
     }
 }
 
-/// Settings with which nothing can be sent.
+/// Unusable settings.
 #[derive(Debug, thiserror::Error)]
 pub enum WebPushError {
     #[error("the VAPID key is not a private key on P-256 in PKCS#8 and PEM")]

@@ -1,7 +1,7 @@
-//! Which addresses may be asked. An endpoint comes from a client, who could name a host of our own network: nothing
-//! private is connected to, whatever name it goes by.
+//! Decides which addresses may be contacted. An endpoint comes from a client and could name an internal host, so
+//! private addresses are never connected to, under any name.
 //!
-//! That is checked where names are resolved, so that what was checked is what is connected to.
+//! The check runs during name resolution, so the checked address is the one that is used.
 
 use std::{
     error::Error,
@@ -14,7 +14,7 @@ use reqwest::{
 };
 use tertulia_runtime::config::Domain;
 
-/// Whether private addresses may be asked, and without TLS.
+/// Whether private addresses, and connections without TLS, are allowed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PrivateHosts {
     Refuse,

@@ -1,4 +1,4 @@
-//! A browser's subscription, as its `PushSubscription.toJSON()` has it: that is the token of a device.
+//! A browser's subscription in the format of `PushSubscription.toJSON()`. It serves as the device's token.
 
 use base64::{Engine, prelude::BASE64_URL_SAFE_NO_PAD};
 use reqwest::Url;

@@ -1,4 +1,4 @@
-//! Who sends, by which a push service knows the application server: VAPID, RFC 8292.
+//! VAPID (RFC 8292), which identifies the application server to a push service.
 
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
