@@ -1,16 +1,17 @@
-//! `tertuliactl api-key`: a new key for the app's back end. Nothing of it is kept: whoever needs it again makes another.
+//! `tertuliactl api-key`: generates a key for the app's back end. The key is not stored, so a lost one must be
+//! replaced.
 
 use clap::Args;
 use sha2::{Digest, Sha256};
 
 #[derive(Debug, Args)]
 pub struct ApiKeyArgs {
-    /// What the configuration calls it: 1 to 64 characters of a-z, 0-9, _ and -
+    /// The key's name in the configuration: 1 to 64 characters of a-z, 0-9, _ and -
     #[arg(value_parser = name)]
     name: String,
 }
 
-/// By which people, and programs that look for leaked secrets, know it for one.
+/// Lets people and secret scanners recognise a key.
 const PREFIX: &str = "tertulia_";
 const NAME_BYTES_MAX: usize = 64;
 
@@ -22,7 +23,7 @@ fn name(text: &str) -> Result<String, &'static str> {
     Ok(text.to_owned())
 }
 
-/// The key, and the line that admits it.
+/// Returns the key, and the line of configuration that accepts it.
 pub fn make(args: &ApiKeyArgs) -> String {
     text(&args.name, rand::random())
 }

@@ -1,4 +1,4 @@
-//! What an acknowledgement stands for: where the stores have fewer copies of it than the configuration says.
+//! Reports stores that keep fewer copies of an acknowledged write than the configuration requires.
 
 use std::fmt;
 
@@ -7,7 +7,7 @@ use tertulia_runtime::config::Config;
 use tertulia_shard_map::{NodeId, StoreId};
 use tertulia_wire::cluster::NodeStatus;
 
-/// A store whose commits are on fewer machines when they are answered.
+/// A store whose acknowledged commits are on fewer machines than configured.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub struct Short {
     store: StoreId,
@@ -22,7 +22,7 @@ impl fmt::Display for Short {
     }
 }
 
-/// As the node sees it that finds the fewest.
+/// Finds such stores, using the lowest count that any node reports.
 pub fn short<E>(config: &Config, statuses: &[(NodeId, Result<NodeStatus, E>)]) -> Vec<Short> {
     let seen = || statuses.iter().filter_map(|(_, status)| status.as_ref().ok()).flat_map(|status| &status.stores);
     let found = |store| seen().filter(|seen| seen.store == store).filter_map(|seen| seen.copies).min();

@@ -40,7 +40,7 @@ struct Dsn {
 }
 
 impl Dsn {
-    /// The plain keyword form, which development configurations use. Not for passwords: they are not printed.
+    /// Parses the plain keyword form that development configurations use. Passwords are not printed.
     fn parse(dsn: &str) -> anyhow::Result<Self> {
         let value = |key: &str| {
             let mut pairs = dsn.split_whitespace().filter_map(|pair| pair.split_once('='));

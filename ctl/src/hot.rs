@@ -1,11 +1,11 @@
-//! Which slots have more to do than others: what the nodes say of their slots, and from when on one is hot.
+//! Finds hot slots in the load that the nodes report.
 //!
-//! A slot is hot where it has more than [`HOT_FACTOR`] times the events of the mean slot, and [`HOT_EVENTS_PER_S`] at
-//! least: in a cluster where little goes on, one lively conversation is no reason to do anything. The mean is of all
-//! slots whose rate is known, idle ones included.
+//! A slot is hot if it has more than [`HOT_FACTOR`] times the mean event rate, and at least [`HOT_EVENTS_PER_S`]. The
+//! minimum keeps one lively conversation in a quiet cluster from counting. The mean covers all slots with a known rate,
+//! including idle ones.
 //!
-//! To move a slot does not cool it: its node, or its store, then has less beside it. A single conversation cannot be
-//! split, for its order is made by one owner.
+//! Moving a slot does not reduce its load; it only changes what shares its node or store. A conversation cannot be
+//! split, because one owner orders it.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -18,10 +18,10 @@ use crate::{nodes::Nodes, output};
 pub const HOT_FACTOR: f64 = 4.0;
 pub const HOT_EVENTS_PER_S: f64 = 10.0;
 
-/// Events a second, by slot. Of a slot that nobody serves, or whose node does not answer, nothing is known.
+/// Events per second, by slot. A slot is missing if nobody serves it or its node does not answer.
 pub type Rates = BTreeMap<Slot, f64>;
 
-/// A slot with its rate, and where it is.
+/// A slot with its rate and location.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize)]
 pub struct BusySlot {
     pub slot: Slot,
@@ -36,13 +36,13 @@ fn rounded<S: Serializer>(number: &f64, to: S) -> Result<S::Ok, S::Error> {
     to.serialize_f64(output::rounded(*number))
 }
 
-/// The newest map that any node has, and the rates that all nodes say.
+/// Fetches the newest map, and the rates from all nodes.
 pub async fn map_and_rates(nodes: &Nodes) -> anyhow::Result<(Box<ShardMap>, Rates)> {
     let (map, loads) = tokio::join!(nodes.newest_map(), nodes.loads());
     Ok((map?, rates(&loads)))
 }
 
-/// What all nodes say together. A slot that changes hands may be told by both: the one that writes says more.
+/// Merges the nodes' rates. If two nodes report a slot during a hand-over, the higher rate counts.
 pub fn rates(loads: &[(NodeId, NodeLoad)]) -> Rates {
     let mut rates = Rates::new();
     for load in loads.iter().flat_map(|(_, load)| &load.slots) {
@@ -52,7 +52,7 @@ pub fn rates(loads: &[(NodeId, NodeLoad)]) -> Rates {
     rates
 }
 
-/// Those in which anything goes on, the busiest first.
+/// The slots with any activity, busiest first.
 pub fn busy_slots(map: &ShardMap, rates: &Rates) -> Vec<BusySlot> {
     let limit = hot_from(rates);
     let of = |(&slot, &events_per_s): (&Slot, &f64)| {
@@ -65,7 +65,7 @@ pub fn busy_slots(map: &ShardMap, rates: &Rates) -> Vec<BusySlot> {
     busy
 }
 
-/// The hot ones among them.
+/// The busy slots that are hot.
 pub fn hot_slots(map: &ShardMap, rates: &Rates) -> Vec<BusySlot> {
     busy_slots(map, rates).into_iter().filter(|slot| slot.hot).collect()
 }

@@ -1,4 +1,4 @@
-//! `tertuliactl init`: the explicit, once-only step that makes a cluster of freshly started nodes.
+//! `tertuliactl init`: the one-time step that turns freshly started nodes into a cluster.
 
 use std::time::{Duration, Instant};
 
@@ -15,14 +15,14 @@ pub struct InitArgs {
     /// How long to wait for the nodes
     #[arg(long, value_name = "SECONDS", default_value_t = 60)]
     wait: u64,
-    /// Over stores of a cluster whose nodes have all lost their folders: with all that is in them
+    /// Adopt the stores, with all their data, of a cluster whose nodes have all lost their folders
     #[arg(long)]
     adopt: bool,
 }
 
 /// The call waits for an election and for the first map to be applied.
 const INITIALISE_LIMIT: Duration = Duration::from_secs(15);
-/// The same, once every store has changed hands.
+/// The same, after adopting every store.
 const ADOPT_LIMIT: Duration = Duration::from_secs(60);
 const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
@@ -80,11 +80,11 @@ async fn initialise(nodes: &Nodes, adopts: bool, deadline: Instant) -> anyhow::R
 
 enum Survey {
     Initialised(ClusterId),
-    /// Every node answers, and none has a cluster. One may be of a release that says no level.
+    /// Every node answers, and none has a cluster. A node of an old release may report no level.
     Empty {
         older: Option<NodeId>,
     },
-    /// A node does not answer. It could know of a cluster: none may be made without having asked it.
+    /// A node does not answer. It might belong to a cluster, so none may be created.
     Away(NodeId, CallError),
 }
 

@@ -1,10 +1,10 @@
 //! `tertuliactl`: the operator's command.
 //!
-//! It speaks the cluster protocol as `operator`, so it needs that certificate; development keys and tokens it makes
-//! itself. Results go to standard output, complaints to standard error; with `--json`, results are for programs.
+//! It speaks the cluster protocol as `operator` and needs that certificate. It creates development keys and tokens
+//! locally. Results go to standard output and errors to standard error; `--json` makes results machine-readable.
 //!
-//! Exit codes: 0 done, and all is well; 1 failed, or something is not well; 2 wrong arguments or configuration; 3, of `verify`
-//! alone, nothing is found wrong, but not everything could be read.
+//! Exit codes: 0 success; 1 failure, or the cluster is unhealthy; 2 bad arguments or configuration; 3 (`verify` only)
+//! no violation found, but not everything could be read.
 
 mod api_key;
 mod copies;
@@ -47,70 +47,70 @@ struct Arguments {
 enum Command {
     #[command(flatten)]
     OfCluster(ClusterCommand),
-    /// Make an API key for the app's back end: prints the key, this once, and the line of configuration that admits it
+    /// Create an API key for the app's back end; prints the key, only once, and its line for the configuration
     ApiKey(api_key::ApiKeyArgs),
 }
 
-/// What wants a configuration.
+/// The commands that need a configuration.
 #[derive(Debug, Subcommand)]
 enum ClusterCommand {
-    /// Make a cluster of the configured nodes and stores, once; waits until the nodes can be reached
+    /// Initialise a new cluster from the configured nodes and stores; waits until the nodes are reachable
     Init(init::InitArgs),
-    /// What each node says of itself; exit code 1 where something is not well
+    /// Show each node's status; exit code 1 if anything is unhealthy
     Status(OutputArgs),
-    /// The cluster as it is, each second: nodes, stores, moves, and the busiest slots
+    /// Show the cluster every second: nodes, stores, moves and the busiest slots
     Top(top::TopArgs),
-    /// Which node owns each slot, and which store holds it
+    /// Show each slot's owner and store
     Map(OutputArgs),
-    /// The nodes: what each owns, and whether it answers
+    /// List the nodes, what each owns, and whether it answers
     Nodes(OutputArgs),
-    /// The stores: what each holds, and who is at home there; exit code 1 where one does not answer
+    /// List the stores, their slots and their home nodes; exit code 1 if one does not answer
     Stores(OutputArgs),
-    /// Which slots should move or change owner, and why; exit code 1 where some should
+    /// Show which slots should move or change owner, and why; exit code 1 if any should
     Plan(OutputArgs),
-    /// Add a node that is in the configuration and runs, and wait until it has its share of the slots
+    /// Add a configured, running node, and wait until it has its share of the slots
     Join(membership::JoinArgs),
-    /// Take all slots from a node, and give it no others
+    /// Move all slots off a node, and give it no new ones
     Drain(membership::DrainArgs),
     /// Give a node a larger or smaller share of the slots
     Weight(membership::WeightArgs),
-    /// Remove a drained node for good
+    /// Remove a drained node permanently
     Remove(membership::RemoveArgs),
-    /// Add, drain, weigh or remove a store
+    /// Add, drain or remove a store, or set its weight
     #[command(subcommand)]
     Store(stores::StoreCommand),
-    /// Move slots to another store, while they are served; exit code 1 where that was aborted
+    /// Move slots to another store without downtime; exit code 1 if the move is aborted
     Move(moves::MoveArgs),
-    /// Move between stores what the plan says, some slots at a time; exit code 1 where that was aborted
+    /// Move slots between stores as planned, a few at a time; exit code 1 if a move is aborted
     Rebalance(moves::RebalanceArgs),
-    /// The moves that are under way, and how far they are
+    /// Show the moves in progress
     Moves(OutputArgs),
-    /// Abort a move that is not flipped yet: its slots stay where they are
+    /// Abort a move that has not flipped yet; its slots stay where they are
     Abort(moves::AbortArgs),
-    /// Hold the invariants against what the stores hold, which stays as it is; exit code 1 where one is violated, 3 where not
+    /// Check the invariants against the stores' data without changing it; exit code 1 on a violation, 3 if not
     /// everything could be read
     Verify(verify::VerifyArgs),
-    /// Note one moment in all stores, so that backups of all can be put back to it together
+    /// Mark one moment in all stores, so that their backups can be restored to it together
     RestorePoint(restore_point::RestorePointArgs),
-    /// What waits for workers, and what they have given up
+    /// Inspect the workers' pending jobs, and retry or drop dead letters
     #[command(subcommand)]
     Queue(queue::QueueCommand),
-    /// What the logs of all processes say of one message, in the order of time
+    /// Show one message's log lines from all processes, in time order
     Trace(trace::TraceArgs),
-    /// Who agrees on the shard map
+    /// Show or change the Raft members
     #[command(subcommand)]
     Raft(members::RaftCommand),
-    /// Make a development authority, certificates for every process of the configuration, and token keys
+    /// Create a development certificate authority, certificates for all configured processes, and token keys
     Pki,
     /// Print a token for a development user
     Token(token::TokenArgs),
-    /// Print where every process of the configuration listens, one a line, for scripts
+    /// Print the address of every configured process, one per line, for scripts
     Endpoints,
 }
 
 #[derive(Debug, Args)]
 struct OutputArgs {
-    /// For programs
+    /// Print JSON
     #[arg(long)]
     json: bool,
 }

@@ -17,7 +17,7 @@ struct SlotLine {
     store: StoreId,
     owner: Option<NodeId>,
     epoch: u64,
-    /// Absent where no node says it.
+    /// Absent if no node reports it.
     #[serde(skip_serializing_if = "Option::is_none")]
     events_per_s: Option<f64>,
 }

@@ -1,4 +1,4 @@
-//! `tertuliactl nodes`, `stores`, `plan` and `raft`: who there is, what each has, and what should change.
+//! `tertuliactl nodes`, `stores`, `plan` and `raft`: list the members, their slots and the planned changes.
 
 use std::{
     collections::BTreeSet,
@@ -29,7 +29,7 @@ struct NodeLine {
     state: &'static str,
     weight: f64,
     home_store: StoreId,
-    /// Counts its starts; 0 where it has joined and never started.
+    /// The number of its starts; 0 if it has joined but never started.
     incarnation: u64,
     slots_owned: usize,
     /// Whether it answers this command.
@@ -43,9 +43,9 @@ struct StoreLine {
     state: &'static str,
     weight: f64,
     slots: usize,
-    /// The nodes that are at home there.
+    /// The nodes whose home store this is.
     nodes: Vec<NodeId>,
-    /// Whether it answers all nodes that answer this command.
+    /// Whether every reachable node can reach it.
     answers: bool,
 }
 
@@ -134,7 +134,7 @@ pub async fn stores(config: &Config, args: &OutputArgs) -> anyhow::Result<ExitCo
     Ok(if away.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// What should change; exit code 1 where something should.
+/// Prints the plan. Exit code 1 if it is not empty.
 pub async fn plan_of(config: &Config, args: &OutputArgs) -> anyhow::Result<ExitCode> {
     let nodes = Nodes::connect(config)?;
     let (known, statuses) = tokio::join!(map_and_rates(&nodes), nodes.statuses());
@@ -150,7 +150,7 @@ pub async fn plan_of(config: &Config, args: &OutputArgs) -> anyhow::Result<ExitC
     Ok(if planned.is_empty() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// Who does not reach stores that others reach: the controller gives them nothing there.
+/// The nodes that cannot reach a store that others reach. The controller gives them none of its slots.
 fn cut_off(statuses: &[(NodeId, Result<NodeStatus, CallError>)]) -> BTreeSet<(NodeId, StoreId)> {
     let seen = || statuses.iter().filter_map(|(node, status)| Some((*node, status.as_ref().ok()?)));
     let away = seen().flat_map(|(node, status)| status.stores_away().map(move |store| (node, store)));
@@ -175,13 +175,13 @@ fn as_json(plan: &Plan, hot: &[BusySlot]) -> serde_json::Value {
 
 #[derive(Debug, Subcommand)]
 pub enum RaftCommand {
-    /// Who takes part, and how far each is; exit code 1 where a voter does not answer
+    /// List the members and their progress; exit code 1 if a voter does not answer
     Members(OutputArgs),
-    /// Give a node of the configuration a vote, which tertuliactl join does as well
+    /// Make a configured node a voter; tertuliactl join does this too
     Add(RaftNodeArgs),
-    /// Take its vote from a node, which tertuliactl remove does as well
+    /// Remove a node's vote; tertuliactl remove does this too
     Remove(RaftRemoveArgs),
-    /// Have the leader write a snapshot now
+    /// Make the leader write a snapshot now
     Snapshot,
 }
 
@@ -195,7 +195,7 @@ pub struct RaftNodeArgs {
 pub struct RaftRemoveArgs {
     #[arg(value_parser = parse_node)]
     node: NodeId,
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 }
@@ -206,7 +206,7 @@ struct RaftLine {
     address: String,
     votes: bool,
     leads: bool,
-    /// Index of the last log entry that its map reflects; absent where it does not answer.
+    /// The index of the last log entry applied to its map; absent if it does not answer.
     #[serde(skip_serializing_if = "Option::is_none")]
     applied: Option<u64>,
 }

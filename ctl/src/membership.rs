@@ -1,5 +1,5 @@
-//! `tertuliactl join`, `drain`, `weight` and `remove`: which nodes own slots, and how many. The command says what is wanted; the
-//! cluster's controller moves the slots, and the command watches it do so.
+//! `tertuliactl join`, `drain`, `weight` and `remove`: set which nodes own slots, and how many. The cluster's
+//! controller moves the slots while the command shows the progress.
 
 use std::{
     io::{self, BufRead as _, IsTerminal as _, Write as _},
@@ -30,17 +30,17 @@ pub fn parse_weight(text: &str) -> Result<Weight, String> {
 
 #[derive(Debug, Args)]
 pub struct Watching {
-    /// Only say what is wanted: do not wait until the slots have moved
+    /// Return without waiting for the slots to move
     #[arg(long)]
     no_wait: bool,
-    /// How long to wait for that
+    /// How long to wait for the slots to move
     #[arg(long, value_name = "SECONDS", default_value_t = 300)]
     wait: u64,
 }
 
 #[derive(Debug, Args)]
 pub struct JoinArgs {
-    /// It must be in the configuration, here and its own, and run
+    /// The node; it must be running, and be in both this configuration and its own
     #[arg(value_parser = parse_node)]
     node: NodeId,
     #[command(flatten)]
@@ -73,7 +73,7 @@ pub struct WeightArgs {
 pub struct RemoveArgs {
     #[arg(value_parser = parse_node)]
     node: NodeId,
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 }
@@ -166,7 +166,7 @@ fn progress(map: &ShardMap, node: NodeId) -> String {
     format!("node-{node} owns {owned} slots, {left} are still to change hands")
 }
 
-/// To whoever watches; the result goes to standard output.
+/// Prints progress to standard error.
 fn say(line: &str) {
     eprintln!("{line}");
 }

@@ -1,5 +1,5 @@
-//! `tertuliactl move`, `rebalance`, `moves` and `abort`: slots between stores. The command begins moves, some at a time, and
-//! watches; the nodes carry them out, also where the command is gone.
+//! `tertuliactl move`, `rebalance`, `moves` and `abort`: move slots between stores. The command starts a few moves at a
+//! time and shows their progress. The nodes finish started moves even if the command exits.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -26,27 +26,27 @@ use crate::{
 };
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// Moves one after the other that were sealed for too long. After each, the next has half as many slots.
+/// The most consecutive moves that may stall while sealed. After each stall, the next move has half as many slots.
 const STALLS_MAX: u32 = 5;
 
 #[derive(Debug, Args)]
 pub struct Pace {
-    /// Moves that are under way at once
+    /// The maximum number of concurrent moves
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u16).range(1..=16))]
     at_most: u16,
-    /// Slots of one move: they are sealed, and take no writes for some tens of milliseconds, together
+    /// The slots per move; they are sealed together, and take no writes for some tens of milliseconds
     #[arg(long, value_name = "N", default_value_t = 16, value_parser = clap::value_parser!(u16).range(1..=1024))]
     slots_per_move: u16,
-    /// How long to watch; the moves that have begun go on
+    /// How long to watch; moves that have started continue afterwards
     #[arg(long, value_name = "SECONDS", default_value_t = 86_400)]
     wait: u64,
 }
 
 #[derive(Debug, Args)]
 pub struct MoveArgs {
-    /// As 3,17,40-47
+    /// The slots, such as 3,17,40-47
     slots: String,
-    /// The number of the store that they are to be in
+    /// The number of the target store
     #[arg(long, value_name = "STORE")]
     to: u32,
     #[command(flatten)]
@@ -65,7 +65,7 @@ pub struct RebalanceArgs {
 
 #[derive(Debug, Args)]
 pub struct AbortArgs {
-    /// Its number, as tertuliactl moves tells it
+    /// The move's number, as shown by tertuliactl moves
     id: u64,
 }
 
@@ -74,9 +74,9 @@ pub struct AbortArgs {
 #[serde(rename_all = "snake_case")]
 enum Ending {
     Moved,
-    /// Aborted, because it was sealed for too long: it may be begun again.
+    /// Aborted because it was sealed for too long. It may be started again.
     Stalled,
-    /// For another reason, or for one that was not seen.
+    /// Aborted for another or an unknown reason.
     Aborted,
 }
 
@@ -112,7 +112,7 @@ pub async fn move_slots(config: &Config, args: &MoveArgs) -> anyhow::Result<Exit
     .await
 }
 
-/// The first of these that share a store and are in no move.
+/// Builds a move from the first wanted slots that share a store and are not moving already.
 fn next_move(map: &ShardMap, wanted: &BTreeSet<Slot>, target: StoreId, slots_max: usize) -> Option<NewMove> {
     let mut free = wanted.iter().filter(|slot| map.move_of(**slot).is_none()).peekable();
     let source = map.slot(**free.peek()?).store;
@@ -124,7 +124,7 @@ fn next_move(map: &ShardMap, wanted: &BTreeSet<Slot>, target: StoreId, slots_max
     Some(NewMove { source, target, slots })
 }
 
-/// Carries out what the plan says of stores, planning again before every move. Exit code 1 where a move was aborted.
+/// Performs the plan's store moves, planning again before each. Exit code 1 if a move was aborted.
 pub async fn rebalance(config: &Config, args: &RebalanceArgs) -> anyhow::Result<ExitCode> {
     with_nodes(config, async |nodes| {
         let next = |map: &ShardMap, slots_max| plan(map).new_moves(slots_max).into_iter().next();
@@ -133,8 +133,8 @@ pub async fn rebalance(config: &Config, args: &RebalanceArgs) -> anyhow::Result<
     .await
 }
 
-/// Begins what `next` says for a map and a number of slots, as long as it says something and nothing was aborted, and
-/// watches until all has ended. What was sealed for too long is begun again with fewer slots.
+/// Starts the moves that `next` returns, until it returns none or a move is aborted, and waits for all to end. A
+/// stalled move is started again with fewer slots.
 async fn carry_out(
     nodes: &Nodes,
     pace: &Pace,
@@ -211,7 +211,7 @@ async fn carry_out(
     Ok(if failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// Where a node has no connection to the target, it could not serve what it owns there.
+/// Checks that every node is connected to the target, because it may have to serve slots there.
 pub async fn all_know_the_store(nodes: &Nodes, map: &ShardMap, store: StoreId) -> anyhow::Result<()> {
     let loads = nodes.loads().await;
     for (node, _) in map.nodes() {
@@ -226,7 +226,7 @@ pub async fn all_know_the_store(nodes: &Nodes, map: &ShardMap, store: StoreId) -
     Ok(())
 }
 
-/// `None` where the map has changed meanwhile, and what to move is to be looked for anew.
+/// Starts a move. Returns `None` if the map has changed and the move must be planned again.
 async fn begin(nodes: &Nodes, new: NewMove) -> anyhow::Result<Option<(MoveId, MoveEntry)>> {
     let slots = new.slots.clone();
     let proposed = nodes.propose(Change::BeginMove(new)).await;
@@ -243,7 +243,7 @@ async fn begin(nodes: &Nodes, new: NewMove) -> anyhow::Result<Option<(MoveId, Mo
     }
 }
 
-/// What became of a move that is gone from the map.
+/// Determines how a move ended after it has left the map.
 fn ending(map: &ShardMap, id: MoveId, last: &MoveEntry) -> EndedMove {
     let moved = last.slots.iter().all(|slot| map.slot(*slot).store == last.target);
     let reason = match last.step {
@@ -285,7 +285,7 @@ struct MoveLine {
     target: StoreId,
     slots: usize,
     step: String,
-    /// Absent where the leader does not tell.
+    /// Absent if the leader does not report it.
     #[serde(skip_serializing_if = "Option::is_none")]
     progress: Option<MoveProgress>,
 }

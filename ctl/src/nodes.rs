@@ -1,4 +1,4 @@
-//! Calling the nodes of the configuration, as the operator.
+//! Calls the configured nodes as the operator.
 
 use std::{sync::Arc, time::Duration};
 
@@ -15,12 +15,12 @@ use tertulia_shard_map::{Change, ChangeRefused, MapVersion, MoveStep, NodeId, Sh
 use tertulia_wire::cluster::{Answer, Call, MembershipChange, MoveProgress, NodeLoad, NodeStatus, Refusal};
 use tokio::time::{Instant, sleep};
 
-/// A node answers from memory; what takes longer than this does not work.
+/// Nodes answer from memory, so one that takes longer is considered down.
 const CALL_LIMIT: Duration = Duration::from_secs(2);
 const PROPOSE_LIMIT: Duration = Duration::from_secs(3);
 /// A node that joins has to receive the whole map first.
 const MEMBERSHIP_LIMIT: Duration = Duration::from_secs(45);
-/// An election takes less.
+/// Longer than an election.
 const LEADER_LIMIT: Duration = Duration::from_secs(5);
 const LEADER_POLL: Duration = Duration::from_millis(100);
 
@@ -57,7 +57,7 @@ impl Nodes {
         }
     }
 
-    /// What each node says of itself, in order of id.
+    /// Each node's status, in id order.
     pub async fn statuses(&self) -> Vec<(NodeId, Result<NodeStatus, CallError>)> {
         let status = |answer: Result<Answer, CallError>| match answer {
             Ok(Answer::Status(status)) => Ok(*status),
@@ -69,7 +69,7 @@ impl Nodes {
         answers.into_iter().map(|(id, answer)| (id, status(answer))).collect()
     }
 
-    /// How busy each node is that says so, in order of id. One of an earlier release does not.
+    /// Each node's load, in id order. Nodes of an earlier release do not report it.
     pub async fn loads(&self) -> Vec<(NodeId, NodeLoad)> {
         let load = |(id, answer)| match answer {
             Ok(Answer::Load(load)) => Some((id, *load)),
@@ -78,7 +78,7 @@ impl Nodes {
         self.ask_all(Call::Load, CALL_LIMIT).await.into_iter().filter_map(load).collect()
     }
 
-    /// All at once, so that those that are away cost their time only once. In order of id.
+    /// Calls all nodes concurrently, so that their timeouts overlap. The results are in id order.
     async fn ask_all(&self, call: Call, limit: Duration) -> Vec<(NodeId, Result<Answer, CallError>)> {
         let asked = self.ids().map(|id| {
             let call = call.clone();
@@ -108,8 +108,7 @@ impl Nodes {
         }
     }
 
-    /// Has whichever node leads apply the change. One that is in force already is no error: perhaps by a first try, whose answer
-    /// was lost.
+    /// Has the leader apply the change. It is no error if the change is already in force, as after a lost answer.
     pub async fn propose(&self, change: Change) -> anyhow::Result<()> {
         match self.ask_the_leader(Call::Propose(Box::new(change.clone())), PROPOSE_LIMIT).await {
             Err(CallError::Refused(Refusal::Invalid(reason))) => {
@@ -124,13 +123,13 @@ impl Nodes {
         }
     }
 
-    /// Has whichever node leads change who takes part in Raft.
+    /// Has the leader change Raft's membership.
     pub async fn change_membership(&self, change: MembershipChange) -> anyhow::Result<()> {
         self.ask_the_leader(Call::ChangeMembership(change), MEMBERSHIP_LIMIT).await?;
         Ok(())
     }
 
-    /// How far the moves are, of whoever drives them.
+    /// Fetches the moves' progress from the node that drives them.
     pub async fn moves(&self) -> anyhow::Result<Vec<MoveProgress>> {
         match self.ask_the_leader(Call::Moves, CALL_LIMIT).await? {
             Answer::Moves(moves) => Ok(moves),
@@ -138,7 +137,7 @@ impl Nodes {
         }
     }
 
-    /// Makes the call to whichever node leads, looking for one for some seconds.
+    /// Calls the leader, waiting a few seconds for one if necessary.
     async fn ask_the_leader(&self, call: Call, limit: Duration) -> Result<Answer, CallError> {
         let deadline = Instant::now() + LEADER_LIMIT;
         loop {
@@ -162,14 +161,14 @@ impl Nodes {
         self.clients.iter().map(|(id, _)| *id)
     }
 
-    /// Says good-bye, so that no node has to find out by a timeout.
+    /// Closes the connections, so that the nodes need not wait for a timeout.
     pub async fn close(self) {
         self.endpoint.close().await;
     }
 }
 
-/// Whether the map shows what a change wanted that is refused once it is done. Ids are never used again, so who is gone was
-/// removed.
+/// Whether the map already reflects a change that would be refused if repeated. Ids are never reused, so a missing
+/// member was removed.
 fn is_in_force(change: &Change, map: &ShardMap) -> bool {
     match change {
         Change::AddNode(new) => map.node(new.id).is_some_and(|it| it.home_store == new.home_store),

@@ -1,4 +1,4 @@
-//! Results on standard output.
+//! Prints results to standard output.
 
 use std::{
     io::{self, BufWriter, Write},
@@ -7,17 +7,17 @@ use std::{
 
 use anyhow::Context as _;
 
-/// Writes a result. A reader that has seen enough (`tertuliactl map | head`) is no failure.
+/// Writes a result. A closed pipe (`tertuliactl map | head`) is not an error.
 pub fn print(write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> anyhow::Result<()> {
     print_on(write).map(drop)
 }
 
-/// Writes one of several results: there is no use in the next one where the reader has seen enough.
+/// Writes one of several results, and says to stop if the pipe is closed.
 pub fn print_on(write: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> anyhow::Result<ControlFlow<()>> {
     print_to(io::stdout().lock(), write).context("cannot write to standard output")
 }
 
-/// A number with one digit behind the point, for programs.
+/// Rounds to one decimal place, for JSON.
 pub fn rounded(number: f64) -> f64 {
     (number * 10.0).round() / 10.0
 }

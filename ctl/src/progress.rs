@@ -1,4 +1,4 @@
-//! Telling whoever watches a command how far it is, on standard error.
+//! Prints a command's progress to standard error.
 
 use std::io::{self, IsTerminal as _, Write as _};
 
@@ -10,7 +10,7 @@ pub fn bar(part: f64) -> String {
     format!("[{}{}]", "#".repeat(full), ".".repeat(BAR - full))
 }
 
-/// Tells whoever watches: on a terminal in place, elsewhere a line where something has changed.
+/// Shows progress: in place on a terminal, and otherwise as a new line for each change.
 pub struct Progress {
     is_terminal: bool,
     shown: Vec<String>,
@@ -40,7 +40,7 @@ impl Progress {
         Ok(())
     }
 
-    /// One that stays.
+    /// Prints a permanent line.
     pub fn line(&mut self, line: &str) -> io::Result<()> {
         self.clear()?;
         eprintln!("{line}");

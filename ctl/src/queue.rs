@@ -1,4 +1,4 @@
-//! `tertuliactl queue`: what waits for workers, and what they have given up.
+//! `tertuliactl queue`: shows the workers' pending jobs and dead letters.
 
 use std::{fmt::Write as _, io};
 
@@ -14,24 +14,24 @@ use crate::output;
 
 #[derive(Debug, Subcommand)]
 pub enum QueueCommand {
-    /// How many jobs wait, are to be tried again, and were given up; then the oldest with their attempts
+    /// Count the waiting, retrying and dead jobs, and list the oldest with their attempts
     List(ListArgs),
-    /// All that is known of a job that has not ended
+    /// Show the details of an unfinished job
     Show(JobArgs),
-    /// Have workers try again what they have given up
+    /// Retry dead letters
     Retry(SomeArgs),
-    /// Forget what workers have given up
+    /// Delete dead letters
     Drop(SomeArgs),
 }
 
 #[derive(Debug, Args)]
 pub struct ListArgs {
-    /// push or webhook; both where it is left out
+    /// push or webhook; both if omitted
     queue: Option<QueueName>,
-    /// Most jobs that are shown, of each queue: as many of those to do as of the given up
+    /// The maximum number of pending jobs, and of dead letters, to show per queue
     #[arg(long, value_name = "COUNT", default_value_t = 20)]
     limit: usize,
-    /// For programs
+    /// Print JSON
     #[arg(long)]
     json: bool,
 }
@@ -42,7 +42,7 @@ pub struct JobArgs {
     queue: QueueName,
     /// The job's id, as list shows it
     id: String,
-    /// For programs
+    /// Print JSON
     #[arg(long)]
     json: bool,
 }
@@ -54,7 +54,7 @@ pub struct SomeArgs {
     /// The jobs' ids, as list shows them
     #[arg(required_unless_present = "all", conflicts_with = "all")]
     ids: Vec<String>,
-    /// All that were given up by now
+    /// All current dead letters
     #[arg(long)]
     all: bool,
 }

@@ -1,7 +1,8 @@
-//! `tertuliactl restore-point`: one moment of all stores, so that backups of all can be put back to it together.
+//! `tertuliactl restore-point`: marks one consistent moment in all stores, so that their backups can be restored to it
+//! together.
 //!
-//! Each store is written by itself. Here all of them take no writes for a moment, and each notes that moment in its log. What one has then,
-//! the others know of, or will be told.
+//! Stores are written independently. This command pauses writes in all of them briefly, and each records the moment in
+//! its log. Whatever one store has at that moment, the others already have or will be sent.
 
 use std::{
     collections::BTreeMap,
@@ -20,21 +21,21 @@ use tokio_postgres::{Client, config::TargetSessionAttrs, error::SqlState, types:
 use crate::output;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
-/// Whoever writes waits as long. What is under way takes some milliseconds as a rule.
+/// Writers may be blocked for this long. Writes in flight usually take a few milliseconds.
 const LOCK_TIMEOUT: Duration = Duration::from_millis(1_000);
 const TRIES: u32 = 10;
 const PAUSE: Duration = Duration::from_millis(500);
 /// Each write of a node locks its lane's row first.
 const STOP_WRITES: &str = "BEGIN; LOCK TABLE lane IN EXCLUSIVE MODE";
 const NOTE: &str = "SELECT pg_create_restore_point($1)";
-/// So that the moment is in the archive at once.
+/// Sends the restore point to the archive at once.
 const HAND_OVER: &str = "SELECT pg_switch_wal()";
 /// Postgres's own limit.
 const NAME_BYTES_MAX: usize = 63;
 
 #[derive(Debug, Args)]
 pub struct RestorePointArgs {
-    /// Its name, for recovery_target_name: otherwise one with the time
+    /// The name to use as recovery_target_name; by default one with the current time
     #[arg(value_parser = name)]
     name: Option<String>,
 }
@@ -63,7 +64,7 @@ pub async fn run(config: &Config, args: &RestorePointArgs) -> anyhow::Result<()>
     bail!("a store was written to without a pause: try again")
 }
 
-/// How long nobody could write. `None` where somebody did for too long.
+/// Records the restore point. Returns how long writes were blocked, or `None` if a write held its lock too long.
 async fn note(stores: &[(StoreId, Client)], name: &str) -> anyhow::Result<Option<Duration>> {
     let (since, named): (_, &[&(dyn ToSql + Sync)]) = (Instant::now(), &[&name]);
     let stopped = try_join_all(stores.iter().map(|(_, client)| client.batch_execute(STOP_WRITES))).await;

@@ -23,10 +23,10 @@ struct Report {
     healthy: bool,
     cluster: Option<ClusterId>,
     nodes: Vec<Line>,
-    /// Where a message is on fewer machines than configured when it is acknowledged.
+    /// The stores whose acknowledged messages are on fewer machines than configured.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     stores_short: Vec<Short>,
-    /// What all processes understand; 0 where no node says it.
+    /// The cluster's level; 0 if no node reports it.
     level: Level,
     processes: Vec<Process>,
 }
@@ -34,7 +34,7 @@ struct Report {
 #[derive(Debug, PartialEq, Eq, Serialize)]
 struct Process {
     process: String,
-    /// Of its release; absent where it does not say it, as the first release.
+    /// The node's release; absent for the first release, which does not report it.
     #[serde(skip_serializing_if = "Option::is_none")]
     version: Option<String>,
     level: Level,
@@ -43,7 +43,7 @@ struct Process {
 #[derive(Debug, Serialize)]
 struct Line {
     node: NodeId,
-    /// Why the node did not answer; the rest is absent then.
+    /// Why the node did not answer. The other fields are then absent.
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<String>,
     #[serde(flatten)]
@@ -92,7 +92,7 @@ pub async fn run(config: &Config, args: &OutputArgs) -> anyhow::Result<ExitCode>
     Ok(if healthy { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// Part of a cluster that has a leader, serving all that it owns, with all stores at hand.
+/// Whether the node has a leader, serves all its slots and reaches all stores.
 fn is_healthy(status: &NodeStatus) -> bool {
     let is_serving = status.slots_serving == status.slots_owned && status.stores_away().next().is_none();
     status.cluster.is_some() && status.raft_leader.is_some() && is_serving
@@ -116,7 +116,7 @@ fn state(status: &NodeStatus) -> State {
     }
 }
 
-/// Every node sees all others, and each process once is enough: as the last node saw it.
+/// Lists each process once. Every node sees all of them, so the last node's view is used.
 fn processes(levels: Vec<Levels>) -> Vec<Process> {
     let seen = levels.into_iter().flat_map(|seen| seen.processes);
     let by_name: BTreeMap<String, ProcessLevel> = seen.map(|it| (it.name.clone(), it)).collect();

@@ -1,5 +1,5 @@
-//! `tertuliactl store`: which stores take part, and how many slots each should have. The command says what is wanted;
-//! `tertuliactl rebalance` moves the slots.
+//! `tertuliactl store`: sets which stores take part, and their share of the slots. `tertuliactl rebalance` then moves
+//! the slots.
 
 use anyhow::{Context as _, ensure};
 use clap::{Args, Subcommand};
@@ -14,34 +14,34 @@ use crate::{
 
 #[derive(Debug, Subcommand)]
 pub enum StoreCommand {
-    /// Add a store that is in the configuration of every process; it gets slots by tertuliactl rebalance
+    /// Add a store that is in every process's configuration; tertuliactl rebalance then gives it slots
     Add(StoreArgs),
     /// Give a store no more slots; tertuliactl rebalance then empties it
     Drain(DrainArgs),
     /// Give a store a larger or smaller share of the slots
     Weight(WeightArgs),
-    /// Remove an empty store for good
+    /// Remove an empty store permanently
     Remove(RemoveArgs),
 }
 
 #[derive(Debug, Args)]
 pub struct StoreArgs {
-    /// Its number
+    /// The store's number
     store: u32,
 }
 
 #[derive(Debug, Args)]
 pub struct DrainArgs {
-    /// Its number
+    /// The store's number
     store: u32,
-    /// Let it have slots again
+    /// Let it hold slots again
     #[arg(long)]
     undo: bool,
 }
 
 #[derive(Debug, Args)]
 pub struct WeightArgs {
-    /// Its number
+    /// The store's number
     store: u32,
     /// Its share of the slots relative to the other stores: 0.01 to 16
     #[arg(value_parser = parse_weight)]
@@ -50,9 +50,9 @@ pub struct WeightArgs {
 
 #[derive(Debug, Args)]
 pub struct RemoveArgs {
-    /// Its number
+    /// The store's number
     store: u32,
-    /// Do not ask
+    /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
 }

@@ -1,4 +1,4 @@
-//! `tertuliactl token`: what the router's development sign-in gives, without a router.
+//! `tertuliactl token`: creates the same token as the development sign-in, without a router.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -12,7 +12,7 @@ use tertulia_shard_map::DevName;
 pub struct TokenArgs {
     /// 1 to 32 characters of a-z, 0-9, _ and -
     name: DevName,
-    /// How long the token is good for
+    /// How long the token is valid
     #[arg(long, value_name = "SECONDS", default_value_t = 43_200, value_parser = clap::value_parser!(u32).range(1..))]
     ttl: u32,
 }

@@ -1,6 +1,6 @@
-//! `tertuliactl trace`: what the logs of all processes say of one message, in the order of time.
+//! `tertuliactl trace`: collects the log lines of one message from all processes, in time order.
 //!
-//! Files are read line by line, however large they are, and nothing of them is kept but what belongs to the trace.
+//! Files are read line by line, and only the lines of the trace are kept in memory.
 
 use std::{
     fs::{self, File},
@@ -18,28 +18,28 @@ use tertulia_wire::Trace;
 
 use crate::output;
 
-/// A longer line is looked at in parts.
+/// Longer lines are read in parts.
 const LINE_BYTES_MAX: u64 = 1024 * 1024;
 const READ_BYTES: usize = 256 * 1024;
-/// Of a client that names one trace for all that it does, there may be many.
+/// Bounds the result, because a client may use one trace for everything.
 const LINES_MAX: usize = 100_000;
-/// Fewer digits would find half of everything.
+/// A shorter prefix would match too many traces.
 const DIGITS_MIN: usize = 8;
 
 #[derive(Debug, Args)]
 pub struct TraceArgs {
-    /// The trace's id or a W3C traceparent; of a session's commands the first 24 digits, which they have in common
+    /// A trace id or a W3C traceparent; for all commands of a session, the first 24 digits
     #[arg(value_name = "TRACE_ID")]
     wanted: Wanted,
-    /// Where the logs of the processes are; where it is left out, the folder log beside cluster.data_dir
+    /// The folder of the processes' logs; by default the folder log beside cluster.data_dir
     #[arg(long, value_name = "FOLDER")]
     logs: Option<PathBuf>,
-    /// For programs
+    /// Print JSON
     #[arg(long)]
     json: bool,
 }
 
-/// How the ids begin that are looked for, in lower case.
+/// The prefix of the wanted ids, in lower case.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Wanted(String);
 
@@ -73,7 +73,7 @@ struct Line {
     process: String,
     level: String,
     message: String,
-    /// Whatever else it says.
+    /// The line's other fields.
     fields: Map<String, Value>,
 }
 
@@ -107,7 +107,7 @@ pub fn run(config: &Config, args: &TraceArgs) -> anyhow::Result<()> {
     })
 }
 
-/// Those that `scripts/up` writes, and the older ones that it has put aside.
+/// The log files of `scripts/up`, including rotated ones.
 fn log_files(folder: &Path) -> io::Result<Vec<PathBuf>> {
     let entries = fs::read_dir(folder)?.map(|entry| entry.map(|entry| entry.path()));
     let mut files = entries.collect::<io::Result<Vec<PathBuf>>>()?;
@@ -134,7 +134,7 @@ fn gather(log: impl Read, wanted: &Wanted, lines: &mut Vec<Line>) -> io::Result<
 }
 
 impl Line {
-    /// In either of the forms of `log.format`.
+    /// Parses a line in either `log.format`.
     fn parse(line: &str) -> Option<Self> {
         if !line.starts_with('{') {
             let (timestamp, rest) = line.split_once(' ')?;

@@ -1,11 +1,11 @@
-//! A view as lines of text: pure. Readable in 80 columns, and cut to the height of the screen from its end.
+//! Renders a view as lines of text. Pure. It fits 80 columns, and is cut at the bottom to the screen's height.
 
 use tertulia_shard_map::NodeId;
 
 use super::observe::{Presence, View};
 use crate::output::grouped;
 
-/// Busy slots shown where there is no screen that could be too small.
+/// The number of busy slots shown when the output is not a screen.
 const BUSY_SLOTS: usize = 8;
 /// The lines below the last table that stay free.
 const SPARE_LINES: usize = 1;
@@ -13,9 +13,9 @@ const SPARE_LINES: usize = 1;
 /// Where the lines go.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Paper {
-    /// Without marks, as long as it takes.
+    /// Plain text of any length.
     Endless,
-    /// With marks, and of so many lines.
+    /// Styled text, limited to this many lines.
     Screen { lines: usize },
 }
 
@@ -143,7 +143,7 @@ fn moves(view: &View, page: &mut Page) {
     }
 }
 
-/// As many as there is room for.
+/// Draws as many busy slots as fit.
 fn busy_slots(view: &View, page: &mut Page) {
     page.heading(format!("{:<9} {:>10}  {:<12} {:<9}", "slot", "events/s", "node", "store").trim_end().to_owned());
     if view.busy_slots.is_empty() {

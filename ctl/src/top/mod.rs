@@ -1,4 +1,4 @@
-//! `tertuliactl top`: the cluster as it is, each second: on a terminal, or as JSON for programs.
+//! `tertuliactl top`: shows the cluster's state every second, on a terminal or as JSON.
 
 mod draw;
 mod observe;
@@ -28,10 +28,10 @@ const REFRESH: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Args)]
 pub struct TopArgs {
-    /// Print it once; so it is where standard output is no terminal
+    /// Print once and exit; the default if standard output is not a terminal
     #[arg(long)]
     once: bool,
-    /// For programs: one JSON object a second, each on a line of its own
+    /// Print one line of JSON per second
     #[arg(long)]
     json: bool,
 }
@@ -53,7 +53,7 @@ async fn once(nodes: &Nodes, args: &TopArgs) -> anyhow::Result<()> {
     output::print(|out| lines.iter().try_for_each(|line| writeln!(out, "{line}")))
 }
 
-/// Until a signal ends it, or the reader has seen enough.
+/// Redraws until a signal arrives or the pipe is closed.
 async fn refresh(nodes: &Nodes, args: &TopArgs) -> anyhow::Result<()> {
     let (mut interrupt, mut terminate, mut hang_up) =
         (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?, signal(SignalKind::hangup())?);

@@ -1,4 +1,4 @@
-//! What there is to see of a cluster at one moment, gathered from all nodes that answer.
+//! Collects a snapshot of the cluster from all nodes that answer.
 
 use serde::Serialize;
 use tertulia_shard_map::{ClusterId, NodeEntry, NodeId, NodeState, ShardMap, StoreEntry, StoreId, StoreState};
@@ -10,7 +10,7 @@ use crate::{
     output::rounded,
 };
 
-/// Busy slots that programs are told.
+/// The number of busy slots in the JSON output.
 const BUSY_SLOTS_MAX: usize = 32;
 
 /// A cluster at one moment.
@@ -25,7 +25,7 @@ pub struct View {
     pub nodes: Vec<NodeLine>,
     pub stores: Vec<StoreLine>,
     pub moves: Vec<MoveLine>,
-    /// Those in which anything goes on, the busiest first.
+    /// The slots with any activity, busiest first.
     pub busy_slots: Vec<BusySlot>,
 }
 
@@ -33,7 +33,7 @@ pub struct View {
 #[serde(rename_all = "lowercase")]
 pub enum Presence {
     Up,
-    /// Up, and on its way out.
+    /// Up, and being drained.
     Draining,
     /// Does not answer this command.
     Absent,
@@ -49,7 +49,7 @@ impl Presence {
     }
 }
 
-/// What only the node knows is absent where it does not answer.
+/// A node's line. Fields that only the node knows are absent if it does not answer.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct NodeLine {
     pub node: NodeId,
@@ -85,7 +85,7 @@ pub struct MoveLine {
     pub step: String,
 }
 
-/// All that is known. An error where no node has a map.
+/// Collects the view. Fails if no node has a map.
 pub async fn observe(nodes: &Nodes) -> anyhow::Result<View> {
     let (map, statuses, loads) = tokio::join!(nodes.newest_map(), nodes.statuses(), nodes.loads());
     let statuses = statuses.into_iter().filter_map(|(_, status)| status.ok()).collect::<Vec<_>>();
@@ -163,8 +163,7 @@ fn store_line(
     }
 }
 
-/// Each counts as often as it commits.
-/// An empty sum of floats is -0.
+/// Sums rates. Adding 0.0 avoids the -0 that an empty sum of floats gives.
 fn total(rates: impl Iterator<Item = f64>) -> f64 {
     rounded(rates.sum::<f64>() + 0.0)
 }

@@ -1,5 +1,5 @@
-//! The terminal: an alternate screen, which is left as it was found however this ends. What is known of escape sequences
-//! is here and in `draw`.
+//! The terminal's alternate screen, which is restored however the command ends. Escape sequences appear only here and
+//! in `draw`.
 
 use std::io::{self, Write as _};
 
@@ -9,7 +9,7 @@ const LEAVE: &str = "\x1b[?7h\x1b[?25h\x1b[?1049l";
 const TOP_LEFT: &str = "\x1b[H";
 const CLEAR_LINE: &str = "\x1b[K";
 const CLEAR_BELOW: &str = "\x1b[J";
-/// Where the terminal does not say: the smallest there is.
+/// The height assumed if the terminal reports none.
 const LINES: usize = 24;
 
 /// The alternate screen, for as long as it lives.
@@ -29,7 +29,7 @@ impl Screen {
         }
     }
 
-    /// In one write, over what is there, so that nothing flickers.
+    /// Overwrites the screen in one write, to avoid flicker.
     pub fn show(&self, lines: &[String]) -> io::Result<()> {
         // No line break after the last: it would scroll.
         let body = lines.join(&format!("{CLEAR_LINE}\r\n"));

@@ -1,6 +1,6 @@
-//! Damage that an operator has accepted: nothing can be done about it, and it must not hide what is found next.
+//! Damage that an operator has accepted as irreparable, so that it does not hide new findings.
 //!
-//! Kept in the store where it is, with who said so, when and why.
+//! It is recorded in the affected store, with who accepted it, when and why.
 
 use std::{
     collections::{BTreeMap, HashSet},
@@ -21,7 +21,7 @@ const READ: &str = "SELECT check_name, slot, what, conversation_id, user_id FROM
 const ACCEPT: &str = "INSERT INTO accepted_damage (check_name, slot, conversation_id, user_id, what, why, accepted_by) \
      VALUES ($1, $2, $3, $4, $5, $6, $7)";
 
-/// Of all stores that answer: a slot may have moved since.
+/// Reads the accepted damage from all reachable stores, because a slot may have moved since.
 pub async fn read(cluster: &Cluster<'_>) -> anyhow::Result<HashSet<Place>> {
     let mut known = HashSet::new();
     for store in cluster.connected() {
@@ -39,7 +39,7 @@ pub async fn read(cluster: &Cluster<'_>) -> anyhow::Result<HashSet<Place>> {
     Ok(known)
 }
 
-/// `None` of a check that this release does not have.
+/// Returns `None` for a check that this release does not have.
 fn place(row: &Row) -> anyhow::Result<Option<Place>> {
     let name: &str = row.try_get(0)?;
     let Some(check) = Check::ALL.into_iter().find(|check| check.name() == name) else { return Ok(None) };

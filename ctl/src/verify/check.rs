@@ -1,4 +1,4 @@
-//! What is checked, and what was found: counted in full, described for the first few.
+//! The checks and their findings. All findings are counted, and the first few are described.
 
 use std::{
     collections::{BTreeMap, HashSet},
@@ -9,7 +9,7 @@ use serde::Serialize;
 use tertulia_shard_map::{ConversationId, Slot, StoreId, UserId};
 use tertulia_wire::Invariant;
 
-/// One thing that must be so in what the stores hold. The names are for programs.
+/// One check of the stores' data. Its name appears in the JSON output.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Check {
@@ -39,7 +39,7 @@ impl Check {
         Self::Members,
     ];
 
-    /// The promise that it is a part of, where it is one's.
+    /// The invariant that this check belongs to, if any.
     pub const fn invariant(self) -> Option<Invariant> {
         match self {
             Self::TempIds => Some(Invariant::OneEventPerTempId),
@@ -82,7 +82,7 @@ impl Check {
     }
 }
 
-/// Something that is not as it must be, and where.
+/// A failed check and its location.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Violation {
     pub check: Check,
@@ -95,7 +95,7 @@ pub struct Violation {
     pub what: String,
 }
 
-/// What tells a violation from others. Not its store: slots move.
+/// Identifies a violation. It omits the store, because slots move.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Place {
     pub check: Check,
@@ -116,7 +116,7 @@ impl From<&Violation> for Place {
 pub struct Count {
     pub checked: u64,
     pub violations: u64,
-    /// Of those that are there, an operator has accepted so many: they do not count.
+    /// How many of the violations an operator has accepted. These do not count.
     pub accepted: u64,
 }
 
@@ -129,12 +129,12 @@ pub struct Findings {
 }
 
 impl Findings {
-    /// Describes so many violations of each check.
+    /// Creates findings that describe at most this many violations per check.
     pub fn new(described_max: usize) -> Self {
         Self { counts: BTreeMap::new(), described: Vec::new(), described_max, accepted: Arc::default() }
     }
 
-    /// These are known from now on.
+    /// Treats violations at these places as accepted.
     pub fn accept(&mut self, accepted: HashSet<Place>) {
         self.accepted = Arc::new(accepted);
     }
@@ -171,7 +171,7 @@ impl Findings {
         &self.described
     }
 
-    /// What one reading of a slot has found, which counts only once it is complete.
+    /// Adds the findings of one complete read of a slot.
     pub fn merge(&mut self, other: Self) {
         for (check, count) in other.counts {
             let own = self.counts.entry(check).or_default();
@@ -186,7 +186,7 @@ impl Findings {
         }
     }
 
-    /// For what is to be merged into this.
+    /// Creates empty findings to be merged into these later.
     pub fn part(&self) -> Self {
         Self { accepted: self.accepted.clone(), ..Self::new(self.described_max) }
     }

@@ -1,4 +1,4 @@
-//! The cluster as far as it can be seen: the newest map, and the stores that answer.
+//! The reachable part of the cluster: the newest map, and the stores that answer.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -12,7 +12,7 @@ use super::{
 };
 use crate::nodes::Nodes;
 
-/// A store that did not answer is not asked again for so long: there are many slots, and each would wait for it.
+/// How long an unreachable store is skipped, so that not every slot waits for it.
 const AWAY: Duration = Duration::from_secs(30);
 
 pub struct Cluster<'a> {
@@ -20,7 +20,7 @@ pub struct Cluster<'a> {
     nodes: &'a Nodes,
     ways: &'a BTreeMap<StoreId, Way>,
     stores: BTreeMap<StoreId, Store>,
-    /// Why, and since when.
+    /// The unreachable stores, with the time and the error.
     away: BTreeMap<StoreId, (Instant, String)>,
 }
 
@@ -29,7 +29,7 @@ impl<'a> Cluster<'a> {
         Self { map, nodes, ways, stores: BTreeMap::new(), away: BTreeMap::new() }
     }
 
-    /// Looks at the map again. Where no node answers, the one that is known stays.
+    /// Fetches the map again. If no node answers, the old one is kept.
     pub async fn refresh(&mut self) {
         if let Ok(map) = self.nodes.newest_map().await
             && map.version() > self.map.version()
@@ -38,7 +38,7 @@ impl<'a> Cluster<'a> {
         }
     }
 
-    /// Connects where that is not done yet, or was lost.
+    /// Connects to the store unless it is connected.
     pub async fn connect(&mut self, id: StoreId) -> anyhow::Result<()> {
         if self.stores.get(&id).is_some_and(|store| !store.is_closed()) {
             return Ok(());
@@ -60,7 +60,7 @@ impl<'a> Cluster<'a> {
         }
     }
 
-    /// All that the map names; those that do not answer show when they are asked for.
+    /// Connects to all stores in the map. Failures are reported when a store is used.
     pub async fn connect_all(&mut self) {
         let ids: Vec<StoreId> = self.map.stores().map(|(id, _)| id).collect();
         for id in ids {
@@ -81,7 +81,7 @@ impl<'a> Cluster<'a> {
         self.store(self.map.slot(slot).store)
     }
 
-    /// Some rows of a slot as of now. `None` where it is elsewhere by now, or its store does not answer.
+    /// Opens a snapshot for single rows of a slot. Returns `None` if the slot has moved or its store does not answer.
     pub async fn glance(&self, slot: Slot) -> Option<Snapshot<'_>> {
         let snapshot = self.store_of(slot).ok()?.glance(slot).await.ok()??;
         if compare(&snapshot.fence, &self.map, slot) == FenceStatus::Fits {

@@ -1,11 +1,11 @@
-//! A slot's fence in a store against the map. Pure.
+//! Compares a slot's fence in a store with the map. Pure.
 //!
-//! The map changes first and the stores follow, so a fence may be behind; and an epoch means one owner, one store and one
-//! seal, for ever. So a fence that is ahead of the newest map, or differs from it at the same epoch, has had another author.
+//! The map changes before the stores do, so a fence may lag. An epoch always means the same owner, store and seal. So a
+//! fence that is ahead of the newest map, or differs from it at the same epoch, was written by someone else.
 
 use tertulia_shard_map::{Epoch, Incarnation, ShardMap, Slot};
 
-/// As the store has it.
+/// A fence as read from the store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct StoredFence {
     pub epoch: Epoch,
@@ -17,9 +17,9 @@ pub struct StoredFence {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum FenceStatus {
-    /// As the map says, or not that far yet.
+    /// The fence matches the map, or lags behind it.
     Fits,
-    /// This map is old, or the fence wrong.
+    /// The fence is ahead: either this map is old or the fence is wrong.
     Ahead(String),
 }
 

@@ -1,8 +1,8 @@
-//! I7: an inbox row against what the log and the members' standings say of it. Pure.
+//! I7: compares an inbox row with the log and the members' standings. Pure.
 //!
-//! Nothing stands still meanwhile: the log grows, and the rows follow it. So a row is held between two sights of the log,
-//! one from before the row was read, which it has to reach in time, and one from after, which it cannot have passed. What
-//! the row says of the event that it has come to must be that event's at any time.
+//! The log and the rows keep changing, so each row is compared with two reads of the log. The row must catch up with
+//! the earlier read in time, and must not be ahead of the later one. Its details of its newest event must always match
+//! that event.
 
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 
@@ -12,18 +12,18 @@ pub struct RowKey {
     pub conversation: ConversationId,
 }
 
-/// Whether the marks of the others are told in full: in direct conversations without a block.
+/// Whether a row has the other members' exact watermarks, as in direct conversations without a block.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Others {
     Exact,
     AtMost,
 }
 
-/// What a row must be, as the log and the standings were at one moment.
+/// The expected row, given the log and the standings at one moment.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Due {
     pub key: RowKey,
-    /// Of a large group the row is told of some events only.
+    /// A large group's row receives only some events.
     pub large: bool,
     pub joined_seq: Seq,
     pub left_seq: Option<Seq>,
@@ -34,7 +34,7 @@ pub struct Due {
     pub others_read_seq: Seq,
 }
 
-/// A place in the log. What is there is absent where the log has a hole, which is not the row's fault.
+/// A position in the log. Its event is absent if the log has a gap, which is not the row's fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Position {
     pub seq: Seq,
@@ -42,7 +42,7 @@ pub struct Position {
     pub message_no: Option<MessageNo>,
 }
 
-/// As the store of the mailbox has it.
+/// A row as read from the mailbox's store.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Row {
     pub large: bool,
@@ -62,7 +62,7 @@ pub struct Row {
 pub struct Sight {
     pub row: Option<Row>,
     pub now: Due,
-    /// The events where the row is, and up to where it says that its user has read.
+    /// The events at the row's newest position and at its read position.
     pub last: Position,
     pub read: Position,
 }
@@ -70,15 +70,15 @@ pub struct Sight {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Verdict {
     Right,
-    /// It has not reached what was due yet.
+    /// The row has not caught up yet.
     Behind(String),
-    /// It will not become right by itself.
+    /// The row will not correct itself.
     Wrong(String),
-    /// The user came or went between the two sights: to be looked at again, from the later one.
+    /// The user joined or left between the two reads. Check again from the later one.
     Changing,
 }
 
-/// Holds a row against the log as it was before (`due`) and after (`sight.now`) the row was read.
+/// Compares a row with the log before (`due`) and after (`sight.now`) the row was read.
 pub fn judge(due: &Due, sight: &Sight) -> Verdict {
     let now = &sight.now;
     let Some(row) = &sight.row else { return Verdict::Behind("there is no row".to_owned()) };
@@ -104,7 +104,7 @@ pub fn judge(due: &Due, sight: &Sight) -> Verdict {
 }
 
 impl Due {
-    /// Whether the row is this, as it is wherever nothing goes on.
+    /// Whether the row matches exactly, as it does in an idle conversation.
     pub fn is_met_by(&self, row: Option<&Row>) -> bool {
         let sight = Sight { row: row.copied(), now: *self, last: self.last, read: self.read };
         judge(self, &sight) == Verdict::Right

@@ -1,4 +1,4 @@
-//! What a slot's own tables must be, without a look at any other slot. In SQL: a slot may have millions of events.
+//! Checks that need only one slot's tables. They run in SQL, because a slot may have millions of events.
 
 use std::{collections::BTreeSet, pin::pin};
 
@@ -37,7 +37,7 @@ const TEMP_IDS: &str = "SELECT conversation_id, sender_id, \
         format('%s events have the temp_id %L, seqs %s to %s', count(*), temp_id, min(seq), max(seq)) \
      FROM event_s{slot} GROUP BY conversation_id, sender_id, temp_id HAVING count(*) > 1";
 
-/// Of a hole, only the first event after it counts. Kind 1 is a message.
+/// A gap is reported once, at the first event after it. Kind 1 is a message.
 const SEQS: &str = "SELECT conversation_id, NULL::uuid, CASE \
         WHEN seq <> due THEN format('seq %s where %s is due', seq, due) \
         WHEN id_falls THEN format('the id of seq %s is not above the one before', seq) \

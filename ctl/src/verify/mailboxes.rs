@@ -1,5 +1,5 @@
-//! I7 over all stores: for each member the row, for each row the member. Rows live in the slots of their users and follow the
-//! log within moments: see [`super::inbox`]. What differs is kept, and looked at again when everything else is done.
+//! I7 across stores: every member has a row, and every row has a member. Rows live in their users' slots and lag the
+//! log briefly (see [`super::inbox`]), so differences are checked again at the end.
 
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
@@ -104,7 +104,7 @@ struct Suspect {
 pub struct Lagging {
     /// At the first look: behind, or ahead of what had been read of the log.
     pub rows: u64,
-    /// Of those, the ones that could not be looked at to the end.
+    /// How many of those could not be checked to the end.
     pub not_checked: u64,
 }
 

@@ -1,13 +1,12 @@
-//! `tertuliactl verify`: holds the invariants against what the stores of a running cluster hold.
+//! `tertuliactl verify`: checks the invariants against the stores of a running cluster.
 //!
-//! Slot by slot, each in one snapshot of its store, and no longer than that takes: a long transaction would keep Postgres
-//! from cleaning up. Between slots the store rests as long as it was read. Moves and changes of owner go on meanwhile: a slot
-//! is read where the newest map has it, and what fits no map that could be had is a violation.
+//! Each slot is read in its own short snapshot, because a long transaction would block vacuum. After each slot the
+//! command pauses for as long as the read took. Moves and owner changes may continue: a slot is read where the newest
+//! map places it, and data that fits no available map is a violation.
 //!
-//! Writes nothing but what an operator accepts ([`accepted`]).
+//! It writes nothing except the damage that an operator accepts ([`accepted`]).
 //!
-//! Absent: what only the people know who sent something (I1, I6, and of I4 whether they did); blocks as mailboxes mirror them,
-//! and profiles.
+//! Not checked: what only senders know (I1, I6 and part of I4), the mailboxes' copies of blocks, and profiles.
 
 mod accepted;
 mod check;
@@ -66,19 +65,19 @@ const ACCEPTED_MAX: usize = 10_000;
 
 #[derive(Debug, Args)]
 pub struct VerifyArgs {
-    /// Only these, as 3,17,40-47, and the inbox rows of their conversations' members
+    /// Check only these slots, such as 3,17,40-47, and the inbox rows of their conversations' members
     #[arg(long, value_parser = parse_slots)]
     slots: Option<BTreeSet<Slot>>,
-    /// Violations of each check that are told one by one
+    /// How many violations of each check to describe
     #[arg(long, value_name = "N", default_value_t = 10)]
     describe: u16,
-    /// Take what is found for known from now on, and keep WHY with it: later runs tell of anything else
+    /// Accept the violations found, recording WHY; later runs report only others
     #[arg(long, value_name = "WHY")]
     accept: Option<String>,
-    /// Longest time that one statement may take in a store
+    /// The timeout of one statement in a store
     #[arg(long, value_name = "SECONDS", default_value_t = 300, value_parser = clap::value_parser!(u32).range(1..=86_400))]
     statement_timeout: u32,
-    /// Read on without resting: as fast as one connection goes
+    /// Do not pause between slots
     #[arg(long)]
     no_rest: bool,
     #[command(flatten)]
@@ -120,7 +119,7 @@ pub async fn run(config: &Config, args: &VerifyArgs) -> anyhow::Result<ExitCode>
     .await
 }
 
-/// Not as an error, which would look like a violation to whoever asks for the exit code.
+/// Prints a failure with its own exit code, so that it is not mistaken for a violation.
 fn complain(error: &anyhow::Error, code: u8) -> ExitCode {
     eprintln!("{}: {error:#}", crate::BINARY);
     ExitCode::from(code)
@@ -138,7 +137,7 @@ fn selected(map: &ShardMap, wanted: Option<&BTreeSet<Slot>>) -> anyhow::Result<B
 enum Read {
     Whole(Volume),
     Skipped(Why),
-    /// Nobody knows whose it is: what it holds was not looked at.
+    /// The slot's fence fits no map, so its data was not checked.
     Fenced(String),
 }
 
@@ -205,7 +204,7 @@ impl<'a> Verification<'a> {
         Ok(Report { findings: self.findings, map_version: self.cluster.map.version(), ..self.report })
     }
 
-    /// One store after the other.
+    /// Groups the selected slots by store.
     fn plan(&self, selected: &BTreeSet<Slot>) -> Vec<(StoreId, Vec<Slot>)> {
         let map = &self.cluster.map;
         let slots = |store| map.held_by(store).map(|(slot, _)| slot).filter(|slot| selected.contains(slot)).collect();
@@ -234,7 +233,8 @@ impl<'a> Verification<'a> {
         }
     }
 
-    /// Spares the primary where a standby has all of the slot. Whether anything is wrong with it, the primary has to say.
+    /// Reads a slot from a standby that has caught up, to spare the primary. Only the primary's data can establish a
+    /// violation.
     async fn read_from_standby(&mut self, slot: Slot) -> Option<Volume> {
         self.cluster.connect(self.cluster.map.slot(slot).store).await.ok()?;
         let snapshot = self.cluster.store_of(slot).ok()?.snapshot_of_standby(slot).await?;
@@ -256,7 +256,7 @@ impl<'a> Verification<'a> {
         None
     }
 
-    /// Where the newest map says.
+    /// Reads a slot from the store that the newest map names.
     async fn read(&mut self, slot: Slot) -> Read {
         if let Some(volume) = self.read_from_standby(slot).await {
             return Read::Whole(volume);
@@ -307,7 +307,7 @@ impl<'a> Verification<'a> {
         fenced.map_or(Read::Skipped(Why::MovedAway), Read::Fenced)
     }
 
-    /// A bar for each store, where somebody looks.
+    /// Shows a progress bar for each store.
     fn tell(&mut self, plan: &[(StoreId, Vec<Slot>)], now: StoreId, done: usize) -> anyhow::Result<()> {
         if !self.told.is_terminal() {
             return Ok(());

@@ -1,4 +1,4 @@
-//! What a verification has found, for people and for programs.
+//! Prints the findings as text or JSON.
 
 use std::io::{self, Write};
 
@@ -19,7 +19,7 @@ use crate::{copies::Short, output::grouped};
 pub enum InvariantStatus {
     Holds,
     Violated,
-    /// What was read holds; not everything could be read.
+    /// No violation was found, but not everything could be read.
     Incomplete,
 }
 
@@ -27,7 +27,7 @@ pub enum InvariantStatus {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Skipped {
     pub store: StoreId,
-    /// `None`: what is not in slots.
+    /// `None` for data outside slots.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub slot: Option<Slot>,
     #[serde(flatten)]
@@ -37,7 +37,7 @@ pub struct Skipped {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(tag = "why", content = "error", rename_all = "snake_case")]
 pub enum Why {
-    /// It was where the map said each time, and elsewhere when it was looked for.
+    /// The slot moved away each time before it could be read.
     MovedAway,
     Unreadable(String),
 }
@@ -53,9 +53,9 @@ pub struct Report {
     pub findings: Findings,
     pub lagging: Lagging,
     pub skipped: Vec<Skipped>,
-    /// No violation: what is there holds.
+    /// Not a violation, because the stored data is correct.
     pub stores_short: Vec<Short>,
-    /// What was found is known from now on.
+    /// Whether this run accepted its findings.
     pub has_accepted: bool,
     pub elapsed_ms: u64,
 }

@@ -1,8 +1,8 @@
-//! Connections to a store for reading, and a slot of it in one snapshot.
+//! Read connections to a store, and the snapshot of one slot.
 //!
-//! Read are the slot's own tables (`event_s17`), not their parents: a query through a parent would lock every other slot's.
-//! They are locked before the snapshot is taken, so that a move's clean-up, which waits for a moment and comes again,
-//! cannot empty them in between.
+//! Queries name the slot's own tables (`event_s17`), because a query on the parent would lock every slot's. The tables
+//! are locked before the snapshot is taken, so that a move's clean-up cannot empty them in between; it waits briefly
+//! and retries.
 
 use std::{
     collections::BTreeMap,
@@ -118,7 +118,8 @@ impl Store {
         Snapshot::begin(&self.reader, slot).await
     }
 
-    /// The same of a standby that has caught up with the primary. `None` where there is none, or it does not have the slot.
+    /// Opens a snapshot on a standby that has caught up with the primary. `None` if there is none, or it lacks the
+    /// slot.
     pub async fn snapshot_of_standby(&self, slot: Slot) -> Option<Snapshot<'_>> {
         let standby = self.standby.as_ref()?;
         self.has_caught_up(standby).await.ok().filter(|has_it| *has_it)?;
@@ -142,7 +143,7 @@ impl Store {
         Ok(false)
     }
 
-    /// The same for some rows, beside that.
+    /// Opens a second snapshot, for single rows.
     pub async fn glance(&self, slot: Slot) -> anyhow::Result<Option<Snapshot<'_>>> {
         Snapshot::begin(&self.lookup, slot).await
     }

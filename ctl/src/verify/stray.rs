@@ -1,4 +1,5 @@
-//! I5 between the stores: a slot has rows, and an owner, only in the store that the map names, or in the two of its move.
+//! I5 across stores: a slot has rows and an owner only in the store that the map names, or in the two stores of its
+//! move.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
