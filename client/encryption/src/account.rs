@@ -1,4 +1,4 @@
-//! The device itself: its keys, and what it publishes of them.
+//! This device's own keys, and the public keys that it publishes.
 
 use rusqlite::{Connection, OptionalExtension};
 use tertulia_shard_map::{KeyDeviceId, UserId};
@@ -18,10 +18,10 @@ use crate::{
 const FALLBACK_MS: i64 = 7 * 24 * 60 * 60 * 1_000;
 
 impl Encryption {
-    /// Brings the tables up to date, and makes this device where there is none yet.
+    /// Migrates the tables, and creates this device if there is none.
     ///
     /// # Errors
-    /// Where the key is another than the one that the keys were encrypted with, or the disk fails.
+    /// If the stored keys were encrypted with another key, or the database fails.
     pub fn open(connection: &mut Connection, user: UserId, key: PickleKey) -> Result<Self, EncryptionError> {
         schema::migrate(connection)?;
         let transaction = begin(connection)?;
@@ -40,10 +40,10 @@ impl Encryption {
         Ok(encryption)
     }
 
-    /// Whether a database has keys already, and so wants the key that they are encrypted with.
+    /// Whether the database already has keys, and so needs the key that encrypts them.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn is_in(connection: &Connection) -> Result<bool, EncryptionError> {
         let table = "SELECT EXISTS (SELECT 1 FROM sqlite_schema WHERE name = 'encryption_account')";
         let account = "SELECT EXISTS (SELECT 1 FROM encryption_account)";
@@ -51,21 +51,20 @@ impl Encryption {
         Ok(is_true(table)? && is_true(account)?)
     }
 
-    /// For keys that cannot be opened any more, because what they are encrypted with is lost: they go, for good, and the next
-    /// [`open`](Self::open) makes another device. What is known of other devices stays, and who was verified: so nobody's keys
-    /// change unseen.
+    /// Permanently deletes keys whose storage key is lost. The next [`open`](Self::open) creates a new device. Known
+    /// devices and verifications stay, so that no key change goes unnoticed.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn forget_secrets(connection: &mut Connection) -> Result<(), EncryptionError> {
         schema::migrate(connection)?;
         schema::forget_secrets(connection)
     }
 
-    /// Everything that this device has of keys goes, for good: what is not decrypted yet never will be here.
+    /// Permanently deletes all of this device's keys. Messages that are not decrypted yet stay unreadable here.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn erase(self, connection: &mut Connection) -> Result<(), EncryptionError> {
         schema::erase(connection)
     }
@@ -82,11 +81,11 @@ impl Encryption {
         Ok(())
     }
 
-    /// What is to be published now: the device, and keys that the server does not have yet. [`uploaded`](Self::uploaded)
-    /// takes the answer, before this is asked again.
+    /// Returns the device and the keys that the server does not have yet. Pass the response to
+    /// [`uploaded`](Self::uploaded) before calling this again.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn upload(
         &self,
         connection: &mut Connection,
@@ -136,11 +135,11 @@ impl Encryption {
         }
     }
 
-    /// The server has what was published, and so many one-time keys that nobody has claimed. Gives whether there are more to
-    /// publish now.
+    /// Records a successful upload and the server's count of unclaimed one-time keys. Returns whether there is more to
+    /// publish.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn uploaded(&self, connection: &mut Connection, left: usize) -> Result<bool, EncryptionError> {
         let transaction = begin(connection)?;
         let mut account = self.account(&transaction)?;

@@ -1,17 +1,17 @@
-//! What is inside: of an encrypted message, and of a message between devices. JSON, for both are versioned by what is around
-//! them (`algorithm`, the first word of a device message) and unknown fields are passed over.
+//! The plaintext of encrypted messages and of messages between devices. Both are JSON and ignore unknown fields. Their
+//! wrappers carry the version: `algorithm`, or the first word of a device message.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, EventId, KeyDeviceId, UserId};
 use vodozemac::{base64_decode, base64_encode, olm::OlmMessage};
 
-/// Of an event that is encrypted as here: Megolm, over the JSON of a [`Plaintext`].
+/// The `algorithm` of events that this crate encrypts: Megolm over the JSON of a [`Plaintext`].
 pub const ALGORITHM: &str = "tertulia.megolm.v1";
 
-/// Of a message between devices: Olm, over the JSON of a [`Letter`].
+/// The algorithm of messages between devices: Olm over the JSON of a [`Letter`].
 const DEVICE_ALGORITHM: &str = "olm1";
 
-/// What is said, and which event it is. An event that comes with it and is another one is not what its sender meant.
+/// A message's content, with the identity of its event. If another event carries it, it was moved or forged.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Plaintext {
     pub content: String,
@@ -19,13 +19,13 @@ pub struct Plaintext {
     pub temp_id: String,
     pub sender_id: UserId,
     pub device_id: KeyDeviceId,
-    /// Of an edit: the message that it changes.
+    /// The message that an edit changes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message_id: Option<EventId>,
 }
 
-/// Who writes to whom, inside of what only they can have written and can read: so that nobody passes on what was for him as if
-/// it was for others.
+/// Names the sender and the recipient inside the ciphertext, so that a recipient cannot pass a message on as if it were
+/// meant for someone else.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Letter {
     pub from: Party,
@@ -43,11 +43,11 @@ pub struct Party {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Body {
-    /// What the sender encrypts a conversation with, from some index on.
+    /// The sender's session for a conversation, from some index on.
     Session { conversation_id: ConversationId, session_key: String },
     /// The sender has messages of this session and not its key.
     Request { conversation_id: ConversationId, session_id: String },
-    /// Of a newer client.
+    /// A kind from a newer client.
     #[serde(other)]
     Unknown,
 }

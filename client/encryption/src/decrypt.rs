@@ -1,4 +1,4 @@
-//! Messages that are here encrypted become plain text, where they are what they claim to be.
+//! Decrypts stored messages, and checks that each is what it claims to be.
 
 use std::collections::BTreeMap;
 
@@ -45,7 +45,7 @@ enum Decryption {
     Plain(String),
     /// The session is not here, or not from this message on.
     NoKey(String, DeviceAddress),
-    /// It is not what its sender said, or nothing that this library can read.
+    /// The content is forged, or this library cannot read it.
     Wrong,
 }
 
@@ -82,11 +82,11 @@ impl Encrypted {
 }
 
 impl Encryption {
-    /// Decrypts some of what waits for it; to be said again while it gives `true`. A message whose session is not here is shown
-    /// so, and its session asked for.
+    /// Decrypts a batch of waiting messages. Call it again while it returns `true`. A message whose session is missing
+    /// is marked so, and the session is requested.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn decrypt(&self, connection: &mut Connection, now_ms: i64) -> Result<(Touched, bool), EncryptionError> {
         let transaction = begin(connection)?;
         let rows: Vec<Encrypted> = transaction

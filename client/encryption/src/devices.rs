@@ -1,4 +1,4 @@
-//! Which devices users have, and which of them are believed.
+//! Users' devices, and which of them are trusted.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,7 +22,7 @@ const DEVICES_MAX: usize = 64;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum DeviceState {
-    /// It is written to.
+    /// Messages are encrypted for it.
     Known,
     /// Its user has removed it.
     Gone,
@@ -38,16 +38,16 @@ pub struct KnownDevice {
     pub identity_key: String,
     pub signing_key: String,
     pub state: DeviceState,
-    /// When this device heard of it first, in milliseconds since 1970.
+    /// When this device first saw it, as Unix time in milliseconds.
     pub seen_at_ms: i64,
 }
 
-/// What a look at users' devices has changed.
+/// The changes found by a query of users' devices.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Changes {
-    /// They have other devices than before, or one that is refused.
+    /// Users whose devices changed, or who have a rejected device.
     pub users: BTreeSet<UserId>,
-    /// They were verified, and are not any more.
+    /// Users who are no longer verified.
     pub unverified: Vec<UserId>,
 }
 
@@ -92,18 +92,18 @@ const fn state_column(state: DeviceState) -> i64 {
 }
 
 impl Encryption {
-    /// The devices of a user that this device has heard of, itself left out.
+    /// A user's known devices, except this one.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn devices(&self, connection: &Connection, user: UserId) -> Result<Vec<KnownDevice>, EncryptionError> {
         KnownDevice::of_user(connection, user)
     }
 
-    /// What has to be asked before something is encrypted for all devices of these users.
+    /// The request that must come before encrypting for all devices of these users.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn needs(&self, connection: &Connection, users: &[UserId], now_ms: i64) -> Result<Need, EncryptionError> {
         let mut looked = connection.prepare_cached("SELECT looked_at_ms FROM encryption_users WHERE user_id = ?1")?;
         let mut stale = Vec::new();
@@ -132,20 +132,20 @@ impl Encryption {
         Ok(if keys.is_empty() { Need::Nothing } else { Need::Keys(keys) })
     }
 
-    /// What is known of this user's devices does not count any more: it is asked again before it is relied on.
+    /// Marks this user's device list as stale, so that it is fetched before its next use.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn look_again(&self, connection: &Connection, user: UserId) -> Result<(), EncryptionError> {
         let again = "UPDATE encryption_users SET looked_at_ms = 0 WHERE user_id = ?1";
         connection.prepare_cached(again)?.execute([Id(user)])?;
         Ok(())
     }
 
-    /// The server's answer: these are all devices of these users.
+    /// Records the server's complete device lists of these users.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn looked_at(
         &self,
         connection: &mut Connection,

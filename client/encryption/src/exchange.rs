@@ -1,4 +1,4 @@
-//! What goes to the server and comes from it, as it is there: JSON of `/v1/keys`.
+//! The JSON requests and responses of `/v1/keys`.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{DeviceMessageId, KeyDeviceId, QueuePosition, UserId};
@@ -25,7 +25,7 @@ pub struct SignedKey {
     pub signature: String,
 }
 
-/// Of `POST /v1/keys/query`.
+/// An item of `POST /v1/keys/query`.
 #[derive(Debug, Clone, Deserialize)]
 pub struct DeviceKeys {
     pub user_id: UserId,
@@ -43,7 +43,7 @@ impl DeviceKeys {
     }
 }
 
-/// Of `POST /v1/keys/claim`.
+/// An item of `POST /v1/keys/claim`.
 #[derive(Debug, Clone, Deserialize)]
 pub struct ClaimedKey {
     pub user_id: UserId,
@@ -60,7 +60,7 @@ impl ClaimedKey {
     }
 }
 
-/// Of `POST /v1/keys/messages`.
+/// An item of `POST /v1/keys/messages`.
 #[derive(Debug, Clone, Serialize)]
 pub struct DeviceMessage {
     pub id: DeviceMessageId,
@@ -89,7 +89,7 @@ pub enum SendStatus {
     Unknown,
 }
 
-/// Of `GET /v1/keys/messages/{device_id}`.
+/// An item of `GET /v1/keys/messages/{device_id}`.
 #[derive(Debug, Clone, Deserialize)]
 pub struct WaitingMessage {
     pub position: QueuePosition,
@@ -105,7 +105,7 @@ impl WaitingMessage {
     }
 }
 
-/// Of `/v1/keys/backup/entries`.
+/// An item of `/v1/keys/backup/entries`.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct BackupEntry {
     pub id: String,

@@ -1,7 +1,7 @@
-//! A database that was put back to an earlier copy, as phones do it: its ratchets stand where they stood, and what is encrypted with them
-//! again can be read by nobody.
+//! Detects a database that was restored from an earlier copy, as phones do. Its ratchets are rewound, so nobody could
+//! read what they encrypt next.
 //!
-//! The server shows it: there are messages of this device that it does not know of.
+//! The evidence is that the server has messages from this device that the device does not know.
 
 use rusqlite::{OptionalExtension, Transaction};
 use tertulia_shard_map::ConversationId;

@@ -1,4 +1,4 @@
-//! Sessions that others' messages, and copies of one's own, are decrypted with.
+//! Inbound sessions, which decrypt others' messages and copies of the user's own.
 
 use rusqlite::{Connection, OptionalExtension, Transaction};
 use tertulia_shard_map::ConversationId;
@@ -6,7 +6,7 @@ use vodozemac::megolm::{InboundGroupSession, InboundGroupSessionPickle};
 
 use crate::{DeviceAddress, Encryption, EncryptionError, sql::Id};
 
-/// Whose a session is, and of which conversation.
+/// The device and the conversation that a session belongs to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Origin {
     pub owner: DeviceAddress,

@@ -1,22 +1,21 @@
-//! End-to-end encryption: what a device does with keys.
+//! End-to-end encryption on a device.
 //!
-//! Between devices it is Olm, in a conversation Megolm, both by vodozemac. Everything here is synchronous and over tables of
-//! this crate in the client's SQLite file; the network is a driver's, to whom [`Encryption::needs`] and its like say what to
-//! ask, and who hands in the answers.
+//! It uses Olm between devices and Megolm in conversations, both from vodozemac. All operations are synchronous and use
+//! this crate's tables in the client's SQLite file. A driver does the networking: [`Encryption::needs`] and similar
+//! methods say what to request, and the driver passes in the responses.
 //!
 //! Invariants:
-//! - Nothing is kept in memory but who this is: each operation reads what it needs and writes what has become of it in one
-//!   transaction, together with what it has produced. A ratchet that has moved is on the disk before what it made leaves, and
-//!   one whose transaction fails has not moved.
-//! - A device is trusted as it was first seen. One whose keys change is refused from then on.
-//! - What was decrypted is taken only where it names the event that it came as: sender, device, conversation, `temp_id`, and
-//!   of an edit the message. So a server can neither forge an event nor move it.
-//! - One index of a session is one event.
-//! - A session is given to those who may read the conversation when its messages are encrypted, from there on; asked again,
-//!   no more than that.
+//! - Only the device's identity is kept in memory. Each operation reads its state and writes the new state with its
+//!   output in one transaction. A ratchet's advance is on disk before its output is sent, and a failed transaction does
+//!   not advance it.
+//! - A device is trusted on first use. If its keys change, it is rejected from then on.
+//! - Decrypted content is accepted only if it names the event that carried it: sender, device, conversation, `temp_id`
+//!   and, for an edit, the message. So a server can neither forge nor move an event.
+//! - Each index of a session belongs to one event.
+//! - A session is shared with those who may read the conversation when its messages are encrypted, from that point on.
+//!   A later request gets no more than that.
 //!
-//! Deliberately not here: the network, tokens, time (each operation is told), attachments, and signatures of users over their
-//! devices: each device is verified by itself.
+//! Not here: networking, tokens, the clock, attachments, and cross-signing (each device is verified separately).
 
 mod account;
 mod backup;
@@ -79,7 +78,7 @@ pub struct DeviceAddress {
     pub device: KeyDeviceId,
 }
 
-/// What has to be asked before something can go on.
+/// A request to the server that must come before an operation can continue.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Need {
     /// The devices of these users; [`Encryption::looked_at`] takes the answer.
@@ -89,7 +88,7 @@ pub enum Need {
     Nothing,
 }
 
-/// This device. Cheap, and without state that a transaction could leave behind.
+/// A handle to this device's encryption. It is cheap, and holds no state that a failed transaction could leave stale.
 #[derive(Debug, Clone)]
 pub struct Encryption {
     address: DeviceAddress,

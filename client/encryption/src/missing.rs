@@ -1,4 +1,4 @@
-//! Sessions that messages wait for: asked of the device that made them, and given to devices that ask.
+//! Requests missing sessions from the device that created them, and answers such requests.
 
 use rusqlite::{Connection, OptionalExtension, Transaction};
 use tertulia_shard_map::{ConversationId, UserId};
@@ -22,7 +22,7 @@ const ANSWER_AGAIN_MS: i64 = 10_000;
 const DUE: &str = "WHERE wait_ms IS NOT NULL AND ?1 NOT BETWEEN since_ms AND since_ms + wait_ms - 1 \
                    ORDER BY since_ms + wait_ms LIMIT ?2";
 
-/// What another device asks for.
+/// Another device's request for a session.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Request {
     pub from: DeviceAddress,
@@ -48,10 +48,10 @@ impl Encryption {
         Ok(())
     }
 
-    /// Users whose devices are to be asked for sessions now: [`needs`](Self::needs) says what comes first.
+    /// The users whose devices should be asked for sessions now. Check [`needs`](Self::needs) for them first.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn to_be_asked(&self, connection: &Connection, now_ms: i64) -> Result<Vec<UserId>, EncryptionError> {
         let due = format!("SELECT DISTINCT user_id FROM (SELECT user_id FROM encryption_missing {DUE})");
         let mut due = connection.prepare_cached(&due)?;
@@ -59,10 +59,10 @@ impl Encryption {
         users.map(|user| Ok(user?.0)).collect()
     }
 
-    /// Asks for the sessions whose turn it is. Those that cannot be asked for have had their turn too.
+    /// Requests the sessions that are due. One that cannot be requested still counts as attempted.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn ask(&self, connection: &mut Connection, now_ms: i64) -> Result<(), EncryptionError> {
         let transaction = begin(connection)?;
         let due =
@@ -87,10 +87,10 @@ impl Encryption {
         Ok(())
     }
 
-    /// What other devices ask of this one, the oldest first; [`answer`](Self::answer) is done with one.
+    /// Other devices' pending requests, oldest first. [`answer`](Self::answer) completes one.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn requests(&self, connection: &Connection) -> Result<Vec<Request>, EncryptionError> {
         let list =
             "SELECT user_id, device_id, session_id, conversation_id FROM encryption_requests ORDER BY at_ms LIMIT ?1";
@@ -102,12 +102,13 @@ impl Encryption {
         Ok(requests.collect::<Result<_, _>>()?)
     }
 
-    /// Answers a request, or does not: only a device of one of these members is given anything, only of a session of this
-    /// device, and only from where on it was meant to have it. That is where it was given the session, or, of a device that
-    /// the server did not show yet, what was encrypted since it was made and since the last look that did not show it.
+    /// Answers or ignores a request. Only a device of one of these members gets a session, only one that this device
+    /// created, and only from the index that it was meant to have. That is the index at which the session was shared
+    /// with it. For a device that the server had not listed yet, it covers what was encrypted since the device was
+    /// created and since the last query that did not list it.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn answer(
         &self,
         connection: &mut Connection,

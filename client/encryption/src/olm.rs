@@ -1,4 +1,4 @@
-//! Sessions between two devices.
+//! Olm sessions between two devices.
 
 use rusqlite::{Connection, OptionalExtension, Transaction};
 use vodozemac::{
@@ -16,7 +16,8 @@ use crate::{
 
 /// Sessions with one device: of those that both have begun at once, and of broken ones, the newest.
 const SESSIONS_MAX: u32 = 5;
-/// Sessions that others have begun, of all devices, before this one has written to them: beyond, the oldest go.
+/// The most sessions, over all devices, that others have started and this device has not written to. Above it the
+/// oldest are dropped.
 pub const STRANGERS_MAX: u32 = 2_000;
 /// A session that seems broken is replaced at most so often: who sends nonsense must not use up keys.
 const BROKEN_AGAIN_MS: i64 = 60 * 60 * 1_000;
@@ -64,10 +65,10 @@ impl Encryption {
         Ok(())
     }
 
-    /// The server's answer: keys to begin sessions with, of some of those that were asked for.
+    /// Starts sessions with the claimed keys, which may cover only some of the requested devices.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn begin_sessions(
         &self,
         connection: &mut Connection,

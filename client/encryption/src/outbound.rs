@@ -1,4 +1,4 @@
-//! What this device encrypts conversations with, who has it, and when another takes its place.
+//! Outbound sessions, which encrypt this device's messages: who has each, and when it is rotated.
 
 use std::collections::BTreeSet;
 
@@ -19,7 +19,7 @@ use crate::{
     sql::{Id, begin},
 };
 
-/// Messages, and time, after which a session is followed by another: what one stolen session tells is bounded.
+/// A session is rotated after this many messages, or after a time, which limits what a stolen session reveals.
 pub const MESSAGES_MAX: u32 = 100;
 pub const AGE_MAX_MS: i64 = 7 * 24 * 60 * 60 * 1_000;
 /// Who had a session is remembered for so long after it began: then nobody is given it again.
@@ -51,13 +51,13 @@ const SHARE: &str = "INSERT INTO encryption_shares (session_id, user_id, device_
                      ON CONFLICT DO NOTHING";
 
 impl Encryption {
-    /// Encrypts a command of the outbox for all devices of these members that are known, and keeps the command that is to be
-    /// sent in its place. The session goes to those that lack it; what they are to get is in the queue by the same transaction.
+    /// Encrypts an outbox command for all known devices of these members, and stores the encrypted command in its
+    /// place. The same transaction queues the session for the devices that lack it.
     ///
-    /// [`needs`](Self::needs) comes before: a member whose devices were not asked for gets nothing.
+    /// Call [`needs`](Self::needs) first: a member whose devices were not fetched gets nothing.
     ///
     /// # Errors
-    /// Where it can never be encrypted, or the disk fails: then nothing has happened.
+    /// If the command can never be encrypted, or the database fails. Nothing has changed then.
     pub fn seal(
         &self,
         connection: &mut Connection,

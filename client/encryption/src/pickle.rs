@@ -1,4 +1,4 @@
-//! Secrets in columns: encrypted with the app's key.
+//! Encrypts secrets in database columns with the app's key.
 
 use std::fmt;
 
@@ -9,7 +9,8 @@ use aws_lc_rs::{
 };
 use vodozemac::{base64_decode, base64_encode};
 
-/// What pickles are encrypted with: 32 bytes from the device's own safe (Keychain, Keystore), different for each installation.
+/// The key that encrypts stored secrets: 32 bytes from the device's secure storage (Keychain, Keystore), unique to each
+/// installation.
 #[derive(Clone, PartialEq, Eq)]
 pub struct PickleKey([u8; 32]);
 
@@ -38,14 +39,14 @@ impl fmt::Debug for PickleKey {
     }
 }
 
-/// From the system.
+/// Random bytes from the operating system.
 pub fn random<const N: usize>() -> [u8; N] {
     let mut bytes = [0; N];
     rand::fill(&mut bytes).expect("the system has random numbers");
     bytes
 }
 
-/// AES-256-GCM with a nonce of chance before each ciphertext; as text, base64.
+/// AES-256-GCM with a random nonce before each ciphertext, encoded as base64.
 pub struct Sealing(LessSafeKey);
 
 impl Sealing {
@@ -53,7 +54,7 @@ impl Sealing {
         Self(LessSafeKey::new(UnboundKey::new(&AES_256_GCM, key).expect("32 bytes are a key")))
     }
 
-    /// By HKDF with SHA-256.
+    /// Derives the key by HKDF with SHA-256.
     pub fn derived(secret: &[u8], salt: &[u8], info: &[u8]) -> Self {
         Self::new(&derive(secret, salt, info))
     }
@@ -68,7 +69,7 @@ impl Sealing {
         base64_encode([nonce.as_slice(), &text, tag.as_ref()].concat())
     }
 
-    /// `None` where it is not what this key sealed about this.
+    /// Decrypts, or returns `None` if the key or the associated data do not match.
     pub fn open(&self, sealed: &str, about: &[u8]) -> Option<Vec<u8>> {
         let mut bytes = base64_decode(sealed).ok()?;
         let (nonce, text) = bytes.split_at_mut_checked(NONCE_LEN)?;

@@ -1,4 +1,4 @@
-//! Messages to devices, until the server has them.
+//! Outgoing messages to devices, kept until the server has accepted them.
 
 use std::time::Duration;
 
@@ -34,10 +34,10 @@ pub fn enqueue(
 }
 
 impl Encryption {
-    /// What the server is to have now, the oldest first; [`sent`](Self::sent) takes the answer.
+    /// The device messages that are due, oldest first. Pass the response to [`sent`](Self::sent).
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn unsent(&self, connection: &Connection, now_ms: i64) -> Result<Vec<DeviceMessage>, EncryptionError> {
         let due = "SELECT message_id, user_id, device_id, body FROM encryption_queue \
                    WHERE ?1 NOT BETWEEN since_ms AND since_ms + wait_ms - 1 ORDER BY place LIMIT ?2";
@@ -58,10 +58,10 @@ impl Encryption {
         Ok(messages)
     }
 
-    /// The server's answer. What it did not take is sent again, later.
+    /// Records the server's response. Messages that it did not accept are retried later.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn sent(
         &self,
         connection: &mut Connection,
@@ -89,10 +89,10 @@ impl Encryption {
         Ok(())
     }
 
-    /// There was no answer: all of these are sent again, later.
+    /// Records that there was no response. All these messages are retried later.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn not_sent(
         &self,
         connection: &mut Connection,
@@ -105,11 +105,11 @@ impl Encryption {
         Ok(())
     }
 
-    /// How long until something is due of what waits here. Waits go by the wall clock, which goes on while the device sleeps;
-    /// where it was set back to before one began, that one is over.
+    /// The time until the next queued work is due. Delays use the wall clock, which advances while the device sleeps.
+    /// If the clock is set back to before a delay began, that delay is over.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn due_in(&self, connection: &Connection, now_ms: i64) -> Result<Option<Duration>, EncryptionError> {
         let due = "SELECT min(iif(?1 BETWEEN since_ms AND since_ms + wait_ms, since_ms + wait_ms - ?1, 0)) \
                    FROM (SELECT since_ms, wait_ms FROM encryption_queue \
@@ -133,7 +133,7 @@ fn delay(transaction: &Transaction<'_>, id: DeviceMessageId, now_ms: i64) -> Res
     Ok(())
 }
 
-/// Of a message that is received: whether it is the first time.
+/// Whether a device message is received for the first time.
 pub fn is_new(transaction: &Transaction<'_>, user: UserId, id: DeviceMessageId) -> Result<bool, EncryptionError> {
     /// Ids that are remembered: more than a queue at the server holds.
     const REMEMBERED: i64 = 4_096;

@@ -1,4 +1,4 @@
-//! What other devices have sent to this one.
+//! Handles messages from other devices.
 
 use rusqlite::Connection;
 use tertulia_shard_map::{ConversationId, DirectPair, QueuePosition, UserId};
@@ -16,10 +16,10 @@ use crate::{
 const REQUESTS_MAX: i64 = 256;
 
 impl Encryption {
-    /// Who has to be looked at before these messages can be read: their devices are not known here.
+    /// The senders whose devices must be fetched before these messages can be read.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn strangers(
         &self,
         connection: &Connection,
@@ -35,11 +35,11 @@ impl Encryption {
         Ok(strangers)
     }
 
-    /// Takes what was sent to this device, in order. Gives up to where it is done with: that much can be acknowledged. What cannot
-    /// be read is passed over; who sent it is asked again for what is missing.
+    /// Processes incoming device messages in order, and returns the position that can be acknowledged. Unreadable
+    /// messages are skipped, and their senders are asked again for what is missing.
     ///
     /// # Errors
-    /// Where the disk fails: then none of it is taken.
+    /// If the database fails. No message is processed then.
     pub fn receive(
         &self,
         connection: &mut Connection,

@@ -1,7 +1,8 @@
-//! Who gets what is encrypted in a group: whom the server lists, as long as the log has them join and not leave.
+//! Chooses the recipients in a group: the members that the server lists, provided that the log shows them joining and
+//! not leaving.
 //!
-//! A server that adds a reader has to say so where all members see it. What was held of the log when something was encrypted there for
-//! the first time does not reach back to everybody's joining: until then the list is believed.
+//! A server that adds a reader must therefore do so visibly to all members. The log held at the first encryption may
+//! not include every member's join, so the list is trusted up to that point.
 
 use std::collections::BTreeSet;
 
@@ -14,11 +15,11 @@ use crate::{
     sql::{Id, begin},
 };
 
-/// Users of a group that something is encrypted for.
+/// The users in a group that a message is encrypted for.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Recipients {
     pub users: Vec<UserId>,
-    /// Those of them who were none the last time.
+    /// Those who were not recipients the last time.
     pub new: Vec<UserId>,
 }
 
@@ -30,10 +31,10 @@ const READ: &str = "INSERT INTO encryption_groups (conversation_id, read_seq) VA
                     ON CONFLICT (conversation_id) DO UPDATE SET read_seq = excluded.read_seq";
 
 impl Encryption {
-    /// `listed` are the members as the server has them.
+    /// Chooses the recipients from `listed`, the server's member list.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn recipients(
         &self,
         connection: &mut Connection,

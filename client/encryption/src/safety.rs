@@ -1,4 +1,4 @@
-//! Numbers that two users compare, and who was compared.
+//! Safety numbers that two users compare, and the record of who has been verified.
 
 use std::fmt;
 
@@ -16,11 +16,11 @@ const DIGITS: usize = 30;
 /// Hashing so often makes it slow to look for devices whose number is nearly the same, as Signal's numbers do.
 const ROUNDS: u32 = 5_200;
 
-/// 60 digits: the same at both users as long as both see the same devices of each other.
+/// A 60-digit number that is the same for both users if they see the same devices of each other.
 #[derive(Clone, PartialEq, Eq)]
 pub struct SafetyNumber(String);
 
-/// The numbers differ: some device is not what it seems to be, or is new to one of the two.
+/// The numbers differ: a device is forged, or one user has not seen it yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("the numbers are not the same")]
 pub struct NotTheSame;
@@ -65,10 +65,10 @@ impl fmt::Debug for SafetyNumber {
 }
 
 impl Encryption {
-    /// Of this user and another, as their devices are known here now.
+    /// The safety number of this user and another, from the currently known devices.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn safety_number(&self, connection: &Connection, other: UserId) -> Result<SafetyNumber, EncryptionError> {
         let mut halves = Vec::new();
         for user in [self.user(), other] {
@@ -93,10 +93,10 @@ impl Encryption {
         Ok(keys)
     }
 
-    /// The two users have compared their numbers. Spaces do not count.
+    /// Marks a user as verified if the number matches. Spaces are ignored.
     ///
     /// # Errors
-    /// Where it is not the number; where the disk fails.
+    /// If the number does not match, or the database fails.
     pub fn verify(
         &self,
         connection: &Connection,
@@ -113,25 +113,27 @@ impl Encryption {
         Ok(Ok(()))
     }
 
-    /// The comparison does not count any more, nor does that it came to another number.
+    /// Clears the verification, and any record that the number changed.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn unverify(&self, connection: &Connection, other: UserId) -> Result<(), EncryptionError> {
         connection.execute("UPDATE encryption_users SET verified = NULL WHERE user_id = ?1", [Id(other)])?;
         Ok(())
     }
 
-    /// Whether their number was compared, and is still the same.
+    /// Whether the number was verified and has not changed.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn is_verified(&self, connection: &Connection, other: UserId) -> Result<bool, EncryptionError> {
         Ok(self.verification(connection, other)? == Verification::Verified)
     }
 
+    /// A user's verification state.
+    ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn verification(&self, connection: &Connection, other: UserId) -> Result<Verification, EncryptionError> {
         let verified = "SELECT verified FROM encryption_users WHERE user_id = ?1";
         let verified: Option<Option<String>> =

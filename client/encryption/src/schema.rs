@@ -1,4 +1,4 @@
-//! The tables, and how older files come to them: under a version of their own, beside the store's.
+//! The tables and their migrations, versioned separately from the store's.
 
 use rusqlite::{Connection, OptionalExtension, TransactionBehavior};
 
@@ -10,7 +10,7 @@ const MIGRATIONS: [&str; 2] = [include_str!("../migrations/1.sql"), include_str!
 const VERSION: &str =
     "CREATE TABLE IF NOT EXISTS encryption_version (one INTEGER PRIMARY KEY CHECK (one = 1), version INTEGER NOT NULL)";
 
-/// Of all of this crate, but the version.
+/// All tables of this crate, except the version's.
 const TABLES: [&str; 16] = [
     "encryption_account",
     "encryption_users",
@@ -67,7 +67,7 @@ pub fn migrate(connection: &mut Connection) -> Result<(), EncryptionError> {
     Ok(())
 }
 
-/// Everything that this device has of keys, for good.
+/// Permanently deletes all of this device's key data.
 pub fn erase(connection: &mut Connection) -> Result<(), EncryptionError> {
     let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
     for table in TABLES {
@@ -77,7 +77,7 @@ pub fn erase(connection: &mut Connection) -> Result<(), EncryptionError> {
     Ok(())
 }
 
-/// Everything that wants the app's key to be read, for good.
+/// Permanently deletes everything that is encrypted with the app's key.
 pub fn forget_secrets(connection: &mut Connection) -> Result<(), EncryptionError> {
     let transaction = connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
     for table in SECRETS {

@@ -1,4 +1,5 @@
-//! What devices sign, byte for byte: a label, and each part after its length, so that nothing can be read in two ways.
+//! The exact bytes that devices sign: a label, then each part prefixed by its length, so that the encoding is
+//! unambiguous.
 
 use tertulia_shard_map::KeyDeviceId;
 use vodozemac::{Ed25519PublicKey, Ed25519Signature, base64_decode};
@@ -21,13 +22,13 @@ fn parts(label: &str, parts: &[&[u8]]) -> Vec<u8> {
     bytes
 }
 
-/// That these keys are this device's.
+/// The signed statement that these keys belong to this device.
 pub fn device(DeviceAddress { user, device }: DeviceAddress, identity_key: &str, signing_key: &str) -> Vec<u8> {
     let (user, device) = (user.to_bytes(), KeyDeviceId::to_bytes(device));
     parts("tertulia/device/v1", &[&user, &device, identity_key.as_bytes(), signing_key.as_bytes()])
 }
 
-/// That sessions with this device may be begun with this key.
+/// The signed statement that this key may start sessions with this device.
 pub fn key(DeviceAddress { user, device }: DeviceAddress, kind: KeyKind, key_id: &str, key: &str) -> Vec<u8> {
     let label = match kind {
         KeyKind::OneTime => "tertulia/one-time-key/v1",

@@ -1,5 +1,5 @@
-//! What the app asks and nobody keeps: members of a group, blocks, one's profile. Not repeated: where it cannot be answered now,
-//! the app hears so at once.
+//! Requests whose results are not stored: a group's members, blocks, the user's profile. They are not retried; if one
+//! cannot be answered now, it fails at once.
 
 use tertulia_wire::client::{Command, ErrorCode, ErrorReply, Reply};
 

@@ -1,4 +1,4 @@
-//! Chance, from a seed.
+//! A seeded random number generator.
 
 /// SplitMix64 (Steele, Lea, Flood: "Fast splittable pseudorandom number generators"). For waits, never for secrets.
 #[derive(Debug, Clone)]

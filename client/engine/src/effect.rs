@@ -1,4 +1,4 @@
-//! What is to be done.
+//! The effects that the engine asks its driver to perform.
 
 use tertulia_shard_map::{ConversationId, Rev, Seq, UserId};
 use tertulia_wire::client::{
@@ -8,7 +8,7 @@ use tertulia_wire::client::{
 
 use crate::Order;
 
-/// To be carried out in order, but what is committed first: nothing is sent that relies on what was not committed.
+/// An action for the driver. Effects run in order, commits first, so that nothing sent relies on uncommitted state.
 #[derive(Debug, Clone, PartialEq)]
 #[allow(clippy::large_enum_variant, reason = "lives for one step: a box would only cost an allocation")]
 pub enum Effect {
@@ -18,7 +18,7 @@ pub enum Effect {
     GetToken {
         renew: bool,
     },
-    /// Open a WebSocket to some router; another one than the last time, where there are several.
+    /// Open a WebSocket to a router; to the next one if there are several.
     Open,
     Close,
     Send(CommandId, Command),
@@ -27,7 +27,7 @@ pub enum Effect {
     Tell(Notice),
 }
 
-/// To the store. Each is harmless to repeat.
+/// A change to the store. Each is idempotent.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Change {
     /// A page of sync, and where to go on from.
@@ -38,10 +38,11 @@ pub enum Change {
     /// The server has lost what the rows were about: none of them counts until it comes again, and what is held is doubted.
     ForgetRows,
     Take(TakenEvents),
-    /// Everything that is held of it cannot be continued. Of a doubted one, nothing was read or said to be.
+    /// Discard the conversation's held events, which cannot be continued. For an unconfirmed window, the read marks are
+    /// reset too.
     DropWindow(ConversationId),
     Receipt(Receipt),
-    /// What the server knows of this user's own marks.
+    /// This user's watermarks, as the server has them.
     Marked {
         conversation: ConversationId,
         delivered: Seq,
@@ -52,23 +53,23 @@ pub enum Change {
         order: Order,
         event: Box<Event>,
     },
-    /// What a command of the outbox wanted is so already: it is done, and has no event.
+    /// An outbox command would change nothing. It is done, without an event.
     Settled {
         order: Order,
     },
-    /// A command of the outbox was answered for the `attempts`-th time, and is to be said again.
+    /// An outbox command failed for the `attempts`-th time, and will be retried.
     Attempted {
         order: Order,
         attempts: u32,
         error: Option<ErrorReply>,
     },
-    /// A command of the outbox failed for good.
+    /// An outbox command failed permanently.
     Failed {
         order: Order,
         error: ErrorReply,
     },
     Profiles(Vec<Profile>),
-    /// Of these two the newest counts.
+    /// The newer of the stored and the given version wins.
     Settings {
         conversation: ConversationId,
         settings: Box<ConversationSettings>,
@@ -81,7 +82,7 @@ pub enum Change {
 pub struct TakenEvents {
     pub conversation: ConversationId,
     pub events: Vec<Event>,
-    /// Changes up to here are in the events already; later ones are yet to be applied to them. `None`: of each its own seq.
+    /// The events already include changes up to this seq. With `None`, each is as of its own seq.
     pub as_of: Option<Seq>,
     pub place: Place,
 }
@@ -89,7 +90,7 @@ pub struct TakenEvents {
 /// Where events go in a window.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Place {
-    /// They follow its last one; where it is empty, they begin it.
+    /// After the window's last event, or as its start if it is empty.
     After,
     /// They end just before its first one.
     Before,
@@ -98,7 +99,7 @@ pub enum Place {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Ticket(pub u64);
 
-/// To the app: what is not kept.
+/// A notification for the app that is not stored.
 #[derive(Debug, Clone, PartialEq)]
 #[allow(clippy::large_enum_variant, reason = "lives for one step: a box would only cost an allocation")]
 pub enum Notice {
@@ -111,7 +112,7 @@ pub enum Notice {
     },
     OwnProfile(Profile),
     Block(BlockChanged),
-    /// Pushes were lost: what is not kept (blocks, presence) is to be asked again where it is shown.
+    /// Pushes were lost. Fetch unstored state (blocks, presence) again if it is shown.
     Resync,
     /// A message for a device of this user waits at the server.
     KeysWaiting,
@@ -126,7 +127,7 @@ pub enum Connection {
     Offline,
     Connecting,
     Online,
-    /// It does not come by itself any more.
+    /// The client has stopped reconnecting.
     Stopped(StopReason),
 }
 
@@ -147,5 +148,5 @@ pub enum AskFailure {
     Refused(ErrorReply),
 }
 
-/// Users that are to be told of, each once.
+/// A set of users to report.
 pub(crate) type Users = std::collections::BTreeSet<UserId>;

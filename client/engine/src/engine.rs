@@ -1,4 +1,4 @@
-//! The engine as a whole: what is said to it goes to the part that it concerns.
+//! The engine's top level, which dispatches each input to the part that handles it.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +23,7 @@ pub(crate) const IN_FLIGHT_MAX: usize = 48;
 #[derive(Debug, Clone)]
 pub struct Settings {
     pub client: ClientInfo,
-    /// For waits. Different for each start of each client, so that not all come back at once.
+    /// Seeds the jitter of delays. It differs for each start of each client, so that they do not all reconnect at once.
     pub seed: u64,
 }
 
@@ -34,7 +34,7 @@ pub(crate) enum Asked {
     Probe,
     Sync,
     History(ConversationId, Query),
-    /// What follows in each of these.
+    /// The new events of each of these conversations.
     HistoryBatch(Vec<ConversationId>),
     Outbox(Order),
     Mark(ConversationId),
@@ -79,7 +79,7 @@ impl Step<'_> {
 }
 
 impl Engine {
-    /// Not connected, and not wanting to be until the app comes to the foreground.
+    /// Creates an engine that stays disconnected until the app comes to the foreground.
     pub fn new(settings: Settings, loaded: Loaded) -> Self {
         let windows: BTreeMap<_, _> =
             loaded.conversations.iter().map(|it| (it.conversation, Window::load(it))).collect();
@@ -111,12 +111,12 @@ impl Engine {
         self.user
     }
 
-    /// What the connection was greeted with.
+    /// The token of the current connection's `hello`.
     pub fn token(&self) -> Option<&str> {
         self.link.token()
     }
 
-    /// Whether nothing waits: all is said, answered and fetched, as far as is known.
+    /// Whether everything known is sent, answered and fetched.
     pub fn is_settled(&self) -> bool {
         self.link.is_online()
             && self.inbox.is_settled()

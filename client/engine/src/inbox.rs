@@ -1,4 +1,4 @@
-//! Delta sync: which conversations have changed since the last time.
+//! Delta sync: fetches the conversations that changed since the last sync.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +20,7 @@ const SOON_MS: u64 = 100;
 const ROW_ATTEMPTS_MAX: u32 = 6;
 const ROW_FIRST_MS: u64 = 400;
 const ROW_MOST_MS: u64 = 5_000;
-/// Everybody of a shard is told of its new owner at the same time.
+/// Spreads the syncs after an owner change, which all users of a slot learn of at once.
 const OWNER_CHANGED_MS: u64 = 2_000;
 
 #[derive(Debug, Clone)]
@@ -57,7 +57,7 @@ impl Inbox {
         self.is_current
     }
 
-    /// Whether the next page is on its way: what has changed last comes last.
+    /// Whether a page is in flight. The most recent changes arrive last.
     pub const fn is_asked(&self) -> bool {
         self.is_asked
     }
@@ -70,7 +70,7 @@ impl Inbox {
         (self.rev > Rev::ZERO).then_some(self.rev)
     }
 
-    /// The mailbox's `rev` is for comparing only: what it stands for was not received yet.
+    /// Handles `welcome`. Its `rev` is only compared, not stored, because those rows have not been received yet.
     pub fn welcomed(&mut self, rev: Rev, is_in_large_group: bool, now: Moment) {
         self.is_current = rev == self.rev && !is_in_large_group;
         if !self.is_current {
@@ -82,7 +82,7 @@ impl Inbox {
         self.sync_at(now + SOON_MS);
     }
 
-    /// Its row tells what it is; asked at once, it might not be there yet.
+    /// Schedules a sync for a conversation without a row. It is delayed, because the row may not exist yet.
     pub fn misses_row(&mut self, conversation: ConversationId, now: Moment) {
         self.rowless.insert(conversation);
         self.row_attempt = 0;
@@ -107,7 +107,7 @@ impl Inbox {
         self.due = Some(self.due.map_or(at, |due| due.min(at)));
     }
 
-    /// What was asked is asked again after the next welcome.
+    /// Forgets the request in flight, which is repeated after the next `welcome`.
     pub fn unanswered(&mut self) {
         if std::mem::take(&mut self.is_asked) {
             self.due = Some(Moment::default());

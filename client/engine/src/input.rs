@@ -1,4 +1,4 @@
-//! What happens to a client.
+//! The engine's inputs.
 
 use tertulia_shard_map::{ConversationId, Seq, UserId};
 use tertulia_wire::client::{Command, Outbound};
@@ -9,7 +9,7 @@ use crate::{Order, OutboxCommand, SealFailure, Ticket};
 #[allow(clippy::large_enum_variant, reason = "lives for one step: a box would only cost an allocation")]
 pub enum Input {
     // --- the connection ---
-    /// The token that was asked for; `None` where there is none to be had now.
+    /// The requested token, or `None` if none is available now.
     Token(Option<String>),
     /// The WebSocket is open.
     Opened,
@@ -25,7 +25,7 @@ pub enum Input {
     },
 
     // --- the device ---
-    /// It is later: due where [`Engine::wakes_at`](crate::Engine::wakes_at) says so, harmless otherwise.
+    /// Time has passed. It is due at [`Engine::wakes_at`](crate::Engine::wakes_at), and harmless at other times.
     Woken,
     Network(Reachability),
     Stage(Stage),
@@ -33,7 +33,7 @@ pub enum Input {
     // --- the app ---
     /// Something was put into the outbox, and is committed there.
     Said(OutboxCommand),
-    /// What a command of the outbox is as it is to be sent, and is committed there.
+    /// An outbox command is encrypted, and that form is committed.
     Sealed {
         order: Order,
         command: Command,
@@ -62,17 +62,17 @@ pub enum Input {
     },
     /// These are on screen, by name.
     Met(Vec<UserId>),
-    /// From now on tell whether these are online.
+    /// Subscribe to these users' presence.
     Watch(Vec<UserId>),
     Unwatch(Vec<UserId>),
-    /// What is not kept: answered by a [`Notice::Answered`](crate::Notice::Answered).
+    /// A request whose result is not stored. A [`Notice::Answered`](crate::Notice::Answered) follows.
     Ask {
         ticket: Ticket,
         command: Command,
     },
 }
 
-/// What the device thinks of its network. A hint: it may be wrong.
+/// The device's network status. It is a hint, and may be wrong.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Reachability {
     /// There is one, or another one than before.

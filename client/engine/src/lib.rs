@@ -1,18 +1,19 @@
-//! What a client decides: when to connect and to give up, what to ask, what to say again, and what to write down.
+//! The client's decisions: when to connect and disconnect, what to fetch, what to retry and what to store.
 //!
-//! A pure state machine: [`Engine::step`] takes an [`Input`] and gives [`Effect`]s. It has no clock, no socket, no database and
-//! no dice of its own making: the time comes with each step, and the dice are seeded. A driver carries effects out, in order:
-//! what is to be committed before what is to be sent.
+//! This is a pure state machine: [`Engine::step`] takes an [`Input`] and returns [`Effect`]s. It has no clock, socket
+//! or database. Each step is given the time, and randomness is seeded. A driver performs the effects in order,
+//! committing before it sends.
 //!
 //! Invariants:
-//! - What must outlive the process is in a [`Change`] of an effect before it is relied upon: an engine that is loaded anew from
-//!   what was committed loses and doubles nothing. So a driver whose commit fails throws the engine away and loads another.
-//! - Per conversation one command of the outbox is on its way at a time, the oldest; it is said again, under the same `temp_id`,
-//!   until it is answered for good.
-//! - The window of a conversation, from its first to its last event held, has no hole.
-//! - Everything that waits here is bounded: by the outbox's own limit, by the conversations of the user, or by a constant.
+//! - State that must survive the process is in an effect's [`Change`] before anything relies on it. An engine reloaded
+//!   from committed state loses and duplicates nothing, so a driver whose commit fails discards the engine and loads a
+//!   new one.
+//! - Each conversation has one outbox command in flight, the oldest. It is retried with the same `temp_id` until it
+//!   gets a final answer.
+//! - A conversation's window, from the first to the last event held, has no gap.
+//! - Every queue is bounded: by the outbox's limit, the number of the user's conversations, or a constant.
 //!
-//! Deliberately not here: contents. What an edit does to its message, what a message looks like encrypted, what is shown.
+//! Not here: message content, including edits, encryption and display.
 
 mod asks;
 mod dice;

@@ -1,4 +1,4 @@
-//! The connection: when it is opened, greeted, doubted and given up.
+//! The connection's life cycle: connecting, `hello`, liveness checks and disconnecting.
 
 use tertulia_wire::client::{CloseCode, Command, ErrorCode, ErrorReply, Hello, Reply};
 
@@ -33,7 +33,7 @@ enum State {
     Opening {
         since: Moment,
     },
-    /// `hello` is said, or is to be said again.
+    /// `hello` was sent, or is about to be retried.
     Greeting {
         since: Moment,
         again_at: Option<Moment>,
@@ -45,7 +45,7 @@ enum State {
 pub struct Link {
     state: State,
     stage: Stage,
-    /// Of the background: until then everything is to be done.
+    /// The deadline for the background flush.
     flush_until: Option<Moment>,
     attempt: u32,
     token: Option<String>,
@@ -105,7 +105,7 @@ impl Link {
         self.warning = Some(error.code);
     }
 
-    /// A router that is about to stop still serves; the first time that was drawn stays.
+    /// Schedules leaving a router that is about to stop, but still serves. The first time chosen is kept.
     pub fn leave_at(&mut self, at: Moment) {
         self.leave_at.get_or_insert(at);
     }

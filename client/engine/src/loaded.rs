@@ -1,4 +1,4 @@
-//! What an engine begins with: what was committed.
+//! The committed state from which an engine starts.
 
 use tertulia_shard_map::{ConversationId, EventId, Rev, Seq, UserId};
 
@@ -9,7 +9,7 @@ pub struct Loaded {
     pub user: UserId,
     pub rev: Rev,
     pub conversations: Vec<LoadedConversation>,
-    /// Without what failed, in order.
+    /// The outbox in order, without failed commands.
     pub outbox: Vec<LoadedEntry>,
     /// Users whose profile is held.
     pub profiles: Vec<UserId>,
@@ -27,9 +27,9 @@ pub struct LoadedConversation {
     /// The window; both 0 where nothing is held.
     pub first: Seq,
     pub last: Seq,
-    /// The newest event, as a row has named it last.
+    /// The newest event according to the last row.
     pub told: Option<(Seq, EventId)>,
-    /// Since [`Change::ForgetRows`](crate::Change::ForgetRows) nothing has told whether the server has what is held.
+    /// Whether the held events are unconfirmed since [`Change::ForgetRows`](crate::Change::ForgetRows).
     pub is_doubted: bool,
     /// What the server knows this user to have received and read.
     pub delivered: Seq,

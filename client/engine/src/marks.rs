@@ -1,5 +1,5 @@
-//! Saying what has arrived and what was read. Only the highest of each is said: what was read as soon as the list is up to
-//! date, what has merely arrived once nothing is being fetched any more.
+//! Sends delivery and read receipts, only the highest of each. Read receipts go out once the list is up to date, and
+//! delivery receipts once nothing is being fetched.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,7 +32,7 @@ impl Marks {
         if self.read.is_empty() && self.arrived.is_empty() { None } else { self.not_before }
     }
 
-    /// Whether there is something to say of it.
+    /// Checks whether this conversation needs a receipt.
     pub fn consider(&mut self, window: &Window) {
         let id = window.conversation;
         self.read.remove(&id);
@@ -57,7 +57,7 @@ impl Marks {
 }
 
 impl Window {
-    /// What the server is to be told of this conversation: that something was read counts as its having arrived.
+    /// The next receipt for this conversation. A read receipt implies delivery.
     fn next_mark(&self) -> Option<Command> {
         let mark = |seq| Mark { conversation_id: self.conversation, seq };
         if !self.is_member {

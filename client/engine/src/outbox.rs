@@ -1,7 +1,7 @@
-//! What the user has said and the server has not answered for good yet.
+//! The user's commands that have no final answer yet.
 //!
-//! Per conversation one command is on its way, the oldest, so that its order is the user's, whatever happens to nodes and
-//! connections. Each is said under its `temp_id` until there is an answer for good: said twice, it is carried out once.
+//! Each conversation has one command in flight, the oldest, so the user's order survives any failure of nodes or
+//! connections. A command is retried with its `temp_id` until it gets a final answer, and is carried out once.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
@@ -17,7 +17,7 @@ use crate::{
 /// Commands of the outbox on their way at once, over all conversations.
 const SENT_MAX: usize = 16;
 
-/// Where a command stands in the outbox: grows with each.
+/// A command's position in the outbox. It grows with each command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Order(pub i64);
 
@@ -40,9 +40,9 @@ pub enum Payload {
 /// Why something could not be made ready to be sent.
 #[derive(Debug, Clone, PartialEq)]
 pub enum SealFailure {
-    /// It may work later: not connected, say.
+    /// It may succeed later, for example once there is a connection.
     Later(ErrorReply),
-    /// It never will.
+    /// It can never succeed.
     Never(ErrorReply),
 }
 
@@ -98,7 +98,8 @@ impl Outbox {
         first.into_iter().chain(held).min()
     }
 
-    /// In place of another one with its `temp_id`: a change of kept state, which includes the one before.
+    /// Adds a command. One with the same `temp_id` is replaced, as when a change of kept state includes the previous
+    /// one.
     pub fn add(&mut self, command: OutboxCommand) {
         if !self.entries.contains_key(&command.order) {
             self.seen(command.conversation, &command.temp_id);
@@ -187,7 +188,7 @@ impl Outbox {
         lane.is_some_and(|lane| lane.way == Way::Underway(order))
     }
 
-    /// The event of this command was seen: the command needs no answer any more.
+    /// Completes a command whose event has arrived, without waiting for its reply.
     pub fn seen(&mut self, conversation: ConversationId, temp_id: &str) -> Option<Order> {
         let order = self.by_temp_id.get(&(conversation, temp_id.to_owned())).copied()?;
         self.withdraw(order);
@@ -210,7 +211,7 @@ impl Outbox {
         }
     }
 
-    /// The connection went: everything is to be said again.
+    /// Marks all commands for resending after a lost connection.
     pub fn unanswered(&mut self) {
         let underway = self.lanes.iter().filter_map(|(conversation, lane)| match lane.way {
             Way::Underway(order) => Some((*conversation, order)),

@@ -1,4 +1,4 @@
-//! Other users: their names, whether they are online, whether they type.
+//! Other users' names, presence and typing.
 
 use std::collections::BTreeSet;
 
@@ -28,7 +28,7 @@ impl People {
         Self { known: known.into_iter().collect(), ..Self::default() }
     }
 
-    /// A user whose name may not be known yet. The user of zeros is the app itself.
+    /// Notes a user whose name may need fetching. The all-zero id is the app itself.
     pub fn meets(&mut self, user: Option<UserId>) {
         if let Some(user) = user.filter(|user| user.to_u128() != 0)
             && !self.known.contains(&user)
@@ -38,13 +38,13 @@ impl People {
         }
     }
 
-    /// Whoever is named where the event is shown: of a large change of members the first of them.
+    /// Notes the users that an event displays. For a large membership change, only the first ones.
     pub fn meets_all_of(&mut self, event: &Event) {
         self.meets(Some(event.sender_id));
         event.members.iter().take(PROFILES_MAX).for_each(|member| self.meets(Some(member.user_id)));
     }
 
-    /// Names change, and nobody is told.
+    /// Fetches a name again, because name changes are not pushed.
     pub fn refresh(&mut self, user: Option<UserId>) {
         self.unknown.extend(user);
     }

@@ -1,4 +1,5 @@
-//! Gets the settings of conversations whose rows name newer ones than are held: the update itself may be before the window.
+//! Fetches a conversation's settings when its row names a newer version. The update event itself may lie before the
+//! window.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,7 +34,7 @@ impl Refresh {
         }
     }
 
-    /// With the rows.
+    /// Forgets its state when the rows are forgotten.
     pub fn forget(&mut self) {
         self.held.clear();
     }

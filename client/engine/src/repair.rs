@@ -1,7 +1,7 @@
-//! Fetching what is there and not held: holes, new conversations, and what is before a window once somebody looks at it.
+//! Fetches missing events: gaps, new conversations, and older history when the user scrolls to it.
 //!
-//! After a long absence thousands of conversations are behind. Those of one slot are asked for together, which is several times less
-//! work for the server than to find each by itself.
+//! After a long absence, thousands of conversations are behind. Those in one slot are fetched together, which is
+//! several times cheaper for the server.
 
 use std::{
     cmp::Reverse,
@@ -29,9 +29,9 @@ const OVERTAKEN_MS: u64 = 100;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Query {
-    /// What follows the window; of an empty one, the newest page.
+    /// The events after the window, or the newest page if it is empty.
     Newer,
-    /// What comes before it.
+    /// The events before the window.
     Older { before: Seq },
 }
 
@@ -65,7 +65,7 @@ impl Repair {
         self.due.is_empty() && self.later.is_empty() && self.asked.is_empty() && self.older.is_empty()
     }
 
-    /// Whether a page is on its way, or about to be. What has to wait before it is tried again does not count.
+    /// Whether a page is in flight or about to be. Requests that wait for a retry do not count.
     pub fn is_fetching(&self) -> bool {
         !self.due.is_empty() || !self.asked.is_empty()
     }
@@ -74,7 +74,7 @@ impl Repair {
         self.later.first().map(|(at, _)| *at)
     }
 
-    /// Puts it where it belongs: among what is to be fetched, or not.
+    /// Adds the conversation to those to fetch, or removes it.
     pub fn consider(&mut self, window: &Window) {
         let id = window.conversation;
         self.remove(id);
@@ -119,7 +119,7 @@ impl Repair {
         }
     }
 
-    /// After a live event.
+    /// Delays fetching after a live event, in case an overtaken one still arrives.
     pub fn wait_for_overtaken(&mut self, window: &mut Window, now: Moment) {
         if window.is_behind() && !self.places.contains_key(&window.conversation) {
             window.not_before.get_or_insert(now + OVERTAKEN_MS);
@@ -152,14 +152,14 @@ impl Repair {
         most >> self.halvings
     }
 
-    /// The connection was lost, perhaps under what was asked for.
+    /// Shrinks requests after a lost connection, which their size may have caused.
     pub fn asks_for_less(&mut self) {
         if !self.asked.is_empty() {
             (self.halvings, self.answered) = ((self.halvings + 1).min(HALVINGS_MAX), 0);
         }
     }
 
-    /// A request was: after as many as may be on their way at once, the next ones ask for more.
+    /// Counts an answered request. After a full round of them, requests grow again.
     pub fn answered(&mut self) {
         self.answered += 1;
         if self.answered >= PAGES_MAX {

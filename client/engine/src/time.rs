@@ -1,4 +1,4 @@
-//! Time as the engine knows it: milliseconds of a clock that never jumps.
+//! The engine's time: milliseconds of a monotonic clock.
 
 use std::ops::Add;
 

@@ -1,4 +1,4 @@
-//! What is known of one conversation: the window of events held, and what is set aside above a hole.
+//! The state of one conversation: the window of held events, and events set aside above a gap.
 
 use std::collections::BTreeMap;
 
@@ -23,12 +23,12 @@ pub struct Window {
     last: Seq,
     /// The newest event, as a row has named it last: what was appended since proves nothing of what is below it.
     told: Option<(Seq, EventId)>,
-    /// The server has gone back to an earlier state: whether it has what is held, the next row tells.
+    /// The server was restored to an earlier state. The next row shows whether it still has the held events.
     pub is_doubted: bool,
     aside: BTreeMap<Seq, Event>,
-    /// Not fetched before: what overtook each other settles by itself, and what failed takes a while.
+    /// No fetch before this time, to let reordered events arrive or to back off after a failure.
     pub not_before: Option<Moment>,
-    /// The newest event of others that is held. After a start: of anybody.
+    /// The newest held event from other users; after a start, from any user.
     pub heard: Seq,
     pub delivered: Seq,
     pub read: Seq,
@@ -88,12 +88,12 @@ impl Window {
         self.last == Seq::ZERO
     }
 
-    /// Events are there that are not held.
+    /// Whether the server has events that are not held.
     pub fn is_behind(&self) -> bool {
         self.is_member && self.newest > self.last
     }
 
-    /// Whether something is before the window that this user may read.
+    /// Whether there are readable events before the window.
     pub fn has_older(&self) -> bool {
         self.is_member && self.first > self.joined.max(Seq::new(1))
     }
@@ -102,7 +102,7 @@ impl Window {
         self.newest = self.newest.max(seq);
     }
 
-    /// The server's view of it.
+    /// Applies the server's row for this conversation.
     pub fn take_row(&mut self, row: &ConversationRow, changes: &mut Vec<Change>) {
         self.peer = row.peer_id;
         self.is_member = row.left_seq.is_none();
@@ -124,7 +124,7 @@ impl Window {
         }
     }
 
-    /// Its row does not count any more, nor perhaps what is held.
+    /// Marks the row as invalid, and the held events as unconfirmed.
     pub fn doubt(&mut self) {
         self.newest = self.last;
         self.aside.clear();
@@ -138,7 +138,7 @@ impl Window {
         self.last <= row.last_seq && (is_same || !self.is_member)
     }
 
-    /// Of what was held, and said of it, nothing counts.
+    /// Discards the held events and their receipts.
     fn begin_anew(&mut self, changes: &mut Vec<Change>) {
         *self = Self {
             peer: self.peer,
@@ -150,7 +150,7 @@ impl Window {
         changes.push(Change::DropWindow(self.conversation));
     }
 
-    /// An event comes before the row: it may not follow what is held.
+    /// Discards unconfirmed events if a new event arrives before the row, because it may not follow them.
     pub fn begin_anew_if_doubted(&mut self, changes: &mut Vec<Change>) {
         if self.is_doubted {
             self.begin_anew(changes);

@@ -1,4 +1,4 @@
-//! Where a router is, as people write it, and the way there.
+//! Parses a router's address, and connects to it.
 
 use std::{error::Error, io};
 
@@ -9,13 +9,14 @@ use tower::Service;
 
 use crate::client::ClientError;
 
-/// Where routers listen for clients.
+/// The path of a router's WebSocket.
 const PATH: &str = "/v1/ws";
 
-/// The address of a router's WebSocket: the path may be missing, or end in a slash, and it may be that of its pages.
+/// Normalises the URL of a router's WebSocket. The path may be missing or end in a slash, and the URL may be that of
+/// the router's pages.
 ///
 /// # Errors
-/// Where it is none.
+/// If the text is not such a URL.
 pub fn router(text: &str) -> Result<String, ClientError> {
     const WANTED: ClientError = ClientError::NotHere("the address of a router: want wss://HOST");
     let (scheme, rest) = text.trim().split_once("://").ok_or(WANTED)?;
@@ -33,7 +34,8 @@ pub fn router(text: &str) -> Result<String, ClientError> {
     Ok(format!("{scheme}://{host}{}", if path.is_empty() { PATH } else { path }))
 }
 
-/// Of several addresses of a host each has its turn, IPv4 and IPv6 beside each other (RFC 8305): a network may offer one that does not work.
+/// Connects to a host, trying its IPv4 and IPv6 addresses concurrently (RFC 8305), because a network may offer one that
+/// does not work.
 pub async fn connect<R, E>(mut connector: HttpConnector<R>, host: &str, port: u16) -> io::Result<TcpStream>
 where
     HttpConnector<R>: Service<Uri, Response = TokioIo<TcpStream>, Error = E>,

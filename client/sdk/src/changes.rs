@@ -1,4 +1,4 @@
-//! What an app is told: that something it may show has changed. What it is now, it reads.
+//! Change notifications for the app. They say what changed; the app then reads the current state.
 
 use std::{
     pin::pin,
@@ -13,52 +13,53 @@ use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::client::{BlockChanged, PresenceState, Profile};
 use tokio::sync::broadcast::{self, error::RecvError};
 
-/// Events that one observer may be behind; then it is told that it missed some.
+/// How many events an observer may lag behind before it gets `Missed`.
 const BEHIND_MAX: usize = 1024;
 
 #[derive(Debug, Clone, PartialEq)]
 pub enum ClientEvent {
-    /// The list of conversations: its order, a name, an unread count.
+    /// The conversation list changed: its order, a name or an unread count.
     List,
-    /// Messages of a conversation, or how they are shown.
+    /// A conversation's messages or their status changed.
     Conversation(ConversationId),
     Connection(Connection),
     Typing {
         conversation: ConversationId,
         user: UserId,
         is_typing: bool,
-        /// Show it for so long.
+        /// How long to show the typing indicator.
         expires_ms: u64,
     },
     Presence(PresenceState),
-    /// One's own, changed elsewhere.
+    /// The user's own profile was changed elsewhere.
     OwnProfile(Profile),
-    /// Blocked or not any more, by another session of this user.
+    /// Another session of this user blocked or unblocked someone.
     Block(BlockChanged),
-    /// The user has other devices than before, or one that is refused; or gets what is encrypted in a group, from now on. Of this user: this
-    /// device may be one too many, which [`Client::keys_published`](crate::Client::keys_published) tells.
+    /// The user's devices changed, one of them was rejected, or the user now receives encrypted messages in a group.
+    /// For the local user it may mean that there are too many devices: check
+    /// [`Client::keys_published`](crate::Client::keys_published).
     Devices(UserId),
-    /// The user was verified, and is not any more: the number is another one.
+    /// A verified user's safety number changed, so the user is no longer verified.
     Unverified(UserId),
-    /// This device was taken out of its user's devices: it encrypts and decrypts nothing new.
+    /// This device was removed from its user's devices. It cannot encrypt or decrypt new messages.
     DeviceRemoved,
-    /// Another device has begun another backup of keys: this one's go there once its recovery key is given here.
+    /// Another device created a new key backup. This device backs up to it once it is given the new recovery key.
     BackupReplaced,
-    /// The server takes no more keys of this user: those that are new are on this device only.
+    /// The key backup is full. New keys exist only on this device.
     BackupFull,
-    /// What waited is sent and fetched, or the time for it was over.
+    /// Background sending and fetching has finished or run out of time.
     Flushed {
         settled: bool,
     },
-    /// The disk is full or fails, or the client has a fault: nothing is kept, and nothing is sent. It is tried again.
+    /// The disk is full or failing, or the client hit a bug. Nothing is stored or sent until a retry succeeds.
     StorageFailed {
         reason: String,
     },
-    /// The observer was too slow: anything may have changed.
+    /// The observer was too slow and missed events. Reload everything.
     Missed,
 }
 
-/// Without a channel once the client is closed: then its observers hear that.
+/// Broadcasts events. Closing the client drops the channel, which ends the observers' streams.
 #[derive(Debug, Clone)]
 pub(crate) struct Announcer(Arc<Mutex<Option<broadcast::Sender<ClientEvent>>>>);
 
@@ -88,12 +89,12 @@ impl Announcer {
     }
 }
 
-/// An observer's place in the stream of changes, from when it was made.
+/// A stream of the client's events, starting when it was created.
 #[derive(Debug)]
 pub struct Changes(broadcast::Receiver<ClientEvent>);
 
 impl Changes {
-    /// The next one; `None` once the client is closed.
+    /// Returns the next event, or `None` once the client is closed.
     pub async fn next(&mut self) -> Option<ClientEvent> {
         match self.0.recv().await {
             Ok(event) => Some(event),
@@ -102,10 +103,10 @@ impl Changes {
         }
     }
 
-    /// The next one, for a thread: waits so long at most. `Ok(None)` where nothing came, `Err` once the client is closed.
+    /// Blocks until the next event, for at most `limit`. Returns `Ok(None)` on timeout.
     ///
     /// # Errors
-    /// Once the client is closed.
+    /// If the client is closed.
     pub fn next_within(&mut self, limit: Duration) -> Result<Option<ClientEvent>, Closed> {
         let until = Instant::now() + limit;
         let waker = Waker::from(Arc::new(Unpark(thread::current())));

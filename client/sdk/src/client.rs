@@ -1,4 +1,5 @@
-//! What an app holds: a handle, cheap to clone. What it does is in its parts: [`reads`], [`says`], [`asks`], [`schedule`], and `keys` beside it.
+//! The app's handle to the client, which is cheap to clone. Its methods are in [`reads`], [`says`], [`asks`],
+//! [`schedule`] and `keys`.
 
 mod asks;
 mod error;
@@ -31,10 +32,10 @@ use crate::{
 pub use asks::{ASK_LIMIT, GroupMember};
 pub use error::ClientError;
 
-/// Where tokens come from. Called on a thread that may wait.
+/// Supplies the user's tokens. It is called on a thread that may block.
 pub trait TokenSource: Send + Sync + 'static {
-    /// A token of the user; where `renew`, another one than the last time, which was refused. `None` where there is none to be
-    /// had now: it is asked again later.
+    /// Returns a token for the user. If `renew` is set, the last token was rejected and a new one is needed. Return
+    /// `None` if none is available now; the client asks again later.
     fn token(&self, renew: bool) -> Option<String>;
 }
 
@@ -46,24 +47,25 @@ impl<F: Fn(bool) -> Option<String> + Send + Sync + 'static> TokenSource for F {
 
 #[derive(Debug, Clone)]
 pub struct Options {
-    /// The user's own database; made where there is none.
+    /// The user's own database file, which is created if missing.
     pub database: PathBuf,
     pub user: UserId,
-    /// `wss://HOST/v1/ws`, or `ws://` where that is safe; of several, another one is tried each time.
+    /// Router URLs: `wss://HOST/v1/ws`, or `ws://` on a trusted network. Each connection attempt uses the next one.
     pub routers: Vec<String>,
     pub platform: String,
     pub version: String,
-    /// Who says that a router of `wss://` is one.
+    /// The certificate authorities to trust for `wss://`.
     pub trust: Trust,
-    /// What the keys of encryption are encrypted with on this device: 32 bytes from its safe (Keychain, Keystore), the same ones
-    /// each time. Without it, one is made and kept in a file beside the database, which protects from nobody who reads both.
+    /// The key that encrypts this device's encryption keys at rest: 32 bytes from secure storage (Keychain, Keystore),
+    /// the same at every start. If omitted, a key is generated and stored in a file beside the database, which is no
+    /// protection against someone who can read both.
     pub pickle_key: Option<PickleKey>,
-    /// What the user's other devices and those of others see this one as.
+    /// This device's name, which the user's other devices and other users can see.
     pub device_name: Option<String>,
-    /// Texts are encrypted in every conversation, also before anything encrypted was seen there; `set_encrypted(…, false)` changes nothing. What is
-    /// for a user without a device that could read it waits until there is one.
+    /// Encrypts texts in every conversation; `set_encrypted(…, false)` then has no effect. A message to a user who has
+    /// no device with keys waits until there is one.
     pub always_encrypt: bool,
-    /// For waits; different on each start.
+    /// Seeds the jitter of delays. It should differ at each start.
     pub seed: u64,
 }
 
@@ -91,26 +93,26 @@ pub struct Client(Arc<Inner>);
 struct Inner {
     user: UserId,
     device: KeyDeviceId,
-    /// From the first read on, as the next one.
+    /// Opened on the first read, like the next field.
     reader: Mutex<Option<Reader>>,
-    /// For searches: a common word takes long, and nothing else is to wait for it.
+    /// A separate connection, so that a slow search does not block other reads.
     searcher: Mutex<Option<Reader>>,
     database: PathBuf,
     problem: Problem,
     requests: Requests,
     announcer: Announcer,
     thread: Mutex<Option<JoinHandle<()>>>,
-    /// Users whose direct conversation was named: the first message there has to name them.
+    /// The other user of each direct conversation that the app has asked for. Its first message must name that user.
     met: Mutex<HashMap<ConversationId, UserId>>,
     always_encrypt: bool,
 }
 
 impl Client {
-    /// Opens the user's database, and does not connect before [`set_stage`](Self::set_stage) says so.
+    /// Opens the user's database. The client does not connect until [`set_stage`](Self::set_stage) is called.
     ///
     /// # Errors
-    /// Where the database cannot be used, or is another user's. Where what its keys are encrypted with is lost:
-    /// [`forget_keys`](Self::forget_keys) is the way on.
+    /// If the database is unusable or belongs to another user, or if the key that encrypts its keys is lost. In the
+    /// last case, call [`forget_keys`](Self::forget_keys).
     pub fn open(options: Options, tokens: impl TokenSource) -> Result<Self, ClientError> {
         let mut store = Store::open(&options.database, options.user)?;
         let routers = options.routers.iter().map(|text| address::router(text)).collect::<Result<_, _>>()?;
@@ -147,14 +149,16 @@ impl Client {
         Ok(Self(Arc::new(inner)))
     }
 
-    /// For a database that [`open`](Self::open) refuses with [`EncryptionError::WrongKey`](crate::EncryptionError::WrongKey) or
-    /// [`ClientError::KeyFile`]: on a new phone, say, whose backup brings the database, but not what was in the old one's safe.
-    /// Its keys go, for good, and the next `open` makes another device. Messages stay, decrypted ones too, and what waits to be
-    /// sent; but what of that was encrypted already goes out as it is, and nobody can read it who has not got its key before. Not to
-    /// be called while a client has the database open.
+    /// Permanently deletes the encryption keys of a database that [`open`](Self::open) refuses with
+    /// [`EncryptionError::WrongKey`](crate::EncryptionError::WrongKey) or [`ClientError::KeyFile`]. This happens, for
+    /// example, when a backup restores the database to a new phone without the old phone's secure storage.
+    ///
+    /// The next `open` creates a new device. Messages stay, including decrypted and unsent ones. Unsent messages that
+    /// are already encrypted go out unchanged, and only recipients who already have their key can read them. Do not
+    /// call this while a client has the database open.
     ///
     /// # Errors
-    /// Where the database cannot be used, or is another user's.
+    /// If the database is unusable or belongs to another user.
     pub fn forget_keys(database: &Path, user: UserId) -> Result<(), ClientError> {
         Encryption::forget_secrets(Store::open(database, user)?.connection())?;
         remove_beside(database).map_err(ClientError::KeyFile)
@@ -164,7 +168,7 @@ impl Client {
         self.0.user
     }
 
-    /// This device, as it publishes its keys.
+    /// The id under which this device publishes its keys.
     pub fn device_id(&self) -> KeyDeviceId {
         self.0.device
     }
@@ -173,14 +177,14 @@ impl Client {
         &self.0.requests
     }
 
-    /// Why there is no connection, where something hinders it: a certificate that is not trusted, say, or an address where no router is.
-    /// [`ClientEvent::Connection`](crate::ClientEvent::Connection) tells when it may be another one.
+    /// The reason why the client cannot connect, if there is one, such as an untrusted certificate or a wrong address.
+    /// Read it again after each [`ClientEvent::Connection`](crate::ClientEvent::Connection).
     pub fn connection_problem(&self) -> Option<String> {
         self.0.problem.get()
     }
 
-    /// Ends the connection and the client's thread, once what it is doing is done, and closes the database, which is one file then. What waits
-    /// to be sent is sent after the next start. Other handles are closed with it.
+    /// Closes the connection, stops the client's thread after its current work, and closes the database, leaving a
+    /// single file. Unsent messages are sent after the next start. All clones of this handle are closed too.
     pub fn close(&self) {
         // Who closes the database last puts everything into its file, and only a writer can.
         for reader in [&self.0.reader, &self.0.searcher] {
@@ -194,20 +198,20 @@ impl Client {
         self.0.announcer.close();
     }
 
-    /// Changes from now on.
+    /// Subscribes to the client's events from now on.
     pub fn changes(&self) -> Changes {
         self.0.announcer.observe()
     }
 
     // --- the device ---
 
-    /// Whether the user looks at the app. A connection is kept in the foreground only; in the background what waits is sent and
-    /// fetched once, for as long as that may take.
+    /// Sets whether the app is in the foreground. Only then does the client stay connected. In the background it sends
+    /// and fetches pending data once, within the time allowed.
     pub fn set_stage(&self, stage: Stage) {
         self.0.requests.tell(Input::Stage(stage));
     }
 
-    /// What the device thinks of its network.
+    /// Reports the device's network status.
     pub fn network_changed(&self, reachability: Reachability) {
         self.0.requests.tell(Input::Network(reachability));
     }
@@ -221,12 +225,12 @@ impl Client {
 
     // --- what the user looks at ---
 
-    /// The conversation is on screen: it is fetched first, and its other user's name is asked for.
+    /// Reports that a conversation is on screen. It is fetched first, together with the other user's name.
     pub fn show(&self, conversation: ConversationId) {
         self.0.requests.tell(Input::Shown(conversation));
     }
 
-    /// Names of these users are asked for, where they are not known; [`ClientEvent::List`](crate::ClientEvent) follows.
+    /// Fetches the names of these users, if unknown. [`ClientEvent::List`](crate::ClientEvent) follows.
     pub fn meet(&self, users: Vec<UserId>) {
         self.0.requests.tell(Input::Met(users));
     }
@@ -235,25 +239,25 @@ impl Client {
         self.0.requests.tell(Input::Hidden(conversation));
     }
 
-    /// Fetches what comes before the oldest event that is here; [`ClientEvent::Conversation`](crate::ClientEvent) follows.
+    /// Fetches the events before the oldest stored one. [`ClientEvent::Conversation`](crate::ClientEvent) follows.
     pub fn load_older(&self, conversation: ConversationId) {
         self.0.requests.tell(Input::WantsOlder(conversation));
     }
 
-    /// The user has seen everything up to this event.
+    /// Marks all events up to `seq` as read.
     ///
     /// # Errors
-    /// Where the database cannot be written.
+    /// If the database cannot be written.
     pub fn see(&self, conversation: ConversationId, seq: Seq) -> Result<(), ClientError> {
         self.write(|answer| Request::See { conversation, seq, answer })?
     }
 
-    /// Say it again every few seconds while it lasts.
+    /// Starts or stops the typing indicator. Repeat it every few seconds while the user types.
     pub fn typing(&self, conversation: ConversationId, is_typing: bool) {
         self.0.requests.tell(Input::Typing { conversation, is_typing });
     }
 
-    /// From now on [`ClientEvent::Presence`](crate::ClientEvent) tells of these users.
+    /// Subscribes to the presence of these users, which arrives as [`ClientEvent::Presence`](crate::ClientEvent).
     pub fn watch(&self, users: Vec<UserId>) {
         self.0.requests.tell(Input::Watch(users));
     }

@@ -1,10 +1,9 @@
-//! The client's thread: it has the clock, the database and the socket, and does what the engine says.
+//! The client's thread. It owns the clock, the database and the socket, and performs the engine's effects.
 //!
-//! Each turn takes all that has happened, asks the engine, commits what is to be committed in one transaction, and only then
-//! sends. Where a commit fails, the connection is given up and the engine is loaded anew from what was committed, after a while:
-//! as after a crash, nothing is lost and nothing is done twice. Until then the thread serves the app: what it says is tried on the
-//! disk, what it asks of the server is answered at once, and what it wishes is said to the next engine. A panic ends no thread: it is
-//! as a commit that failed.
+//! Each turn collects all inputs, steps the engine, commits in one transaction and only then sends. If a commit fails,
+//! the connection is closed and, after a delay, the engine is reloaded from committed state. As after a crash, nothing
+//! is lost or done twice. Meanwhile the thread keeps serving the app: writes are tried on disk, server requests fail at
+//! once, and the app's wishes are passed to the next engine. A panic is handled like a failed commit.
 
 mod connection;
 mod requests;
@@ -42,7 +41,7 @@ use crate::{
 
 pub use requests::{Request, Requests};
 
-/// What is taken in one turn, and committed in one transaction.
+/// The most inputs handled in one turn, and so in one transaction.
 const TURN_MAX: usize = 256;
 
 pub struct Setup {
@@ -54,12 +53,12 @@ pub struct Setup {
     pub problem: Problem,
 }
 
-/// Why there is no connection, for whoever asks.
+/// The reason why there is no connection, shared with the app's handle.
 #[derive(Debug, Clone, Default)]
 pub struct Problem(Arc<Mutex<Option<String>>>);
 
 impl Problem {
-    /// Whether it is another one.
+    /// Sets the reason, and returns whether it changed.
     fn set(&self, problem: Option<String>) -> bool {
         let mut held = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let is_other = *held != problem;
@@ -105,7 +104,7 @@ struct Driver {
     began: Instant,
     starts: u64,
     wishes: Wishes,
-    /// The database failed: the engine does not count any more, and another one is loaded then.
+    /// Set after a database failure: the engine is invalid, and a new one is loaded at this time.
     loads_at: Option<Instant>,
     patience: Patience,
     // The connection.
@@ -116,14 +115,14 @@ struct Driver {
     connections: JoinSet<()>,
     next_router: usize,
     connection: Connection,
-    /// The router that was opened last.
+    /// The URL of the last connection attempt.
     router: String,
     tokens_coming: JoinSet<Option<String>>,
     // What the app waits for.
     next_ticket: u64,
     asked: HashMap<Ticket, reply::SyncSender<Result<Reply, AskFailure>>>,
     touched: Touched,
-    /// As the engine has heard it.
+    /// The value last reported to the engine.
     keys_underway: bool,
 }
 
@@ -236,7 +235,7 @@ impl Driver {
         }
     }
 
-    /// Keys have their turn, and the engine what comes of it.
+    /// Runs a turn of encryption, and passes its results to the engine.
     fn go_on_with_keys(&mut self) {
         loop {
             if self.loads_at.is_some() {
@@ -289,7 +288,7 @@ impl Driver {
         }
     }
 
-    /// Commits first, then the rest, in order.
+    /// Performs the effects in order, commits first.
     fn carry_out(&mut self, effects: Vec<Effect>) {
         let (mut changes, mut rest) = (Vec::new(), Vec::new());
         for effect in effects {

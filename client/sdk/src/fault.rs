@@ -1,10 +1,10 @@
-//! A panic is a fault of this library, or of one below it. The app is told, and the client goes on.
+//! Catches panics in this library and its dependencies. The app is notified, and the client keeps running.
 
 use std::{any::Any, panic::resume_unwind};
 
 use tokio::task::JoinError;
 
-/// What a task has brought; none where it was given up. A panic goes on here, so that it is not lost with its task.
+/// Returns a task's result, or `None` if it was cancelled. A task's panic is resumed here, so that it is not lost.
 pub fn passed_on<T>(ended: Result<T, JoinError>) -> Option<T> {
     match ended.map_err(JoinError::try_into_panic) {
         Ok(result) => Some(result),

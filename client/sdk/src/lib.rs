@@ -1,5 +1,5 @@
-//! The offline-first client of Tertulia: an app shows what is in its database, and says what it wants to be there; this library
-//! keeps both in step with the cluster, whatever the network does.
+//! Tertulia's offline-first client. An app reads from and writes to a local database, and this library keeps that in
+//! sync with the cluster whenever there is a connection.
 //!
 //! ```no_run
 //! use tertulia_client::{Client, Options, Stage};
@@ -18,10 +18,10 @@
 //! # }
 //! ```
 //!
-//! Everything here is synchronous and short: reads are one query, writes one transaction. What only the server knows
-//! ([`Client::members`] and the like) waits for it, [`ASK_LIMIT`] at most. One thread of the client's own does the rest.
+//! All calls are synchronous and short: a read is one query, and a write is one transaction. Calls that need the
+//! server, such as [`Client::members`], wait for at most [`ASK_LIMIT`]. The client's own thread does the rest.
 //!
-//! Deliberately not here: pictures of messages, notifications, the account itself. Those are the app's.
+//! Left to the app: images in messages, notifications and user accounts.
 
 mod address;
 mod changes;

@@ -1,4 +1,4 @@
-//! How long a database that failed is left alone: each time longer, since a disk that is full stays so until somebody makes room.
+//! The growing delay before a failed database is tried again. A full disk stays full until someone frees space.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use tokio::time::Instant;
 
 const FIRST: Duration = Duration::from_secs(2);
 const LONGEST: Duration = Duration::from_secs(30);
-/// Without a failure for so long, the next one is a first one.
+/// After this long without a failure, the delay is reset.
 const FORGOTTEN_AFTER: Duration = Duration::from_secs(60);
 
 #[derive(Debug, Default)]
@@ -15,7 +15,7 @@ pub struct Patience {
 }
 
 impl Patience {
-    /// It has failed: how long until it is tried again.
+    /// Records a failure, and returns the delay before the next attempt.
     pub fn failed(&mut self, now: Instant) -> Duration {
         let recent = self.last.filter(|(at, _)| now.saturating_duration_since(*at) < FORGOTTEN_AFTER);
         let wait = recent.map_or(FIRST, |(_, wait)| (wait * 2).min(LONGEST));

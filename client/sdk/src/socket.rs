@@ -1,4 +1,4 @@
-//! One WebSocket: frames in, frames out, each connection under a number of its own.
+//! One WebSocket connection. Each connection has its own number.
 
 use std::{error::Error, sync::Arc, time::Duration};
 
@@ -27,14 +27,14 @@ use tokio_tungstenite::{
 
 use crate::address;
 
-/// Name, connection, TLS and handshake together.
+/// The timeout for name resolution, connecting, TLS and the handshake together.
 const OPEN_LIMIT: Duration = Duration::from_secs(12);
-/// A frame that the network does not take in so long: the connection is dead.
+/// A connection that does not accept a frame within this time is dead.
 const WRITE_LIMIT: Duration = Duration::from_secs(15);
-/// Frames that wait to be written, and frames heard that wait to be looked at.
+/// The capacity of the queues of outgoing and incoming frames.
 const FRAMES_MAX: usize = 256;
 
-/// Of which connection.
+/// Identifies one connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub struct Generation(pub u64);
 
@@ -53,8 +53,8 @@ pub fn events() -> (Events, mpsc::Receiver<(Generation, SocketEvent)>) {
     mpsc::channel(FRAMES_MAX)
 }
 
-/// Opens one and serves it until it ends; what it is told goes to `events`. Ends when the receiver of frames to write is
-/// dropped, by a close frame where that can still be sent.
+/// Opens a connection and runs it until it ends, sending its events to `events`. Dropping the channel of outgoing
+/// frames ends it, with a close frame if possible.
 pub async fn serve(url: String, tls: Arc<ClientConfig>, generation: Generation, events: Events) {
     let listener = Listener { generation, events };
     match timeout(OPEN_LIMIT, open(&url, tls)).await {
@@ -77,14 +77,14 @@ pub async fn serve(url: String, tls: Arc<ClientConfig>, generation: Generation, 
     }
 }
 
-/// Whoever serves one connection tells of it here.
+/// Receives the events of one connection.
 struct Listener {
     generation: Generation,
     events: Events,
 }
 
 impl Listener {
-    /// Whether anybody listens still.
+    /// Sends an event, and returns whether the receiver still exists.
     async fn tell(&self, event: SocketEvent) -> bool {
         self.events.send((self.generation, event)).await.is_ok()
     }
@@ -117,7 +117,7 @@ async fn open(url: &str, tls: Arc<ClientConfig>) -> Result<Socket, tungstenite::
     Ok(socket)
 }
 
-/// For people: of an error of TLS or of the network what it is, and not where it was noticed.
+/// Describes an error for people. For TLS and network errors it gives the root cause.
 fn explain(error: &tungstenite::Error) -> String {
     match error {
         tungstenite::Error::Http(response) => format!("the router answers {}", response.status()),
@@ -138,7 +138,7 @@ fn retry_after_ms(error: &tungstenite::Error) -> Option<u64> {
     seconds.checked_mul(1_000)
 }
 
-/// Until it ends; the code of the close frame, where one came.
+/// Runs the connection until it ends. Returns the close code, if a close frame arrived.
 async fn talk(socket: Socket, mut waiting: mpsc::Receiver<Vec<u8>>, listener: &Listener) -> Option<u16> {
     let (mut sink, mut stream) = socket.split();
     loop {

@@ -1,4 +1,4 @@
-//! TLS to routers: the roots that browsers trust, or the app's own.
+//! TLS to routers, with the browsers' root certificates or the app's own.
 
 use std::sync::Arc;
 
@@ -19,10 +19,11 @@ use rustls_pki_types::{CertificateDer, pem::PemObject};
 /// ```
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub enum Trust {
-    /// Those that Mozilla's browsers trust; they come with this library.
+    /// The authorities that Mozilla's browsers trust, which are compiled into this library.
     #[default]
     WebPki,
-    /// These and no others: one or more certificates in PEM. [`Client::open`](crate::Client::open) says where they are none.
+    /// Only these authorities: one or more certificates in PEM. [`Client::open`](crate::Client::open) fails if they are
+    /// invalid.
     Only(Vec<u8>),
 }
 

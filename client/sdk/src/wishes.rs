@@ -1,8 +1,8 @@
-//! What the app has said that no database keeps: where it is, what it shows, whom it watches. An engine that is loaded anew is
-//! told again.
+//! App state that is not stored: its stage, the conversations on screen, and the users that it watches. It is replayed
+//! to a reloaded engine.
 //!
-//! Deliberately not here: what is worth nothing later (typing, a hint about the network), and older messages that were wanted: who
-//! still looks at their place wants them again.
+//! Not kept: short-lived input (typing, network hints), and requests for older messages, which the app repeats if it
+//! still needs them.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -11,13 +11,13 @@ use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::limits::PRESENCE_USERS_MAX;
 use tokio::time::Instant;
 
-/// Users whose names were asked for; beyond, they are asked for when they are shown the next time.
+/// The most users whose requested names are remembered. Others are requested again when next shown.
 const MET_MAX: usize = 1_000;
 
 #[derive(Debug)]
 pub struct Wishes {
     stage: Stage,
-    /// Of the background: until then everything is to be done.
+    /// The deadline for the background flush.
     flush_until: Option<Instant>,
     shown: BTreeSet<ConversationId>,
     watched: BTreeSet<UserId>,
@@ -61,7 +61,7 @@ impl Wishes {
         }
     }
 
-    /// What waited in the background was sent and fetched, or the time for it was over.
+    /// Records that the background flush has finished or run out of time.
     pub fn flushed(&mut self) {
         (self.stage, self.flush_until) = (Stage::Offline, None);
     }
@@ -70,7 +70,7 @@ impl Wishes {
         self.flush_until
     }
 
-    /// Whether the time in the background is over, and was not before.
+    /// Returns true once, when the background time runs out.
     pub fn flushes_no_more(&mut self, now: Instant) -> bool {
         let is_over = self.flush_until.is_some_and(|until| until <= now);
         if is_over {
@@ -79,7 +79,7 @@ impl Wishes {
         is_over
     }
 
-    /// What is left of them, for another engine.
+    /// Returns the inputs that replay the current wishes to a new engine.
     pub fn again(&self, now: Instant) -> Vec<Input> {
         let stage = match (self.stage, self.flush_until) {
             (Stage::Background { .. }, Some(until)) => {
@@ -96,7 +96,7 @@ impl Wishes {
     }
 }
 
-/// As far as there is room.
+/// Adds users until the set is full.
 fn add(to: &mut BTreeSet<UserId>, users: &[UserId], most: usize) {
     for user in users {
         if to.len() < most {

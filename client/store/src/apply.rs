@@ -1,7 +1,7 @@
-//! What edits, deletions, reactions and replies in threads do to their messages.
+//! Applies edits, deletions, reactions and thread replies to their messages.
 //!
-//! Applying live events to what a page of history gave ends as a newer page of history would have it: a change that a page has
-//! applied already, at or below the page's `last_seq`, is not applied again.
+//! A history page plus later live events gives the same result as a newer page. A change at or below the page's
+//! `last_seq` is already included, and is not applied again.
 
 use rusqlite::Transaction;
 use tertulia_shard_map::{ConversationId, EventId, Seq, UserId};
@@ -43,7 +43,7 @@ pub struct Alteration {
 }
 
 impl Alteration {
-    /// `None` of an event that changes no message.
+    /// Returns `None` for an event that changes no message.
     pub fn of(event: &Event, user: UserId) -> Option<Self> {
         let target = event.message_seq.or(event.thread_seq)?;
         Some(Self {
@@ -61,7 +61,7 @@ impl Alteration {
         })
     }
 
-    /// To its message, where that is held and does not have it yet.
+    /// Applies the change to its message, if that is held and does not include it yet.
     pub fn apply(self, transaction: &Transaction<'_>, conversation: ConversationId) -> Result<(), StoreError> {
         let (kind, target, seq) = (self.kind, self.target, self.seq);
         if let Some(mut message) = Changing::find(transaction, conversation, target)?
@@ -136,7 +136,7 @@ pub fn react(reactions: &mut Vec<Reactions>, emoji: &str, change: Option<Reactio
     }
 }
 
-/// Applies to messages from `first` to `last`, which are as of `as_of`, what came later and is held, up to `held`.
+/// Applies the held changes after `as_of`, up to `held`, to the messages from `first` to `last`.
 pub fn catch_up(
     transaction: &Transaction<'_>,
     user: UserId,

@@ -1,4 +1,4 @@
-//! Carrying out what the engine decides.
+//! Applies the engine's changes to the database.
 
 use std::collections::BTreeSet;
 
@@ -19,10 +19,10 @@ use crate::{
     sql::{Count, Id, Json, count},
 };
 
-/// What a commit has changed, for whoever shows it.
+/// What a commit changed, for refreshing the screen.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Touched {
-    /// Their messages, or how these are shown.
+    /// The conversations whose messages or their status changed.
     pub conversations: BTreeSet<ConversationId>,
     /// The list of conversations: its order, a name, an unread count.
     pub list: bool,
@@ -45,10 +45,10 @@ impl Touched {
 }
 
 impl Store {
-    /// All of these, or none. An engine whose changes fail is to be thrown away: another one is loaded from what there is.
+    /// Applies the changes atomically. If this fails, discard the engine and load a new one.
     ///
     /// # Errors
-    /// Where the disk is full or fails, and where a row contradicts what is held: then all rows are forgotten instead.
+    /// If the disk is full or fails, or a row contradicts the held data. In that case all rows are forgotten instead.
     pub fn commit(&mut self, changes: &[Change]) -> Result<Touched, StoreError> {
         let committed = self.try_commit(changes);
         if matches!(committed, Err(StoreError::Contradicted)) {

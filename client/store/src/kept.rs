@@ -1,6 +1,6 @@
-//! How the user keeps conversations: what the server has, and over it what waits to be sent.
+//! The user's own state of conversations: the server's version, overlaid with unsent changes.
 //!
-//! What waits is one entry of the outbox for each conversation, the one with an empty `temp_id`: each change includes those before.
+//! The unsent changes of a conversation are merged into one outbox entry, which has an empty `temp_id`.
 
 use rusqlite::{Connection, OptionalExtension, Row, Transaction, TransactionBehavior, types::FromSqlError};
 use tertulia_client_engine::{Order, OutboxCommand, Payload};
@@ -22,7 +22,7 @@ const WAIT: &str = "INSERT INTO outbox (conversation_id, temp_id, command, seale
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Drafts {
     AllDevices,
-    /// Of an encrypted conversation: the server must not read it.
+    /// For an encrypted conversation, whose drafts the server must not read.
     ThisDevice,
 }
 
@@ -53,7 +53,7 @@ impl Store {
     }
 }
 
-/// Where this entry of the outbox is a change of kept state, it holds on this device alone, until the server has a newer one: the
+/// Handles a refused change of kept state. It stays on this device until the server has a newer one, because the
 /// conversation may not exist yet.
 pub fn refused(transaction: &Transaction<'_>, order: i64) -> Result<(), StoreError> {
     let Some(keep) = take(transaction, "place", order)? else { return Ok(()) };
@@ -65,7 +65,7 @@ pub fn refused(transaction: &Transaction<'_>, order: i64) -> Result<(), StoreErr
     Ok(())
 }
 
-/// Of a row with `kept`, `own_draft`, and as `keeping` the command that waits.
+/// The state to show, from a row with `kept`, `own_draft` and the pending command as `keeping`.
 pub fn shown(row: &Row<'_>) -> rusqlite::Result<Kept> {
     let Json(mut kept) = row.get::<_, Json<Kept>>("kept")?;
     if let Some(keep) = command(row.get("keeping")?).map_err(FromSqlError::other)? {

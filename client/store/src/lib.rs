@@ -1,16 +1,16 @@
-//! What a client keeps: conversations, messages, what waits to be sent. One SQLite file per user.
+//! The client's local database of conversations, messages and unsent commands: one SQLite file per user.
 //!
-//! Everything that an app shows is read from here; the network only feeds it. [`Store::commit`] carries out what the engine
-//! decides, all or nothing; the other methods that write are what the user does. All of them are synchronous, and short.
+//! An app reads everything that it shows from here; the network only fills the database. [`Store::commit`] applies the
+//! engine's changes atomically, and the other writing methods are the user's actions. All are synchronous and short.
 //!
 //! Invariants:
-//! - Per conversation, the events from `first_seq` to `held_seq` are all here, each as later events up to `held_seq` have made
-//!   it. Events of one's own that were acked above a hole are here too, and do not count as held.
-//! - What the user has said is in `messages` and in `outbox`, by one transaction, before anything is sent; it leaves `outbox` by
-//!   the transaction that makes it an event.
+//! - A conversation has every event from `first_seq` to `held_seq`, with all changes up to `held_seq` applied. The
+//!   user's own events that were acknowledged above a gap are stored too, but do not count as held.
+//! - One transaction puts a user's message in `messages` and `outbox` before anything is sent. The transaction that
+//!   makes it an event removes it from `outbox`.
 //!
-//! Deliberately not here: keys and sessions of encryption (`client/encryption` has tables of its own, in the same file), and encryption of the file
-//! itself: the device's own protection is relied on.
+//! Not here: encryption keys and sessions (`client/encryption` has its own tables in the same file), and encryption of
+//! the file, which is left to the device.
 
 mod apply;
 mod commit;
@@ -77,18 +77,18 @@ pub struct Reader {
 }
 
 impl Store {
-    /// Opens the file, makes it where there is none, and brings its tables up to date.
+    /// Opens or creates the file, and migrates its tables.
     ///
     /// # Errors
-    /// Where it cannot be read or written, is of a newer version or of another user.
+    /// If it cannot be read or written, has a newer version, or belongs to another user.
     pub fn open(path: &Path, user: UserId) -> Result<Self, StoreError> {
         Self::with(Connection::open(path)?, user)
     }
 
-    /// In memory: gone with the value.
+    /// Opens a temporary store in memory.
     ///
     /// # Errors
-    /// Where there is not memory enough.
+    /// If memory runs out.
     pub fn in_memory(user: UserId) -> Result<Self, StoreError> {
         Self::with(Connection::open_in_memory()?, user)
     }
@@ -115,8 +115,10 @@ impl Store {
 }
 
 impl Reader {
+    /// Opens an existing file for reading.
+    ///
     /// # Errors
-    /// Where there is no such file, or it cannot be read.
+    /// If it is missing or unreadable.
     pub fn open(path: &Path, user: UserId) -> Result<Self, StoreError> {
         let connection =
             Connection::open_with_flags(path, OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX)?;
@@ -129,7 +131,7 @@ impl Reader {
     }
 }
 
-/// The questions that can be asked.
+/// The store's queries.
 #[derive(Debug, Clone, Copy)]
 pub struct Reads<'a> {
     connection: &'a Connection,

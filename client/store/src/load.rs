@@ -1,4 +1,4 @@
-//! What an engine begins with.
+//! Loads the state from which an engine starts.
 
 use tertulia_client_engine::{Loaded, LoadedConversation, LoadedEntry, Order, OutboxCommand};
 use tertulia_shard_map::{ConversationId, EventId, Rev, Seq, UserId};
@@ -16,8 +16,10 @@ const OUTBOX: &str =
     "SELECT place, conversation_id, temp_id, command, sealed, attempts FROM outbox WHERE failed = 0 ORDER BY place";
 
 impl Reads<'_> {
+    /// Loads the engine's initial state.
+    ///
     /// # Errors
-    /// Where the disk fails, or the file holds what this library does not write.
+    /// If the database fails or has invalid data.
     pub fn load(self) -> Result<Loaded, StoreError> {
         let rev: Count = self.connection.query_row("SELECT rev FROM sync_state", [], |row| row.get(0))?;
         let mut statement = self.connection.prepare_cached(CONVERSATIONS)?;

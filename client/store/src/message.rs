@@ -1,4 +1,4 @@
-//! One row of `messages`: an event, or what is to become one.
+//! One row of `messages`: an event, or an unsent command that will become one.
 
 use rusqlite::{ErrorCode, OptionalExtension, Row, Transaction, named_params, types::FromSqlError};
 use serde::{Deserialize, Serialize};
@@ -13,7 +13,7 @@ use crate::{
     sql::{Count, Id, count},
 };
 
-/// A message on this device. Never reused, and nothing to others.
+/// A message's local id. It is never reused, and has no meaning on other devices.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct MessageId(pub i64);
 
@@ -21,13 +21,13 @@ pub struct MessageId(pub i64);
 pub enum MessageStatus {
     /// In the outbox.
     Pending,
-    /// The server has it for good.
+    /// The server has stored it durably.
     Sent,
     /// It has reached a device of another member.
     Delivered,
     /// Another member has read it.
     Read,
-    /// It was refused for good.
+    /// The server refused it permanently.
     Failed,
 }
 
@@ -39,14 +39,14 @@ pub enum DecryptState {
     Decrypted,
     /// The key may come yet.
     KeyMissing,
-    /// It never will be.
+    /// It can never be decrypted.
     Failed,
 }
 
-/// What a message says.
+/// A message's content.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Content {
-    /// As shown: decrypted where it was encrypted.
+    /// The text to show, decrypted if necessary.
     pub text: Option<String>,
     pub reply_to: Option<EventId>,
     pub attachments: Vec<FileAttachment>,
@@ -57,7 +57,7 @@ pub struct Content {
     pub custom: Option<Custom>,
 }
 
-/// An event of a conversation, or what is to become one, as it is now.
+/// The current state of an event, or of an unsent command that will become one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Message {
     pub id: MessageId,
@@ -75,26 +75,26 @@ pub struct Message {
     pub edited_at_ms: Option<i64>,
     pub deleted_at_ms: Option<i64>,
     pub reactions: Vec<Reactions>,
-    /// Of an edit, a deletion or a reaction: the message.
+    /// The message that an edit, a deletion or a reaction refers to.
     pub target_id: Option<EventId>,
     pub emoji: Option<String>,
     pub change: Option<ReactionChange>,
-    /// Of a group that was created or renamed.
+    /// The name of a group that was created or renamed.
     pub name: Option<String>,
     pub members: Vec<MemberRole>,
-    /// A change of the user's own that the server does not know yet is shown in it already.
+    /// Whether it already shows a change by the user that the server has not confirmed.
     pub is_changing: bool,
     /// Why it failed, or why it was not sent yet.
     pub error: Option<String>,
-    /// Of a reply in a thread: the first message of that.
+    /// For a reply in a thread: the thread's first message.
     pub thread: Option<EventId>,
-    /// Of the first message of a thread.
+    /// For a thread's first message: its replies.
     pub replies: Option<Replies>,
-    /// Of an update: the names of what it changed.
+    /// For an update: the names of the changed fields.
     pub changed: Vec<String>,
 }
 
-/// What few rows have.
+/// Fields that few rows have.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Extra {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -212,7 +212,7 @@ impl DecryptState {
     }
 }
 
-/// Between them is 2: sent.
+/// The stored status of a pending message. 2 means sent.
 pub const PENDING: i64 = 1;
 pub const FAILED: i64 = 3;
 

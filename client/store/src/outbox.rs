@@ -1,4 +1,4 @@
-//! What the user says: kept, shown and waiting in one transaction, before anything is sent.
+//! Stores the user's commands. One transaction makes a command visible and queues it, before anything is sent.
 
 use rusqlite::{OptionalExtension, Transaction, TransactionBehavior, named_params};
 use tertulia_client_engine::{Order, OutboxCommand, Payload};
@@ -18,14 +18,14 @@ use crate::{
     sql::{Count, Id},
 };
 
-/// Most commands that wait at once, failed ones included.
+/// The most commands in the outbox, including failed ones.
 pub const OUTBOX_MAX: u64 = 10_000;
 
-/// What the user wants to say, without its `temp_id`.
+/// A command of the user's that has no `temp_id` yet.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Draft {
     pub conversation: ConversationId,
-    /// With an empty `temp_id`: one is given.
+    /// Its `temp_id` is empty, and is filled in.
     pub command: Command,
     /// Whether its content is to be encrypted before it is sent.
     pub encrypts: bool,
@@ -51,7 +51,7 @@ impl From<rusqlite::Error> for SaidError {
     }
 }
 
-/// A command that was refused for good, and waits for the user's decision.
+/// A permanently refused command that waits to be retried or withdrawn.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct FailedCommand {
     pub order: Order,
@@ -72,18 +72,19 @@ const SHOW: &str = "INSERT INTO messages (conversation_id, kind, sender_id, temp
 const BEGIN: &str = "INSERT INTO conversations (conversation_id, kind, peer_id, name, listed, said_at_ms) VALUES (?1, ?2, ?3, ?4, 1, ?5) \
     ON CONFLICT (conversation_id) DO UPDATE SET listed = 1, peer_id = coalesce(peer_id, excluded.peer_id), \
         said_at_ms = excluded.said_at_ms";
-/// After something has left the outbox: this device's clock may be wrong, and counts only for what the server has not dated yet.
+/// Recomputes a conversation's time after a command leaves the outbox. The device's clock may be wrong, so it is used
+/// only until the server supplies a time.
 pub const SAID_AT: &str = "UPDATE conversations SET said_at_ms = coalesce((SELECT created_at_ms FROM messages \
         WHERE conversation_id = ?1 AND seq IS NULL ORDER BY message_id DESC LIMIT 1), 0) \
     WHERE conversation_id = ?1";
 
 impl Store {
-    /// Keeps it, shows it, and puts it into the outbox.
+    /// Stores a command, makes it visible and puts it in the outbox.
     ///
-    /// `temp_id` is unique for ever: a ULID, say. `now_ms` is shown until the server has said when it was.
+    /// `temp_id` must be unique forever, such as a ULID. `now_ms` is shown until the server supplies the time.
     ///
     /// # Errors
-    /// Where the server would refuse it, the outbox is full, or the disk is.
+    /// If the server would refuse it, or the outbox or the disk is full.
     pub fn say(
         &mut self,
         draft: Draft,
@@ -135,11 +136,11 @@ impl Store {
         Ok((OutboxCommand { order, conversation, temp_id: temp_id.to_owned(), payload }, message))
     }
 
-    /// Whether what is said there from now on is encrypted. `peer` is the other user of a direct conversation, where the caller
-    /// knows: it may be none yet.
+    /// Turns encryption of new messages on or off. `peer` is the other user of a direct conversation, if known; the
+    /// conversation need not exist yet.
     ///
     /// # Errors
-    /// Where the disk is full or fails.
+    /// If the database fails.
     pub fn set_encrypts(
         &mut self,
         conversation: ConversationId,
@@ -155,10 +156,10 @@ impl Store {
         Ok(())
     }
 
-    /// What is to be encrypted, as the user said it. `None` where it is sealed or gone.
+    /// The plaintext command to encrypt, or `None` if it is already encrypted or gone.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn unsealed(&self, Order(order): Order) -> Result<Option<(ConversationId, Command)>, StoreError> {
         let find = "SELECT conversation_id, command FROM outbox WHERE place = ?1 AND NOT sealed AND NOT failed";
         let read = |row: &rusqlite::Row<'_>| Ok((row.get::<_, Id<ConversationId>>(0)?, row.get::<_, String>(1)?));
@@ -166,10 +167,10 @@ impl Store {
         found.map(|(Id(conversation), text)| Ok((conversation, from_text(&text)?))).transpose()
     }
 
-    /// Says a failed command again.
+    /// Queues a failed command again.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn retry(&mut self, order: Order) -> Result<Option<OutboxCommand>, StoreError> {
         let command = self.try_again(order);
         if command.is_err() {
@@ -201,10 +202,10 @@ impl Store {
         Ok(Some(OutboxCommand { order: Order(order), conversation, temp_id, payload }))
     }
 
-    /// Takes a command back that is not on its way: one that failed, or one that was never tried. Its message goes with it.
+    /// Removes a command that failed or was never sent, together with its message.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn withdraw(&mut self, order: Order) -> Result<Option<Touched>, StoreError> {
         let withdrawn = self.take_back(order);
         if withdrawn.is_err() {
@@ -229,10 +230,10 @@ impl Store {
         Ok(Some(touched))
     }
 
-    /// The user has seen everything up to this event of the conversation.
+    /// Marks the conversation as read up to this event.
     ///
     /// # Errors
-    /// Where the disk is full or fails.
+    /// If the database fails.
     pub fn see(&mut self, conversation: ConversationId, seq: tertulia_shard_map::Seq) -> Result<bool, StoreError> {
         let seen = "UPDATE conversations SET seen_seq = ?2, read_message_no = max(read_message_no, coalesce( \
                         (SELECT message_no FROM messages WHERE conversation_id = ?1 AND seq <= ?2 ORDER BY seq DESC LIMIT 1), 0)) \
@@ -241,10 +242,10 @@ impl Store {
     }
 }
 
-/// Within a transaction: what is said there from now on is encrypted, also where nothing of the conversation is here yet.
+/// Turns encryption on within a transaction, even if the conversation is not stored yet.
 ///
 /// # Errors
-/// Where the disk is full or fails.
+/// If the database fails.
 pub fn remember_encrypted(transaction: &Transaction<'_>, conversation: ConversationId) -> Result<(), StoreError> {
     let kind = if conversation.is_direct() { ConversationKind::Direct } else { ConversationKind::Group };
     let put = "INSERT INTO conversations (conversation_id, kind, listed, encrypts) VALUES (?1, ?2, 0, 1) \
@@ -253,10 +254,10 @@ pub fn remember_encrypted(transaction: &Transaction<'_>, conversation: Conversat
     Ok(())
 }
 
-/// Within a transaction: the command as it will be sent, each time, is kept with what went into making it.
+/// Stores the encrypted command in the transaction that produced it, so that every retry sends the same bytes.
 ///
 /// # Errors
-/// Where the disk is full or fails.
+/// If the database fails.
 pub fn keep_sealed(transaction: &Transaction<'_>, Order(order): Order, command: &Command) -> Result<(), StoreError> {
     let seal = "UPDATE outbox SET command = ?2, sealed = 1 WHERE place = ?1 AND NOT sealed";
     transaction.prepare_cached(seal)?.execute((order, to_text(command)))?;
@@ -341,7 +342,7 @@ pub fn payload(text: &str, sealed: bool) -> Result<Payload, StoreError> {
     if sealed { from_text(text).map(|command| Payload::Ready(Box::new(command))) } else { Ok(Payload::Unsealed) }
 }
 
-/// What the user wants a message to become, and the server does not know yet.
+/// A pending change by the user to a message.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Wish {
     Text(Option<String>),
@@ -359,7 +360,7 @@ impl Wish {
         }
     }
 
-    /// The same of what the server has acknowledged.
+    /// The same for a change that the server has acknowledged.
     pub fn of_event(kind: ClientEventKind, content: Option<String>, extra: Extra) -> Option<Self> {
         match kind {
             // To be decrypted, within moments.

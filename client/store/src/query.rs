@@ -1,4 +1,4 @@
-//! What an app shows: the list of conversations, a page of messages.
+//! The app's queries: the conversation list and pages of messages.
 
 use rusqlite::{Connection, OptionalExtension, Row};
 use tertulia_client_engine::Order;
@@ -14,22 +14,22 @@ use crate::{
     sql::{Count, Id, Json, count},
 };
 
-/// Most items of a page.
+/// The maximum page size.
 pub const PAGE_MAX: u32 = 500;
 
-/// A line of the list.
+/// A row of the conversation list.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ConversationSummary {
     pub id: ConversationId,
     pub kind: ConversationKind,
     pub peer: Option<UserId>,
-    /// Of a group its name, of a direct conversation the other user's, as far as they are known.
+    /// The group's name, or the other user's name in a direct conversation, if known.
     pub title: Option<String>,
     pub is_member: bool,
     pub encrypts: bool,
     pub unread: u64,
     pub last_at_ms: i64,
-    /// The newest event known to be there, and the newest one that is held without a hole before it.
+    /// The newest known event. `held_seq` is the newest one that is held without a gap before it.
     pub last_seq: Seq,
     pub held_seq: Seq,
     pub first_seq: Seq,
@@ -38,7 +38,8 @@ pub struct ConversationSummary {
     /// The newest message that is not deleted; none where nothing is held yet.
     pub newest: Option<Message>,
     pub settings: ConversationSettings,
-    /// With what waits to be sent. The list is in order of time: what is pinned, archived or hidden is for the app to place.
+    /// The user's own state, including unsent changes. The list is in time order; the app places pinned, archived and
+    /// hidden conversations.
     pub kept: Kept,
 }
 
@@ -55,10 +56,10 @@ const LISTED: &str = "WHERE c.listed = 1 AND (?1 IS NULL OR c.last_at_ms < ?1 OR
 const NEWEST_UNSENT: &str = "m.seq IS NULL ORDER BY m.message_id DESC LIMIT 1";
 const NEWEST_HELD: &str = "m.seq IS NOT NULL AND m.kind = 1 AND m.deleted_at_ms IS NULL ORDER BY m.seq DESC LIMIT 1";
 
-/// Who has come into a group (`true`) and who has left it after an event, in the order of the log, as far as it is held.
+/// The users who joined (`true`) or left a group after an event, in log order, among the held events.
 ///
 /// # Errors
-/// Where the disk fails.
+/// If the database fails.
 pub fn membership(
     connection: &Connection,
     group: ConversationId,
@@ -84,10 +85,10 @@ impl Reads<'_> {
         self.user
     }
 
-    /// The newest conversations first; `before` continues after the last one of a page.
+    /// A page of conversations, newest first. Pass the last one of a page as `before` to continue.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn conversations(
         self,
         before: Option<(i64, ConversationId)>,
@@ -99,18 +100,20 @@ impl Reads<'_> {
         rows.into_iter().map(|row| self.with_newest(row)).collect()
     }
 
+    /// One conversation, if it is stored.
+    ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn conversation(self, id: ConversationId) -> Result<Option<ConversationSummary>, StoreError> {
         let mut statement = self.connection.prepare_cached(&format!("{SUMMARY} WHERE c.conversation_id = ?1"))?;
         let row = statement.query_row([Id(id)], summary).optional()?;
         row.map(|row| self.with_newest(row)).transpose()
     }
 
-    /// Whether what is said there is encrypted.
+    /// Whether new messages in the conversation are encrypted.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn encrypts(self, id: ConversationId) -> Result<bool, StoreError> {
         let sql = "SELECT encrypts FROM conversations WHERE conversation_id = ?1";
         Ok(self.connection.prepare_cached(sql)?.query_row([Id(id)], |row| row.get(0)).optional()?.unwrap_or(false))
@@ -128,29 +131,29 @@ impl Reads<'_> {
         Ok(row)
     }
 
-    /// Unread messages of all conversations.
+    /// The number of unread messages in all conversations.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn unread(self) -> Result<u64, StoreError> {
         let sql = "SELECT coalesce(sum(max(last_message_no - read_message_no, 0)), 0) FROM conversations \
                    WHERE listed = 1 AND left_seq IS NULL";
         Ok(self.connection.prepare_cached(sql)?.query_row([], |row| row.get::<_, Count>(0))?.0)
     }
 
-    /// The events of a conversation before `before`, or the newest ones and what the user has said since; ascending. All kinds
-    /// of events; edits, deletions and reactions are in their messages already.
+    /// A conversation's events before `before`, oldest first; without `before`, the newest events and unsent messages.
+    /// All kinds of events are included, and messages already reflect edits, deletions and reactions.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn messages(self, id: ConversationId, before: Option<Seq>, limit: u32) -> Result<Vec<Message>, StoreError> {
         self.page(id, ["true"; 2], before, limit)
     }
 
-    /// The same of the replies under a message. All of them are held where the message is.
+    /// The replies in a message's thread, paged in the same way. If the message is held, so are all its replies.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn replies(self, first: MessageId, before: Option<Seq>, limit: u32) -> Result<Vec<Message>, StoreError> {
         let Some(Message { conversation, seq: Some(seq), event_id: Some(id), .. }) = self.message(first)? else {
             return Ok(Vec::new());
@@ -159,7 +162,7 @@ impl Reads<'_> {
         self.page(conversation, [&held, &unsent], before, limit)
     }
 
-    /// Of those that meet a condition: one for events, and one for what is not sent.
+    /// A page of the messages that meet a condition: one for events, and one for unsent messages.
     fn page(
         self,
         id: ConversationId,
@@ -187,8 +190,10 @@ impl Reads<'_> {
         Ok(messages)
     }
 
+    /// One message by its local id.
+    ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn message(self, MessageId(id): MessageId) -> Result<Option<Message>, StoreError> {
         let sql = messages_where("m.message_id = ?1");
         let found = self.connection.prepare_cached(&sql)?.query_row([id], Message::read).optional()?;
@@ -199,8 +204,10 @@ impl Reads<'_> {
         Ok(messages.pop())
     }
 
+    /// One message by its seq.
+    ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn message_at(self, conversation: ConversationId, seq: Seq) -> Result<Option<Message>, StoreError> {
         let sql = messages_where("m.conversation_id = ?1 AND m.seq = ?2");
         Ok(self.connection.prepare_cached(&sql)?.query_row((Id(conversation), count(seq)), Message::read).optional()?)
@@ -244,19 +251,19 @@ impl Reads<'_> {
         Ok(changes.collect::<Result<_, _>>()?)
     }
 
-    /// As far as it is known.
+    /// A user's name, if known.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn name_of(self, user: UserId) -> Result<Option<String>, StoreError> {
         let mut statement = self.connection.prepare_cached("SELECT name FROM profiles WHERE user_id = ?1")?;
         Ok(statement.query_row([Id(user)], |row| row.get(0)).optional()?.flatten())
     }
 
-    /// Users who are known by this name; case does not matter.
+    /// The known users with this name, ignoring case.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn users_named(self, name: &str) -> Result<Vec<UserId>, StoreError> {
         // SQLite folds the case of ASCII letters only.
         let name = name.to_lowercase();
@@ -273,19 +280,19 @@ impl Reads<'_> {
         Ok(users)
     }
 
-    /// How many commands wait to be sent.
+    /// The number of commands waiting to be sent.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn waiting(self) -> Result<u64, StoreError> {
         let sql = "SELECT count(*) FROM outbox WHERE NOT failed";
         Ok(self.connection.prepare_cached(sql)?.query_row([], |row| row.get::<_, Count>(0))?.0)
     }
 
-    /// What was refused for good and is neither said again nor taken back.
+    /// The permanently refused commands that are neither retried nor withdrawn.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn failed(self) -> Result<Vec<FailedCommand>, StoreError> {
         let sql = "SELECT place, conversation_id, command, coalesce(error_code, ''), coalesce(error, '') FROM outbox WHERE failed ORDER BY place";
         let mut statement = self.connection.prepare_cached(sql)?;
@@ -308,17 +315,17 @@ impl Reads<'_> {
         rows.map(failed).collect()
     }
 
-    /// The outbox's entry of a message that is not sent.
+    /// The outbox entry of an unsent message.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn order_of(self, MessageId(id): MessageId) -> Result<Option<Order>, StoreError> {
         let sql = "SELECT o.place FROM messages m JOIN outbox o USING (conversation_id, temp_id) WHERE m.message_id = ?1 AND m.seq IS NULL";
         Ok(self.connection.prepare_cached(sql)?.query_row([id], |row| row.get(0).map(Order)).optional()?)
     }
 }
 
-/// Of messages with what is shown of them.
+/// The query for messages with their displayed fields.
 pub(crate) fn messages_where(condition: &str) -> String {
     format!(
         "SELECT {COLUMNS} FROM messages m LEFT JOIN conversations c ON c.conversation_id = m.conversation_id \

@@ -1,4 +1,4 @@
-//! The tables, and how older files come to them.
+//! The tables and their migrations.
 
 use rusqlite::{Connection, OptionalExtension, config::DbConfig, functions::FunctionFlags};
 use tertulia_shard_map::UserId;
@@ -10,7 +10,7 @@ use crate::{BUSY, StoreError, sql::Id};
 const MIGRATIONS: [&str; 3] =
     [include_str!("../migrations/1.sql"), include_str!("../migrations/2.sql"), include_str!("../migrations/3.sql")];
 
-/// Of every connection.
+/// Applies the settings that every connection needs.
 pub fn settle(connection: &Connection) -> Result<(), StoreError> {
     connection.busy_timeout(BUSY)?;
     // Else SQLite plans a statement anew whenever it gets other values, which takes longer than most of them do.

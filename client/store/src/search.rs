@@ -1,4 +1,4 @@
-//! Full-text search over what is held, as it is shown: also what came encrypted.
+//! Full-text search over the stored messages as they are displayed, including decrypted ones.
 
 use std::ops::Range;
 
@@ -10,7 +10,7 @@ use crate::{Message, Reads, StoreError, query::PAGE_MAX};
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Hit {
     pub message: Message,
-    /// The part of it that was found, with `[` and `]` around the words.
+    /// The matching part, with `[` and `]` around the words.
     pub excerpt: String,
 }
 
@@ -31,11 +31,11 @@ const FOUND: &str = "SELECT m.message_id, m.conversation_id, m.seq, m.event_id, 
     ORDER BY m.created_at_ms DESC";
 
 impl Reads<'_> {
-    /// Messages with all of these words, of which the last may be the beginning of one; the newest first. Case and accents do
-    /// not matter.
+    /// Finds messages with all of these words, newest first. The last word may be a prefix. Case and accents are
+    /// ignored.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn search(self, words: &str, limit: u32) -> Result<Vec<Hit>, StoreError> {
         let wanted = Wanted::read(words);
         if wanted.0.is_empty() {

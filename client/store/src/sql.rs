@@ -1,4 +1,4 @@
-//! Ids, counters and JSON as SQLite has them.
+//! Converts ids, counters and JSON to and from SQLite values.
 
 use rusqlite::{
     ToSql,

@@ -1,4 +1,4 @@
-//! What is said on the command line.
+//! The command-line arguments.
 
 use std::path::PathBuf;
 
@@ -20,52 +20,52 @@ pub struct Arguments {
 
 #[derive(Debug, Args)]
 pub struct AccountArgs {
-    /// A router of the cluster; several may be given, and any of them is used
+    /// A router of the cluster; can be repeated, and any one is used
     #[arg(long, global = true, value_name = "URL", default_value = "ws://127.0.0.1:8001/v1/ws")]
     pub router: Vec<String>,
-    /// Sign in as this development user, where the cluster lets anybody be anybody
+    /// Sign in as this development user, if the cluster has the development sign-in
     #[arg(long = "as", global = true, value_name = "NAME", conflicts_with = "token_command")]
     pub development: Option<String>,
-    /// Sign in by the token (a JWT) that this command prints; run again when the cluster refuses it
+    /// Sign in with the token (a JWT) that this command prints; it is run again if the token is rejected
     #[arg(long, global = true, value_name = "COMMAND")]
     pub token_command: Option<String>,
-    /// For wss://: trust the authorities of this file (certificates in PEM), in place of those that browsers trust
+    /// For wss://: trust the authorities in this PEM file instead of those that browsers trust
     #[arg(long, global = true, value_name = "FILE")]
     pub ca: Option<PathBuf>,
-    /// Where what is said and read is kept; by default a folder for the cluster below that of this user's data
+    /// The folder for local data; by default one per cluster in this user's data folder
     #[arg(long, global = true, value_name = "DIR")]
     pub data: Option<PathBuf>,
 }
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Say something: exit code 0 once the server has it for good, 3 where it is kept and will be sent
+    /// Send a message: exit code 0 once the server has stored it, 3 if it is saved locally to be sent later
     Send(SendArgs),
-    /// Show the newest messages, and with --follow those that come
+    /// Show the newest messages, and with --follow new ones as they arrive
     Tail(TailArgs),
-    /// Send what waits, and fetch what is new
+    /// Send pending messages and fetch new ones
     Sync(SyncArgs),
-    /// The conversations on this device
+    /// List the conversations on this device
     List(ListArgs),
-    /// Messages on this device with all of these words
+    /// Find messages on this device that contain all of these words
     Search(SearchArgs),
-    /// End-to-end encryption: compare numbers, and back keys up
+    /// End-to-end encryption: compare safety numbers and back up keys
     #[command(subcommand)]
     Keys(KeysCommand),
 }
 
 #[derive(Debug, Args)]
 pub struct SendArgs {
-    /// To a user: a name, or an id
+    /// Send to a user: a name or an id
     #[arg(long, value_name = "USER", required_unless_present = "in_conversation")]
     pub to: Option<String>,
-    /// In a conversation: an id, or the name of a group
+    /// Send in a conversation: an id or a group's name
     #[arg(long = "in", value_name = "CONVERSATION", conflicts_with = "to")]
     pub in_conversation: Option<String>,
-    /// Turn encryption on there first: this and what follows is encrypted for the devices of its members
+    /// Turn encryption on in the conversation first; this and later messages are encrypted
     #[arg(long)]
     pub encrypt: bool,
-    /// The words, or - for standard input
+    /// The text, or - for standard input
     #[arg(required = true)]
     pub text: Vec<String>,
     #[command(flatten)]
@@ -76,13 +76,13 @@ pub struct SendArgs {
 
 #[derive(Debug, Args)]
 pub struct TailArgs {
-    /// Of one conversation: an id, the name of a group, or a user
+    /// Only this conversation: an id, a group's name or a user
     #[arg(long, value_name = "CONVERSATION")]
     pub conversation: Option<String>,
-    /// How many at first
+    /// How many messages to show at first
     #[arg(short = 'n', long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(..=10_000))]
     pub lines: u32,
-    /// Stay, and show what comes
+    /// Keep running and show new messages
     #[arg(short, long)]
     pub follow: bool,
     #[command(flatten)]
@@ -109,7 +109,7 @@ pub struct ListArgs {
 pub struct SearchArgs {
     #[arg(required = true)]
     pub words: Vec<String>,
-    /// How many at most
+    /// The maximum number of results
     #[arg(short = 'n', long, default_value_t = 50, value_parser = clap::value_parser!(u32).range(..=500))]
     pub lines: u32,
     #[command(flatten)]
@@ -118,15 +118,15 @@ pub struct SearchArgs {
 
 #[derive(Debug, Subcommand)]
 pub enum KeysCommand {
-    /// The safety number with a user, whether it was compared, and the user's devices
+    /// Show the safety number with a user, whether it is verified, and the user's devices
     Show(KeysShowArgs),
-    /// The number was compared, and this is the one: exit code 1 where it is not the same here
+    /// Mark a user as verified with this safety number; exit code 1 if it does not match
     Verify(KeysVerifyArgs),
-    /// Take back that it was compared
+    /// Clear a user's verification
     Unverify(KeysUnverifyArgs),
-    /// Begin a backup of the keys on this device, and print the recovery key, which alone opens it
+    /// Create a backup of this device's keys, and print the recovery key that opens it
     Backup(KeysBackupArgs),
-    /// Take keys from the backup
+    /// Restore keys from the backup
     Restore(KeysRestoreArgs),
 }
 
@@ -144,7 +144,7 @@ pub struct KeysShowArgs {
 pub struct KeysVerifyArgs {
     /// A name, or an id
     pub user: String,
-    /// 60 digits; spaces do not count
+    /// The 60 digits; spaces are ignored
     #[arg(required = true)]
     pub number: Vec<String>,
 }
@@ -157,7 +157,7 @@ pub struct KeysUnverifyArgs {
 
 #[derive(Debug, Args)]
 pub struct KeysBackupArgs {
-    /// In place of the one that there is; keys that are only there are lost
+    /// Replace the existing backup; keys that exist only there are lost
     #[arg(long)]
     pub replace: bool,
     #[command(flatten)]
@@ -168,7 +168,7 @@ pub struct KeysBackupArgs {
 
 #[derive(Debug, Args)]
 pub struct KeysRestoreArgs {
-    /// The recovery key, or - for standard input, where nobody reads it from the list of processes
+    /// The recovery key, or - for standard input, which keeps it out of the process list
     #[arg(required = true)]
     pub recovery_key: Vec<String>,
     #[command(flatten)]
@@ -179,14 +179,14 @@ pub struct KeysRestoreArgs {
 
 #[derive(Debug, Clone, Copy, Args)]
 pub struct WaitArgs {
-    /// How long the server is waited for, in seconds
+    /// How long to wait for the server, in seconds
     #[arg(long, default_value_t = 10, value_name = "SECONDS", value_parser = clap::value_parser!(u64).range(..=86_400))]
     pub timeout: u64,
 }
 
 #[derive(Debug, Clone, Copy, Args)]
 pub struct OutputArgs {
-    /// For programs: a JSON object a line, with the names of docs/PROTOCOL.md
+    /// Print one JSON object per line, with the field names of docs/PROTOCOL.md
     #[arg(long)]
     pub json: bool,
 }

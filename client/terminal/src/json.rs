@@ -1,5 +1,5 @@
-//! What programs read: one JSON object a line, with the field names of `docs/PROTOCOL.md`, and a few more that only a device
-//! knows (`status`, `sender_name`, `excerpt`, …).
+//! Output for programs: one JSON object per line, with the field names of `docs/PROTOCOL.md` and a few local ones
+//! (`status`, `sender_name`, `excerpt`, …).
 
 use serde::Serialize;
 use tertulia_client::{
@@ -67,7 +67,7 @@ pub struct EventLine<'a> {
     /// Why it was refused, or why it is not sent yet.
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<&'a str>,
-    /// Of a search: with `[` and `]` around what was found.
+    /// In search results: the match, marked with `[` and `]`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub excerpt: Option<&'a str>,
 }
@@ -137,7 +137,7 @@ pub struct ConversationLine<'a> {
     kind: ConversationKind,
     #[serde(skip_serializing_if = "Option::is_none")]
     peer_id: Option<UserId>,
-    /// Of a group its own, of a direct conversation the other user's.
+    /// The group's name, or the other user's in a direct conversation.
     #[serde(skip_serializing_if = "Option::is_none")]
     name: Option<&'a str>,
     is_member: bool,

@@ -1,13 +1,14 @@
 //! `tertulia`: a chat in a terminal, and a few commands for scripts, on the offline-first client.
 //!
-//! - [`account`]: who one is, how one signs in, where the data is.
-//! - [`app`], [`view`]: the chat as a pure state machine, and what it looks like. Neither reads, writes nor waits.
-//! - [`chat`]: the terminal, the threads, and the desk that carries out what the app wants.
+//! - [`account`]: the user, the sign-in and the data folder.
+//! - [`app`], [`view`]: the chat as a pure state machine, and its rendering. Neither does IO.
+//! - [`chat`]: the terminal, and the threads that perform the app's effects.
 //! - [`script`]: `send`, `tail`, `sync`, `list`, `search`, `keys`.
 //!
-//! Exit codes: 0 done; 1 refused for good, or it cannot be done; 2 wrong arguments; 3 kept, and not sent or fetched in time.
+//! Exit codes: 0 done; 1 permanently refused, or impossible; 2 bad arguments; 3 stored, but not sent or fetched in
+//! time.
 //!
-//! Deliberately absent: what a client does about lost connections, retries and gaps. The client library does it.
+//! Not here: reconnects, retries and gap repair, which the client library handles.
 
 mod account;
 mod app;

@@ -1,7 +1,7 @@
-//! What the server keeps beside the entries of a backup, and what it takes to open them.
+//! The backup's header, which the server stores beside the entries and which is needed to open them.
 //!
-//! A backup takes the place of another in one step, by its header. Entries that were not put into it yet stay sealed as they were,
-//! and the header says how: so at no time there is none.
+//! Replacing the header switches to a new backup in one step. Entries that are not yet re-encrypted keep their old
+//! encryption, which the header describes, so a usable backup exists at all times.
 
 use serde::{Deserialize, Serialize};
 use vodozemac::{base64_decode, base64_encode};
@@ -35,7 +35,7 @@ struct Replaced {
     key: Option<String>,
 }
 
-/// What seals the entries of one backup.
+/// The key that encrypts the entries of one backup.
 #[derive(Clone, PartialEq, Eq)]
 pub struct EntryKey {
     pub backup: String,
@@ -43,25 +43,27 @@ pub struct EntryKey {
 }
 
 impl BackupHeader {
-    /// As the server keeps it.
+    /// Encodes the header for the server.
     pub fn to_body(&self) -> String {
         serde_json::to_string(self).expect("plain data encodes")
     }
 
+    /// Decodes a header.
+    ///
     /// # Errors
-    /// Where it is nothing that this library can read.
+    /// If this library cannot read it.
     pub fn from_body(body: &str) -> Result<Self, RecoveryKeyError> {
         let header: Self = serde_json::from_str(body).map_err(|_| RecoveryKeyError::Unreadable)?;
         if header.version == VERSION { Ok(header) } else { Err(RecoveryKeyError::Unreadable) }
     }
 
-    /// Which backup it is the header of.
+    /// The id of the header's backup.
     pub fn id(&self) -> &str {
         &self.salt
     }
 }
 
-/// One that is to be begun, or was opened.
+/// A backup that is being created, or was opened.
 pub struct NewBackup {
     pub header: BackupHeader,
     /// What its entries may be sealed with, the newest first.
@@ -77,7 +79,7 @@ impl NewBackup {
         Self { header, keys: vec![EntryKey { backup: salt, key }] }
     }
 
-    /// The same, in place of this one. `known` is what this device seals entries with until now.
+    /// Creates a backup that replaces `older`. `known` is the entry key that this device has used so far.
     pub fn replacing(recovery: &RecoveryKey, older: BackupHeader, known: Option<EntryKey>) -> Self {
         let mut backup = Self::begin(recovery);
         let known = known.filter(|known| known.backup == older.salt);
@@ -90,11 +92,11 @@ impl NewBackup {
         backup
     }
 
-    /// With its recovery key, or that of a backup whose place it took: then what is still sealed as in that one can be read, and nothing is
-    /// to be put there.
+    /// Opens a backup with its recovery key. The key of a replaced backup also works, but only to read the entries that
+    /// are still encrypted with it.
     ///
     /// # Errors
-    /// Where the recovery key is another backup's.
+    /// If the recovery key belongs to another backup.
     pub fn open(header: BackupHeader, recovery: &RecoveryKey) -> Result<Self, RecoveryKeyError> {
         let own = Replaced { salt: header.salt.clone(), check: header.check.clone(), key: None };
         let mut keys: Vec<EntryKey> = Vec::new();
@@ -116,7 +118,7 @@ impl NewBackup {
         if keys.is_empty() { Err(RecoveryKeyError::OfAnother) } else { Ok(Self { header, keys }) }
     }
 
-    /// What new entries are sealed with; none where an older recovery key opened it.
+    /// The key for new entries, or `None` if the backup was opened with an older recovery key.
     pub fn current(&self) -> Option<&EntryKey> {
         self.keys.first().filter(|key| key.backup == self.header.salt)
     }

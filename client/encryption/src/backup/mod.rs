@@ -1,7 +1,7 @@
-//! Sessions at the server, sealed with what only the user knows: for devices that come later.
+//! The key backup: sessions stored on the server for future devices, encrypted with a secret that only the user knows.
 //!
-//! The key is derived from the recovery key by HKDF with the salt of the header; each entry is a session, sealed with AES-256-GCM
-//! under the names of the user, the backup and the session.
+//! The key is derived from the recovery key by HKDF with the header's salt. Each entry is one session, encrypted with
+//! AES-256-GCM and bound to the ids of the user, the backup and the session.
 
 mod header;
 mod recovery;
@@ -48,11 +48,11 @@ fn about(user: UserId, backup: &str, entry: &str) -> Vec<u8> {
 }
 
 impl Encryption {
-    /// From now on sessions go to this backup, those that there are first: one's own, and those that have opened something. Not to one that an older
-    /// recovery key has opened.
+    /// Backs up sessions to this backup from now on, starting with the device's own and those that have decrypted
+    /// something. A backup opened with an older recovery key is not written to.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn use_backup(&self, connection: &mut Connection, backup: &NewBackup) -> Result<(), EncryptionError> {
         let Some(EntryKey { backup, key }) = backup.current() else { return Ok(()) };
         let transaction = begin(connection)?;
@@ -64,27 +64,27 @@ impl Encryption {
         Ok(())
     }
 
-    /// The backup is another one now, or none: nothing goes there any more.
+    /// Stops backing up, because the backup was replaced or deleted.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn forget_backup(&self, connection: &Connection) -> Result<(), EncryptionError> {
         connection.execute("UPDATE encryption_account SET backup_id = NULL, backup_key = NULL", [])?;
         Ok(())
     }
 
-    /// Which backup sessions go to.
+    /// The id of the backup in use.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn backup_id(&self, connection: &Connection) -> Result<Option<String>, EncryptionError> {
         Ok(connection.query_row("SELECT backup_id FROM encryption_account", [], |row| row.get(0))?)
     }
 
-    /// What entries are sealed with; none where there is no backup that they go to.
+    /// The entry key of the backup in use, if there is one.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn backup_key(&self, connection: &Connection) -> Result<Option<EntryKey>, EncryptionError> {
         let read = |row: &rusqlite::Row<'_>| Ok((row.get::<_, Option<String>>(0)?, row.get::<_, Option<String>>(1)?));
         let backup =
@@ -95,10 +95,10 @@ impl Encryption {
         Ok(Some(EntryKey { backup, key }))
     }
 
-    /// How many sessions the backup does not have yet; none where there is no backup that they go to.
+    /// The number of sessions that are not backed up yet, or `None` if no backup is in use.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn not_in_backup(&self, connection: &Connection) -> Result<Option<u64>, EncryptionError> {
         if self.backup_id(connection)?.is_none() {
             return Ok(None);
@@ -108,11 +108,11 @@ impl Encryption {
         Ok(Some(count.unsigned_abs()))
     }
 
-    /// Some sessions that the backup does not have. [`backed_up`](Self::backed_up) or
-    /// [`not_backed_up`](Self::not_backed_up) follows.
+    /// Returns some sessions that are not backed up yet. Report the result with [`backed_up`](Self::backed_up) or
+    /// [`not_backed_up`](Self::not_backed_up).
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn to_be_backed_up(
         &self,
         connection: &mut Connection,
@@ -128,10 +128,10 @@ impl Encryption {
         Ok(entries)
     }
 
-    /// Those that were on their way are to be put again.
+    /// Marks the sessions in flight for another upload.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn not_backed_up(&self, connection: &Connection) -> Result<(), EncryptionError> {
         connection.execute("UPDATE encryption_inbound SET is_backed_up = 0 WHERE is_backed_up = 2", [])?;
         Ok(())
@@ -161,10 +161,10 @@ impl Encryption {
         Ok(entries)
     }
 
-    /// The server has these. One that reaches further back by now is put again.
+    /// Records that the server has these sessions. One that now reaches further back is uploaded again.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn backed_up(
         &self,
         connection: &mut Connection,
@@ -174,10 +174,10 @@ impl Encryption {
         self.settle(connection, (backup, entries), 1)
     }
 
-    /// The backup is full, and has none of these: they are put into the next one.
+    /// Records that these sessions do not fit in the full backup. They go into the next backup.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn no_place_for(
         &self,
         connection: &mut Connection,
@@ -204,10 +204,10 @@ impl Encryption {
         Ok(())
     }
 
-    /// Takes sessions out of entries of the backup. Gives how many were not here. What is not of this backup is passed over.
+    /// Imports sessions from backup entries, and returns how many were new. Entries of another backup are skipped.
     ///
     /// # Errors
-    /// Where the disk fails.
+    /// If the database fails.
     pub fn restore(
         &self,
         connection: &mut Connection,

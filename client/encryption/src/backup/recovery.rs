@@ -1,4 +1,4 @@
-//! What a user writes down: it opens a backup.
+//! The recovery key, which the user writes down and which opens a backup.
 
 use std::{fmt, str::FromStr};
 
@@ -12,7 +12,7 @@ const SECRET_BYTES: usize = 32;
 /// The first bytes of the secret's hash: a slip of the pen is noticed.
 const CHECK_BYTES: usize = 3;
 
-/// What opens a backup: 32 random bytes, as text to be written down.
+/// The secret that opens a backup: 32 random bytes, shown as text to write down.
 #[derive(Clone, PartialEq, Eq)]
 pub struct RecoveryKey([u8; SECRET_BYTES]);
 
@@ -22,7 +22,7 @@ pub enum RecoveryKeyError {
     NotOne,
     #[error("it is another backup's recovery key")]
     OfAnother,
-    /// Of a newer version of this library, say.
+    /// It cannot be read, for example because a newer version of this library wrote it.
     #[error("the backup cannot be read")]
     Unreadable,
 }

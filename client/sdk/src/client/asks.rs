@@ -1,4 +1,4 @@
-//! What only the server knows: asked through the connection, and waited for.
+//! Requests that need the server, and block until it answers.
 
 use std::{sync::mpsc, time::Duration};
 
@@ -12,10 +12,10 @@ use tertulia_wire::client::{
 use super::{Client, ClientError};
 use crate::driver::Request;
 
-/// The longest that a question to the server is waited for.
+/// The timeout of a request to the server.
 pub const ASK_LIMIT: Duration = Duration::from_secs(15);
 
-/// A member of a group, as the server has it.
+/// A member of a group, as reported by the server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GroupMember {
     pub user: UserId,
@@ -36,10 +36,11 @@ impl Client {
         }
     }
 
-    /// Asks the server, for example to [search](crate::protocol::SearchMessages). Nothing of the reply is kept.
+    /// Sends a request to the server, for example to [search](crate::protocol::SearchMessages). The reply is not
+    /// stored.
     ///
     /// # Errors
-    /// Where there is no connection, or the server refuses it.
+    /// If there is no connection, or the server refuses the request.
     pub fn request<C: RelayedCommand>(&self, command: C) -> Result<C::Reply, ClientError> {
         let command = command.into();
         // One that is larger than a frame would cost the connection.
@@ -49,10 +50,10 @@ impl Client {
         C::Reply::of(self.ask(command)?).ok_or(ClientError::Offline)
     }
 
-    /// All members, with their roles and watermarks.
+    /// Fetches all members, with their roles and watermarks.
     ///
     /// # Errors
-    /// Where there is no connection, or this user is no member.
+    /// If there is no connection, or this user is not a member.
     pub fn members(&self, conversation_id: ConversationId) -> Result<Vec<GroupMember>, ClientError> {
         let (mut members, mut after) = (Vec::new(), None);
         loop {
@@ -71,8 +72,10 @@ impl Client {
         }
     }
 
+    /// Changes the user's profile.
+    ///
     /// # Errors
-    /// Where there is no connection, or the server refuses it.
+    /// If there is no connection, or the server refuses the request.
     pub fn set_profile(&self, change: ProfileChange) -> Result<Profile, ClientError> {
         match self.ask(Command::SetProfile(change))? {
             Reply::Profile(profile) => Ok(profile),
@@ -80,20 +83,26 @@ impl Client {
         }
     }
 
+    /// Blocks a user.
+    ///
     /// # Errors
-    /// Where there is no connection, or the server refuses it.
+    /// If there is no connection, or the server refuses the request.
     pub fn block(&self, user_id: UserId) -> Result<(), ClientError> {
         self.ask(Command::Block(BlockQuery { user_id })).map(|_| ())
     }
 
+    /// Unblocks a user.
+    ///
     /// # Errors
-    /// Where there is no connection, or the server refuses it.
+    /// If there is no connection, or the server refuses the request.
     pub fn unblock(&self, user_id: UserId) -> Result<(), ClientError> {
         self.ask(Command::Unblock(BlockQuery { user_id })).map(|_| ())
     }
 
+    /// Fetches the users whom this user has blocked.
+    ///
     /// # Errors
-    /// Where there is no connection.
+    /// If there is no connection.
     pub fn blocked(&self) -> Result<Vec<UserId>, ClientError> {
         let (mut users, mut after) = (Vec::new(), None);
         loop {
@@ -108,10 +117,10 @@ impl Client {
         }
     }
 
-    /// The threads in which this user has written, with what is unread in each; the one with the newest reply first.
+    /// Fetches the threads in which this user has written, with their unread counts, newest reply first.
     ///
     /// # Errors
-    /// Where there is no connection, or this user is no member.
+    /// If there is no connection, or this user is not a member.
     pub fn threads(&self, conversation_id: ConversationId) -> Result<Vec<ThreadSummary>, ClientError> {
         match self.ask(Command::Threads(ConversationQuery { conversation_id }))? {
             Reply::Threads(list) => Ok(list.threads),
@@ -119,10 +128,10 @@ impl Client {
         }
     }
 
-    /// `None` of a user who has never signed in.
+    /// Fetches a user's profile. Returns `None` if the user has never signed in.
     ///
     /// # Errors
-    /// Where there is no connection.
+    /// If there is no connection.
     pub fn profile(&self, user: UserId) -> Result<Option<Profile>, ClientError> {
         match self.ask(Command::Profiles(ProfileQuery { user_ids: vec![user] }))? {
             Reply::Profiles(mut list) => Ok(list.users.pop()),

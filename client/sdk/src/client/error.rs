@@ -1,4 +1,4 @@
-//! What can go wrong for an app.
+//! The errors that an app can receive.
 
 use tertulia_client_encryption::{EncryptionError, NotTheSame, RecoveryKeyError};
 use tertulia_client_store::{SaidError, StoreError};
@@ -10,15 +10,15 @@ use crate::{changes::Closed, encryption::RestError};
 pub enum ClientError {
     #[error("the database")]
     Store(#[from] StoreError),
-    /// The server would refuse it, or has.
+    /// The server refused the request, or would refuse it.
     #[error("{}: {}", .0.code.as_str(), .0.message)]
     Refused(ErrorReply),
     #[error("too much waits to be sent")]
     OutboxFull,
-    /// Only the server knows, and there is no connection.
+    /// The request needs the server, and there is no connection.
     #[error("not connected")]
     Offline,
-    /// No such message or conversation on this device, or not one to which this can be done.
+    /// The message or conversation is not on this device, or the operation does not apply to it.
     #[error("{0}")]
     NotHere(&'static str),
     #[error("keys")]

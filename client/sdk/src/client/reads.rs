@@ -1,4 +1,4 @@
-//! What there is: read from the database, whatever the network does.
+//! Reads from the local database, which work offline.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -13,7 +13,7 @@ impl Client {
         self.read_with(&self.0.reader, read)
     }
 
-    /// With a connection to the database, which is opened first where there is none.
+    /// Runs a read on a database connection, opening it on first use.
     fn read_with<T>(
         &self,
         reader: &Mutex<Option<Reader>>,
@@ -27,10 +27,10 @@ impl Client {
         Ok(read(reader.reads())?)
     }
 
-    /// The newest first; `after` continues after the last one of a page.
+    /// Returns a page of conversations, newest first. Pass the last one of a page as `after` to continue.
     ///
     /// # Errors
-    /// Where the database cannot be read.
+    /// If the database cannot be read.
     pub fn conversations(
         &self,
         after: Option<&ConversationSummary>,
@@ -39,92 +39,98 @@ impl Client {
         self.read(|reads| reads.conversations(after.map(|it| (it.last_at_ms, it.id)), limit))
     }
 
+    /// Returns one conversation, if it is on this device.
+    ///
     /// # Errors
-    /// Where the database cannot be read.
+    /// If the database cannot be read.
     pub fn conversation(&self, id: ConversationId) -> Result<Option<ConversationSummary>, ClientError> {
         self.read(|reads| reads.conversation(id))
     }
 
-    /// Events of a conversation before `before`, or the newest ones and what is not sent yet; ascending.
+    /// Returns a conversation's events before `before`, oldest first. Without `before`, returns the newest events and
+    /// the unsent messages.
     ///
     /// # Errors
-    /// Where the database cannot be read.
+    /// If the database cannot be read.
     pub fn messages(&self, id: ConversationId, before: Option<Seq>, limit: u32) -> Result<Vec<Message>, ClientError> {
         self.read(|reads| reads.messages(id, before, limit))
     }
 
+    /// Returns one message, if it is on this device.
+    ///
     /// # Errors
-    /// Where the database cannot be read.
+    /// If the database cannot be read.
     pub fn message(&self, id: MessageId) -> Result<Option<Message>, ClientError> {
         self.read(|reads| reads.message(id))
     }
 
-    /// The replies under a message, as [`messages`](Self::messages) has them.
+    /// Returns the replies in a message's thread, paged like [`messages`](Self::messages).
     ///
     /// # Errors
-    /// Where the database cannot be read.
+    /// If the database cannot be read.
     pub fn replies(&self, first: MessageId, before: Option<Seq>, limit: u32) -> Result<Vec<Message>, ClientError> {
         self.read(|reads| reads.replies(first, before, limit))
     }
 
-    /// Messages with all of these words.
+    /// Finds stored messages that contain all of these words.
     ///
     /// # Errors
-    /// Where the database cannot be read.
+    /// If the database cannot be read.
     pub fn search(&self, words: &str, limit: u32) -> Result<Vec<Hit>, ClientError> {
         self.read_with(&self.0.searcher, |reads| reads.search(words, limit))
     }
 
-    /// Unread messages of all conversations: what a badge shows.
+    /// Returns the number of unread messages in all conversations, for a badge.
     ///
     /// # Errors
-    /// Where the database cannot be read.
+    /// If the database cannot be read.
     pub fn unread(&self) -> Result<u64, ClientError> {
         self.read(|reads| reads.unread())
     }
 
-    /// As far as it is known.
+    /// Returns a user's name, if it is known on this device.
     ///
     /// # Errors
-    /// Where the database cannot be read.
+    /// If the database cannot be read.
     pub fn name_of(&self, user: UserId) -> Result<Option<String>, ClientError> {
         self.read(|reads| reads.name_of(user))
     }
 
-    /// Users who are known by this name; case does not matter.
+    /// Returns the known users with this name, ignoring case.
     ///
     /// # Errors
-    /// Where the database cannot be read.
+    /// If the database cannot be read.
     pub fn users_named(&self, name: &str) -> Result<Vec<UserId>, ClientError> {
         self.read(|reads| reads.users_named(name))
     }
 
-    /// How much waits to be sent.
+    /// Returns the number of commands that are waiting to be sent.
     ///
     /// # Errors
-    /// Where the database cannot be read.
+    /// If the database cannot be read.
     pub fn waiting(&self) -> Result<u64, ClientError> {
         self.read(|reads| reads.waiting())
     }
 
-    /// What the server has refused for good, until it is said again or taken back.
+    /// Returns the commands that the server refused permanently. They stay until they are retried or withdrawn.
     ///
     /// # Errors
-    /// Where the database cannot be read.
+    /// If the database cannot be read.
     pub fn failed(&self) -> Result<Vec<FailedCommand>, ClientError> {
         self.read(|reads| reads.failed())
     }
 
-    /// The outbox's entry of a message that is not sent.
+    /// Returns the outbox entry of an unsent message.
     ///
     /// # Errors
-    /// Where the database cannot be read.
+    /// If the database cannot be read.
     pub fn order_of(&self, id: MessageId) -> Result<Option<Order>, ClientError> {
         self.read(|reads| reads.order_of(id))
     }
 
-    /// The direct conversation with a user. It need not exist: the first message makes it, if it is [sent](Self::send) since this was asked;
-    /// later [`send_to`](Self::send_to) does.
+    /// Returns the id of the direct conversation with a user, which need not exist yet. After this call, the first
+    /// message that is [sent](Self::send) to the id creates the conversation. After a restart, call this again or use
+    /// [`send_to`](Self::send_to).
     pub fn direct(&self, other: UserId) -> ConversationId {
         let conversation = DirectPair::new(self.0.user, other).conversation_id();
         self.0.met.lock().unwrap_or_else(PoisonError::into_inner).insert(conversation, other);

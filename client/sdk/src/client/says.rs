@@ -1,4 +1,4 @@
-//! What the user says: kept and shown at once, sent as soon as that can be done.
+//! The user's actions. Each is stored and shown at once, and sent as soon as possible.
 
 use std::{
     sync::PoisonError,
@@ -30,24 +30,24 @@ impl Client {
         self.write(|answer| Request::Say { draft: Box::new(draft), temp_id, now_ms, answer })?
     }
 
-    /// Keeps a message, shows it as pending, and sends it as soon as it can be.
+    /// Stores a text message as pending, and sends it as soon as possible.
     ///
     /// # Errors
-    /// Where the server would refuse it, too much waits already, or it cannot be kept.
+    /// If the server would refuse the message, the outbox is full, or the database cannot be written.
     pub fn send(&self, conversation: ConversationId, text: &str) -> Result<MessageId, ClientError> {
         self.send_message(conversation, SendMessage { content: Some(text.to_owned()), ..SendMessage::default() })
     }
 
-    /// The same, with everything that a message may have. `conversation_id`, `to` and `temp_id` are given here.
+    /// Sends a message with any fields. This method sets `conversation_id`, `to` and `temp_id`.
     ///
     /// # Errors
-    /// Where the server would refuse it, too much waits already, or it cannot be kept.
+    /// If the server would refuse the message, the outbox is full, or the database cannot be written.
     pub fn send_message(&self, conversation: ConversationId, message: SendMessage) -> Result<MessageId, ClientError> {
         let (_, message) = self.say(conversation, Command::Send(self.addressed(conversation, message)?))?;
         message.ok_or(ClientError::NotHere("a message has an id"))
     }
 
-    /// The first message to a user makes the conversation: only with the user named.
+    /// Addresses a message. The first one in a direct conversation must name the other user, to create it.
     pub(super) fn addressed(
         &self,
         conversation: ConversationId,
@@ -57,24 +57,24 @@ impl Client {
         Ok(SendMessage { conversation_id: to.is_none().then_some(conversation), to, ..message })
     }
 
-    /// The other user of a direct conversation, as far as that is known here.
+    /// Returns the other user of a direct conversation, if known on this device.
     fn peer(&self, conversation: ConversationId) -> Result<Option<UserId>, ClientError> {
         let met = || self.0.met.lock().unwrap_or_else(PoisonError::into_inner).get(&conversation).copied();
         Ok(self.conversation(conversation)?.and_then(|it| it.peer).or_else(met))
     }
 
-    /// The first message to a user, or any other one.
+    /// Sends a text message to a user, creating the direct conversation if necessary.
     ///
     /// # Errors
-    /// Where the server would refuse it, too much waits already, or it cannot be kept.
+    /// If the server would refuse the message, the outbox is full, or the database cannot be written.
     pub fn send_to(&self, user: UserId, text: &str) -> Result<MessageId, ClientError> {
         self.send_message_to(user, SendMessage { content: Some(text.to_owned()), ..SendMessage::default() })
     }
 
-    /// The same, with everything that a message may have. `conversation_id`, `to` and `temp_id` are given here.
+    /// Sends a message with any fields to a user. This method sets `conversation_id`, `to` and `temp_id`.
     ///
     /// # Errors
-    /// Where the server would refuse it, too much waits already, or it cannot be kept.
+    /// If the server would refuse the message, the outbox is full, or the database cannot be written.
     pub fn send_message_to(&self, user: UserId, message: SendMessage) -> Result<MessageId, ClientError> {
         let message = SendMessage { conversation_id: None, to: Some(user), ..message };
         let (_, message) = self.say(self.direct(user), Command::Send(message))?;
@@ -87,10 +87,10 @@ impl Client {
         Ok((message.conversation, event))
     }
 
-    /// New text for a message of one's own; what else it has stays.
+    /// Replaces the text of one of the user's own messages. Its other fields stay.
     ///
     /// # Errors
-    /// Where it is not here or not sent yet, or as with [`send`](Self::send).
+    /// If the message is not on this device or not sent yet, or as for [`send`](Self::send).
     pub fn edit(&self, id: MessageId, text: &str) -> Result<(), ClientError> {
         let (conversation, message_id) = self.sent(id)?;
         let content = self.message(id)?.map(|message| message.content).unwrap_or_default();
@@ -106,11 +106,11 @@ impl Client {
         self.say(conversation, Command::Edit(edit)).map(|_| ())
     }
 
-    /// Sends a message's text, files and `custom` to a conversation, and says who wrote them. The files are not uploaded again; the
-    /// text is encrypted where that conversation is.
+    /// Forwards a message's text, files and `custom` to a conversation, naming the original sender. Files are not
+    /// uploaded again. The text is encrypted if the target conversation is.
     ///
     /// # Errors
-    /// Where it is not here, or cannot be read here, or as with [`send`](Self::send).
+    /// If the message is not on this device or cannot be read here, or as for [`send`](Self::send).
     pub fn forward(&self, id: MessageId, to: ConversationId) -> Result<MessageId, ClientError> {
         let message = self.message(id)?.filter(|it| it.kind == ClientEventKind::Message && it.deleted_at_ms.is_none());
         let message = message.ok_or(ClientError::NotHere("there is no such message"))?;
@@ -123,18 +123,20 @@ impl Client {
         self.send_message(to, SendMessage { content, attachments, custom, forwarded_from, ..SendMessage::default() })
     }
 
-    /// For everybody, for good.
+    /// Deletes a message permanently, for everyone.
     ///
     /// # Errors
-    /// Where it is not here or not sent yet, or as with [`send`](Self::send).
+    /// If the message is not on this device or not sent yet, or as for [`send`](Self::send).
     pub fn delete(&self, id: MessageId) -> Result<(), ClientError> {
         let (conversation_id, message_id) = self.sent(id)?;
         let delete = DeleteMessage { conversation_id, message_id, temp_id: String::new() };
         self.say(conversation_id, Command::Delete(delete)).map(|_| ())
     }
 
+    /// Adds or removes a reaction.
+    ///
     /// # Errors
-    /// Where it is not here or not sent yet, or as with [`send`](Self::send).
+    /// If the message is not on this device or not sent yet, or as for [`send`](Self::send).
     pub fn react(&self, id: MessageId, emoji: &str, change: ReactionChange) -> Result<(), ClientError> {
         let (conversation_id, message_id) = self.sent(id)?;
         let react =
@@ -142,28 +144,28 @@ impl Client {
         self.say(conversation_id, Command::React(react)).map(|_| ())
     }
 
-    /// Says again what failed.
+    /// Retries a failed command.
     ///
     /// # Errors
-    /// Where the database cannot be written.
+    /// If the database cannot be written.
     pub fn retry(&self, order: Order) -> Result<bool, ClientError> {
         self.write(|answer| Request::Retry { order, answer })?
     }
 
-    /// Takes back what failed, with its message.
+    /// Discards a failed command and its message.
     ///
     /// # Errors
-    /// Where the database cannot be written.
+    /// If the database cannot be written.
     pub fn withdraw(&self, order: Order) -> Result<bool, ClientError> {
         self.write(|answer| Request::Withdraw { order, answer })?
     }
 
     // --- groups ---
 
-    /// Makes a group, also without a network.
+    /// Creates a group. This also works offline.
     ///
     /// # Errors
-    /// As with [`send`](Self::send).
+    /// As for [`send`](Self::send).
     pub fn create_group(&self, name: &str, members: Vec<UserId>) -> Result<ConversationId, ClientError> {
         let conversation = ConversationId::from_u128(Ulid::generate().0);
         let create = CreateConversation {
@@ -176,29 +178,37 @@ impl Client {
         Ok(conversation)
     }
 
+    /// Renames a group.
+    ///
     /// # Errors
-    /// As with [`send`](Self::send).
+    /// As for [`send`](Self::send).
     pub fn rename_group(&self, conversation_id: ConversationId, name: &str) -> Result<(), ClientError> {
         let rename = RenameConversation { conversation_id, temp_id: String::new(), name: name.to_owned() };
         self.say(conversation_id, Command::Rename(rename)).map(|_| ())
     }
 
+    /// Adds members to a group.
+    ///
     /// # Errors
-    /// As with [`send`](Self::send).
+    /// As for [`send`](Self::send).
     pub fn add_members(&self, conversation_id: ConversationId, user_ids: Vec<UserId>) -> Result<(), ClientError> {
         let change = MembersChange { conversation_id, temp_id: String::new(), user_ids };
         self.say(conversation_id, Command::AddMembers(change)).map(|_| ())
     }
 
+    /// Removes members from a group.
+    ///
     /// # Errors
-    /// As with [`send`](Self::send).
+    /// As for [`send`](Self::send).
     pub fn remove_members(&self, conversation_id: ConversationId, user_ids: Vec<UserId>) -> Result<(), ClientError> {
         let change = MembersChange { conversation_id, temp_id: String::new(), user_ids };
         self.say(conversation_id, Command::RemoveMembers(change)).map(|_| ())
     }
 
+    /// Sets a member's role.
+    ///
     /// # Errors
-    /// As with [`send`](Self::send).
+    /// As for [`send`](Self::send).
     pub fn set_role(
         &self,
         conversation_id: ConversationId,
@@ -209,17 +219,20 @@ impl Client {
         self.say(conversation_id, Command::SetRole(change)).map(|_| ())
     }
 
+    /// Leaves a group.
+    ///
     /// # Errors
-    /// As with [`send`](Self::send).
+    /// As for [`send`](Self::send).
     pub fn leave_group(&self, conversation_id: ConversationId) -> Result<(), ClientError> {
         let leave = LeaveConversation { conversation_id, temp_id: String::new() };
         self.say(conversation_id, Command::Leave(leave)).map(|_| ())
     }
 
-    /// Makes an invitation, and returns its code: with that and the group's id anybody may [join](Self::join_group) until then.
+    /// Creates an invitation and returns its code. Until it expires, anyone with the code and the group's id may
+    /// [join](Self::join_group).
     ///
     /// # Errors
-    /// As with [`send`](Self::send).
+    /// As for [`send`](Self::send).
     pub fn invite(&self, conversation: ConversationId, expires_at_ms: i64) -> Result<String, ClientError> {
         let code = format!("{:032x}", rand::random::<u128>());
         let invite = Some(NewInvitation { code: code.clone(), expires_at_ms });
@@ -227,10 +240,10 @@ impl Client {
         Ok(code)
     }
 
-    /// An open group, or any with the code of an invitation.
+    /// Joins an open group, or any group with an invitation's code.
     ///
     /// # Errors
-    /// As with [`send`](Self::send).
+    /// As for [`send`](Self::send).
     pub fn join_group(&self, conversation_id: ConversationId, code: Option<String>) -> Result<(), ClientError> {
         let join = JoinConversation { conversation_id, temp_id: String::new(), code };
         self.say(conversation_id, Command::Join(join)).map(|_| ())
@@ -238,10 +251,10 @@ impl Client {
 
     // --- any conversation ---
 
-    /// Changes what all members share. Shown once the server has taken it.
+    /// Changes a conversation's shared settings. The change is shown once the server has accepted it.
     ///
     /// # Errors
-    /// As with [`send`](Self::send).
+    /// As for [`send`](Self::send).
     pub fn update_conversation(
         &self,
         conversation_id: ConversationId,
@@ -251,18 +264,19 @@ impl Client {
         self.say(conversation_id, Command::Update(update)).map(|_| ())
     }
 
-    /// Changes how this user keeps it, on all devices; shown at once. The draft of an encrypted conversation stays on this device.
+    /// Changes the user's own state of a conversation on all devices. The change is shown at once. The draft of an
+    /// encrypted conversation stays on this device.
     ///
     /// # Errors
-    /// As with [`send`](Self::send).
+    /// As for [`send`](Self::send).
     pub fn keep(&self, conversation: ConversationId, change: KeptChange) -> Result<(), ClientError> {
         self.say(conversation, Command::Keep(KeepConversation::new(conversation, change))).map(|_| ())
     }
 
-    /// The user has seen all replies under this message that are here.
+    /// Marks all stored replies in this message's thread as read.
     ///
     /// # Errors
-    /// Where it is not here, or as with [`send`](Self::send).
+    /// If the message is not on this device, or as for [`send`](Self::send).
     pub fn see_thread(&self, first: MessageId) -> Result<(), ClientError> {
         let first = self.message(first)?.ok_or(ClientError::NotHere("there is no such message"))?;
         let Some((thread_seq, replies)) = first.seq.zip(first.replies) else { return Ok(()) };

@@ -7,10 +7,12 @@ use ulid::Ulid;
 use super::{Client, ClientError};
 
 impl Client {
-    /// Returns the message's `temp_id`: a new one where that is empty. With that of a scheduled message, it changes that one.
+    /// Schedules a message and returns its `temp_id`, which is generated if empty. Passing the `temp_id` of a scheduled
+    /// message replaces that message.
     ///
     /// # Errors
-    /// Where there is no connection, or the server refuses it. In an encrypted conversation: who is to read it is not known before its time.
+    /// If there is no connection, the server refuses the request, or the conversation is encrypted (its future
+    /// recipients are not known yet).
     pub fn schedule(
         &self,
         conversation: ConversationId,
@@ -29,10 +31,10 @@ impl Client {
         self.ask(Command::SetSchedule(SetSchedule { send_at_ms, message })).map(|_| temp_id)
     }
 
-    /// Those that wait or have failed, the earliest first; of one conversation, or of all.
+    /// Fetches the pending and failed scheduled messages of one conversation or of all, earliest first.
     ///
     /// # Errors
-    /// Where there is no connection.
+    /// If there is no connection.
     pub fn scheduled(&self, conversation_id: Option<ConversationId>) -> Result<Vec<ScheduledMessage>, ClientError> {
         match self.ask(Command::Schedule(ListSchedule { conversation_id }))? {
             Reply::Schedule(schedule) => Ok(schedule.messages),
@@ -40,8 +42,10 @@ impl Client {
         }
     }
 
+    /// Cancels a scheduled message.
+    ///
     /// # Errors
-    /// Where there is no connection, or it is too late.
+    /// If there is no connection, or it is too late to cancel.
     pub fn cancel_scheduled(&self, conversation_id: ConversationId, temp_id: String) -> Result<(), ClientError> {
         self.ask(Command::CancelSchedule(CancelSchedule { conversation_id, temp_id })).map(drop)
     }

@@ -1,4 +1,4 @@
-//! The connection: the next router of the list, what is heard and what is sent.
+//! The connection: chooses the next router in the list, receives and sends.
 
 use tertulia_client_engine::{Effect, Input};
 use tertulia_wire::{
@@ -47,13 +47,13 @@ impl Driver {
         self.connections.spawn(socket::serve(url, self.setup.tls.clone(), self.generation, self.events.clone()));
     }
 
-    /// Whatever still comes of the connection does not count.
+    /// Closes the connection, and ignores anything that still arrives from it.
     pub(super) fn hang_up(&mut self) {
         self.frames = None;
         self.generation = Generation(self.generation.0 + 1);
     }
 
-    /// In as few frames as they fit in.
+    /// Sends the commands in as few frames as possible.
     pub(super) fn send(&mut self, commands: &mut Vec<(CommandId, Command)>) {
         let mut rest: &[(CommandId, Command)] = commands;
         while let Some(frames) = &self.frames
@@ -71,7 +71,7 @@ impl Driver {
     }
 }
 
-/// A frame of as many of these as it holds, at least one, and how many those are.
+/// Encodes as many commands as fit in one frame, at least one. Returns the frame and their number.
 fn frame(commands: &[(CommandId, Command)]) -> (Vec<u8>, usize) {
     let mut taken = commands.len().min(CLIENT_FRAME_ENVELOPES);
     loop {

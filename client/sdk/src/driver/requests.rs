@@ -1,4 +1,4 @@
-//! What the app wants: carried out on the disk at once, and told to the engine.
+//! Handles the app's requests: applies them to the database at once, and passes them to the engine.
 
 use std::sync::mpsc as reply;
 
@@ -15,7 +15,7 @@ use crate::{
     encryption::KeysRequest,
 };
 
-/// What the app wants.
+/// A request from the app to the client's thread.
 #[allow(clippy::large_enum_variant, reason = "few are there at once, and the largest are the most frequent")]
 pub enum Request {
     Tell(Input),
@@ -48,8 +48,8 @@ pub enum Request {
     Close,
 }
 
-/// The way to the thread. What writes or asks waits for its answer, so at most one such request of each of the app's threads is
-/// in here; the rest are hints.
+/// The channel to the client's thread. Writes and queries block until answered, so each app thread has at most one
+/// queued; the other requests are hints.
 #[derive(Debug, Clone)]
 pub struct Requests(UnboundedSender<Request>);
 
@@ -62,12 +62,12 @@ impl Requests {
         self.0.send(request).map_err(|_| Closed)
     }
 
-    /// Nothing is lost where nobody is there any more.
+    /// Sends a hint. It is dropped if the thread has ended.
     pub fn tell(&self, input: Input) {
         let _ = self.0.send(Request::Tell(input));
     }
 
-    /// Why something was not answered.
+    /// The error for a request that got no answer.
     pub fn unanswered(&self) -> ClientError {
         if self.0.is_closed() {
             return ClientError::Closed;

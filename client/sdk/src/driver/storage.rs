@@ -1,5 +1,5 @@
-//! A database that fails, or is contradicted by the server: the engine is thrown away, and another one begins with what was
-//! committed.
+//! Recovery when the database fails or contradicts the server: the engine is discarded and reloaded from committed
+//! state.
 
 use tertulia_client_engine::{AskFailure, Connection, Effect, Engine};
 use tertulia_client_store::StoreError;
@@ -9,7 +9,7 @@ use super::{Driver, explain, settings};
 use crate::changes::ClientEvent;
 
 impl Driver {
-    /// As after a crash: what was not committed has not happened, and what was is loaded after a while.
+    /// Recovers as after a crash: drops uncommitted state, and reloads the committed state after a delay.
     pub(super) fn begin_again(&mut self, error: &StoreError) {
         if matches!(error, StoreError::Contradicted) {
             tracing::warn!("the server has gone back to an earlier state: the list is fetched anew");
@@ -20,7 +20,7 @@ impl Driver {
         self.start_over();
     }
 
-    /// The engine does not count any more, nor does what was on its way.
+    /// Discards the engine and its work in flight.
     pub(super) fn start_over(&mut self) {
         self.hang_up();
         self.encrypter.begin_again();
@@ -35,7 +35,7 @@ impl Driver {
         self.loads_at = Some(now + self.patience.failed(now));
     }
 
-    /// Where it is waited for a disk that failed: not any longer.
+    /// Ends the wait after a disk failure, if there is one.
     pub(super) fn load_soon(&mut self) {
         self.loads_at = self.loads_at.map(|_| Instant::now());
     }

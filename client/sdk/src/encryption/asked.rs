@@ -1,4 +1,4 @@
-//! What the app asks about keys.
+//! Handles the app's requests about keys.
 
 use std::{collections::BTreeSet, sync::mpsc as reply};
 
@@ -63,7 +63,7 @@ pub enum KeysRequest {
 }
 
 impl KeysRequest {
-    /// Whether nothing comes of it without the server.
+    /// Whether the request needs the server.
     const fn wants_server(&self) -> bool {
         matches!(
             self,
@@ -76,7 +76,7 @@ impl KeysRequest {
     }
 }
 
-/// Something that a person wants to know of a user's devices, as they are now: what the server said before does not do.
+/// A query about a user's current devices, which cached data cannot answer.
 pub struct Question {
     about: About,
     look: Look,
@@ -87,7 +87,7 @@ enum About {
     SafetyNumber { user: UserId, answer: Answer<SafetyNumber> },
 }
 
-/// How far the server was asked for it.
+/// The progress of the query's request to the server.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Look {
     NotYet,
@@ -198,7 +198,7 @@ impl Encrypter {
         }
     }
 
-    /// What came before this device was at the server has its turn, or hears that there is no connection.
+    /// Handles the requests that arrived before this device was published, or fails them if there is no connection.
     pub(super) fn answer_early(&mut self, store: &mut Store) {
         if !self.is_publishing() {
             std::mem::take(&mut self.early).into_iter().for_each(|request| self.asked(request, store));
@@ -209,7 +209,7 @@ impl Encrypter {
         self.questions.push(Question { about, look: Look::NotYet });
     }
 
-    /// Questions, once the server has said which devices there are; without a connection, as far as they are known.
+    /// Answers queries once the server has listed the devices, or from stored data if there is no connection.
     pub(super) fn answer_questions(&mut self, store: &mut Store) {
         let Some(server) = self.server.clone() else { return self.give_up_questions(store) };
         if self.is_publishing() {
@@ -228,14 +228,14 @@ impl Encrypter {
         self.questions = others;
     }
 
-    /// The server has said which devices there are, or will not.
+    /// Records that the request for devices has succeeded or failed.
     pub(super) fn looked_for_questions(&mut self, is_answered: bool) {
         for question in self.questions.iter_mut().filter(|question| question.look == Look::Underway) {
             question.look = if is_answered { Look::Done } else { Look::NotYet };
         }
     }
 
-    /// They cannot be known now: answered as far as they are.
+    /// Answers the queries from stored data, because the server is not available.
     pub(super) fn give_up_questions(&mut self, store: &mut Store) {
         for question in std::mem::take(&mut self.questions) {
             question.answer(&self.encryption, store);

@@ -1,4 +1,4 @@
-//! What tasks bring: kept before it counts.
+//! Handles the results of network tasks. Each is committed before it takes effect.
 
 use std::time::Duration;
 
@@ -16,14 +16,16 @@ use super::{
 };
 use crate::changes::ClientEvent;
 
-/// Where the server did not answer, what nobody waits for is tried again after so long.
+/// The delay before background work is retried after the server did not answer.
 const AGAIN: Duration = Duration::from_secs(5);
-/// And after so long at most, whatever it asks for.
+/// The longest such delay, whatever the server requests.
 const AGAIN_MOST: Duration = Duration::from_secs(600);
 
 impl Encrypter {
+    /// Handles a task's result.
+    ///
     /// # Errors
-    /// Where the database fails: what came is forgotten, and asked again.
+    /// If the database fails. The result is then dropped and requested again.
     pub fn came(&mut self, came: Came, store: &mut Store) -> Result<(), EncryptionError> {
         let now_ms = now_ms();
         self.is_due = true;
@@ -159,7 +161,7 @@ impl Encrypter {
         Ok(())
     }
 
-    /// Who waits for it is told so; the rest is tried again later.
+    /// Fails the requests that someone waits for, and retries the rest later.
     fn not_answered(&mut self, error: RestError, store: &mut Store) {
         self.be_quiet(&error);
         let error = match error {
@@ -210,7 +212,7 @@ impl Encrypter {
         Ok(())
     }
 
-    /// Where another device of the user has begun another backup, nothing of this one's fits into it.
+    /// Handles the backup's header. If another device has replaced the backup, this device's entries no longer fit it.
     fn backup_checked(
         &mut self,
         header: Result<Option<String>, RestError>,
@@ -226,7 +228,8 @@ impl Encrypter {
         Ok(())
     }
 
-    /// The server takes all entries of a request or none: in a full backup, those that have a place there are found by halves.
+    /// Handles the result of uploading backup entries. The server takes all or none, so if the backup is full, the
+    /// batch is halved to find those that fit.
     fn backed_up(
         &mut self,
         backup: &str,

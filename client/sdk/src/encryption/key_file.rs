@@ -1,6 +1,7 @@
-//! The key that keys are encrypted with, where the app has none: in a file beside the database.
+//! The fallback storage key, used if the app supplies none. It is kept in a file beside the database.
 //!
-//! That is no protection from who can read both files. It keeps the keys out of a copy of the database alone.
+//! It does not protect against someone who can read both files. It only keeps the keys out of a copy of the database
+//! alone.
 
 use std::{
     fs::{self, File, OpenOptions},
@@ -10,7 +11,7 @@ use std::{
 
 use tertulia_client_encryption::PickleKey;
 
-/// The file's key; made where there is no file, but never where it would have to be there.
+/// Reads the key from its file. A missing file is created, unless existing keys need it.
 pub fn beside(database: &Path, is_needed: bool) -> io::Result<PickleKey> {
     let path = named(database, "key");
     match File::open(&path) {
@@ -24,7 +25,7 @@ pub fn beside(database: &Path, is_needed: bool) -> io::Result<PickleKey> {
     }
 }
 
-/// The next one that is asked for is another one.
+/// Deletes the key file, so that the next key is a new one.
 pub fn remove_beside(database: &Path) -> io::Result<()> {
     match fs::remove_file(named(database, "key")) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
@@ -32,7 +33,7 @@ pub fn remove_beside(database: &Path) -> io::Result<()> {
     }
 }
 
-/// Whole or not at all, and on the disk before anything is encrypted with it.
+/// Creates the key file atomically, and syncs it before anything is encrypted with it.
 fn make(database: &Path, path: &Path) -> io::Result<PickleKey> {
     let (key, new) = (PickleKey::random(), named(database, "key.new"));
     let mut options = OpenOptions::new();

@@ -1,4 +1,4 @@
-//! Who the members of conversations are, as the server has it: asked through the connection, and believed for a while.
+//! Fetches the members of conversations from the server, and caches them for a while.
 
 use std::{
     collections::HashMap,
@@ -9,29 +9,29 @@ use tertulia_client_engine::{AskFailure, Change, Input, Ticket};
 use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::client::{ClientEventKind, Command, ErrorCode, ErrorReply, MembersQuery, Reply};
 
-/// What was said is believed for so long, where no event says otherwise.
+/// How long a member list is cached, unless an event changes it.
 const FRESH: Duration = Duration::from_secs(5 * 60);
-/// Members of a conversation that encrypts: each message may have to go to devices of all of them.
+/// The most members of an encrypted conversation. A message's key may have to go to all their devices.
 pub const MEMBERS_MAX: usize = 500;
 const PAGE: u32 = 500;
-/// Conversations whose members are remembered.
+/// The number of cached member lists.
 const REMEMBERED_MAX: usize = 256;
-/// Beside the tickets that the app's questions have.
+/// Keeps these tickets apart from those of the app's requests.
 const TICKETS: u64 = 1 << 63;
 
 #[derive(Debug, Clone)]
 pub enum Known {
     Members(Vec<UserId>),
-    /// Somebody is asking.
+    /// A request is in flight.
     Soon,
     Failed(AskFailure),
 }
 
-/// On its way.
+/// A request in flight.
 struct Question {
     conversation: ConversationId,
     so_far: Vec<UserId>,
-    /// Somebody has come or gone since: the answer may not know.
+    /// The membership changed since the request, so the answer may be out of date.
     is_stale: bool,
 }
 
@@ -43,12 +43,12 @@ pub struct Members {
 }
 
 impl Members {
-    /// Whether an answer is for this.
+    /// Whether a ticket belongs to this module.
     pub const fn is_theirs(ticket: Ticket) -> bool {
         ticket.0 & TICKETS != 0
     }
 
-    /// What is known, or else a question in `inputs`.
+    /// Returns the cached members, or adds a request to `inputs`.
     pub fn of(&mut self, conversation: ConversationId, inputs: &mut Vec<Input>) -> Known {
         match self.known.get(&conversation) {
             Some((at, Ok(members))) if at.elapsed() < FRESH => return Known::Members(members.clone()),
@@ -100,7 +100,7 @@ impl Members {
         self.known.insert(conversation, (Instant::now(), known));
     }
 
-    /// Events that change who is a member: what was known does not count any more.
+    /// Drops the cached lists that these changes make stale.
     pub fn heard(&mut self, changes: &[Change]) {
         let mut changed = |event: &tertulia_wire::client::Event| {
             if matches!(event.kind, ClientEventKind::Created | ClientEventKind::Joined | ClientEventKind::Left) {
@@ -118,7 +118,7 @@ impl Members {
         }
     }
 
-    /// The connection is another one: what was asked is not answered any more.
+    /// Forgets the requests of a connection that has ended.
     pub fn forget(&mut self) {
         self.known.clear();
         self.asked.clear();

@@ -1,14 +1,14 @@
-//! What keys want of the network and of the client's thread.
+//! Drives encryption on the client's thread, and does its networking.
 //!
-//! [`Encrypter`] lives on the client's thread, beside the engine. Each of its turns looks at what there is to be done, carries out
-//! what needs no network, and starts a task for what does; results come back as [`Came`]. Nothing here waits.
+//! [`Encrypter`] runs beside the engine. Each turn does the due work that needs no network, and starts a task for the
+//! rest. Results come back as [`Came`]. Nothing here blocks.
 //!
 //! Invariants:
-//! - What a task brings is committed before it counts: a message to this device is acknowledged after its effect is kept, a
-//!   message to others leaves the queue after the server has said that it has it.
-//! - One task of a kind at a time, and all of one connection: with the connection, what it was to bring is forgotten and asked
-//!   again by the next.
-//! - What the engine wants sealed is answered, always: with the command, or with why not.
+//! - A task's result is committed before it takes effect. An incoming device message is acknowledged after its effect
+//!   is stored, and an outgoing one leaves the queue after the server has confirmed it.
+//! - One task of each kind runs at a time, and belongs to the current connection. If that is lost, the next connection
+//!   repeats the request.
+//! - Every request from the engine to encrypt is answered, with the command or with an error.
 
 mod asked;
 mod came;
@@ -56,34 +56,34 @@ pub struct Encrypter {
     server: Option<Server>,
     tasks: Tasks,
     members: Members,
-    /// The device is at the server, since this connection began.
+    /// Whether this device's keys have been published on the current connection.
     is_published: bool,
-    /// It was taken out of its user's devices: it encrypts nothing any more.
+    /// Whether this device was removed from its user's devices. It then encrypts nothing.
     is_removed: bool,
     is_erased: bool,
-    /// Why the server does not take this device's keys, where it is for the user to do something about it: too many devices, say.
+    /// Why the server refuses this device's keys, if the user must act, as when there are too many devices.
     refused: Option<ErrorReply>,
     is_looking: bool,
     is_sending: bool,
     is_backing_up: bool,
-    /// Entries of the backup that are put in one request.
+    /// The number of backup entries per request.
     entries_at_once: u32,
-    /// The backup has no place for something, and the app was told so.
+    /// Whether the backup is full and the app has been notified.
     is_backup_full: bool,
-    /// Messages to this device are asked for; `true` once more are known to wait.
+    /// The state of fetching this device's queued messages.
     fetches: Fetch,
     // What waits.
     waiting: Vec<Waiting>,
-    /// Sealed, and said to the engine once their keys are at the server.
+    /// Encrypted commands, passed to the engine once their keys have reached the server.
     sealed: Vec<(Order, Command)>,
     questions: Vec<Question>,
-    /// What wants the server, while this device is only being published there.
+    /// Requests that need the server and wait for this device to be published.
     early: Vec<KeysRequest>,
-    /// Not before: the server did not answer.
+    /// No requests until this time, because the server did not answer.
     quiet_until: Option<Instant>,
     is_due: bool,
     is_decrypt_due: bool,
-    /// Not before: the database failed.
+    /// No work until this time, because the database failed.
     rests_until: Option<Instant>,
     patience: Patience,
     // What comes of it.
@@ -96,7 +96,7 @@ enum Fetch {
     Nothing,
     Due,
     Underway,
-    /// And something came since.
+    /// A fetch is in flight, and more messages have arrived since it started.
     UnderwayAndDue,
 }
 
@@ -145,14 +145,14 @@ impl Encrypter {
         })
     }
 
-    /// What the engine is to hear, and what has changed on the screen.
+    /// Takes the pending inputs for the engine, and the changes that the app should show.
     pub fn take(&mut self) -> (Vec<Input>, Touched) {
         (std::mem::take(&mut self.inputs), std::mem::take(&mut self.touched))
     }
 
     // --- the connection ---
 
-    /// There is a connection: through the same router keys are published, fetched and asked for.
+    /// Reports a new connection. Key requests go to the same router.
     pub fn online(&mut self, socket: &str, token: &str) {
         self.offline();
         self.server = Server::new(self.http.clone(), socket, token.to_owned());
@@ -168,15 +168,14 @@ impl Encrypter {
         }
     }
 
-    /// There is none: what it was to bring does not come.
+    /// Reports a lost connection, whose requests will not be answered.
     pub fn offline(&mut self) {
         self.server = None;
         self.forget(&ErrorReply::new(ErrorCode::Unavailable, "not connected"));
         self.release_sealed();
     }
 
-    /// The database failed: what was underway does not come, and is asked again after a while. Tried at once, it would be tried
-    /// in a circle.
+    /// Pauses after a database failure. Work in flight is dropped and repeated later; an immediate retry would loop.
     pub fn rest(&mut self) {
         self.forget(&ErrorReply::new(ErrorCode::Internal, "the database cannot be read or written"));
         let now = Instant::now();
@@ -203,14 +202,14 @@ impl Encrypter {
         self.give_up_sealing(why);
     }
 
-    /// The engine is another one, and asks for everything again.
+    /// Resets for a new engine, which will repeat its requests.
     pub fn begin_again(&mut self) {
         self.offline();
         self.inputs.clear();
         self.is_decrypt_due = true;
     }
 
-    /// For what waits for this device, or may: a push says so.
+    /// Schedules a fetch of this device's queued messages, as after a push.
     pub fn keys_waiting(&mut self) {
         self.fetches = match self.fetches {
             Fetch::Nothing | Fetch::Due => Fetch::Due,
@@ -219,19 +218,19 @@ impl Encrypter {
         self.is_due = true;
     }
 
-    /// Where there is one and this device is known there.
+    /// The server, if there is a connection and this device is published.
     fn server(&self) -> Option<Server> {
         self.server.clone().filter(|_| self.is_published)
     }
 
-    /// There is a connection, and the server hears of this device just now.
+    /// Whether this device is being published on the current connection.
     fn is_publishing(&self) -> bool {
         self.server.is_some() && !self.is_published && !self.is_removed && !self.is_erased && self.is_looking
     }
 
     // --- what the driver has ---
 
-    /// These were committed.
+    /// Observes committed changes.
     pub fn heard(&mut self, changes: &[Change]) {
         let is_sealed = |event: &tertulia_wire::client::Event| event.ciphertext.is_some();
         self.is_decrypt_due |= changes.iter().any(|change| match change {
@@ -251,12 +250,12 @@ impl Encrypter {
         self.is_due = true;
     }
 
-    /// The next result of a task; only where there is one to come.
+    /// Waits for the next task's result, if a task is running.
     pub async fn came_next(&mut self) -> Option<Came> {
         if self.tasks.is_empty() { std::future::pending().await } else { self.tasks.next().await }
     }
 
-    /// Whether something is being sent or fetched, or would be at once with a connection.
+    /// Whether anything is being sent or fetched, or would be if there were a connection.
     pub fn is_underway(&self) -> bool {
         if self.is_erased || self.is_removed || self.rests_until.is_some() {
             return false;
@@ -265,7 +264,7 @@ impl Encrypter {
         self.server.is_none() || !self.tasks.is_empty() || (is_due && !self.is_quiet())
     }
 
-    /// How long until something is due that nothing else wakes for.
+    /// The time until the next work that needs a timer.
     pub fn wakes_in(&self, store: &mut Store) -> Option<Duration> {
         if self.is_erased {
             return None;
@@ -295,10 +294,10 @@ impl Encrypter {
 
     // --- its turn ---
 
-    /// Does what is due, once.
+    /// Runs one turn of the due work.
     ///
     /// # Errors
-    /// Where the database fails: then keys are to [`rest`](Self::rest).
+    /// If the database fails. The caller must then call [`rest`](Self::rest).
     pub fn go_on(&mut self, store: &mut Store) -> Result<(), EncryptionError> {
         if self.is_erased || self.is_resting() {
             return Ok(());
@@ -329,10 +328,10 @@ impl Encrypter {
         Ok(())
     }
 
-    /// Some of what is here and not decrypted yet.
+    /// Decrypts a batch of the stored, undecrypted messages.
     ///
     /// # Errors
-    /// Where the database fails: then keys are to [`rest`](Self::rest).
+    /// If the database fails. The caller must then call [`rest`](Self::rest).
     pub fn decrypt(&mut self, store: &mut Store) -> Result<(), EncryptionError> {
         if self.is_decrypt_due && !self.is_erased && !self.is_resting() {
             let (touched, is_more) = self.encryption.decrypt(store.connection(), now_ms())?;

@@ -1,4 +1,4 @@
-//! `/v1/keys` of a router, over HTTP.
+//! The HTTP client for a router's `/v1/keys`.
 
 use std::{sync::Arc, time::Duration};
 
@@ -15,17 +15,17 @@ use tertulia_client_encryption::{
 use tertulia_shard_map::{KeyDeviceId, QueuePosition, UserId};
 use tertulia_wire::client::ErrorReply;
 
-/// A request and its answer; the server gives up after 15 s itself.
+/// The timeout of a request. The server itself gives up after 15 s.
 const REQUEST_LIMIT: Duration = Duration::from_secs(20);
 const CONNECT_LIMIT: Duration = Duration::from_secs(10);
 const ANSWER_BYTES_MAX: u64 = 4 * 1024 * 1024;
-/// Messages to this device, and entries of the backup, in a page.
+/// The page size for device messages and backup entries.
 const MESSAGES_PAGE: u32 = 50;
 const ENTRIES_PAGE: u32 = 200;
 
 #[derive(Debug, thiserror::Error)]
 pub enum RestError {
-    /// No answer, or none that can be understood.
+    /// The response was missing or unreadable.
     #[error("the server does not answer")]
     NoAnswer(#[source] Option<reqwest::Error>),
     #[error("{}: {}", .0.code.as_str(), .0.message)]
@@ -47,7 +47,7 @@ pub fn http(tls: &Arc<ClientConfig>) -> Result<reqwest::Client, reqwest::Error> 
         .build()
 }
 
-/// A router, for as long as one connection to it lasts.
+/// A router's key API, valid for one connection.
 #[derive(Debug, Clone)]
 pub struct Server {
     http: reqwest::Client,
@@ -94,7 +94,7 @@ pub struct EntryPage {
 }
 
 impl Server {
-    /// Of the router whose WebSocket this is.
+    /// Derives the API's address from the router's WebSocket URL.
     pub fn new(http: reqwest::Client, socket: &str, token: String) -> Option<Self> {
         let (scheme, rest) = socket.split_once("://")?;
         let scheme = match scheme {
@@ -137,7 +137,7 @@ impl Server {
         serde_json::from_slice(&answer).map_err(|_| RestError::NoAnswer(None))
     }
 
-    /// Gives how many one-time keys the server has.
+    /// Publishes the device's keys, and returns how many one-time keys the server has.
     pub async fn publish(&self, device: KeyDeviceId, upload: &DeviceUpload) -> Result<usize, RestError> {
         let put: Left = self.read(Method::PUT, &format!("devices/{device}"), Some(text(upload))).await?;
         Ok(put.one_time_keys)
@@ -184,7 +184,7 @@ impl Server {
         }
     }
 
-    /// In place of any other; entries stay as they are.
+    /// Replaces the backup's header. Entries are unchanged.
     pub async fn begin_backup(&self, header: &str) -> Result<(), RestError> {
         self.ask(Method::PUT, "backup", Some(json!({ "body": header }).to_string())).await.map(|_| ())
     }
@@ -204,7 +204,7 @@ fn text(value: &impl Serialize) -> String {
     serde_json::to_string(value).expect("plain data encodes")
 }
 
-/// For a query: what base64 has beside letters and digits.
+/// Escapes the non-alphanumeric characters of base64 for a query string.
 fn escaped(text: &str) -> String {
     text.replace('%', "%25").replace('+', "%2B").replace('/', "%2F").replace('=', "%3D")
 }

@@ -1,4 +1,4 @@
-//! What the engine wants encrypted.
+//! Encrypts commands for the engine.
 
 use tertulia_client_encryption::{DeviceState, EncryptionError, SealError};
 use tertulia_client_engine::{AskFailure, Order, SealFailure};
@@ -16,16 +16,16 @@ pub struct Waiting {
     command: Command,
 }
 
-/// What has become of one.
+/// The result of trying to encrypt a command.
 enum SealAttempt {
     Sealed(Command),
-    /// Something is being asked first.
+    /// The command waits for a request to the server.
     Waits(Waiting),
     Failed(Order, SealFailure),
 }
 
 impl Encrypter {
-    /// From now on the engine waits for an answer.
+    /// Starts encrypting a command. The engine waits for the result.
     pub fn seal(&mut self, order: Order, store: &Store) {
         self.is_due = true;
         match store.unsealed(order) {
@@ -42,7 +42,7 @@ impl Encrypter {
         }
     }
 
-    /// None of them can be encrypted now.
+    /// Fails all commands that wait to be encrypted.
     pub(super) fn give_up_sealing(&mut self, error: &ErrorReply) {
         for waiting in std::mem::take(&mut self.waiting) {
             let failure = if error.retryable && !self.is_removed {
@@ -128,7 +128,7 @@ impl Encrypter {
         }
     }
 
-    /// The other user of a direct conversation, where no device of theirs would get the key.
+    /// Returns the other user of a direct conversation if none of their devices would receive the key.
     fn nobody_reads(
         &self,
         conversation: ConversationId,

@@ -1,4 +1,4 @@
-//! What is due in a turn, each by itself: what needs no network at once, a task for what does.
+//! The steps of a turn. Local work runs at once, and network work starts a task.
 
 use tertulia_client_encryption::{EncryptionError, Need};
 use tertulia_client_engine::AskFailure;
@@ -7,9 +7,9 @@ use tertulia_shard_map::{ConversationId, DirectPair, QueuePosition, UserId};
 
 use super::{Encrypter, Fetch, members::Known, rest::Server};
 
-/// Events among which the other user of a direct conversation is looked for.
+/// The number of events searched for the other user of a direct conversation.
 const HEARD: u32 = 50;
-/// Entries of the backup that are put at once: some 700 bytes each.
+/// The most backup entries per request, at about 700 bytes each.
 pub(super) const ENTRIES_MAX: u32 = 50;
 
 impl Encrypter {
@@ -35,7 +35,7 @@ impl Encrypter {
         self.is_due = true;
     }
 
-    /// Whether everything is known that encrypting for these users takes; else it is being asked.
+    /// Whether everything needed to encrypt for these users is known. If not, it is requested.
     pub(super) fn is_ready(
         &mut self,
         users: &[UserId],
@@ -59,7 +59,7 @@ impl Encrypter {
         Ok(false)
     }
 
-    /// Asks for keys that are missing, and answers those who ask.
+    /// Requests missing keys, and answers other devices' requests.
     pub(super) fn repair(&mut self, store: &mut Store, now_ms: i64) -> Result<(), EncryptionError> {
         let users = self.encryption.to_be_asked(store.connection(), now_ms)?;
         if !users.is_empty() && self.is_ready(&users, store, now_ms)? {

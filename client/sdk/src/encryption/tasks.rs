@@ -1,4 +1,4 @@
-//! What goes over the network, each as a task of its own: its result comes back to the client's thread.
+//! Network requests. Each runs as its own task, and returns its result to the client's thread.
 
 use std::sync::mpsc as reply;
 
@@ -14,14 +14,14 @@ use crate::{client::ClientError, fault};
 
 type Answer<T> = reply::SyncSender<Result<T, ClientError>>;
 
-/// What a task has come back with.
+/// The result of a task.
 pub enum Came {
     Published(Result<usize, RestError>),
     Devices {
         users: Vec<UserId>,
         found: Result<Vec<DeviceKeys>, RestError>,
     },
-    /// Of those who wrote to this device and were not known.
+    /// The devices of unknown senders who wrote to this device.
     Strangers {
         users: Vec<UserId>,
         found: Result<Vec<DeviceKeys>, RestError>,
@@ -69,7 +69,7 @@ pub enum Came {
     },
 }
 
-/// A backup that is being read.
+/// A restore of the backup in progress.
 pub struct Restoring {
     pub backup: NewBackup,
     pub count: u64,
@@ -157,7 +157,7 @@ impl Tasks {
         });
     }
 
-    /// `known` opens the backup that is there, if any.
+    /// Starts a new backup. `known` opens the existing one, if any.
     pub fn begin_backup(&mut self, server: Server, known: Option<EntryKey>, answer: Answer<RecoveryKey>) {
         let recovery = RecoveryKey::random();
         self.running.spawn(async move {
@@ -168,7 +168,7 @@ impl Tasks {
         });
     }
 
-    /// The header, then the first page.
+    /// Starts a restore: fetches the header, then the first page.
     pub fn restore(&mut self, server: Server, recovery: RecoveryKey, answer: Answer<u64>) {
         self.running.spawn(async move {
             let opened = match server.backup().await {
@@ -201,7 +201,7 @@ impl Tasks {
     }
 }
 
-/// One that cannot be read is no backup to this library, and its place is taken all the same.
+/// Replaces the backup. An unreadable one is treated as absent, and replaced too.
 async fn begin_backup(
     server: &Server,
     recovery: &RecoveryKey,

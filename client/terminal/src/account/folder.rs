@@ -1,4 +1,4 @@
-//! Where a user's data is, and that one process at a time uses it.
+//! A user's data folder, locked to one process at a time.
 
 use std::{
     env,

@@ -1,4 +1,4 @@
-//! Whose chat this is: where it is kept, and how one signs in.
+//! The user's account: its data folder and its sign-in.
 
 mod folder;
 mod sign_in;
@@ -55,7 +55,7 @@ pub type Tell = Arc<dyn Fn(Result<(), String>) + Send + Sync>;
 pub struct Account {
     pub client: Client,
     pub people: Directory,
-    /// Of a development user.
+    /// The name of a development user.
     pub name: Option<String>,
     /// Held as long as the account is used.
     _lock: File,

@@ -1,4 +1,4 @@
-//! Tokens: of the development sign-in, or of a command of the user's.
+//! Gets tokens from the development sign-in, or from a command that the user supplies.
 
 use std::{
     fs,

@@ -1,7 +1,6 @@
-//! What is typed after a slash.
+//! Slash commands.
 //!
-//! One line for each command in [`COMMANDS`], one variant in [`Command`], one arm in [`Command::of`], and one in
-//! `obey.rs`: that is all that a new one takes.
+//! A new one needs a line in [`COMMANDS`], a variant in [`Command`], an arm in [`Command::of`] and an arm in `obey.rs`.
 
 /// A command as the help shows it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

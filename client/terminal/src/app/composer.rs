@@ -1,10 +1,10 @@
-//! A text that is being written: its cursor, and what keys do to it.
+//! The text input: its cursor and editing keys.
 
 use unicode_segmentation::UnicodeSegmentation;
 
 use crate::view::text;
 
-/// Of a message, and of what is searched for. The cursor is a byte offset, always between two characters as people see them.
+/// The input for a message or a search. The cursor is a byte offset, always between two grapheme clusters.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Composer {
     text: String,

@@ -1,4 +1,4 @@
-//! What the app wants to be done.
+//! The effects that the app asks for.
 
 use tertulia_client::{ConversationId, EventId, KeptChange, MessageId, Order, ReactionChange, Seq, UserId};
 

@@ -1,4 +1,4 @@
-//! What the user is told of keys, and what they do about them.
+//! Encryption notices, and the user's actions on them.
 
 use std::collections::BTreeSet;
 
@@ -14,7 +14,7 @@ pub struct Identity {
     /// To be compared: 60 digits in groups of five. None where no device of the user is believed, and of oneself.
     pub number: Option<String>,
     pub verification: Verification,
-    /// Of oneself those besides this one.
+    /// The user's devices; for the local user, those other than this one.
     pub devices: Vec<KnownDevice>,
 }
 
@@ -102,7 +102,7 @@ impl App {
         }
     }
 
-    /// Of those who write here, as far as it was not.
+    /// Requests the verification state of the senders here, unless it is known.
     pub(super) fn read_standings(&mut self, effects: &mut Vec<Effect>) {
         let Some(thread) = &self.thread else { return };
         let users = people_of(thread).into_iter().filter(|user| *user != self.me);

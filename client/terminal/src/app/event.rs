@@ -1,4 +1,4 @@
-//! What is told to the app.
+//! The app's input events.
 
 use ratatui::crossterm::event::KeyEvent;
 use tertulia_client::{

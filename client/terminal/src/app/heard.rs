@@ -1,4 +1,4 @@
-//! What the client tells, and what comes of what was asked.
+//! Handles notifications from the client, and the results of requests.
 
 use tertulia_client::{ClientEvent, Connection, Seq, UserId};
 

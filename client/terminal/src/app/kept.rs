@@ -1,4 +1,4 @@
-//! The open conversation's draft and unread mark, which the user's other devices have too.
+//! The open conversation's draft and unread mark, which sync to the user's other devices.
 
 use tertulia_client::{Kept, KeptChange};
 

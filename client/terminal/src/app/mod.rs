@@ -1,7 +1,7 @@
-//! What is on screen, and what becomes of it: a pure state machine.
+//! The screen's state, as a pure state machine.
 //!
-//! [`App::update`] takes an [`Event`] and gives [`Effect`]s; [`view`](crate::view) draws what there is. Nothing here reads, writes
-//! or waits: the time comes with each event, and what the database and the server say comes as events too.
+//! [`App::update`] takes an [`Event`] and returns [`Effect`]s, and [`view`](crate::view) draws the state. Nothing here
+//! does IO or waits. Each event carries the time, and results from the database and the server arrive as events too.
 
 mod command;
 mod composer;

@@ -1,4 +1,4 @@
-//! What is sent off: messages and commands.
+//! Handles submitted messages and commands.
 
 use tertulia_client::{Message, MessageId, ReactionChange};
 

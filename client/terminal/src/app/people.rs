@@ -1,10 +1,10 @@
-//! Other users: their names, whether they are there, whether they write.
+//! Other users' names, presence and typing.
 
 use std::collections::{HashMap, HashSet};
 
 use tertulia_client::{ConversationId, PresenceState, UserId, Verification};
 
-/// Of one user in one conversation.
+/// The typing indicator of one user in one conversation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Typing {
     conversation: ConversationId,
@@ -27,7 +27,7 @@ pub struct People {
     presence: HashMap<UserId, PresenceState>,
     typing: Vec<Typing>,
     watched: HashSet<UserId>,
-    /// Of whom it was asked.
+    /// The verification states that have been requested.
     standings: HashMap<UserId, Verification>,
 }
 
@@ -51,7 +51,7 @@ impl People {
         self.presence.insert(presence.user_id, presence);
     }
 
-    /// Nobody is told of anybody while there is no connection.
+    /// Clears presence, which is not updated without a connection.
     pub fn forget_presence(&mut self) {
         self.presence.clear();
         self.typing.clear();

@@ -1,4 +1,4 @@
-//! What is searched for, and what was found.
+//! The search query and its results.
 
 use tertulia_client::Hit;
 

@@ -75,7 +75,7 @@ pub struct Thread {
     pub members: Option<usize>,
     /// The first that is encrypted, of those that are here.
     pub encrypted_from: Option<Seq>,
-    /// Of the app: when it was last told that something here has changed.
+    /// The app's turn in which this conversation last changed.
     pub changed_turn: u64,
     typing: Typing,
 }

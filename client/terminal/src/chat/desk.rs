@@ -1,5 +1,5 @@
-//! Carries out what the app wants: one thread for the database, in order, and one for what only the server can answer, which
-//! may take its time.
+//! Performs the app's effects. One thread runs database work in order, and another runs server requests, which may be
+//! slow.
 
 use std::{
     collections::HashMap,
@@ -266,7 +266,7 @@ impl Clerk {
         }
     }
 
-    /// Of those that are known.
+    /// The names of those users that are known.
     fn names(&self, users: impl Iterator<Item = UserId>) -> Names {
         let mut names: HashMap<UserId, Option<String>> = HashMap::new();
         for user in users {

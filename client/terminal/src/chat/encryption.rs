@@ -1,4 +1,4 @@
-//! What the app wants of keys.
+//! Performs the app's requests about keys.
 
 use tertulia_client::{ClientError, UserId};
 

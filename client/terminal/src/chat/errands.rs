@@ -1,4 +1,4 @@
-//! Carries out commands about threads, settings, invitations and how a conversation is kept.
+//! Carries out commands about threads, settings, invitations and the user's own state of a conversation.
 
 use jiff::Timestamp;
 use serde_json::{Value, json};

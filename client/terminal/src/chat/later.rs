@@ -11,7 +11,7 @@ use super::desk::{Clerk, Done, Failure};
 use crate::{app::Answer, view::time};
 
 const USAGE: &str = "say when and what: 18:30, 2h or 2030-01-31T09:00, then the text";
-/// Of the end of a `temp_id`: what a message is called in the list.
+/// How many trailing characters of a `temp_id` identify a message in the list.
 const ID_CHARACTERS: usize = 4;
 
 impl Clerk {

@@ -1,4 +1,4 @@
-//! The chat on a real terminal: threads that hear, one that does, and a loop between them.
+//! Runs the chat on a real terminal: input threads, a worker, and the event loop between them.
 
 mod desk;
 mod encryption;

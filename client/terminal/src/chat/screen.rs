@@ -1,4 +1,4 @@
-//! The terminal, taken and given back as it was.
+//! Takes over the terminal, and restores it on exit.
 
 use std::{
     io::{self, BufWriter, Stdout, Write as _, stdout},

@@ -1,4 +1,4 @@
-//! Where events come from: a thread for each.
+//! The sources of events, each on its own thread.
 
 use std::{io, sync::mpsc::SyncSender, thread, time::Duration};
 

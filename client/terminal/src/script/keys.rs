@@ -1,4 +1,4 @@
-//! `tertulia keys`: numbers that are compared, and the backup.
+//! `tertulia keys`: safety numbers and the key backup.
 
 use std::{
     process::ExitCode,

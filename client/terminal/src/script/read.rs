@@ -1,4 +1,4 @@
-//! `tertulia list` and `tertulia search`: what is on this device, without a word to the server.
+//! `tertulia list` and `tertulia search`: read the local database without contacting the server.
 
 use std::process::ExitCode;
 

@@ -33,7 +33,7 @@ struct Tail {
     only: Option<ConversationId>,
     is_json: bool,
     zone: TimeZone,
-    /// Of each conversation, the newest event that was shown.
+    /// The newest event shown in each conversation.
     shown: HashMap<ConversationId, Seq>,
     /// Printed before their keys had come: they are printed again with their texts.
     unreadable: VecDeque<(ConversationId, MessageId)>,

@@ -1,4 +1,4 @@
-//! The first line: who one is, and how the connection is.
+//! The top line: the user and the connection state.
 
 use ratatui::{
     Frame,

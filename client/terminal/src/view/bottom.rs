@@ -1,4 +1,4 @@
-//! Where one writes, what is going on there, and which keys there are.
+//! The bottom of the screen: the input, its status and the key hints.
 
 use ratatui::{
     Frame,

@@ -1,4 +1,4 @@
-//! What happened to a group, in words.
+//! Describes group events in words.
 
 use ratatui::text::Line;
 use tertulia_client::{ClientEventKind, RoleName, UserId};
@@ -10,7 +10,7 @@ use super::{
 };
 
 impl Block<'_> {
-    /// Of a group: what happened to it.
+    /// Describes a group event.
     pub fn event(&self) -> Vec<Line<'static>> {
         let message = self.message;
         let by = self.who(message.sender);

@@ -1,4 +1,4 @@
-//! Above a conversation: who it is with, whether they are there, and who can read what is said.
+//! A conversation's header: its name, the other user's presence, and its encryption state.
 
 use ratatui::{
     Frame,

@@ -1,4 +1,4 @@
-//! The history of the open conversation: which rows there are, and which of them are on screen.
+//! The open conversation's history: its rows, and which are on screen.
 
 use std::ops::Range;
 

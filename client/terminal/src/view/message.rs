@@ -70,7 +70,7 @@ pub const fn is_shown(message: &Message) -> bool {
 /// How much goes into what is above a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Follows {
-    /// The same user's, said just before.
+    /// It follows a recent message of the same user.
     Closely,
     Apart,
 }

@@ -1,7 +1,7 @@
-//! What an [`App`] looks like: drawn anew as a whole, from what it is; the terminal gets what differs.
+//! Renders an [`App`]. The whole screen is redrawn from the state, and only the differences are sent to the terminal.
 //!
-//! The terminal's own colours: its foreground, dim and bold, and a few of its sixteen for what they mean. So it fits light and
-//! dark ones alike.
+//! It uses the terminal's own foreground, dim, bold and a few of its sixteen colours, so it suits light and dark
+//! themes.
 
 mod bar;
 mod bottom;
@@ -110,7 +110,7 @@ fn put(line: Line<'_>, area: Rect, frame: &mut Frame<'_>) {
     }
 }
 
-/// The same user, the same colour, everywhere.
+/// Gives each user the same colour everywhere.
 fn name_style(user: UserId) -> Style {
     const COLOURS: [Color; 4] = [Color::Green, Color::Magenta, Color::Blue, Color::Cyan];
     let place = user.to_u128() % COLOURS.len() as u128;

@@ -1,4 +1,4 @@
-//! What lies above everything else: help, search, a prompt, something to read.
+//! Overlays: help, search, prompts and notices.
 
 use ratatui::{
     Frame,

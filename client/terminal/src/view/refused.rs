@@ -1,4 +1,4 @@
-//! What was refused, and why.
+//! Shows refused commands and the reasons.
 
 use ratatui::text::Line;
 use tertulia_client::{FailedCommand, MessageStatus};
@@ -26,7 +26,7 @@ impl Block<'_> {
     }
 }
 
-/// Of a command that is not a message.
+/// Describes a failed command that is not a message.
 pub fn of_command(failed: &FailedCommand) -> String {
     let what = match failed.what {
         "dm:edit" => "the edit",

@@ -1,4 +1,4 @@
-//! Numbers to be compared, and what opens a backup: what lies above a conversation.
+//! Overlays for safety numbers and the recovery key.
 
 use ratatui::{
     style::{Modifier, Style},

@@ -1,4 +1,4 @@
-//! Text on a grid of cells: what is safe to show, how wide it is, where it breaks.
+//! Text on a grid of cells: sanitising, measuring and wrapping.
 
 use std::{borrow::Cow, ops::Range};
 
@@ -28,7 +28,7 @@ fn is_obeyed(letter: char) -> bool {
     letter.is_control() || matches!(letter, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' | '\u{2028}' | '\u{2029}')
 }
 
-/// The same on one line.
+/// The same, on a single line.
 pub fn one_line(text: &str) -> String {
     clean(text).split_whitespace().collect::<Vec<_>>().join(" ")
 }

@@ -1,4 +1,4 @@
-//! In the list of conversations.
+//! Key bindings in the conversation list.
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent};
 

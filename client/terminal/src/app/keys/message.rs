@@ -1,4 +1,4 @@
-//! On a message that was chosen.
+//! Key bindings on a selected message.
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent};
 use tertulia_client::Message;

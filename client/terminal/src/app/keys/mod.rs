@@ -1,4 +1,4 @@
-//! What keys do, by what is on screen.
+//! Dispatches keys according to what is on screen.
 
 mod list;
 mod message;

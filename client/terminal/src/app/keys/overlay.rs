@@ -1,4 +1,4 @@
-//! In what lies above everything else.
+//! Key bindings in overlays.
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent};
 

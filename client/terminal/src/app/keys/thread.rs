@@ -1,4 +1,4 @@
-//! In a conversation: writing, and moving through what was said.
+//! Key bindings in a conversation: writing and scrolling.
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 

@@ -1,4 +1,4 @@
-//! Where something is written: a message, a command, words to be searched for.
+//! Key bindings in text inputs: messages, commands and searches.
 
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
