@@ -34,19 +34,19 @@ const USER_TOKEN: &str = "user_token";
 const API_KEY: &str = "api_key";
 
 const TAGS: [(&str, &str); 14] = [
-    ("Conversations", "The conversation list, and groups as wholes."),
+    ("Conversations", "The conversation list; creating and changing groups."),
     ("Messages", "The log of a conversation: messages, edits, deletions, reactions."),
-    ("Attachments", "Files beside messages, uploaded to a bucket. Only where the operator has one."),
-    ("Members", "Who is in a conversation, and who may what."),
+    ("Attachments", "Files of messages. They need a bucket."),
+    ("Members", "The members of a conversation, and their roles."),
     ("Receipts", "How far a user has received and read."),
-    ("Sync", "What changed since the last time."),
+    ("Sync", "The changes since the last sync."),
     ("Users", "Profiles."),
-    ("Blocks", "Whom a user has blocked."),
-    ("Devices", "What is notified of messages, and what of."),
+    ("Blocks", "The users that a user has blocked."),
+    ("Devices", "Devices for push notifications, and mutes."),
     ("Keys", "For end-to-end encryption: devices' public keys, messages from device to device, a backup of keys."),
     ("App: conversations", "For the app's back end, with an API key: any group and its members."),
     ("App: messages", "For the app's back end, with an API key: any conversation's messages."),
-    ("App: attachments", "For the app's back end, with an API key: files for its messages, and those of any."),
+    ("App: attachments", "For the app's back end, with an API key: upload files, and read any message's."),
     ("App: users", "For the app's back end, with an API key: names, pictures, who may sign in."),
 ];
 
@@ -73,7 +73,7 @@ const PROBLEMS: [(&str, &str); 12] = [
 #[openapi(
     info(
         title = "Tertulia",
-        description = "What of a chat is not a stream, over HTTP. Live events come over the WebSocket protocol. \
+        description = "Tertulia's commands over HTTP. Live events come over the WebSocket protocol. \
                        Every change is named by a `temp_id`, so that a retry of it is harmless. Errors are problems as in \
                        RFC 9457; those that are `retryable` may work later.",
         license(name = "Apache-2.0", identifier = "Apache-2.0")

@@ -49,7 +49,7 @@ fn page_limit(max: u32, default: u32) -> ObjectBuilder {
         .minimum(Some(1))
         .maximum(Some(max))
         .default(Some(default.into()))
-        .description(Some("Most items of the page."))
+        .description(Some("The maximum number of items in the page."))
 }
 
 fn users(max: usize) -> ArrayBuilder {
@@ -62,13 +62,13 @@ pub fn until() -> OneOfBuilder {
     OneOfBuilder::new()
         .item(time)
         .item(number().enum_values(Some([0])))
-        .description(Some("Unix time in milliseconds; 0 for no longer."))
+        .description(Some("Unix time in milliseconds; 0 ends it."))
 }
 
 pub fn temp_id() -> ObjectBuilder {
     line(limits::TEMP_ID_BYTES)
         .examples(["01K8ZN2B7E9T5R1M0V3A6S8XQD"])
-        .description(Some("Chosen by you, once, and kept over retries: makes a retry harmless, for ever."))
+        .description(Some("An idempotency key. Choose it once, and send the same one with every retry."))
 }
 
 pub fn name() -> ObjectBuilder {
@@ -76,7 +76,7 @@ pub fn name() -> ObjectBuilder {
 }
 
 pub fn optional_name() -> ObjectBuilder {
-    or_null(name(), Type::String).description(Some("From now on a token's `name` no longer counts."))
+    or_null(name(), Type::String).description(Some("Once set, it replaces the `name` of the token."))
 }
 
 pub fn optional_avatar_url() -> ObjectBuilder {
@@ -108,7 +108,7 @@ pub fn key_id() -> ObjectBuilder {
 
 pub fn key_device_name() -> ObjectBuilder {
     or_null(name(), Type::String)
-        .description(Some("What its user calls it, for others to see. Left out, it stays."))
+        .description(Some("A name that other users can see. Unchanged if omitted."))
         .examples(["Ana's phone"])
 }
 
@@ -166,16 +166,13 @@ pub fn message() -> OneOf {
         let all = or_null(ObjectBuilder::new(), Type::Boolean).description(Some("Mentions every member."));
         form.property(
             "reply_to",
-            optional(reference::<EventId>(), "The event that this answers. Passed on, not checked."),
+            optional(reference::<EventId>(), "The event that this replies to. The server does not check it."),
         )
-        .property(
-            "thread",
-            optional(reference::<EventId>(), "The message under which this one belongs. Ignored in an edit."),
-        )
+        .property("thread", optional(reference::<EventId>(), "The first message of the thread. Ignored in an edit."))
         .property("mentions", mentions())
         .property("mentions_all", all)
-        .property("forwarded_from", optional(reference::<ForwardedFrom>(), "Passed on, not checked."))
-        .property("custom", optional(reference::<Custom>(), "Stored and passed on as it came."))
+        .property("forwarded_from", optional(reference::<ForwardedFrom>(), "The server does not check it."))
+        .property("custom", optional(reference::<Custom>(), "Your own data, stored and delivered unchanged."))
     };
     let all_null = |form| sealed().into_iter().fold(form, |form: ObjectBuilder, (name, _)| form.property(name, null()));
 
@@ -202,15 +199,13 @@ pub fn message() -> OneOf {
 
 /// The id of a new group. Unlike a direct conversation's id, it is a real ULID.
 pub fn group_id() -> ObjectBuilder {
-    or_null(ObjectBuilder::new(), Type::String).pattern(Some("^[0-3][0-9A-HJKMNP-TV-Za-hjkmnp-tv-z]{25}$")).description(
-        Some("A ULID of your making, once per group. Left out, one is derived from the creator and `temp_id`."),
-    )
+    or_null(ObjectBuilder::new(), Type::String)
+        .pattern(Some("^[0-3][0-9A-HJKMNP-TV-Za-hjkmnp-tv-z]{25}$"))
+        .description(Some("A new ULID for the group. If omitted, it is derived from the creator and `temp_id`."))
 }
 
 pub fn mentions() -> ArrayBuilder {
-    list_or_null(users(limits::MENTIONS_MAX))
-        .min_items(None)
-        .description(Some("Users whom the sender wants to be told."))
+    list_or_null(users(limits::MENTIONS_MAX)).min_items(None).description(Some("The users to notify."))
 }
 
 pub fn group_users() -> ArrayBuilder {
@@ -218,7 +213,7 @@ pub fn group_users() -> ArrayBuilder {
 }
 
 pub fn first_members() -> ArrayBuilder {
-    list_or_null(group_users()).min_items(None).description(Some("The first members beside the creator."))
+    list_or_null(group_users()).min_items(None).description(Some("The first members, besides the creator."))
 }
 
 pub fn profile_users() -> ArrayBuilder {
@@ -245,19 +240,19 @@ pub fn blocks_limit() -> ObjectBuilder {
 pub fn attachment_limits() -> [(&'static str, ObjectBuilder); 8] {
     let number = |max: i64| ObjectBuilder::new().minimum(Some(0)).maximum(Some(max));
     let pixels =
-        || or_null(number(u32::MAX.into()), Type::Integer).description(Some("Of an image or a video, in pixels."));
+        || or_null(number(u32::MAX.into()), Type::Integer).description(Some("For an image or a video, in pixels."));
     [
         ("size_bytes", number(i64::MAX).schema_type(Type::Integer)),
         ("width", pixels()),
         ("height", pixels()),
-        ("duration_ms", or_null(number(i64::MAX), Type::Integer).description(Some("Of a video or a recording."))),
+        ("duration_ms", or_null(number(i64::MAX), Type::Integer).description(Some("For a video or a recording."))),
         ("key", line(limits::ATTACHMENT_KEY_BYTES).description(Some("Where the app finds the file."))),
         ("name", line(limits::ATTACHMENT_NAME_BYTES).description(Some("The file's name, as people know it."))),
         ("content_type", line(limits::CONTENT_TYPE_BYTES).description(Some("A media type: `image/jpeg`."))),
         (
             "receipt",
             or_null(line(limits::ATTACHMENT_RECEIPT_BYTES), Type::String).description(Some(
-                "Of a file uploaded here: what its completion was answered with. Of a forwarded one: what its message has.",
+                "From the response that completed the upload, or from the message that is forwarded.",
             )),
         ),
     ]
@@ -292,7 +287,7 @@ pub fn attachment_index() -> ObjectBuilder {
 
 pub fn ticket() -> ObjectBuilder {
     or_null(line(limits::ATTACHMENT_RECEIPT_BYTES), Type::String)
-        .description(Some("As the announcement was answered. Not needed for a file that was completed before."))
+        .description(Some("From the response to the announcement. Not needed for a completed file."))
 }
 
 pub fn attachments() -> ArrayBuilder {

@@ -18,10 +18,10 @@ const SECTIONS: [(&str, fn()); 5] = [
 
 const HEAD: &str = "# Metrics
 
-What the processes show to Prometheus at `/metrics`: nodes and workers at their `admin_address`, routers at their `client_address`.
-A series is there once something has happened that it tells of; those that alerts look at are there from the start, with 0.
+Every process serves its metrics at `/metrics`: nodes and workers on their `admin_address`, routers on their `client_address`.
+A series appears with its first event. Those that alerts use exist from the start, with 0.
 
-See also the [alerts](OPERATIONS.md#alerts), and what there is for [Prometheus and Grafana](../deploy/README.md).
+See also the [alerts](RECOVERY.md#alerts), and the files for [Prometheus and Grafana](../deploy/README.md).
 
 <!-- Written by a test from the descriptions in the code: UPDATE_DOCS=1 cargo test -p tertulia-test-metrics -->
 ";

@@ -19,7 +19,7 @@ use crate::rest::{
 /// Announces a file of the app, or of `as_user`. Only that sender's messages can attach it.
 #[utoipa::path(post, path = "/v1/app/attachments", tag = "App: attachments", params(ActingParams),
     request_body = NewAttachment,
-    responses((status = 201, description = "Where to upload it", body = AnnouncedAttachment)))]
+    responses((status = 201, description = "The upload URL", body = AnnouncedAttachment)))]
 pub async fn announce_attachment_as_app(
     app: AsApp,
     Query(acting): Query<ActingParams>,
@@ -48,7 +48,7 @@ pub async fn complete_attachment_as_app(
 /// Works in any conversation.
 #[utoipa::path(get, path = "/v1/app/conversations/{conversation_id}/messages/{seq}/attachments/{index}",
     tag = "App: attachments", params(FilePath),
-    responses((status = 200, description = "Where to read it", body = AttachmentLink)))]
+    responses((status = 200, description = "The download URL", body = AttachmentLink)))]
 pub async fn get_attachment_as_app(app: AsApp, Path(path): Path<FilePath>) -> Result<Json<AttachmentLink>, Problem> {
     let ask = app.ask();
     let attachments = available(&ask)?;

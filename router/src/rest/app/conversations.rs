@@ -17,7 +17,7 @@ use crate::rest::{
 ///
 /// `as_user` becomes the owner. Without it, the first of `user_ids` does.
 #[utoipa::path(post, path = "/v1/app/conversations", tag = "App: conversations", params(ActingParams),
-    request_body = NewConversation, responses((status = 201, description = "The event that began it", body = Ack)))]
+    request_body = NewConversation, responses((status = 201, description = "The event that created the group", body = Ack)))]
 pub async fn create_conversation_as_app(
     app: AsApp,
     Query(acting): Query<ActingParams>,

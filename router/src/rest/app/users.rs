@@ -79,7 +79,7 @@ pub async fn get_user_as_app(app: AsApp, Path(path): Path<UserPath>) -> Result<J
 ///
 /// Also works for a user who has never signed in.
 #[utoipa::path(patch, path = "/v1/app/users/{user_id}", tag = "App: users", params(UserPath),
-    request_body = UserChange, responses((status = 200, description = "The user now", body = AppUser)))]
+    request_body = UserChange, responses((status = 200, description = "The updated user", body = AppUser)))]
 pub async fn change_user_as_app(
     app: AsApp,
     Path(path): Path<UserPath>,

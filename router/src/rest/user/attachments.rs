@@ -70,7 +70,7 @@ pub struct AttachmentLink {
 /// This is the first of three steps. Next, `PUT` the file to `upload_url`, then complete the upload. The operator sets
 /// the allowed types and the maximum size.
 #[utoipa::path(post, path = "/v1/attachments", tag = "Attachments", request_body = NewAttachment,
-    responses((status = 201, description = "Where to upload it", body = AnnouncedAttachment)))]
+    responses((status = 201, description = "The upload URL", body = AnnouncedAttachment)))]
 pub async fn announce_attachment(
     user: AsUser,
     Body(body): Body<NewAttachment>,
@@ -102,7 +102,7 @@ pub async fn complete_attachment(
 /// Returns a download link, as long as the message has the file and the user may read the message.
 #[utoipa::path(get, path = "/v1/conversations/{conversation_id}/messages/{seq}/attachments/{index}",
     tag = "Attachments", params(FilePath),
-    responses((status = 200, description = "Where to read it", body = AttachmentLink)))]
+    responses((status = 200, description = "The download URL", body = AttachmentLink)))]
 pub async fn get_attachment(user: AsUser, Path(path): Path<FilePath>) -> Result<Json<AttachmentLink>, Problem> {
     let ask = user.ask();
     let attachments = available(&ask)?;

@@ -68,7 +68,7 @@ pub async fn list_conversations(
 ///
 /// Direct conversations need not be created: the first message to a user creates one.
 #[utoipa::path(post, path = "/v1/conversations", tag = "Conversations", request_body = NewConversation,
-    responses((status = 201, description = "The event that began it", body = Ack)))]
+    responses((status = 201, description = "The event that created the group", body = Ack)))]
 pub async fn create_conversation(
     user: AsUser,
     Body(body): Body<NewConversation>,

@@ -143,7 +143,7 @@ pub async fn list_devices(user: AsUser) -> Result<Json<DeviceList>, Problem> {
 ///
 /// Stops notifications to the device. Call this at sign-out.
 #[utoipa::path(delete, path = "/v1/devices/{device_id}", tag = "Devices", params(DevicePath),
-    responses((status = 204, description = "Removed, or not there")))]
+    responses((status = 204, description = "Removed, or it did not exist")))]
 pub async fn remove_device(user: AsUser, Path(path): Path<DevicePath>) -> Result<StatusCode, Problem> {
     match change(&user, DeviceWork::Remove(path.device_id)).await {
         Ok(_) => Ok(StatusCode::NO_CONTENT),
@@ -154,7 +154,7 @@ pub async fn remove_device(user: AsUser, Path(path): Path<DevicePath>) -> Result
 
 /// Get notification preferences
 #[utoipa::path(get, path = "/v1/notifications", tag = "Devices",
-    responses((status = 200, description = "What is muted, and when", body = Notifications)))]
+    responses((status = 200, description = "The notification settings", body = Notifications)))]
 pub async fn get_notifications(user: AsUser) -> Result<Json<Notifications>, Problem> {
     user.ask().notification_settings(user.id()).await.map(Notifications::from).map(Json)
 }

@@ -108,7 +108,7 @@ pub async fn react(
 /// Reports that all events up to `seq` have reached one of the user's devices. Watermarks only grow, so a lower `seq`
 /// has no effect.
 #[utoipa::path(put, path = "/v1/conversations/{conversation_id}/delivered", tag = "Receipts", params(ConversationPath),
-    request_body = Watermark, responses((status = 200, description = "The watermarks now", body = Marked)))]
+    request_body = Watermark, responses((status = 200, description = "The current watermarks", body = Marked)))]
 pub async fn mark_delivered(
     user: AsUser,
     Path(path): Path<ConversationPath>,
@@ -121,7 +121,7 @@ pub async fn mark_delivered(
 ///
 /// Reports that the user has seen all events up to `seq`. This lowers `unread` on all devices.
 #[utoipa::path(put, path = "/v1/conversations/{conversation_id}/read", tag = "Receipts", params(ConversationPath),
-    request_body = Watermark, responses((status = 200, description = "The watermarks now", body = Marked)))]
+    request_body = Watermark, responses((status = 200, description = "The current watermarks", body = Marked)))]
 pub async fn mark_read(
     user: AsUser,
     Path(path): Path<ConversationPath>,

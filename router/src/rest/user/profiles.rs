@@ -36,7 +36,7 @@ pub struct OwnProfileChange {
 ///
 /// Returns the given users who have signed in at least once, in any order.
 #[utoipa::path(get, path = "/v1/users", tag = "Users", params(UsersParams),
-    responses((status = 200, description = "Those that are known", body = ProfileList)))]
+    responses((status = 200, description = "The users that exist", body = ProfileList)))]
 pub async fn get_users(user: AsUser, Query(params): Query<UsersParams>) -> Result<Json<ProfileList>, Problem> {
     user.command(Command::Profiles(ProfileQuery { user_ids: params.user_ids })).await.map(Json)
 }
@@ -67,7 +67,7 @@ pub async fn get_profile(user: AsUser) -> Result<Json<Profile>, Problem> {
 
 /// Change your own profile
 #[utoipa::path(patch, path = "/v1/profile", tag = "Users", request_body = OwnProfileChange,
-    responses((status = 200, description = "The profile now", body = Profile)))]
+    responses((status = 200, description = "The updated profile", body = Profile)))]
 pub async fn change_profile(user: AsUser, Body(body): Body<OwnProfileChange>) -> Result<Json<Profile>, Problem> {
     let OwnProfileChange { name, avatar_url, shares_presence, who_adds_me, custom } = body;
     user.command(Command::SetProfile(ProfileChange { name, avatar_url, shares_presence, who_adds_me, custom }))

@@ -65,7 +65,7 @@ pub async fn join_conversation(
 /// Pins, archives, hides or mutes the conversation, marks it unread, or saves a draft. The change applies only to this
 /// user, on all devices.
 #[utoipa::path(patch, path = "/v1/conversations/{conversation_id}/kept", tag = "Conversations", params(ConversationPath),
-    request_body = KeptUpdate, responses((status = 200, description = "How it is kept now", body = KeptConversation)))]
+    request_body = KeptUpdate, responses((status = 200, description = "The user's state of the conversation", body = KeptConversation)))]
 pub async fn keep_conversation(
     user: AsUser,
     Path(ConversationPath { conversation_id }): Path<ConversationPath>,

@@ -53,7 +53,7 @@ pub struct BackupEntry {
 
 /// Get the backup's header
 #[utoipa::path(get, path = "/v1/keys/backup", tag = "Keys",
-    responses((status = 200, description = "The header", body = BackupHeader), (status = 404, description = "There is none")))]
+    responses((status = 200, description = "The header", body = BackupHeader), (status = 404, description = "It does not exist now")))]
 pub async fn get_backup(user: AsUser) -> Result<Json<BackupHeader>, Problem> {
     let found = user.ask().read_keys(user.id(), KeysRead::BackupHeader { user: user.id() }).await?;
     let KeysFound::BackupHeader(body) = found else { return Err(unexpected()) };
@@ -63,7 +63,7 @@ pub async fn get_backup(user: AsUser) -> Result<Json<BackupHeader>, Problem> {
 
 /// Put the backup's header
 #[utoipa::path(put, path = "/v1/keys/backup", tag = "Keys", request_body = BackupHeader,
-    responses((status = 204, description = "Kept")))]
+    responses((status = 204, description = "Stored")))]
 pub async fn put_backup(user: AsUser, Body(body): Body<BackupHeader>) -> Result<StatusCode, Problem> {
     let ask = user.ask();
     ask.count_keys(user.id()).await?;
@@ -75,7 +75,7 @@ pub async fn put_backup(user: AsUser, Body(body): Body<BackupHeader>) -> Result<
 ///
 /// Deletes the header and all entries. Retry if there is no response, because some entries may remain.
 #[utoipa::path(delete, path = "/v1/keys/backup", tag = "Keys",
-    responses((status = 204, description = "There is none any more")))]
+    responses((status = 204, description = "Deleted")))]
 pub async fn empty_backup(user: AsUser) -> Result<StatusCode, Problem> {
     let ask = user.ask();
     ask.count_keys(user.id()).await?;
@@ -94,7 +94,7 @@ pub async fn empty_backup(user: AsUser) -> Result<StatusCode, Problem> {
 ///
 /// Stores all of the entries, or none.
 #[utoipa::path(post, path = "/v1/keys/backup/entries", tag = "Keys", request_body = NewBackupEntries,
-    responses((status = 204, description = "Kept")))]
+    responses((status = 204, description = "Stored")))]
 pub async fn put_backup_entries(user: AsUser, Body(body): Body<NewBackupEntries>) -> Result<StatusCode, Problem> {
     let ask = user.ask();
     ask.count_keys(user.id()).await?;

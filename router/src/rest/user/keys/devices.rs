@@ -152,7 +152,7 @@ pub struct KeyForDevice {
 /// It is safe to retry. Changing the identity or signing key fails with `conflict`. The id of a removed device cannot
 /// be reused.
 #[utoipa::path(put, path = "/v1/keys/devices/{device_id}", tag = "Keys", params(KeyDevicePath),
-    request_body = KeyDeviceUpload, responses((status = 200, description = "Kept", body = KeysLeft)))]
+    request_body = KeyDeviceUpload, responses((status = 200, description = "Stored", body = KeysLeft)))]
 pub async fn put_key_device(
     user: AsUser,
     Path(path): Path<KeyDevicePath>,
@@ -185,7 +185,7 @@ pub async fn list_key_devices(user: AsUser) -> Result<Json<OwnKeyDevices>, Probl
 ///
 /// Deletes the device's keys and stops its messages. Its id cannot be reused. Call this at sign-out.
 #[utoipa::path(delete, path = "/v1/keys/devices/{device_id}", tag = "Keys", params(KeyDevicePath),
-    responses((status = 204, description = "Removed, or not there")))]
+    responses((status = 204, description = "Removed, or it did not exist")))]
 pub async fn remove_key_device(user: AsUser, Path(path): Path<KeyDevicePath>) -> Result<StatusCode, Problem> {
     let ask = user.ask();
     ask.count_keys(user.id()).await?;

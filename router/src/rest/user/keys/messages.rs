@@ -91,7 +91,7 @@ pub struct WaitingMessage {
 /// Each message is queued until its device acknowledges it. Messages to a user who has blocked the sender are silently
 /// dropped.
 #[utoipa::path(post, path = "/v1/keys/messages", tag = "Keys", request_body = DeviceMessages,
-    responses((status = 200, description = "What became of each", body = SentMessages)))]
+    responses((status = 200, description = "The result for each", body = SentMessages)))]
 pub async fn send_device_messages(
     user: AsUser,
     Body(body): Body<DeviceMessages>,
@@ -140,7 +140,7 @@ pub async fn get_device_messages(
 ///
 /// Confirms that your device has stored all messages up to this position.
 #[utoipa::path(delete, path = "/v1/keys/messages/{device_id}", tag = "Keys", params(KeyDevicePath, AcknowledgeParams),
-    responses((status = 204, description = "They no longer wait")))]
+    responses((status = 204, description = "Removed from the queue")))]
 pub async fn acknowledge_device_messages(
     user: AsUser,
     Path(path): Path<KeyDevicePath>,
