@@ -7,8 +7,6 @@ mod client;
 mod keys;
 mod schedule;
 mod search;
-#[cfg(test)]
-mod tests;
 mod types;
 
 pub use client::{Changes, TertuliaClient, TokenProvider};

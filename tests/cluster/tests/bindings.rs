@@ -2,6 +2,7 @@
 //! passes its own tests (client/python/tests) against a real cluster.
 
 use std::{
+    collections::BTreeSet,
     fs,
     path::{Path, PathBuf},
     process::Command,
@@ -88,4 +89,26 @@ async fn the_python_package_holds_against_a_cluster() {
         .await
         .expect("no panic");
     cluster.assert_no_errors();
+}
+
+/// The names of the public functions in these files, and in the files of these folders.
+fn public_functions(paths: &[&str]) -> BTreeSet<String> {
+    let root = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../client");
+    let files_of = |path: PathBuf| match path.read_dir() {
+        Ok(entries) => entries.map(|entry| entry.expect("it can be listed").path()).filter(|it| it.is_file()).collect(),
+        Err(_) => vec![path],
+    };
+    let files = paths.iter().flat_map(|path| files_of(root.join(path)));
+    let source: String = files.map(|file| fs::read_to_string(file).expect("it can be read")).collect();
+    let names = source.lines().filter_map(|line| line.trim_start().strip_prefix("pub fn ")?.split(['(', '<']).next());
+    names.map(str::to_owned).collect()
+}
+
+#[test]
+fn the_bindings_have_every_call_of_the_rust_client() {
+    /// The bindings have these under other names, but for `request`, which is generic.
+    const OTHERWISE: [&str; 6] = ["devices", "forget_device", "new", "request", "set_stage", "user"];
+    let client = public_functions(&["sdk/src/client.rs", "sdk/src/client", "sdk/src/keys.rs"]);
+    let bindings = public_functions(&["bindings/src"]);
+    assert_eq!(client.difference(&bindings).map(String::as_str).collect::<Vec<_>>(), OTHERWISE);
 }
