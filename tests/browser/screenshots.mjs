@@ -48,7 +48,7 @@ async function forTheDocs(browser) {
   await save(page, `${images}reference.png`);
   await page.setViewportSize({ width: 1280, height: 1500 });
   await page.goto(process.env.TERTULIA_CONSOLE_URL);
-  await page.locator("CONSOLE_READY").waitFor();
+  await page.locator("main[data-ready]").waitFor();
   await save(page, `${images}console.png`);
 }
 
