@@ -22,8 +22,8 @@ fn main() -> io::Result<()> {
     for (number, file) in files_below(Path::new(PAGE))?.iter().enumerate() {
         let path = file.strip_prefix(PAGE).expect("it was found there").to_string_lossy();
         let mut bytes = fs::read(file)?;
-        if path.ends_with(".js") && !path.starts_with("vendor/") {
-            bytes = without_comment_lines(&String::from_utf8_lossy(&bytes)).into_bytes();
+        if (path.ends_with(".js") || path.ends_with(".css")) && !path.starts_with("vendor/") {
+            bytes = stripped(&String::from_utf8_lossy(&bytes)).into_bytes();
         }
         let mut gzip = GzEncoder::new(Vec::new(), Compression::best());
         gzip.write_all(&bytes)?;
@@ -54,19 +54,19 @@ fn files_below(folder: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(files)
 }
 
-/// Empties the lines that hold nothing but a comment: with the types in them, they are a third of the page. Line numbers stay. It
-/// does not parse, so a template literal must have no line that begins like a comment.
-fn without_comment_lines(script: &str) -> String {
+/// Removes indentation, and comments that begin a line: with the types in them, they are a third of the page. Line numbers stay. It does
+/// not parse, so no template literal may span lines.
+fn stripped(source: &str) -> String {
     let mut kept = String::new();
     let mut in_comment = false;
-    for line in script.lines() {
+    for line in source.lines() {
         let text = line.trim();
         if in_comment || text.starts_with("/*") {
             let rest = text.split_once("*/").map(|(_, rest)| rest);
             in_comment = rest.is_none();
             kept.push_str(rest.unwrap_or_default());
         } else if !text.starts_with("//") {
-            kept.push_str(line);
+            kept.push_str(text);
         }
         kept.push('\n');
     }
