@@ -1,9 +1,10 @@
 // Makes the screenshots, for scripts/screenshots: those of the docs, or with --all every state at every width, light and dark.
 
 import { mkdirSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 
-import { PHONE, URL_OF_ROUTER, launch, openPage } from "./support/stage.mjs";
+import { PHONE, URL_OF_ROUTER, User, launch, openConversation, openPage, write } from "./support/stage.mjs";
 import { tour } from "./support/tour.mjs";
 
 const SCREENS = {
@@ -27,9 +28,9 @@ const FOR_THE_DOCS = [
 
 const folder = (path) => fileURLToPath(new URL(`../../${path}/`, import.meta.url));
 
-async function save(page, path) {
+async function save(page, path, options) {
   await page.mouse.move(0, 0);
-  await page.screenshot({ path, animations: "disabled" });
+  await page.screenshot({ path, animations: "disabled", ...options });
   console.log(path);
 }
 
@@ -46,10 +47,23 @@ async function forTheDocs(browser) {
   await page.goto(`${URL_OF_ROUTER}/docs#send_message`);
   await page.locator("#send_message").waitFor();
   await save(page, `${images}reference.png`);
-  await page.setViewportSize({ width: 1280, height: 1500 });
+  await saveConsole(browser, page, `${images}console.png`);
+}
+
+/** While people write, so that the charts have something to show. */
+async function saveConsole(browser, page, path) {
+  const [ana, ...others] = await Promise.all(Array.from({ length: 13 }, (_, index) => User.named(`Writer ${index}`)));
+  const chat = await openPage(browser, ana);
+  await others[0].write(ana, "Hello");
+  await openConversation(chat, others[0].name);
+  const endMs = Date.now() + 45_000;
+  const repeat = async (send) => {
+    while (Date.now() < endMs) await Promise.all([send(), setTimeout(400)]);
+  };
+  await Promise.all([() => write(chat, "Hello"), ...others.map((user) => () => user.write(ana, "Hello"))].map(repeat));
   await page.goto(process.env.TERTULIA_CONSOLE_URL);
   await page.locator("main[data-ready]").waitFor();
-  await save(page, `${images}console.png`);
+  await save(page, path, { fullPage: true });
 }
 
 async function all(browser, widths) {
