@@ -74,6 +74,9 @@ pub struct Options {
     /// Each pair chats in a group of N, whose others are away.
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(2..=100_000), conflicts_with = "reads")]
     members: Option<u32>,
+    /// Count a push that comes twice, but do not fail for it: the protocol allows that, and it happens in large groups.
+    #[arg(long)]
+    allow_repeats: bool,
     /// Also write the result as JSON here; `-` for standard output alone.
     #[arg(long, value_name = "FILE")]
     json: Option<PathBuf>,

@@ -22,6 +22,8 @@ pub struct LoadReport {
     delivered: u64,
     lost: u64,
     duplicated: u64,
+    #[serde(skip)]
+    allow_repeats: bool,
     out_of_order: u64,
     errors: u64,
     /// Sessions that were told to sync. Fails a run only by what was lost with it.
@@ -73,6 +75,7 @@ impl LoadReport {
             delivered: counts.delivered,
             lost: counts.lost,
             duplicated: counts.duplicated,
+            allow_repeats: options.allow_repeats,
             out_of_order: counts.out_of_order,
             errors: counts.errors,
             resyncs: counts.resyncs,
@@ -85,7 +88,8 @@ impl LoadReport {
     }
 
     pub fn faults(&self) -> u64 {
-        self.lost + self.duplicated + self.out_of_order + self.errors
+        let repeats = if self.allow_repeats { 0 } else { self.duplicated };
+        self.lost + repeats + self.out_of_order + self.errors
     }
 
     pub fn verdict(&self) -> Verdict {

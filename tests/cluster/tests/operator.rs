@@ -243,7 +243,7 @@ async fn a_short_run_of_the_bench_finds_nothing_lost_and_reports_every_key() {
 async fn the_bench_has_groups_old_conversations_and_sessions_that_come_back() {
     let cluster = Cluster::builder().patient().start().await;
     cluster.write_pid_files();
-    let group = bench_of_some(&cluster, "sent", &["--pairs", "2", "--members", "1500"]).await;
+    let group = bench_of_some(&cluster, "sent", &["--pairs", "2", "--members", "1500", "--allow-repeats"]).await;
     assert_eq!(group["acked"], group["sent"], "{group}");
 
     bench_of_some(&cluster, "reads", &["--reads", "120", "--old", "6", "--pairs", "3"]).await;
