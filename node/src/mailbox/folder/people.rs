@@ -141,6 +141,8 @@ impl Folder {
         let PersonJob { slot, epoch, user, what, reply } = job;
         let profile = match self.memory.profile(user) {
             Some(Some(profile)) if !failed.contains(&slot) => profile.record.clone(),
+            // A user who has only ever used REST has no profile.
+            Some(None) if !failed.contains(&slot) && matches!(what, PersonWork::Keep(_)) => new_profile(user).record,
             _ => return reply.refuse(Refusal::StoreUnavailable),
         };
         match what {
