@@ -1,0 +1,70 @@
+//! The authorisation matrix: every operation, made by every kind of caller in one real cluster.
+//!
+//! `operations` lists what the code offers, and `rows` has an example of each. `scene` and `fixtures` make what an example
+//! names, and `attempt` makes the request. `rules` says what must hold of the outcomes, and `page` writes them down in
+//! `docs/ACCESS.md`.
+
+mod attempt;
+mod callers;
+mod fixtures;
+mod operations;
+mod page;
+mod rows;
+mod rules;
+mod scene;
+mod stage;
+
+use futures_util::future::join_all;
+
+use self::{
+    attempt::{Outcome, attempt},
+    callers::Caller,
+    rows::{Row, Surface, Table},
+    scene::Scene,
+    stage::Stage,
+};
+
+/// A row, and what each of its table's callers got.
+struct Line<'a> {
+    row: &'a Row,
+    cells: Vec<(Caller, Outcome)>,
+}
+
+#[tokio::test]
+async fn every_caller_gets_what_the_access_page_says_and_no_more() {
+    let tables = Surface::ALL.map(Table::read);
+    let stage = Stage::start().await;
+    assert_none(&operations::mismatches(&stage, &tables).await);
+
+    let matrix = join_all(tables.iter().map(async |table| (table, perform(&stage, table).await))).await;
+    let mut faults: Vec<String> =
+        matrix.iter().flat_map(|(table, lines)| lines.iter().flat_map(|it| rules::broken(table.surface, it))).collect();
+    faults.extend(page::differences(&matrix));
+    assert_none(&faults);
+    stage.cluster.assert_no_errors();
+}
+
+async fn perform<'a>(stage: &Stage, table: &'a Table) -> Vec<Line<'a>> {
+    let (mut scene, mut lines) = (Scene::new(stage).await, Vec::new());
+    for row in &table.rows {
+        // One user can have only so many devices.
+        if row.is_of_member {
+            scene = Scene::new(stage).await;
+        }
+        let (mut cells, mut spare) = (Vec::new(), None);
+        for caller in table.surface.callers() {
+            let outcome = attempt(stage, &scene, (table.surface, row), caller, &mut spare).await;
+            if outcome.wrote && !row.is_direct {
+                scene = Scene::new(stage).await;
+            }
+            cells.push((caller, outcome));
+        }
+        lines.push(Line { row, cells });
+    }
+    lines
+}
+
+#[track_caller]
+fn assert_none(faults: &[String]) {
+    assert!(faults.is_empty(), "\n{}\n", faults.join("\n"));
+}

@@ -1,0 +1,73 @@
+//! A group, and one user in each relation to it. A request that writes to the group uses the scene up.
+
+use serde_json::{Value, json};
+use tertulia_shard_map::UserId;
+use tertulia_test_support::{Login, eventually};
+
+use super::{
+    callers::Caller,
+    stage::{Stage, new_id},
+};
+
+/// The text of the protected message, and the name of its file.
+pub const TEXT: &str = "zanzibar";
+/// The group's name since the former member was removed.
+pub const NAME: &str = "timbuktu";
+
+pub struct Scene {
+    /// The protected message, an event. The author sent it after the former member was removed.
+    pub message: Value,
+    stranger: Login,
+    former: Login,
+    pub member: Login,
+    admin: Login,
+    owner: Login,
+}
+
+impl Scene {
+    pub async fn new(stage: &Stage) -> Self {
+        let (stranger, former) = (stage.new_user().await, stage.new_user().await);
+        let (member, admin, owner) = (stage.new_user().await, stage.new_user().await, stage.new_user().await);
+        let (id, author) = (new_id(), stage.author);
+        let users = [owner.user, admin.user, member.user, former.user, stage.banned.user];
+        let group = format!("conversations/{id}");
+        let mut message = Value::Null;
+        for (request, mut body) in [
+            ("POST conversations".to_owned(), json!({ "conversation_id": id, "name": "Before", "user_ids": users })),
+            (format!("PATCH {group}/members/{}", admin.user), json!({ "role": "admin" })),
+            (format!("POST {group}/members/remove"), json!({ "user_ids": [former.user] })),
+            (format!("POST {group}/members"), json!({ "user_ids": [author] })),
+            (format!("PATCH {group}"), json!({ "name": NAME })),
+            (
+                format!("POST {group}/messages?as_user={author}"),
+                json!({ "content": TEXT, "attachments": [stage.file] }),
+            ),
+        ] {
+            body["temp_id"] = json!(new_id());
+            message = stage.app(&request, body).await["message"].take();
+        }
+        wait_for_delivery(stage, member.user, &message).await;
+        Self { message, stranger, former, member, admin, owner }
+    }
+
+    /// Whoever is blocked or sanctioned is the owner, so that nothing else can be the reason for a refusal.
+    pub const fn user(&self, caller: Caller) -> Option<&Login> {
+        match caller {
+            Caller::Stranger => Some(&self.stranger),
+            Caller::Former => Some(&self.former),
+            Caller::Member => Some(&self.member),
+            Caller::Admin => Some(&self.admin),
+            Caller::Owner | Caller::Blocked | Caller::Sanctioned => Some(&self.owner),
+            _ => None,
+        }
+    }
+}
+
+/// Waits until the user's mailbox has this event.
+pub async fn wait_for_delivery(stage: &Stage, user: UserId, event: &Value) {
+    eventually("the delivery to a mailbox", async || {
+        let list = stage.app(&format!("GET users/{user}/conversations?limit=1"), Value::Null).await;
+        (list["conversations"][0]["last_event_id"] == event["id"]).then_some(())
+    })
+    .await;
+}
