@@ -48,9 +48,9 @@ const FRAME_BYTES: usize = 64 * 1024;
 /// Commands that one poll reads before other sessions have their turn.
 const READS_PER_POLL: usize = 64;
 /// After the close frame is queued: how long the client gets to take it and to close its side.
-const CLOSE_GRACE: Duration = Duration::from_secs(3);
+pub(crate) const CLOSE_GRACE: Duration = Duration::from_secs(3);
 /// How much of an oversized frame is read and discarded, so that the client receives the close code.
-const DISCARD_BYTES_MAX: usize = 16 * 1024 * 1024;
+pub(crate) const DISCARD_BYTES_MAX: usize = 16 * 1024 * 1024;
 
 /// Boxed, because [`FuturesUnordered`] keeps room for one future even where it has none.
 type Running<F> = FuturesUnordered<Pin<Box<F>>>;

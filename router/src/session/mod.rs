@@ -41,6 +41,7 @@ pub use self::{
     trace::SessionTrace,
 };
 pub(crate) use self::{
+    driver::{CLOSE_GRACE, DISCARD_BYTES_MAX},
     encoding::{encoded_push, encoded_reply, resync_name},
     sessions::{End, new_session_id},
 };

@@ -28,6 +28,10 @@ const START_BYTES_MAX: usize = HEAD_BYTES_MAX + KIND_BYTES;
 const OURS: [&[u8]; 3] = [b"41", b"42", b"43"];
 
 impl FrameCounter {
+    pub(super) const fn is_between_frames(&self) -> bool {
+        self.have == 0
+    }
+
     /// Takes what was written next, and says how many packets it completes.
     pub(super) fn written(&mut self, mut bytes: &[u8]) -> usize {
         let mut completed = 0;

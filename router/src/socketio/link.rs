@@ -149,6 +149,10 @@ impl Link {
         matches!(self.state().ending, Ending::Aborted)
     }
 
+    pub(super) fn is_between_frames(&self) -> bool {
+        self.state().written.is_between_frames()
+    }
+
     pub(super) fn wrote(&self, bytes: &[u8]) {
         let (wake, reader) = {
             let mut state = self.state();

@@ -22,6 +22,7 @@ mod frames;
 mod handshake;
 mod incoming;
 mod link;
+mod oversize;
 mod service;
 mod session;
 mod transport;

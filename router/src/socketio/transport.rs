@@ -13,7 +13,10 @@ use std::{
 use bytes::{Buf, Bytes};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-use super::link::{Link, Reading};
+use super::{
+    link::{Link, Reading},
+    oversize::{MessageSizes, TooBig},
+};
 use crate::{admission::ConnectionPermit, pipe::Carrier};
 
 pub(super) struct Transport {
@@ -21,19 +24,27 @@ pub(super) struct Transport {
     /// What came behind the handshake's head and was read along with it.
     ahead: Bytes,
     link: Arc<Link>,
+    sizes: MessageSizes,
+    /// From a message above the limit on, the library reads and writes nothing any more.
+    too_big: Option<Box<TooBig>>,
     /// Held for as long as the connection is open.
     _permit: Option<ConnectionPermit>,
 }
 
 impl Transport {
     pub(super) fn new(stream: Carrier, ahead: Bytes, link: Arc<Link>, permit: Option<ConnectionPermit>) -> Self {
-        Self { stream, ahead, link, _permit: permit }
+        Self { stream, ahead, link, sizes: MessageSizes::default(), too_big: None, _permit: permit }
     }
 }
 
 impl AsyncRead for Transport {
     fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let this = self.get_mut();
+        if let Some(too_big) = &mut this.too_big {
+            // A client that has not even read the last frame would take the close frame for a part of it.
+            let can_be_told = this.link.is_between_frames();
+            return if can_be_told { too_big.poll(&mut this.stream, cx) } else { Poll::Ready(Ok(())) };
+        }
         match this.link.reading(cx) {
             Reading::FromClient => {}
             Reading::Pause => return Poll::Pending,
@@ -44,17 +55,25 @@ impl AsyncRead for Transport {
             }
             Reading::End => return Poll::Ready(Ok(())),
         }
+        let before = buffer.filled().len();
         if this.ahead.has_remaining() {
             let bytes = this.ahead.len().min(buffer.remaining());
             buffer.put_slice(&this.ahead.split_to(bytes));
         } else {
-            let before = buffer.filled().len();
             ready!(Pin::new(&mut this.stream).poll_read(cx, buffer))?;
             if buffer.filled().len() == before {
                 return Poll::Ready(Ok(()));
             }
         }
         this.link.heard();
+        if let Some(fitting) = this.sizes.read(&buffer.filled()[before..]) {
+            buffer.set_filled(before + fitting);
+            this.too_big = Some(Box::new(TooBig::new()));
+            // No bytes would mean the end.
+            if fitting == 0 {
+                return Pin::new(this).poll_read(cx, buffer);
+            }
+        }
         Poll::Ready(Ok(()))
     }
 }
@@ -62,6 +81,9 @@ impl AsyncRead for Transport {
 impl AsyncWrite for Transport {
     fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         let this = self.get_mut();
+        if this.too_big.is_some() {
+            return Poll::Ready(Ok(bytes.len()));
+        }
         // Asked again where it blocks: an abort meanwhile has to find the waker.
         for _ in 0..2 {
             if this.link.is_aborted() {
