@@ -124,13 +124,10 @@ pub async fn carry_out(
             (Steps { routes, deadline, trace }.take(*key, call).await, left)
         }
         Work::Screened(screened) => {
-            let mut left = None;
-            for deed in screened.deeds().filter(|deed| limits.counts(*deed)) {
-                match limits.admit(deed).await {
-                    Ok(of_deed) => left = left.or(of_deed),
-                    Err(limited) => return (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
-                }
-            }
+            let left = match Box::pin(limits.admit_all(&screened.deeds().collect::<Vec<_>>())).await {
+                Ok(left) => left,
+                Err(limited) => return (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
+            };
             (Box::pin(screened.carry_out(&Steps { routes, deadline, trace })).await, left)
         }
         Work::Profiles(users) => (profiles(routes, users, deadline, trace).await, None),

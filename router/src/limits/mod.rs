@@ -124,9 +124,28 @@ impl Limits {
     /// Counts what is about to be done. `None` where nothing is limited.
     pub async fn admit(&self, deed: Deed) -> Result<Option<Allowance>, Limited> {
         match &self.inner {
-            Some(inner) => inner.admit(deed).await.map(Some),
+            Some(inner) => inner.admit(deed, Instant::now()).await.map(Some),
             None => Ok(None),
         }
+    }
+
+    /// Counts one request against several limits: against all of them, or none if one refuses. Returns what is left of the first.
+    pub async fn admit_all(&self, deeds: &[Deed]) -> Result<Option<Allowance>, Limited> {
+        let Some(inner) = &self.inner else { return Ok(None) };
+        let (now, mut first) = (Instant::now(), None);
+        for (place, &deed) in deeds.iter().enumerate().filter(|(_, deed)| self.counts(**deed)) {
+            match inner.admit(deed, now).await {
+                Ok(left) => first = first.or(Some(left)),
+                Err(limited) => {
+                    for &counted in deeds[..place].iter().filter(|deed| self.counts(**deed)) {
+                        inner.own().take_back(&counted, now);
+                        inner.shared.take_back(counted).await;
+                    }
+                    return Err(limited);
+                }
+            }
+        }
+        Ok(first)
     }
 }
 
@@ -150,9 +169,8 @@ impl Inner {
         Limit { count, window: Duration::from_millis(limits.window_ms) }
     }
 
-    async fn admit(&self, deed: Deed) -> Result<Allowance, Limited> {
+    async fn admit(&self, deed: Deed, now: Instant) -> Result<Allowance, Limited> {
         let limit = self.limit(deed.action);
-        let now = Instant::now();
         // First alone: whoever does not cease is refused without Redis, and the windows are there should Redis go away.
         let own = match deed.action {
             // In Redis alone: for a day it would take the room of others here.

@@ -131,6 +131,13 @@ impl SharedWindows {
             }
         }
     }
+
+    /// Forgets the newest of these deeds. If Redis does not answer, it counts until it leaves the window.
+    pub async fn take_back(&self, deed: Deed) {
+        let Some(mut ready) = self.ready.borrow().clone() else { return };
+        // The next count finds out what is wrong with the connection.
+        let _ = redis::cmd("ZPOPMAX").arg(name(deed)).exec_async(&mut ready.connection).await;
+    }
 }
 
 fn name(deed: Deed) -> String {

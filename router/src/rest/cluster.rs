@@ -75,21 +75,9 @@ impl Ask<'_> {
 
     /// Applies several rate limits. The response's headers report the first, or the one that refuses.
     pub async fn count_all(&self, deeds: &[Deed]) -> Result<(), Problem> {
-        let mut first = None;
-        for &deed in deeds {
-            if !self.limits.counts(deed) {
-                continue;
-            }
-            match self.limits.admit(deed).await {
-                Ok(left) => first = first.or(left),
-                Err(limited) => {
-                    self.tell(Some(limited.allowance));
-                    return Err(limited.error().into());
-                }
-            }
-        }
-        self.tell(first);
-        Ok(())
+        let admitted = self.limits.admit_all(deeds).await;
+        self.tell(admitted.unwrap_or_else(|limited| Some(limited.allowance)));
+        admitted.map(drop).map_err(|limited| limited.error().into())
     }
 
     /// The conversation list, newest first.
