@@ -14,6 +14,7 @@ use crate::{
         caller::AsApp,
         cluster::unexpected,
         extract::{Query, wrong_value},
+        params::page_limit,
     },
     routing::Key,
 };
@@ -93,9 +94,9 @@ impl From<Entry> for AuditEntry {
     responses((status = 200, description = "A page of entries", body = AuditList)))]
 pub async fn list_audit_as_app(app: AsApp, Query(params): Query<AuditParams>) -> Result<Json<AuditList>, Problem> {
     let AuditParams { before_seq, limit, actor, action, user_id: user, conversation_id: conversation } = params;
-    let limit = limit.unwrap_or(LIMIT);
-    if !(1..=PAGE_MAX).contains(&limit) || before_seq.is_some_and(|seq| seq >= 1 << 53) {
-        return Err(wrong_value(format!("the query: want a limit of 1 to {PAGE_MAX}, and a before_seq of the log")));
+    let limit = page_limit(limit, LIMIT, PAGE_MAX)?;
+    if before_seq.is_some_and(|seq| seq >= 1 << 53) {
+        return Err(wrong_value("the query: want a before_seq of the log".to_owned()));
     }
     let filter = Filter { actor, action, user, conversation, ..Filter::default() };
     let call = Call::Audit(Box::new(AuditCall::Read(AuditRead { start: Start::Before(before_seq), filter, limit })));
