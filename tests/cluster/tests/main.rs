@@ -71,6 +71,7 @@ mod secrets;
 mod secured;
 mod sign_outs;
 mod soak;
+mod stated_limits;
 mod stores;
 mod take_over;
 mod talking;

@@ -1,0 +1,74 @@
+//! No limit goes untried without a reason.
+
+use std::{collections::BTreeSet, fs, path::Path};
+
+use super::stage::Stage;
+
+enum Untried {
+    /// By this test, in this file.
+    Tested(&'static str, &'static str),
+    Because(&'static str),
+}
+
+use Untried::{Because, Tested};
+
+const DEFAULT: Untried = Because("a default, which no request can exceed");
+const WINDOW: Untried = Because("how far back the server looks: nothing is refused");
+const TIME: Untried = Because("a setting of the rate limits, and no limit");
+
+/// Constants of `wire/src/limits.rs` and keys of `[limits]`.
+const UNTRIED: [(&str, Untried); 19] = [
+    ("CLIENT_LIMITS", Because("the list of the others")),
+    ("SERVER_FRAME_BYTES", Because("bounds what the server sends; asserted at compile time")),
+    ("HISTORY_PAGE_BYTES", Because("ends a page of history early: nothing is refused")),
+    ("ERROR_MESSAGE_BYTES", Because("cuts the server's own texts")),
+    ("TYPING_EXPIRES_MS", Because("a time that the server tells clients")),
+    ("HISTORY_PAGE_DEFAULT", DEFAULT),
+    ("SYNC_PAGE_DEFAULT", DEFAULT),
+    ("MEMBERS_PAGE_DEFAULT", DEFAULT),
+    ("BLOCKS_PAGE_DEFAULT", DEFAULT),
+    ("DEVICE_QUEUE_PAGE_DEFAULT", DEFAULT),
+    ("BACKUP_PAGE_DEFAULT", DEFAULT),
+    ("SEARCH_PAGE_DEFAULT", DEFAULT),
+    ("THREADS_EVENTS_MAX", WINDOW),
+    ("SEARCH_CONVERSATIONS_MAX", WINDOW),
+    ("window_ms", TIME),
+    ("redis_patience_ms", TIME),
+    (
+        "CLUSTER_FRAME_BYTES",
+        Tested("a_frame_above_the_limit_is_refused_by_its_length_alone", "wire/src/cluster/codec/tests.rs"),
+    ),
+    ("BACKUP_ENTRIES_MAX", Tested("a_backup_is_read_as_it_was_put_and_can_be_emptied", "node/tests/store_keys.rs")),
+    (
+        "SCHEDULED_BYTES",
+        Tested("a_user_has_so_many_places_and_bytes_and_a_finished_message_makes_room", "node/tests/store_schedule.rs"),
+    ),
+];
+
+fn read(path: &str) -> String {
+    fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(path)).unwrap()
+}
+
+fn stated() -> BTreeSet<String> {
+    let is_constant =
+        |name: &&str| name.chars().all(|letter| letter.is_ascii_uppercase() || "_0123456789".contains(letter));
+    let source = read("wire/src/limits.rs");
+    let names =
+        source.lines().filter_map(|line| Some(line.trim().trim_start_matches("pub const ").split_once(": ")?.0));
+    let config: toml::Table = read("cluster.toml").parse().unwrap();
+    let keys = config["limits"].as_table().unwrap().iter().filter(|(_, value)| value.is_integer());
+    names.filter(is_constant).map(str::to_owned).chain(keys.map(|(key, _)| key.clone())).collect()
+}
+
+pub fn assert_tried(stage: &Stage) {
+    let (mut stated, tried) = (stated(), stage.tried.borrow());
+    for (name, reason) in UNTRIED {
+        assert!(stated.remove(name), "there is no limit {name}");
+        match reason {
+            Tested(test, file) => assert!(read(file).contains(&format!("fn {test}(")), "{file} has no test {test}"),
+            Because(reason) => assert!(!tried.contains(name), "{name} is tried, although: {reason}"),
+        }
+    }
+    stated.retain(|name| !tried.contains(name.as_str()));
+    assert!(stated.is_empty(), "neither a case nor a reason: {stated:?}");
+}
