@@ -138,7 +138,8 @@ impl Encryption {
     /// # Errors
     /// If the database fails.
     pub fn look_again(&self, connection: &Connection, user: UserId) -> Result<(), EncryptionError> {
-        let again = "UPDATE encryption_users SET looked_at_ms = 0 WHERE user_id = ?1";
+        // A negative time is never fresh. The time itself must stay: it limits what a new device is given.
+        let again = "UPDATE encryption_users SET looked_at_ms = -abs(looked_at_ms) WHERE user_id = ?1";
         connection.prepare_cached(again)?.execute([Id(user)])?;
         Ok(())
     }
@@ -183,7 +184,7 @@ fn look(
     named: &BTreeMap<KeyDeviceId, &DeviceKeys>,
     now_ms: i64,
 ) -> Result<bool, EncryptionError> {
-    let looked = "SELECT looked_at_ms FROM encryption_users WHERE user_id = ?1";
+    let looked = "SELECT abs(looked_at_ms) FROM encryption_users WHERE user_id = ?1";
     let last_ms: Option<i64> =
         transaction.prepare_cached(looked)?.query_row([Id(user)], |row| row.get(0)).optional()?;
     let before: BTreeMap<KeyDeviceId, KnownDevice> =

@@ -167,6 +167,8 @@ fn a_device_that_the_last_look_did_not_show_is_given_what_was_said_since() {
     let since = ana.say(&mut server, direct(), &members, "since", 2);
     tablet.take(&[&before, &since]);
     assert_eq!(tablet.texts(direct()), [None, None]);
+    // The server can cause this, by answering a device message with `not_found`.
+    ana.encryption.look_again(ana.store.connection(), BEA).unwrap();
     for _ in 0..2 {
         tablet.later(HOUR_MS);
         ask(&mut tablet, &mut server);

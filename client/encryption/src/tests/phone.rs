@@ -12,7 +12,8 @@ pub const ANA: UserId = UserId::from_u128(1);
 pub const BEA: UserId = UserId::from_u128(2);
 pub const CARO: UserId = UserId::from_u128(3);
 pub const GROUP: ConversationId = ConversationId::from_u128(77);
-pub const START_MS: i64 = 1_800_000_000_000;
+/// Later than the real time, which the ids of devices carry.
+pub const START_MS: i64 = 4_000_000_000_000;
 pub const HOUR_MS: i64 = 60 * 60 * 1_000;
 
 pub struct Phone {
