@@ -11,6 +11,8 @@ export { asyncStorage, memoryStorage, webStorage } from "./storage/storage.js";
 
 /** @typedef {import("./client/options.js").ClientEvents} ClientEvents */
 /** @typedef {import("./client/options.js").ClientOptions} ClientOptions */
+/** @typedef {import("./client/options.js").EncryptionHook} EncryptionHook */
+/** @typedef {import("./client/options.js").EncryptionHost} EncryptionHost */
 /** @typedef {import("./client/connection.js").ConnectionState} ConnectionState */
 /** @typedef {import("./client/outbox.js").Outgoing} Outgoing */
 /** @typedef {import("./client/schedule.js").ScheduledMessage} ScheduledMessage */
@@ -18,6 +20,8 @@ export { asyncStorage, memoryStorage, webStorage } from "./storage/storage.js";
 /** @typedef {import("./environment.js").WebSocketClass} WebSocketClass */
 /** @typedef {import("./environment.js").WebSocketLike} WebSocketLike */
 /** @typedef {import("./model/ids.js").UserId} UserId */
+/** @typedef {import("./model/timeline.js").DecryptState} DecryptState */
+/** @typedef {import("./model/timeline.js").MessageFile} MessageFile */
 /** @typedef {import("./model/timeline.js").MessageItem} MessageItem */
 /** @typedef {import("./model/timeline.js").TimelineItem} TimelineItem */
 /** @typedef {import("./protocol.js").Attachment} Attachment */

@@ -3,6 +3,7 @@ export class Connection {
     constructor(parts: ConnectionParts);
     get state(): ConnectionState;
     get isOnline(): boolean;
+    get token(): string | null;
     get isStopped(): boolean;
     /** How long until the next attempt, in milliseconds; `null` where none is waited for. */
     get retryInMs(): number | null;

@@ -21,6 +21,8 @@ export class Core {
     version: number;
     /** @type {string | null} */
     stoppedBy: string | null;
+    /** @type {import("./options.js").EncryptionHook | undefined} */
+    encryption: import("./options.js").EncryptionHook | undefined;
     random: import("../environment.js").FillRandom;
     connection: Connection;
     conversations: Conversations;
@@ -60,8 +62,9 @@ export class Core {
      * @param {string} type
      * @param {object} data
      * @param {string} [tempId]
+     * @param {Event} [message] the one that it is about
      */
-    add(conversation: Conversation, type: string, data: object, tempId?: string): Promise<import("./outbox.js").Outgoing>;
+    add(conversation: Conversation, type: string, data: object, tempId?: string, message?: Event): Promise<import("./outbox.js").Outgoing>;
     /** Something of it is in the outbox now. */
     begin(conversation: Conversation): void;
     learnUser(user: Profile): void;

@@ -18,6 +18,27 @@
  * @property {import("../environment.js").Fetch | null} [fetch] for long polling where no WebSocket opens: the global one if
  *   left out, `null` for no polling
  * @property {import("../environment.js").FillRandom} [random] in place of `crypto.getRandomValues`
+ * @property {{ attach(client: import("./client.js").Client, host: EncryptionHost): EncryptionHook }} [encryption]
+ *   an `Encryption` of the package `tertulia-web-encryption`
+ */
+/**
+ * What an encryption needs beyond the client's public calls.
+ * @typedef {object} EncryptionHost
+ * @property {string} url
+ * @property {() => string | null} token that of the connection
+ * @property {() => void} changed
+ * @property {(conversation: Conversation) => void} repair fills a gap in its log
+ */
+/**
+ * What the client asks of an encryption.
+ * @typedef {object} EncryptionHook
+ * @property {(conversation: Conversation, type: string, data: any, message?: Event) => object} writing returns the data to
+ *   keep in the outbox, or throws if the server must not see it. `message` is the one that the command is about
+ * @property {(item: Outgoing) => Promise<Outgoing["data"]>} sending resolves with the data to send
+ * @property {(conversation: Conversation) => void} touched its events have changed
+ * @property {(deviceId: string) => void} keysWaiting
+ * @property {(conversation: Conversation, items: (import("../model/timeline.js").TimelineItem | null)[]) => void} reveal
+ *   puts decrypted texts into the items
  */
 /**
  * @typedef {{
@@ -92,6 +113,50 @@ export type ClientOptions = {
      * in place of `crypto.getRandomValues`
      */
     random?: import("../environment.js").FillRandom | undefined;
+    /**
+     * an `Encryption` of the package `tertulia-web-encryption`
+     */
+    encryption?: {
+        attach(client: import("./client.js").Client, host: EncryptionHost): EncryptionHook;
+    } | undefined;
+};
+/**
+ * What an encryption needs beyond the client's public calls.
+ */
+export type EncryptionHost = {
+    url: string;
+    /**
+     * that of the connection
+     */
+    token: () => string | null;
+    changed: () => void;
+    /**
+     * fills a gap in its log
+     */
+    repair: (conversation: Conversation) => void;
+};
+/**
+ * What the client asks of an encryption.
+ */
+export type EncryptionHook = {
+    /**
+     * returns the data to
+     * keep in the outbox, or throws if the server must not see it. `message` is the one that the command is about
+     */
+    writing: (conversation: Conversation, type: string, data: any, message?: Event) => object;
+    /**
+     * resolves with the data to send
+     */
+    sending: (item: Outgoing) => Promise<Outgoing["data"]>;
+    /**
+     * its events have changed
+     */
+    touched: (conversation: Conversation) => void;
+    keysWaiting: (deviceId: string) => void;
+    /**
+     *   puts decrypted texts into the items
+     */
+    reveal: (conversation: Conversation, items: (import("../model/timeline.js").TimelineItem | null)[]) => void;
 };
 /**
  * - `change`: anything that is shown may have changed; once for all changes of one turn.

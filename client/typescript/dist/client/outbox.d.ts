@@ -47,7 +47,8 @@ export class Outbox {
     #private;
 }
 /**
- * A command's data: fields of docs/PROTOCOL.md.
+ * with `encrypts` it is sent only once an encryption
+ *   has replaced that, `content` and `files`
  */
 export type OutgoingData = import("../protocol.js").Content & {
     temp_id: string;
@@ -61,6 +62,10 @@ export type OutgoingData = import("../protocol.js").Content & {
     user_ids?: string[];
     user_id?: string;
     role?: import("../protocol.js").Role;
+    encrypts?: true;
+    files?: {
+        attachment_key: string;
+    }[];
 };
 /**
  * Something on its way.

@@ -8,18 +8,15 @@
  * @property {Content & { temp_id: string }} message
  */
 export class Schedule {
-    /** @param {{ connection: Pick<import("./connection.js").Connection, "request">, random: import("../environment.js").FillRandom }} parts */
-    constructor({ connection, random }: {
-        connection: Pick<import("./connection.js").Connection, "request">;
-        random: import("../environment.js").FillRandom;
-    });
+    /** @param {Pick<import("./core.js").Core, "connection" | "random" | "encryption">} core */
+    constructor(core: Pick<import("./core.js").Core, "connection" | "random" | "encryption">);
     /**
      * Resolves with its `temp_id`. With that of a scheduled message, it changes that one.
      * @param {Conversation} conversation
      * @param {string | (Content & { temp_id?: string })} content
      * @param {number} sendAtMs
      */
-    set({ id, peerId }: Conversation, content: string | (Content & {
+    set(conversation: Conversation, content: string | (Content & {
         temp_id?: string;
     }), sendAtMs: number): Promise<string>;
     /**

@@ -3,6 +3,7 @@
  * @typedef {object} SenderParts
  * @property {Pick<import("./connection.js").Connection, "isOnline" | "request">} connection
  * @property {import("./outbox.js").Outbox} outbox
+ * @property {(item: Outgoing) => Promise<Outgoing["data"]>| undefined} [prepare] the data to send, if not the item's own
  * @property {(event: import("../protocol.js").Event, item: Outgoing) => void} acked what was committed
  * @property {(item: Outgoing) => void} failed refused for good
  * @property {() => void} changed
@@ -19,6 +20,10 @@ export type Outgoing = import("./outbox.js").Outgoing;
 export type SenderParts = {
     connection: Pick<import("./connection.js").Connection, "isOnline" | "request">;
     outbox: import("./outbox.js").Outbox;
+    /**
+     * the data to send, if not the item's own
+     */
+    prepare?: ((item: Outgoing) => Promise<Outgoing["data"]> | undefined) | undefined;
     /**
      * what was committed
      */

@@ -98,6 +98,11 @@ export type MessageItem = {
     isDeleted: boolean;
     isEdited: boolean;
     isEncrypted: boolean;
+    /**
+     * only with the option `encryption`, as is the next
+     */
+    decryptState?: DecryptState | undefined;
+    files?: MessageFile[] | undefined;
     attachments: import("../protocol.js").Content["attachments"] & {};
     reactions: import("../protocol.js").Reaction[];
     /**
@@ -120,5 +125,20 @@ export type MessageItem = {
      */
     startsGroup: boolean;
     endsGroup: boolean;
+};
+export type DecryptState = "decrypted" | "waiting" | "key_missing" | "failed" | "not_encrypted";
+/**
+ * A file of a message as its sender described it. `index` is its place among the attachments.
+ */
+export type MessageFile = {
+    index: number;
+    name: string;
+    content_type: string;
+    size_bytes: number;
+    width?: number;
+    height?: number;
+    duration_ms?: number;
+    thumbnail_type?: string;
+    isEncrypted: boolean;
 };
 export type TimelineItem = DayItem | UnreadItem | LineItem | ChangeItem | MessageItem;

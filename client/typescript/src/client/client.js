@@ -33,7 +33,14 @@ export class Client {
   static async open(options) {
     const core = new Core(options);
     await core.load();
-    return new Client(core);
+    const client = new Client(core);
+    core.encryption = options.encryption?.attach(client, {
+      url: options.url,
+      token: () => core.connection.token,
+      changed: () => core.changed(),
+      repair: (conversation) => core.history.repair(conversation),
+    });
+    return client;
   }
 
   /**
@@ -207,7 +214,7 @@ export class Client {
    * @param {(ms: number) => number} [dayOf] a number that is the same for times of one day; of UTC if left out
    */
   timeline(conversation, dayOf = utcDayOf) {
-    return timeline(conversation, this.outgoing(conversation), { me: this.userId, dayOf });
+    return this.#revealed(conversation, timeline(conversation, this.outgoing(conversation), { me: this.userId, dayOf }));
   }
 
   /**
@@ -219,12 +226,23 @@ export class Client {
   excerpt(conversation, events, { thread, dayOf = utcDayOf } = {}) {
     const reader = { me: this.userId, readNo: conversation.readNo, nowMs: Date.now() };
     const left = events.map((event) => timed(event, reader));
-    return excerpt(left, conversation, this.outgoing(conversation), { me: this.userId, dayOf, thread });
+    const items = excerpt(left, conversation, this.outgoing(conversation), { me: this.userId, dayOf, thread });
+    return this.#revealed(conversation, items);
   }
 
   /** The newest message or line, sent or not, as an item of the timeline. */
   preview(/** @type {Conversation} */ conversation) {
-    return newestItem(conversation, this.outgoing(conversation), this.userId);
+    return this.#revealed(conversation, [newestItem(conversation, this.outgoing(conversation), this.userId)])[0];
+  }
+
+  /**
+   * @template {import("../model/timeline.js").TimelineItem | null} Item
+   * @param {Conversation} conversation
+   * @param {Item[]} items
+   */
+  #revealed(conversation, items) {
+    this.#core.encryption?.reveal(conversation, items);
+    return items;
   }
 
   /** The server's sum until all rows are here; from then on it is kept here. */
@@ -363,7 +381,8 @@ export class Client {
    * @param {Conversation} conversation
    * @param {import("../protocol.js").KeptChange} change
    */
-  keep(conversation, change) {
+  async keep(conversation, change) {
+    this.#core.encryption?.writing(conversation, "conversation:keep", change);
     return this.#core.keeper.add(conversation, { change });
   }
 

@@ -94,6 +94,10 @@ export class Connection {
     return this.#state === "online";
   }
 
+  get token() {
+    return this.#token;
+  }
+
   get isStopped() {
     return this.#stopped;
   }

@@ -51,6 +51,8 @@ export class Core {
   version = 0;
   /** @type {string | null} */
   stoppedBy = null;
+  /** @type {import("./options.js").EncryptionHook | undefined} */
+  encryption;
   #members;
   #sender;
   #settings;
@@ -134,6 +136,7 @@ export class Core {
     this.#sender = new Sender({
       connection,
       outbox,
+      prepare: (item) => this.encryption?.sending(item),
       acked: (event, item) => {
         this.intake.take(event);
         this.emitter.emit("acked", item, event);
@@ -205,6 +208,7 @@ export class Core {
 
   /** Its events or marks have changed. */
   touched(/** @type {Conversation} */ conversation) {
+    this.encryption?.touched(conversation);
     this.disappearing.consider(conversation);
     this.cache?.touch(conversation.id);
   }
@@ -253,7 +257,8 @@ export class Core {
    * @param {object} data
    */
   about(conversation, message, type, data) {
-    return this.add(conversation, type, { conversation_id: conversation.id, message_id: message.id, ...data });
+    data = { conversation_id: conversation.id, message_id: message.id, ...data };
+    return this.add(conversation, type, data, undefined, message);
   }
 
   /**
@@ -261,8 +266,10 @@ export class Core {
    * @param {string} type
    * @param {object} data
    * @param {string} [tempId]
+   * @param {Event} [message] the one that it is about
    */
-  async add(conversation, type, data, tempId) {
+  async add(conversation, type, data, tempId, message) {
+    data = this.encryption?.writing(conversation, type, data, message) ?? data;
     const item = this.outbox.add(conversation.id, type, data, tempId);
     this.begin(conversation);
     await this.outbox.kept(item);
@@ -315,6 +322,7 @@ export class Core {
     else if (type === "profile:changed") this.learnUser(data);
     else if (type === "block:changed") this.blocks.apply(data);
     else if (type === "conversation:kept") this.#kept(data);
+    else if (type === "keys:waiting") this.encryption?.keysWaiting(data.device_id);
     else if (type === "resync") this.#resync(data.reason);
     this.changed();
   }

@@ -23,6 +23,29 @@ import { globalWebSocket } from "../environment.js";
  * @property {import("../environment.js").Fetch | null} [fetch] for long polling where no WebSocket opens: the global one if
  *   left out, `null` for no polling
  * @property {import("../environment.js").FillRandom} [random] in place of `crypto.getRandomValues`
+ * @property {{ attach(client: import("./client.js").Client, host: EncryptionHost): EncryptionHook }} [encryption]
+ *   an `Encryption` of the package `tertulia-web-encryption`
+ */
+
+/**
+ * What an encryption needs beyond the client's public calls.
+ * @typedef {object} EncryptionHost
+ * @property {string} url
+ * @property {() => string | null} token that of the connection
+ * @property {() => void} changed
+ * @property {(conversation: Conversation) => void} repair fills a gap in its log
+ */
+
+/**
+ * What the client asks of an encryption.
+ * @typedef {object} EncryptionHook
+ * @property {(conversation: Conversation, type: string, data: any, message?: Event) => object} writing returns the data to
+ *   keep in the outbox, or throws if the server must not see it. `message` is the one that the command is about
+ * @property {(item: Outgoing) => Promise<Outgoing["data"]>} sending resolves with the data to send
+ * @property {(conversation: Conversation) => void} touched its events have changed
+ * @property {(deviceId: string) => void} keysWaiting
+ * @property {(conversation: Conversation, items: (import("../model/timeline.js").TimelineItem | null)[]) => void} reveal
+ *   puts decrypted texts into the items
  */
 
 /**

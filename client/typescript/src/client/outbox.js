@@ -11,7 +11,9 @@ import { newUlid } from "../model/ids.js";
 /** A command's data: fields of docs/PROTOCOL.md.
  * @typedef {import("../protocol.js").Content & { temp_id: string, to?: string, conversation_id?: string,
  *   message_id?: string, emoji?: string, change?: "add" | "remove" | import("../protocol.js").ConversationChange,
- *   name?: string, code?: string, user_ids?: string[], user_id?: string, role?: import("../protocol.js").Role }} OutgoingData
+ *   name?: string, code?: string, user_ids?: string[], user_id?: string, role?: import("../protocol.js").Role,
+ *   encrypts?: true, files?: { attachment_key: string }[] }} OutgoingData with `encrypts` it is sent only once an encryption
+ *   has replaced that, `content` and `files`
  */
 
 /**

@@ -15,13 +15,11 @@ import { patiently } from "./patience.js";
  */
 
 export class Schedule {
-  #connection;
-  #random;
+  #core;
 
-  /** @param {{ connection: Pick<import("./connection.js").Connection, "request">, random: import("../environment.js").FillRandom }} parts */
-  constructor({ connection, random }) {
-    this.#connection = connection;
-    this.#random = random;
+  /** @param {Pick<import("./core.js").Core, "connection" | "random" | "encryption">} core */
+  constructor(core) {
+    this.#core = core;
   }
 
   /**
@@ -30,11 +28,13 @@ export class Schedule {
    * @param {string | (Content & { temp_id?: string })} content
    * @param {number} sendAtMs
    */
-  async set({ id, peerId }, content, sendAtMs) {
+  async set(conversation, content, sendAtMs) {
+    const { id, peerId } = conversation;
     const fields = typeof content === "string" ? { content } : content;
-    const temp_id = fields.temp_id ?? newUlid(Date.now(), this.#random);
+    this.#core.encryption?.writing(conversation, "schedule:set", fields);
+    const temp_id = fields.temp_id ?? newUlid(Date.now(), this.#core.random);
     const message = { ...fields, temp_id, to: peerId, conversation_id: peerId ? null : id };
-    await patiently(() => this.#connection.request("schedule:set", { send_at_ms: sendAtMs, message }));
+    await patiently(() => this.#core.connection.request("schedule:set", { send_at_ms: sendAtMs, message }));
     return temp_id;
   }
 
@@ -45,7 +45,7 @@ export class Schedule {
    */
   async list(conversation) {
     const query = { conversation_id: conversation?.id };
-    return (await patiently(() => this.#connection.request("schedule:list", query))).messages;
+    return (await patiently(() => this.#core.connection.request("schedule:list", query))).messages;
   }
 
   /**
@@ -53,6 +53,6 @@ export class Schedule {
    * @param {string} tempId
    */
   async cancel({ id }, tempId) {
-    await patiently(() => this.#connection.request("schedule:cancel", { conversation_id: id, temp_id: tempId }));
+    await patiently(() => this.#core.connection.request("schedule:cancel", { conversation_id: id, temp_id: tempId }));
   }
 }

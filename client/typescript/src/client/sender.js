@@ -1,7 +1,7 @@
 // Sends what is in the outbox: of each conversation one command at a time, the oldest first, so that a retry cannot
 // overtake what was written later; and none that the storage has not been given first.
 
-import { asError } from "../errors.js";
+import { CommandError, asError } from "../errors.js";
 import { patiently, report } from "./patience.js";
 
 /** @typedef {import("./outbox.js").Outgoing} Outgoing */
@@ -10,6 +10,7 @@ import { patiently, report } from "./patience.js";
  * @typedef {object} SenderParts
  * @property {Pick<import("./connection.js").Connection, "isOnline" | "request">} connection
  * @property {import("./outbox.js").Outbox} outbox
+ * @property {(item: Outgoing) => Promise<Outgoing["data"]>| undefined} [prepare] the data to send, if not the item's own
  * @property {(event: import("../protocol.js").Event, item: Outgoing) => void} acked what was committed
  * @property {(item: Outgoing) => void} failed refused for good
  * @property {() => void} changed
@@ -50,12 +51,14 @@ export class Sender {
   }
 
   async #send(/** @type {Outgoing} */ item) {
-    const { connection, outbox, acked, failed, changed } = this.#parts;
+    const { connection, outbox, prepare, acked, failed, changed } = this.#parts;
     await outbox.kept(item);
-    // Discarded, or seen in the log, while it was waited for.
-    if (!outbox.items.includes(item)) return;
     try {
-      const ack = await patiently(() => connection.request(item.type, item.data));
+      const data = await patiently(async () => prepare?.(item) ?? item.data);
+      // Discarded, or seen in the log, while it was waited for.
+      if (!outbox.items.includes(item)) return;
+      if (data.encrypts) throw new CommandError({ code: "failed", message: "no encryption", retryable: false });
+      const ack = await patiently(() => connection.request(item.type, data));
       outbox.settle(item, ack.message.seq);
       acked(ack.message, item);
     } catch (thrown) {

@@ -30,6 +30,8 @@ import { changeReactions } from "./revise.js";
  * @property {boolean} isDeleted
  * @property {boolean} isEdited
  * @property {boolean} isEncrypted
+ * @property {DecryptState} [decryptState] only with the option `encryption`, as is the next
+ * @property {MessageFile[]} [files]
  * @property {import("../protocol.js").Content["attachments"] & {}} attachments
  * @property {import("../protocol.js").Reaction[]} reactions
  * @property {{ id: string, event: Event | null } | null} quote what it answers; without an event where that is not held
@@ -37,6 +39,12 @@ import { changeReactions } from "./revise.js";
  * @property {Outgoing[]} failures what failed about it, to be tried again or discarded
  * @property {boolean} startsGroup messages of one sender that are close together form a group
  * @property {boolean} endsGroup
+ */
+/** @typedef {"decrypted" | "waiting" | "key_missing" | "failed" | "not_encrypted"} DecryptState */
+/**
+ * A file of a message as its sender described it. `index` is its place among the attachments.
+ * @typedef {{ index: number, name: string, content_type: string, size_bytes: number, width?: number, height?: number,
+ *   duration_ms?: number, thumbnail_type?: string, isEncrypted: boolean }} MessageFile
  */
 /** @typedef {DayItem | UnreadItem | LineItem | ChangeItem | MessageItem} TimelineItem */
 

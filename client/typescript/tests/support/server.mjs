@@ -29,7 +29,7 @@ export class Server {
   heard = [];
   handshakes = [];
   pingIntervalMs = 25_000;
-  /** `(type, data, session)` may return `null` for no answer, `{ error }`, or nothing. */
+  /** `(type, data, session)` may return `null` for no answer, `{ error }`, `{ reply: [type, data] }`, or nothing. */
   intercept = () => undefined;
   /** Whether a push is dropped: `resync` tells. */
   isDropped = () => false;
@@ -143,7 +143,7 @@ export class Server {
     const instead = this.intercept(type, data, session);
     if (instead === null) return;
     if (instead?.error) return session.say({ id, type: "error", error: { message: "", retryable: true, ...instead.error } });
-    const [reply, answer] = this.#answer(session, type, data);
+    const [reply, answer] = instead?.reply ?? this.#answer(session, type, data);
     session.say(reply === "error" ? { id, type: reply, error: answer } : { id, type: reply, data: answer });
   }
 
@@ -192,9 +192,9 @@ export class Server {
     return { conversations, rev: mailbox.rev, has_more: false, reset: false, unread_total: 0 };
   }
 
-  #row({ id, members, events, joined }, user) {
+  #row({ id, members, events, joined, isGroup }, user) {
     const last = events.at(-1);
-    const peer = members.length > 2 ? undefined : (members.find((member) => member !== user) ?? user);
+    const peer = isGroup || members.length > 2 ? undefined : (members.find((member) => member !== user) ?? user);
     return {
       ...{ conversation_id: id, kind: peer ? "direct" : "group", peer_id: peer, joined_seq: joined.get(user) ?? 1 },
       ...{ last_seq: last.seq, last_event_id: last.id, last_at_ms: last.created_at_ms },
