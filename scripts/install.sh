@@ -200,6 +200,22 @@ fetch_cargo_deny() {
     cargo install --quiet --locked --debug --root "$2" "cargo-deny@$1" || die "could not install cargo-deny $1"
 }
 
+# For scripts/web-encryption: puts a Rust toolchain with the target for WebAssembly on the PATH. It prefers the user's own.
+use_wasm_toolchain() {
+    local target=wasm32-unknown-unknown version=1.96.0 to=$ROOT/target/wasm-toolchain
+    if [[ -d $(rustc --print target-libdir --target $target) ]]; then return; fi
+    if [[ ! -e $to/installed ]] && timeout 120 rustup target add $target >/dev/null 2>&1; then return; fi
+    command -v micromamba >/dev/null || die "this needs Rust's target $target: rustup target add $target"
+    made_of "$to" "$version" fetch_wasm_toolchain "$version" "$to"
+    PATH=$to/bin:$PATH
+}
+
+fetch_wasm_toolchain() {
+    rm -rf "$2"
+    micromamba create --quiet --yes --prefix "$2" -c conda-forge "rust=$1" "rust-std-wasm32-unknown-unknown=$1" >/dev/null ||
+        die "micromamba could not install Rust $1 for WebAssembly"
+}
+
 # For the wheels of scripts/package.
 install_package_tools() { python_tools "$ROOT/deploy/package/requirements.txt" "$ROOT/target/package-tools"; }
 

@@ -14,13 +14,13 @@ use tertulia_test_support::{Cluster, Member, Release, eventually, terminal::json
 
 use crate::encryption::{Phone, contains};
 
-const API_KEY: &str = "tertulia_test";
+pub const API_KEY: &str = "tertulia_test";
 /// SHA-256 of the key.
-const API_KEY_HASH: &str = "6a9196215dd36ed3eb98ba41a7faac81930f0fdb29786149d1f3df1c6101de67";
-const PHOTO: &[u8] = b"the pixels of a passport";
-const THUMBNAIL: &[u8] = b"a few pixels";
+pub const API_KEY_HASH: &str = "6a9196215dd36ed3eb98ba41a7faac81930f0fdb29786149d1f3df1c6101de67";
+pub const PHOTO: &[u8] = b"the pixels of a passport";
+pub const THUMBNAIL: &[u8] = b"a few pixels";
 
-fn photo() -> NewFile {
+pub fn photo() -> NewFile {
     let thumbnail = NewThumbnail { content_type: "image/webp".into(), bytes: THUMBNAIL.to_vec(), width: 4, height: 3 };
     NewFile {
         name: "passport.jpg".into(),
@@ -31,7 +31,7 @@ fn photo() -> NewFile {
     }
 }
 
-async fn event(phone: &Phone, conversation: ConversationId, is_it: impl Fn(&Message) -> bool) -> Message {
+pub async fn event(phone: &Phone, conversation: ConversationId, is_it: impl Fn(&Message) -> bool) -> Message {
     phone.client.show(conversation);
     eventually("an event", async || {
         phone.client.messages(conversation, None, 50).unwrap().into_iter().find(|it| it.seq.is_some() && is_it(it))

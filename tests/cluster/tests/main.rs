@@ -28,6 +28,7 @@ mod encrypting {
 mod encryption;
 mod encryption_terminal;
 mod encryption_trust;
+mod encryption_web;
 mod failover;
 mod fencing;
 mod five_clients;

@@ -85,13 +85,21 @@ impl Browser {
     /// Opens a page of a new person and waits until it is loaded.
     pub async fn page(&self, url: &str) -> Page {
         let context = self.browser_call("Target.createBrowserContext", json!({})).await;
-        let target =
-            json!({ "url": "about:blank", "browserContextId": context["browserContextId"], "newWindow": true });
+        self.open(context["browserContextId"].clone(), url).await
+    }
+
+    /// Opens another tab of the same person, which shares the page's storage.
+    pub async fn tab_beside(&self, page: &Page, url: &str) -> Page {
+        self.open(page.context.clone(), url).await
+    }
+
+    async fn open(&self, context: Value, url: &str) -> Page {
+        let target = json!({ "url": "about:blank", "browserContextId": context, "newWindow": true });
         let target = self.browser_call("Target.createTarget", target).await;
         let attach = json!({ "targetId": target["targetId"], "flatten": true });
         let attached = self.browser_call("Target.attachToTarget", attach).await;
         let session = attached["sessionId"].as_str().expect("an attached session has an id").to_owned();
-        let page = Page { devtools: self.devtools.clone(), session: SessionId(session) };
+        let page = Page { devtools: self.devtools.clone(), session: SessionId(session), context };
         for domain in ["Page", "Runtime", "Log", "Network"] {
             page.call(&format!("{domain}.enable"), json!({})).await;
         }
@@ -133,6 +141,8 @@ const TRACK_SOCKETS: &str = r"
 pub struct Page {
     devtools: DevTools,
     session: SessionId,
+    /// The id of its browser context.
+    context: Value,
 }
 
 impl Page {

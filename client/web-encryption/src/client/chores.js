@@ -1,0 +1,190 @@
+// The background work: publishing, fetching device messages, requesting and giving keys, passing on statements and
+// confirmations, and backing up. One turn runs at a time, and only while the client is online.
+
+import { CommandError } from "tertulia-client";
+
+import { confirm, confirmable } from "../rules/additions.js";
+import { missingOf } from "../rules/inbound.js";
+import { answer, ask, requestsOf, toBeAsked } from "../rules/missing.js";
+import { isWithin, queueOf } from "../rules/records.js";
+import { tell, toBeTold } from "../rules/telling.js";
+import { membersOf } from "./members.js";
+
+/** The pause after a failure, unless the server asks for a longer one. */
+const AGAIN_MS = 5_000;
+const AGAIN_MOST_MS = 10 * 60_000;
+/** The push that announces a device message can be lost, so the queue is also fetched this often. */
+const IDLE_MS = 5 * 60_000;
+const PAUSE_LEAST_MS = 50;
+
+export class Chores {
+  #parts;
+  #backups;
+  #sealer;
+  #isRunning = false;
+  #isDue = false;
+  #isFetchDue = true;
+  #isStopped = false;
+  /** Publishing failed. Until the next `fetch`, no turn is started. */
+  #isRefused = false;
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #timer;
+
+  /**
+   * @param {import("./parts.js").SharedParts} parts
+   * @param {import("./backups.js").Backups} backups
+   * @param {import("./sealer.js").Sealer} sealer
+   */
+  constructor(parts, backups, sealer) {
+    this.#parts = parts;
+    this.#backups = backups;
+    this.#sealer = sealer;
+  }
+
+  /** Starts a turn that also fetches the device's messages. */
+  fetch() {
+    this.#isFetchDue = true;
+    this.#isRefused = false;
+    this.wake();
+  }
+
+  /** Starts a turn, now or after the one that is running. */
+  wake() {
+    this.#isDue = true;
+    if (!this.#isRunning && !this.#isRefused) void this.#run();
+  }
+
+  /** Until the next `fetch` or `wake`. */
+  rest() {
+    clearTimeout(this.#timer);
+  }
+
+  stop() {
+    this.#isStopped = true;
+    this.rest();
+  }
+
+  get #mayRun() {
+    return !this.#isStopped && !this.#parts.notices.isRemoved && this.#parts.client.state === "online";
+  }
+
+  async #run() {
+    this.#isRunning = true;
+    let pauseMs = IDLE_MS;
+    while (this.#isDue && !this.#isRefused && this.#mayRun) {
+      this.#isDue = false;
+      pauseMs = await this.#turn();
+    }
+    this.#isRunning = false;
+    this.rest();
+    if (this.#mayRun) this.#timer = setTimeout(() => this.fetch(), pauseMs);
+  }
+
+  /** Resolves with the time until the next turn. */
+  async #turn() {
+    const { exchange, notices, vault } = this.#parts;
+    let pauseMs = 0;
+    const attempt = async (/** @type {() => Promise<unknown>} */ step) => {
+      try {
+        if (this.#mayRun) await step();
+        return true;
+      } catch (error) {
+        if (!this.#isStopped) notices.failed(error);
+        const askedMs = error instanceof CommandError ? (error.retryable ? error.retryAfterMs : AGAIN_MOST_MS) : 0;
+        pauseMs = Math.max(pauseMs, AGAIN_MS, Math.min(AGAIN_MOST_MS, askedMs || 0));
+        return false;
+      }
+    };
+    if (!(await attempt(() => exchange.publish()))) {
+      this.#isRefused = true;
+      return pauseMs;
+    }
+    // One step's failure, such as a shard that is down, does not hold up the others.
+    await attempt(() => this.#fetch());
+    await attempt(() => this.#ask());
+    await attempt(() => this.#answer());
+    await attempt(() => this.#tell());
+    await attempt(() => this.#confirm());
+    await attempt(() => exchange.flush());
+    await attempt(() => exchange.publish());
+    await attempt(() => this.#backups.fill());
+    await attempt(() => this.#sealer.sweep());
+    let dueMs = IDLE_MS;
+    await attempt(async () => (dueMs = await vault.transact(dueInMs)));
+    return pauseMs || Math.max(PAUSE_LEAST_MS, dueMs);
+  }
+
+  async #fetch() {
+    if (!this.#isFetchDue) return;
+    this.#isFetchDue = false;
+    await this.#parts.exchange.fetch().catch((error) => {
+      this.#isFetchDue = true;
+      throw error;
+    });
+  }
+
+  async #ask() {
+    const { exchange, vault } = this.#parts;
+    const users = await vault.transact(toBeAsked);
+    if (users.length === 0) return;
+    await exchange.prepare(users);
+    await vault.transact((tx) => ask(tx, users));
+  }
+
+  async #answer() {
+    const { exchange, vault } = this.#parts;
+    for (const request of await vault.transact(requestsOf)) {
+      const members = await this.#membersOf(request.conversation, [request.from.user]);
+      await exchange.prepare([request.from.user]);
+      await vault.transact((tx) => answer(tx, request, members));
+    }
+  }
+
+  async #tell() {
+    const { exchange, vault } = this.#parts;
+    const users = await vault.transact(toBeTold);
+    if (users.length === 0) return;
+    await exchange.prepare(users);
+    if (await vault.transact((tx) => tell(tx, users))) this.#isDue = true;
+  }
+
+  async #confirm() {
+    const { client, exchange, isEncrypted, notices, vault } = this.#parts;
+    const eventOf = (/** @type {{ group: string, tempId: string }} */ { group, tempId }) =>
+      client.conversation(group)?.log.events.find((it) => it.temp_id === tempId && it.sender_id === client.userId);
+    for (const { group, tempId, users } of await vault.transact((tx) => confirmable(tx, eventOf))) {
+      const conversation = client.conversation(group);
+      if (!conversation || !isEncrypted(conversation)) continue;
+      const listed = await this.#membersOf(group, []);
+      // The server's list may not have the new members yet.
+      const members = listed.length > 0 ? [...new Set([...listed, ...users])] : [];
+      await exchange.prepare(members);
+      await vault.transact((tx) => confirm(tx, tempId, members));
+      notices.announce({ hasKeys: true });
+    }
+  }
+
+  /**
+   * Nobody, if this user is no member any more.
+   * @param {string} conversation
+   * @param {string[]} candidates
+   */
+  async #membersOf(conversation, candidates) {
+    try {
+      return (await membersOf(this.#parts.client, conversation, candidates)).users;
+    } catch (error) {
+      if (error instanceof CommandError && !error.retryable) return [];
+      throw error;
+    }
+  }
+}
+
+/** The time until a device message is retried or a session is requested. */
+async function dueInMs(/** @type {import("../rules/records.js").Transaction} */ tx) {
+  let soonestMs = IDLE_MS;
+  for (const { sinceMs, waitMs } of [...(await queueOf(tx)), ...(await missingOf(tx))]) {
+    if (waitMs !== null)
+      soonestMs = Math.min(soonestMs, isWithin(tx, sinceMs, waitMs) ? sinceMs + waitMs - tx.nowMs : 0);
+  }
+  return soonestMs;
+}

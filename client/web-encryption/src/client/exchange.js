@@ -1,0 +1,123 @@
+// Exchanges keys with the server: each method asks the rules what to send, sends it, and commits the response.
+//
+// They hold the lock `network`, so that no two tabs publish, claim or fetch at once, and an older response never
+// overwrites a newer one. Decryption does not wait for that lock.
+
+import { codeOf, refused, unavailable } from "../errors.js";
+import { upload, uploaded } from "../rules/account.js";
+import { lookedAt, needs } from "../rules/devices.js";
+import { beginSessions } from "../rules/olm.js";
+import { sent, unsent } from "../rules/queue.js";
+import { receive, strangers } from "../rules/receive.js";
+
+/** @typedef {import("./notices.js").Notices} Notices */
+
+/** Requests of one kind in a row. A server that keeps asking for more is tried again later. */
+const ROUNDS_MAX = 250;
+
+export class Exchange {
+  #vault;
+  #server;
+  #notices;
+  #deviceName;
+  /** On this connection, and since a one-time key was last used. */
+  #isPublished = false;
+
+  /**
+   * @param {{ vault: import("../storage/vault.js").Vault, server: import("./server.js").Server, notices: Notices,
+   *   deviceName?: string }} parts
+   */
+  constructor({ vault, server, notices, deviceName }) {
+    this.#deviceName = deviceName;
+    this.#vault = vault;
+    this.#server = server;
+    this.#notices = notices;
+  }
+
+  /** Makes the next `publish` ask the server how many one-time keys are left. */
+  republish() {
+    this.#isPublished = false;
+  }
+
+  /** Resolves once others can encrypt for this device. */
+  async publish() {
+    if (this.#isPublished) return;
+    await this.#repeat(async () => {
+      if (this.#isPublished) return false;
+      const keys = { ...(await this.#vault.transact(upload)), name: this.#deviceName };
+      const left = await this.#server.publish(this.#vault.me.device, keys).catch((error) => {
+        throw codeOf(error) === "conflict"
+          ? refused("device_removed", "this device was removed from its user's devices")
+          : error;
+      });
+      this.#isPublished = !(await this.#vault.transact((tx) => uploaded(tx, left)));
+      return !this.#isPublished;
+    });
+  }
+
+  /** Fetches these users' devices now. */
+  look(/** @type {string[]} */ users) {
+    return this.#vault.store.exclusive("network", () => this.#look(users));
+  }
+
+  /** Fetches the devices and starts the sessions that are needed to write to these users. */
+  prepare(/** @type {string[]} */ users) {
+    return this.#repeat(async () => {
+      const need = await this.#vault.transact((tx) => needs(tx, users));
+      if (need.users.length > 0) {
+        await this.#look(need.users);
+      } else if (need.keys.length > 0) {
+        const claimed = await this.#server.claim(need.keys);
+        await this.#vault.transact((tx) => beginSessions(tx, need.keys, claimed));
+      }
+      return need.users.length + need.keys.length > 0;
+    });
+  }
+
+  /** Takes the messages that wait for this device. Each is acknowledged after its effect is stored. */
+  fetch() {
+    const { device } = this.#vault.me;
+    return this.#repeat(async () => {
+      const { messages, upTo, hasMore } = await this.#server.messages(device).catch((error) => {
+        // The next `publish` finds out whether this device was removed, or is only unknown after a restore.
+        if (codeOf(error) === "not_found") this.republish();
+        throw error;
+      });
+      if (upTo === 0) return false;
+      const unknown = await this.#vault.transact((tx) => strangers(tx, messages));
+      if (unknown.length > 0) await this.#look(unknown);
+      const changes = await this.#vault.transact((tx) => receive(tx, messages));
+      this.#notices.announce({ ...changes, hasKeys: true });
+      if (messages.some(({ body }) => body.startsWith("olm1.0."))) this.republish();
+      await this.#server.acknowledge(device, upTo);
+      return hasMore;
+    });
+  }
+
+  /** Sends the queued device messages that are due. */
+  flush() {
+    return this.#repeat(async () => {
+      const messages = await this.#vault.transact(unsent);
+      if (messages.length === 0) return false;
+      const ids = messages.map(({ id }) => id);
+      const results = await this.#server.send(messages).catch(async (error) => {
+        if (codeOf(error) !== "lost") await this.#vault.transact((tx) => sent(tx, ids, []));
+        throw error;
+      });
+      await this.#vault.transact((tx) => sent(tx, ids, results));
+      return true;
+    });
+  }
+
+  async #look(/** @type {string[]} */ users) {
+    const listed = await this.#server.devices(users);
+    this.#notices.announce(await this.#vault.transact((tx) => lookedAt(tx, users, listed)));
+  }
+
+  /** @param {() => Promise<boolean>} round resolves with whether there is more to do */
+  async #repeat(round) {
+    for (let rounds = 0; rounds < ROUNDS_MAX; rounds++)
+      if (!(await this.#vault.store.exclusive("network", round))) return;
+    throw unavailable("the exchange of keys does not come to an end");
+  }
+}

@@ -1,0 +1,167 @@
+// Puts the parts together for one client, and is the hook that the client calls.
+
+import { ENCRYPTED_FILE_TYPE } from "../crypto/files.js";
+import { refused } from "../errors.js";
+import { noteOwnAddition } from "../rules/additions.js";
+import { Backups } from "./backups.js";
+import { Chores } from "./chores.js";
+import { Exchange } from "./exchange.js";
+import { Readings, readingOf } from "./readings.js";
+import { Sealer } from "./sealer.js";
+import { Server } from "./server.js";
+
+/** @typedef {import("tertulia-client").Conversation} Conversation */
+/** @typedef {import("tertulia-client").EncryptionHook} EncryptionHook */
+/** @typedef {import("tertulia-client").Event} Event */
+/** @typedef {import("tertulia-client").Outgoing} Outgoing */
+
+/**
+ * @typedef {object} GivenParts
+ * @property {import("tertulia-client").Client} client
+ * @property {import("tertulia-client").EncryptionHost} host
+ * @property {import("../storage/vault.js").Vault} vault
+ * @property {import("./notices.js").Notices} notices
+ * @property {import("./switches.js").Switches} switches
+ * @property {(conversation: Conversation) => boolean} isEncrypted
+ */
+/** @typedef {GivenParts & { server: Server, exchange: Exchange, readings: Readings }} SharedParts */
+
+/** The commands that add members to a group. */
+const ADDITIONS = ["conversation:create", "conversation:add", "conversation:join"];
+
+/** @implements {EncryptionHook} */
+export class Parts {
+  #sealer;
+
+  /**
+   * @param {GivenParts} given
+   * @param {{ deviceName?: string, fetch?: typeof fetch }} options
+   */
+  constructor(given, { deviceName, fetch = globalThis.fetch }) {
+    const { client, host, notices, vault } = given;
+    const failed = (/** @type {unknown} */ error) => notices.failed(error);
+    const server = new Server(host.url, () => (client.state === "online" ? host.token() : null), fetch);
+    const exchange = new Exchange({ vault, server, notices, deviceName });
+    const done = (/** @type {boolean} */ isKeyMissing) => {
+      host.changed();
+      if (isKeyMissing) this.chores.fetch();
+      else this.chores.wake();
+    };
+    const readings = new Readings(vault, { done, failed });
+    /** @type {SharedParts} */
+    this.shared = { ...given, server, exchange, readings };
+    this.backups = new Backups(this.shared);
+    this.#sealer = new Sealer(this.shared);
+    /** @type {Chores} */
+    this.chores = new Chores(this.shared, this.backups, this.#sealer);
+
+    notices.onKeys = () => {
+      readings.keysArrived();
+      host.changed();
+    };
+    client.on("connection", (state) => (state === "online" ? this.#connected() : this.chores.rest()));
+    // So that its key is requested and backed up, whether the app shows it or not.
+    client.on("message", (event) => event.ciphertext !== undefined && readings.peek(event));
+    const ended = (/** @type {Outgoing} */ item) => {
+      if (item.data.encrypts) this.#sealer.forget(item).catch(failed);
+      if (item.data.encrypts || ADDITIONS.includes(item.type)) this.chores.wake();
+    };
+    client.on("acked", ended);
+    client.on("failed", ended);
+  }
+
+  #connected() {
+    this.shared.exchange.republish();
+    this.shared.notices.onKeys();
+    this.#sealer.connected();
+    this.backups.connected();
+    this.chores.fetch();
+  }
+
+  /**
+   * @param {Conversation} conversation
+   * @param {string} type
+   * @param {any} data
+   * @param {Event} [message]
+   * @returns {object}
+   */
+  writing(conversation, type, data, message) {
+    const isEncrypted = this.shared.isEncrypted(conversation);
+    if (type === "schedule:set" && isEncrypted && data.ciphertext === undefined) {
+      throw refused("bad_request", "messages cannot be scheduled in an encrypted conversation");
+    }
+    if (type === "conversation:keep" && isEncrypted && data.draft) {
+      throw refused("bad_request", "the server can read drafts: keep those of an encrypted conversation elsewhere");
+    }
+    if ((type !== "dm:send" && type !== "dm:edit") || data.ciphertext !== undefined) return data;
+    // An edit keeps its files, and the edit of an encrypted message stays encrypted.
+    const before = message?.ciphertext === undefined ? null : this.shared.readings.peek(message);
+    const isKept = (/** @type {{ attachment_key: string }} */ file) =>
+      data.attachments?.some((/** @type {{ key: string }} */ it) => it.key === file.attachment_key);
+    const files = data.files ?? (before?.state === "decrypted" ? before.disclosure.files.filter(isKept) : undefined);
+    const hasEncryptedFile = data.attachments?.some((/** @type {any} */ it) => it.content_type === ENCRYPTED_FILE_TYPE);
+    const hasText = data.content !== undefined && data.content !== null;
+    if (hasEncryptedFile || data.files || (hasText && (isEncrypted || before)))
+      return { ...data, files, encrypts: true };
+    return data;
+  }
+
+  /** @returns {Promise<Outgoing["data"]>} */
+  async sending(/** @type {Outgoing} */ item) {
+    const { type, data, conversationId: group, createdAtMs: atMs } = item;
+    if (data.encrypts) return this.#sealer.seal(item);
+    if (ADDITIONS.includes(type)) {
+      const addition = { group, tempId: data.temp_id, users: data.user_ids ?? [], atMs };
+      await this.shared.vault
+        .transact((tx) => noteOwnAddition(tx, addition))
+        .catch((error) => this.shared.notices.failed(error));
+    }
+    return data;
+  }
+
+  touched(/** @type {Conversation} */ conversation) {
+    this.shared.switches.isOn(conversation);
+  }
+
+  keysWaiting(/** @type {string} */ device) {
+    if (device === this.shared.vault.me.device) this.chores.fetch();
+  }
+
+  /**
+   * @param {Conversation} conversation
+   * @param {(import("tertulia-client").TimelineItem | null)[]} items
+   */
+  reveal(conversation, items) {
+    const outgoing = this.shared.client.outgoing(conversation);
+    for (const item of items) {
+      if (item?.type !== "message") continue;
+      const { event } = item;
+      const unsent = outgoing.findLast(({ type, state, data }) =>
+        event
+          ? type === "dm:edit" && state !== "failed" && data.message_id === event.id
+          : item.key === `mine-${data.temp_id}`,
+      );
+      const { state, text, files } = unsent ? readingOfUnsent(unsent) : this.read(event ?? {});
+      Object.assign(item, {
+        decryptState: state,
+        isEncrypted: state !== "not_encrypted",
+        text,
+        files: item.isDeleted ? [] : files,
+      });
+    }
+  }
+
+  /** What is known now of a message. */
+  read(/** @type {Partial<Event>} */ event) {
+    return readingOf(
+      event,
+      event.ciphertext === undefined ? null : this.shared.readings.peek(/** @type {Event} */ (event)),
+    );
+  }
+}
+
+function readingOfUnsent(/** @type {Outgoing} */ { data }) {
+  if (!data.encrypts) return readingOf(data, data.ciphertext === undefined ? null : { state: "waiting" });
+  const disclosure = { key: "", content: data.content ?? "", files: /** @type {any} */ (data.files ?? []) };
+  return readingOf(data, { state: "decrypted", disclosure });
+}

@@ -1,0 +1,154 @@
+// What an app asks about devices: listing, verifying, approving and removing them.
+
+import { isSameUser } from "./crypto/bytes.js";
+import { isSameNumber, safetyNumber } from "./crypto/numbers.js";
+import { codeOf, refused } from "./errors.js";
+import { contactOf } from "./rules/records.js";
+import * as trust from "./rules/trust.js";
+
+/** @typedef {import("./crypto/numbers.js").Half} Half */
+/** @typedef {import("./rules/records.js").Transaction} Transaction */
+/** @typedef {import("tertulia-client").UserId} UserId */
+/**
+ * `refused`: its keys changed, or it did not sign them. `gone`: it was removed, or the server no longer lists it.
+ * @typedef {{ id: string, name: string | null, signingKey: string, state: "known" | "gone" | "refused",
+ *   isVerified: boolean, seenAtMs: number }} KnownDevice
+ */
+
+export class Devices {
+  #vault;
+  #parts;
+
+  /**
+   * @param {import("./storage/vault.js").Vault} vault
+   * @param {() => import("./client/parts.js").Parts} parts
+   */
+  constructor(vault, parts) {
+    this.#vault = vault;
+    this.#parts = parts;
+  }
+
+  /**
+   * A user's devices, except this one. It asks the server if there is a connection.
+   * @returns {Promise<KnownDevice[]>}
+   */
+  async of(/** @type {UserId} */ userId) {
+    const user = String(userId);
+    await this.#look(user);
+    return this.#vault.transact(async (tx) => {
+      const verified = await trust.verifiedDevices(tx, user);
+      return (await contactOf(tx, user)).devices.map(({ id, name, signingKey, state, seenAtMs }) => {
+        return { id, name, signingKey, state, seenAtMs, isVerified: verified.includes(id) };
+      });
+    });
+  }
+
+  /** The 60 digits that this user and the other one both see, unless the server shows them different devices. */
+  async safetyNumber(/** @type {UserId} */ userId) {
+    await this.#look(String(userId));
+    return safetyNumber(await this.#vault.transact((tx) => trust.userHalves(tx, String(userId))));
+  }
+
+  /**
+   * Marks another user as verified. Rejects with `mismatch` unless the number is the current one.
+   * @param {UserId} userId
+   * @param {string} number
+   */
+  async verify(userId, number) {
+    const user = String(userId);
+    if (isSameUser(user, this.#vault.me.user)) throw new TypeError("a user's own devices are approved, not verified");
+    await this.#ifSame(
+      number,
+      (tx) => trust.userHalves(tx, user),
+      (tx) => trust.verify(tx, user),
+    );
+  }
+
+  unverify(/** @type {UserId} */ userId) {
+    return this.#vault.transact((tx) => trust.unverify(tx, String(userId)));
+  }
+
+  verification(/** @type {UserId} */ userId) {
+    return this.#vault.transact((tx) => trust.verification(tx, String(userId)));
+  }
+
+  /** The 60 digits that this device and another one of the same user both show. */
+  async deviceNumber(/** @type {string} */ deviceId) {
+    await this.#look(this.#vault.me.user);
+    const halves = await this.#vault.transact((tx) => trust.deviceHalves(tx, deviceId));
+    if (!halves) throw refused("not_found", "the user has no such device");
+    return safetyNumber(halves);
+  }
+
+  /**
+   * Signs another device of this user, given the number that it shows. Do it on both devices.
+   * @param {string} deviceId
+   * @param {string} number
+   */
+  async approve(deviceId, number) {
+    const changes = await this.#ifSame(
+      number,
+      (tx) => trust.deviceHalves(tx, deviceId),
+      (tx) => trust.approve(tx, deviceId),
+    );
+    this.#parts().shared.notices.announce(changes);
+  }
+
+  /** Removes a device of this user for good. If it is this one, its keys are erased. It needs a connection. */
+  async forget(/** @type {string} */ deviceId) {
+    const { chores, shared } = this.#parts();
+    const { exchange, notices, server } = shared;
+    const { user, device } = this.#vault.me;
+    if (deviceId === device) {
+      await server.remove(device).catch((error) => {
+        if (codeOf(error) !== "not_found") throw error;
+      });
+      notices.isRemoved = true;
+      return this.#vault.erase();
+    }
+    await exchange.look([user]);
+    // Signed first, so that it holds even if the server refuses or only pretends.
+    notices.announce(await this.#vault.transact((tx) => trust.remove(tx, deviceId)));
+    // There may also be room for this device now.
+    await server.remove(deviceId).finally(() => chores.fetch());
+  }
+
+  /** Sets whether only verified devices are given keys. The setting is stored. */
+  setVerifiedOnly(/** @type {boolean} */ isOn) {
+    return this.#vault.transact(async (tx) => void ((await trust.policyOf(tx)).isVerifiedOnly = isOn));
+  }
+
+  isVerifiedOnly() {
+    return this.#vault.transact(async (tx) => (await trust.policyOf(tx)).isVerifiedOnly);
+  }
+
+  /** Fetches the devices of this user and another, if there is a connection. */
+  async #look(/** @type {string} */ user) {
+    const { chores, shared } = this.#parts();
+    if (shared.client.state !== "online") return;
+    // A device that cannot be published must still list the others, to remove one.
+    await shared.exchange.publish().catch(() => {});
+    await shared.exchange.look([...new Set([this.#vault.me.user, user])]);
+    chores.wake();
+  }
+
+  /**
+   * Acts only if the number is that of the devices which are stored at that moment. It is computed outside the lock.
+   * @template T
+   * @param {string} number
+   * @param {(tx: Transaction) => Promise<Half[] | null>} halvesOf
+   * @param {(tx: Transaction) => Promise<T>} act
+   */
+  async #ifSame(number, halvesOf, act) {
+    const halves = await this.#vault.transact(halvesOf);
+    const isSame = halves !== null && isSameNumber(await safetyNumber(halves), number);
+    const result = await this.#vault.transact(async (tx) => {
+      const now = await halvesOf(tx);
+      if (!isSame || !now || trust.coveredBy(now) !== trust.coveredBy(halves))
+        throw refused("mismatch", "the numbers differ");
+      return act(tx);
+    });
+    this.#parts().chores.wake();
+    return result;
+  }
+}

@@ -1,0 +1,277 @@
+// What an app asks of the encryption. docs/ENCRYPTION-WEB.md explains it.
+
+import { internalUserId } from "tertulia-client";
+
+import { Notices } from "./client/notices.js";
+import { Parts } from "./client/parts.js";
+import { readingOf } from "./client/readings.js";
+import { Switches } from "./client/switches.js";
+import { Devices } from "./devices.js";
+import { isSameUser, isText } from "./crypto/bytes.js";
+import { CONTENT_BYTES, FILES_MAX } from "./crypto/franking.js";
+import { ENCRYPTED_FILE_TYPE, decryptFile, encryptFile, rangeOf } from "./crypto/files.js";
+import { compile } from "./crypto/vodozemac.js";
+import { refused } from "./errors.js";
+import { adderOf } from "./rules/additions.js";
+import { notInBackup } from "./rules/backup.js";
+import { isVerifiedDevice } from "./rules/trust.js";
+import { indexedDbStore } from "./storage/stores.js";
+import { Vault } from "./storage/vault.js";
+
+/** @typedef {import("tertulia-client").Content} Content */
+/** @typedef {import("tertulia-client").Conversation} Conversation */
+/** @typedef {import("tertulia-client").Event} Event */
+/** @typedef {import("./client/notices.js").EncryptionEvents} EncryptionEvents */
+
+/**
+ * @typedef {object} EncryptionOptions
+ * @property {string | number} userId the same as the client's
+ * @property {boolean} [alwaysEncrypt] encrypts all text, from the first message on
+ * @property {string} [deviceName] shown in the user's list of devices; the server sees it
+ * @property {import("./crypto/vodozemac.js").WasmSource} [wasm] where the module is, if not beside this package's sources
+ * @property {import("./storage/stores.js").KeyStore} [store] in place of IndexedDB
+ * @property {typeof fetch} [fetch] in place of the global one
+ */
+
+export class Encryption {
+  #options;
+  #vault;
+  #notices;
+  #switches;
+  /** @type {Parts | null} */
+  #attached = null;
+
+  /** Loads this browser's device for the user, or creates one. Pass the result to `Client.open` as `encryption`. */
+  static async open(/** @type {EncryptionOptions} */ options) {
+    const id = internalUserId(options.userId);
+    const user = String(options.userId).toUpperCase() === id ? id : String(options.userId);
+    const store = options.store ?? indexedDbStore(`tertulia.keys.${id}`);
+    try {
+      const encryption = new Encryption(options, await Vault.open(store, user, await compile(options.wasm)));
+      await encryption.#switches.load();
+      return encryption;
+    } catch (error) {
+      store.close();
+      throw error;
+    }
+  }
+
+  /**
+   * Use `Encryption.open`.
+   * @param {EncryptionOptions} options
+   * @param {Vault} vault
+   * @private
+   */
+  constructor(options, vault) {
+    this.#options = options;
+    this.#vault = vault;
+    this.#notices = new Notices(vault.store);
+    this.#switches = new Switches(vault.store, (error) => this.#notices.failed(error));
+    /** Listing, verifying and removing devices. */
+    this.devices = new Devices(vault, () => this.#parts);
+  }
+
+  /**
+   * Called by `Client.open`.
+   * @param {import("tertulia-client").Client} client
+   * @param {import("tertulia-client").EncryptionHost} host
+   * @returns {import("tertulia-client").EncryptionHook}
+   */
+  attach(client, host) {
+    if (this.#attached || !isSameUser(client.userId, this.#vault.me.user)) {
+      throw new TypeError("an encryption serves one client, of the same user");
+    }
+    const isEncrypted = (/** @type {Conversation} */ conversation) => this.isEncrypted(conversation);
+    const given = { client, host, vault: this.#vault, notices: this.#notices, switches: this.#switches, isEncrypted };
+    return (this.#attached = new Parts(given, this.#options));
+  }
+
+  get #parts() {
+    if (!this.#attached) throw new TypeError("pass the encryption to Client.open first");
+    return this.#attached;
+  }
+
+  /** This device's id. */
+  get deviceId() {
+    return this.#vault.me.device;
+  }
+
+  /**
+   * Returns what ends it.
+   * @template {keyof EncryptionEvents} Name
+   * @param {Name} name
+   * @param {(...values: EncryptionEvents[Name]) => void} listener
+   */
+  on(name, listener) {
+    return this.#notices.on(name, listener);
+  }
+
+  /** Resolves once others can encrypt for this device, or rejects with the reason why they cannot. */
+  published() {
+    return this.#parts.shared.exchange.publish();
+  }
+
+  /** Ends the background work and closes the store. Stop the client first. */
+  close() {
+    this.#attached?.chores.stop();
+    this.#vault.store.close();
+  }
+
+  // --- messages ---
+
+  isEncrypted(/** @type {Conversation} */ conversation) {
+    return this.#switches.isOn(conversation) || this.#options.alwaysEncrypt === true;
+  }
+
+  /**
+   * Applies at once to what is written from now on, and resolves once it is stored.
+   * @param {Conversation} conversation
+   * @param {boolean} isOn
+   */
+  async setEncrypted({ id, log }, isOn) {
+    await this.#switches.set(id, { isOn, plainSeq: log.knownSeq });
+    this.#attached?.chores.wake();
+    this.#attached?.shared.host.changed();
+  }
+
+  /** What is known now of a message. If that changes, the client's `change` follows. */
+  read(/** @type {Event} */ event) {
+    return this.#parts.read(event);
+  }
+
+  /** The same, once the keys that are here or wait at the server have been tried. */
+  async decrypt(/** @type {Event} */ event) {
+    return readingOf(event, await this.#decrypted(event));
+  }
+
+  /**
+   * The device that a decrypted message comes from, or that created a group or added members. `null` means that there
+   * is only the server's word for the sender.
+   * @returns {Promise<import("./rules/additions.js").Authorship | null>}
+   */
+  async authorship(/** @type {Event} */ event) {
+    if (event.kind === "created" || event.kind === "joined") return this.#vault.transact((tx) => adderOf(tx, event));
+    const { sender_id: user, tag: device } = event;
+    if (device === undefined || !(await this.disclosure(event))) return null;
+    return { device, isVerified: await this.#vault.transact((tx) => isVerifiedDevice(tx, { user, device })) };
+  }
+
+  /** What proves a message's content to the server; `null` if it is not encrypted or cannot be decrypted here. */
+  async disclosure(/** @type {Event} */ event) {
+    const result = await this.#decrypted(event);
+    return result?.state === "decrypted" ? structuredClone(result.disclosure) : null;
+  }
+
+  /**
+   * Reports a message with its disclosure, so that moderators can read it and open its files.
+   * @param {Event} event
+   * @param {import("tertulia-client").ReportReason} reason
+   * @param {{ comment?: string, temp_id?: string }} [options]
+   */
+  async report(event, reason, options) {
+    const disclosure = (await this.disclosure(event)) ?? undefined;
+    const target = { conversation_id: event.conversation_id, message_id: event.id, disclosure };
+    return this.#parts.shared.client.report(target, reason, options);
+  }
+
+  async #decrypted(/** @type {Event} */ event) {
+    if (event.ciphertext === undefined) return null;
+    const { exchange, notices, readings } = this.#parts.shared;
+    const result = await readings.settled(event);
+    if (result.state !== "key_missing") return result;
+    await exchange.fetch().catch((error) => notices.failed(error));
+    // Another tab may have taken the key from the queue, and its notice may still be on its way.
+    readings.keysArrived();
+    return readings.settled(event);
+  }
+
+  // --- files ---
+
+  /**
+   * Encrypts and uploads files, and then sends a message with them. It needs a connection.
+   * @param {Conversation} conversation an encrypted one
+   * @param {import("./crypto/files.js").NewFile[]} files
+   * @param {string | Content} [content]
+   * @returns {Promise<import("tertulia-client").Outgoing>}
+   */
+  async sendFiles(conversation, files, content = {}) {
+    const { client, server } = this.#parts.shared;
+    const fields = typeof content === "string" ? { content } : content;
+    const attachments = [...(fields.attachments ?? [])];
+    if (!this.isEncrypted(conversation)) throw refused("bad_request", "the conversation is not encrypted");
+    if (
+      files.length === 0 ||
+      attachments.length + files.length > FILES_MAX ||
+      !isText(fields.content ?? "", CONTENT_BYTES)
+    ) {
+      throw refused(
+        "bad_request",
+        `a message has 1 to ${FILES_MAX} files, and a text of at most ${CONTENT_BYTES} bytes`,
+      );
+    }
+    const described = [];
+    for (const file of files) {
+      const encrypted = await encryptFile(file);
+      const attachment = await server.upload("encrypted", ENCRYPTED_FILE_TYPE, encrypted.object);
+      attachments.push(attachment);
+      described.push({ ...encrypted.described, attachment_key: attachment.key });
+    }
+    return client.send(conversation, /** @type {Content} */ ({ ...fields, attachments, files: described }));
+  }
+
+  /**
+   * Downloads and decrypts an encrypted file, or only its thumbnail. Rejects with `tampered` if a byte is wrong.
+   * @param {Event} event
+   * @param {number} index the file's
+   * @param {import("./crypto/files.js").FilePart} [part]
+   */
+  async download(event, index, part = "file") {
+    const key = event.attachments?.[index]?.key;
+    const described = (await this.disclosure(event))?.files.find((it) => it.attachment_key === key);
+    if (!described) throw refused("not_found", "the file is not encrypted, or cannot be decrypted on this device");
+    const object = await this.#parts.shared.server.download(event, index, rangeOf(described, part).end);
+    return decryptFile(described, part, object);
+  }
+
+  /**
+   * Sends an encrypted message on. Its files are not uploaded again, and can go only to an encrypted conversation.
+   * @param {Conversation} conversation
+   * @param {Event} event
+   * @returns {Promise<import("tertulia-client").Outgoing>}
+   */
+  async forward(conversation, event) {
+    const { client } = this.#parts.shared;
+    if (event.ciphertext === undefined) return client.forward(conversation, event);
+    const disclosure = await this.disclosure(event);
+    if (!disclosure) throw refused("not_found", "the message cannot be decrypted on this device");
+    const { content, files } = disclosure;
+    if (files.length === 0) return client.forward(conversation, event, content);
+    if (!this.isEncrypted(conversation)) throw refused("bad_request", "the conversation is not encrypted");
+    return client.forward(conversation, event, /** @type {Content} */ ({ content, files }));
+  }
+
+  // --- the key backup: the first three need a connection ---
+
+  async hasBackup() {
+    return (await this.#parts.shared.server.backup()) !== null;
+  }
+
+  /** Replaces any backup, and resolves with the recovery key. New keys are backed up from then on. */
+  async createBackup() {
+    const recoveryKey = await this.#parts.backups.create();
+    this.#parts.chores.wake();
+    return recoveryKey;
+  }
+
+  /** Resolves with the number of sessions that were new. */
+  async restoreBackup(/** @type {string} */ recoveryKey) {
+    const count = await this.#parts.backups.restore(recoveryKey);
+    this.#parts.chores.wake();
+    return count;
+  }
+
+  /** The number of sessions that are not backed up yet, or `null` if this device uses no backup. */
+  notInBackup() {
+    return this.#vault.transact(notInBackup);
+  }
+}

@@ -1,0 +1,66 @@
+// This device's own keys, the public keys that it publishes, and the exact bytes that devices sign.
+
+import { framed, idBytes, toBase64, userBytes } from "../crypto/bytes.js";
+import { accountOf, isWithin } from "./records.js";
+
+/** @typedef {import("./records.js").Address} Address */
+/** @typedef {import("./records.js").Transaction} Transaction */
+
+/** A fallback key is replaced after so long. Until then it may start any number of sessions. */
+const FALLBACK_MS = 7 * 24 * 60 * 60_000;
+
+/**
+ * @param {Address} address
+ * @param {string} identityKey
+ * @param {string} signingKey
+ */
+export function deviceMessage({ user, device }, identityKey, signingKey) {
+  return toBase64(framed("tertulia/device/v1", [userBytes(user), idBytes(device), identityKey, signingKey]));
+}
+
+/**
+ * @param {Address} address
+ * @param {{ key_id: string, key: string, fallback: boolean }} key
+ */
+export function keyMessage({ user, device }, { key_id, key, fallback }) {
+  const label = fallback ? "tertulia/fallback-key/v1" : "tertulia/one-time-key/v1";
+  return toBase64(framed(label, [userBytes(user), idBytes(device), key_id, key]));
+}
+
+/** The device and the keys that the server does not have yet. Call `uploaded` before this is called again. */
+export async function upload(/** @type {Transaction} */ tx) {
+  const account = await accountOf(tx);
+  const { identityKey, signingKey, oneTimeKeysMax } = tx.identity;
+  const hasNewFallback = !isWithin(tx, account.fallbackAtMs ?? 0, FALLBACK_MS);
+  const oneTimeKeys = account.fallbackAtMs === undefined ? oneTimeKeysMax : 0;
+  const renewal = { account: account.pickle, arePublished: false, oneTimeKeys, hasNewFallback };
+  const { pickle, oneTime, fallback } = await tx.vodozemac.call("renewKeys", renewal);
+  account.pickle = pickle;
+  if (hasNewFallback) account.fallbackAtMs = tx.nowMs;
+  const keys = [
+    ...oneTime.map(({ id, key }) => ({ key_id: `o:${id}`, key, fallback: false })),
+    ...fallback.map(({ id, key }) => ({ key_id: `f:${id}`, key, fallback: true })),
+  ];
+  const messages = [deviceMessage(tx.me, identityKey, signingKey), ...keys.map((key) => keyMessage(tx.me, key))];
+  const [signature, ...signatures] = await tx.vodozemac.call("sign", { account: pickle, messages });
+  const signed = keys.map(({ key_id, key }, place) => ({ key_id, key, signature: signatures[place] }));
+  return {
+    ...{ identity_key: identityKey, signing_key: signingKey, signature },
+    one_time_keys: signed.slice(0, oneTime.length),
+    fallback_key: signed[oneTime.length],
+  };
+}
+
+/**
+ * Records a successful upload. Resolves with whether there is more to publish.
+ * @param {Transaction} tx
+ * @param {number} left the server's count of unclaimed one-time keys
+ */
+export async function uploaded(tx, left) {
+  const account = await accountOf(tx);
+  const wanted = tx.identity.oneTimeKeysMax;
+  const oneTimeKeys = left < wanted / 2 ? wanted - left : 0;
+  const renewal = { account: account.pickle, arePublished: true, oneTimeKeys, hasNewFallback: false };
+  account.pickle = (await tx.vodozemac.call("renewKeys", renewal)).pickle;
+  return oneTimeKeys > 0;
+}

@@ -1,0 +1,241 @@
+// Real clients with real encryption, around a server that a test can make lie. The sockets are those of the TypeScript
+// client's test server; the API for keys and files is a function in place of `fetch`.
+
+import { readFileSync } from "node:fs";
+
+import { directConversationId, newUlid } from "tertulia-client";
+
+import { Server } from "../../../typescript/tests/support/server.mjs";
+import { Encryption } from "../../src/index.js";
+import { Profile } from "./store.mjs";
+
+export const wasm = await WebAssembly.compile(readFileSync(new URL("../../dist/vodozemac.wasm", import.meta.url)));
+
+/** Waits until the check gives something, and returns that. */
+export async function eventually(what, check) {
+  const giveUpMs = performance.now() + 60_000;
+  for (;;) {
+    const found = await check();
+    if (found) return found;
+    if (performance.now() > giveUpMs) throw new Error(`not in time: ${what}`);
+    await new Promise((resolve) => setTimeout(resolve, 10));
+  }
+}
+
+class App {
+  /** What the encryption has emitted, as `[name, value]`. */
+  told = [];
+
+  constructor(fields) {
+    Object.assign(this, fields, { id: fields.encryption.deviceId, devices: fields.encryption.devices });
+    for (const name of ["devices", "unverified", "removed", "backup", "error"]) {
+      this.encryption.on(name, (value) => this.told.push([name, value]));
+    }
+    this.encryption.on("waiting", (_, reason) => this.told.push(["waiting", reason.message]));
+  }
+
+  wasTold(name, value) {
+    return this.told.some((it) => it[0] === name && it[1] === value);
+  }
+
+  with(other) {
+    return this.client.direct(other.user);
+  }
+
+  /** Resolves with the event once it is acknowledged, or rejects with the reason. */
+  outcome(item) {
+    return new Promise((resolve, reject) => {
+      this.client.on("acked", (acked, event) => acked === item && resolve(event));
+      this.client.on("failed", (failed) => failed === item && reject(item.reason));
+    });
+  }
+
+  /** `to` is an app, or the id of a group. */
+  async say(to, content) {
+    const conversation =
+      to instanceof App ? this.with(to) : await eventually("the group", () => this.client.conversation(to));
+    return this.outcome(await this.client.send(conversation, content));
+  }
+
+  /** The text, or the state if there is none. */
+  async read(event) {
+    const { state, text } = await this.encryption.decrypt(event);
+    return state === "decrypted" ? text : state;
+  }
+
+  async close() {
+    await this.client.stop();
+    this.encryption.close();
+  }
+}
+
+export class Stage {
+  server = new Server();
+  /** Device id → the user, its public keys and its queue. */
+  devices = new Map();
+  backups = new Map();
+  bucket = new Map();
+  /** `(route, answer, user)` may return another answer, or a `Response`. */
+  lie = () => undefined;
+  /** Whether a device message is accepted and then dropped. */
+  isWithheld = () => false;
+  /** All device messages that were sent, with `sender_id`. */
+  letters = [];
+  #position = 0;
+  #apps = [];
+
+  static async open(t) {
+    const stage = new Stage();
+    stage.server.intercept = (type, data, session) => stage.#command(type, data, session);
+    await stage.server.listen();
+    stage.t = t;
+    t.after(async () => {
+      await Promise.all(stage.#apps.map((app) => app.close()));
+      stage.server.stop();
+    });
+    return stage;
+  }
+
+  /** A tab of a browser profile, online and published. */
+  async app(user, { profile = new Profile(), storage, isStarted = true, ...options } = {}) {
+    const fetch = async (url, init) => this.#fetch(new URL(url), init);
+    const encryption = await Encryption.open({
+      userId: user,
+      alwaysEncrypt: true,
+      wasm,
+      store: profile.tab(),
+      fetch,
+      ...options,
+    });
+    const client = await this.server.client(this.t, user, { encryption, storage });
+    const app = new App({ user, profile, encryption, client });
+    this.#apps.push(app);
+    if (!isStarted) return app;
+    client.start();
+    await eventually("online", () => client.state === "online");
+    await encryption.published();
+    return app;
+  }
+
+  /** The id of a new group. */
+  group(...users) {
+    const group = Object.assign(this.server.conversation(newUlid(), users), { isGroup: true });
+    this.server.commit(group, users[0], {
+      kind: "created",
+      members: users.map((user_id) => ({ user_id, role: "member" })),
+    });
+    return group.id;
+  }
+
+  /** `kind` is `joined` or `left`. */
+  change(id, kind, user) {
+    const group = this.server.conversations.get(id);
+    group.members = kind === "joined" ? [...group.members, user] : group.members.filter((it) => it !== user);
+    if (kind === "joined") group.joined.set(user, group.events.length + 1);
+    this.server.commit(group, group.members[0], { kind, members: [{ user_id: user, role: "member" }] });
+  }
+
+  direct(one, other) {
+    return this.server.conversation(directConversationId(one.user, other.user), [one.user, other.user]);
+  }
+
+  deliver(letter) {
+    const device = this.devices.get(letter.device_id);
+    device.queue.push({ ...letter, position: ++this.#position });
+    this.server.push(device.user_id, "keys:waiting", { device_id: letter.device_id });
+  }
+
+  #command(type, data, session) {
+    if (type !== "conversation:members") return undefined;
+    const { members, joined } = this.server.conversations.get(data.conversation_id);
+    const listed = members.map((user_id) => ({ user_id, role: "member", joined_seq: joined.get(user_id) ?? 1 }));
+    return { reply: ["conversation:members", { members: listed, has_more: false }] };
+  }
+
+  #fetch(url, { method, headers, body }) {
+    if (url.protocol === "bucket:") {
+      if (method === "PUT") this.bucket.set(url.pathname, body);
+      return new Response(method === "GET" ? this.bucket.get(url.pathname) : null);
+    }
+    const user = headers.authorization.slice("Bearer ".length);
+    const [, id] = /\/([0-9A-Z]{26})/.exec(url.pathname) ?? [];
+    const route = `${method} ${url.pathname.slice("/v1/".length).replace(/\/([0-9A-Z]{26}|\d+)\b/g, "/*")}`;
+    const honest = this.#routes[route]({ user, id, url, data: body && JSON.parse(body) }) ?? {};
+    const answer = this.lie(route, structuredClone(honest), user) ?? honest;
+    return answer instanceof Response ? answer : Response.json(answer, { status: answer.code ? 400 : 200 });
+  }
+
+  #routes = {
+    "PUT keys/devices/*": ({ user, id, data: { one_time_keys, fallback_key, ...keys } }) => {
+      if (!this.devices.has(id)) this.devices.set(id, { user_id: user, keys, oneTime: [], queue: [], isListed: true });
+      const device = this.devices.get(id);
+      if (!device.isListed) return { code: "conflict" };
+      device.fallback = fallback_key ?? device.fallback;
+      return { one_time_keys: device.oneTime.push(...one_time_keys) };
+    },
+    "DELETE keys/devices/*": ({ id }) => void (this.devices.get(id).isListed = false),
+    "POST keys/query": ({ data }) => {
+      const listed = [...this.devices].filter(([, it]) => it.isListed && data.user_ids.includes(it.user_id));
+      return { devices: listed.map(([device_id, { user_id, keys }]) => ({ user_id, device_id, ...keys })) };
+    },
+    "POST keys/claim": ({ data }) => ({
+      keys: data.devices.map((address) => {
+        const { oneTime, fallback } = this.devices.get(address.device_id);
+        return { ...address, fallback: oneTime.length === 0, ...(oneTime.shift() ?? fallback) };
+      }),
+    }),
+    "POST keys/messages": ({ user, data }) => {
+      for (const letter of data.messages.map((message) => ({ ...message, sender_id: user }))) {
+        this.letters.push(letter);
+        if (!this.isWithheld(letter)) this.deliver(letter);
+      }
+      return { results: data.messages.map(({ id }) => ({ id, status: "ok" })) };
+    },
+    "GET keys/messages/*": ({ id }) => ({ messages: this.devices.get(id).queue, has_more: false }),
+    "DELETE keys/messages/*": ({ id, url }) => {
+      const device = this.devices.get(id);
+      device.queue = device.queue.filter((it) => it.position > Number(url.searchParams.get("up_to")));
+    },
+    "GET keys/backup": ({ user }) =>
+      this.backups.has(user) ? { body: this.backups.get(user).body } : { code: "not_found" },
+    "PUT keys/backup": ({ user, data }) =>
+      void this.backups.set(user, { entries: new Map(), ...this.backups.get(user), ...data }),
+    "POST keys/backup/entries": ({ user, data }) =>
+      data.entries.forEach((it) => this.backups.get(user).entries.set(it.id, it)),
+    "GET keys/backup/entries": ({ user }) => ({
+      entries: [...this.backups.get(user).entries.values()],
+      has_more: false,
+    }),
+    "POST attachments": () => {
+      const attachment_id = newUlid();
+      return { attachment_id, upload_url: `bucket:${attachment_id}`, headers: {} };
+    },
+    "POST attachments/*/complete": ({ id }) => {
+      const size_bytes = this.bucket.get(id).length;
+      return { key: id, name: "encrypted", content_type: "application/vnd.tertulia.encrypted", size_bytes };
+    },
+    "GET conversations/*/messages/*/attachments/*": ({ id, url }) => {
+      const [seq, index] = url.pathname.match(/\/\d+\b/g).map((it) => Number(it.slice(1)));
+      return { url: `bucket:${this.server.conversations.get(id).events[seq - 1].attachments[index].key}` };
+    },
+  };
+}
+
+/** Moves the wall clock forward, for the rest of the test. */
+export function clock(t) {
+  const now = Date.now.bind(Date);
+  let aheadMs = 0;
+  t.mock.method(Date, "now", () => now() + aheadMs);
+  return (ms) => (aheadMs += ms);
+}
+
+/** Two devices of one user sign each other. */
+export async function approve(one, other) {
+  const [number, same] = await Promise.all([one.devices.deviceNumber(other.id), other.devices.deviceNumber(one.id)]);
+  await Promise.all([one.devices.approve(other.id, same), other.devices.approve(one.id, number)]);
+}
+
+export async function verify(one, other) {
+  await one.devices.of(other.user);
+  await one.devices.verify(other.user, await other.devices.safetyNumber(one.user));
+}
