@@ -154,7 +154,9 @@ export class Outbox {
   }
 
   #save(/** @type {Outgoing} */ { key, ...item }) {
-    const saved = this.#store.set(key, JSON.stringify(item));
+    // An older client would send `data` in plain.
+    const hidden = item.data.encrypts && { data: { temp_id: item.data.temp_id }, secret: item.data };
+    const saved = this.#store.set(key, JSON.stringify({ ...item, ...hidden }));
     const kept = this.items.find((it) => it.key === key);
     if (kept) this.#kept.set(kept, saved);
   }
@@ -167,11 +169,11 @@ export class Outbox {
  */
 function parsed(text, key) {
   try {
-    const item = JSON.parse(text);
+    const { secret, ...item } = JSON.parse(text);
     if (typeof item.conversationId !== "string" || typeof item.data?.temp_id !== "string") return null;
     // Earlier versions kept a text for people.
     const reason = typeof item.reason === "string" ? { code: "failed", message: item.reason } : item.reason;
-    return { type: "dm:send", ...item, reason, key };
+    return { type: "dm:send", ...item, data: secret ?? item.data, reason, key };
   } catch {
     return null;
   }
