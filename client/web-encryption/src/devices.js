@@ -104,7 +104,8 @@ export class Devices {
         if (codeOf(error) !== "not_found") throw error;
       });
       notices.isRemoved = true;
-      return this.#vault.erase();
+      await this.#vault.erase();
+      return notices.announce({ isErased: true });
     }
     await exchange.look([user]);
     // Signed first, so that it holds even if the server refuses or only pretends.

@@ -114,6 +114,7 @@ export class Encryption {
   /** Ends the background work and closes the store. Stop the client first. */
   close() {
     this.#attached?.chores.stop();
+    this.#attached?.shared.readings.close();
     this.#vault.store.close();
   }
 

@@ -83,3 +83,50 @@ test("cleared storage stops the open tab, and is a new device afterwards", async
   assert.ok(ana.wasTold("removed"));
   assert.equal(await bea.read(await fresh.say(bea, "three")), "three");
 });
+
+test("an older client finds neither text nor files in the data of a stored item", async (t) => {
+  const [stage, stored] = [await Stage.open(t), new Map()];
+  const ana = await stage.app("ana", { storage: memoryStorage(stored), isStarted: false });
+  const { key, data } = await ana.client.send(ana.client.direct("bea"), { content: "secret", files: [] });
+  assert.deepEqual(JSON.parse(stored.get(key)).data, { temp_id: data.temp_id });
+  const { client } = await stage.app("ana", { storage: memoryStorage(stored), isStarted: false });
+  assert.deepEqual(client.outgoing(client.direct("bea"))[0].data, data);
+});
+
+test("the text of a message that is deleted or disappears is dropped from memory", async (t) => {
+  const stage = await Stage.open(t);
+  const [ana, bea] = [await stage.app("ana"), await stage.app("bea")];
+  const [kept, deleted] = [await ana.say(bea, "kept"), await ana.say(bea, "deleted")];
+  const timer = { after_s: 2, from: "sending" };
+  const timed = await ana.say(bea, { content: "timed", timer });
+  for (const app of [ana, bea]) for (const event of [kept, deleted, timed]) await app.read(event);
+  stage.server.commit(stage.direct(ana, bea), "ana", { kind: "delete", message_id: deleted.id, message_seq: 2 });
+  for (const { client, encryption } of [ana, bea]) {
+    const { log } = client.conversation(kept.conversation_id);
+    await eventually("both to go", () => [deleted, timed].every(({ id }) => log.find(id).deleted_at_ms));
+    const texts = [kept, deleted, timed].map((event) => encryption.read({ ...event }).text);
+    assert.deepEqual(texts, ["kept", undefined, undefined]);
+  }
+});
+
+test("no tab keeps a text once the device is forgotten", async (t) => {
+  const stage = await Stage.open(t);
+  const [ana, bea] = [await stage.app("ana"), await stage.app("bea")];
+  const tab = await stage.app("ana", { profile: ana.profile });
+  const sent = await ana.say(bea, "secret");
+  assert.deepEqual([await ana.read(sent), await tab.read(sent)], ["secret", "secret"]);
+  await ana.devices.forget(ana.id);
+  assert.equal(ana.encryption.read(sent).text, undefined);
+  await eventually("the other tab to drop it", () => tab.encryption.read(sent).text === undefined);
+});
+
+test("a message is decrypted without a reconnect after its transaction has failed", async (t) => {
+  const stage = await Stage.open(t);
+  const [ana, bea] = [await stage.app("ana"), await stage.app("bea")];
+  await bea.read(await ana.say(bea, "first"));
+  bea.profile.writeError = new Error("the disk is full");
+  const sent = await ana.say(bea, "second");
+  await eventually("it to fail", () => bea.encryption.read(sent).state === "key_missing");
+  bea.profile.writeError = null;
+  await eventually("the retry", () => bea.encryption.read(sent).text === "second");
+});

@@ -27,7 +27,7 @@
  * @property {string} url
  * @property {() => string | null} token that of the connection
  * @property {() => void} changed
- * @property {(conversation: Conversation) => void} repair fills a gap in its log
+ * @property {(type: string, data: object) => Promise<any>} request without retries
  */
 /**
  * What the client asks of an encryption.
@@ -131,9 +131,9 @@ export type EncryptionHost = {
     token: () => string | null;
     changed: () => void;
     /**
-     * fills a gap in its log
+     * without retries
      */
-    repair: (conversation: Conversation) => void;
+    request: (type: string, data: object) => Promise<any>;
 };
 /**
  * What the client asks of an encryption.

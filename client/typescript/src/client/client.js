@@ -38,7 +38,7 @@ export class Client {
       url: options.url,
       token: () => core.connection.token,
       changed: () => core.changed(),
-      repair: (conversation) => core.history.repair(conversation),
+      request: (type, data) => core.connection.request(type, data),
     });
     return client;
   }

@@ -108,8 +108,9 @@ export class Core {
     this.disappearing = new Disappearing({
       me,
       all: () => conversations.all,
-      updated: ({ id }) => {
-        this.cache?.touch(id);
+      updated: (conversation) => {
+        this.encryption?.touched(conversation);
+        this.cache?.touch(conversation.id);
         changed();
       },
     });

@@ -33,7 +33,7 @@ import { globalWebSocket } from "../environment.js";
  * @property {string} url
  * @property {() => string | null} token that of the connection
  * @property {() => void} changed
- * @property {(conversation: Conversation) => void} repair fills a gap in its log
+ * @property {(type: string, data: object) => Promise<any>} request without retries
  */
 
 /**

@@ -82,7 +82,7 @@ export class Chores {
 
   /** Resolves with the time until the next turn. */
   async #turn() {
-    const { exchange, notices, vault } = this.#parts;
+    const { client, exchange, notices, readings, vault } = this.#parts;
     let pauseMs = 0;
     const attempt = async (/** @type {() => Promise<unknown>} */ step) => {
       try {
@@ -109,6 +109,7 @@ export class Chores {
     await attempt(() => exchange.publish());
     await attempt(() => this.#backups.fill());
     await attempt(() => this.#sealer.sweep());
+    readings.prune(client);
     let dueMs = IDLE_MS;
     await attempt(async () => (dueMs = await vault.transact(dueInMs)));
     return pauseMs || Math.max(PAUSE_LEAST_MS, dueMs);
@@ -133,11 +134,17 @@ export class Chores {
 
   async #answer() {
     const { exchange, vault } = this.#parts;
-    for (const request of await vault.transact(requestsOf)) {
-      const members = await this.#membersOf(request.conversation, [request.from.user]);
-      await exchange.prepare([request.from.user]);
-      await vault.transact((tx) => answer(tx, request, members));
-    }
+    const requests = await vault.transact(requestsOf);
+    await eachOf(
+      requests,
+      (request) => `${request.conversation} ${request.from.user}`,
+      async (request) => {
+        await exchange.prepare([request.from.user]);
+        // Last, so that the list is not stale after a long wait.
+        const members = await this.#membersOf(request.conversation, [request.from.user]);
+        await vault.transact((tx) => answer(tx, request, members));
+      },
+    );
   }
 
   async #tell() {
@@ -152,16 +159,21 @@ export class Chores {
     const { client, exchange, isEncrypted, notices, vault } = this.#parts;
     const eventOf = (/** @type {{ group: string, tempId: string }} */ { group, tempId }) =>
       client.conversation(group)?.log.events.find((it) => it.temp_id === tempId && it.sender_id === client.userId);
-    for (const { group, tempId, users } of await vault.transact((tx) => confirmable(tx, eventOf))) {
-      const conversation = client.conversation(group);
-      if (!conversation || !isEncrypted(conversation)) continue;
-      const listed = await this.#membersOf(group, []);
-      // The server's list may not have the new members yet.
-      const members = listed.length > 0 ? [...new Set([...listed, ...users])] : [];
-      await exchange.prepare(members);
-      await vault.transact((tx) => confirm(tx, tempId, members));
-      notices.announce({ hasKeys: true });
-    }
+    const additions = await vault.transact((tx) => confirmable(tx, eventOf));
+    await eachOf(
+      additions,
+      ({ group }) => group,
+      async ({ group, tempId, users }) => {
+        const conversation = client.conversation(group);
+        if (!conversation || !isEncrypted(conversation)) return;
+        const listed = await this.#membersOf(group, []);
+        // The server's list may not have the new members yet.
+        const members = listed.length > 0 ? [...new Set([...listed, ...users])] : [];
+        await exchange.prepare(members);
+        await vault.transact((tx) => confirm(tx, tempId, members));
+        notices.announce({ hasKeys: true });
+      },
+    );
   }
 
   /**
@@ -171,12 +183,27 @@ export class Chores {
    */
   async #membersOf(conversation, candidates) {
     try {
-      return (await membersOf(this.#parts.client, conversation, candidates)).users;
+      return (await membersOf(this.#parts, conversation, candidates)).users;
     } catch (error) {
       if (error instanceof CommandError && !error.retryable) return [];
       throw error;
     }
   }
+}
+
+/**
+ * A failure skips only the items with the same key. The first one is thrown at the end.
+ * @template T
+ * @param {T[]} items
+ * @param {(item: T) => string} keyOf
+ * @param {(item: T) => Promise<void>} work
+ */
+async function eachOf(items, keyOf, work) {
+  const failures = new Map();
+  for (const item of items) {
+    if (!failures.has(keyOf(item))) await work(item).catch((error) => failures.set(keyOf(item), error));
+  }
+  if (failures.size > 0) throw [...failures.values()][0];
 }
 
 /** The time until a device message is retried or a session is requested. */

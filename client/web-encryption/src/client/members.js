@@ -10,13 +10,13 @@ import { isDirect } from "../rules/recipients.js";
 const MEMBERS_MAX = 500;
 
 /**
- * Resolves with the members, and the `seq` of the latest event by which one of them joined.
- * @param {import("tertulia-client").Client} client
+ * Resolves with the members, and the `seq` of the latest event by which one of them joined. It does not retry.
+ * @param {import("./parts.js").GivenParts} parts
  * @param {string} id
  * @param {string[]} [candidates] for the other user of a direct conversation, besides those that the client knows
  * @returns {Promise<{ users: string[], joinedSeq: number }>}
  */
-export async function membersOf(client, id, candidates = []) {
+export async function membersOf({ client, host }, id, candidates = []) {
   if (isDirect(id)) {
     const conversation = client.conversation(id);
     const heard = conversation?.log.events.map((event) => event.sender_id) ?? [];
@@ -30,7 +30,7 @@ export async function membersOf(client, id, candidates = []) {
   const members = [];
   for (let hasMore = true; hasMore;) {
     const query = { conversation_id: id, after: members.at(-1)?.user_id, limit: MEMBERS_MAX };
-    const page = await client.request("conversation:members", query);
+    const page = await host.request("conversation:members", query);
     members.push(...page.members);
     if (members.length > MEMBERS_MAX)
       throw refused("limit_reached", `more than ${MEMBERS_MAX} members: too many for encryption`);

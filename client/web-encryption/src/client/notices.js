@@ -12,7 +12,7 @@ import { codeOf } from "../errors.js";
  *   error: [error: unknown],
  * }} EncryptionEvents
  */
-/** @typedef {{ users?: string[], unverified?: string[], hasKeys?: boolean, backup?: "replaced" | "full" }} Notice */
+/** @typedef {{ users?: string[], unverified?: string[], hasKeys?: boolean, isErased?: boolean, backup?: "replaced" | "full" }} Notice */
 
 export class Notices {
   #store;
@@ -20,6 +20,8 @@ export class Notices {
   #listeners = new Set();
   /** Called when sessions or confirmations may have arrived, in any tab. */
   onKeys = () => {};
+  /** Called when this device's keys were erased, in any tab. */
+  onErased = () => {};
   /** Whether this device can do nothing more: it was removed, or its keys are gone. */
   isRemoved = false;
 
@@ -73,7 +75,8 @@ export class Notices {
     }
   }
 
-  #deliver(/** @type {Notice} */ { users = [], unverified = [], hasKeys, backup }) {
+  #deliver(/** @type {Notice} */ { users = [], unverified = [], hasKeys, isErased, backup }) {
+    if (isErased) this.onErased();
     if (hasKeys) this.onKeys();
     for (const user of users) this.emit("devices", user);
     for (const user of unverified) this.emit("unverified", user);

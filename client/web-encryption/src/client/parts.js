@@ -59,6 +59,10 @@ export class Parts {
       readings.keysArrived();
       host.changed();
     };
+    notices.onErased = () => {
+      readings.clear();
+      host.changed();
+    };
     client.on("connection", (state) => (state === "online" ? this.#connected() : this.chores.rest()));
     // So that its key is requested and backed up, whether the app shows it or not.
     client.on("message", (event) => event.ciphertext !== undefined && readings.peek(event));
@@ -121,6 +125,7 @@ export class Parts {
 
   touched(/** @type {Conversation} */ conversation) {
     this.shared.switches.isOn(conversation);
+    this.shared.readings.prune(this.shared.client, conversation.id);
   }
 
   keysWaiting(/** @type {string} */ device) {

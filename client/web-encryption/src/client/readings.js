@@ -2,6 +2,7 @@
 // client's events, so it does not reach the client's cache, and the server cannot pass a field off as decrypted.
 
 import { ENCRYPTED_FILE_TYPE } from "../crypto/files.js";
+import { codeOf } from "../errors.js";
 import { claimsOf, decrypt } from "../rules/decrypt.js";
 
 /** @typedef {import("tertulia-client").Event} Event */
@@ -17,6 +18,8 @@ import { claimsOf, decrypt } from "../rules/decrypt.js";
 const BATCH = 64;
 /** Results that are found again after the client has replaced an event's object, as it does for each reaction. */
 const REMEMBERED_MAX = 2_000;
+/** The pause after a failed transaction. */
+const AGAIN_MS = 5_000;
 
 export class Readings {
   #vault;
@@ -25,12 +28,20 @@ export class Readings {
   #byEvent = new WeakMap();
   /** @type {Map<string, Entry>} */
   #byClaims = new Map();
-  /** What this tab has just encrypted, so that it does not flicker when it is acknowledged. @type {Map<string, Result>} */
+  /**
+   * What this tab has just encrypted, so that it does not flicker when it is acknowledged.
+   * @type {Map<string, { conversation: string, tempId: string, ciphertext: string, result: Result }>}
+   */
   #own = new Map();
   /** Grows whenever keys may have arrived. */
   #generation = 0;
   /** @type {{ entries: Entry[], done: Promise<void> } | null} */
   #batch = null;
+  /** Those whose last transaction failed. @type {Set<Entry>} */
+  #failed = new Set();
+  /** @type {ReturnType<typeof setTimeout> | undefined} */
+  #timer;
+  #isClosed = false;
 
   /**
    * @param {import("../storage/vault.js").Vault} vault
@@ -55,9 +66,42 @@ export class Readings {
     remember(
       this.#own,
       `${conversation} ${messageId ?? tempId} ${ciphertext}`,
-      { state: "decrypted", disclosure },
+      { conversation, tempId, ciphertext, result: { state: "decrypted", disclosure } },
       BATCH,
     );
+  }
+
+  /**
+   * Forgets the texts that neither the log nor the outbox has any more, such as those of deleted messages. A text then
+   * lives only as long as the app holds its event.
+   * @param {import("tertulia-client").Client} client
+   * @param {string} [only] the id of a conversation, if not in all
+   */
+  prune(client, only) {
+    const isAmong = (/** @type {string} */ id) => only === undefined || id === only;
+    for (const [claims, { event, result }] of this.#byClaims) {
+      if (!isAmong(event.conversation_id) || result.state === "key_missing" || result.state === "failed") continue;
+      const held = client.conversation(event.conversation_id)?.log.find(event.id);
+      if (held?.ciphertext !== event.ciphertext) this.#byClaims.delete(claims);
+    }
+    for (const [key, { conversation: id, tempId, ciphertext }] of this.#own) {
+      if (!isAmong(id)) continue;
+      const conversation = client.conversation(id);
+      const isUnsent = conversation && client.outgoing(conversation).some(({ data }) => data.temp_id === tempId);
+      if (!isUnsent && !conversation?.log.events.some((it) => it.ciphertext === ciphertext)) this.#own.delete(key);
+    }
+  }
+
+  /** Forgets all texts. */
+  clear() {
+    this.#byEvent = new WeakMap();
+    for (const held of [this.#byClaims, this.#own, this.#failed]) held.clear();
+  }
+
+  close() {
+    this.#isClosed = true;
+    clearTimeout(this.#timer);
+    this.clear();
   }
 
   /** What is known now of an encrypted event. Starts decrypting it if that is due. */
@@ -89,7 +133,7 @@ export class Readings {
   /** @returns {Result} */
   #foreseen(/** @type {Event} */ { conversation_id, sender_id, id, temp_id, edited_at_ms, ciphertext }) {
     const own = this.#own.get(`${conversation_id} ${edited_at_ms === undefined ? temp_id : id} ${ciphertext}`);
-    return (sender_id === this.#vault.me.user && own) || { state: "waiting" };
+    return (sender_id === this.#vault.me.user && own?.result) || { state: "waiting" };
   }
 
   #enqueue(/** @type {Entry} */ entry) {
@@ -115,18 +159,31 @@ export class Readings {
       });
     } catch (error) {
       this.#parts.failed(error);
+      if (codeOf(error) !== "keys_lost") this.#retryLater(entries);
     }
     let [isChanged, isKeyMissing] = [false, false];
     entries.forEach((entry, place) => {
       const result = results[place] ?? { state: "key_missing" };
+      const hasRecovered = results.length > 0 && this.#failed.delete(entry);
       // A key that is still missing is no news. Otherwise an app that asks again on each change would never rest.
-      if (result.state !== "key_missing" || entry.result.state !== "key_missing") {
+      if (hasRecovered || result.state !== "key_missing" || entry.result.state !== "key_missing") {
         isChanged = true;
         isKeyMissing ||= result.state === "key_missing";
       }
       Object.assign(entry, { result, generation, pending: null });
     });
     if (isChanged) this.#parts.done(isKeyMissing);
+  }
+
+  #retryLater(/** @type {Entry[]} */ entries) {
+    if (this.#isClosed) return;
+    for (const entry of entries) if (this.#failed.size < REMEMBERED_MAX) this.#failed.add(entry);
+    // Those beyond the limit are tried when they are next asked for.
+    this.#timer ??= setTimeout(() => {
+      this.#timer = undefined;
+      this.#generation++;
+      for (const entry of this.#failed) if (!entry.pending) this.#enqueue(entry);
+    }, AGAIN_MS);
   }
 }
 

@@ -5,12 +5,13 @@
 import { CommandError } from "tertulia-client";
 
 import { ENCRYPTED_FILE_TYPE } from "../crypto/files.js";
-import { codeOf, offline, refused, unavailable } from "../errors.js";
+import { offline, refused, unavailable } from "../errors.js";
 import { seal } from "../rules/outbound.js";
-import { groupRecipients, isDirect } from "../rules/recipients.js";
+import { areMembers, isDirect, progressOf, readLog } from "../rules/recipients.js";
 import { contactOf, removeWhere } from "../rules/records.js";
 import { policyOf, readers } from "../rules/trust.js";
 import { membersOf } from "./members.js";
+import { fetchSince, heldSince } from "./unread.js";
 
 /** @typedef {import("tertulia-client").Conversation} Conversation */
 /** @typedef {import("tertulia-client").Event} Event */
@@ -19,11 +20,8 @@ import { membersOf } from "./members.js";
 /** @typedef {import("../rules/outbound.js").Sealed} Sealed */
 /** @typedef {import("../rules/records.js").Transaction} Transaction */
 
-/** The newest events that are fetched before a connection's first message to a conversation. */
-const RECENT_EVENTS = 20;
-/** How long a message waits for the client to fill a gap in the log. */
-const GAP_MS = 5_000;
-const GAP_POLL_MS = 25;
+/** Attempts in a row during which the members change. After them the message waits. */
+const ROUNDS_MAX = 3;
 /** A command whose outcome no tab has seen is encrypted anew after so long. */
 const KEPT_MS = 24 * 60 * 60_000;
 
@@ -111,18 +109,36 @@ export class Sealer {
    * @param {Draft} draft
    */
   async #sealed(conversation, draft) {
-    const { client, exchange, vault } = this.#parts;
+    const { exchange, vault } = this.#parts;
     const before = await vault.transact((tx) => sealedBefore(tx, draft));
     if (before) return before;
     await exchange.publish();
-    const { users: listed, joinedSeq } = await membersOf(client, conversation.id);
-    const events = await this.#catchUp(conversation, joinedSeq);
-    const members = isDirect(conversation.id) ? listed : await this.#recipients(conversation.id, listed, events);
+    for (let rounds = 0; rounds < ROUNDS_MAX; rounds++) {
+      const sealed = await this.#attempt(conversation, draft);
+      if (sealed) return sealed;
+      this.#current.delete(conversation.id);
+    }
+    throw unavailable("the members keep changing");
+  }
+
+  /**
+   * Resolves with `null` if the members changed while it waited.
+   * @param {Conversation} conversation
+   * @param {Draft} draft
+   */
+  async #attempt(conversation, draft) {
+    const { client, exchange, vault } = this.#parts;
+    const { knownSeq } = conversation.log;
+    const recipients = await this.#recipients(conversation);
+    if (!recipients) return null;
+    const { members, readSeq } = recipients;
     await exchange.prepare(members);
     const peer = isDirect(conversation.id) ? members.find((user) => user !== client.userId) : undefined;
     const outcome = await vault.transact(async (tx) => {
       const meanwhile = await sealedBefore(tx, draft);
       if (meanwhile) return meanwhile;
+      if (!(await areMembers(tx, conversation.id, members))) return null;
+      if (mayHaveChanged(conversation, readSeq, knownSeq)) return null;
       if (peer !== undefined && (await readers(tx, peer)).length === 0) {
         (await contactOf(tx, peer)).isStale = true;
         const lack = (await policyOf(tx)).isVerifiedOnly ? "verified device" : "device yet that could read it";
@@ -136,48 +152,36 @@ export class Sealer {
     return outcome;
   }
 
-  /**
-   * Brings the log up to date, and resolves with its events. They show who has joined, and whether this device has sent
-   * messages that it does not remember.
-   * @param {Conversation} conversation
-   * @param {number} joinedSeq
-   * @returns {Promise<Event[]>}
-   */
-  async #catchUp(conversation, joinedSeq) {
-    const { client, host, readings, vault } = this.#parts;
-    /** @type {Event[]} */
-    let recent = [];
-    if (!this.#current.has(conversation.id) || !conversation.log.last) {
-      try {
-        recent = (await client.request("history", { conversation_id: conversation.id, limit: RECENT_EVENTS })).events;
-      } catch (error) {
-        // A direct conversation begins with its first message.
-        if (codeOf(error) !== "not_found") throw error;
-      }
-    }
-    conversation.log.heardOf(Math.max(joinedSeq, recent.at(-1)?.seq ?? 0));
-    if (conversation.log.hasGap) host.repair(conversation);
-    for (let waitedMs = 0; conversation.log.hasGap && waitedMs < GAP_MS; waitedMs += GAP_POLL_MS) {
-      if (client.state !== "online") throw offline();
-      await new Promise((resolve) => setTimeout(resolve, GAP_POLL_MS));
-    }
-    const held = [...conversation.log.events];
-    const own = [...held, ...recent].filter((event) => event.tag === vault.me.device);
-    await Promise.all(own.map((event) => readings.settled(event)));
-    this.#current.add(conversation.id);
-    return held.length > 0 ? held : recent;
-  }
-
-  /**
-   * @param {string} group
-   * @param {string[]} listed
-   * @param {Event[]} events
-   */
-  async #recipients(group, listed, events) {
-    const { client, notices, vault } = this.#parts;
-    const { users, fresh } = await vault.transact((tx) => groupRecipients(tx, group, listed, events));
+  /** Reads the log to its end. Resolves with `null` if the server's list, or another tab, is ahead of what it read. */
+  async #recipients(/** @type {Conversation} */ conversation) {
+    const { client, host, notices, vault } = this.#parts;
+    const { id } = conversation;
+    const { mark } = await vault.transact((tx) => progressOf(tx, id));
+    const held = this.#current.has(id) ? heldSince(conversation, mark) : null;
+    const unread = held ?? (await fetchSince(host, conversation, mark));
+    const { users: listed, joinedSeq } = await membersOf(this.#parts, id);
+    if (joinedSeq > unread.end.seq) return null;
+    const read = await vault.transact(async (tx) => {
+      const now = (await progressOf(tx, id)).mark;
+      const isAdvanced = unread.isContinued && (now?.seq ?? 0) > (mark?.seq ?? 0);
+      return isAdvanced || (now?.seq === mark?.seq && now?.id === mark?.id) ? readLog(tx, id, listed, unread) : null;
+    });
+    if (!read) return null;
+    this.#current.add(id);
     // Before anything is sent to them.
-    notices.announce({ users: fresh.filter((user) => user !== client.userId) });
-    return users;
+    notices.announce({ users: read.fresh.filter((user) => user !== client.userId) });
+    return { members: read.users, readSeq: unread.end.seq };
   }
+}
+
+/**
+ * Whether a group's log shows a joining or leaving after `readSeq`, or has a new gap that could hide one.
+ * @param {Conversation} conversation
+ * @param {number} readSeq
+ * @param {number} knownSeq the log's before it was read. A gap up to there is one that the server cannot fill
+ */
+function mayHaveChanged({ id, log }, readSeq, knownSeq) {
+  if (isDirect(id)) return false;
+  if (log.hasGap && log.knownSeq > Math.max(readSeq, knownSeq)) return true;
+  return log.events.some(({ kind, seq }) => seq > readSeq && (kind === "joined" || kind === "left"));
 }

@@ -107,6 +107,17 @@ async function current(tx, conversation, recipients) {
 }
 
 /**
+ * Makes the conversation's next message start a new session.
+ * @param {Transaction} tx
+ * @param {string} conversation
+ */
+export async function endSession(tx, conversation) {
+  const last = (await sessionsOf(tx, conversation)).at(-1);
+  const held = last && (await outboundOf(tx, last.id));
+  if (held) held.pickle = null;
+}
+
+/**
  * Gives the session to the devices that may have it and lack it, as far as there are Olm sessions with them.
  * @param {Transaction} tx
  * @param {Outbound} session
