@@ -305,7 +305,7 @@ BEGIN
                                  i_last_seq, i_last_message_no, i_last_at, i_read_seq, i_read_message_no,
                                  i_others_delivered, i_others_read, i_rev, i_fields)
             ON CONFLICT (slot, user_id, conversation_id) DO UPDATE SET
-                name = excluded.name, large = excluded.large, joined_seq = excluded.joined_seq,
+                peer_id = excluded.peer_id, name = excluded.name, large = excluded.large, joined_seq = excluded.joined_seq,
                 left_seq = excluded.left_seq, last_event_id = excluded.last_event_id, last_seq = excluded.last_seq,
                 last_message_no = excluded.last_message_no, last_at_ms = excluded.last_at_ms,
                 read_seq = excluded.read_seq, read_message_no = excluded.read_message_no,
@@ -865,7 +865,7 @@ BEGIN
         WHERE NOT is_erased(u.slot, u.user_id) ON CONFLICT DO NOTHING;
 END $$;
 
--- === Exports and erasures ===
+-- === Exports, erasures and merges ===
 -- One lane writes their jobs, so what a function has read stays as it is. Each may be repeated.
 
 -- Whether the user was erased, and the app has not enabled them again. A slot of an earlier release's node has no jobs.
@@ -905,6 +905,19 @@ BEGIN
     ELSIF running.kind = p_kind THEN
         RETURN NEXT running;
     END IF;
+END $$;
+
+-- Returns the user's merge. A new one begins if there is none, or if p_replaces.
+CREATE OR REPLACE FUNCTION start_merge(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slot integer, p_epoch bigint, p_now bigint,
+    p_user uuid, p_progress bytea, p_replaces boolean
+) RETURNS SETOF personal_job LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
+    INSERT INTO personal_job VALUES (p_slot, p_user, 3, p_now, NULL, 0, NULL, p_progress)
+        ON CONFLICT (slot, user_id, kind) DO UPDATE SET
+            started_at_ms = p_now, ended_at_ms = NULL, due_at_ms = 0, lease = NULL, progress = p_progress WHERE p_replaces;
+    RETURN QUERY EXECUTE format('SELECT * FROM personal_job_s%1$s WHERE slot = %1$s AND user_id = $1 AND kind = 3', p_slot) USING p_user;
 END $$;
 
 -- Leases the job that has been due longest, or returns the one that has this lease.

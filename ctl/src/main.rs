@@ -106,7 +106,7 @@ enum ClusterCommand {
     Import(import::ImportArgs),
     /// Write all users, conversations and messages to standard output, as JSON Lines that `import` reads
     Export(export::ExportArgs),
-    /// Export or erase one user's data
+    /// Export or erase one user's data, or merge two accounts
     #[command(subcommand)]
     User(personal::UserCommand),
     /// Mark one moment in all stores, so that their backups can be restored to it together

@@ -1,4 +1,4 @@
-//! `user export`, `user erase` and `user erasures`. They start jobs, which routers carry out, and watch them.
+//! `user export`, `user erase`, `user erasures` and `user merge`. They start jobs, which routers carry out, and watch them.
 
 use std::{
     fs,
@@ -39,6 +39,8 @@ pub enum UserCommand {
     Erase(EraseArgs),
     /// List the erased users' pseudonyms, one per line
     Erasures(OutputArgs),
+    /// Merge one account into another for good; if that is refused, nothing has changed
+    Merge(MergeArgs),
 }
 
 #[derive(Debug, Args)]
@@ -67,6 +69,20 @@ pub struct EraseArgs {
     json: bool,
 }
 
+/// The audit log gives an argument by its pseudonym if its name has `user` in it.
+#[derive(Debug, Args)]
+pub struct MergeArgs {
+    /// The account that ends
+    #[arg(value_name = "FROM", value_parser = UserId::named)]
+    user: UserId,
+    /// The account that gets its conversations, blocks and sanctions
+    #[arg(long = "into", value_name = "INTO", value_parser = UserId::named)]
+    into_user: UserId,
+    /// Confirm that this cannot be undone
+    #[arg(long, required = true)]
+    yes: bool,
+}
+
 pub async fn run(config: &Config, command: &UserCommand) -> anyhow::Result<()> {
     let nodes = Nodes::connect(config)?;
     let done = async {
@@ -75,11 +91,25 @@ pub async fn run(config: &Config, command: &UserCommand) -> anyhow::Result<()> {
             UserCommand::Export(args) => export(&mut jobs, args).await,
             UserCommand::Erase(args) => erase(&mut jobs, args).await,
             UserCommand::Erasures(output) => list(&mut jobs, output).await,
+            UserCommand::Merge(args) => merge(&mut jobs, args).await,
         }
     };
     let done = done.await;
     nodes.close().await;
     done
+}
+
+async fn merge(jobs: &mut Jobs<'_>, args: &MergeArgs) -> anyhow::Result<()> {
+    let (user, into) = (args.user, args.into_user);
+    let job = jobs.one(user, PersonalCall::StartMerge { user, into }).await?;
+    let JobProgress { problem, merge, .. } = jobs.watch(job).await?.progress.value();
+    if let Some(problem) = problem {
+        bail!("the merge has failed, and nothing has changed: {problem}");
+    }
+    let merge = merge.filter(|it| it.into == into).context("this merge has failed, and another has replaced it")?;
+    let mut text = format!("{} is merged into {}\n", user.text(), into.text());
+    text.extend(merge.moved.iter().map(|(what, count)| format!("{:>12}  {what}\n", grouped(*count))));
+    output::print(|out| out.write_all(text.as_bytes()))
 }
 
 async fn erase(jobs: &mut Jobs<'_>, args: &EraseArgs) -> anyhow::Result<()> {

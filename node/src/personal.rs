@@ -1,4 +1,4 @@
-//! The node's part of exports and erasures: it commits their jobs, and tells routers which slots have one that is due.
+//! The node's part of exports, erasures and merges: it commits their jobs, and tells routers which slots have one that is due.
 //!
 //! Routers ask every second. The answer comes from memory; a store is read again after a write of a job, after a change
 //! of the served slots, and once a minute.

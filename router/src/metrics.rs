@@ -122,7 +122,7 @@ pub fn describe() {
     describe_histogram!(STORAGE_LATENCY, Unit::Seconds, "Until the store of attachments answered, by {request}");
     describe_counter!(
         PERSONAL_JOBS,
-        "Attempts at exports and erasures, by {kind} and {outcome}: done, delayed, failed or lost to another router"
+        "Attempts at exports, erasures and merges, by {kind} and {outcome}: done, delayed, failed or lost to another router"
     );
     describe_counter!(ERASURES_REPEATED, "Erasures that were started again after a restore or another loss of data");
     describe_counter!(SWEEPS, "Times that this router looked for uploads that nobody completed, by {outcome}");

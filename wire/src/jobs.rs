@@ -61,6 +61,8 @@ pub enum WebhookEvent {
     MessageRefused,
     #[serde(rename = "message.masked")]
     MessageMasked,
+    #[serde(rename = "user.merged")]
+    UserMerged,
 }
 
 impl WebhookEvent {
@@ -115,6 +117,11 @@ pub enum WebhookJob {
     },
     MessageRefused(ScreenedMessage),
     MessageMasked(ScreenedMessage),
+    UserMerged {
+        user: UserId,
+        into: UserId,
+        started_at_ms: i64,
+    },
 }
 
 /// A message or an edit that a router has refused or masked.
@@ -146,6 +153,7 @@ impl WebhookJob {
             Self::SanctionLifted { sanction, .. } => format!("lifted_{sanction}"),
             Self::MessageRefused(message) => format!("refused_{}", message.key),
             Self::MessageMasked(message) => format!("masked_{}", message.key),
+            Self::UserMerged { user, started_at_ms, .. } => format!("merged_{user}_{started_at_ms}"),
         }
     }
 
@@ -155,7 +163,7 @@ impl WebhookJob {
             Self::UserFirstSeen { .. } | Self::UserExported { .. } | Self::UserErased { .. } => None,
             Self::ReportFiled(_) | Self::ReportResolved(_) | Self::MessagesRemoved(_) => None,
             Self::SanctionImposed { .. } | Self::SanctionLifted { .. } => None,
-            Self::MessageRefused(_) | Self::MessageMasked(_) => None,
+            Self::MessageRefused(_) | Self::MessageMasked(_) | Self::UserMerged { .. } => None,
         }
     }
 
@@ -165,6 +173,7 @@ impl WebhookJob {
             Self::UserFirstSeen { .. } => WebhookEvent::UserFirstSeen,
             Self::UserExported { .. } => WebhookEvent::UserExported,
             Self::UserErased { .. } => WebhookEvent::UserErased,
+            Self::UserMerged { .. } => WebhookEvent::UserMerged,
             Self::DeliveryFailed { .. } => WebhookEvent::DeliveryFailed,
             Self::ReportFiled(report) if matches!(report.kind, ReportKind::Held) => WebhookEvent::MessageHeld,
             Self::ReportFiled(_) => WebhookEvent::ReportCreated,

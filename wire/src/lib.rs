@@ -24,8 +24,8 @@ pub mod words;
 pub use custom::Custom;
 pub use event::{
     Attachment, BodyError, Encrypted, EventKind, EventRecord, GroupBody, GroupMember, LaterKind, MessageBody,
-    ReactionBody, ReactionChange, ReactionCount, Role, Since, Target, decode_group, decode_message, decode_reaction,
-    encode_group, encode_message, encode_reaction,
+    ReactionBody, ReactionChange, ReactionCount, Role, Since, Succession, Target, decode_group, decode_message,
+    decode_reaction, encode_group, encode_message, encode_reaction,
 };
 pub use invariant::Invariant;
 pub use jobs::{JobError, PushJob, ScreenedMessage, WebhookEvent, WebhookJob, decode_job, encode_job};

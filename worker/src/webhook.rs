@@ -92,6 +92,11 @@ enum Data<'a> {
         user_id: UserId,
         started_at_ms: i64,
     },
+    Merged {
+        user_id: UserId,
+        into: UserId,
+        started_at_ms: i64,
+    },
     Erased {
         pseudonym: String,
         started_at_ms: i64,
@@ -174,6 +179,9 @@ impl Webhooks {
             }
             &WebhookJob::UserErased { user, started_at_ms } => {
                 (taken.first_ms, Data::Erased { pseudonym: user.pseudonym(), started_at_ms })
+            }
+            &WebhookJob::UserMerged { user, into, started_at_ms } => {
+                (taken.first_ms, Data::Merged { user_id: user, into, started_at_ms })
             }
             WebhookJob::SanctionImposed { user, sanction } | WebhookJob::SanctionLifted { user, sanction } => {
                 let sanction = self.sanction(*user, *sanction).await?;

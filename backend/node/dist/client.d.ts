@@ -183,6 +183,21 @@ export class Tertulia {
      */
     getErasure(user: UserId): Promise<import("./types.js").Erasure>;
     /**
+     * Starts to merge the user into another in the background. This cannot be undone.
+     * @param {UserId} user
+     * @param {{ into: UserId }} options
+     * @returns {Promise<import("./types.js").UserMerge>}
+     */
+    mergeUser(user: UserId, { into }: {
+        into: UserId;
+    }): Promise<import("./types.js").UserMerge>;
+    /**
+     * The progress or the result of the user's merge into another.
+     * @param {UserId} user
+     * @returns {Promise<import("./types.js").UserMerge>}
+     */
+    getMerge(user: UserId): Promise<import("./types.js").UserMerge>;
+    /**
      * Reports and held messages without their text, the oldest first. `user` is the reported user.
      * @param {{ state?: "open" | "resolved", user?: UserId, order?: "oldest" | "newest" }} [filter]
      * @returns {AsyncGenerator<ReportSummary, void>}

@@ -267,6 +267,18 @@ export type User = {
     avatar_url?: string | undefined;
     who_adds_me?: string | undefined;
     custom?: Custom | undefined;
+    merged_into?: string | undefined;
+    former_ids?: string[] | undefined;
+};
+export type UserMerge = {
+    into: string;
+    state: "running" | "done" | "failed";
+    committed: boolean;
+    percent: number;
+    started_at_ms: number;
+    ended_at_ms?: number | undefined;
+    problem?: string | undefined;
+    moved: Record<string, number>;
 };
 export type UserExport = {
     state: "running" | "done" | "failed" | "expired";
@@ -476,6 +488,13 @@ export type Webhook = {
     type: "user.erased";
     data: {
         pseudonym: string;
+        started_at_ms: number;
+    };
+} | {
+    type: "user.merged";
+    data: {
+        user_id: string;
+        into: string;
         started_at_ms: number;
     };
 } | {

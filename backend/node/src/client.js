@@ -281,6 +281,25 @@ export class Tertulia {
   }
 
   /**
+   * Starts to merge the user into another in the background. This cannot be undone.
+   * @param {UserId} user
+   * @param {{ into: UserId }} options
+   * @returns {Promise<import("./types.js").UserMerge>}
+   */
+  async mergeUser(user, { into }) {
+    return this.#call("POST", `${userPath(user)}/merge`, {}, { into: userText(into) });
+  }
+
+  /**
+   * The progress or the result of the user's merge into another.
+   * @param {UserId} user
+   * @returns {Promise<import("./types.js").UserMerge>}
+   */
+  async getMerge(user) {
+    return this.#call("GET", `${userPath(user)}/merge`);
+  }
+
+  /**
    * Reports and held messages without their text, the oldest first. `user` is the reported user.
    * @param {{ state?: "open" | "resolved", user?: UserId, order?: "oldest" | "newest" }} [filter]
    * @returns {AsyncGenerator<ReportSummary, void>}

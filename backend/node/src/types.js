@@ -164,6 +164,20 @@
  * @property {string} [avatar_url]
  * @property {string} [who_adds_me]
  * @property {Custom} [custom]
+ * @property {string} [merged_into]
+ * @property {string[]} [former_ids]
+ */
+
+/**
+ * @typedef {object} UserMerge
+ * @property {string} into
+ * @property {"running" | "done" | "failed"} state
+ * @property {boolean} committed
+ * @property {number} percent
+ * @property {number} started_at_ms
+ * @property {number} [ended_at_ms]
+ * @property {string} [problem]
+ * @property {Record<string, number>} moved
  */
 
 /**
@@ -296,6 +310,7 @@
  *   | { type: "user.first_seen", data: { user_id: string, name: string | null } }
  *   | { type: "user.exported", data: { user_id: string, started_at_ms: number } }
  *   | { type: "user.erased", data: { pseudonym: string, started_at_ms: number } }
+ *   | { type: "user.merged", data: { user_id: string, into: string, started_at_ms: number } }
  *   | { type: "delivery.failed", data: { user_id: string, conversation_id: string, event_id: string, reason: string } }
  *   | { type: "report.created" | "report.resolved" | "message.held", data: ReportSummary }
  *   | { type: "messages.removed", data: Removal }

@@ -64,6 +64,7 @@ test("the package has every app route of the OpenAPI document", async (t) => {
   });
   const recorded = new Tertulia({ url: proxy, apiKey });
   await exportAndErase(recorded);
+  await merge(recorded);
   await manageUsers(recorded);
   await signOut(recorded);
   await readTheAuditLog(recorded);
@@ -101,6 +102,13 @@ async function exportAndErase(chat) {
   const { pseudonym } = await chat.eraseUser("mover");
   while (!(await chat.getErasure("mover")).removed.profile) await sleep(100);
   assert.equal((await chat.getUser(pseudonym)).name, undefined);
+}
+
+async function merge(chat) {
+  for (const user of ["guest", "member"]) await chat.updateUser(user, { name: user });
+  assert.equal((await chat.mergeUser("guest", { into: "member" })).into, "member");
+  while (!(await chat.getUser("guest")).merged_into) await sleep(100);
+  assert.equal((await chat.getMerge("guest")).committed, true);
 }
 
 async function handleAReport(chat) {

@@ -97,6 +97,7 @@ def test_the_package_has_every_app_route_of_the_openapi_document(serve: Serve) -
 
     recorded = Tertulia(serve(record), KEY)
     export_and_erase(recorded)
+    merge(recorded)
     manage_users(recorded)
     sign_out(recorded)
     read_the_audit_log(recorded)
@@ -127,6 +128,13 @@ def export_and_erase(chat: Tertulia) -> None:
     pseudonym = chat.erase_user("mover")["pseudonym"]
     eventually(lambda: "profile" in chat.get_erasure("mover")["removed"])
     assert "name" not in chat.get_user(pseudonym)
+
+
+def merge(chat: Tertulia) -> None:
+    for user in ("guest", "member"):
+        chat.update_user(user, name=user)
+    assert chat.merge_user("guest", into="member")["into"] == "member"
+    eventually(lambda: chat.get_merge("guest")["committed"] and "merged_into" in chat.get_user("guest"))
 
 
 def handle_a_report(chat: Tertulia) -> None:

@@ -301,7 +301,7 @@ impl Engine {
         // New to this user, or no more, or again: the row tells.
         if !is_known {
             self.inbox.misses_row(event.conversation_id, step.now);
-        } else if is_about_me {
+        } else if is_about_me || event.merged.as_ref().is_some_and(|it| it.into == user) {
             self.inbox.sync_soon(step.now);
         }
     }

@@ -41,6 +41,8 @@ impl People {
     /// Notes the users that an event displays. For a large membership change, only the first ones.
     pub fn meets_all_of(&mut self, event: &Event) {
         self.meets(Some(event.sender_id));
+        // A merged user takes the other's name.
+        self.refresh(event.merged.as_ref().map(|it| it.from));
         event.members.iter().take(PROFILES_MAX).for_each(|member| self.meets(Some(member.user_id)));
     }
 

@@ -131,14 +131,7 @@ fn welcome(user: UserId, rev: u64) -> Reply {
         commands_in_flight: 64,
     };
     Reply::Welcome(Welcome {
-        user: Profile {
-            user_id: user,
-            name: None,
-            avatar_url: None,
-            shares_presence: None,
-            who_adds_me: None,
-            custom: None,
-        },
+        user: Profile::bare(user),
         session_id: SessionId::from_u128(1),
         rev: Rev::new(rev),
         in_large_group: false,

@@ -53,10 +53,10 @@ pub use tertulia_shard_map::{ConversationId, EventId, KeyDeviceId, ReportId, Seq
 pub use tertulia_wire::{
     Custom, ReactionChange, client as protocol,
     client::{
-        BlockChanged, ClientEventKind, ConversationChange, ConversationKind, ConversationSettings, ErrorCode,
-        ErrorReply, FileAttachment, ForwardedFrom, Invitation, Kept, KeptChange, Pin, PresenceState, Profile,
-        ProfileChange, Reactions, Replies, ReportReason, ReportTarget, RoleName, ScheduledMessage, SendMessage,
-        SettingsChange, ThreadMark, ThreadSummary, Timer, TimerStart, WhoAddsMe,
+        BlockChanged, ClientEventKind, Continuation, ConversationChange, ConversationKind, ConversationSettings,
+        ErrorCode, ErrorReply, FileAttachment, ForwardedFrom, Invitation, Kept, KeptChange, Pin, PresenceState,
+        Profile, ProfileChange, Reactions, Replies, ReportReason, ReportTarget, RoleName, ScheduledMessage,
+        SendMessage, SettingsChange, ThreadMark, ThreadSummary, Timer, TimerStart, WhoAddsMe,
     },
 };
 pub use tls::Trust;

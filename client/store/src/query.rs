@@ -399,12 +399,8 @@ mod tests {
         let mut store = Store::in_memory(UserId::from_u128(1)).expect("there is memory");
         let names = [(2, Some("Íñigo")), (3, Some("íñigo")), (4, Some("Carla")), (5, None)];
         let profile = |(user, name): (u128, Option<&str>)| Profile {
-            user_id: UserId::from_u128(user),
             name: name.map(str::to_owned),
-            avatar_url: None,
-            shares_presence: None,
-            who_adds_me: None,
-            custom: None,
+            ..Profile::bare(UserId::from_u128(user))
         };
         store.commit(&[Change::Profiles(names.map(profile).into())]).expect("it is kept");
         let found = |name: &str| {

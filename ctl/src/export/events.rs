@@ -45,8 +45,8 @@ struct Event<'a> {
     body: &'a [u8],
 }
 
-/// The line of the conversation that begins with the event, and the event's own.
-pub fn lines(row: &Row, names: &mut Names, pins: &mut PinsBefore) -> anyhow::Result<[Option<Line>; 2]> {
+/// The line of the conversation that begins with the event, the event's own, and the role that a merge has given with it.
+pub fn lines(row: &Row, names: &mut Names, pins: &mut PinsBefore) -> anyhow::Result<[Option<Line>; 3]> {
     let (of, id, sender) = (conversation(row, 0)?, event(row, 1)?.context("an event has no id")?, user(row, 4)?);
     let it = Event {
         of,
@@ -66,8 +66,9 @@ pub fn lines(row: &Row, names: &mut Names, pins: &mut PinsBefore) -> anyhow::Res
     });
     let target = names.message(of, event(row, 6)?);
     let kind = EventKind::from(u8::try_from(row.try_get::<_, i16>(3)?)?);
+    let role = if kind == EventKind::Joined { inherited_role(&it, names)? } else { None };
     let line = line(kind, it, target, names, pins).with_context(|| format!("event {id} of conversation {of}"))?;
-    Ok([beginning, line])
+    Ok([beginning, line, role])
 }
 
 fn line(
@@ -177,9 +178,19 @@ fn member(change: MemberChange, event: Event<'_>, names: &mut Names) -> anyhow::
     }))
 }
 
+fn inherited_role(event: &Event<'_>, names: &mut Names) -> anyhow::Result<Option<Line>> {
+    let GroupBody { members, succession, .. } = decode_group(event.body)?;
+    if succession.is_none() || members.iter().all(|member| member.role == Role::Member) {
+        return Ok(None);
+    }
+    let id = event.id.as_ref().map(|Id(id)| Id(format!("{id}:role")));
+    let (conversation, sender, at) = (event.conversation.clone(), event.sender.clone(), event.at.clone());
+    member(MemberChange::Role, Event { id, conversation, sender, at, ..*event }, names).map(Some)
+}
+
 /// Pins have fields of their own, and the codes of invitations are not stored. An import would apply a retention rule that was lifted
-/// later, and remove history for good.
-const LEFT_OUT: [&str; 4] = ["pinned", "invitations", "retention_days", "retention_messages"];
+/// later, and remove history for good. It knows no merges.
+const LEFT_OUT: [&str; 5] = ["pinned", "invitations", "continued_in", "retention_days", "retention_messages"];
 
 /// `None` for one that changes only what is left out.
 fn update(event: Event<'_>, names: &mut Names, pins: &mut PinsBefore) -> anyhow::Result<Option<Line>> {

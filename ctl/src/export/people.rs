@@ -13,21 +13,31 @@ use crate::{
 };
 
 pub const USERS: &str = "SELECT user_id, name, own_name, avatar_url, shares_presence, disabled, fields FROM profile_s{slot} ORDER BY user_id";
-/// Each mark as the last message that it covers, by the leaf's (conversation_id, seq).
+/// Each mark as the last message that it covers, by the leaf's (conversation_id, seq). An import has no place for those of a member
+/// who has a direct conversation from a merge.
 pub const MARKS: &str = "SELECT m.conversation_id, m.user_id, \
         (SELECT e.id FROM event_s{slot} e WHERE e.conversation_id = m.conversation_id AND e.seq <= m.read_seq \
             AND e.kind = 1 ORDER BY e.seq DESC LIMIT 1), \
         (SELECT e.id FROM event_s{slot} e WHERE e.conversation_id = m.conversation_id AND e.seq <= m.delivered_seq \
             AND e.kind = 1 ORDER BY e.seq DESC LIMIT 1) \
-     FROM member_s{slot} m WHERE m.left_seq IS NULL AND m.delivered_seq > 0 ORDER BY m.conversation_id, m.user_id";
+     FROM member_s{slot} m WHERE m.left_seq IS NULL AND m.delivered_seq > 0 \
+        AND NOT EXISTS (SELECT 1 FROM conversation_s{slot} c WHERE c.id = m.conversation_id AND m.user_id NOT IN (c.direct_lo, c.direct_hi)) \
+     ORDER BY m.conversation_id, m.user_id";
 pub const BLOCKS: &str = "SELECT m.user_id, CASE m.user_id WHEN c.direct_lo THEN c.direct_hi ELSE c.direct_lo END \
      FROM member_s{slot} m JOIN conversation_s{slot} c ON c.id = m.conversation_id \
      WHERE m.blocks_peer ORDER BY m.conversation_id, m.user_id";
 
 /// Without what has its default.
 pub fn user(row: &Row, names: &mut Names) -> anyhow::Result<Line> {
-    let ProfileFields { who_adds_me, custom, sign_outs: _, sanctions: _, first_seen_ms: _ } =
-        Open::<ProfileFields>::from_bytes(row.try_get(6)?)?.value();
+    let ProfileFields {
+        who_adds_me,
+        custom,
+        sign_outs: _,
+        sanctions: _,
+        first_seen_ms: _,
+        merged_into: _,
+        former_ids: _,
+    } = Open::<ProfileFields>::from_bytes(row.try_get(6)?)?.value();
     let (name, is_own): (Option<String>, bool) = (row.try_get(1)?, row.try_get(2)?);
     Ok(Line::User(UserLine {
         id: names.user(store::user(row, 0)?),

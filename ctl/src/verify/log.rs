@@ -130,13 +130,15 @@ const REACTED: &str = "WITH open AS (SELECT conversation_id, seq FROM event_s{sl
         FROM reaction_s{slot} r JOIN open o ON o.conversation_id = r.conversation_id AND o.seq = r.message_seq GROUP BY 1, 2, 3) \
      SELECT conversation_id, user_id, seq, sent.bodies, held.emojis FROM sent FULL JOIN held USING (conversation_id, user_id, seq)";
 
+/// A merge makes one of the two users of a direct conversation leave, and gives their place to another.
 const MEMBERS: &str = "SELECT c.id, NULL::uuid, format('%s members are counted, and %s are there', c.members, \
             count(m.user_id) FILTER (WHERE m.left_seq IS NULL)) \
         FROM conversation_s{slot} c LEFT JOIN member_s{slot} m ON m.conversation_id = c.id \
         GROUP BY c.id, c.members HAVING c.members <> count(m.user_id) FILTER (WHERE m.left_seq IS NULL) \
      UNION ALL SELECT c.id, m.user_id, 'a member who is neither of the two users' \
         FROM conversation_s{slot} c JOIN member_s{slot} m ON m.conversation_id = c.id \
-        WHERE c.kind = 1 AND m.user_id NOT IN (c.direct_lo, c.direct_hi)";
+        WHERE c.kind = 1 AND m.user_id NOT IN (c.direct_lo, c.direct_hi) \
+            AND NOT EXISTS (SELECT 1 FROM member_s{slot} g WHERE g.conversation_id = c.id AND g.left_seq IS NOT NULL)";
 
 /// A direct conversation may have members and no event: one blocks the other.
 const MARKS: &str = "WITH newest AS (SELECT conversation_id, max(seq) AS seq FROM event_s{slot} GROUP BY conversation_id), \

@@ -38,7 +38,7 @@ const PAUSES: [Duration; 7] = [
 /// What each member's row must be. The rule is that of `node/src/mailbox/fold.rs`, and the tests' of
 /// `tests/invariants/src/inbox.rs`: who writes has read, a new member of a group has read what was before, who has left stays
 /// where that was. Conversations without an event have no rows. Of the two members of a direct one, the other's marks are the
-/// sum's rest; in a group nobody's are above the highest.
+/// sum's rest, unless a merge has closed it; in a group nobody's are above the highest.
 macro_rules! dues {
     ($of_events:literal, $of_members:literal) => {
         concat!(
@@ -54,7 +54,7 @@ macro_rules! dues {
              due AS (SELECT m.user_id, m.conversation_id, c.large, m.joined_seq, m.left_seq, \
                     coalesce(m.left_seq, n.seq) AS last_seq, \
                     greatest(m.read_seq, own.seq, CASE c.kind WHEN 2 THEN m.joined_seq END) AS read_seq, \
-                    c.kind = 1 AND NOT bool_or(m.blocks_peer) OVER w AS exact, \
+                    c.kind = 1 AND NOT bool_or(m.blocks_peer OR m.left_seq IS NOT NULL) OVER w AS exact, \
                     CASE c.kind WHEN 1 THEN (sum(m.delivered_seq) OVER w)::bigint - m.delivered_seq \
                         ELSE max(m.delivered_seq) OVER w END AS others_delivered_seq, \
                     CASE c.kind WHEN 1 THEN (sum(m.read_seq) OVER w)::bigint - m.read_seq \

@@ -8,8 +8,8 @@ use std::{
 use tertulia_shard_map::{ConversationId, DirectPair, MessageNo, Seq, Slot, UserId};
 use tertulia_wire::{
     Open, Role,
-    client::ConversationSettings,
-    cluster::{Appended, ConversationView, GroupSize, Recipient, Standing},
+    client::{Continuation, ConversationSettings},
+    cluster::{Appended, ConversationView, GroupSize, Recipient, Refusal, Standing},
 };
 
 use crate::{
@@ -249,8 +249,8 @@ impl Conversation {
             return everybody.clone();
         }
         let everybody = match self.kind {
-            Kind::Direct(pair) => both(pair),
-            Kind::Group { .. } => staying(self.present().map(|(user, _)| user)),
+            Kind::Direct(pair) if self.continuation().is_none() => both(pair),
+            _ => staying(self.present().map(|(user, _)| user)),
         };
         self.everybody = Some(everybody.clone());
         everybody
@@ -258,9 +258,21 @@ impl Conversation {
 
     // --- direct conversations ---
 
-    /// Whether one of the two users of a direct conversation blocks the other.
+    /// Whether one of the two users of a direct conversation blocks the other. One that a merge has closed counts as blocked.
     pub fn is_blocked(&self) -> bool {
-        matches!(self.kind, Kind::Direct(_)) && self.present().any(|(_, member)| member.standing.blocks_peer)
+        matches!(self.kind, Kind::Direct(_))
+            && (self.continuation().is_some() || self.present().any(|(_, member)| member.standing.blocks_peer))
+    }
+
+    /// Set if a merge has closed it.
+    pub fn continuation(&self) -> Option<Continuation> {
+        self.settings.get()?.continued_in
+    }
+
+    /// Refuses with the reason if a merge has closed it.
+    pub fn require_open(&self) -> Result<(), Refusal> {
+        let Some(Continuation { conversation_id, .. }) = self.continuation() else { return Ok(()) };
+        Err(Refusal::NotAllowed(format!("an account was merged, and this conversation continues in {conversation_id}")))
     }
 
     pub fn view(&self) -> ConversationView {

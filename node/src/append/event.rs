@@ -46,11 +46,13 @@ pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
     let deletes = matches!(append.action, Action::Delete { .. });
     // One's own words may be taken back from somebody who is blocked.
     if !deletes && append.authority == Authority::Member && scene.conversation.is_blocked() {
+        scene.conversation.require_open()?;
         return Err(Refusal::Blocked);
     }
     let is_shadowed = is_shadowed(scene, append);
     let mut new = match &append.action {
         Action::Message { body } => {
+            scene.conversation.require_open()?;
             allow_writing(scene, append)?;
             let target = append.thread().map(|first| thread(scene, append, first)).transpose()?;
             let audience = if append.mentions_all() && !is_shadowed { Audience::Everybody } else { Audience::Usual };
@@ -65,7 +67,7 @@ pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
         Action::Edit { message, body } => {
             allow_writing(scene, append)?;
             let target = target(scene, append, *message)?;
-            if append.authority == Authority::Member && target.sender != append.sender {
+            if append.authority == Authority::Member && !append.is_by(target.sender) {
                 return Err(Refusal::NotAllowed("the message is another's".into()));
             }
             about(EventKind::Edit, body.clone(), *message, target)
@@ -77,7 +79,7 @@ pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
             if target.deleted {
                 return Err(Refusal::NoChange("the message was deleted before".into()));
             }
-            if target.sender != append.sender && !may_delete_others {
+            if !append.is_by(target.sender) && !may_delete_others {
                 return Err(Refusal::NotAllowed("the message is another's".into()));
             }
             target.deleted = true;

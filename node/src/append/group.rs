@@ -242,7 +242,7 @@ fn has_another_owner(scene: &Scene<'_, '_>, append: &Append, than: UserId) -> Re
     Ok(seniority.iter().any(|it| it.role == Role::Owner && it.user != than))
 }
 
-fn write(scene: &mut Scene<'_, '_>, user: UserId, role: Role, joined_seq: Seq, left_seq: Option<Seq>) {
+pub(super) fn write(scene: &mut Scene<'_, '_>, user: UserId, role: Role, joined_seq: Seq, left_seq: Option<Seq>) {
     let (slot, conversation) = (scene.slot, scene.id);
     scene.draft.member(WrittenMember { slot, conversation, user, role, joined_seq, left_seq });
 }

@@ -3,7 +3,7 @@
 use tertulia_shard_map::DirectPair;
 use tertulia_wire::{
     EventKind,
-    cluster::{Action, Append, Refusal},
+    cluster::{Action, Append, Authority, Refusal},
     limits::{GROUP_CHANGE_USERS_MAX, TEMP_ID_BYTES},
 };
 use xxhash_rust::xxh3::Xxh3;
@@ -54,6 +54,9 @@ pub fn check(append: &Append) -> Result<(), Refusal> {
             invalid("too many users")
         }
         Action::Add { users } | Action::Remove { users } if users.is_empty() => invalid("no users"),
+        Action::HandOver(it) if it.from == it.into || append.authority != Authority::App => {
+            invalid("only the app merges, and only two users")
+        }
         Action::Update(change) => change.value().validate().map_err(|error| Refusal::Invalid(error.message)),
         _ => Ok(()),
     }

@@ -3,31 +3,26 @@
 //! The cache may safely be stale. The fence rejects an old epoch, and a unique index rejects a used seq or a duplicate.
 //! Stale entries are dropped and reloaded.
 
+mod wanted;
+
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, Generations, Slot, UserId};
+use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, Generations, Slot};
 use tertulia_wire::{
-    EventKind, EventRecord, Role,
+    EventKind, EventRecord,
     cluster::{Action, Answer, Append, Appended, Authority, DeliverTyping, GroupSize, Reader, Refusal, Treatment},
 };
 
 use super::{
     Request,
     conversation::{Conversation, Existence, Kind, Recent},
-    details::{Details, Wanted},
+    details::Details,
     draft::Draft,
-    event, group,
+    event, group, hand_over,
     hash::{check, payload_hash},
-    rights::Right,
     standing, update,
 };
-use crate::{
-    entry::mentions,
-    store::{
-        AppendBatch, ConversationKey, MemberKey, PositionKey, StoredConversation, StoredEvent, StoredMember, TakenSlot,
-        TargetKey,
-    },
-};
+use crate::store::{AppendBatch, ConversationKey, StoredConversation, StoredEvent, TakenSlot};
 
 /// Conversations that a lane remembers, per generation of its cache; groups count for more.
 const CONVERSATIONS: usize = 32 * 1024;
@@ -178,91 +173,6 @@ impl Log {
         let conversation = Conversation::stored(slot, stored);
         let weight = conversation.weight();
         self.conversations.insert_weighed(id, conversation, weight);
-    }
-
-    /// What else must be looked up before these commands can be decided; their conversations are loaded.
-    pub fn wanted<'a>(&mut self, commands: impl Iterator<Item = (Slot, &'a Request)> + Clone) -> Wanted {
-        let mut wanted = Wanted::default();
-        for (_, request) in commands.clone() {
-            if let Some(conversation) = self.conversations.get_mut(&request.conversation()) {
-                conversation.make_room();
-            }
-        }
-        for (slot, request) in commands {
-            let id = request.conversation();
-            let Some(conversation) = self.conversations.peek(&id) else { continue };
-            let mut member = |user| {
-                if !conversation.knows(user) {
-                    wanted.members.push(MemberKey { slot, conversation: id, user });
-                }
-            };
-            member(request.user());
-            match request {
-                Request::Append(append) => {
-                    if !conversation.is_complete() {
-                        concerned(conversation, append).into_iter().for_each(member);
-                    }
-                    if let Some(message) = append.action.message().or(append.thread()) {
-                        wanted.targets.push(TargetKey { slot, conversation: id, message, user: append.sender });
-                    }
-                }
-                Request::Mark(mark) => {
-                    if mark.read <= conversation.last_seq && conversation.message_no_at(mark.read).is_none() {
-                        wanted.positions.push(PositionKey { slot, conversation: id, seq: mark.read });
-                    }
-                }
-                Request::Block(_) | Request::Typing(_) | Request::Import(_) => {}
-            }
-        }
-        wanted.dedup();
-        wanted
-    }
-
-    /// Caches the store's answer about a user of a large group.
-    pub fn learn(&mut self, key: &MemberKey, found: Option<StoredMember>) {
-        if let Some(conversation) = self.conversations.get_mut(&key.conversation) {
-            conversation.learn(key.user, found);
-            self.conversations.reweigh(&key.conversation, Conversation::weight);
-        }
-    }
-
-    /// The groups of which it must be known who is senior, because an owner may go; the members whom the commands are about
-    /// are known. Each once.
-    pub fn wanted_seniority<'a>(&self, commands: impl Iterator<Item = (Slot, &'a Request)>) -> Vec<ConversationKey> {
-        let mut wanted = Vec::new();
-        for (slot, request) in commands {
-            let Request::Append(append) = request else { continue };
-            let (id, own) = (append.conversation, [append.sender]);
-            let going = match &append.action {
-                Action::Remove { users } => &users[..],
-                Action::Leave => &own[..],
-                Action::SetRole { user, .. } => std::slice::from_ref(user),
-                _ => continue,
-            };
-            let Some(conversation) = self.conversations.peek(&id).filter(|it| !it.is_complete()) else { continue };
-            let is_owner = |user: &UserId| conversation.member(*user).is_some_and(|it| it.role == Role::Owner);
-            let key = ConversationKey { slot, id };
-            if going.iter().any(is_owner) && !wanted.contains(&key) {
-                wanted.push(key);
-            }
-        }
-        wanted
-    }
-
-    /// The large groups of which all members must be known, because all are mentioned; the senders are known. Each once.
-    pub fn wanted_everybody<'a>(
-        &self,
-        commands: impl Iterator<Item = (Slot, &'a Request)>,
-    ) -> HashSet<ConversationKey> {
-        let wanted = |(slot, request): (Slot, &Request)| match request {
-            Request::Append(append) if append.mentions_all() && append.action.kind() == EventKind::Message => {
-                let conversation = self.conversations.peek(&append.conversation).filter(|it| !it.is_complete())?;
-                conversation.allow(append, Right::MentionAll).ok()?;
-                Some(ConversationKey { slot, id: append.conversation })
-            }
-            _ => None,
-        };
-        commands.filter_map(wanted).collect()
     }
 
     /// Decides all commands, in order, and drafts the batch of those to commit. What is remembered moves at once: the batch
@@ -426,21 +336,11 @@ impl Scene<'_, '_> {
             {
                 Err(Refusal::Withheld)
             }
+            Action::HandOver(it) => hand_over::decide(self, append, it, payload_hash),
             Action::Update(change) => update::decide(self, append, &change.value(), payload_hash),
             action if action.kind().is_of_groups() => group::decide(self, append, payload_hash),
             _ => event::decide(self, append, payload_hash),
         }
-    }
-}
-
-/// The users of whom it must be known whether they are members, beside the sender.
-fn concerned(conversation: &Conversation, append: &Append) -> Vec<UserId> {
-    match &append.action {
-        Action::Message { body } => mentions(EventKind::Message, body).users,
-        Action::Join { code } => {
-            Vec::from_iter(conversation.invitation(append.conversation, code.as_deref()).map(|it| it.created_by))
-        }
-        action => action.users().to_vec(),
     }
 }
 

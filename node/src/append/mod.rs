@@ -14,6 +14,7 @@ mod driver;
 mod event;
 mod expiry;
 mod group;
+mod hand_over;
 mod handle;
 mod hash;
 mod import;

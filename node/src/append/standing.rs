@@ -61,6 +61,11 @@ pub(super) fn block(scene: &mut Scene<'_, '_>, block: &Block) -> Result<Decision
     if !is_pair {
         return Err(Refusal::Invalid("not the direct conversation of these two users".into()));
     }
+    // Its blocks have moved to the conversation that continues it.
+    if scene.conversation.continuation().is_some() && block.change == BlockChange::Unblock {
+        return Ok(Decision::Known(Answer::Block));
+    }
+    scene.conversation.require_open()?;
     let standing = |user| scene.conversation.member(user).map(|member| member.standing).ok_or(Refusal::Internal);
     let (mut own, peer) = (standing(block.user)?, standing(block.peer)?);
     let blocks = block.change == BlockChange::Block;
@@ -82,7 +87,12 @@ pub(super) fn block(scene: &mut Scene<'_, '_>, block: &Block) -> Result<Decision
 }
 
 /// Drafts a member's standing as it is from now on, and remembers it.
-fn stamp(scene: &mut Scene<'_, '_>, standing: Standing, recipients: Arc<[Recipient]>, origin: Option<SessionId>) {
+pub(super) fn stamp(
+    scene: &mut Scene<'_, '_>,
+    standing: Standing,
+    recipients: Arc<[Recipient]>,
+    origin: Option<SessionId>,
+) {
     scene.conversation.set_standing(standing);
     let id = scene.next_id();
     let view = scene.conversation.view();

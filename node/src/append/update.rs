@@ -68,7 +68,11 @@ fn allow_in_direct(conversation: &Conversation, append: &Append, change: &Conver
     if name.is_some() || invite.is_some() || withdraw.is_some() || !others.is_empty() {
         return Err(Refusal::NotAllowed("a direct conversation has pins, a timer and `custom` only".into()));
     }
-    if append.authority == Authority::Member && conversation.is_blocked() { Err(Refusal::Blocked) } else { Ok(()) }
+    if append.authority == Authority::Member && conversation.is_blocked() {
+        conversation.require_open()?;
+        return Err(Refusal::Blocked);
+    }
+    Ok(())
 }
 
 fn allow_in_group(conversation: &Conversation, append: &Append, change: &ConversationChange) -> Result<(), Refusal> {

@@ -3,7 +3,7 @@
 
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 use tertulia_wire::{
-    EventKind, EventRecord, Open, Trace,
+    EventKind, EventRecord, Open, Succession, Trace,
     cluster::{
         ConversationView, DeliverEvent, DeliverStanding, GroupSize, InboxRow, Keep, Membership, RowFields, Standing,
     },
@@ -24,12 +24,29 @@ pub struct EventFacts {
     pub view: ConversationView,
     /// The newest update of the conversation, where the event is one, or tells newcomers of it.
     pub settings_seq: Option<Seq>,
+    /// Set where a merge gives a user another's place.
+    pub inheritance: Option<Box<Inheritance>>,
     /// Not used by the row; it is passed on to later steps.
     pub trace: Option<Trace>,
 }
 
+/// What the row of the user who is merged into takes over.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Inheritance {
+    pub succession: Succession,
+    /// The other user, in a direct conversation.
+    pub peer: Option<UserId>,
+}
+
 impl EventFacts {
     pub fn new(record: &EventRecord, view: ConversationView) -> Self {
+        let is_read = matches!(record.kind, EventKind::Updated | EventKind::Joined);
+        let body = is_read.then(|| decode_group(&record.body).ok()).flatten();
+        let inheritance = body.as_ref().and_then(|body| {
+            let succession = body.succession?;
+            let peer = body.settings.get().and_then(|it| it.continued_in?.peer_of(succession.into));
+            Some(Box::new(Inheritance { succession, peer }))
+        });
         Self {
             conversation: record.conversation,
             sender: record.sender,
@@ -42,9 +59,10 @@ impl EventFacts {
             view,
             settings_seq: match record.kind {
                 EventKind::Updated => Some(record.seq),
-                EventKind::Joined => decode_group(&record.body).ok().and_then(|body| body.settings_seq),
+                EventKind::Joined => body.and_then(|body| body.settings_seq),
                 _ => None,
             },
+            inheritance,
             trace: None,
         }
     }
@@ -56,11 +74,11 @@ impl From<&DeliverEvent> for EventFacts {
     }
 }
 
-/// The other user of a direct conversation.
+/// The other user of a direct conversation. `None` also for a member who has it from a merge.
 pub fn peer_of(view: &ConversationView, user: UserId) -> Option<UserId> {
     match view {
         ConversationView::Direct { pair, .. } if pair.lo() == user => Some(pair.hi()),
-        ConversationView::Direct { pair, .. } => Some(pair.lo()),
+        ConversationView::Direct { pair, .. } => (pair.hi() == user).then_some(pair.lo()),
         ConversationView::Group { .. } => None,
     }
 }
@@ -180,7 +198,7 @@ fn begin(row: Option<&InboxRow>, user: UserId, event: &EventFacts) -> InboxRow {
     };
     // A new member of a group has read what was before; in a direct conversation there was nothing before.
     let has_read = !is_direct || event.sender == user;
-    InboxRow {
+    let begun = InboxRow {
         conversation: event.conversation,
         peer: peer_of(&event.view, user),
         name,
@@ -196,7 +214,19 @@ fn begin(row: Option<&InboxRow>, user: UserId, event: &EventFacts) -> InboxRow {
         others_delivered_seq: row.map_or(Seq::ZERO, |row| row.others_delivered_seq),
         others_read_seq: row.map_or(Seq::ZERO, |row| row.others_read_seq),
         fields: with_settings(row.map(|row| row.fields.clone()).unwrap_or_default(), event.settings_seq),
-    }
+    };
+    inherit(begun, row, user, event)
+}
+
+/// If the event merges another user into this one: the row starts where that user's did, and keeps what either has read.
+fn inherit(row: InboxRow, before: Option<&InboxRow>, user: UserId, event: &EventFacts) -> InboxRow {
+    let Some(Inheritance { succession, peer }) = event.inheritance.as_deref().filter(|it| it.succession.into == user)
+    else {
+        return row;
+    };
+    let own = before.map(|row| (row.read_seq, row.read_message_no)).unwrap_or_default();
+    let (read_seq, read_message_no) = own.max((succession.read_seq, succession.read_message_no));
+    InboxRow { peer: *peer, joined_seq: succession.joined_seq, read_seq, read_message_no, ..row }
 }
 
 fn with_settings(mut fields: Open<RowFields>, seq: Option<Seq>) -> Open<RowFields> {
@@ -230,7 +260,7 @@ fn advance(row: &InboxRow, user: UserId, membership: Membership, event: &EventFa
         changed.read_seq = event.seq;
         changed.read_message_no = event.message_no;
     }
-    changed
+    inherit(changed, Some(row), user, event)
 }
 
 /// The row after a standing; `None` where it changes nothing. Who has left learns no more of others.

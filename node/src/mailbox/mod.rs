@@ -37,8 +37,8 @@ use tertulia_runtime::{
 };
 use tertulia_shard_map::{Epoch, KeyDeviceId, SessionId, ShardMap, Slot, StoreId, UserId};
 use tertulia_wire::cluster::{
-    Announcement, Answer, Attach, Deliver, DeliverTyping, ImportProfile, Keep, Notice, Refusal, SessionDetails,
-    SetProfile, StreamResult, UnwatchPresence, WatchPresence,
+    Announcement, Answer, Attach, Deliver, DeliverTyping, ImportProfile, Keep, MergedProfile, Notice, Refusal,
+    SessionDetails, SetProfile, StreamResult, UnwatchPresence, WatchPresence,
 };
 use tertulia_wire::sanctions::SanctionChange;
 use tokio::sync::{mpsc, oneshot, watch};
@@ -268,6 +268,18 @@ impl MailboxHandle {
     pub fn erase_profile(&self, (slot, epoch, store): (Slot, Epoch, StoreId), user: UserId, reply: Responder) {
         let Some(folder) = self.folders.get(&store) else { return reply.refuse(Refusal::Internal) };
         let what = PersonWork::Erase { at_ms: crate::clock::unix_ms() };
+        folder.person(PersonJob { slot, epoch, user, what, reply: PersonReply::Router(reply) });
+    }
+
+    pub fn merge_profile(
+        &self,
+        (slot, epoch, store): (Slot, Epoch, StoreId),
+        user: UserId,
+        change: MergedProfile,
+        reply: Responder,
+    ) {
+        let Some(folder) = self.folders.get(&store) else { return reply.refuse(Refusal::Internal) };
+        let what = PersonWork::Merge { change: Box::new(change), at_ms: crate::clock::unix_ms() };
         folder.person(PersonJob { slot, epoch, user, what, reply: PersonReply::Router(reply) });
     }
 

@@ -38,5 +38,5 @@ impl Search {
 
 fn public(ProfileRecord { user, name, avatar_url, fields, .. }: ProfileRecord) -> Profile {
     let custom = Some(fields.value().custom).filter(|custom| !custom.is_empty());
-    Profile { user_id: user, name, avatar_url, shares_presence: None, who_adds_me: None, custom }
+    Profile { name, avatar_url, custom, ..Profile::bare(user) }
 }

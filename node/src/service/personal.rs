@@ -1,4 +1,4 @@
-//! Handles the calls of exports and erasures.
+//! Handles the calls of exports, erasures and merges.
 
 use std::sync::Arc;
 
@@ -6,9 +6,7 @@ use tertulia_runtime::{PeerName, rpc::Responder};
 use tertulia_shard_map::{ShardMap, Slot, UserId};
 use tertulia_wire::{
     Trace,
-    cluster::{
-        Answer, Call, ERASURES_PAGE_MAX, ErasedRows, PersonalAnswer, PersonalCall, PersonalJobKind, Refusal, SAFETY,
-    },
+    cluster::{Answer, Call, ERASURES_PAGE_MAX, ErasedRows, PersonalAnswer, PersonalCall, PersonalJobKind, Refusal},
 };
 
 use super::{NodeService, Shared};
@@ -21,8 +19,8 @@ impl NodeService {
             return reply.refuse(Refusal::Forbidden);
         }
         let Some(map) = self.shared.map.borrow().clone() else { return reply.refuse(Refusal::NotInitialised) };
-        if map.level() < SAFETY {
-            return reply.refuse(Refusal::NotAllowed(format!("this needs a cluster at level {SAFETY}")));
+        if map.level() < call.level() {
+            return reply.refuse(Refusal::NotAllowed(format!("this needs a cluster at level {}", call.level())));
         }
         let served = match *call {
             PersonalCall::Erased => {
@@ -45,9 +43,13 @@ impl NodeService {
             | PersonalCall::Erasures { .. }
             | PersonalCall::Conversations { .. }
             | PersonalCall::Reports { .. }
+            | PersonalCall::Parties { .. }
             | PersonalCall::Events { .. } => self.read(serving, trace, reply, |it| read(it, slot, serving, *call)),
             PersonalCall::EraseProfile { user } => {
                 self.shared.mailboxes.erase_profile((slot, serving.epoch, serving.store), user, reply);
+            }
+            PersonalCall::MergeProfile { user, change } => {
+                self.shared.mailboxes.merge_profile((slot, serving.epoch, serving.store), user, change, reply);
             }
             _ => self.shared.personal.write(slot, serving, *call, reply),
         }
@@ -59,7 +61,13 @@ const fn may_make(peer: PeerName, call: &PersonalCall) -> bool {
     match peer {
         PeerName::Router(_) => true,
         PeerName::Operator => {
-            matches!(call, PersonalCall::Start { .. } | PersonalCall::Job { .. } | PersonalCall::Erasures { .. })
+            matches!(
+                call,
+                PersonalCall::Start { .. }
+                    | PersonalCall::StartMerge { .. }
+                    | PersonalCall::Job { .. }
+                    | PersonalCall::Erasures { .. }
+            )
         }
         PeerName::Worker(_) => matches!(call, PersonalCall::Erased),
         PeerName::Node(_) => false,
@@ -71,6 +79,11 @@ fn slot_of(map: &ShardMap, call: &PersonalCall) -> Result<Slot, Refusal> {
     match *call {
         PersonalCall::Due | PersonalCall::Erased => Err(Refusal::Internal),
         PersonalCall::Start { user, .. } if user.to_u128() == 0 => invalid("26 zeros are the app, not a user"),
+        PersonalCall::Start { kind: PersonalJobKind::Merge, .. } => invalid("a merge needs two users"),
+        PersonalCall::StartMerge { user, into } if user == into || user.min(into).to_u128() == 0 => {
+            invalid("a merge needs two different users")
+        }
+        PersonalCall::Parties { conversation } if !conversation.is_direct() => invalid("not a direct conversation"),
         PersonalCall::Repeat { slot, ref erasures, .. }
             if erasures.len() > ERASURES_PAGE_MAX || erasures.iter().any(|it| map.slot_of_user(it.user) != slot) =>
         {
@@ -80,9 +93,12 @@ fn slot_of(map: &ShardMap, call: &PersonalCall) -> Result<Slot, Refusal> {
         | PersonalCall::Job { user, .. }
         | PersonalCall::Save { user, .. }
         | PersonalCall::Reports { user, .. }
+        | PersonalCall::StartMerge { user, .. }
+        | PersonalCall::MergeProfile { user, .. }
         | PersonalCall::EraseProfile { user }
         | PersonalCall::EraseRows { user, rows: ErasedRows::Own } => Ok(map.slot_of_user(user)),
         PersonalCall::Events { conversation, .. }
+        | PersonalCall::Parties { conversation }
         | PersonalCall::EraseRows { rows: ErasedRows::Derived { conversation, .. }, .. } => {
             Ok(map.slot_of_conversation(conversation))
         }
@@ -112,6 +128,7 @@ async fn read(shared: Arc<Shared>, slot: Slot, serving: Serving, call: PersonalC
         PersonalCall::Reports { user, after } => {
             store.own_reports(owned, user, after).await.map(PersonalAnswer::Reports)
         }
+        PersonalCall::Parties { conversation } => store.parties(owned, conversation).await.map(PersonalAnswer::Parties),
         _ => return Err(Refusal::Internal),
     };
     answer.map(Answer::Personal).map_err(|error| shared.refusal(&error))
@@ -120,6 +137,7 @@ async fn read(shared: Arc<Shared>, slot: Slot, serving: Serving, call: PersonalC
 #[cfg(test)]
 mod tests {
     use tertulia_shard_map::{NodeId, RouterId, WorkerId};
+    use tertulia_wire::cluster::MergedProfile;
 
     use super::*;
 
@@ -134,6 +152,11 @@ mod tests {
         ];
         for (call, expected) in [
             (PersonalCall::Start { user, kind }, [true, false, false, true]),
+            (PersonalCall::StartMerge { user, into: user }, [true, false, false, true]),
+            (
+                PersonalCall::MergeProfile { user, change: MergedProfile::Adopts { former_ids: vec![] } },
+                [true, false, false, false],
+            ),
             (PersonalCall::Erased, [true, false, true, false]),
             (PersonalCall::EraseProfile { user }, [true, false, false, false]),
             (PersonalCall::Claim { slot: Slot::new(0), lease: 1 }, [true, false, false, false]),

@@ -38,8 +38,9 @@ impl Store {
         let rows = self.ask(Query::Consent, WHO_ADDS, &claim.and(&[&users, &adder])).await?;
         owned(&rows)?;
         let of_user = |row: &Row| {
+            let fields = open::<ProfileFields>(row, 3)?.value();
             let who =
-                if row.try_get(2)? { WhoAddsMe::Nobody } else { open::<ProfileFields>(row, 3)?.value().who_adds_me };
+                if row.try_get(2)? || fields.merged_into.is_some() { WhoAddsMe::Nobody } else { fields.who_adds_me };
             Ok(WhoAdds { user: user_from(row.try_get(1)?), who })
         };
         rows.iter().map(of_user).collect()

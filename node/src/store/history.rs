@@ -139,7 +139,8 @@ const CONVERSATION: &str = concat!(
     owner!(),
     ", c.kind, c.direct_lo, c.direct_hi, c.name, c.large, c.members, c.created_by, c.created_at_ms, m.role, \
        (SELECT x.seq FROM event x WHERE x.slot = $1 AND x.conversation_id = $5 ORDER BY x.seq DESC LIMIT 1), \
-       c.kind = 1 AND EXISTS (SELECT 1 FROM member b WHERE b.slot = $1 AND b.conversation_id = $5 AND b.blocks_peer), c.settings \
+       c.kind = 1 AND EXISTS (SELECT 1 FROM member b WHERE b.slot = $1 AND b.conversation_id = $5 \
+                              AND (b.blocks_peer OR b.left_seq IS NOT NULL)), c.settings \
      FROM (VALUES (1)) one \
      LEFT JOIN member m ON m.slot = $1 AND m.conversation_id = $5 AND m.user_id = $6 AND (m.left_seq IS NULL OR $7 = 1) \
      LEFT JOIN conversation c ON c.slot = $1 AND c.id = $5 AND ($7 = 2 OR m.user_id IS NOT NULL)"
@@ -154,7 +155,8 @@ const MEMBERS: &str = concat!(
                                    AND x.left_seq IS NULL)) \
             AND EXISTS (SELECT 1 FROM event x WHERE x.slot = $1 AND x.conversation_id = $5) AS may, \
             $7 < 2 AND EXISTS (SELECT 1 FROM conversation c WHERE c.slot = $1 AND c.id = $5 AND (c.large OR c.kind = 1 \
-                AND EXISTS (SELECT 1 FROM member b WHERE b.slot = $1 AND b.conversation_id = $5 AND b.blocks_peer))) AS hidden) head \
+                AND EXISTS (SELECT 1 FROM member b WHERE b.slot = $1 AND b.conversation_id = $5 \
+                            AND (b.blocks_peer OR b.left_seq IS NOT NULL)))) AS hidden) head \
      LEFT JOIN LATERAL (SELECT * FROM member x WHERE x.slot = $1 AND x.conversation_id = $5 AND x.user_id > $8 \
                         AND x.left_seq IS NULL ORDER BY x.user_id LIMIT $9) m ON head.may"
 );

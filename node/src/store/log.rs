@@ -7,7 +7,7 @@ use std::{
 
 use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, MessageNo, Seq, Slot, UserId};
 use tertulia_wire::{
-    EventKind, EventRecord, GroupBody, Role,
+    EventKind, EventRecord, GroupBody, Role, Succession,
     cluster::{
         ConversationView, DeliverEntry, DeliverEvent, DeliverStanding, GroupSize, Membership, Recipient, Standing,
     },
@@ -28,11 +28,12 @@ use super::{
 use crate::entry::{LogEntry, Mentions, Reach, mentions, staying};
 
 /// One snapshot of both, so that neither hides an entry of the other: by the leaves' (id) and (standing_id); conversations
-/// and blocks by primary key.
+/// and blocks by primary key. Only a merge makes a user leave a direct conversation, which then counts as blocked.
 const LOG: &str = concat!(
     "SELECT e.standing, e.user_id, e.delivered_seq, e.read_seq, e.read_message_no, e.blocks_peer, \
             c.kind, c.direct_lo, c.direct_hi, c.name, c.large, \
-            c.kind = 1 AND EXISTS (SELECT 1 FROM member b WHERE b.slot = $1 AND b.conversation_id = c.id AND b.blocks_peer), \
+            c.kind = 1 AND EXISTS (SELECT 1 FROM member b WHERE b.slot = $1 AND b.conversation_id = c.id \
+                                   AND (b.blocks_peer OR b.left_seq IS NOT NULL)), \
             c.large AND EXISTS (SELECT 1 FROM member s WHERE s.slot = $1 AND s.conversation_id = c.id AND s.user_id = e.sender_id \
                                 AND e.seq BETWEEN s.joined_seq AND coalesce(s.left_seq, e.seq)), ",
     record_columns!(),
@@ -65,7 +66,7 @@ const SENDERS: &str = "SELECT DISTINCT want.id, e.sender_id FROM unnest($2::uuid
 struct Found {
     entry: DeliverEntry,
     conversation: ConversationId,
-    /// Set for an event that changes a group's members.
+    /// Set for an event that may change the members.
     change: Option<GroupBody>,
     /// For an event of a large group: whether its sender is a member rather than the app.
     sender_is_member: bool,
@@ -142,13 +143,13 @@ impl Found {
     fn concerns_all_members(&self) -> bool {
         match &self.entry {
             DeliverEntry::Event(event) => match event.view {
-                ConversationView::Direct { .. } => false,
+                ConversationView::Direct { blocked, .. } => blocked,
                 ConversationView::Group { size: GroupSize::Small, .. } => true,
                 ConversationView::Group { size: GroupSize::Large, .. } => {
                     self.mentioned.all || self.change.as_ref().is_some_and(|change| change.became_large)
                 }
             },
-            DeliverEntry::Standing(_) => false,
+            DeliverEntry::Standing(standing) => matches!(standing.view, ConversationView::Direct { blocked: true, .. }),
         }
     }
 
@@ -168,10 +169,16 @@ impl Found {
     ) -> LogEntry {
         let (members, senders) = of(self.conversation);
         let to_all = self.concerns_all_members();
+        let has_lost_members = members.iter().any(|(.., left)| left.is_some());
         let (recipients, reach): (Arc<[Recipient]>, Reach) = match &self.entry {
             DeliverEntry::Event(DeliverEvent { view: ConversationView::Direct { pair, .. }, .. })
-            | DeliverEntry::Standing(DeliverStanding { view: ConversationView::Direct { pair, .. }, .. }) => {
+            | DeliverEntry::Standing(DeliverStanding { view: ConversationView::Direct { pair, .. }, .. })
+                if !has_lost_members =>
+            {
                 (both(*pair), Reach::Recipients)
+            }
+            DeliverEntry::Standing(DeliverStanding { view: ConversationView::Direct { .. }, .. }) => {
+                (staying(members.iter().map(|(user, ..)| *user)), Reach::Recipients)
             }
             DeliverEntry::Event(event) => {
                 let changing = changing(&event.record, self.change.as_ref());
@@ -224,6 +231,12 @@ fn changing(record: &EventRecord, change: Option<&GroupBody>) -> Vec<Recipient> 
             let gone = change.members.iter().filter(|it| it.role == Role::Member);
             gone.map(|it| it.user).map(as_membership(Membership::Leaves)).collect()
         }
+        EventKind::Updated => {
+            let both = |it: &Succession| {
+                [as_membership(Membership::Joins)(it.into), as_membership(Membership::Leaves)(it.from)]
+            };
+            change.succession.iter().flat_map(both).collect()
+        }
         _ => Vec::new(),
     }
 }
@@ -238,6 +251,7 @@ fn found(row: &Row) -> Result<Found, StoreError> {
             EventKind::Created | EventKind::Joined | EventKind::Left => {
                 Some(decode_group(&record.body).map_err(|_| StoreError::Unreadable("event.body"))?)
             }
+            EventKind::Updated if conversation.is_direct() => decode_group(&record.body).ok(),
             _ => None,
         };
         let mentioned = match view {

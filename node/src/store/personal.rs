@@ -1,8 +1,8 @@
-//! Reads for exports and erasures: their jobs, and what a slot has of one user. `lane::personal` writes.
+//! Reads for exports, erasures and merges: their jobs, and what a slot has of one user. `lane::personal` writes.
 
 use tertulia_shard_map::{ConversationId, Epoch, ReportId, Seq, Slot, UserId};
 use tertulia_wire::{
-    cluster::{ERASURES_PAGE_MAX, Involvement, PersonalAnswer, PersonalJob, PersonalJobKind},
+    cluster::{ERASURES_PAGE_MAX, Involvement, Party, PersonalAnswer, PersonalJob, PersonalJobKind},
     reports::{ReportKind, ReportRecord},
 };
 use tokio::time::timeout;
@@ -62,8 +62,29 @@ const REPORTS: &str = concat!(
     ", r.* FROM (VALUES (1)) one LEFT JOIN (SELECT * FROM report x WHERE x.slot = $1 AND x.id > $6 AND x.user_id = $5 \
          AND x.kind <> 'removal' ORDER BY x.id LIMIT 16) r ON true ORDER BY r.id"
 );
+/// By primary key.
+const PARTIES: &str = concat!(
+    "SELECT ",
+    owner!(),
+    ", m.user_id, m.blocks_peer FROM (VALUES (1)) one LEFT JOIN (SELECT x.user_id, x.blocks_peer FROM member x \
+         WHERE x.slot = $1 AND x.conversation_id = $5 AND x.left_seq IS NULL LIMIT 2) m ON true"
+);
 
 impl Store {
+    /// The present members of a direct conversation.
+    pub async fn parties(
+        &self,
+        (slot, epoch): (Slot, Epoch),
+        conversation: ConversationId,
+    ) -> Result<Vec<Party>, StoreError> {
+        let conversation = conversation_column(conversation);
+        let rows = self.ask(Query::Personal, PARTIES, &self.claim(slot, epoch).and(&[&conversation])).await?;
+        if owned(&rows)?.try_get::<_, Option<Uuid>>(1)?.is_none() {
+            return Ok(Vec::new());
+        }
+        rows.iter().map(|row| Ok(Party { user: user_from(row.try_get(1)?), blocks_peer: row.try_get(2)? })).collect()
+    }
+
     /// Without the moderators' notes, and without what others wrote.
     pub async fn own_reports(
         &self,
@@ -162,7 +183,7 @@ impl Store {
 /// Reads user, kind, start, end and progress from column `first` on.
 pub(super) fn job(row: &Row, first: usize) -> Result<PersonalJob, StoreError> {
     let number: i16 = row.try_get(first + 1)?;
-    let kind = [PersonalJobKind::Erasure, PersonalJobKind::Export].into_iter().find(|kind| *kind as i16 == number);
+    let kind = PersonalJobKind::ALL.into_iter().find(|kind| *kind as i16 == number);
     Ok(PersonalJob {
         user: user_from(row.try_get(first)?),
         kind: kind.ok_or(StoreError::Unreadable("the kind of a job"))?,

@@ -102,7 +102,8 @@ fn conversation_info(conversation_id: ConversationId, reader: UserId, record: Co
         ConversationView::Direct { pair, .. } => {
             let peer = if pair.lo() == reader { pair.hi() } else { pair.lo() };
             // The app's back end may read what it is no member of.
-            (ConversationKind::Direct, pair.contains(reader).then_some(peer), None)
+            let peer = pair.contains(reader).then_some(peer);
+            (ConversationKind::Direct, peer.or_else(|| record.settings.get()?.continued_in?.peer_of(reader)), None)
         }
         ConversationView::Group { name, size } => (group_kind(size), None, Some(name)),
     };
@@ -188,7 +189,8 @@ fn history(conversation_id: ConversationId, read: &HistoryEvents) -> HistoryPage
 /// A profile as `reader` sees it: what it lets others see and do is for the user alone.
 pub fn profile(record: ProfileRecord, reader: UserId) -> Profile {
     let shares_presence = (record.user == reader).then_some(record.shares_presence);
-    let ProfileFields { who_adds_me, custom, sign_outs: _, sanctions: _, first_seen_ms: _ } = record.fields.value();
+    let ProfileFields { who_adds_me, custom, merged_into, former_ids, sign_outs: _, sanctions: _, first_seen_ms: _ } =
+        record.fields.value();
     let who_adds_me = Some(who_adds_me).filter(|who| record.user == reader && *who != WhoAddsMe::Everybody);
     let custom = Some(custom).filter(|custom| !custom.is_empty());
     Profile {
@@ -198,6 +200,8 @@ pub fn profile(record: ProfileRecord, reader: UserId) -> Profile {
         shares_presence,
         who_adds_me,
         custom,
+        merged_into,
+        former_ids: if record.user == reader { former_ids } else { Vec::new() },
     }
 }
 

@@ -68,6 +68,9 @@ impl Screened {
             return Outcome::Failed(Failure::Stopped(Box::new(cannot_check())));
         }
         let mut append = self.append.clone();
+        if !self.finding.former_ids.is_empty() {
+            append.terms.change(|terms| terms.former_ids.clone_from(&self.finding.former_ids));
+        }
         if let Some(masked) = &masked {
             append.mask(encode_message(&masked.body));
         }

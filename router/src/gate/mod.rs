@@ -6,7 +6,7 @@
 //! - `hook`: asking the app's back end
 //! - `load`, `announcer`: the rules from `[moderation]`, again at each change; webhooks
 //!
-//! Invariants: without rules and sanctions a write costs two comparisons here. The app's back end is never screened. What users wrote
+//! Invariants: without rules and sanctions a write costs three comparisons here. The app's back end is never screened. What users wrote
 //! is never logged.
 //!
 //! Not here: carrying a decision out (`commands::screened`).

@@ -1,11 +1,11 @@
-//! The part of a user's profile that limits what the user may do.
+//! The part of a user's profile that limits or extends what the user may do.
 
 use std::sync::Arc;
 
-use tertulia_shard_map::ConversationId;
+use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
     client::ErrorReply,
-    cluster::ProfileRecord,
+    cluster::{Action, ProfileRecord},
     sanctions::{Sanction, Sanctions, Writing},
 };
 
@@ -18,6 +18,7 @@ struct Read {
     /// Those that were in force when the profile was read.
     sanctions: Sanctions,
     first_seen_ms: Option<i64>,
+    former_ids: Vec<UserId>,
 }
 
 impl Restraints {
@@ -25,7 +26,11 @@ impl Restraints {
 
     pub fn of(profile: &ProfileRecord, now_ms: i64) -> Self {
         let Some(fields) = profile.fields.get() else { return Self::NONE };
-        let read = Read { sanctions: fields.sanctions.in_force(now_ms), first_seen_ms: fields.first_seen_ms };
+        let read = Read {
+            sanctions: fields.sanctions.in_force(now_ms),
+            first_seen_ms: fields.first_seen_ms,
+            former_ids: fields.former_ids.clone(),
+        };
         Self((read != Read::default()).then(|| Arc::new(read)))
     }
 
@@ -36,6 +41,14 @@ impl Restraints {
 
     pub(super) fn has_sanctions(&self) -> bool {
         self.0.as_ref().is_some_and(|it| !it.sanctions.is_empty())
+    }
+
+    /// The accounts that were merged into the user's, if the action may be about a message of theirs.
+    pub(super) fn former_ids(&self, action: &Action) -> &[UserId] {
+        match (action, &self.0) {
+            (Action::Edit { .. } | Action::Delete { .. }, Some(read)) => &read.former_ids,
+            _ => &[],
+        }
     }
 
     pub(super) fn writing(&self, conversation: ConversationId, now_ms: i64) -> Writing<'_> {

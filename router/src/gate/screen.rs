@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 use tertulia_runtime::config::{ListAction, NewUserRule, NewUsersConfig};
-use tertulia_shard_map::ConversationId;
+use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
     MessageBody, ReactionChange, Trace,
     client::{ErrorCode, ErrorReply, Moderation, ModerationKind},
@@ -47,6 +47,8 @@ pub struct Finding {
     pub is_shadowed: bool,
     pub is_new_user: bool,
     pub asks_hook: bool,
+    /// The owner lets the sender change these users' messages too.
+    pub former_ids: Vec<UserId>,
 }
 
 /// `rule` names what decided, for moderators.
@@ -78,19 +80,31 @@ impl Screen<'_> {
     /// `None` for what goes its usual way.
     #[inline]
     pub fn examine(&self, append: &Append) -> Option<Box<Finding>> {
-        if self.gate.has_rules() || self.restraints.has_sanctions() { self.examine_closely(append) } else { None }
+        let is_special = self.gate.has_rules()
+            || self.restraints.has_sanctions()
+            || !self.restraints.former_ids(&append.action).is_empty();
+        if is_special { self.examine_closely(append) } else { None }
     }
 
     fn examine_closely(&self, append: &Append) -> Option<Box<Finding>> {
         let (gate, rules) = (self.gate.clone(), self.gate.0.rules.get());
-        let mut finding =
-            Finding { gate, stop: None, masked: None, is_shadowed: false, is_new_user: false, asks_hook: false };
+        let former_ids = self.restraints.former_ids(&append.action).to_vec();
+        let mut finding = Finding {
+            gate,
+            stop: None,
+            masked: None,
+            is_shadowed: false,
+            is_new_user: false,
+            asks_hook: false,
+            former_ids,
+        };
         let new_until_ms = self.restraints.new_until_ms(rules.new_users.period_ms, self.now_ms);
         let writing = self.restraints.writing(append.conversation, self.now_ms);
         finding.is_shadowed = writing == Writing::Shadowed;
         match (&append.action, writing) {
             // Everybody may take back what they wrote, and come and go.
-            (Action::Delete { .. }, Writing::Free) | (Action::Leave | Action::Join { .. }, _) => return None,
+            (Action::Leave | Action::Join { .. }, _) => return None,
+            (Action::Delete { .. }, Writing::Free) => {}
             // The owner hides no deletion for this mark, but lets an admin with it delete only their own messages.
             (Action::Delete { .. }, _) => finding.is_shadowed = true,
             (Action::React { change: ReactionChange::Remove, .. }, _) => {}
@@ -114,10 +128,11 @@ impl Screen<'_> {
                 let description = change.settings.as_ref().and_then(|it| it.description.as_ref());
                 finding.stop = refuse_any(&rules, change.name.iter().chain(description));
             }
-            (Action::Add { .. } | Action::Remove { .. } | Action::SetRole { .. }, _) => {}
+            (Action::Add { .. } | Action::Remove { .. } | Action::SetRole { .. } | Action::HandOver(_), _) => {}
         }
-        let Finding { stop, masked, is_shadowed, is_new_user, asks_hook, .. } = &finding;
-        (stop.is_some() || masked.is_some() || *is_shadowed || *is_new_user || *asks_hook).then(|| Box::new(finding))
+        let Finding { stop, masked, is_shadowed, is_new_user, asks_hook, former_ids, .. } = &finding;
+        (stop.is_some() || masked.is_some() || *is_shadowed || *is_new_user || *asks_hook || !former_ids.is_empty())
+            .then(|| Box::new(finding))
     }
 }
 

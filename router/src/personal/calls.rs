@@ -6,7 +6,11 @@ use anyhow::{Context as _, anyhow, bail};
 use tertulia_shard_map::{ConversationId, Seq, ShardMap, Slot, UserId};
 use tertulia_wire::{
     EventRecord,
-    cluster::{Answer, Call, Involvement, PersonalAnswer, PersonalCall, PersonalJob, Refusal},
+    client::ProfileFields,
+    cluster::{
+        Answer, Call, InboxPosition, InboxRead, InboxRow, Involvement, PersonalAnswer, PersonalCall, PersonalJob,
+        PersonalJobKind, ProfileRecord, Refusal,
+    },
 };
 use tokio::time::{Instant, sleep};
 
@@ -14,6 +18,7 @@ use crate::routing::{Key, Routes, Verdict};
 
 /// After this time without an answer the attempt ends, and the job is begun again later.
 const PATIENCE: Duration = Duration::from_secs(60);
+const INBOX_PAGE: u32 = 100;
 
 /// Cheap to clone.
 #[derive(Clone)]
@@ -54,6 +59,40 @@ impl Calls {
     pub async fn jobs(&self, key: Key, call: PersonalCall) -> anyhow::Result<Vec<PersonalJob>> {
         let PersonalAnswer::Jobs(jobs) = self.personal(key, call).await? else { return Err(unexpected()) };
         Ok(jobs)
+    }
+
+    pub async fn job(&self, user: UserId, kind: PersonalJobKind) -> anyhow::Result<Option<PersonalJob>> {
+        Ok(self.jobs(Key::User(user), PersonalCall::Job { user, kind }).await?.pop())
+    }
+
+    pub async fn start_erasure(&self, user: UserId) -> anyhow::Result<()> {
+        self.jobs(Key::User(user), PersonalCall::Start { user, kind: PersonalJobKind::Erasure }).await.map(drop)
+    }
+
+    pub async fn profile(&self, user: UserId) -> anyhow::Result<Option<ProfileRecord>> {
+        let read = Call::Profiles { slot: self.map()?.slot_of_user(user), users: vec![user] };
+        let Answer::Profiles(mut found) = self.ask(Key::User(user), read).await? else { return Err(unexpected()) };
+        Ok(found.pop())
+    }
+
+    /// The defaults for a user without a profile.
+    pub async fn profile_fields(&self, user: UserId) -> anyhow::Result<ProfileFields> {
+        Ok(self.profile(user).await?.map(|it| it.fields.value()).unwrap_or_default())
+    }
+
+    /// All of a user's rows, the newest first.
+    pub async fn inbox(&self, user: UserId) -> anyhow::Result<Vec<InboxRow>> {
+        let (mut rows, mut before) = (Vec::new(), None);
+        loop {
+            let read = Call::Inbox(InboxRead { user, before, limit: INBOX_PAGE });
+            let Answer::Inbox(page) = self.ask(Key::User(user), read).await? else { return Err(unexpected()) };
+            let last = page.rows.last().filter(|_| page.has_more);
+            before = last.map(|last| InboxPosition { last_at_ms: last.last_at_ms, conversation: last.conversation });
+            rows.extend(page.rows);
+            if before.is_none() {
+                return Ok(rows);
+            }
+        }
     }
 
     /// The conversations of a slot that the user is in, or has events in.

@@ -3,7 +3,7 @@
 //! Whatever other users or an owner's memory have a copy of is changed by ordinary commands, in the app's name. So
 //! devices, caches and inboxes follow, and the log keeps its invariants. Only the rest is erased in the stores directly.
 
-use std::collections::HashSet;
+use std::{collections::HashSet, time::Duration};
 
 use anyhow::{Context as _, ensure};
 use futures_util::future::try_join_all;
@@ -13,22 +13,22 @@ use tertulia_wire::{
     audit::{Act, Actor, Outcome},
     client::KeptChange,
     cluster::{
-        Action, Answer, Append, Authority, Block, BlockChange, Call, ErasedRows, InboxPosition, InboxRead, Involvement,
-        Keep, ListedErasure, PersonalAnswer, PersonalCall, Refusal, removed,
+        Action, Append, Authority, Block, BlockChange, Call, ErasedRows, Involvement, Keep, ListedErasure,
+        PersonalAnswer, PersonalCall, PersonalJobKind, Refusal, removed,
     },
     decode_reaction,
 };
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep};
 
 use super::{
-    Attempt,
+    Attempt, LOOK_EVERY,
     calls::{Stretch, unexpected},
     redis,
 };
 use crate::{attachments::Folder, routing::Key};
 
-const APP: UserId = UserId::from_u128(0);
-const INBOX_PAGE: u32 = 100;
+pub(super) const APP: UserId = UserId::from_u128(0);
+const FORMER_WITHIN: Duration = Duration::from_secs(60);
 
 impl Attempt {
     pub(super) async fn erase(&self) -> anyhow::Result<()> {
@@ -39,6 +39,7 @@ impl Attempt {
         self.erase_rows(Key::User(user), ErasedRows::Own).await?;
         // A bucket that is down delays the end of the erasure, but none of the steps before.
         let listed = self.list().await;
+        let former_ids = self.start_former().await?;
         sleep(means.commands_linger).await;
 
         let (slots, mut conversations) = (map.slot_count().slots().collect::<Vec<_>>(), HashSet::new());
@@ -70,6 +71,7 @@ impl Attempt {
         self.count(removed::DEAD_LETTERS, redis::drop_dead_letters(&means.redis, user).await.context("dead letters")?);
         self.count(removed::REDIS_KEYS, redis::erase_keys(&means.redis, user, &conversations).await.context("Redis")?);
         listed.context("the list of erasures")?;
+        self.await_former(former_ids).await?;
         ensure!(means.calls.map()?.revs_from() == map.revs_from(), "a store has lost data meanwhile");
         self.record().await
     }
@@ -157,22 +159,50 @@ impl Attempt {
 
     /// Drafts, and the user's other own state of conversations.
     async fn erase_kept(&self) -> anyhow::Result<()> {
-        let (calls, user, mut before) = (&self.means.calls, self.user, None);
-        loop {
-            let read = Call::Inbox(InboxRead { user, before, limit: INBOX_PAGE });
-            let Answer::Inbox(page) = calls.ask(Key::User(user), read).await? else { return Err(unexpected()) };
-            for row in &page.rows {
-                let mut kept = row.fields.value().kept.unwrap_or_default();
-                if !forgetting().apply(&mut kept).is_empty() {
-                    let (conversation, change) = (row.conversation, Open::new(forgetting()));
-                    let keep = Keep { user, conversation, origin: None, change, threads_read: Vec::new() };
-                    calls.ask(Key::User(user), Call::Keep(Box::new(keep))).await?;
-                    self.count(removed::KEPT, 1);
-                }
+        for row in self.means.calls.inbox(self.user).await? {
+            let mut kept = row.fields.value().kept.unwrap_or_default();
+            if !forgetting().apply(&mut kept).is_empty() {
+                self.forget_kept(self.user, row.conversation).await?;
+                self.count(removed::KEPT, 1);
             }
-            let Some(last) = page.rows.last().filter(|_| page.has_more) else { return Ok(()) };
-            before = Some(InboxPosition { last_at_ms: last.last_at_ms, conversation: last.conversation });
         }
+        Ok(())
+    }
+
+    pub(super) async fn forget_kept(&self, user: UserId, conversation: ConversationId) -> anyhow::Result<()> {
+        let keep = Keep { user, conversation, origin: None, change: Open::new(forgetting()), threads_read: Vec::new() };
+        self.means.calls.ask(Key::User(user), Call::Keep(Box::new(keep))).await.map(drop)
+    }
+
+    /// Accounts that were merged into this one have erasures of their own, with their own entries in the bucket's list.
+    async fn start_former(&self) -> anyhow::Result<Vec<UserId>> {
+        let calls = &self.means.calls;
+        let former_ids = calls.profile_fields(self.user).await?.former_ids;
+        for &former in &former_ids {
+            let job = calls.job(former, PersonalJobKind::Erasure).await?;
+            if job.is_none_or(|job| job.started_at_ms < self.started_at_ms) {
+                calls.start_erasure(former).await?;
+            }
+        }
+        Ok(former_ids)
+    }
+
+    /// It gives up after a while, because those jobs may be waiting for this one's place on the router.
+    async fn await_former(&self, former_ids: Vec<UserId>) -> anyhow::Result<()> {
+        let deadline = Instant::now() + FORMER_WITHIN;
+        for former in former_ids {
+            while self
+                .means
+                .calls
+                .job(former, PersonalJobKind::Erasure)
+                .await?
+                .is_none_or(|it| it.ended_at_ms.is_none())
+            {
+                ensure!(Instant::now() < deadline, "an account that was merged into this one is still being erased");
+                sleep(LOOK_EVERY).await;
+            }
+        }
+        Ok(())
     }
 }
 
@@ -206,7 +236,7 @@ fn undoing(event: &EventRecord) -> Option<(&'static str, Append)> {
     }
 }
 
-fn as_app(conversation: ConversationId, sender: UserId, temp_id: String, action: Action) -> Append {
+pub(super) fn as_app(conversation: ConversationId, sender: UserId, temp_id: String, action: Action) -> Append {
     let (authority, terms) = (Authority::App, Open::default());
     Append { conversation, direct_peer: None, sender, authority, origin: None, temp_id, action, terms }
 }

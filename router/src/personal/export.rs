@@ -7,8 +7,8 @@ use tertulia_shard_map::{Seq, UserId};
 use tertulia_wire::{
     client::Event,
     cluster::{
-        Action, AfterSave, Answer, BlocksRead, Call, ExportPart, InboxPosition, InboxRead, KeysFound, KeysRead,
-        PersonalAnswer, PersonalCall, Reader,
+        Action, AfterSave, Answer, BlocksRead, Call, ExportPart, KeysFound, KeysRead, PersonalAnswer, PersonalCall,
+        Reader,
     },
     decode_message,
     reports::{ReportRecord, ReportSummary},
@@ -37,6 +37,7 @@ const PAGE: u32 = 100;
 struct Export<'a> {
     attempt: &'a Attempt,
     bucket: &'a Attachments,
+    /// Whose data is being read: the job's user, or an account that was merged into theirs.
     user: UserId,
     expires_at_ms: i64,
     archive: Archive,
@@ -62,12 +63,12 @@ impl Attempt {
         export
             .line("export", || json!({ "version": FORMAT, "user_id": user, "started_at_ms": self.started_at_ms }))
             .await?;
-        export.account().await?;
-        export.keys().await?;
-        export.reports().await?;
-        export.conversations().await?;
-        export.events().await?;
-        export.files().await?;
+        export.all_of_user().await?;
+        for former in means.calls.profile_fields(user).await?.former_ids {
+            export.user = former;
+            export.line("former_account", || json!({ "user_id": former })).await?;
+            export.all_of_user().await?;
+        }
         export.pack().await?;
         self.progress.send_modify(|it| (it.parts, it.expires_at_ms) = (export.parts, Some(expires_at_ms)));
         Ok(())
@@ -75,6 +76,15 @@ impl Attempt {
 }
 
 impl Export<'_> {
+    async fn all_of_user(&mut self) -> anyhow::Result<()> {
+        self.account().await?;
+        self.keys().await?;
+        self.reports().await?;
+        self.conversations().await?;
+        self.events().await?;
+        self.files().await
+    }
+
     async fn ask(&self, call: Call) -> anyhow::Result<Answer> {
         self.attempt.means.calls.ask(Key::User(self.user), call).await
     }
@@ -103,7 +113,7 @@ impl Export<'_> {
         ensure!(self.attempt.save(AfterSave::DueInMs(LEASE_MS)).await?, "the job is gone");
         let Packed { name, zip } = self.archive.pack()?;
         let size_bytes = zip.len() as u64;
-        let key = self.bucket.put_export(self.user, &name, zip, self.expires_at_ms).await.context("a part")?;
+        let key = self.bucket.put_export(self.attempt.user, &name, zip, self.expires_at_ms).await.context("a part")?;
         self.add_part(name, key, size_bytes)
     }
 
@@ -114,11 +124,8 @@ impl Export<'_> {
     }
 
     async fn account(&mut self) -> anyhow::Result<()> {
-        let (user, slot) = (self.user, self.attempt.means.calls.map()?.slot_of_user(self.user));
-        let Answer::Profiles(found) = self.ask(Call::Profiles { slot, users: vec![user] }).await? else {
-            return Err(unexpected());
-        };
-        for record in found {
+        let user = self.user;
+        if let Some(record) = self.attempt.means.calls.profile(user).await? {
             self.line("profile", || with(json!(profile(record.clone(), user)), "disabled", record.disabled.into()))
                 .await?;
             let sanctions = record.fields.value().sanctions;
@@ -211,16 +218,10 @@ impl Export<'_> {
     }
 
     async fn conversations(&mut self) -> anyhow::Result<()> {
-        let mut before = None;
-        loop {
-            let read = Call::Inbox(InboxRead { user: self.user, before, limit: PAGE });
-            let Answer::Inbox(page) = self.ask(read).await? else { return Err(unexpected()) };
-            for row in &page.rows {
-                self.line("conversation", || conversation_row(row.clone())).await?;
-            }
-            let Some(last) = page.rows.last().filter(|_| page.has_more) else { return Ok(()) };
-            before = Some(InboxPosition { last_at_ms: last.last_at_ms, conversation: last.conversation });
+        for row in self.attempt.means.calls.inbox(self.user).await? {
+            self.line("conversation", || conversation_row(row.clone())).await?;
         }
+        Ok(())
     }
 
     async fn events(&mut self) -> anyhow::Result<()> {

@@ -1,15 +1,16 @@
-//! Exports and erasures of a person's data. Routers do the work, because they reach the nodes, Redis and the bucket.
+//! Exports and erasures of a person's data, and merges of two accounts. Routers do the work, because they reach the nodes, Redis and the bucket.
 //!
 //! A job is a row in its user's slot. A router claims it with a lease, which it renews by saving the progress. If the
 //! router stops, the lease runs out and another begins the job again.
 //!
-//! Invariants: every step can be repeated; an erasure ends only when every step has succeeded; only the holder of the
-//! lease can end a job.
+//! Invariants: every step can be repeated; an erasure, and a merge that is committed, end only when every step has
+//! succeeded; only the holder of the lease can end a job, or commit a merge.
 
 mod archive;
 mod calls;
 mod erase;
 mod export;
+mod merge;
 mod redis;
 mod repeat;
 
@@ -50,6 +51,8 @@ const JOBS_MAX: usize = 16;
 const EXPORTS_MAX: usize = 2;
 /// An export that cannot be made for so long has failed.
 const EXPORT_WITHIN_MS: i64 = 24 * 3_600_000;
+/// So has a merge whose checks cannot be made for so long.
+const MERGE_CHECKED_WITHIN_MS: i64 = 600_000;
 
 /// What jobs work with.
 struct Means {
@@ -112,7 +115,7 @@ async fn claim_jobs(means: Arc<Means>) {
         sleep(LOOK_EVERY).await;
         while let Some(ended) = attempts.try_join_next() {
             if let Err(error) = ended {
-                tracing::error!(%error, "an export or an erasure ended in a panic");
+                tracing::error!(%error, "a job for a user's data ended in a panic");
             }
         }
         let mut due: Vec<Slot> = Vec::new();
@@ -146,18 +149,27 @@ impl Attempt {
     /// Returns the outcome, as metrics name it.
     async fn run(&self) -> &'static str {
         let (user, kind) = (self.user, self.kind.as_str());
+        // Before the lease is renewed, so that no older progress can be saved after the commit.
+        let committed = if self.kind == PersonalJobKind::Merge { self.commit_merge().await } else { Ok(()) };
         let work = async {
+            committed?;
             match self.kind {
                 PersonalJobKind::Erasure => self.erase().await,
                 PersonalJobKind::Export => self.export().await,
+                PersonalJobKind::Merge => self.merge().await,
             }
         };
         let worked = tokio::select! {
+            biased;
             worked = Box::pin(work) => worked,
             () = self.hold_lease() => return "lost",
         };
         let age_ms = unix_ms() - self.started_at_ms;
-        let is_overdue = self.kind == PersonalJobKind::Export && age_ms > EXPORT_WITHIN_MS;
+        let is_overdue = match self.kind {
+            PersonalJobKind::Erasure => false,
+            PersonalJobKind::Export => age_ms > EXPORT_WITHIN_MS,
+            PersonalJobKind::Merge => age_ms > MERGE_CHECKED_WITHIN_MS && self.committed_into().is_none(),
+        };
         let retry_after_ms = (age_ms / 4).clamp(RETRY_AFTER_MIN_MS, RETRY_AFTER_MAX_MS) as u32;
         let (next, outcome) = match &worked {
             Ok(()) => (AfterSave::Ended, "done"),
@@ -185,6 +197,10 @@ impl Attempt {
         let job = match self.kind {
             PersonalJobKind::Erasure => WebhookJob::UserErased { user, started_at_ms },
             PersonalJobKind::Export => WebhookJob::UserExported { user, started_at_ms },
+            PersonalJobKind::Merge => {
+                let Some(into) = self.committed_into() else { return };
+                WebhookJob::UserMerged { user, into, started_at_ms }
+            }
         };
         if !self.means.webhook_events.contains(&job.event()) {
             return;

@@ -157,6 +157,7 @@ pub fn routes() -> (axum::Router<Api>, openapi::OpenApi) {
         .routes(routes!(app_personal::erase_user_as_app, app_personal::get_erasure_as_app))
         .routes(routes!(app_personal::export_user_as_app))
         .routes(routes!(app_personal::get_export_as_app))
+        .routes(routes!(app_personal::merge_user_as_app, app_personal::get_merge_as_app))
         .routes(routes!(app_sanctions::list_sanctions, app_sanctions::impose_sanction))
         .routes(routes!(app_sanctions::lift_sanction))
         .routes(routes!(app_sessions::list_sessions_as_app))

@@ -75,7 +75,7 @@ impl Conversation {
 
     fn profile(&self, number: u64) -> Profile {
         let name = Some(format!("Person {number}"));
-        Profile { user_id: self.other, name, avatar_url: None, shares_presence: None, who_adds_me: None, custom: None }
+        Profile { name, ..Profile::bare(self.other) }
     }
 
     fn next_event(&mut self, number: u64, at_ms: i64, bodies: &Bodies) -> Event {

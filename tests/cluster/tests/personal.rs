@@ -1,7 +1,8 @@
-//! Exporting and erasing a person's data: `docs/PERSONAL-DATA.md`.
+//! Exporting and erasing a person's data, and merging accounts: `docs/PERSONAL-DATA.md`.
 
 mod canary;
 mod faults;
+mod merge;
 mod pages;
 mod person;
 

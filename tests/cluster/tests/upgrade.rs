@@ -47,8 +47,8 @@ const STEPS: [(Member, As); 8] = [
     (Member::Router(2), As::Today),
 ];
 
-const LEVEL: u64 = 5;
-const TOO_OLD: &str = "the cluster is at level 5, and this process speaks level 0: start a newer release";
+const LEVEL: u64 = 6;
+const TOO_OLD: &str = "the cluster is at level 6, and this process speaks level 0: start a newer release";
 
 /// What is started as of the earlier release in a cluster of today, and what it says then. A node does not get as far as to the
 /// others: it cannot open what it has kept of the cluster.

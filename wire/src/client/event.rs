@@ -90,6 +90,19 @@ pub struct Event {
     /// For a disappearing message and its edits: when their content goes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub timer: Option<Timer>,
+    /// For a change that a merge of two accounts has made.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub merged: Option<Box<Merged>>,
+}
+
+/// The user `into` takes the place of the user `from`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Merged {
+    pub from: UserId,
+    pub into: UserId,
+    /// The first event that `into` may read.
+    pub joined_seq: Seq,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -197,6 +210,9 @@ impl Event {
                 event.became_large = group.became_large;
                 event.settings = group.settings.get().cloned().map(Box::new);
                 event.changed = group.changed;
+                event.merged = group
+                    .succession
+                    .map(|it| Box::new(Merged { from: it.from, into: it.into, joined_seq: it.joined_seq }));
             }
         }
         Ok(event)
@@ -266,6 +282,7 @@ impl Event {
             settings: None,
             changed: Vec::new(),
             timer: None,
+            merged: None,
         }
     }
 

@@ -35,6 +35,28 @@ pub struct Profile {
     pub who_adds_me: Option<WhoAddsMe>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub custom: Option<Custom>,
+    /// The account that this one was merged into. This user's messages count as that one's.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub merged_into: Option<UserId>,
+    /// The accounts that were merged into this one. Only in the user's own profile.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub former_ids: Vec<UserId>,
+}
+
+impl Profile {
+    /// The profile of a user of whom only the id is known.
+    pub const fn bare(user_id: UserId) -> Self {
+        Self {
+            user_id,
+            name: None,
+            avatar_url: None,
+            shares_presence: None,
+            who_adds_me: None,
+            custom: None,
+            merged_into: None,
+            former_ids: Vec::new(),
+        }
+    }
 }
 
 /// `profile:set`: changes the user's profile. Omitted fields keep their values.
@@ -76,6 +98,12 @@ fields! {
         /// When the profile was created. `None` if it was imported, or is older than level 5.
         #[serde(skip_serializing_if = "Option::is_none")]
         first_seen_ms: Option<i64>,
+        /// Never changes once it is set. Since level 6, as the next.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        merged_into: Option<UserId>,
+        /// The accounts that were merged into this one, directly or through others.
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        former_ids: Vec<UserId>,
     }
     change ProfileFieldsChange at "";
 

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
-use tertulia_shard_map::{ConversationId, EventId, Seq, UserId};
+use tertulia_shard_map::{ConversationId, DirectPair, EventId, Seq, UserId};
 
 use super::{
     ErrorReply, RoleName, TimerStart,
@@ -27,6 +27,9 @@ fields! {
         invitations: Vec<Invitation>,
         /// Whether timers here have ever been counted from reading.
         had_read_timers: bool,
+        /// Set if a merge of accounts has closed this direct conversation.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        continued_in: Option<Continuation>,
     }
     /// A change to a conversation's settings. Omitted fields keep their values.
     change SettingsChange at "change.settings.";
@@ -85,6 +88,29 @@ impl SettingsChange {
 
 fn check_description(field: &str, text: &str) -> Result<(), ErrorReply> {
     check_lines(field, text, DESCRIPTION_BYTES)
+}
+
+/// The direct conversation that continues a closed one. It may not have begun yet.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Continuation {
+    pub conversation_id: ConversationId,
+    /// Its two users, who are also the members of the closed one.
+    #[cfg_attr(feature = "openapi", schema(value_type = Vec<UserId>, min_items = 2, max_items = 2))]
+    pub user_ids: [UserId; 2],
+}
+
+impl Continuation {
+    pub fn between(one: UserId, other: UserId) -> Self {
+        let pair = DirectPair::new(one, other);
+        Self { conversation_id: pair.conversation_id(), user_ids: [pair.lo(), pair.hi()] }
+    }
+
+    /// `None` for a user who is neither of the two.
+    pub fn peer_of(&self, user: UserId) -> Option<UserId> {
+        let [lo, hi] = self.user_ids;
+        self.user_ids.contains(&user).then_some(if lo == user { hi } else { lo })
+    }
 }
 
 /// A pinned message.

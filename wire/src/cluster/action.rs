@@ -4,7 +4,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{EventId, Level, UserId};
 
-use super::OPEN_FIELDS;
+use super::{HandOver, MERGES, OPEN_FIELDS};
 use crate::{EventKind, Open, ReactionChange, Role, client::ConversationChange};
 
 /// What an append does. Bodies of messages are as [`crate::encode_message`] makes them.
@@ -49,6 +49,8 @@ pub enum Action {
     Join {
         code: Option<String>,
     },
+    /// A step of a merge. It ends with the event of its `temp_id`; in a group that follows one of another.
+    HandOver(Box<HandOver>),
 }
 
 impl Action {
@@ -67,6 +69,7 @@ impl Action {
             Self::Leave => ("conversation:leave", EventKind::Left, Level::ZERO),
             Self::Update(_) => ("conversation:update", EventKind::Updated, OPEN_FIELDS),
             Self::Join { .. } => ("conversation:join", EventKind::Joined, OPEN_FIELDS),
+            Self::HandOver(_) => ("merge", EventKind::Updated, MERGES),
         }
     }
 
@@ -124,6 +127,7 @@ impl Action {
             Self::SetRole { role, .. } => take(&[u8::from(*role)]),
             Self::Update(change) => take(change.bytes().unwrap_or_default()),
             Self::Join { code } => take(code.as_deref().unwrap_or_default().as_bytes()),
+            Self::HandOver(it) => take(&[it.from.to_bytes(), it.into.to_bytes()].concat()),
             Self::Delete { .. } | Self::Add { .. } | Self::Remove { .. } | Self::Leave => {}
         }
     }

@@ -39,6 +39,11 @@ impl Append {
         self.terms.change(|terms| (terms.treatment, terms.level) = (Some(treatment), terms.level.max(SAFETY)));
     }
 
+    /// Whether the sender is this user, now or since a merge.
+    pub fn is_by(&self, user: UserId) -> bool {
+        self.sender == user || self.terms.get().is_some_and(|terms| terms.former_ids.contains(&user))
+    }
+
     pub fn is(&self, treatment: Treatment) -> bool {
         self.terms.get().is_some_and(|terms| terms.treatment == Some(treatment))
     }
@@ -77,6 +82,9 @@ pub struct Terms {
     /// The body as the sender wrote it, if the action has a masked one. It is hashed, and not stored.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub written: Option<Bytes>,
+    /// For an edit or a deletion: the accounts that were merged into the sender's. Since level 6.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub former_ids: Vec<UserId>,
 }
 
 /// What moderation has decided about an append.
@@ -172,7 +180,8 @@ pub struct ConversationRead {
 /// What kind of conversation, as members' mailboxes need to know it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ConversationView {
-    /// `blocked`: one of the two has blocked the other, so that neither learns anything of the other's watermarks.
+    /// `blocked`: one of the two has blocked the other, or a merge has closed the conversation. Then nobody learns anything of
+    /// another's watermarks.
     Direct {
         pair: DirectPair,
         blocked: bool,

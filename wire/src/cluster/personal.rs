@@ -1,13 +1,13 @@
-//! Calls that export and erase a person's data. Since level 5.
+//! Calls that export and erase a person's data, since level 5; and that merge two accounts, since level 6.
 //!
 //! A *job* is a row in its user's slot. A router leases it, does the work by these calls, and saves its progress.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{ConversationId, ReportId, Seq, Slot, UserId};
+use tertulia_shard_map::{ConversationId, Level, ReportId, Seq, Slot, UserId};
 
-use super::Call;
+use super::{Call, MERGES, MergedProfile, Party, SAFETY};
 use crate::{EventRecord, Open, reports::ReportRecord};
 
 /// The most users in one [`PersonalCall::Repeat`], and in one page of [`PersonalCall::Erasures`].
@@ -32,13 +32,18 @@ pub mod removed {
 pub enum PersonalJobKind {
     Erasure = 1,
     Export = 2,
+    /// Of the user who is merged into another. Since level 6.
+    Merge = 3,
 }
 
 impl PersonalJobKind {
+    pub const ALL: [Self; 3] = [Self::Erasure, Self::Export, Self::Merge];
+
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Erasure => "erasure",
             Self::Export => "export",
+            Self::Merge => "merge",
         }
     }
 }
@@ -65,7 +70,7 @@ impl PersonalJob {
     }
 }
 
-/// Only exports fail or expire. An erasure is retried until it is done.
+/// Only exports expire. An erasure is retried until it is done, and so is a merge once it is committed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
@@ -89,6 +94,17 @@ pub struct JobProgress {
     pub survives_restore: bool,
     pub parts: Vec<ExportPart>,
     pub expires_at_ms: Option<i64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub merge: Option<MergeProgress>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MergeProgress {
+    pub into: UserId,
+    /// Saving this is the commit point. Until then nothing has changed; from then on the job cannot fail.
+    pub is_committed: bool,
+    /// How many things were handed over, by kind.
+    pub moved: BTreeMap<String, u64>,
 }
 
 /// One download of an export.
@@ -174,6 +190,32 @@ pub enum PersonalCall {
         user: UserId,
         rows: ErasedRows,
     },
+    /// Starts a merge, unless it is running. Answers the job. Since level 6, as the next two.
+    StartMerge {
+        user: UserId,
+        into: UserId,
+    },
+    /// Answered like `SetProfile`.
+    MergeProfile {
+        user: UserId,
+        change: MergedProfile,
+    },
+    /// The present members of a direct conversation, even if it has only a block.
+    Parties {
+        conversation: ConversationId,
+    },
+}
+
+impl PersonalCall {
+    pub const fn level(&self) -> Level {
+        match self {
+            Self::StartMerge { .. }
+            | Self::MergeProfile { .. }
+            | Self::Parties { .. }
+            | Self::Job { kind: PersonalJobKind::Merge, .. } => MERGES,
+            _ => SAFETY,
+        }
+    }
 }
 
 impl From<PersonalCall> for Call {
@@ -227,6 +269,7 @@ pub enum PersonalAnswer {
     Reports(Vec<ReportRecord>),
     /// How many rows, by table.
     Removed(BTreeMap<String, u64>),
+    Parties(Vec<Party>),
 }
 
 /// What a user has to do with a conversation. The app and imports can write in the name of one who is no member.

@@ -18,7 +18,8 @@ use super::{
 /// - 3: [`SEARCH`].
 /// - 4: [`APP_USERS`].
 /// - 5: [`SAFETY`].
-pub const LEVEL: Level = SAFETY;
+/// - 6: [`MERGES`].
+pub const LEVEL: Level = MERGES;
 
 /// The level of settings, kept state, threads, forwarding, mentions of all, scheduled messages, and `custom`.
 pub const OPEN_FIELDS: Level = Level::new(2);
@@ -29,8 +30,11 @@ pub const SEARCH: Level = Level::new(3);
 /// The level of user ids that are no ULIDs, of signing out, and of imports.
 pub const APP_USERS: Level = Level::new(4);
 
-/// The level of moderation, the audit log, retention, and of exporting, erasing and merging a person's data.
+/// The level of moderation, the audit log, retention, and of exporting and erasing a person's data.
 pub const SAFETY: Level = Level::new(5);
+
+/// The level of merging accounts.
+pub const MERGES: Level = Level::new(6);
 
 impl Call {
     /// The lowest cluster level at which a router makes this call for a client.
@@ -39,7 +43,7 @@ impl Call {
             Self::Append(append) => append.action.level().max(append.terms.get().map_or(Level::ZERO, |it| it.level)),
             Self::SetProfile(change) => change.fields.get().map_or(Level::ZERO, |it| it.level()),
             Self::Keep(keep) => keep.change.get().map_or(OPEN_FIELDS, |it| it.level()),
-            Self::Personal(_) => SAFETY,
+            Self::Personal(call) => call.level(),
             Self::ChangeSchedule(change) => match &**change {
                 ScheduleChange::Set { append, .. } => {
                     append.terms.get().map_or(OPEN_FIELDS, |it| it.level.max(OPEN_FIELDS))

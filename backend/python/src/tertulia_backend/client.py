@@ -29,6 +29,7 @@ from .types import (
     Session,
     User,
     UserExport,
+    UserMerge,
 )
 
 _Fields = Mapping[str, Any]
@@ -267,6 +268,14 @@ class Tertulia:
     def get_erasure(self, user: UserId) -> Erasure:
         """The progress of the user's erasure, or its report."""
         return cast(Erasure, self._call("GET", f"{_user(user)}/erasure"))
+
+    def merge_user(self, user: UserId, *, into: UserId) -> UserMerge:
+        """Starts to merge the user into another in the background. This cannot be undone."""
+        return cast(UserMerge, self._call("POST", f"{_user(user)}/merge", body={"into": user_text(into)}))
+
+    def get_merge(self, user: UserId) -> UserMerge:
+        """The progress or the result of the user's merge into another."""
+        return cast(UserMerge, self._call("GET", f"{_user(user)}/merge"))
 
     def reports(
         self, *, state: str = "open", user: UserId | None = None, order: str = "oldest"

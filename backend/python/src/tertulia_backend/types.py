@@ -163,6 +163,12 @@ class Erasure(_JobEnd):
     survives_restore: bool
 
 
+class UserMerge(_JobEnd):
+    into: str
+    committed: bool
+    moved: dict[str, int]
+
+
 class _User(TypedDict):
     user_id: str
     shares_presence: bool
@@ -174,6 +180,8 @@ class User(_User, total=False):
     avatar_url: str
     who_adds_me: str
     custom: dict[str, Any]
+    merged_into: str
+    former_ids: list[str]
 
 
 class AuditPage(TypedDict, total=False):

@@ -145,13 +145,30 @@ pub struct Profile {
     /// The app's own JSON object, as text.
     #[uniffi(default = None)]
     pub custom: Option<String>,
+    /// The account that this one was merged into.
+    #[uniffi(default = None)]
+    pub merged_into: Option<String>,
+    /// The accounts that were merged into this one, whose messages the user may edit and delete. Only in the user's own profile.
+    #[uniffi(default = [])]
+    pub former_ids: Vec<String>,
 }
 
 impl From<tertulia_client::Profile> for Profile {
     fn from(it: tertulia_client::Profile) -> Self {
-        let tertulia_client::Profile { user_id: _, name, avatar_url, shares_presence, who_adds_me, custom } = it;
+        let tertulia_client::Profile {
+            user_id: _,
+            name,
+            avatar_url,
+            shares_presence,
+            who_adds_me,
+            custom,
+            merged_into,
+            former_ids,
+        } = it;
         let custom = custom.map(|custom| custom.as_json().to_owned());
-        Self { name, avatar_url, shares_presence, who_adds_me, custom }
+        let (merged_into, former_ids) =
+            (merged_into.map(|id| id.text()), former_ids.iter().map(|id| id.text()).collect());
+        Self { name, avatar_url, shares_presence, who_adds_me, custom, merged_into, former_ids }
     }
 }
 

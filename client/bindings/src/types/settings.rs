@@ -36,6 +36,12 @@ pub struct ConversationSettings {
     /// The server keeps this many of the newest messages. 0: as many as the cluster does.
     #[uniffi(default = 0)]
     pub retention_messages: u32,
+    /// Set if a merge of accounts has closed this direct conversation: the one that continues it.
+    #[uniffi(default = None)]
+    pub continued_in: Option<String>,
+    /// The two users of that conversation.
+    #[uniffi(default = [])]
+    pub continued_by: Vec<String>,
 }
 
 /// A message pinned for all members.
@@ -68,6 +74,7 @@ impl From<tertulia_client::ConversationSettings> for ConversationSettings {
             open,
             custom,
             had_read_timers: _,
+            continued_in,
             disappear_after_s,
             disappear_from,
             retention_days,
@@ -95,6 +102,8 @@ impl From<tertulia_client::ConversationSettings> for ConversationSettings {
             disappear_from_reading: disappear_from == TimerStart::Reading,
             retention_days,
             retention_messages,
+            continued_in: continued_in.map(|it| it.conversation_id.to_string()),
+            continued_by: continued_in.iter().flat_map(|it| it.user_ids).map(|id| id.text()).collect(),
         }
     }
 }

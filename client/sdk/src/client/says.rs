@@ -7,7 +7,7 @@ use std::{
 
 use tertulia_client_engine::Order;
 use tertulia_client_store::{Content, DecryptState, Draft, MessageId};
-use tertulia_shard_map::{ConversationId, EventId, UserId};
+use tertulia_shard_map::{ConversationId, DirectPair, EventId, UserId};
 use tertulia_wire::{
     ReactionChange,
     client::{
@@ -57,10 +57,12 @@ impl Client {
         Ok(SendMessage { conversation_id: to.is_none().then_some(conversation), to, ..message })
     }
 
-    /// Returns the other user of a direct conversation, if known on this device.
+    /// Returns the other user of a direct conversation, if known on this device. If the user has the conversation from a merge,
+    /// that would address another one: then there is none, and the server refuses the message.
     fn peer(&self, conversation: ConversationId) -> Result<Option<UserId>, ClientError> {
         let met = || self.0.met.lock().unwrap_or_else(PoisonError::into_inner).get(&conversation).copied();
-        Ok(self.conversation(conversation)?.and_then(|it| it.peer).or_else(met))
+        let peer = self.conversation(conversation)?.and_then(|it| it.peer).or_else(met);
+        Ok(peer.filter(|peer| DirectPair::new(self.user(), *peer).conversation_id() == conversation))
     }
 
     /// Sends a text message to a user, creating the direct conversation if necessary.

@@ -131,14 +131,7 @@ fn acked(message: &SendMessage) -> Reply {
 }
 
 fn welcome() -> Welcome {
-    let user = Profile {
-        user_id: UserId::from_u128(ANA.to_u128()),
-        name: None,
-        avatar_url: None,
-        shares_presence: None,
-        who_adds_me: None,
-        custom: None,
-    };
+    let user = Profile::bare(UserId::from_u128(ANA.to_u128()));
     let limits = SessionLimits {
         frame_bytes: 65_536,
         frame_envelopes: 64,

@@ -1,6 +1,7 @@
 //! What a lane decides, without a store: a scripted log, and look-ups that are answered by hand.
 
 mod groups;
+mod hand_overs;
 mod messages;
 mod settings;
 mod standings;

@@ -3,7 +3,10 @@
 use std::collections::HashSet;
 
 use tertulia_shard_map::{Slot, UserId};
-use tertulia_wire::cluster::{Answer, Attached, ImportProfile, ProfileRecord, Refusal, SetProfile};
+use tertulia_wire::{
+    client::ProfileFields,
+    cluster::{Answer, Attached, ImportProfile, MergedProfile, ProfileRecord, Refusal, SetProfile},
+};
 
 use super::{
     Folder,
@@ -51,6 +54,7 @@ pub(super) fn decide(memory: &mut Memory, changes: &mut Changes, job: &PersonJob
         }
         PersonWork::ImportProfile(profile) => (imported(known.clone(), profile), None),
         PersonWork::Erase { at_ms } => (erased(known.as_ref(), job.user, *at_ms), None),
+        PersonWork::Merge { change, at_ms } => (merged(known.clone(), job.user, change, *at_ms), None),
         PersonWork::Keep(keep) => {
             kept::decide(memory, changes, job.slot, keep);
             return true;
@@ -86,13 +90,39 @@ fn new_profile(user: UserId) -> StoredProfile {
     StoredProfile { record, name_from: NameFrom::Token }
 }
 
-/// Keeps only the sign-outs, so that no old token works if the app enables the user again.
+/// Keeps the sign-outs, so that no old token works if the app enables the user again; and the ids of merges, which the erasure follows.
 fn erased(known: Option<&StoredProfile>, user: UserId, at_ms: i64) -> StoredProfile {
-    let mut sign_outs = known.map(|it| it.record.fields.value().sign_outs).unwrap_or_default();
+    let ProfileFields { mut sign_outs, merged_into, former_ids, .. } =
+        known.map(|it| it.record.fields.value()).unwrap_or_default();
     sign_outs.cut_off(at_ms, None, &[]);
     let mut profile = new_profile(user);
     (profile.record.disabled, profile.record.shares_presence) = (true, false);
-    profile.record.fields.change(|fields| fields.sign_outs = sign_outs);
+    profile
+        .record
+        .fields
+        .change(|fields| *fields = ProfileFields { sign_outs, merged_into, former_ids, ..ProfileFields::default() });
+    profile
+}
+
+fn merged(known: Option<StoredProfile>, user: UserId, change: &MergedProfile, at_ms: i64) -> StoredProfile {
+    let mut profile = known.unwrap_or_else(|| new_profile(user));
+    let record = &mut profile.record;
+    match change {
+        MergedProfile::Retired { into, name, avatar_url } => {
+            (record.disabled, record.shares_presence) = (true, false);
+            record.name = name.clone().or(record.name.take());
+            record.avatar_url = avatar_url.clone().or(record.avatar_url.take());
+            record.fields.change(|fields| {
+                fields.merged_into.get_or_insert(*into);
+                fields.sign_outs.cut_off(at_ms, None, &[]);
+            });
+        }
+        MergedProfile::Adopts { former_ids } => record.fields.change(|fields| {
+            fields.former_ids.extend(former_ids);
+            fields.former_ids.sort_unstable();
+            fields.former_ids.dedup();
+        }),
+    }
     profile
 }
 
@@ -117,7 +147,8 @@ fn set(known: Option<StoredProfile>, change: &SetProfile) -> StoredProfile {
         profile.record.avatar_url = (!url.is_empty()).then(|| url.clone());
     }
     profile.record.shares_presence = change.shares_presence.unwrap_or(profile.record.shares_presence);
-    profile.record.disabled = change.disabled.unwrap_or(profile.record.disabled);
+    let is_merged = profile.record.fields.get().is_some_and(|fields| fields.merged_into.is_some());
+    profile.record.disabled = is_merged || change.disabled.unwrap_or(profile.record.disabled);
     profile.record.fields.change(|fields| change.fields.value().apply(fields));
     profile
 }
@@ -149,7 +180,7 @@ impl Folder {
             PersonWork::SetProfile(_) | PersonWork::ImportProfile(_) | PersonWork::Erase { .. } => {
                 reply.send(Answer::SetProfile(profile))
             }
-            PersonWork::Sanction(_) => reply.send(Answer::SetProfile(profile)),
+            PersonWork::Sanction(_) | PersonWork::Merge { .. } => reply.send(Answer::SetProfile(profile)),
             PersonWork::Keep(keep) => reply.send(self.kept(changes, slot, &keep).await.unwrap_or_else(Answer::Refused)),
             PersonWork::SignOut(sign_out) => reply.send(sign_out.answer(&profile.fields.value().sign_outs)),
             PersonWork::Attach { session, sign_in, .. } => {
@@ -199,6 +230,19 @@ mod tests {
         assert_eq!(named(Some(other.clone()), ANA, None), other);
         let own = set(Some(other), &SetProfile { name: Some("Ana María".into()), ..change() });
         assert_eq!(named(Some(own.clone()), ANA, Some("ana")), own);
+    }
+
+    #[test]
+    fn a_merged_user_stays_disabled_and_an_erasure_keeps_the_ids_that_it_follows() {
+        let (guest, into) = (UserId::from_u128(2), UserId::from_u128(3));
+        let adopts = MergedProfile::Adopts { former_ids: vec![guest] };
+        let twice = merged(Some(merged(Some(named(None, ANA, Some("ana"))), ANA, &adopts, 5)), ANA, &adopts, 5);
+        let retires = MergedProfile::Retired { into, name: Some("Ana".into()), avatar_url: None };
+        let enabled =
+            set(Some(merged(Some(twice), ANA, &retires, 6)), &SetProfile { disabled: Some(false), ..change() });
+        assert_eq!((enabled.record.disabled, enabled.record.name.as_deref()), (true, Some("Ana")));
+        let fields = erased(Some(&enabled), ANA, 7).record.fields.value();
+        assert_eq!((fields.merged_into, fields.former_ids), (Some(into), vec![guest]));
     }
 
     #[test]

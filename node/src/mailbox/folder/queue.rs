@@ -6,7 +6,7 @@ use tertulia_runtime::rpc::Responder;
 use tertulia_shard_map::{Epoch, SessionId, Slot, UserId};
 use tertulia_wire::{
     SignIn,
-    cluster::{Answer, DeliverStanding, ImportProfile, Keep, Membership, Refusal, SetProfile},
+    cluster::{Answer, DeliverStanding, ImportProfile, Keep, Membership, MergedProfile, Refusal, SetProfile},
     sanctions::SanctionChange,
 };
 use tokio::{
@@ -117,6 +117,11 @@ pub enum PersonWork {
     Keep(Box<Keep>),
     /// Empties and disables the profile, and signs out what began until this time.
     Erase {
+        at_ms: i64,
+    },
+    /// If it retires the user, it signs out what began until this time.
+    Merge {
+        change: Box<MergedProfile>,
         at_ms: i64,
     },
     SignOut(Box<SignOutJob>),

@@ -1,7 +1,14 @@
-//! Commits the jobs of exports and erasures, and erases rows, one slot at a time.
+//! Commits the jobs of exports, erasures and merges, and erases rows, one slot at a time.
+
+use std::collections::BTreeMap;
 
 use tertulia_shard_map::{Epoch, Slot, UserId};
-use tertulia_wire::cluster::{AfterSave, Answer, ErasedRows, PersonalAnswer, PersonalCall, Refusal};
+use tertulia_wire::{
+    Open,
+    cluster::{
+        AfterSave, Answer, ErasedRows, JobProgress, MergeProgress, PersonalAnswer, PersonalCall, PersonalJob, Refusal,
+    },
+};
 use tokio_postgres::{Row, types::ToSql};
 
 use super::{Lane, collect};
@@ -14,6 +21,7 @@ macro_rules! jobs_of {
 }
 
 const START: &str = jobs_of!("start_personal_job($1,$2,$3,$4,$5,$6,$7, $8,$9)");
+const START_MERGE: &str = jobs_of!("start_merge($1,$2,$3,$4,$5,$6,$7, $8,$9,$10)");
 const CLAIM: &str = jobs_of!("claim_personal_job($1,$2,$3,$4,$5,$6,$7, $8,$9)");
 const SAVE: &str = jobs_of!("save_personal_job($1,$2,$3,$4,$5,$6,$7, $8,$9,$10,$11,$12)");
 const REPEAT: &str = jobs_of!("repeat_erasures($1,$2,$3,$4,$5,$6,$7, $8,$9,$10)");
@@ -23,6 +31,13 @@ const ERASE_DERIVED: &str = "SELECT * FROM erase_derived_rows($1,$2,$3,$4,$5,$6,
 
 /// The lease of a claim, until its router saves for the first time.
 const CLAIMED_MS: i64 = 10_000;
+
+/// What becomes of a user's merge when another is started.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Existing {
+    Stays,
+    IsReplaced,
+}
 
 impl Lane {
     /// Carries out a call that writes.
@@ -57,11 +72,50 @@ impl Lane {
                 let times = collect(erasures, |it| it.started_at_ms);
                 self.ask_of_slot(REPEAT, owned, now_ms, &[&users, &times, lost_at_ms]).await?
             }
+            PersonalCall::StartMerge { user, into } => return self.start_merge(owned, now_ms, *user, *into).await,
             PersonalCall::EraseRows { user, rows } => return self.erase_rows(owned, now_ms, *user, *rows).await,
             _ => return Ok(Answer::Refused(Refusal::Internal)),
         };
         let jobs = rows.iter().map(|row| job(row, 0)).collect::<Result<_, _>>()?;
         Ok(Answer::Personal(PersonalAnswer::Jobs(jobs)))
+    }
+
+    /// A merge that is done begins again as committed, and collects what has come since. One that has failed is replaced.
+    async fn start_merge(
+        &mut self,
+        owned: (Slot, Epoch),
+        now_ms: i64,
+        user: UserId,
+        into: UserId,
+    ) -> Result<Answer, StoreError> {
+        let mut merge = MergeProgress { into, is_committed: false, moved: BTreeMap::new() };
+        let mut found = self.put_merge(owned, now_ms, (user, merge.clone()), Existing::Stays).await?;
+        let known = found.progress.value().merge.ok_or(StoreError::Unreadable("the progress of a merge"))?;
+        let has_ended = found.ended_at_ms.is_some();
+        if known.into != into && (known.is_committed || !has_ended) {
+            return Ok(Answer::Refused(Refusal::NotAllowed(
+                "the user is merged, or being merged, into another".into(),
+            )));
+        }
+        if has_ended {
+            merge.is_committed = known.is_committed;
+            found = self.put_merge(owned, now_ms, (user, merge), Existing::IsReplaced).await?;
+        }
+        Ok(Answer::Personal(PersonalAnswer::Jobs(vec![found])))
+    }
+
+    async fn put_merge(
+        &mut self,
+        owned: (Slot, Epoch),
+        now_ms: i64,
+        (user, merge): (UserId, MergeProgress),
+        existing: Existing,
+    ) -> Result<PersonalJob, StoreError> {
+        let progress = Open::new(JobProgress { merge: Some(merge), ..JobProgress::default() });
+        let params: [&(dyn ToSql + Sync); 3] =
+            [&user_column(user), &progress.bytes(), &(existing == Existing::IsReplaced)];
+        let rows = self.ask_of_slot(START_MERGE, owned, now_ms, &params).await?;
+        job(rows.first().ok_or(StoreError::Unreadable("a merge"))?, 0)
     }
 
     async fn erase_rows(

@@ -1,14 +1,15 @@
-//! Routes for the app's back end: exporting and erasing a user's data.
+//! Routes for the app's back end: exporting and erasing a user's data, and merging two accounts.
 
 use std::collections::BTreeMap;
 
 use axum::http::StatusCode;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     client::ErrorCode,
     cluster::{
-        Answer, ExportPart, JobProgress, PersonalAnswer, PersonalCall, PersonalJob, PersonalJobKind, PersonalJobState,
+        Answer, ExportPart, JobProgress, MergeProgress, PersonalAnswer, PersonalCall, PersonalJob, PersonalJobKind,
+        PersonalJobState,
     },
 };
 use utoipa::ToSchema;
@@ -17,7 +18,11 @@ use crate::{
     attachments::Attachments,
     clock::unix_ms,
     rest::{
-        Json, Problem, caller::AsApp, cluster::unexpected, extract::Path, params::UserPath,
+        Json, Problem,
+        caller::AsApp,
+        cluster::unexpected,
+        extract::{Body, Path},
+        params::UserPath,
         user::attachments::available,
     },
     routing::Key,
@@ -69,6 +74,42 @@ pub struct UserExportPart {
     size_bytes: u64,
     /// Needs no key, and lasts five minutes.
     url: String,
+}
+
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewMerge {
+    /// The account that goes on.
+    into: UserId,
+}
+
+/// The merge of a user into another.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct UserMerge {
+    into: UserId,
+    /// `running`, `done` or `failed`. One that has failed has changed nothing.
+    state: PersonalJobState,
+    /// Whether it has passed its checks, and can no longer fail.
+    committed: bool,
+    #[schema(maximum = 100)]
+    percent: u8,
+    started_at_ms: i64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ended_at_ms: Option<i64>,
+    /// Why it has failed, or why the last attempt ended early.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    problem: Option<String>,
+    /// How many things were handed over so far, by kind.
+    moved: BTreeMap<String, u64>,
+}
+
+impl UserMerge {
+    fn of(job: &PersonalJob) -> Result<Self, Problem> {
+        let (PersonalJob { started_at_ms, ended_at_ms, .. }, state) = (job.clone(), job.state(unix_ms()));
+        let JobProgress { percent, problem, merge, .. } = job.progress.value();
+        let MergeProgress { into, is_committed: committed, moved } = merge.ok_or_else(unexpected)?;
+        Ok(Self { into, state, committed, percent, started_at_ms, ended_at_ms, problem, moved })
+    }
 }
 
 impl From<PersonalJob> for Erasure {
@@ -158,4 +199,28 @@ pub async fn get_export_as_app(app: AsApp, Path(path): Path<UserPath>) -> Result
     let (ask, user, kind) = (app.ask(), path.user_id, PersonalJobKind::Export);
     let bucket = available(&ask)?;
     Ok(Json(UserExport::of(&job(&app, user, PersonalCall::Job { user, kind }).await?, bucket)))
+}
+
+/// Merge a user into another
+///
+/// Starts a merge in the background, or returns the one that is running. The other user gets this one's conversations,
+/// messages, blocks and sanctions, and this one is disabled for good. It either fails and changes nothing, or is completed.
+#[utoipa::path(post, path = "/v1/app/users/{user_id}/merge", tag = "App: users", params(UserPath),
+    request_body = NewMerge, responses((status = 202, description = "The merge has started", body = UserMerge)))]
+pub async fn merge_user_as_app(
+    app: AsApp,
+    Path(UserPath { user_id: user }): Path<UserPath>,
+    Body(NewMerge { into }): Body<NewMerge>,
+) -> Result<(StatusCode, Json<UserMerge>), Problem> {
+    Ok((StatusCode::ACCEPTED, Json(UserMerge::of(&job(&app, user, PersonalCall::StartMerge { user, into }).await?)?)))
+}
+
+/// Get a user's merge
+///
+/// Returns the progress or the result of the latest merge of this user into another.
+#[utoipa::path(get, path = "/v1/app/users/{user_id}/merge", tag = "App: users", params(UserPath),
+    responses((status = 200, description = "The merge", body = UserMerge)))]
+pub async fn get_merge_as_app(app: AsApp, Path(path): Path<UserPath>) -> Result<Json<UserMerge>, Problem> {
+    let (user, kind) = (path.user_id, PersonalJobKind::Merge);
+    Ok(Json(UserMerge::of(&job(&app, user, PersonalCall::Job { user, kind }).await?)?))
 }

@@ -99,6 +99,9 @@ pub async fn impose_sanction(
     if !asked.is_in_force(imposed_at_ms) && !is_known(&app, user, sanction_id).await? {
         return Err(Problem::new(ErrorCode::BadRequest, "`until_ms`: want a time in the future, in milliseconds"));
     }
+    if app.ask().profile(user).await?.is_some_and(|it| it.fields.value().merged_into.is_some()) {
+        return Err(Problem::new(ErrorCode::Conflict, "the user is merged: impose it on the user in `merged_into`"));
+    }
     let Some(imposed) = change(&app, user, sanction_id, SanctionStep::Impose(asked.clone())).await? else {
         return Err(Problem::new(ErrorCode::LimitReached, format!("the user has {SANCTIONS_MAX} sanctions in force")));
     };

@@ -36,6 +36,12 @@ pub struct AppUser {
     who_adds_me: Option<WhoAddsMe>,
     #[serde(skip_serializing_if = "Option::is_none")]
     custom: Option<Custom>,
+    /// The account that this one was merged into.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    merged_into: Option<UserId>,
+    /// The accounts that were merged into this one.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    former_ids: Vec<UserId>,
 }
 
 /// Changes to a user. Omitted fields keep their values.
@@ -48,7 +54,7 @@ pub struct UserChange {
     avatar_url: Option<String>,
     /// Whether others can see that the user is online or typing.
     shares_presence: Option<bool>,
-    /// `true` bars the user from signing in. Their requests are refused within seconds.
+    /// `true` bars the user from signing in. Their requests are refused within seconds. A merged user stays disabled.
     disabled: Option<bool>,
     who_adds_me: Option<WhoAddsMe>,
     /// The app's own data. An empty object removes it.
@@ -58,8 +64,9 @@ pub struct UserChange {
 impl From<ProfileRecord> for AppUser {
     fn from(record: ProfileRecord) -> Self {
         let ProfileRecord { user, shares_presence, disabled, .. } = record;
-        let Profile { user_id, name, avatar_url, who_adds_me, custom, shares_presence: _ } = profile(record, user);
-        Self { user_id, name, avatar_url, shares_presence, disabled, who_adds_me, custom }
+        let Profile { user_id, name, avatar_url, who_adds_me, custom, merged_into, former_ids, shares_presence: _ } =
+            profile(record, user);
+        Self { user_id, name, avatar_url, shares_presence, disabled, who_adds_me, custom, merged_into, former_ids }
     }
 }
 

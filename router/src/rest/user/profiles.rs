@@ -53,14 +53,7 @@ pub async fn get_user(user: AsUser, Path(path): Path<UserPath>) -> Result<Json<P
     responses((status = 200, description = "The profile", body = Profile)))]
 pub async fn get_profile(user: AsUser) -> Result<Json<Profile>, Problem> {
     let known = one(&user, user.id()).await?;
-    let bare = || Profile {
-        user_id: user.id(),
-        name: None,
-        avatar_url: None,
-        shares_presence: Some(true),
-        who_adds_me: None,
-        custom: None,
-    };
+    let bare = || Profile { shares_presence: Some(true), ..Profile::bare(user.id()) };
     Ok(Json(known.unwrap_or_else(bare)))
 }
 

@@ -90,14 +90,7 @@ fn welcome(user: UserId, rev: Rev, slots: SlotCount) -> Welcome {
         commands_in_flight: 64,
     };
     Welcome {
-        user: Profile {
-            user_id: user,
-            name: None,
-            avatar_url: None,
-            shares_presence: None,
-            who_adds_me: None,
-            custom: None,
-        },
+        user: Profile::bare(user),
         session_id: SessionId::from_u128(1),
         rev,
         in_large_group: false,

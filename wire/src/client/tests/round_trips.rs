@@ -71,16 +71,8 @@ prop_compose! {
 }
 
 fn a_reply() -> impl Strategy<Value = Reply> {
-    let profile = || {
-        (user(), option::of(text())).prop_map(|(user_id, name)| Profile {
-            user_id,
-            name,
-            avatar_url: None,
-            shares_presence: None,
-            who_adds_me: None,
-            custom: None,
-        })
-    };
+    let profile =
+        || (user(), option::of(text())).prop_map(|(user_id, name)| Profile { name, ..Profile::bare(user_id) });
     let welcome = (profile(), any::<u128>(), any::<u64>()).prop_map(|(user, session, rev)| {
         let limits = SessionLimits {
             frame_bytes: 1,

@@ -1,0 +1,106 @@
+//! A merge's step in one conversation, and the rows that are folded from it.
+
+use tertulia_wire::{
+    Open, Role,
+    cluster::{Block, BlockChange, HandOver, InboxRow, Mark, Terms},
+    decode_group,
+};
+
+use super::*;
+use crate::mailbox::fold::{EventFacts, Folded, fold};
+
+fn hand_over(conversation: ConversationId, temp_id: &str, (from, into): (UserId, UserId), read: u64) -> Append {
+    let it = HandOver { from, into, read: Seq::new(read), blocks_carried: Vec::new() };
+    let append = append(conversation, UserId::from_u128(0), temp_id, Action::HandOver(Box::new(it)));
+    Append { authority: Authority::App, ..append }
+}
+
+fn entries(lane: &mut Lane, append: Append) -> (Vec<LogEntry>, Draft) {
+    let (decision, mut draft) = lane.append(append);
+    assert!(matches!(decision, Decision::Commit(Due::Event(_))), "{decision:?}");
+    (draft.entries.remove(&SLOT).unwrap(), draft)
+}
+
+fn first_row(user: UserId, entry: &LogEntry) -> InboxRow {
+    let DeliverEntry::Event(event) = &entry.entry else { panic!("a standing") };
+    let Folded::Changed(row) = fold(None, user, Membership::Joins, &EventFacts::from(event)) else { panic!("no row") };
+    row
+}
+
+/// Ana's group with Bea, who has written the events 2 to 4.
+fn group() -> Lane {
+    let mut lane = Lane::new();
+    lane.made(append(GROUP, ANA, "1", Action::Create { name: "us".into(), users: vec![BEA] }));
+    for temp_id in ["2", "3", "4"] {
+        lane.made(append(GROUP, BEA, temp_id, message("hi")));
+    }
+    lane
+}
+
+#[test]
+fn in_a_group_the_heir_joins_with_role_start_and_read_position_and_the_other_leaves_in_the_same_commit() {
+    let mut lane = group();
+    let (entries, draft) = entries(&mut lane, hand_over(GROUP, "m", (ANA, EVE), 2));
+    assert_eq!((seqs(&draft), draft.batch.conversations[0].members), (vec![5, 6], 2));
+    assert_eq!([0, 1].map(|it| event_of(&entries[it]).kind), [EventKind::Joined, EventKind::Left]);
+    assert_eq!(recipients(&entries[0]), [(ANA, Membership::Stays), (BEA, Membership::Stays), (EVE, Membership::Joins)]);
+    assert_eq!(
+        recipients(&entries[1]),
+        [(ANA, Membership::Leaves), (BEA, Membership::Stays), (EVE, Membership::Stays)]
+    );
+    assert_eq!(decode_group(&event_of(&entries[0]).body).unwrap().members[0].role, Role::Owner);
+    let row = first_row(EVE, &entries[0]);
+    assert_eq!((row.joined_seq.get(), row.read_seq.get(), row.unread()), (1, 2, 2));
+    assert!(matches!(lane.refusal(hand_over(GROUP, "again", (ANA, EVE), 2)), Refusal::NoChange(_)));
+}
+
+#[test]
+fn two_members_become_one_with_the_higher_role_and_read_position() {
+    let mut lane = group();
+    let (delivered, read) = (Seq::new(3), Seq::new(3));
+    lane.commit(vec![Request::Mark(Mark { conversation: GROUP, user: BEA, origin: None, delivered, read })]);
+    let (entries, draft) = entries(&mut lane, hand_over(GROUP, "m", (ANA, BEA), 2));
+    let bea = draft.batch.members.iter().find(|it| it.user == BEA).unwrap();
+    assert_eq!((bea.role, draft.batch.conversations[0].members), (Role::Owner, 1));
+    assert_eq!(first_row(BEA, &entries[0]).read_seq, read);
+}
+
+#[test]
+fn only_a_sender_with_the_former_id_changes_its_messages() {
+    let (mut lane, old) = (group(), EventId::from_u128(9));
+    entries(&mut lane, hand_over(GROUP, "m", (BEA, EVE), 4));
+    lane.knows_message(GROUP, old, EVE, BEA, 2);
+    let terms = Open::new(Terms { former_ids: vec![BEA], ..Terms::default() });
+    for (temp_id, action) in
+        [("e", Action::Edit { message: old, body: "new".into() }), ("d", Action::Delete { message: old })]
+    {
+        let plain = append(GROUP, EVE, temp_id, action);
+        assert!(matches!(lane.refusal(plain.clone()), Refusal::NotAllowed(_)));
+        lane.made(Append { terms: terms.clone(), ..plain });
+    }
+}
+
+#[test]
+fn a_direct_conversation_is_closed_once_its_blocks_are_carried_and_follows_a_second_merge() {
+    let mut lane = Lane::new();
+    lane.made(send(BEA, ANA, "1", "hi"));
+    let block = Block { conversation: direct(), user: BEA, peer: ANA, origin: None, change: BlockChange::Block };
+    lane.commit(vec![Request::Block(block.clone())]);
+    assert_eq!(lane.refusal(hand_over(direct(), "m", (ANA, EVE), 0)), Refusal::Conflict);
+
+    let carried = HandOver { from: ANA, into: EVE, read: Seq::ZERO, blocks_carried: vec![BEA] };
+    let append = Append { action: Action::HandOver(Box::new(carried)), ..hand_over(direct(), "m", (ANA, EVE), 0) };
+    let (closed, draft) = entries(&mut lane, append);
+    assert_eq!(recipients(&closed[0]), [(ANA, Membership::Leaves), (BEA, Membership::Stays), (EVE, Membership::Joins)]);
+    assert_eq!(Vec::from_iter(draft.batch.standings.iter().map(|it| it.standing.blocks_peer)), [false]);
+    let row = first_row(EVE, &closed[0]);
+    assert_eq!((row.peer, row.joined_seq.get(), row.unread()), (Some(BEA), 1, 1));
+    let continued = DirectPair::new(BEA, EVE).conversation_id().to_string();
+    assert!(
+        matches!(lane.refusal(send(BEA, ANA, "2", "still?")), Refusal::NotAllowed(why) if why.contains(&continued))
+    );
+    assert!(matches!(lane.commit(vec![Request::Block(block)]).0[..], [Decision::Refuse(Refusal::NotAllowed(_))]));
+
+    let (again, draft) = entries(&mut lane, hand_over(direct(), "n", (EVE, BEA), 0));
+    assert_eq!((first_row(BEA, &again[0]).peer, draft.batch.conversations[0].members), (Some(BEA), 1));
+}

@@ -1,0 +1,187 @@
+//! Hands conversations over, with their blocks, their sanctions and what the user keeps of them.
+
+use std::{collections::HashMap, time::Duration};
+
+use anyhow::ensure;
+use tertulia_shard_map::{ConversationId, DirectPair, SanctionId, Seq, UserId};
+use tertulia_wire::{
+    Open,
+    client::{Kept, KeptChange, ThreadMark},
+    cluster::{
+        Action, Answer, Block, BlockChange, Call, ConversationRead, HandOver, InboxRow, Keep, Party, PersonalAnswer,
+        PersonalCall, Reader, Refusal,
+    },
+    sanctions::Sanction,
+};
+use tokio::time::{Instant, sleep};
+
+use super::{Merge, rules::inherited};
+use crate::{
+    clock::unix_ms,
+    personal::{
+        calls::unexpected,
+        erase::{APP, as_app},
+    },
+    routing::Key,
+};
+
+/// A row follows its conversation's event.
+const ROW_WITHIN: Duration = Duration::from_secs(10);
+const ROW_PAUSE: Duration = Duration::from_millis(100);
+
+/// The higher of the two users' read positions.
+type Read = HashMap<ConversationId, Seq>;
+
+impl Merge<'_> {
+    /// The rows of `from`, the newest first, and how far either user has read.
+    pub(super) async fn inboxes(&self) -> anyhow::Result<(Vec<InboxRow>, Read)> {
+        let calls = &self.attempt.means.calls;
+        let (theirs, own) = (calls.inbox(self.from).await?, calls.inbox(self.into).await?);
+        let mut read = Read::new();
+        for row in theirs.iter().chain(&own) {
+            let seq = read.entry(row.conversation).or_default();
+            *seq = row.read_seq.max(*seq);
+        }
+        Ok((theirs, read))
+    }
+
+    pub(super) async fn hand_over(&self, conversation: ConversationId, read: &Read) -> anyhow::Result<()> {
+        let Self { from, into, .. } = *self;
+        let parties = if conversation.is_direct() { self.parties(conversation).await? } else { Vec::new() };
+        let own = parties.iter().find(|it| it.user == from);
+        // What stood between the two accounts themselves ends.
+        let peer = parties.iter().find(|it| it.user != from && it.user != into);
+        if let Some((own, peer)) = own.zip(peer) {
+            self.carry_bars([*own, *peer]).await?;
+        }
+        let blocks_carried = parties.iter().filter(|it| it.blocks_peer).map(|it| it.user).collect();
+        let step = HandOver { from, into, read: read.get(&conversation).copied().unwrap_or_default(), blocks_carried };
+        // Repeating it is harmless under any id, and a user who was added again needs a new one.
+        let temp_id = format!("merged:{:016x}", rand::random::<u64>());
+        let append = as_app(conversation, APP, temp_id, Action::HandOver(Box::new(step)));
+        match self.ask(Key::Conversation(conversation), Call::Append(Box::new(append))).await {
+            Ok(_) => self.count(if conversation.is_direct() { "direct_conversations" } else { "groups" }),
+            // It is handed over already, or is only a block.
+            Err(error) if matches!(error.downcast_ref(), Some(Refusal::NoChange(_) | Refusal::NotFound)) => {}
+            Err(error) if matches!(error.downcast_ref(), Some(Refusal::Conflict)) => {
+                return Err(error.context("a user was blocked meanwhile"));
+            }
+            Err(error) => return Err(error),
+        }
+        Ok(())
+    }
+
+    pub(super) async fn parties(&self, conversation: ConversationId) -> anyhow::Result<Vec<Party>> {
+        let (calls, call) = (&self.attempt.means.calls, PersonalCall::Parties { conversation });
+        let PersonalAnswer::Parties(parties) = calls.personal(Key::Conversation(conversation), call).await? else {
+            return Err(unexpected());
+        };
+        Ok(parties)
+    }
+
+    /// Gives the blocks and sanctions between `from` and a peer to the conversation that continues theirs. Either of its users may
+    /// have been merged meanwhile, by a job that has already passed it: then they go on to the next one.
+    async fn carry_bars(&self, parties: [Party; 2]) -> anyhow::Result<()> {
+        let calls = &self.attempt.means.calls;
+        let old = DirectPair::new(parties[0].user, parties[1].user).conversation_id();
+        let mut sanctions = [Vec::new(), Vec::new()];
+        for (party, sanctions) in parties.iter().zip(&mut sanctions) {
+            let all = calls.profile_fields(party.user).await?.sanctions.in_force(unix_ms());
+            sanctions.extend(all.all().iter().filter(|it| it.conversation_id == Some(old)).cloned());
+        }
+        if parties.iter().all(|it| !it.blocks_peer) && sanctions.iter().all(Vec::is_empty) {
+            return Ok(());
+        }
+        let mut users = [self.into, parties[1].user];
+        while users[0] != users[1] {
+            for (side, (party, sanctions)) in parties.iter().zip(&sanctions).enumerate() {
+                let (user, peer) = (users[side], users[1 - side]);
+                let conversation = DirectPair::new(user, peer).conversation_id();
+                if party.blocks_peer {
+                    self.block(Block { conversation, user, peer, origin: None, change: BlockChange::Block }).await?;
+                }
+                for sanction in sanctions {
+                    let sanction_id = SanctionId::from_u128(sanction.sanction_id.to_u128() ^ conversation.to_u128());
+                    let moved = Sanction { sanction_id, conversation_id: Some(conversation), ..sanction.clone() };
+                    if self.impose(user, moved).await? {
+                        self.count("sanctions");
+                    }
+                }
+            }
+            let before = users;
+            for user in &mut users {
+                *user = calls.profile_fields(*user).await?.merged_into.unwrap_or(*user);
+            }
+            if users == before {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    async fn block(&self, block: Block) -> anyhow::Result<()> {
+        match self.ask(Key::Conversation(block.conversation), Call::Block(block)).await {
+            Ok(_) => self.count("blocks"),
+            // Another merge has closed it.
+            Err(error) if matches!(error.downcast_ref(), Some(Refusal::NotAllowed(_))) => {}
+            Err(error) => return Err(error),
+        }
+        Ok(())
+    }
+
+    /// Pins, drafts and the like. They are cleared where they were, so that a later run does not bring back what was undone.
+    pub(super) async fn move_kept(&self) -> anyhow::Result<()> {
+        for InboxRow { conversation, fields, .. } in self.attempt.means.calls.inbox(self.from).await? {
+            let Some(theirs) = fields.value().kept else { continue };
+            if theirs.threads_read.is_empty() && inherited(&Kept::default(), &theirs).is_empty() {
+                continue;
+            }
+            let Some(own) = self.keep(conversation, KeptChange::default(), Vec::new()).await? else { continue };
+            let change = inherited(&own, &theirs);
+            if !change.is_empty() {
+                self.count("kept_states");
+            }
+            self.keep(conversation, change, theirs.threads_read).await?;
+            self.attempt.forget_kept(self.from, conversation).await?;
+        }
+        Ok(())
+    }
+
+    /// Changes the row of `into`. `None` if that user has none, and is no member.
+    async fn keep(
+        &self,
+        conversation: ConversationId,
+        change: KeptChange,
+        threads_read: Vec<ThreadMark>,
+    ) -> anyhow::Result<Option<Kept>> {
+        let (user, deadline) = (self.into, Instant::now() + ROW_WITHIN);
+        let keep =
+            Call::Keep(Box::new(Keep { user, conversation, origin: None, change: Open::new(change), threads_read }));
+        let membership = Call::Conversation(ConversationRead { conversation, reader: Reader::Member(user) });
+        loop {
+            match found(self.ask(Key::User(user), keep.clone()).await)? {
+                Some(Answer::Keep(kept)) => return Ok(Some(kept.value())),
+                Some(_) => return Err(unexpected()),
+                None => {}
+            }
+            if found(self.ask(Key::Conversation(conversation), membership.clone()).await)?.is_none() {
+                return Ok(None);
+            }
+            ensure!(Instant::now() < deadline, "a conversation has not reached the other user's inbox yet");
+            sleep(ROW_PAUSE).await;
+        }
+    }
+
+    /// The other user of a direct conversation, once it is handed over.
+    pub(super) async fn peer_in(&self, conversation: ConversationId) -> anyhow::Result<UserId> {
+        let mut users = self.parties(conversation).await?.into_iter().map(|it| it.user);
+        Ok(users.find(|user| *user != self.from && *user != self.into).unwrap_or(self.into))
+    }
+}
+
+fn found(answer: anyhow::Result<Answer>) -> anyhow::Result<Option<Answer>> {
+    match answer {
+        Err(error) if matches!(error.downcast_ref(), Some(Refusal::NotFound)) => Ok(None),
+        other => other.map(Some),
+    }
+}

@@ -1,0 +1,169 @@
+//! The steps of a merge (ADR 36).
+//!
+//! The checks change nothing. The commit point is one save of the job, under its lease. After it the job only goes forward.
+//!
+//! Two jobs that concern the same user take no lock. Each writes first and then looks for the other, so at least one of them sees
+//! the other's work, and either is refused or completes it.
+
+mod conversations;
+mod rules;
+mod schedule;
+
+use anyhow::{Context as _, bail, ensure};
+use tertulia_shard_map::UserId;
+use tertulia_wire::{
+    audit::{Act, Actor, Outcome},
+    cluster::{AfterSave, Answer, Call, MergedProfile, PersonalCall, PersonalJobKind, ProfileRecord},
+    sanctions::{Sanction, SanctionChange, SanctionStep},
+};
+use tokio::time::sleep;
+
+use self::rules::{Account, obstacle};
+use super::{Attempt, Impossible, LEASE_MS, calls::unexpected};
+use crate::{clock::unix_ms, routing::Key};
+
+/// The roll forward of one account into another.
+struct Merge<'a> {
+    attempt: &'a Attempt,
+    from: UserId,
+    into: UserId,
+}
+
+impl Attempt {
+    /// `None` before the commit point.
+    pub(super) fn committed_into(&self) -> Option<UserId> {
+        self.progress.borrow().merge.as_ref().filter(|it| it.is_committed).map(|it| it.into)
+    }
+
+    pub(super) async fn commit_merge(&self) -> anyhow::Result<()> {
+        let merge = self.progress.borrow().merge.clone().ok_or(Impossible("the job names no second user"))?;
+        if merge.is_committed {
+            return Ok(());
+        }
+        let (from, into) = (self.account(self.user).await?, self.account(merge.into).await?);
+        if let Some(why) = obstacle(&from, &into, unix_ms()) {
+            bail!(Impossible(why));
+        }
+        // If the outcome of this save is unknown, every later save of this attempt commits too.
+        self.progress.send_modify(|it| it.merge.iter_mut().for_each(|merge| merge.is_committed = true));
+        ensure!(self.save(AfterSave::DueInMs(LEASE_MS)).await?, "the job is another router's");
+        Ok(())
+    }
+
+    /// The jobs are read before the profile: one that ends in between has changed the profile by then.
+    async fn account(&self, user: UserId) -> anyhow::Result<Account> {
+        let calls = &self.means.calls;
+        let merge = calls.job(user, PersonalJobKind::Merge).await?;
+        let erasure = calls.job(user, PersonalJobKind::Erasure).await?;
+        let (profile, scheduled) = (calls.profile(user).await?, self.scheduled(user).await?);
+        Ok(Account { merge, erasure, profile, scheduled })
+    }
+
+    pub(super) async fn merge(&self) -> anyhow::Result<()> {
+        let calls = &self.means.calls;
+        let (map, into) = (calls.map()?, self.committed_into().context("the merge is not committed")?);
+        let mut merge = Merge { attempt: self, from: self.user, into };
+        let heir = loop {
+            merge.roll_forward().await?;
+            let heir = self.account(merge.into).await?;
+            // If it was merged meanwhile, that job may have missed what this one has handed over.
+            let Some(next) = heir.fields().merged_into else { break heir };
+            (merge.from, merge.into) = (merge.into, next);
+        };
+        // And so may its erasure.
+        if heir.is_erased() {
+            ensure!(heir.erasure.is_some_and(|it| it.ended_at_ms.is_some()), "the other user is being erased");
+            calls.start_erasure(merge.into).await?;
+        }
+        ensure!(calls.map()?.revs_from() == map.revs_from(), "a store has lost data meanwhile");
+        self.record_merge(into).await
+    }
+
+    async fn record_merge(&self, into: UserId) -> anyhow::Result<()> {
+        let moved = self.progress.borrow().merge.clone().map(|it| it.moved).unwrap_or_default();
+        let counts: String = moved.iter().map(|(what, count)| format!(" {what}={count}")).collect();
+        let act = Act {
+            user: Some(self.user),
+            detail: Some(format!("into={into}{counts}")),
+            ..Act::new(Actor::Cluster, "merge", Outcome::Ok)
+        };
+        self.means.auditor.record(act).await.ok().context("the audit log does not take the report")
+    }
+}
+
+impl Merge<'_> {
+    async fn roll_forward(&self) -> anyhow::Result<()> {
+        let Self { attempt, from, into } = *self;
+        let means = &attempt.means;
+        let (name, avatar_url) =
+            means.calls.profile(into).await?.map(|it| (it.name, it.avatar_url)).unwrap_or_default();
+        let retired = self.change_profile(from, MergedProfile::Retired { into, name, avatar_url }).await?;
+        let mut former_ids = retired.fields.value().former_ids;
+        former_ids.push(from);
+        self.change_profile(into, MergedProfile::Adopts { former_ids }).await?;
+        self.carry_sanctions().await?;
+
+        // The inbox has nearly all conversations at once. The oldest go first, so that their order in the lists stays.
+        let (rows, read) = self.inboxes().await?;
+        for row in rows.iter().rev().filter(|row| row.left_seq.is_none()) {
+            self.hand_over(row.conversation, &read).await?;
+        }
+        sleep(means.commands_linger).await;
+        // Only the owners know all: an inbox lags, and has no row for a conversation that is only a block.
+        let (_, read) = self.inboxes().await?;
+        let slots: Vec<_> = means.calls.map()?.slot_count().slots().collect();
+        for (done, &slot) in slots.iter().enumerate() {
+            for involvement in means.calls.involvements(slot, from).await? {
+                if involvement.joined_seq.is_some() {
+                    self.hand_over(involvement.conversation, &read).await?;
+                }
+            }
+            attempt.searched(done + 1, slots.len());
+        }
+        self.move_kept().await?;
+        self.move_scheduled().await?;
+        // Again, for one that was under way.
+        self.carry_sanctions().await
+    }
+
+    async fn ask(&self, key: Key, call: Call) -> anyhow::Result<Answer> {
+        self.attempt.means.calls.ask(key, call).await
+    }
+
+    fn count(&self, what: &str) {
+        self.attempt.progress.send_modify(|it| {
+            it.merge.iter_mut().for_each(|merge| *merge.moved.entry(what.to_owned()).or_default() += 1);
+        });
+    }
+
+    async fn change_profile(&self, user: UserId, change: MergedProfile) -> anyhow::Result<ProfileRecord> {
+        let answer = self.ask(Key::User(user), PersonalCall::MergeProfile { user, change }.into()).await?;
+        let Answer::SetProfile(profile) = answer else { return Err(unexpected()) };
+        Ok(profile)
+    }
+
+    /// They keep their ids, so one that was lifted since is not imposed again. Those of a direct conversation go with it.
+    async fn carry_sanctions(&self) -> anyhow::Result<()> {
+        let calls = &self.attempt.means.calls;
+        let theirs = calls.profile_fields(self.from).await?.sanctions.in_force(unix_ms());
+        let own = calls.profile_fields(self.into).await?.sanctions;
+        for sanction in theirs.all().iter().filter(|it| own.get(it.sanction_id).is_none()) {
+            if !sanction.conversation_id.is_some_and(|id| id.is_direct()) {
+                ensure!(self.impose(self.into, sanction.clone()).await?, "the other user has no room for a sanction");
+                self.count("sanctions");
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns whether the user's list had room.
+    async fn impose(&self, user: UserId, sanction: Sanction) -> anyhow::Result<bool> {
+        // Room is made by what has ended when the new one is imposed.
+        let (id, sanction) = (sanction.sanction_id, Sanction { imposed_at_ms: unix_ms(), ..sanction });
+        let change = SanctionChange { user, step: SanctionStep::Impose(sanction) };
+        let Answer::SetProfile(profile) = self.ask(Key::User(user), Call::Sanction(Box::new(change))).await? else {
+            return Err(unexpected());
+        };
+        Ok(profile.fields.value().sanctions.get(id).is_some())
+    }
+}

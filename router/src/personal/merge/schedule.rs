@@ -1,0 +1,77 @@
+//! Moves scheduled messages to the user who is merged into.
+
+use tertulia_shard_map::{DirectPair, UserId};
+use tertulia_wire::{
+    cluster::{Action, Answer, Append, Call, Refusal, ScheduleChange, ScheduledAppend},
+    decode_message,
+};
+
+use super::Merge;
+use crate::{
+    personal::{Attempt, calls::unexpected},
+    routing::Key,
+};
+
+impl Attempt {
+    pub(super) async fn scheduled(&self, user: UserId) -> anyhow::Result<Vec<ScheduledAppend>> {
+        let answer = self.means.calls.ask(Key::User(user), Call::Schedule { user, conversation: None }).await?;
+        let Answer::Schedule(all) = answer else { return Err(unexpected()) };
+        Ok(all)
+    }
+}
+
+impl Merge<'_> {
+    /// After the conversations, in which `from` can then send nothing: so none is sent twice. One that has failed for that
+    /// reason is moved too.
+    pub(super) async fn move_scheduled(&self) -> anyhow::Result<()> {
+        for ScheduledAppend { append, send_at_ms, failed } in self.attempt.scheduled(self.from).await? {
+            if failed.is_some() && send_at_ms < self.attempt.started_at_ms {
+                continue;
+            }
+            let (conversation, temp_id) = (append.conversation, append.temp_id.clone());
+            // It is encrypted as from a device of `from`.
+            let is_moved = !is_encrypted(&append)
+                && self.schedule(ScheduleChange::Set { append: self.readdressed(append).await?, send_at_ms }).await?;
+            self.schedule(ScheduleChange::Cancel { user: self.from, conversation, temp_id }).await?;
+            self.count(if is_moved { "scheduled_messages" } else { "dropped_scheduled_messages" });
+        }
+        Ok(())
+    }
+
+    async fn readdressed(&self, mut append: Append) -> anyhow::Result<Append> {
+        append.sender = self.into;
+        if append.conversation.is_direct() {
+            let peer = match append.direct_peer {
+                Some(peer) => peer,
+                None => self.peer_in(append.conversation).await?,
+            };
+            let peer = self.attempt.means.calls.profile_fields(peer).await?.merged_into.unwrap_or(peer);
+            (append.conversation, append.direct_peer) =
+                (DirectPair::new(self.into, peer).conversation_id(), Some(peer));
+            append.terms.change(|terms| terms.thread = None);
+        }
+        Ok(append)
+    }
+
+    /// Returns whether it was accepted. It is not if the list is full, or the message is sent or gone.
+    async fn schedule(&self, change: ScheduleChange) -> anyhow::Result<bool> {
+        match self.ask(Key::User(change.user()), Call::ChangeSchedule(Box::new(change))).await {
+            Ok(_) => Ok(true),
+            Err(error) => match error.downcast_ref() {
+                Some(
+                    Refusal::LimitReached(_)
+                    | Refusal::NotFound
+                    | Refusal::NoChange(_)
+                    | Refusal::NotAllowed(_)
+                    | Refusal::Conflict
+                    | Refusal::Invalid(_),
+                ) => Ok(false),
+                _ => Err(error),
+            },
+        }
+    }
+}
+
+fn is_encrypted(append: &Append) -> bool {
+    matches!(&append.action, Action::Message { body } if decode_message(body).is_ok_and(|it| it.encrypted.is_some()))
+}

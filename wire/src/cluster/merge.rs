@@ -1,0 +1,34 @@
+//! The steps of a merge of two accounts that owners carry out (ADR 36). Since level 6.
+
+use serde::{Deserialize, Serialize};
+use tertulia_shard_map::{Seq, UserId};
+
+/// The accounts that can be merged into one, directly or through others. Each edit and deletion of that user lists them.
+pub const FORMER_IDS_MAX: usize = 64;
+
+/// Gives the place of `from` in a conversation to `into`. It changes nothing once `from` is no member.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HandOver {
+    pub from: UserId,
+    pub into: UserId,
+    /// The higher read position in the two users' inbox rows. The owner knows only what they have marked.
+    pub read: Seq,
+    /// Those whose blocks the continuing conversation has. If another member blocks, the answer is `Conflict`.
+    pub blocks_carried: Vec<UserId>,
+}
+
+/// What a merge changes in a profile.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum MergedProfile {
+    /// The user is disabled and signed out for good, and takes the name and avatar of `into`, where it has them.
+    Retired { into: UserId, name: Option<String>, avatar_url: Option<String> },
+    /// What these users wrote is this one's.
+    Adopts { former_ids: Vec<UserId> },
+}
+
+/// A present member of a direct conversation.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Party {
+    pub user: UserId,
+    pub blocks_peer: bool,
+}
