@@ -17,6 +17,14 @@ export type Profile = {
      */
     who_adds_me?: "everybody" | "contacts" | "nobody" | undefined;
     custom?: Custom | undefined;
+    /**
+     * the account that this one was merged into
+     */
+    merged_into?: string | undefined;
+    /**
+     * the accounts that were merged into this one; in one's own only
+     */
+    former_ids?: string[] | undefined;
 };
 /**
  * A file that is elsewhere.
@@ -136,6 +144,14 @@ export type EventFields = {
      */
     changed?: string[] | undefined;
     /**
+     * of a change that a merge of accounts has made
+     */
+    merged?: {
+        from: string;
+        into: string;
+        joined_seq: number;
+    } | undefined;
+    /**
      * of a disappearing message and its edits
      */
     timer?: {
@@ -211,10 +227,17 @@ export type Settings = {
      * how many of the newest messages it keeps; 0: as many as the cluster does
      */
     retention_messages: number;
+    /**
+     * of a direct conversation that a merge has closed
+     */
+    continued_in?: {
+        conversation_id: string;
+        user_ids: string[];
+    } | undefined;
 };
 export type ConversationChange = {
     name?: string | undefined;
-    settings?: Partial<Omit<Settings, "seq" | "pinned" | "invitations">> | undefined;
+    settings?: Partial<Omit<Settings, "seq" | "pinned" | "invitations" | "continued_in">> | undefined;
     /**
      * id of a message
      */

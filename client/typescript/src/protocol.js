@@ -10,6 +10,8 @@
  * @property {boolean} [shares_presence] in one's own only
  * @property {"everybody" | "contacts" | "nobody"} [who_adds_me] to groups; in one's own only
  * @property {Custom} [custom]
+ * @property {string} [merged_into] the account that this one was merged into
+ * @property {string[]} [former_ids] the accounts that were merged into this one; in one's own only
  */
 
 /**
@@ -79,6 +81,7 @@
  *   of the first message of a thread
  * @property {Settings} [settings] of an update: all of them, as they are now
  * @property {string[]} [changed] of an update
+ * @property {{ from: string, into: string, joined_seq: number }} [merged] of a change that a merge of accounts has made
  * @property {{ after_s: number, from: "sending" | "reading" }} [timer] of a disappearing message and its edits
  * @property {number} [disappears_at_ms] set by this client: when it goes from this device, at the latest
  * @property {boolean} [waits_for_reading] set by this client: its timer has not started
@@ -125,12 +128,13 @@
  * @property {"sending" | "reading"} disappear_from
  * @property {number} retention_days how long the server keeps events; 0: as long as the cluster does
  * @property {number} retention_messages how many of the newest messages it keeps; 0: as many as the cluster does
+ * @property {{ conversation_id: string, user_ids: string[] }} [continued_in] of a direct conversation that a merge has closed
  */
 
 /**
  * @typedef {object} ConversationChange
  * @property {string} [name]
- * @property {Partial<Omit<Settings, "seq" | "pinned" | "invitations">>} [settings]
+ * @property {Partial<Omit<Settings, "seq" | "pinned" | "invitations" | "continued_in">>} [settings]
  * @property {string} [pin] id of a message
  * @property {string} [unpin]
  * @property {{ code: string, expires_at_ms: number }} [invite]

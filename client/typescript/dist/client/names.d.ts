@@ -21,6 +21,8 @@ export class Names {
     suggest(userId: string, name: string | undefined): void;
     /** Something came from a user: if nobody knew a name before, now somebody may. */
     heardFrom(userId: string): void;
+    /** The user's name has changed. */
+    renew(userId: string): void;
     welcomed(): void;
     /** Writes down what it learned. */
     keep(): Promise<void>;

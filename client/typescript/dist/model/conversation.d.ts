@@ -59,6 +59,8 @@ export class Conversation {
     get isGroup(): boolean;
     /** A direct conversation with oneself. */
     get isNotes(): boolean;
+    /** The user whom a message names in `to`. `null` also where one has a direct conversation from a merge: that would name another. */
+    get to(): string | null;
     get isMember(): boolean;
     /** How many messages are not read. */
     get unread(): number;

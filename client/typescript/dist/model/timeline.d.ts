@@ -1,11 +1,13 @@
 /**
  * @param {Conversation} conversation
  * @param {Outgoing[]} outgoing the conversation's items of the outbox
- * @param {{ me: string, dayOf: (ms: number) => number }} options `dayOf` gives a number that is the same for times of one day
+ * @param {{ me: string, formerIds?: string[], dayOf: (ms: number) => number }} options `formerIds` are the accounts that were
+ *   merged into `me`; `dayOf` gives a number that is the same for times of one day
  * @returns {TimelineItem[]}
  */
-export function timeline(conversation: Conversation, outgoing: Outgoing[], { me, dayOf }: {
+export function timeline(conversation: Conversation, outgoing: Outgoing[], { me, formerIds, dayOf }: {
     me: string;
+    formerIds?: string[];
     dayOf: (ms: number) => number;
 }): TimelineItem[];
 /**
@@ -13,11 +15,12 @@ export function timeline(conversation: Conversation, outgoing: Outgoing[], { me,
  * @param {Event[]} events
  * @param {Conversation} conversation
  * @param {Outgoing[]} outgoing
- * @param {{ me: string, dayOf: (ms: number) => number, thread?: string }} options
+ * @param {{ me: string, formerIds?: string[], dayOf: (ms: number) => number, thread?: string }} options
  * @returns {TimelineItem[]}
  */
-export function excerpt(events: Event[], conversation: Conversation, outgoing: Outgoing[], { me, dayOf, thread }: {
+export function excerpt(events: Event[], conversation: Conversation, outgoing: Outgoing[], { me, formerIds, dayOf, thread }: {
     me: string;
+    formerIds?: string[];
     dayOf: (ms: number) => number;
     thread?: string;
 }): TimelineItem[];
@@ -41,8 +44,9 @@ export function lastEditable(conversation: Conversation, me: string): import("..
  * Whether it is a message of one's own whose text can be read.
  * @param {Event} event
  * @param {string} me
+ * @param {string[]} [formerIds] the accounts that were merged into `me`
  */
-export function isEditable(event: Event, me: string): boolean;
+export function isEditable(event: Event, me: string, formerIds?: string[]): boolean;
 export type Conversation = import("./conversation.js").Conversation;
 export type Event = import("../protocol.js").Event;
 export type Outgoing = import("../client/outbox.js").Outgoing;

@@ -214,7 +214,8 @@ export class Client {
    * @param {(ms: number) => number} [dayOf] a number that is the same for times of one day; of UTC if left out
    */
   timeline(conversation, dayOf = utcDayOf) {
-    return this.#revealed(conversation, timeline(conversation, this.outgoing(conversation), { me: this.userId, dayOf }));
+    const options = { me: this.userId, formerIds: this.user.former_ids, dayOf };
+    return this.#revealed(conversation, timeline(conversation, this.outgoing(conversation), options));
   }
 
   /**
@@ -226,7 +227,8 @@ export class Client {
   excerpt(conversation, events, { thread, dayOf = utcDayOf } = {}) {
     const reader = { me: this.userId, readNo: conversation.readNo, nowMs: Date.now() };
     const left = events.map((event) => timed(event, reader));
-    const items = excerpt(left, conversation, this.outgoing(conversation), { me: this.userId, dayOf, thread });
+    const options = { me: this.userId, formerIds: this.user.former_ids, dayOf, thread };
+    const items = excerpt(left, conversation, this.outgoing(conversation), options);
     return this.#revealed(conversation, items);
   }
 
@@ -315,7 +317,7 @@ export class Client {
    */
   send(conversation, content, { tempId } = {}) {
     // A direct conversation comes into being with its first message.
-    const target = conversation.peerId ? { to: conversation.peerId } : { conversation_id: conversation.id };
+    const target = conversation.to ? { to: conversation.to } : { conversation_id: conversation.id };
     return this.#core.add(conversation, "dm:send", { ...target, ...contentOf(content) }, tempId);
   }
 

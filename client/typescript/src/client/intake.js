@@ -57,6 +57,7 @@ export class Intake {
     const conversation = conversations.ensure(event.conversation_id);
     if (!conversation.exists) this.#meet(conversation, event);
     names.heardFrom(event.sender_id);
+    if (event.merged) names.renew(event.merged.from);
     const isBack = event.kind === "joined" && event.members?.some((member) => member.user_id === me);
     if (isBack && event.seq > conversation.log.lastSeq + 1) conversation.beginAt(event.seq);
     // Its row tells what has changed meanwhile.

@@ -60,6 +60,11 @@ export class Names {
     if (!this.#known.get(userId)) this.#asked.delete(userId);
   }
 
+  /** The user's name has changed. */
+  renew(/** @type {string} */ userId) {
+    this.#asked.delete(userId);
+  }
+
   welcomed() {
     for (const id of this.#asked) this.#wanted.add(id);
     this.#asked.clear();

@@ -29,11 +29,11 @@ export class Schedule {
    * @param {number} sendAtMs
    */
   async set(conversation, content, sendAtMs) {
-    const { id, peerId } = conversation;
+    const { id, to } = conversation;
     const fields = typeof content === "string" ? { content } : content;
     this.#core.encryption?.writing(conversation, "schedule:set", fields);
     const temp_id = fields.temp_id ?? newUlid(Date.now(), this.#core.random);
-    const message = { ...fields, temp_id, to: peerId, conversation_id: peerId ? null : id };
+    const message = { ...fields, temp_id, to, conversation_id: to ? null : id };
     await patiently(() => this.#core.connection.request("schedule:set", { send_at_ms: sendAtMs, message }));
     return temp_id;
   }

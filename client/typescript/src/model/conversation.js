@@ -4,6 +4,7 @@
 // whichever speaks of the higher `seq`; what only grows (watermarks) is merged by the maximum.
 
 import { defaultKept, defaultSettings, keptAfter } from "./fields.js";
+import { directConversationId } from "./ids.js";
 import { Log } from "./log.js";
 import { progressOf } from "./progress.js";
 
@@ -100,6 +101,11 @@ export class Conversation {
     return this.peerId === this.#me;
   }
 
+  /** The user whom a message names in `to`. `null` also where one has a direct conversation from a merge: that would name another. */
+  get to() {
+    return this.peerId && directConversationId(this.#me, this.peerId) === this.id ? this.peerId : null;
+  }
+
   get isMember() {
     return this.leftSeq === null;
   }
@@ -178,6 +184,8 @@ export class Conversation {
       this.#knownAsOf = row.last_seq;
       this.name = row.name ?? null;
       this.leftSeq = row.left_seq ?? null;
+      // A merge of accounts lowers it.
+      this.joinedSeq = row.joined_seq;
     }
     // Of who has left, what is held stays as it is.
     if (this.isMember && row.joined_seq > this.log.lastSeq + 1) this.beginAt(row.joined_seq);

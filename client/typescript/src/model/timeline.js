@@ -54,11 +54,13 @@ const GROUP_MS = 5 * 60_000;
 /**
  * @param {Conversation} conversation
  * @param {Outgoing[]} outgoing the conversation's items of the outbox
- * @param {{ me: string, dayOf: (ms: number) => number }} options `dayOf` gives a number that is the same for times of one day
+ * @param {{ me: string, formerIds?: string[], dayOf: (ms: number) => number }} options `formerIds` are the accounts that were
+ *   merged into `me`; `dayOf` gives a number that is the same for times of one day
  * @returns {TimelineItem[]}
  */
-export function timeline(conversation, outgoing, { me, dayOf }) {
-  return withSeparators(entriesOf(conversation.log.events, conversation, outgoing, me), conversation.unreadFromNo, dayOf);
+export function timeline(conversation, outgoing, { me, formerIds, dayOf }) {
+  const entries = entriesOf(conversation.log.events, conversation, outgoing, me, formerIds);
+  return withSeparators(entries, conversation.unreadFromNo, dayOf);
 }
 
 /**
@@ -66,14 +68,14 @@ export function timeline(conversation, outgoing, { me, dayOf }) {
  * @param {Event[]} events
  * @param {Conversation} conversation
  * @param {Outgoing[]} outgoing
- * @param {{ me: string, dayOf: (ms: number) => number, thread?: string }} options
+ * @param {{ me: string, formerIds?: string[], dayOf: (ms: number) => number, thread?: string }} options
  * @returns {TimelineItem[]}
  */
-export function excerpt(events, conversation, outgoing, { me, dayOf, thread }) {
+export function excerpt(events, conversation, outgoing, { me, formerIds, dayOf, thread }) {
   const isReply = (/** @type {Outgoing} */ { data }) =>
     thread !== undefined && data.thread === thread && !events.some((event) => event.temp_id === data.temp_id);
   const belonging = outgoing.filter((item) => changesMessage(item) || isReply(item));
-  return withSeparators(entriesOf(events, conversation, belonging, me), null, dayOf);
+  return withSeparators(entriesOf(events, conversation, belonging, me, formerIds), null, dayOf);
 }
 
 function changesMessage(/** @type {Outgoing} */ { type }) {
@@ -85,13 +87,14 @@ function changesMessage(/** @type {Outgoing} */ { type }) {
  * @param {Conversation} conversation
  * @param {Outgoing[]} outgoing
  * @param {string} me
+ * @param {string[]} [formerIds]
  */
-function entriesOf(events, conversation, outgoing, me) {
+function entriesOf(events, conversation, outgoing, me, formerIds) {
   const later = outgoing.filter(changesMessage);
   /** @type {(LineItem | ChangeItem | MessageItem)[]} */
   const entries = [];
   for (const event of events.filter(isShown)) {
-    entries.push(event.kind === "message" ? messageItem(event, conversation, later, me) : lineItem(event));
+    entries.push(event.kind === "message" ? messageItem(event, conversation, later, me, formerIds) : lineItem(event));
   }
   for (const item of outgoing) if (!changesMessage(item)) entries.push(outgoingItem(item, conversation, me));
   return entries;
@@ -114,6 +117,8 @@ export function newestItem(conversation, outgoing, me) {
 
 /** Whether an event has a place of its own; others show by what they change. */
 export function isShown(/** @type {Event} */ event) {
+  // Of a merge's two events in a group, the first says it all.
+  if (event.merged && event.kind === "left") return false;
   return event.kind === "message" ? !hasDisappeared(event) : isGroupEvent(event) || setsTimer(event);
 }
 
@@ -130,9 +135,10 @@ export function lastEditable(conversation, me) {
  * Whether it is a message of one's own whose text can be read.
  * @param {Event} event
  * @param {string} me
+ * @param {string[]} [formerIds] the accounts that were merged into `me`
  */
-export function isEditable(event, me) {
-  return event.kind === "message" && event.sender_id === me && event.content !== undefined;
+export function isEditable(event, me, formerIds = []) {
+  return event.kind === "message" && [me, ...formerIds].includes(event.sender_id) && event.content !== undefined;
 }
 
 /**
@@ -148,13 +154,14 @@ function lineItem(event) {
  * @param {Conversation} conversation
  * @param {Outgoing[]} later
  * @param {string} me
+ * @param {string[]} [formerIds]
  */
-function messageItem(event, conversation, later, me) {
-  const mine = event.sender_id === me;
+function messageItem(event, conversation, later, me, formerIds = []) {
+  const mine = event.sender_id === me || formerIds.includes(event.sender_id);
   /** @type {MessageItem} */
   const item = {
     type: "message",
-    key: mine ? `mine-${event.temp_id}` : event.id,
+    key: event.sender_id === me ? `mine-${event.temp_id}` : event.id,
     event,
     sender: event.sender_id,
     mine,

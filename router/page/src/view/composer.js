@@ -133,6 +133,7 @@ export class Composer {
   #whyClosed() {
     const { isMember, role, settings } = this.#conversation;
     if (!isMember) return "You are no longer a member of this group.";
+    if (settings.continued_in) return "An account was merged. Write in a new conversation.";
     return role === null || may(this.#conversation, "who_writes")
       ? ""
       : `Only ${settings.who_writes}s can write in this group.`;

@@ -45,7 +45,7 @@ export function openMessageMenu(surroundings, item, anchor) {
     !item.isEncrypted && menuItem("Forward", icons.forward, forward),
     may(conversation, "who_changes") && menuItem(pinned ? "Unpin" : "Pin", icons.pin, pin),
     composer &&
-      isEditable(event, client.userId) &&
+      isEditable(event, client.userId, client.user.former_ids) &&
       menuItem("Edit", icons.pencil, () => composer.edit(event), { testid: "menu-edit" }),
     (mine ? conversation.isMember : conversation.mayAs("admin")) &&
       menuItem("Delete", icons.trash, () => askToErase(surroundings, event), { danger: true, testid: "menu-delete" }),

@@ -17,10 +17,12 @@ const idsOf = (/** @type {Members} */ members) => members.map((member) => member
  * @param {ChatEvent} event
  * @param {Naming} naming
  */
-export function groupText({ kind, name = "", sender_id: sender, members = [], settings }, naming) {
+export function groupText({ kind, name = "", sender_id: sender, members = [], settings, merged }, naming) {
   const { me, nameOf } = naming;
   const who = sender === NOBODY ? "Tertulia" : sender === me ? "You" : nameOf(sender);
   const list = (/** @type {Members} */ some) => names(idsOf(some), me, nameOf);
+  if (merged)
+    return `Another account was merged into ${merged.into === me ? "yours" : `that of ${nameOf(merged.into)}`}`;
   switch (kind) {
     case "created": {
       const added = list(members.filter((member) => member.user_id !== sender));
