@@ -55,7 +55,7 @@ const TOO_OLD: &str = "the cluster is at level 6, and this process speaks level 
 const TURNED_AWAY: [(Member, &str); 3] = [
     (Member::Router(2), TOO_OLD),
     (Member::Worker(1), TOO_OLD),
-    (Member::Node(3), "format version 6, this build reads version 1"),
+    (Member::Node(3), "format version 7, this build reads version 1"),
 ];
 
 /// Ana, Bea and Caro, who have a group, and Dora, who is away and has a phone.
