@@ -51,5 +51,6 @@ mod search;
 pub mod service;
 pub mod slots;
 pub mod store;
+mod timetable;
 mod user_texts;
 mod webhooks;

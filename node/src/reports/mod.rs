@@ -1,15 +1,14 @@
 //! The moderators' queue: reports, held messages, and removals of a user's messages (ADR 31).
 //!
-//! Each is a row in the slot of the user who caused it. [`evidence`] gathers what a new row holds, and one [`keeper`] per store writes
-//! the rows. A row that has work is *due*: the keeper *claims* it, a [`clerk`] sends its released message, continues its [`removal`]
-//! and offers its webhooks, and then it is *settled*. A claimed row that is not settled becomes due again, for whichever node owns the
-//! slot by then, and all of that work is harmless to repeat.
+//! Each is a row in the slot of the user who caused it. [`evidence`] gathers what a new row holds, and each store's
+//! [timetable](crate::timetable) writes the rows. A row that has work is *due*: a [`clerk`] sends its released message, continues its
+//! [`removal`] and offers its webhooks. All of that work is harmless to repeat.
 //!
 //! No state exists only in memory. Not here: who may moderate (the routers' scopes), and what holds a message.
 
 mod clerk;
+mod duty;
 pub mod evidence;
-mod keeper;
 mod removal;
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
@@ -27,14 +26,12 @@ use tokio::{
     time::timeout,
 };
 
-use self::{
-    clerk::Clerk,
-    keeper::{Keeper, Work},
-};
+use self::{clerk::Clerk, duty::Reports};
 use crate::{
     peers::Peers,
     slots::{Serving, SlotTable},
-    store::{Filing, Lane, LaneId, Store},
+    store::{Filing, Store},
+    timetable::{Timetable, Work},
 };
 
 /// Writes that wait for the commit of one store; beyond, callers are told `Overloaded`. Each has about 256 KiB at most.
@@ -52,7 +49,7 @@ pub enum ReportWrite {
 /// Cheap to clone.
 #[derive(Clone)]
 pub struct ReportsHandle {
-    keepers: Arc<BTreeMap<StoreId, mpsc::Sender<Work>>>,
+    timetables: Arc<BTreeMap<StoreId, mpsc::Sender<Work<Reports>>>>,
 }
 
 /// Starts the tasks.
@@ -69,19 +66,19 @@ pub fn start(
         let (sender, inputs) = mpsc::channel(CHANNEL);
         let clerk =
             Clerk { config: config.clone(), store: store.clone(), peers: peers.clone(), webhooks: webhooks.clone() };
-        let keeper = Keeper::new(Lane::new(store.clone(), LaneId::REPORTS), table.clone(), clerk, inputs);
-        supervisor.spawn(TaskSpec::fatal(format!("reports of store {id}")).abort_last(), keeper.run());
+        let timetable = Timetable::new(Reports(clerk), store.clone(), table.clone(), inputs);
+        supervisor.spawn(TaskSpec::fatal(format!("reports of store {id}")).abort_last(), timetable.run());
         (id, sender)
     };
-    ReportsHandle { keepers: Arc::new(stores.iter().map(start).collect()) }
+    ReportsHandle { timetables: Arc::new(stores.iter().map(start).collect()) }
 }
 
 impl ReportsHandle {
     /// Returns once the write is committed.
     pub async fn write(&self, slot: Slot, serving: Serving, write: ReportWrite) -> Result<(), Refusal> {
-        let keeper = self.keepers.get(&serving.store).ok_or(Refusal::Internal)?;
-        let (done, outcome) = oneshot::channel();
-        let queued = keeper.try_send(Work { owned: (slot, serving.epoch), write, done });
+        let timetable = self.timetables.get(&serving.store).ok_or(Refusal::Internal)?;
+        let (reply, outcome) = oneshot::channel();
+        let queued = timetable.try_send(Work { owned: (slot, serving.epoch), write, reply });
         queued.map_err(|_| Refusal::Overloaded { retry_after_ms: RETRY_AFTER_MS })?;
         timeout(COMMIT_TIMEOUT, outcome).await.ok().and_then(Result::ok).unwrap_or(Err(Refusal::StoreUnavailable))
     }

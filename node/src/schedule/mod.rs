@@ -1,13 +1,13 @@
 //! Scheduled messages. They are stored in the sender's slot, and its owner sends them as a client would.
 //!
-//! One [`keeper`] per store *claims* due messages, which can then no longer be changed. The [`courier`] appends each
-//! under its `temp_id`, and then it is *settled*. A claimed message that is not settled becomes due again, for
+//! Each store's [timetable](crate::timetable) *claims* due messages, which can then no longer be changed. The [`courier`] appends
+//! each under its `temp_id`, and then it is *settled*. A claimed message that is not settled becomes due again, for
 //! whichever node owns the slot by then. The log accepts a `temp_id` once, so a message is sent once, whatever crashes.
 //!
 //! No state exists only in memory.
 
 mod courier;
-mod keeper;
+mod duty;
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -22,12 +22,13 @@ use tertulia_wire::{
 };
 use tokio::sync::mpsc;
 
-use self::keeper::{Keeper, Work};
+use self::duty::Schedule;
 use crate::{
     clock,
     peers::Peers,
     slots::{Serving, SlotTable},
-    store::{Lane, LaneId, Store},
+    store::Store,
+    timetable::{Timetable, Work},
 };
 
 /// Changes that wait for the commit of one store; beyond, clients are told `Overloaded`. Each has 64 KiB at most.
@@ -38,7 +39,7 @@ const DAY_MS: i64 = 86_400_000;
 /// Cheap to clone.
 #[derive(Clone)]
 pub struct ScheduleHandle {
-    keepers: Arc<BTreeMap<StoreId, mpsc::Sender<Work>>>,
+    timetables: Arc<BTreeMap<StoreId, mpsc::Sender<Work<Schedule>>>>,
 }
 
 /// Starts the tasks.
@@ -50,11 +51,12 @@ pub fn start(
 ) -> ScheduleHandle {
     let start = |(&id, store): (&StoreId, &Store)| {
         let (sender, inputs) = mpsc::channel(CHANNEL);
-        let keeper = Keeper::new(Lane::new(store.clone(), LaneId::SCHEDULE), table.clone(), peers.clone(), inputs);
-        supervisor.spawn(TaskSpec::fatal(format!("schedule of store {id}")).abort_last(), keeper.run());
+        let duty = Schedule { peers: peers.clone(), store: store.clone() };
+        let timetable = Timetable::new(duty, store.clone(), table.clone(), inputs);
+        supervisor.spawn(TaskSpec::fatal(format!("schedule of store {id}")).abort_last(), timetable.run());
         (id, sender)
     };
-    ScheduleHandle { keepers: Arc::new(stores.iter().map(start).collect()) }
+    ScheduleHandle { timetables: Arc::new(stores.iter().map(start).collect()) }
 }
 
 impl ScheduleHandle {
@@ -65,8 +67,8 @@ impl ScheduleHandle {
             return reply
                 .refuse(Refusal::Invalid(format!("`send_at_ms` is more than {SCHEDULED_DAYS_MAX} days ahead")));
         }
-        let Some(keeper) = self.keepers.get(&serving.store) else { return reply.refuse(Refusal::Internal) };
-        if let Err(error) = keeper.try_send(Work { owned: (slot, serving.epoch), change, reply }) {
+        let Some(timetable) = self.timetables.get(&serving.store) else { return reply.refuse(Refusal::Internal) };
+        if let Err(error) = timetable.try_send(Work { owned: (slot, serving.epoch), write: change, reply }) {
             error.into_inner().reply.refuse(Refusal::Overloaded { retry_after_ms: RETRY_AFTER_MS });
         }
     }
