@@ -25,6 +25,15 @@ const ODD_IDS = [
 const chat = new Tertulia({ url, apiKey });
 const tokens = new TokenSigner({ privateKey: env.TERTULIA_PRIVATE_KEY, issuer: env.TERTULIA_ISSUER });
 
+/** The first result of `find` that is truthy. */
+async function eventually(find) {
+  for (const deadline = Date.now() + 90_000; Date.now() < deadline; await sleep(50)) {
+    const found = await find();
+    if (found) return found;
+  }
+  assert.fail(`never true: ${find}`);
+}
+
 async function all(items) {
   const list = [];
   for await (const item of items) list.push(item);
@@ -96,11 +105,11 @@ async function manageUsers(chat) {
 
 async function exportAndErase(chat) {
   await chat.updateUser("mover", { name: "Mover" });
-  let made = await chat.exportUser("mover");
-  for (; made.state === "running"; made = await chat.getExport("mover")) await sleep(100);
-  assert.match(await (await fetch(made.parts[0].url)).text(), /"name":"Mover"/);
+  await chat.exportUser("mover");
+  const part = await eventually(async () => (await chat.getExport("mover")).parts?.[0]);
+  assert.match(await (await fetch(part.url)).text(), /"name":"Mover"/);
   const { pseudonym } = await chat.eraseUser("mover");
-  while (!(await chat.getErasure("mover")).removed.profile) await sleep(100);
+  await eventually(async () => (await chat.getErasure("mover")).removed.profile);
   assert.equal((await chat.getUser(pseudonym)).name, undefined);
 }
 
@@ -126,7 +135,7 @@ async function handleAReport(chat) {
   const [{ report_id }] = await all(chat.reports({ user: "spammer" }));
   assert.equal(await (await fetch((await chat.reportAttachmentLink(report_id)).url)).text(), "buy");
   await chat.removeMessages("spammer", { conversation_id: sent.conversation_id });
-  while ((await chat.removals("spammer"))[0].removed === 0) await sleep(50);
+  await eventually(async () => (await chat.removals("spammer"))[0].removed > 0);
   assert.equal((await chat.getReport(report_id)).evidence.message.content, "buy now");
   assert.equal((await chat.resolveReport(report_id, "actioned", { note: "removed" })).state, "resolved");
 }
@@ -141,9 +150,7 @@ async function sanction(chat) {
 
 async function signOut(chat) {
   const [phone, tablet] = await Promise.all(["phone", "tablet"].map((sid) => tokens.sign("leaver", { sid })));
-  const untilRefused = async (token) => {
-    while ((await profile(token)).status !== 401) await sleep(50);
-  };
+  const untilRefused = (token) => eventually(async () => (await profile(token)).status === 401);
   await fetch(`${url}/v1/devices/register`, {
     method: "POST",
     headers: { authorization: `Bearer ${phone}`, "content-type": "application/json" },
@@ -155,10 +162,10 @@ async function signOut(chat) {
   await chat.updateUser("cn=a,dc=b", { name: "Comma" });
   assert.equal((await chat.getUsers(["cn=a,dc=b", "never-seen"])).map((user) => user.name).join(), "Comma");
   for (const as_user of [1, 2]) await chat.send({ to: "cn=a,dc=b", content: "hello", as_user });
-  for (let peers = []; peers.sort().join() !== "1,2"; await sleep(50)) {
-    peers = [];
-    for await (const row of chat.conversations("cn=a,dc=b", { page_size: 1 })) peers.push(row.peer_id);
-  }
+  await eventually(async () => {
+    const rows = await all(chat.conversations("cn=a,dc=b", { page_size: 1 }));
+    return rows.length === 2 && ["1", "2"].every((peer) => rows.some((row) => row.peer_id === peer));
+  });
   await chat.signOut("leaver", { sign_in_id });
   await untilRefused(phone);
   assert.equal((await profile(tablet)).status, 200);
@@ -168,8 +175,7 @@ async function signOut(chat) {
 
 async function readTheAuditLog(chat) {
   const read = async () => (await chat.auditLog({ user: "leaver", action: "POST", limit: 1 })).entries;
-  while ((await read()).length === 0) await sleep(50);
-  const [{ user_id, action }] = await read();
+  const { user_id, action } = await eventually(async () => (await read())[0]);
   assert.deepEqual([user_id, action], ["leaver", "POST /v1/app/users/{user_id}/sign-out"]);
 }
 

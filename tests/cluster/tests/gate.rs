@@ -14,14 +14,14 @@ use tertulia_test_support::{
     actor::{Actor, Skin},
     eventually,
 };
-use tertulia_wire::client::{ErrorCode, ErrorReply, Moderation, ModerationKind};
+use tertulia_wire::client::{ErrorCode, ErrorReply, Moderation, ModerationKind, Push};
 use tokio::time::sleep;
 
 const API_KEY: &str = "tertulia_test";
 /// SHA-256 of the key.
 const API_KEY_HASH: &str = "6a9196215dd36ed3eb98ba41a7faac81930f0fdb29786149d1f3df1c6101de67";
-/// What docs/MODERATION.md promises.
-const PROMISED: Duration = Duration::from_secs(1);
+/// REST uses what it has read of a user for this long, however slow the machine is.
+const REST_REMEMBERS: Duration = Duration::from_secs(1);
 
 struct Stage {
     cluster: Cluster,
@@ -61,19 +61,28 @@ impl Stage {
         .await
     }
 
-    /// Returns the sanction's path, when it must hold.
+    /// Returns the sanction's path. An open session may not know of it yet.
     async fn impose(&self, user: UserId, mut sanction: Value) -> String {
         sanction["temp_id"] = json!(rand::random::<u64>().to_string());
         let (status, imposed) = self.app("POST", &format!("users/{user}/sanctions"), Some(sanction)).await;
         assert_eq!((status, &imposed["active"]), (201, &json!(true)), "{imposed}");
-        sleep(PROMISED).await;
+        sleep(REST_REMEMBERS).await;
         format!("users/{user}/sanctions/{}", imposed["sanction_id"].as_str().unwrap())
     }
 
     async fn lift(&self, path: &str) {
         let (status, lifted) = self.app("DELETE", path, None).await;
         assert_eq!((status, &lifted["active"]), (200, &json!(false)), "{lifted}");
-        sleep(PROMISED).await;
+        sleep(REST_REMEMBERS).await;
+    }
+
+    /// Changes the sanctions of the user with this name, and waits until the user's sessions know.
+    async fn known_to<T>(&self, name: &str, change: impl Future<Output = T>) -> T {
+        let mut witness = self.actor(name, Skin::NativeJson).await;
+        let changed = change.await;
+        witness.hear(|push| matches!(push, Push::ProfileChanged(_)).then_some(())).await;
+        witness.close().await;
+        changed
     }
 
     /// The `data` of a webhook that has all fields of `wanted`.

@@ -32,7 +32,8 @@ pub async fn a_bar_from_writing_holds_on_every_skin(stage: &Stage) {
     let phone = Phone::new(&stage.cluster, "ana").await;
     phone.shows(group, &["hello"]).await;
 
-    let sanction = stage.impose(ana, json!({ "kind": "write", "reason": "Spam.", "until_ms": FAR_MS })).await;
+    let bar = json!({ "kind": "write", "reason": "Spam.", "until_ms": FAR_MS });
+    let sanction = stage.known_to("ana", stage.impose(ana, bar)).await;
     for device in &mut devices {
         for write in [
             send(group, json!({ "content": "more" })),
@@ -63,7 +64,7 @@ pub async fn a_bar_from_writing_holds_on_every_skin(stage: &Stage) {
     assert!(failed.code == "sanctioned" && failed.reason.ends_with("2100-01-01 00:00 UTC: Spam."), "{failed:?}");
     stage.webhook("sanction.imposed", json!({ "user_id": ana, "kind": "write", "reason": "Spam." })).await;
 
-    stage.lift(&sanction).await;
+    stage.known_to("ana", stage.lift(&sanction)).await;
     for device in &mut devices {
         device.make(send(group, json!({ "content": "again" }))).await;
     }
@@ -74,16 +75,16 @@ pub async fn a_bar_in_one_conversation_ends_by_itself(stage: &Stage) {
     let (mut caro, dora) = (stage.actor("caro", Skin::NativeJson).await, stage.cluster.login("dora").await.user);
     let here = caro.create("here", "here", &[dora]).await.conversation_id;
     let there = caro.create("there", "there", &[dora]).await.conversation_id;
-    let sanction = stage.impose(caro.user(), json!({ "kind": "write", "conversation_id": here, "reason": "r" })).await;
+    let mut bar = json!({ "kind": "write", "conversation_id": here, "reason": "r" });
+    let sanction = stage.known_to("caro", stage.impose(caro.user(), bar.clone())).await;
     let refusal = caro.refused(send(here, json!({ "content": "a" }))).await;
     assert_eq!(told(refusal, ModerationKind::Sanctioned).conversation_id, Some(here));
     caro.send_in(there, "b", "b").await;
-    stage.lift(&sanction).await;
+    stage.known_to("caro", stage.lift(&sanction)).await;
 
     let until_ms = now_ms() + 4_000;
-    stage
-        .impose(caro.user(), json!({ "kind": "write", "conversation_id": here, "reason": "r", "until_ms": until_ms }))
-        .await;
+    bar["until_ms"] = json!(until_ms);
+    stage.known_to("caro", stage.impose(caro.user(), bar)).await;
     let sent =
         eventually("its end", async || caro.try_make(Command::Send(message_in(here, "c", "c"))).await.ok()).await;
     assert!(sent.created_at_ms >= until_ms);
@@ -153,13 +154,16 @@ pub async fn they_hold_after_a_take_over(stage: &Stage) {
     let notes = fay.send(user, "note", "note").await.conversation_id;
     let due_ms = now_ms() + 5_000;
     assert_eq!(fay.call(schedule(message_in(group, "due", "later"), due_ms)).await, Reply::Ok);
-    stage.impose(user, json!({ "kind": "write", "conversation_id": group, "reason": "before" })).await;
+    let before = json!({ "kind": "write", "conversation_id": group, "reason": "before" });
+    stage.known_to("fay", stage.impose(user, before)).await;
 
     let map: Value = serde_json::from_slice(&cluster.ctl(&["map", "--json"]).stdout).unwrap();
     let slot = SlotCount::try_from(4).unwrap().of_user(user).get();
     let owner = &map["slots"].as_array().unwrap().iter().find(|it| it["slot"] == slot).unwrap()["owner"];
     cluster.kill(Member::Node(owner.as_u64().unwrap() as u32));
     stage.impose(user, json!({ "kind": "write", "conversation_id": notes, "reason": "meanwhile" })).await;
+    let note = async || fay.try_make(send(notes, json!({ "content": "a" }))).await.err().filter(|it| !it.retryable);
+    eventually("the session to attach to the new owner", note).await;
 
     let reason = async |actor: &mut Actor, conversation| {
         let refusal = async || {

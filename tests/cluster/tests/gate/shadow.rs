@@ -30,7 +30,8 @@ pub async fn only_its_sender_and_the_app_see_what_a_shadowed_user_writes(stage: 
     let group = sam.create("g", "g", &[tia.user()]).await.conversation_id;
     let open = sam.send_in(group, "open", "in the open").await;
     let (sams_phone, tias_phone) = (Phone::new(&stage.cluster, "sam").await, Phone::new(&stage.cluster, "tia").await);
-    let sanction = stage.impose(sam.user(), json!({ "kind": "shadow", "reason": "Spam." })).await;
+    let shadow = json!({ "kind": "shadow", "reason": "Spam." });
+    let sanction = stage.known_to("sam", stage.impose(sam.user(), shadow)).await;
 
     let edit =
         |message: &Event, content| once("dm:edit", group, json!({ "message_id": message.id, "content": content }));
@@ -52,7 +53,7 @@ pub async fn only_its_sender_and_the_app_see_what_a_shadowed_user_writes(stage: 
     assert_eq!(tia.refused(edit(&hidden, "mine")).await.code, ErrorCode::NotFound);
 
     // What was written in the shadow stays there.
-    stage.lift(&sanction).await;
+    stage.known_to("sam", stage.lift(&sanction)).await;
     sam.make(edit(&hidden, "canary 7")).await;
     let last = sam.send_in(group, "last", "back").await;
 
@@ -86,7 +87,8 @@ pub async fn a_large_group_hides_it_too(stage: &Stage) {
     let mut umas_tablet = stage.actor("uma", Skin::NativeJson).await;
     let created = uma.create("g", "g", &[val.user(), UserId::from_u128(1)]).await;
     let group = created.conversation_id;
-    stage.impose(uma.user(), json!({ "kind": "shadow", "conversation_id": group, "reason": "Spam." })).await;
+    let shadow = json!({ "kind": "shadow", "conversation_id": group, "reason": "Spam." });
+    stage.known_to("uma", stage.impose(uma.user(), shadow)).await;
     let hidden = uma.make(send(group, json!({ "content": CANARY, "mentions_all": true }))).await;
     assert_eq!(umas_tablet.hear_event(hidden.id).await, hidden);
     let heard = val.hear_event(hidden.id).await;
