@@ -54,7 +54,7 @@ fn files_below(folder: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(files)
 }
 
-/// Removes indentation, comments that begin a line, and types within a line: they are a third of the page. Line numbers stay.
+/// Removes indentation, blank lines, comments that begin a line, and types within a line: they are a third of the page.
 /// It does not parse, so no template literal may span lines.
 fn stripped(source: &str) -> String {
     let mut kept = String::new();
@@ -68,7 +68,9 @@ fn stripped(source: &str) -> String {
         } else if !text.starts_with("//") {
             push_without_types(&mut kept, text);
         }
-        kept.push('\n');
+        if !kept.is_empty() && !kept.ends_with('\n') {
+            kept.push('\n');
+        }
     }
     kept
 }
