@@ -21,6 +21,7 @@ const MIGRATIONS: &[(&str, &str)] = &migrations!(
     "V14__reports"
     "V15__retention"
     "V16__personal_jobs"
+    "V17__merges"
 );
 
 const FUNCTIONS: &str = include_str!("../../../migrations/functions.sql");
