@@ -168,6 +168,7 @@ impl<'a> Fixtures<'a> {
             }
             "export" => self.app("POST users/{somebody}/exports", Value::Null).await.to_string(),
             "erasure" => self.app("POST users/{somebody}/erasure", Value::Null).await.to_string(),
+            "merge" => self.app("POST users/{somebody}/merge", json!({ "into": new_id() })).await.to_string(),
             _ => panic!("a row names `{{{name}}}`: add it to tests/cluster/tests/access/fixtures.rs"),
         }
     }

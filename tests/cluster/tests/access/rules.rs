@@ -44,7 +44,8 @@ const NODES: &str = "Raft, Heartbeat, Propose, Load, Moves, Deliver, DeliverTypi
 const WORKERS: &str =
     "History, Profiles, Devices, ChangeDevice, Notification, StoreUserTexts, UserTexts, Personal::Erased";
 const OPERATORS: &str = "Propose, Load, Moves, ChangeMembership, Initialise, Adopt, Import, ImportProfile, \
-    StoreUserTexts, UserTexts, Audit::Read, Audit::Trim, Audit::Note, Personal::Start, Personal::Job, Personal::Erasures";
+    StoreUserTexts, UserTexts, Audit::Read, Audit::Trim, Audit::Note, Personal::Start, Personal::Job, \
+    Personal::Erasures, Personal::StartMerge";
 
 /// A sentence for each rule that a cell of this line breaks.
 pub fn broken(surface: Surface, Line { row, cells }: &Line<'_>) -> Vec<String> {
