@@ -1,7 +1,8 @@
 //! Applies sanctions to messages that a node sends for their senders: scheduled ones, and held ones that are released.
 
-use tertulia_shard_map::{Epoch, Slot};
+use tertulia_shard_map::{ConversationId, Epoch, Slot};
 use tertulia_wire::{
+    client::ProfileFields,
     cluster::{Append, Treatment},
     sanctions::Writing,
 };
@@ -17,11 +18,37 @@ pub async fn apply(store: &Store, (slot, epoch): (Slot, Epoch), appends: Vec<&mu
     let (profiles, now_ms) = (store.profiles(slot, epoch, &senders).await?, clock::unix_ms());
     for append in appends {
         let fields = profiles.iter().find(|it| it.user == append.sender).and_then(|it| it.fields.get());
-        match fields.map_or(Writing::Free, |it| it.sanctions.writing(append.conversation, now_ms)) {
-            Writing::Free => {}
-            Writing::Shadowed => append.moderate(Treatment::Shadowed),
-            Writing::Barred(_) => append.moderate(Treatment::Withheld),
+        if let Some(treatment) = fields.and_then(|it| treatment(it, append.conversation, now_ms)) {
+            append.moderate(treatment);
         }
     }
     Ok(())
+}
+
+fn treatment(sender: &ProfileFields, conversation: ConversationId, now_ms: i64) -> Option<Treatment> {
+    // A merged account would get past the blocks and sanctions of its heir.
+    if sender.merged_into.is_some() {
+        return Some(Treatment::Withheld);
+    }
+    match sender.sanctions.writing(conversation, now_ms) {
+        Writing::Free => None,
+        Writing::Shadowed => Some(Treatment::Shadowed),
+        Writing::Barred(_) => Some(Treatment::Withheld),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tertulia_shard_map::UserId;
+
+    use super::*;
+
+    #[test]
+    fn nothing_is_sent_for_a_merged_account() {
+        let of = |merged_into| {
+            treatment(&ProfileFields { merged_into, ..ProfileFields::default() }, ConversationId::from_u128(1), 1)
+        };
+        assert!(of(None).is_none());
+        assert!(matches!(of(Some(UserId::from_u128(2))), Some(Treatment::Withheld)));
+    }
 }

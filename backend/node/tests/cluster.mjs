@@ -116,7 +116,7 @@ async function exportAndErase(chat) {
 async function merge(chat) {
   for (const user of ["guest", "member"]) await chat.updateUser(user, { name: user });
   assert.equal((await chat.mergeUser("guest", { into: "member" })).into, "member");
-  while (!(await chat.getUser("guest")).merged_into) await sleep(100);
+  await eventually(async () => (await chat.getUser("guest")).merged_into);
   assert.equal((await chat.getMerge("guest")).committed, true);
 }
 

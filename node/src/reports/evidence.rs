@@ -176,7 +176,11 @@ impl Log<'_> {
             return Err(Refusal::Internal);
         };
         Ok(match record.view {
-            ConversationView::Direct { pair, .. } => Some(if pair.lo() == reporter { pair.hi() } else { pair.lo() }),
+            ConversationView::Direct { pair, .. } => {
+                // A merge may have given the reporter the place of one of the pair.
+                let after_merge = record.settings.value().continued_in.and_then(|it| it.peer_of(reporter));
+                after_merge.or(Some(if pair.lo() == reporter { pair.hi() } else { pair.lo() }))
+            }
             ConversationView::Group { name, .. } => {
                 particulars.group_name = Some(name);
                 particulars.group_description = Some(record.settings.value().description).filter(|it| !it.is_empty());

@@ -67,6 +67,12 @@ impl Attempt {
             ] {
                 self.count(place, bucket.empty(folder, user).await.context("files")?);
             }
+            // The export of an account has the data of those that were merged into it.
+            let mut account = user;
+            while let Some(heir) = means.calls.profile_fields(account).await?.merged_into {
+                self.count(removed::EXPORT_PARTS, bucket.empty(Folder::Exports, heir).await.context("files")?);
+                account = heir;
+            }
         }
         self.count(removed::DEAD_LETTERS, redis::drop_dead_letters(&means.redis, user).await.context("dead letters")?);
         self.count(removed::REDIS_KEYS, redis::erase_keys(&means.redis, user, &conversations).await.context("Redis")?);

@@ -61,12 +61,27 @@ impl Merge<'_> {
         let append = as_app(conversation, APP, temp_id, Action::HandOver(Box::new(step)));
         match self.ask(Key::Conversation(conversation), Call::Append(Box::new(append))).await {
             Ok(_) => self.count(if conversation.is_direct() { "direct_conversations" } else { "groups" }),
-            // It is handed over already, or is only a block.
-            Err(error) if matches!(error.downcast_ref(), Some(Refusal::NoChange(_) | Refusal::NotFound)) => {}
+            // It is handed over already.
+            Err(error) if matches!(error.downcast_ref(), Some(Refusal::NoChange(_))) => {}
+            // It is only a block.
+            Err(error) if matches!(error.downcast_ref(), Some(Refusal::NotFound)) => {
+                self.lift_blocks(conversation, &parties).await?;
+            }
             Err(error) if matches!(error.downcast_ref(), Some(Refusal::Conflict)) => {
                 return Err(error.context("a user was blocked meanwhile"));
             }
             Err(error) => return Err(error),
+        }
+        Ok(())
+    }
+
+    /// They are carried over by now. Otherwise a later run would bring back one that was lifted in its new place.
+    async fn lift_blocks(&self, conversation: ConversationId, parties: &[Party]) -> anyhow::Result<()> {
+        let &[one, other] = parties else { return Ok(()) };
+        for (own, peer) in [(one, other), (other, one)].into_iter().filter(|(own, _)| own.blocks_peer) {
+            let lift =
+                Block { conversation, user: own.user, peer: peer.user, origin: None, change: BlockChange::Unblock };
+            self.ask(Key::Conversation(conversation), Call::Block(lift)).await?;
         }
         Ok(())
     }

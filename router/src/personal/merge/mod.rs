@@ -71,7 +71,7 @@ impl Attempt {
             (merge.from, merge.into) = (merge.into, next);
         };
         // And so may its erasure.
-        if heir.is_erased() {
+        if heir.is_erased_since(self.started_at_ms) {
             ensure!(heir.erasure.is_some_and(|it| it.ended_at_ms.is_some()), "the other user is being erased");
             calls.start_erasure(merge.into).await?;
         }

@@ -29,6 +29,11 @@ impl Account {
     pub fn is_erased(&self) -> bool {
         self.erasure.as_ref().is_some_and(|job| job.ended_at_ms.is_none() || self.is_disabled())
     }
+
+    /// An earlier erasure does not count: its user may have started again, and be disabled now for another reason.
+    pub fn is_erased_since(&self, since_ms: i64) -> bool {
+        self.is_erased() && self.erasure.as_ref().is_some_and(|job| job.ended_at_ms.is_none_or(|ms| ms >= since_ms))
+    }
 }
 
 /// Why the merge is refused. The job of `from` is stored before `into` is read, so in a cycle of merges at least one sees another.
@@ -129,6 +134,12 @@ mod tests {
         let has_started_again = Account { erasure: erasure(Some(2)), ..plain() };
         assert_eq!(obstacle(&disabled(), &has_started_again, 5), None);
         assert_eq!(obstacle(&plain(), &disabled(), 5), Some("`into` is disabled"));
+    }
+
+    #[test]
+    fn a_disabled_heir_is_erased_again_only_if_the_erasure_overlapped_the_merge() {
+        let heir = |ended_at_ms| Account { erasure: Some(job(PersonalJobKind::Erasure, ended_at_ms)), ..disabled() };
+        assert_eq!([Some(4), Some(5), None].map(|ended| heir(ended).is_erased_since(5)), [false, true, true]);
     }
 
     #[test]

@@ -185,8 +185,17 @@ async fn a_merge_is_whole_for_everybody_and_a_second_one_an_export_and_an_erasur
     assert_eq!(refusal(&cluster, &zoe, "cai").await, "blocked");
     // What a stranger writes to the old id arrives with another run, by way of both merges.
     let late = named(&cluster, "eve").await.send_to(&before.guest, json!({ "content": "late" })).await;
+    before.cai.ask("DELETE", "/v1/blocks/zoe", Value::Null).await;
     ctl(&cluster, &["user", "merge", "guest", "--into", "ana", "--yes"]);
     assert_eq!(zoe.history(&late).await[0]["content"], "late");
+    zoe.send_to(&before.cai, json!({ "content": "the block has not come back" })).await;
+    for (peer, event) in [("bea", &before.to_bea), ("eve", &late)] {
+        let report = json!({ "temp_id": peer, "reason": "spam", "conversation_id": event["conversation_id"] });
+        let id = zoe.ask("POST", "/v1/report/create", report).await["report_id"].take();
+        let report =
+            granted(&cluster, API_KEY, "GET", &format!("/v1/app/reports/{}", id.as_str().unwrap()), None).await;
+        assert_eq!(report["user_id"], peer, "{report}");
+    }
 
     let folder = cluster.folder().join("export");
     let part = ctl(&cluster, &["user", "export", "zoe", "--to", folder.to_str().unwrap()]);
