@@ -40,14 +40,7 @@ pub struct Inheritance {
 
 impl EventFacts {
     pub fn new(record: &EventRecord, view: ConversationView) -> Self {
-        let is_read = matches!(record.kind, EventKind::Updated | EventKind::Joined);
-        let body = is_read.then(|| decode_group(&record.body).ok()).flatten();
-        let inheritance = body.as_ref().and_then(|body| {
-            let succession = body.succession?;
-            let peer = body.settings.get().and_then(|it| it.continued_in?.peer_of(succession.into));
-            Some(Box::new(Inheritance { succession, peer }))
-        });
-        Self {
+        let mut facts = Self {
             conversation: record.conversation,
             sender: record.sender,
             id: record.id,
@@ -57,14 +50,28 @@ impl EventFacts {
             kind: record.kind,
             is_imported: record.is_imported(),
             view,
-            settings_seq: match record.kind {
-                EventKind::Updated => Some(record.seq),
-                EventKind::Joined => body.and_then(|body| body.settings_seq),
-                _ => None,
-            },
-            inheritance,
+            settings_seq: None,
+            inheritance: None,
             trace: None,
+        };
+        match record.kind {
+            EventKind::Updated => {
+                facts.read_body(record);
+                facts.settings_seq = Some(record.seq);
+            }
+            EventKind::Joined => facts.read_body(record),
+            _ => {}
         }
+        facts
+    }
+
+    fn read_body(&mut self, record: &EventRecord) {
+        let Ok(body) = decode_group(&record.body) else { return };
+        self.settings_seq = body.settings_seq;
+        self.inheritance = body.succession.map(|succession| {
+            let peer = body.settings.get().and_then(|it| it.continued_in?.peer_of(succession.into));
+            Box::new(Inheritance { succession, peer })
+        });
     }
 }
 
@@ -198,7 +205,7 @@ fn begin(row: Option<&InboxRow>, user: UserId, event: &EventFacts) -> InboxRow {
     };
     // A new member of a group has read what was before; in a direct conversation there was nothing before.
     let has_read = !is_direct || event.sender == user;
-    let begun = InboxRow {
+    let mut begun = InboxRow {
         conversation: event.conversation,
         peer: peer_of(&event.view, user),
         name,
@@ -215,18 +222,19 @@ fn begin(row: Option<&InboxRow>, user: UserId, event: &EventFacts) -> InboxRow {
         others_read_seq: row.map_or(Seq::ZERO, |row| row.others_read_seq),
         fields: with_settings(row.map(|row| row.fields.clone()).unwrap_or_default(), event.settings_seq),
     };
-    inherit(begun, row, user, event)
+    inherit(&mut begun, row, user, event);
+    begun
 }
 
 /// If the event merges another user into this one: the row starts where that user's did, and keeps what either has read.
-fn inherit(row: InboxRow, before: Option<&InboxRow>, user: UserId, event: &EventFacts) -> InboxRow {
-    let Some(Inheritance { succession, peer }) = event.inheritance.as_deref().filter(|it| it.succession.into == user)
-    else {
-        return row;
-    };
-    let own = before.map(|row| (row.read_seq, row.read_message_no)).unwrap_or_default();
-    let (read_seq, read_message_no) = own.max((succession.read_seq, succession.read_message_no));
-    InboxRow { peer: *peer, joined_seq: succession.joined_seq, read_seq, read_message_no, ..row }
+fn inherit(row: &mut InboxRow, before: Option<&InboxRow>, user: UserId, event: &EventFacts) {
+    let Some(inheritance) = &event.inheritance else { return };
+    let Inheritance { succession, peer } = &**inheritance;
+    if succession.into == user {
+        let own = before.map(|row| (row.read_seq, row.read_message_no)).unwrap_or_default();
+        (row.read_seq, row.read_message_no) = own.max((succession.read_seq, succession.read_message_no));
+        (row.peer, row.joined_seq) = (*peer, succession.joined_seq);
+    }
 }
 
 fn with_settings(mut fields: Open<RowFields>, seq: Option<Seq>) -> Open<RowFields> {
@@ -260,7 +268,8 @@ fn advance(row: &InboxRow, user: UserId, membership: Membership, event: &EventFa
         changed.read_seq = event.seq;
         changed.read_message_no = event.message_no;
     }
-    inherit(changed, Some(row), user, event)
+    inherit(&mut changed, Some(row), user, event);
+    changed
 }
 
 /// The row after a standing; `None` where it changes nothing. Who has left learns no more of others.
