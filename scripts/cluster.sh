@@ -305,6 +305,18 @@ start_postgres() {
     cd "$ROOT" || return
 }
 
+# Waits while Postgres plays back a backup: it answers long before it takes writes. Fails if Postgres exits.
+wait_for_playback() {
+    takes_writes && return
+    say "playing back what was written since the backup"
+    until takes_writes; do
+        pid_of postgres >/dev/null || return 1
+        sleep 0.5
+    done
+}
+
+takes_writes() { [[ $(psql_admin -c "SELECT pg_is_in_recovery()" 2>/dev/null) == f ]]; }
+
 # Starts one standby for all stores: it copies the primary, then follows it. The primary must be running.
 start_standby() {
     local dir log=$DATA/log/standby.log

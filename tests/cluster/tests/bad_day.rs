@@ -1,6 +1,8 @@
 //! Runs the recovery steps of `docs/RECOVERY.md`: after each loss, users keep chatting from the data that survived.
 
 use std::{
+    fs::OpenOptions,
+    io::Write,
     os::unix::process::CommandExt,
     path::Path,
     process::Command,
@@ -64,6 +66,12 @@ fn restore_as_documented(data: &Path, moment: &str) {
         "{command}: {}",
         String::from_utf8_lossy(&[output.stdout, output.stderr].concat())
     );
+}
+
+/// Makes the next playback last a while, as that of a large store does.
+fn prolong_playback(data: &Path) {
+    let mut settings = OpenOptions::new().append(true).open(data.join("postgres/data/postgresql.auto.conf")).unwrap();
+    writeln!(settings, "recovery_end_command = 'sleep 4'").unwrap();
 }
 
 /// Stops what the scripts have started, also where the test fails.
@@ -159,6 +167,7 @@ async fn whatever_is_destroyed_people_chat_on_from_what_was_kept() {
     operator.runs("down", &[]).await;
     let data = cluster.folder().join("up");
     restore_as_documented(&data, &moment.expect("it prints the name"));
+    prolong_playback(&data);
     std::fs::remove_dir_all(data.join("data")).expect("it can be removed");
     operator.runs("up", &[]).await;
     two.said.pop();
