@@ -9,12 +9,18 @@ mod person;
 use std::time::Duration;
 
 use serde_json::Value;
+use tertulia_shard_map::SlotCount;
 use tertulia_test_support::{Builder, Cluster, Member, eventually_within};
 
-use crate::cache::{API_KEY, API_KEY_HASH};
+use self::person::Person;
+use crate::{
+    cache::{API_KEY, API_KEY_HASH},
+    encrypting::tables::tables_with,
+};
 
 /// A job waits for commands under way, and after a fault for a lease to run out.
 const JOB_LIMIT: Duration = Duration::from_secs(120);
+const SLOTS: u32 = 4;
 
 fn with_files() -> Builder {
     let builder = Cluster::builder().nodes(2).with_bucket().patient().set("auth.api_keys.test", API_KEY_HASH);
@@ -52,4 +58,21 @@ fn ctl(cluster: &Cluster, arguments: &[&str]) -> String {
     let (said, errors) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     assert!(output.status.success(), "tertuliactl {arguments:?}: {said}{errors}");
     said.into_owned()
+}
+
+async fn is_stored(cluster: &Cluster, text: &str) -> bool {
+    !(tables_with(cluster, 1, text).await.is_empty() && tables_with(cluster, 2, text).await.is_empty())
+}
+
+/// Moves the slot with the person's unfinished job to the other store, in a cluster of [`SLOTS`].
+async fn move_interrupted_job(cluster: &Cluster, person: &Person<'_>) {
+    let slot = SlotCount::try_from(SLOTS).unwrap().of_user(person.login.user).to_string();
+    let holds = format!("SELECT EXISTS (SELECT 1 FROM personal_job WHERE slot = {slot} AND ended_at_ms IS NULL)");
+    let mut other_store = None;
+    for (store, other) in [(1, "2"), (2, "1")] {
+        if cluster.sql(store).await.query_one(&holds, &[]).await.unwrap().get(0) {
+            other_store = Some(other);
+        }
+    }
+    ctl(cluster, &["move", &slot, "--to", other_store.expect("the job was interrupted")]);
 }

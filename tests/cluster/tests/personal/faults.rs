@@ -1,17 +1,12 @@
 //! An erasure ends although processes die and slots move, and a restore does not undo it.
 
 use serde_json::{Value, json};
-use tertulia_shard_map::SlotCount;
 use tertulia_test_support::{Cluster, Member, eventually, eventually_within};
 
-use super::{JOB_LIMIT, ctl, granted, job_when, person::Person, with_files};
-use crate::{cache::API_KEY, encrypting::tables::tables_with};
+use super::{JOB_LIMIT, SLOTS, ctl, granted, is_stored, job_when, move_interrupted_job, person::Person, with_files};
+use crate::cache::API_KEY;
 
 const CANARY: &str = "canary2342";
-
-async fn is_stored(cluster: &Cluster) -> bool {
-    !(tables_with(cluster, 1, CANARY).await.is_empty() && tables_with(cluster, 2, CANARY).await.is_empty())
-}
 
 async fn an_export_expires(cluster: &Cluster, bea: &Person<'_>) {
     let path = format!("/v1/app/users/{}/exports", bea.id);
@@ -25,7 +20,7 @@ async fn an_export_expires(cluster: &Cluster, bea: &Person<'_>) {
 
 #[tokio::test]
 async fn an_erasure_outlives_its_router_its_node_a_move_and_a_restore() {
-    let builder = with_files().nodes(3).routers(1).slots(4);
+    let builder = with_files().nodes(3).routers(1).slots(SLOTS);
     let cluster =
         builder.set("attachments.export_ttl_ms", 1_000).set("attachments.sweep_interval_ms", 1_000).start().await;
     cluster.wait_for_level().await;
@@ -39,15 +34,7 @@ async fn an_erasure_outlives_its_router_its_node_a_move_and_a_restore() {
     // It is claimed, and waits for commands under way.
     job_when(&cluster, &path, |it| it["survives_restore"] == true).await;
     cluster.kill(Member::Router(1));
-    let slot = SlotCount::try_from(4_u32).unwrap().of_user(ana.login.user).to_string();
-    let holds = format!("SELECT EXISTS (SELECT 1 FROM personal_job WHERE slot = {slot} AND ended_at_ms IS NULL)");
-    let mut other_store = None;
-    for (store, other) in [(1, "2"), (2, "1")] {
-        if cluster.sql(store).await.query_one(&holds, &[]).await.unwrap().get(0) {
-            other_store = Some(other);
-        }
-    }
-    ctl(&cluster, &["move", &slot, "--to", other_store.expect("the erasure was interrupted")]);
+    move_interrupted_job(&cluster, &ana).await;
     for node in 1..=3 {
         cluster.kill(Member::Node(node));
     }
@@ -56,19 +43,19 @@ async fn an_erasure_outlives_its_router_its_node_a_move_and_a_restore() {
     an_export_expires(&cluster, &bea).await;
     let report = job_when(&cluster, &path, |it| it["state"] == "done").await;
     assert_eq!((&report["removed"]["messages"], &report["removed"]["user_text"]), (&json!(1), &json!(1)), "{report}");
-    assert!(!is_stored(&cluster).await);
+    assert!(!is_stored(&cluster, CANARY).await);
 
     // As docs/RECOVERY.md restores: the stores go back, and new nodes adopt them.
     let ours: Vec<Member> = cluster.members().into_iter().filter(|member| member.is_ours()).collect();
     ours.iter().for_each(|member| cluster.kill(*member));
     cluster.put_stores_back(backup).await;
-    assert!(is_stored(&cluster).await);
+    assert!(is_stored(&cluster, CANARY).await);
     std::fs::remove_dir_all(cluster.folder().join("data")).unwrap();
     ours.iter().for_each(|member| cluster.start(*member));
     ctl(&cluster, &["init", "--adopt"]);
     let repeated = job_when(&cluster, &path, |it| it["state"] == "done").await;
     assert_eq!(repeated["started_at_ms"], report["started_at_ms"]);
-    assert!(!is_stored(&cluster).await);
+    assert!(!is_stored(&cluster, CANARY).await);
     let contents: Vec<Value> = bea.history(&first).await.iter().map(|event| event["content"].clone()).collect();
     assert_eq!(contents, [Value::Null, json!("mine"), Value::Null]);
     let holds = async || cluster.ctl(&["verify", "--no-rest"]).status.success().then_some(());

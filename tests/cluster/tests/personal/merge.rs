@@ -13,8 +13,8 @@ use tertulia_wire::client::ClientEventKind;
 use zip::ZipArchive;
 
 use super::{
-    JOB_LIMIT, ask, ctl, granted, job_when,
-    person::{Person, conversation, message},
+    JOB_LIMIT, SLOTS, ask, ctl, granted, is_stored, job_when, move_interrupted_job,
+    person::{Person, conversation, in_bucket, message},
     with_files,
 };
 use crate::cache::API_KEY;
@@ -40,7 +40,12 @@ struct Before<'a> {
 }
 
 fn small() -> Builder {
-    with_files().routers(1).slots(4).set("node.fanout_limit", 3).set("router.hold_ms", 2_000)
+    with_files()
+        .routers(1)
+        .slots(SLOTS)
+        .set("node.fanout_limit", 3)
+        .set("router.hold_ms", 2_000)
+        .set("limits.enabled", false)
 }
 
 async fn named<'a>(cluster: &'a Cluster, id: &str) -> Person<'a> {
@@ -62,6 +67,16 @@ async fn row(person: &Person<'_>, event: &Value) -> Value {
 async fn refusal(cluster: &Cluster, person: &Person<'_>, to: &str) -> Value {
     let body = json!({ "temp_id": "refused", "content": "hello?" });
     ask(cluster, &person.login.token, "POST", &format!("/v1/users/{to}/messages"), Some(body)).await.1["code"].take()
+}
+
+/// The ids of the messages that a search finds.
+async fn found(person: &Person<'_>, text: &str) -> Vec<Value> {
+    let search = async || {
+        let page = person.ask("POST", "/v1/search/messages", json!({ "text": text })).await;
+        (page["incomplete"] == false).then_some(page)
+    };
+    let page = eventually_within("the index to be complete", JOB_LIMIT, search).await;
+    page["hits"].as_array().unwrap().iter().map(|hit| hit["message_id"].clone()).collect()
 }
 
 async fn verified(cluster: &Cluster) {
@@ -131,6 +146,7 @@ impl<'a> Before<'a> {
         assert_eq!(json!([scheduled[0]["message"]["content"], scheduled[1]]), json!(["scheduled", null]));
 
         assert_eq!(ana.history(in_large).await[1]["content"], "before Ana");
+        assert_eq!(found(ana, "before").await, [in_large["id"].clone()]);
         assert_eq!(ana.get(&conversation(in_large)).await["members"], 4);
         let (path, body) =
             (format!("{}/messages", conversation(in_large)), json!({ "temp_id": "1", "content": "spam" }));
@@ -138,6 +154,7 @@ impl<'a> Before<'a> {
 
         let direct = row(ana, to_bea).await;
         assert_eq!(json!([direct["peer_id"], direct["unread"]]), json!(["bea", 1]));
+        assert_eq!(found(ana, "to Bea").await, [to_bea["id"].clone()]);
         let continued = DirectPair::new(ana.login.user, bea.login.user).conversation_id();
         assert_eq!(
             bea.get(&conversation(to_bea)).await["settings"]["continued_in"]["conversation_id"],
@@ -242,7 +259,7 @@ async fn a_statement_waits_for(cluster: &Cluster, table: &str) {
 }
 
 #[tokio::test]
-async fn a_merge_changes_nothing_before_its_commit_point_and_outlives_its_router_and_nodes_after_it() {
+async fn a_merge_changes_nothing_before_its_commit_point_and_outlives_its_router_its_nodes_and_a_move_after_it() {
     let cluster = small().start().await;
     let before = Before::made(&cluster).await;
     named(&cluster, "off").await;
@@ -274,7 +291,55 @@ async fn a_merge_changes_nothing_before_its_commit_point_and_outlives_its_router
     let ours = [Member::Router(1), Member::Node(1), Member::Node(2)];
     ours.iter().for_each(|member| cluster.kill(*member));
     drop(mailboxes);
-    ours.iter().for_each(|member| cluster.start(*member));
+    (1..=2).for_each(|node| cluster.start(Member::Node(node)));
+    for node in 1..=2 {
+        cluster.wait_ready(Member::Node(node)).await;
+    }
+    move_interrupted_job(&cluster, &before.guest).await;
+    cluster.restart(Member::Router(1)).await;
     job_when(&cluster, MERGE, |it| it["state"] == "done").await;
     before.is_merged(&cluster).await;
+}
+
+#[tokio::test]
+async fn an_erasure_of_the_heir_during_a_merge_erases_both() {
+    const CANARY: &str = "canary1848";
+    let cluster = small().start().await;
+    cluster.wait_for_level().await;
+    let (guest, ana, bea) = tokio::join!(named(&cluster, "guest"), named(&cluster, "ana"), named(&cluster, "bea"));
+    guest.send_to(&bea, json!({ "content": CANARY })).await;
+    ana.send_to(&bea, json!({ "content": CANARY })).await;
+    verified(&cluster).await;
+
+    let mailboxes = locked(&cluster, "inbox IN SHARE MODE").await;
+    granted(&cluster, API_KEY, "POST", MERGE, Some(json!({ "into": "ana" }))).await;
+    job_when(&cluster, MERGE, |it| it["committed"] == true).await;
+    ctl(&cluster, &["user", "erase", "ana", "--yes", "--no-wait"]);
+    assert_eq!(granted(&cluster, API_KEY, "GET", MERGE, None).await["state"], "running");
+    assert!(is_stored(&cluster, CANARY).await);
+    drop(mailboxes);
+
+    for job in [MERGE, "/v1/app/users/ana/erasure", "/v1/app/users/guest/erasure"] {
+        job_when(&cluster, job, |it| it["state"] == "done").await;
+    }
+    assert!(!is_stored(&cluster, CANARY).await);
+    verified(&cluster).await;
+}
+
+#[tokio::test]
+async fn an_erasure_of_a_former_id_takes_the_heirs_export_and_leaves_the_heirs_messages() {
+    let cluster = small().start().await;
+    cluster.wait_for_level().await;
+    let (guest, ana, bea) = tokio::join!(named(&cluster, "guest"), named(&cluster, "ana"), named(&cluster, "bea"));
+    let former = guest.send_to(&bea, json!({ "content": "as a guest" })).await;
+    let own = ana.send_to(&bea, json!({ "content": "as Ana" })).await;
+    ctl(&cluster, &["user", "merge", "guest", "--into", "ana", "--yes"]);
+    granted(&cluster, API_KEY, "POST", "/v1/app/users/ana/exports", None).await;
+    let export = job_when(&cluster, "/v1/app/users/ana/exports/latest", |it| it["state"] == "done").await;
+    assert_eq!(in_bucket("GET", &export["parts"][0]["url"], None).await, 200);
+
+    ctl(&cluster, &["user", "erase", "guest", "--yes"]);
+    assert_eq!(in_bucket("GET", &export["parts"][0]["url"], None).await, 404);
+    assert_eq!(ana.history(&former).await[0]["content"], Value::Null);
+    assert_eq!(ana.history(&own).await[0]["content"], "as Ana");
 }
