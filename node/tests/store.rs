@@ -24,6 +24,7 @@ use tertulia_wire::{
     cluster::{HistoryRange, HistoryRead, Reader},
 };
 use tokio::time::sleep;
+use xxhash_rust::xxh3::xxh3_64;
 
 pub const SLOT: Slot = Slot::new(5);
 const OTHER_SLOT: Slot = Slot::new(6);
@@ -113,7 +114,6 @@ async fn events_in(cluster: &Cluster) -> i64 {
     cluster.sql(1).await.query_one("SELECT count(*) FROM event", &[]).await.expect("the store answers").get(0)
 }
 
-/// In a cluster of many slots they are in groups: to attach one, Postgres reads the bounds of all that its parent has.
 #[tokio::test]
 async fn other_functions_are_replaced_unless_the_store_is_of_a_later_release() {
     let cluster = Cluster::builder().start_servers().await;
@@ -130,6 +130,16 @@ async fn other_functions_are_replaced_unless_the_store_is_of_a_later_release() {
     assert!(!are_replaced().await);
 }
 
+/// Only a migration that it does not know keeps an older node from putting its own functions back.
+#[test]
+fn other_functions_come_with_a_new_migration() {
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../migrations");
+    let migrations = std::fs::read_dir(folder).unwrap().count() - 1;
+    let functions = format!("{:016x}", xxh3_64(include_bytes!("../../migrations/functions.sql")));
+    assert_eq!((migrations, &*functions), (17, "4bd6a95f3683d739"), "the hash may change only with the number");
+}
+
+/// In a cluster of many slots they are in groups: to attach one, Postgres reads the bounds of all that its parent has.
 #[tokio::test]
 async fn partitions_of_many_slots_are_in_groups_and_those_that_are_there_stay() {
     let cluster = Cluster::builder().start_servers().await;
