@@ -218,8 +218,9 @@ describe("the page", () => {
 
     await page.getByLabel("Note for").fill("Second time");
     await press(page, "Resolve as actioned");
-    await page.getByRole("status").getByText("Actioned").waitFor();
+    await page.getByRole("status").getByText("resolved as actioned").waitFor();
     await page.goto(`${DESK}#/users/${marco.id}`);
+    await page.getByText("May not write in a conversation").waitFor();
     await press(page, "Lift");
     await confirm(page, "Reason", "Lift");
     await eventually(() => say(marco, group, "sorry").catch(() => false));

@@ -110,7 +110,7 @@ function decision(desk, report, reason, resolved) {
   async function send() {
     const body = { outcome, note: words.value.trim() };
     await desk.api.call("POST", `${reportPath(report.report_id)}/resolution`, { body, reason }).then(
-      () => toast(`${plain(body.outcome)}.`),
+      () => toast(`The report is resolved as ${plain(body.outcome).toLowerCase()}.`),
       (error) => (error.code === "no_change" ? toast("Somebody else has decided otherwise.") : Promise.reject(error)),
     );
     resolved();

@@ -65,11 +65,15 @@ function sanctions(/** @type {Desk} */ desk, /** @type {string} */ user, /** @ty
       desk.api.get(userPath(user)).catch((error) => (error.code === "not_found" ? {} : Promise.reject(error))),
       desk.api.get(`${userPath(user)}/sanctions`),
     ]);
-    const inForce = new Set(sanctions.filter((it) => it.active).map((it) => SANCTIONS[it.kind] ?? plain(it.kind)));
+    const inForce = new Set(sanctions.filter((it) => it.active).map(markOf));
     if (profile.disabled) inForce.add("Disabled by the app");
     marks.replaceChildren(...[...inForce].map((text) => tag(text, "bad")));
     return sanctions.map((it) => sanctionRow(it, desk.moderates && (() => lift(desk, user, it.sanction_id, reload))));
   });
+}
+
+function markOf(/** @type {Sanction} */ { kind, conversation_id }) {
+  return `${SANCTIONS[kind] ?? plain(kind)}${conversation_id ? " in a conversation" : ""}`;
 }
 
 function sanctionRow(/** @type {Sanction} */ it, /** @type {false | (() => void)} */ onclick) {
