@@ -205,6 +205,17 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     assert.ok(await isInView(messageWith(otherDevice, "Read before")));
   });
 
+  test("a click on a result counts although the results are shown anew while the button is down", async (context) => {
+    const { page } = await ofAnaAndBruno(context);
+    await page.keyboard.press("Control+k");
+    const palette = page.getByRole("dialog");
+    await palette.getByRole("option", { name: /Bruno/ }).hover();
+    await page.mouse.down();
+    await page.keyboard.type(" ");
+    await page.mouse.up();
+    await palette.waitFor({ state: "hidden" });
+  });
+
   test("an old search hit is shown with its context, and an old thread whole", async (context) => {
     const { page } = await ofAnaAndBruno(context, {}, async (ana, bruno) => {
       const { message } = await bruno.write(ana, "The needle");

@@ -19,6 +19,8 @@ export class Listbox {
   /** @type {HTMLElement[]} */
   #elements = [];
   #at = 0;
+  /** @type {{ key: string, element: HTMLElement } | null} where the mouse's button went down */
+  #pressed = null;
 
   /**
    * @param {HTMLInputElement | HTMLTextAreaElement} field
@@ -50,13 +52,7 @@ export class Listbox {
     // The first option stays selected only by being first.
     const selected = this.#at > 0 ? this.#options[this.#at]?.key : undefined;
     this.#options = options;
-    this.#elements = options.map(({ content, choose }, index) =>
-      h(
-        "div",
-        { class: "option", role: "option", id: `${this.element.id}-${index}`, testid: "option", onclick: choose },
-        ...content,
-      ),
-    );
+    this.#elements = options.map((option, index) => this.#elementOf(option, index));
     const groups = Map.groupBy(this.#elements, (_, index) => options[index].group);
     const titled = (/** @type {[string | undefined, HTMLElement[]]} */ [title, elements]) =>
       title
@@ -90,6 +86,25 @@ export class Listbox {
 
   choose() {
     this.#options[this.#at]?.choose();
+  }
+
+  #elementOf(/** @type {Option} */ { key, content, choose }, /** @type {number} */ index) {
+    const onmousedown = (/** @type {MouseEvent} */ event) => {
+      this.#pressed = event.button === 0 ? { key, element } : null;
+    };
+    // Results may come while the button is down. Then no click follows, because the pressed element is gone.
+    const onmouseup = () => {
+      const pressed = this.#pressed;
+      this.#pressed = null;
+      if (pressed?.key === key && pressed.element !== element) choose();
+    };
+    const id = `${this.element.id}-${index}`;
+    const element = h(
+      "div",
+      { class: "option", role: "option", id, testid: "option", onclick: choose, onmousedown, onmouseup },
+      ...content,
+    );
+    return element;
   }
 
   #select(/** @type {number} */ at) {
