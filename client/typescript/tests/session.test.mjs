@@ -261,6 +261,23 @@ test("after resync everything is asked for that may be missing, after a wait whe
   assert.equal(ana.state, "online");
 });
 
+test("a push of presence is newer than the reply before it in the same frame", async (t) => {
+  const server = await serverOf(t);
+  server.write(BRUNO, ANA, "hola");
+  server.intercept = (type, _, session) => {
+    if (type !== "presence:subscribe") return undefined;
+    const { say } = session;
+    session.say = (reply) => {
+      session.say = say;
+      say([reply, { type: "presence", data: { user_id: BRUNO, online: true } }]);
+    };
+    return { reply: ["presence:list", { users: [{ user_id: BRUNO, online: false }] }] };
+  };
+  const ana = await started(t, server, ANA);
+  await until("presence is known", () => ana.presence.of(BRUNO) !== null);
+  assert.equal(ana.presence.of(BRUNO).online, true);
+});
+
 test("pushes that overtake each other, or never come, leave no hole", async (t) => {
   const server = await serverOf(t);
   server.write(BRUNO, ANA, "1");

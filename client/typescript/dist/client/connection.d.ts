@@ -17,9 +17,10 @@ export class Connection {
      * Resolves with the reply's data; rejects with a `CommandError`. Commands go out in the order of the calls.
      * @param {string} type
      * @param {object} [data]
+     * @param {(reply: any) => void} [heard] is given the reply before any push that follows it; the promise may be later
      * @returns {Promise<any>}
      */
-    request(type: string, data?: object): Promise<any>;
+    request(type: string, data?: object, heard?: (reply: any) => void): Promise<any>;
     #private;
 }
 export type Welcome = import("../protocol.js").Welcome;

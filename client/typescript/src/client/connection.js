@@ -145,15 +145,20 @@ export class Connection {
    * Resolves with the reply's data; rejects with a `CommandError`. Commands go out in the order of the calls.
    * @param {string} type
    * @param {object} [data]
+   * @param {(reply: any) => void} [heard] is given the reply before any push that follows it; the promise may be later
    * @returns {Promise<any>}
    */
-  request(type, data) {
+  request(type, data, heard) {
     if (this.#state !== "online") return Promise.reject(lost());
     if (this.#queue.length >= COMMANDS_WAITING_MAX) {
       return Promise.reject(refusal("overloaded", "too many commands at once"));
     }
     return new Promise((resolve, reject) => {
-      this.#queue.push({ type, data, resolve, reject });
+      const answered = (/** @type {unknown} */ reply) => {
+        heard?.(reply);
+        resolve(reply);
+      };
+      this.#queue.push({ type, data, resolve: answered, reject });
       this.#pump();
     });
   }

@@ -57,9 +57,9 @@ export class Presence {
   async #subscribe(/** @type {string[]} */ userIds) {
     if (!this.#connection.isOnline) return;
     for (const id of userIds) this.#subscribed.add(id);
+    const heard = (/** @type {{ users?: PresenceState[] }} */ { users }) => users?.forEach((it) => this.apply(it));
     try {
-      const { users } = await patiently(() => this.#connection.request("presence:subscribe", { user_ids: userIds }));
-      for (const state of users) this.apply(state);
+      await patiently(() => this.#connection.request("presence:subscribe", { user_ids: userIds }, heard));
       this.#changed();
     } catch (error) {
       report("presence:subscribe", error);
