@@ -23,6 +23,8 @@ use crate::output;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 /// Writers may be blocked for this long. Writes in flight usually take a few milliseconds.
 const LOCK_TIMEOUT: Duration = Duration::from_millis(1_000);
+/// A command that freezes is cut off, and holds nobody up. One store is idle for as long as the lock of another is waited for.
+const IDLE_TIMEOUT: Duration = LOCK_TIMEOUT.saturating_mul(3);
 const TRIES: u32 = 10;
 const PAUSE: Duration = Duration::from_millis(500);
 /// Each write of a node locks its lane's row first.
@@ -51,8 +53,9 @@ fn name(text: &str) -> Result<String, String> {
 pub async fn run(config: &Config, args: &RestorePointArgs) -> anyhow::Result<()> {
     let seconds = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default().as_secs();
     let name = args.name.clone().unwrap_or_else(|| format!("tertulia-{seconds}"));
-    let stores = try_join_all(dsns(config)?.into_iter().map(connect)).await?;
     for _ in 0..TRIES {
+        // A store may have cut off the try before.
+        let stores = try_join_all(dsns(config)?.into_iter().map(connect)).await?;
         let Some(waited) = note(&stores, &name).await? else {
             sleep(PAUSE).await;
             continue;
@@ -74,13 +77,13 @@ async fn note(stores: &[(StoreId, Client)], name: &str) -> anyhow::Result<Option
     };
     // Ends the pause, whatever came of it.
     let ended = try_join_all(stores.iter().map(|(_, client)| client.batch_execute("ROLLBACK"))).await;
-    ended.context("a store took too long, and may have been written to: try again, with another name")?;
-    noted?;
     match stopped {
-        Ok(_) => Ok(Some(since.elapsed())),
-        Err(error) if error.code() == Some(&SqlState::LOCK_NOT_AVAILABLE) => Ok(None),
-        Err(error) => Err(error).context("writes cannot be stopped"),
+        Ok(_) => {}
+        Err(error) if error.code() == Some(&SqlState::LOCK_NOT_AVAILABLE) => return Ok(None),
+        Err(error) => return Err(error).context("writes cannot be stopped"),
     }
+    ended.context("a store took too long, and may have been written to: try again, with another name")?;
+    noted.map(|()| Some(since.elapsed()))
 }
 
 async fn ask(id: StoreId, client: &Client, sql: &str, values: &[&(dyn ToSql + Sync)]) -> anyhow::Result<()> {
@@ -95,10 +98,10 @@ fn dsns(config: &Config) -> Result<BTreeMap<StoreId, Dsn>, Unusable> {
         dsn.connect_timeout(CONNECT_TIMEOUT)
             .target_session_attrs(TargetSessionAttrs::ReadWrite)
             .application_name("tertuliactl restore-point")
-            // One that freezes is cut off, and holds nobody up.
             .options(format!(
-                "-c lock_timeout={0} -c statement_timeout=5000 -c idle_in_transaction_session_timeout={0}",
-                LOCK_TIMEOUT.as_millis()
+                "-c lock_timeout={} -c statement_timeout=5000 -c idle_in_transaction_session_timeout={}",
+                LOCK_TIMEOUT.as_millis(),
+                IDLE_TIMEOUT.as_millis()
             ));
         Ok((id, dsn))
     };

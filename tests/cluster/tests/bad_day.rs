@@ -1,6 +1,7 @@
 //! Runs the recovery steps of `docs/RECOVERY.md`: after each loss, users keep chatting from the data that survived.
 
 use std::{
+    collections::BTreeSet,
     fs::OpenOptions,
     io::Write,
     os::unix::process::CommandExt,
@@ -11,7 +12,7 @@ use std::{
 
 use tertulia_client::ConversationId;
 use tertulia_shard_map::DirectPair;
-use tertulia_test_support::{Cluster, Member, binary, postgres_account, within};
+use tertulia_test_support::{Cluster, Member, binary, eventually, postgres_account, within};
 
 use crate::{chatting::Chatting, phone::Phone};
 
@@ -162,6 +163,7 @@ async fn whatever_is_destroyed_people_chat_on_from_what_was_kept() {
 
     // To a moment that was given a name.
     let noted = cluster.ctl(&["restore-point"]);
+    assert!(noted.status.success(), "{}", String::from_utf8_lossy(&noted.stderr));
     let moment = String::from_utf8_lossy(&noted.stdout).split_whitespace().next().map(str::to_owned);
     two.say("after the moment").await;
     operator.runs("down", &[]).await;
@@ -188,6 +190,26 @@ async fn whatever_is_destroyed_people_chat_on_from_what_was_kept() {
     operator.runs("up", &["--together"]).await;
     operator.runs("restart", &["server-2"]).await;
     two.say("in one process").await;
+}
+
+#[tokio::test]
+async fn a_restore_point_is_tried_again_while_a_write_holds_up_one_of_the_stores() {
+    const WAITING: &str = "SELECT l.waitstart::text FROM pg_locks l JOIN pg_stat_activity a USING (pid) \
+                           WHERE l.waitstart IS NOT NULL AND a.application_name = 'tertuliactl restore-point'";
+    let cluster = Cluster::builder().nodes(1).routers(0).stores(2).slots(4).patient().start().await;
+    let (writer, watcher) = (cluster.sql(2).await, cluster.sql(2).await);
+    writer.batch_execute("BEGIN; LOCK TABLE lane IN ROW EXCLUSIVE MODE").await.unwrap();
+    let mut command = cluster.binary("tertuliactl");
+    let noting = tokio::task::spawn_blocking(move || command.arg("restore-point").output().unwrap());
+    let mut tries = BTreeSet::new();
+    eventually("a third try, or the end", async || {
+        tries.extend(watcher.query(WAITING, &[]).await.unwrap().iter().map(|row| row.get::<_, String>(0)));
+        (tries.len() >= 3 || noting.is_finished()).then_some(())
+    })
+    .await;
+    writer.batch_execute("ROLLBACK").await.unwrap();
+    let noted = noting.await.unwrap();
+    assert!(noted.status.success() && tries.len() >= 3, "{tries:?}: {}", String::from_utf8_lossy(&noted.stderr));
 }
 
 #[tokio::test]
