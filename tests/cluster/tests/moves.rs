@@ -158,6 +158,23 @@ async fn a_move_that_an_operator_has_aborted_begins_again_and_so_does_a_copy_tha
     cluster.assert_no_errors();
 }
 
+#[tokio::test]
+async fn a_move_that_has_stalled_is_begun_again() {
+    let cluster = Arc::new(Cluster::builder().patient().nodes(1).routers(0).stores(2).slots(2).start().await);
+    let (slots, source) = (list(&slots_of(&cluster, 1).await), cluster.sql(1).await);
+    source.batch_execute("ALTER FUNCTION seal_slots RENAME TO out_of_order").await.unwrap();
+    let command = ["move", &slots, "--to", "2"];
+    let (moved, ()) = tokio::join!(ctl(&cluster, &command), async {
+        let has_stalled =
+            async || moves(&cluster).await.iter().any(|it| it["step"] == "aborted (it took too long)").then_some(());
+        eventually_within("the move to stall", COPIES_WITHIN, has_stalled).await;
+        source.batch_execute("ALTER FUNCTION out_of_order RENAME TO seal_slots").await.unwrap();
+    });
+    succeeded(&moved);
+    assert!(String::from_utf8_lossy(&moved.stderr).contains("stay in store 1: it took too long"), "{moved:?}");
+    assert_eq!(slots_of(&cluster, 1).await, BTreeSet::new());
+}
+
 /// Waits until some slots of a move are copied; its id.
 async fn copying(cluster: &Arc<Cluster>) -> u64 {
     eventually_within("slots to be copied", COPIES_WITHIN, async || {
