@@ -7,7 +7,7 @@ use std::{
 };
 
 use serde_json::Value;
-use tertulia_test_support::{Client, Cluster, DEADLINE, Member, PortBlock, SLOTS, client, eventually, within};
+use tertulia_test_support::{Client, Cluster, DEADLINE, Member, PortBlock, SLOTS, becomes, client, eventually, within};
 use tertulia_wire::client::Format;
 
 /// Wants `scripts/lib.sh`, a data folder and an address.
@@ -46,10 +46,14 @@ async fn an_operator_sees_the_nodes_and_who_owns_what() {
     let again = stdout(&cluster.ctl(&["init"]));
     assert!(again.starts_with("already initialised"), "{again}");
 
-    let status: Value = serde_json::from_str(&stdout(&cluster.ctl(&["status", "--json"]))).unwrap();
-    assert_eq!(status["healthy"], true, "{status}");
+    // A node that stalls for a second causes an election.
+    let status = eventually("a healthy cluster with one leader", async || {
+        let status: Value = serde_json::from_slice(&cluster.ctl(&["status", "--json"]).stdout).unwrap();
+        let leaders = status["nodes"].as_array().unwrap().iter().filter(|node| node["role"] == "leader").count();
+        (status["healthy"] == true && leaders == 1).then_some(status)
+    })
+    .await;
     let nodes = status["nodes"].as_array().unwrap();
-    assert_eq!(nodes.iter().filter(|node| node["role"] == "leader").count(), 1, "{status}");
     assert_eq!(nodes.iter().map(|node| node["slots_serving"].as_u64().unwrap()).sum::<u64>(), u64::from(SLOTS));
 
     let map: Value = serde_json::from_str(&stdout(&cluster.ctl(&["map", "--json"]))).unwrap();
@@ -61,9 +65,11 @@ async fn an_operator_sees_the_nodes_and_who_owns_what() {
     assert_eq!(map["cluster"], status["cluster"]);
 
     for arguments in [&["map"][..], &["map", "--json"], &["status"], &["endpoints"], &["token", "ana"]] {
-        let output = into_a_closed_pipe(&cluster, arguments);
-        let complaint = String::from_utf8(output.stderr).unwrap();
-        assert_eq!((output.status.code(), complaint.as_str()), (Some(0), ""), "{arguments:?}");
+        becomes(&format!("the end of {arguments:?}"), (Some(0), String::new()), async || {
+            let output = into_a_closed_pipe(&cluster, arguments);
+            (output.status.code(), String::from_utf8(output.stderr).unwrap())
+        })
+        .await;
     }
 
     cluster.kill(Member::Node(3));

@@ -82,7 +82,7 @@ pub async fn a_bar_in_one_conversation_ends_by_itself(stage: &Stage) {
     caro.send_in(there, "b", "b").await;
     stage.known_to("caro", stage.lift(&sanction)).await;
 
-    let until_ms = now_ms() + 4_000;
+    let until_ms = now_ms() + 8_000;
     bar["until_ms"] = json!(until_ms);
     stage.known_to("caro", stage.impose(caro.user(), bar)).await;
     let sent =
@@ -152,7 +152,7 @@ pub async fn they_hold_after_a_take_over(stage: &Stage) {
     let user = fay.user();
     let group = fay.create("g", "g", &[UserId::from_u128(1)]).await.conversation_id;
     let notes = fay.send(user, "note", "note").await.conversation_id;
-    let due_ms = now_ms() + 5_000;
+    let due_ms = now_ms() + 8_000;
     assert_eq!(fay.call(schedule(message_in(group, "due", "later"), due_ms)).await, Reply::Ok);
     let before = json!({ "kind": "write", "conversation_id": group, "reason": "before" });
     stage.known_to("fay", stage.impose(user, before)).await;

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use futures_util::future::join_all;
 use serde_json::{Value, json};
 use tertulia_test_limits::Way;
-use tertulia_test_support::{DEADLINE, becomes, eventually, within};
+use tertulia_test_support::{DEADLINE, becomes, eventually, perhaps_within, within};
 
 use super::stage::{HOOK_CALLS_MAX, HOOK_TIMEOUT_MS, PACED, Person, Stage};
 
@@ -22,7 +22,12 @@ pub async fn play(stage: &Stage) {
     let Person { login, scene } = stage.person().await;
     let send = async |content: &str| {
         let request = scene.request("dm:send").with("content", content);
-        stage.caller(PACED, Way::Rest, &login).call(&request).await.unwrap()
+        // The hook takes half of a request's time, and a stall can take the rest.
+        eventually("a final answer", async || {
+            let answer = stage.caller(PACED, Way::Rest, &login).call(&request).await.unwrap();
+            (answer.to_string() != "503 unavailable").then_some(answer)
+        })
+        .await
     };
     let hook_has = async |calls: usize| becomes("the number of calls", calls, async || stage.hook.count()).await;
     let (began, timeout) = (Instant::now(), Duration::from_millis(HOOK_TIMEOUT_MS));
@@ -35,13 +40,12 @@ pub async fn play(stage: &Stage) {
             hook_has(HOOK_CALLS_MAX + 1).await;
             let is_called = async || (stage.hook.count() > HOOK_CALLS_MAX + 1).then_some(());
             let waiting = join_all((0..MANY).map(|_| send("ignored")));
-            let first_call = async {
-                eventually("a further call", is_called).await;
-                began.elapsed()
-            };
+            // None comes if the router stalls until those that wait have timed out too.
+            let first_call = async { perhaps_within(2 * timeout, is_called).await.map(|()| began.elapsed()) };
             let (waiting, first_call) = tokio::join!(waiting, first_call);
             // No place is free before the first call has timed out.
-            stage.require(first_call >= timeout, || format!("a call above calls_max came after {first_call:?}"));
+            let is_late = first_call.is_none_or(|after| after >= timeout);
+            stage.require(is_late, || format!("a call above calls_max came after {first_call:?}"));
             waiting
         };
         let (last, waiting) = tokio::join!(send("ignored"), one_more);

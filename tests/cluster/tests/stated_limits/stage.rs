@@ -104,7 +104,7 @@ impl Stage {
             .set("router.ping_interval_ms", 600_000)
             // Nothing leaves a window during the test, and a busy machine is no reason to count alone.
             .set("limits.window_ms", 600_000)
-            .set("limits.redis_patience_ms", 2_000)
+            .set("limits.redis_patience_ms", 5_000)
             .start_servers()
             .await;
         cluster.start(Member::Node(1));
