@@ -34,6 +34,7 @@ mod retention;
 mod schedule;
 mod schema;
 mod search;
+mod search_step;
 mod sign;
 mod size;
 mod standby;
@@ -212,6 +213,7 @@ pub struct Store {
     turns: Turns,
     /// Searches have half of those turns at most.
     search_turns: Turns,
+    search_step: Arc<search_step::SearchStep>,
     /// For what an owner must know before it writes: never waits behind clients.
     loads: Pool,
     /// `None` where the store has one machine, or others are not to be read from.
@@ -253,6 +255,7 @@ impl Store {
             pool,
             turns,
             search_turns,
+            search_step: Arc::new(search_step::SearchStep::new()),
             loads,
             standbys,
             meter,

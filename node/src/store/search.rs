@@ -26,7 +26,6 @@ use super::{
 use crate::metrics::SEARCH_SECONDS;
 
 /// What one transaction indexes. Other writers of the index wait for it.
-const STEP_BYTES: i32 = 128 * 1024;
 const STEP_NAMES: i32 = 1000;
 
 /// By the primary key's (slot, user_id). The row of a large group does not follow its messages.
@@ -129,9 +128,12 @@ impl Store {
         let (slots, ids) = columns(behind.iter().copied());
         let step = |mut client: Object| async move {
             let transaction = client.transaction().await?;
-            let rows = transaction.query(UNINDEXED, &[&slots, &ids, &STEP_BYTES]).await?;
+            let bytes = self.search_step.bytes();
+            let rows = transaction.query(UNINDEXED, &[&slots, &ids, &bytes]).await?;
+            let folding = Instant::now();
             let (all, done) =
                 spawn_blocking(move || entries(&rows, text)).await.map_err(|_| StoreError::Unavailable(None))??;
+            self.search_step.adjust(bytes, folding.elapsed());
             transaction.execute(INDEX, &[&all.0, &all.1, &all.2, &all.3, &all.4]).await?;
             transaction.commit().await?;
             Ok(done)
