@@ -26,6 +26,8 @@ use crate::{
 
 const BINARY: &str = "chromium";
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// A new browser starts several processes and loads a hundred modules: seconds of CPU, which other tests share.
+const LOAD_LIMIT: Duration = Duration::from_secs(90);
 
 /// A running browser. Dropping it ends it.
 #[derive(Debug)]
@@ -149,14 +151,14 @@ impl Page {
     pub async fn goto(&self, url: &str) {
         let answer = self.call("Page.navigate", json!({ "url": url })).await;
         assert!(answer.get("errorText").is_none(), "{url}: {}", answer["errorText"]);
-        self.wait_for("document.readyState === 'complete' && location.href !== 'about:blank'").await;
+        self.wait_for_within("document.readyState === 'complete' && location.href !== 'about:blank'", LOAD_LIMIT).await;
     }
 
     pub async fn reload(&self) {
         // The old document may still be there and complete for a moment: a mark in it tells.
         self.eval::<Value>("window.__old = true").await;
         self.call("Page.reload", json!({})).await;
-        self.wait_for("!window.__old && document.readyState === 'complete'").await;
+        self.wait_for_within("!window.__old && document.readyState === 'complete'", LOAD_LIMIT).await;
     }
 
     /// The value of an expression; a promise is awaited.
