@@ -142,7 +142,7 @@ async fn until_balanced(nodes: &Nodes, watching: &Watching, node: NodeId) -> any
     let deadline = Instant::now() + Duration::from_secs(watching.wait);
     let mut told = String::new();
     loop {
-        let map = nodes.newest_map().await?;
+        let map = nodes.next_map().await?;
         let progress = progress(&map, node);
         if progress != told {
             say(&progress);

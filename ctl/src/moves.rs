@@ -148,7 +148,7 @@ async fn carry_out(
     let (mut slots_max, mut stalls) = (usize::from(pace.slots_per_move), 0);
     let mut checked: BTreeSet<StoreId> = BTreeSet::new();
     loop {
-        let map = nodes.newest_map().await?;
+        let map = if under_way.is_empty() { nodes.newest_map().await? } else { nodes.next_map().await? };
         for (id, entry) in &mut under_way {
             if let Some(now) = map.move_entry(*id) {
                 *entry = now.clone();
@@ -230,7 +230,7 @@ pub async fn all_know_the_store(nodes: &Nodes, map: &ShardMap, store: StoreId) -
 async fn begin(nodes: &Nodes, new: NewMove) -> anyhow::Result<Option<(MoveId, MoveEntry)>> {
     let slots = new.slots.clone();
     let proposed = nodes.propose(Change::BeginMove(new)).await;
-    let map = nodes.newest_map().await?;
+    let map = nodes.next_map().await?;
     let begun = slots.first().and_then(|it| map.move_of(it.slot)).map(|(id, entry)| (id, entry.clone()));
     let has_changed = slots.iter().any(|it| map.slot(it.slot).epoch != it.expected_epoch);
     match (proposed, begun) {

@@ -23,6 +23,8 @@ const MEMBERSHIP_LIMIT: Duration = Duration::from_secs(45);
 /// Longer than an election.
 const LEADER_LIMIT: Duration = Duration::from_secs(5);
 const LEADER_POLL: Duration = Duration::from_millis(100);
+/// Longer than a restart of the nodes.
+const SILENCE_LIMIT: Duration = Duration::from_secs(30);
 
 /// Clients of all configured nodes.
 pub struct Nodes {
@@ -105,6 +107,17 @@ impl Nodes {
         match (newest, problem) {
             (Some(map), _) => Ok(map),
             (None, problem) => bail!(problem.unwrap_or_else(|| "the configuration has no nodes".to_owned())),
+        }
+    }
+
+    /// The same for a command that watches work in progress. The work survives a stall or restart of the nodes, so the command waits for them.
+    pub async fn next_map(&self) -> anyhow::Result<Box<ShardMap>> {
+        let deadline = Instant::now() + SILENCE_LIMIT;
+        loop {
+            match self.newest_map().await {
+                Err(_) if Instant::now() < deadline => sleep(LEADER_POLL).await,
+                outcome => return outcome,
+            }
         }
     }
 
