@@ -24,8 +24,8 @@ const RETRY_PAUSE: Duration = Duration::from_millis(500);
 const RETRY_PAUSE_SEALED: Duration = Duration::from_millis(10);
 /// And for changes that were not applied.
 const PROPOSE_PAUSE: Duration = Duration::from_millis(50);
-/// A move that has stalled stays in the map for this long: `tertuliactl` polls, and begins it again only if it has seen the reason.
-const STALL_SHOWN: Duration = Duration::from_secs(3);
+/// An aborted move stays in the map for this long, so that `tertuliactl` sees the reason when it polls.
+const ABORT_SHOWN: Duration = Duration::from_secs(3);
 
 pub struct Driver {
     pub id: MoveId,
@@ -169,11 +169,9 @@ impl Driver {
                 })
             }
             MoveStep::Flipped => stage.clean_up_source().await.map(|()| Change::EndMove { id }),
-            MoveStep::Aborted(reason) => {
+            MoveStep::Aborted(_) => {
                 stage.clean_up_target().await?;
-                if reason == AbortReason::Stalled {
-                    sleep(STALL_SHOWN.saturating_sub(since.elapsed())).await;
-                }
+                sleep(ABORT_SHOWN.saturating_sub(since.elapsed())).await;
                 Ok(Change::EndMove { id })
             }
         }
