@@ -303,13 +303,14 @@ async fn a_client_that_floods_and_never_reads_is_closed() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_client_that_never_has_nothing_to_read_is_pinged_all_the_same() {
-    const INTERVAL: Duration = Duration::from_millis(500);
-    let cluster = Cluster::start(&["router.ping_interval_ms=500"]).await;
+    const INTERVAL: Duration = Duration::from_millis(1_500);
+    let cluster = Cluster::start(&["router.ping_interval_ms=1500"]).await;
     let node = cluster.node(1).await;
     let (mut alice, welcome) = SocketIoClient::sign_in(cluster.router.address, "alice").await;
     let text = "x".repeat(2_000);
     let (mut pushed, mut last) = (0, 0);
-    let until = Instant::now() + 5 * INTERVAL;
+    // Without pings, it would be closed after two intervals.
+    let until = Instant::now() + INTERVAL * 5 / 2;
     while Instant::now() < until {
         // More than the library's queue takes, less than the session's.
         while pushed < last + 60 {

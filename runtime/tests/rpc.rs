@@ -181,11 +181,12 @@ async fn calls_in_flight_fail_promptly_when_the_peer_ends() {
         .collect();
     node.service.wait_held(100).await;
     let started = Instant::now();
-    node.endpoint.close().await;
-    for call in calls {
-        assert_eq!(call.await.unwrap(), Err(CallError::Closed));
-    }
-    assert!(started.elapsed() < IDLE_TIMEOUT / 2, "took {:?}", started.elapsed());
+    tokio::join!(node.endpoint.close(), async {
+        for call in calls {
+            assert_eq!(call.await.unwrap(), Err(CallError::Closed));
+        }
+        assert!(started.elapsed() < IDLE_TIMEOUT / 2, "took {:?}", started.elapsed());
+    });
     assert_eq!(node.service.wait_closed().await, ROUTER);
 }
 
@@ -222,9 +223,8 @@ async fn a_peer_that_is_not_there_is_reported_as_unreachable_at_once_after_the_f
     let nowhere = std::net::UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
     let client = router.client_at(NODE, nowhere, Class::Data);
     assert_eq!(client.call(echo(1), PATIENT).await, Err(CallError::Unreachable));
-    let started = Instant::now();
-    assert_eq!(client.call(echo(1), PATIENT).await, Err(CallError::Unreachable));
-    assert!(started.elapsed() < Duration::from_millis(100), "took {:?}", started.elapsed());
+    let at_once = timeout(Duration::ZERO, client.call(echo(1), PATIENT)).await;
+    assert_eq!(at_once, Ok(Err(CallError::Unreachable)));
     // A new address is tried at once.
     let node = Process::serving(&authority, NODE).await;
     let mut state = client.watch_state();

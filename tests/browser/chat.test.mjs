@@ -154,6 +154,8 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     await write(page, "Soon gone");
     await messageWith(page, "Soon gone").getByTestId("timer").waitFor();
     await page.clock.setSystemTime(Date.now() + 600_000);
+    // The client looks at the clock at least this often.
+    await page.clock.fastForward(10_000);
     await messageWith(page, "Soon gone").waitFor({ state: "detached" });
     await messageWith(page, "Hello").waitFor();
   });

@@ -71,7 +71,7 @@ async fn told_or_closed(mut deaf: Client) -> &'static str {
 
 #[tokio::test]
 async fn a_client_that_never_reads_is_told_or_closed_and_delays_nobody() {
-    let cluster = Cluster::builder().patient().start().await;
+    let cluster = Cluster::builder().patient().without_pings().start().await;
     let mut deaf = Vec::new();
     for _ in 0..DEAF {
         deaf.push(cluster.connect_as(1, "deaf", Format::Json).await);

@@ -74,7 +74,10 @@ async fn what_was_missed_is_in_the_list_and_in_the_history() {
     assert_eq!((contents(&later.events), later.has_more), (vec!["message 5", "message 6", "message 7"], false));
 
     // The sender has read what she wrote; a delta sync tells only of what changed.
-    let (rows, rev) = ana.sync(None).await;
+    let (rows, rev) = eventually("her own row", async || {
+        Some(ana.sync(None).await).filter(|(rows, _)| rows.iter().any(|row| row.last_seq == Seq::new(7)))
+    })
+    .await;
     assert_eq!((rows.len(), rows[0].unread), (1, 0));
     let (nothing, same) = ana.sync(Some(rev)).await;
     assert_eq!((nothing.len(), same), (0, rev));

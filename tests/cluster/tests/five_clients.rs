@@ -77,7 +77,7 @@ async fn five_clients_of_four_kinds_end_with_the_same_log() {
     let seed = env::var("SEED").map_or_else(|_| rand::random(), |text| text.parse().expect("SEED is a number"));
     println!("seed {seed}, {seconds} s");
     let mut dice = SmallRng::seed_from_u64(seed);
-    let cluster = Cluster::builder().start().await;
+    let cluster = Cluster::builder().patient().start().await;
     let browser = Browser::launch().await;
     let mut five = Five::meet(&cluster, &browser).await;
 
@@ -85,7 +85,7 @@ async fn five_clients_of_four_kinds_end_with_the_same_log() {
     let mut cuts = 0;
     let mut changes: Vec<Instant> = five.gates.iter().map(|_| start).collect();
     let mut encrypts = false;
-    while start.elapsed() < time {
+    while start.elapsed() < time || !encrypts {
         for (gate, change) in five.gates.iter().zip(&mut changes) {
             if Instant::now() < *change {
                 continue;

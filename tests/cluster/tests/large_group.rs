@@ -92,7 +92,7 @@ async fn everybody_learns(actors: &mut [Actor], event: &Event) {
 
 #[tokio::test]
 async fn a_group_of_ten_thousand_chats_without_a_write_per_member() {
-    let cluster = Cluster::builder().patient().start().await;
+    let cluster = Cluster::builder().patient().without_pings().start().await;
     let mut attached = Vec::new();
     for number in 0..ATTACHED {
         let skin = [Skin::NativeJson, Skin::NativeMessagePack][number / 2 % 2];

@@ -38,8 +38,11 @@ async fn an_operator_sees_which_slot_is_hot() {
     let told = &map["slots"][slot.index()];
     assert!(told["events_per_s"].as_f64() > Some(0.0), "{told}");
     assert_eq!((&told["owner"], &told["store"]), (&hot["owner"], &hot["store"]));
-    let text = String::from_utf8(cluster.ctl(&["plan"]).stdout).unwrap();
-    assert!(text.contains(&format!("hot: slot {slot}, ")), "{text}");
+    // It has only just become hot, and may cool for a moment.
+    eventually("the text to name it too", async || {
+        String::from_utf8(cluster.ctl(&["plan"]).stdout).unwrap().contains(&format!("hot: slot {slot}, ")).then_some(())
+    })
+    .await;
     talking.abort();
     cluster.assert_no_errors();
 }

@@ -21,7 +21,7 @@ async fn a_new_cluster_adopts_the_stores_of_one_whose_nodes_are_lost() {
     // As where they died before anybody had taken it in its new store.
     let talks = cluster.sql(2).await.query_one("SELECT count(*) FROM event_s0", &[]).await.unwrap();
     assert!(talks.get::<_, i64>(0) > 0, "there is something to lose");
-    let nobodys = "UPDATE slot_fence SET node = 0, incarnation = 0 WHERE slot = 0 AND node <> 0";
+    let nobodys = "UPDATE slot_fence SET node = 0, incarnation = 0 WHERE slot = 0";
     assert_eq!(cluster.sql(2).await.execute(nobodys, &[]).await.unwrap(), 1);
     fs::remove_dir_all(cluster.folder().join("data")).unwrap();
     ours.iter().for_each(|member| cluster.start(*member));

@@ -137,16 +137,16 @@ async fn a_move_that_an_operator_has_aborted_begins_again_and_so_does_a_copy_tha
     assert_eq!(slots_of(&cluster, 1).await, moving);
     assert_clean(&cluster, 2, &moving).await;
     let fill = "SELECT max(fill) FROM slot_move";
-    let before: Option<i32> = cluster.sql(2).await.query_one(fill, &[]).await.expect("it answers").get(0);
+    let target = cluster.sql(2).await;
+    let before: Option<i32> = target.query_one(fill, &[]).await.expect("it answers").get(0);
 
     let (moved, id) = tokio::join!(ctl(&cluster, &command), async {
-        let id = copying(&cluster).await;
         // What a crash of the target leaves where it comes between a table's last step and the note of it.
         let strand = "UPDATE pg_subscription_rel SET srsubstate = 'f' WHERE srrelid = \
                       (SELECT min(srrelid) FROM pg_subscription_rel WHERE srsubstate = 'r') AND srsubstate = 'r'";
-        let stranded = cluster.sql(2).await.execute(strand, &[]).await.expect("a superuser may");
-        assert_eq!(stranded, 1);
-        id
+        let is_stranded = async || (target.execute(strand, &[]).await.expect("a superuser may") == 1).then_some(());
+        eventually_within("a table to be copied", COPIES_WITHIN, is_stranded).await;
+        copying(&cluster).await
     });
     assert_eq!(succeeded(&moved), format!("{} slots have moved\n", moving.len()));
     assert_clean(&cluster, 1, &moving).await;
@@ -172,6 +172,23 @@ async fn a_move_that_has_stalled_is_begun_again() {
     });
     succeeded(&moved);
     assert!(String::from_utf8_lossy(&moved.stderr).contains("stay in store 1: it took too long"), "{moved:?}");
+    assert_eq!(slots_of(&cluster, 1).await, BTreeSet::new());
+}
+
+#[tokio::test]
+async fn the_command_watches_a_move_through_a_restart_of_all_nodes() {
+    let cluster = Arc::new(Cluster::builder().patient().nodes(1).routers(0).stores(2).slots(2).start().await);
+    let (slots, target) = (list(&slots_of(&cluster, 1).await), cluster.sql(2).await);
+    target.batch_execute("BEGIN; LOCK slot_move IN SHARE MODE").await.unwrap();
+    let command = ["move", &slots, "--to", "2"];
+    let (moved, ()) = tokio::join!(ctl(&cluster, &command), async {
+        eventually("the move to begin", async || moves(&cluster).await.pop()).await;
+        cluster.kill(Member::Node(1));
+        assert!(!ctl(&cluster, &["moves"]).await.status.success(), "nobody answers");
+        drop(target);
+        cluster.start(Member::Node(1));
+    });
+    succeeded(&moved);
     assert_eq!(slots_of(&cluster, 1).await, BTreeSet::new());
 }
 

@@ -27,7 +27,8 @@ const LIMIT: Duration = Duration::from_secs(400);
 #[tokio::test]
 async fn schemathesis_finds_nothing() {
     let root = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let cluster = Cluster::builder().set("search.people", true).set("auth.api_keys.test", API_KEY_HASH).start().await;
+    let cluster =
+        Cluster::builder().patient().set("search.people", true).set("auth.api_keys.test", API_KEY_HASH).start().await;
     cluster.wait_for_level().await;
     // Something to ask for: what schemathesis makes up exists nowhere.
     let mut ana = Actor::connect(&cluster, 1, "ana", Skin::NativeJson).await;

@@ -7,6 +7,7 @@ use tertulia_test_support::{
     Cluster, Member,
     browser::{Browser, ColourScheme, Network, Page},
     client::message,
+    eventually,
 };
 use tertulia_wire::client::SendMessage;
 
@@ -295,8 +296,13 @@ async fn a_group_in_the_page_shows_what_happens_to_it_and_to_its_messages() {
     for page in [&ana, &bruno] {
         shows(page, &["Bienvenidos a todos"]).await;
     }
-    bruno.fill("composer", "Gra").await;
-    ana.wait_for("document.querySelector('[data-testid=peer-status]').textContent === 'bruno is typing…'").await;
+    // A busy server drops notices of typing, so he types until it is seen.
+    eventually("Ana to see that Bruno types", async || {
+        bruno.fill("composer", "Gra").await;
+        let status: String = ana.eval("document.querySelector('[data-testid=peer-status]').textContent").await;
+        (status == "bruno is typing…").then_some(())
+    })
+    .await;
     choose(&bruno, "Bienvenidos a todos", "menu-reply").await;
     write(&bruno, "Gracias").await;
     ana.wait_for("document.querySelector('[data-testid=quote]:not([hidden])')?.textContent.includes('a todos')").await;

@@ -34,7 +34,7 @@ impl Drop for Ceiling {
 
 #[tokio::test]
 async fn the_same_people_chat_over_both() {
-    let cluster = Cluster::builder().start().await;
+    let cluster = Cluster::builder().patient().start().await;
     cluster.write_pid_files();
     let ceiling = Ceiling::start(&cluster.dsn(1)).await;
     let results = cluster.folder().join("peers.jsonl");
@@ -47,7 +47,7 @@ async fn the_same_people_chat_over_both() {
     let routers = [1, 2].map(|router| cluster.address(Member::Router(router)).to_string());
     // Twice: what was said in the first run is no answer in the second.
     for _ in 0..2 {
-        let common = ["--data", &data, "--results", &file, "--pairs", "5", "--seconds", "1", "--warm-up", "1"];
+        let common = ["--data", &data, "--results", &file, "--pairs", "5", "--seconds", "1", "--warm-up", "0"];
         peers(&[&["measure", "--peer", "tertulia", "--at", &routers[0], "--at", &routers[1]][..], &common].concat());
         peers(&[&["measure", "--peer", "ceiling", "--at", &ceiling.address.to_string()][..], &common].concat());
     }

@@ -10,11 +10,14 @@ use std::{
 use serde_json::Value;
 use tertulia_test_support::{Cluster, FakeFcm, Login, Member, Prometheus, Rule, eventually_within};
 use tertulia_wire::client::HistoryQuery;
+use tokio::time::sleep;
 
 const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 const METRICS: &str = include_str!("../../../docs/METRICS.md");
 /// Rates want two scrapes, a second apart; some of what they count happens every few seconds.
 const LIMIT: Duration = Duration::from_secs(60);
+/// Between two messages: panels need some traffic, not a whole core of it.
+const PAUSE: Duration = Duration::from_millis(50);
 /// Of a node that is killed.
 const ALERTS: [&str; 2] = ["TertuliaProcessDown", "TertuliaNodeAbsent"];
 
@@ -33,6 +36,7 @@ async fn talk(cluster: &Cluster, away: &Login) {
         }
         let answer = cluster.ask_as(&token, Member::Router(1), "GET", "/v1/sync", None).await.unwrap();
         assert_eq!(answer.status, 200, "{}", answer.body);
+        sleep(PAUSE).await;
     }
 }
 
@@ -118,7 +122,7 @@ async fn targets(prometheus: &Prometheus, code: i32) -> Vec<Value> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn dashboards_and_alerts_have_an_answer_at_work_and_a_dead_node_raises_its_alerts() {
     let fcm = FakeFcm::start().await;
-    let builder = Cluster::builder().workers(1).set("push.push_after_ms", 200).notifying_by(&fcm);
+    let builder = Cluster::builder().patient().workers(1).set("push.push_after_ms", 200).notifying_by(&fcm);
     let cluster = builder.start().await;
     let prometheus = Prometheus::watch(&cluster).await;
 

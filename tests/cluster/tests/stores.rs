@@ -36,10 +36,14 @@ async fn slots_whose_owner_alone_does_not_reach_their_store_go_to_others_and_com
 
     let chatting = Chatting::start(&cluster).await;
     chatting.goes_on().await;
-    let close = "ALTER ROLE second NOLOGIN;
-        SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'second'";
-    sql.batch_execute(close).await.unwrap();
-    eventually("the operator to be told", async || (away_from(&cluster, 2) == [2]).then_some(())).await;
+    sql.batch_execute("ALTER ROLE second NOLOGIN").await.unwrap();
+    eventually("the operator to be told", async || {
+        // Each time: a connection may have been halfway open.
+        let close = "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'second'";
+        sql.batch_execute(close).await.unwrap();
+        (away_from(&cluster, 2) == [2]).then_some(())
+    })
+    .await;
     eventually("the others to serve all of it", async || {
         (cluster.slots_serving(1).await + cluster.slots_serving(3).await == f64::from(SLOTS)).then_some(())
     })

@@ -6,9 +6,9 @@ use crate::chatting::Chatting;
 use serde_json::Value;
 use tertulia_shard_map::{ConversationId, DevName, DirectPair, Slot, SlotCount, UserId};
 use tertulia_test_support::{
-    Cluster, Member,
+    Cluster, DEADLINE, Member,
     actor::{Actor, Skin},
-    eventually,
+    eventually, eventually_within,
 };
 use tertulia_wire::{
     ReactionChange,
@@ -67,7 +67,7 @@ impl Scene {
     /// Everything that an app does once: a direct conversation, a group in which members come and go, a large group, a block,
     /// a note to oneself; edits, deletions, reactions and marks.
     async fn play() -> Self {
-        let builder = Cluster::builder().nodes(3).stores(2).slots(SLOTS).with_standby();
+        let builder = Cluster::builder().nodes(3).stores(2).slots(SLOTS).with_standby().patient();
         let cluster = Arc::new(builder.set("node.fanout_limit", 4).start().await);
         let mut people = Vec::new();
         for (number, name) in ["ana", "bea", "caro", "dan", "eva", "flo"].into_iter().enumerate() {
@@ -197,9 +197,13 @@ enum Place {
 #[tokio::test]
 async fn what_a_cluster_has_written_holds_and_each_thing_that_is_broken_is_found() {
     let scene = Scene::play().await;
-    let (code, told) = verify(&scene.cluster, &[]).await;
-    assert_eq!((code, &told["outcome"]), (0, &"holds".into()), "{told:#}");
-    assert_eq!((&told["slots_checked"], &told["slots_by_standbys"]), (&SLOTS.into(), &SLOTS.into()), "{told:#}");
+    // A standby that is more than a second behind is passed over.
+    let told = eventually_within("all slots to be checked on the standby", 3 * DEADLINE, async || {
+        let (code, told) = verify(&scene.cluster, &[]).await;
+        assert_eq!((code, &told["outcome"], &told["slots_checked"]), (0, &"holds".into(), &SLOTS.into()), "{told:#}");
+        (told["slots_by_standbys"] == SLOTS).then_some(told)
+    })
+    .await;
     for check in told["checks"].as_array().expect("checks") {
         assert!(check["checked"].as_u64() > Some(0), "nothing of it was there to be checked: {check}");
     }

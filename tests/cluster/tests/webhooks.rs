@@ -251,6 +251,9 @@ async fn a_notification_that_is_given_up_is_told() {
             .set("push.push_after_ms", 100)
             .notifying_by(&fcm)
             .set("queue.attempts_max", 1)
+            // That one attempt is all that the webhook has too.
+            .set("queue.job_timeout_ms", 30_000)
+            .set("webhooks.request_timeout_ms", 10_000)
             .set("webhooks.events", FAILED)
     })
     .await;

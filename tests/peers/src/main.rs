@@ -68,7 +68,7 @@ pub struct Measure {
     #[arg(long, default_value_t = 15, value_parser = clap::value_parser!(u64).range(1..=3600))]
     seconds: u64,
     /// Chats that do not count yet, in seconds: a cluster that has just started moves slots.
-    #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u64).range(1..=600))]
+    #[arg(long, default_value_t = 8, value_parser = clap::value_parser!(u64).range(0..=600))]
     warm_up: u64,
     /// Size of each text.
     #[arg(long, default_value_t = 200, value_parser = clap::value_parser!(u32).range(32..=8192))]

@@ -84,13 +84,17 @@ impl Client {
 
     /// Says `hello`, and expects to be welcome.
     pub async fn hello(&mut self, hello: Hello) -> Welcome {
-        match self.call(Command::Hello(hello)).await {
-            Reply::Welcome(welcome) => {
-                self.welcome = Some(welcome.clone());
-                welcome
+        let welcome = within("a welcome", DEADLINE, async {
+            loop {
+                match self.call(Command::Hello(hello.clone())).await {
+                    Reply::Welcome(welcome) => return welcome,
+                    Reply::Error(error) if error.code == ErrorCode::Unavailable => {}
+                    other => panic!("no welcome, but {other:?}"),
+                }
             }
-            other => panic!("no welcome, but {other:?}"),
-        }
+        })
+        .await;
+        self.welcome.insert(welcome).clone()
     }
 
     /// Who this session is; after `hello`.

@@ -7,7 +7,7 @@ pub const PATH: &str = "README.md";
 /// On the README's stage, which has the program. The page may have erased its cluster by now.
 const DELIVERY: &str = r#"```sh
 python3 hello.py "$(scripts/token ana)" | jq -r '"reply: " + .type'
-tertulia --as bruno tail --json | jq -r '"bruno has: \(.content // .text)"'
+until tertulia --as bruno tail --json | jq -r '"bruno has: \(.content // .text)"' | grep Python; do sleep 1; done
 ```"#;
 
 #[test]

@@ -3,7 +3,7 @@
 use std::{
     collections::BTreeSet,
     fs,
-    time::{Duration, Instant},
+    time::{Duration, Instant, UNIX_EPOCH},
 };
 
 use futures_util::FutureExt;
@@ -121,10 +121,11 @@ async fn mutes_quiet_hours_blocks_and_mentions_decide(stage: &Stage) {
     );
     assert_eq!(stage.rest(&frida, "DELETE", &mute, None).await.0, 204);
 
-    let always = json!({ "from_minute": 0, "to_minute": 1439, "utc_offset": 0 });
+    let minute = UNIX_EPOCH.elapsed().unwrap().as_secs() / 60;
+    let now = json!({ "from_minute": (minute - 60) % 1440, "to_minute": (minute + 60) % 1440, "utc_offset": 0 });
     let never = json!({ "from_minute": 0, "to_minute": 0, "utc_offset": 0 });
     let quiet = "/v1/notifications/quiet-hours";
-    assert_eq!(stage.rest(&frida, "PUT", quiet, Some(always)).await.0, 204);
+    assert_eq!(stage.rest(&frida, "PUT", quiet, Some(now)).await.0, 204);
     emil.try_send(say("quiet", vec![])).await.unwrap();
     stage.nothing_more(&["frida"], 1).await;
     assert_eq!(stage.rest(&frida, "PUT", quiet, Some(never)).await.0, 204);

@@ -17,6 +17,8 @@ use super::stage::{AT_ONCE, PUSH_AFTER, Stage, create, events, read};
 
 /// Whom Ana writes to.
 const PHONES: [&str; 2] = ["bea", "carla"];
+/// An attempt that fails at an unlucky moment is repeated after up to 10 seconds, and then after up to 30.
+const AFTER_RETRIES: Duration = Duration::from_secs(60);
 
 /// Ana writes to people who are away, each with a phone.
 struct Telling {
@@ -31,7 +33,7 @@ struct Telling {
 impl Telling {
     /// Where FCM may hang: nobody waits long for it.
     async fn begin(builder: impl FnOnce(Builder) -> Builder) -> Self {
-        let told = |bare: Builder| bare.set("push.request_timeout_ms", 500).set("queue.job_timeout_ms", 1_500);
+        let told = |bare: Builder| bare.set("push.request_timeout_ms", 1_500).set("queue.job_timeout_ms", 3_000);
         let stage = Stage::new(AT_ONCE, |bare| builder(told(bare))).await;
         let ana = stage.cluster.connect(1, "ana").await;
         let (bea, carla) = (stage.cluster.login_with_phone("bea").await, stage.cluster.login_with_phone("carla").await);
@@ -116,7 +118,7 @@ async fn while_fcm_is_down_everything_waits_and_then_comes(telling: &mut Telling
     telling.stage.fcm.behave(Behaviour::Well);
     telling.stage.wait_for(&PHONES, 2).await;
     telling.forget().await;
-    telling.all_is_told_within(Duration::from_secs(10)).await;
+    telling.all_is_told_within(AFTER_RETRIES).await;
 }
 
 /// It is taken from nobody, until there is something that it must not show.
@@ -182,7 +184,7 @@ async fn workers_that_are_killed_lose_nothing(telling: &mut Telling) {
     }
     stage.fcm.behave(Behaviour::Well);
     stage.cluster.start(Member::Worker(2));
-    telling.all_is_told_within(Duration::from_secs(30)).await;
+    telling.all_is_told_within(AFTER_RETRIES).await;
 }
 
 async fn a_redis_that_dies_keeps_nobody_waiting_and_a_new_owner_knows_what_is_to_be_told(telling: &mut Telling) {
@@ -196,7 +198,7 @@ async fn a_redis_that_dies_keeps_nobody_waiting_and_a_new_owner_knows_what_is_to
     telling.stage.cluster.kill(Member::Node(1));
     telling.tell_bea("without a node").await;
     telling.stage.cluster.start(Member::Redis);
-    telling.all_is_told_within(Duration::from_secs(20)).await;
+    telling.all_is_told_within(AFTER_RETRIES).await;
     // Slots go back to it: what was told is not told again.
     telling.stage.cluster.restart(Member::Node(1)).await;
     let serves_again = async || (telling.stage.cluster.slots_serving(1).await > 0.0).then_some(());

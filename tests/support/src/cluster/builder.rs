@@ -105,6 +105,11 @@ impl Builder {
         self.set("node.node_timeout_ms", 4_000)
     }
 
+    /// Routers close no session for silence: for tests that leave sessions unread for long, so that they answer no ping.
+    pub fn without_pings(self) -> Self {
+        self.set("router.ping_interval_ms", 300_000)
+    }
+
     /// Workers notify Android and iOS devices by this.
     pub fn notifying_by(self, fcm: &FakeFcm) -> Self {
         self.set("push.fcm_endpoint", fcm.endpoint())
