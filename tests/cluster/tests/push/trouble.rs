@@ -17,6 +17,7 @@ use super::stage::{AT_ONCE, PUSH_AFTER, Stage, create, events, read};
 
 /// Whom Ana writes to.
 const PHONES: [&str; 2] = ["bea", "carla"];
+const WORKERS: [Member; 2] = [Member::Worker(1), Member::Worker(2)];
 /// An attempt that fails at an unlucky moment is repeated after up to 10 seconds, and then after up to 30.
 const AFTER_RETRIES: Duration = Duration::from_secs(60);
 
@@ -53,14 +54,19 @@ impl Telling {
     }
 
     async fn all_is_told_within(&self, limit: Duration) {
-        let sent = self.stage.wait_within(limit, &PHONES, self.expected.len()).await;
-        assert_eq!(events(&sent).into_iter().collect::<BTreeSet<_>>(), self.expected);
+        let mut told = events(&self.stage.wait_within(limit, &PHONES, self.expected.len()).await);
+        told.sort();
+        assert_eq!(told, Vec::from_iter(self.expected.clone()));
     }
 
     /// Has Redis forget what was to be tried again later, once whoever left it there knows what is done.
     async fn forget(&self) {
         // Nothing is done from now on.
         self.stage.fcm.behave(Behaviour::Unavailable);
+        // A job that a worker holds while Redis forgets it is offered again, and both attempts may reach the phone.
+        for worker in WORKERS {
+            assert!(self.stage.cluster.terminate(worker).await.success());
+        }
         eventually("the mailboxes' owners to hear of what is done", async || {
             let left = self.expected.len() - self.stage.sent(&PHONES).len();
             (self.sum("node", "tertulia_node_notifications_waiting").await == left as f64).then_some(())
@@ -68,6 +74,9 @@ impl Telling {
         .await;
         self.stage.cluster.flush_redis().await.unwrap();
         self.stage.fcm.behave(Behaviour::Well);
+        for worker in WORKERS {
+            self.stage.cluster.restart(worker).await;
+        }
     }
 
     /// Of a metric, over all processes of a kind.
@@ -153,7 +162,7 @@ async fn who_has_left_is_not_notified_of_what_was_said_before(telling: &mut Tell
     assert!(matches!(removed, Reply::Ack(_)), "{removed:?}");
     let is_unneeded = |line: &str| line.starts_with("tertulia_worker_jobs_total{") && line.contains("not_visible");
     eventually("a job to be found unneeded", async || {
-        for worker in [1, 2].map(Member::Worker) {
+        for worker in WORKERS {
             let answer = stage.cluster.get(worker, "/metrics").await.ok()?;
             if answer.body.lines().any(is_unneeded) {
                 return Some(());
