@@ -261,6 +261,7 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
         raft: raft.clone(),
         stores: stores.clone(),
         bytes_per_second: tuning.move_bytes_per_second,
+        sealed_max: Duration::from_millis(tuning.move_sealed_ms),
         progresses: progresses.clone(),
     };
     supervisor.spawn(TaskSpec::fatal("moves"), mover.run(token.clone()));

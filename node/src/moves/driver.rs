@@ -15,8 +15,6 @@ use crate::{
     store::{Store, StoreError},
 };
 
-/// Longest time that a driver leaves slots sealed before it proposes to abort.
-pub const STALL_MAX: Duration = Duration::from_millis(500);
 /// How long a copy may meet errors without getting on before it is aborted.
 pub const GIVE_UP_AFTER: Duration = Duration::from_secs(60);
 const RETRY_PAUSE: Duration = Duration::from_millis(500);
@@ -32,6 +30,7 @@ pub struct Driver {
     pub raft: Raft,
     pub stores: Arc<BTreeMap<StoreId, Store>>,
     pub bytes_per_second: u64,
+    pub sealed_max: Duration,
     pub progresses: Progresses,
 }
 
@@ -157,9 +156,9 @@ impl Driver {
                 })
             }
             MoveStep::Sealed => {
-                let stalled = STALL_MAX.saturating_sub(since.elapsed());
+                let stalled = self.sealed_max.saturating_sub(since.elapsed());
                 let sealed = match timeout(stalled, stage.finish(compared)).await {
-                    Ok(Err(error)) if since.elapsed() < STALL_MAX => return Err(error),
+                    Ok(Err(error)) if since.elapsed() < self.sealed_max => return Err(error),
                     Ok(Ok(outcome)) => outcome,
                     Ok(Err(_)) | Err(_) => Err(AbortReason::Stalled),
                 };

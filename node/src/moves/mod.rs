@@ -6,7 +6,7 @@
 //! ([`tertulia_shard_map::MoveStep`]).
 //!
 //! Before the seal, failures are retried for [`driver::GIVE_UP_AFTER`], and then the move is aborted. The sealed step
-//! must finish within [`driver::STALL_MAX`]; otherwise an abort is proposed, and Raft decides. After a flip or an
+//! must finish within [`Mover::sealed_max`]; otherwise an abort is proposed, and Raft decides. After a flip or an
 //! abort, clean-up is retried until it succeeds.
 
 mod comparison;
@@ -40,6 +40,8 @@ pub struct Mover {
     pub stores: Arc<BTreeMap<StoreId, Store>>,
     /// What one move copies in a second.
     pub bytes_per_second: u64,
+    /// How long a driver leaves slots sealed before it proposes to abort.
+    pub sealed_max: Duration,
     pub progresses: Progresses,
 }
 
@@ -66,6 +68,7 @@ impl Mover {
                         raft: self.raft.clone(),
                         stores: self.stores.clone(),
                         bytes_per_second: self.bytes_per_second,
+                        sealed_max: self.sealed_max,
                         progresses: self.progresses.clone(),
                     };
                     AbortOnDropHandle::new(tokio::spawn(driver.run()))

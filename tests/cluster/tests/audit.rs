@@ -50,7 +50,14 @@ fn place_of_the_log(cluster: &Cluster) -> (u32, u32) {
 
 #[tokio::test]
 async fn what_keys_and_operators_do_is_in_one_chain_that_outlives_its_owner_and_shows_tampering() {
-    let cluster = Cluster::builder().patient().routers(1).stores(2).set("node.operator_token", TOKEN).start().await;
+    let cluster = Cluster::builder()
+        .patient()
+        .patient_with_moves()
+        .routers(1)
+        .stores(2)
+        .set("node.operator_token", TOKEN)
+        .start()
+        .await;
     cluster.wait_for_level().await;
     let made = ctl(&cluster, &["api-key", "notices", "--scope", "messages:write", "--scope", "audit:read"]);
     let (key, line) = (made.lines().next().unwrap(), made.lines().last().unwrap());

@@ -8,7 +8,7 @@ use crate::chatting::Chatting;
 
 #[tokio::test]
 async fn a_new_cluster_adopts_the_stores_of_one_whose_nodes_are_lost() {
-    let cluster = Cluster::builder().start().await;
+    let cluster = Cluster::builder().patient_with_moves().start().await;
     let chatting = Chatting::start(&cluster).await;
     chatting.goes_on().await;
     let (said, _) = chatting.end().await;

@@ -23,7 +23,12 @@ const JOB_LIMIT: Duration = Duration::from_secs(120);
 const SLOTS: u32 = 4;
 
 fn with_files() -> Builder {
-    let builder = Cluster::builder().nodes(2).with_bucket().patient().set("auth.api_keys.test", API_KEY_HASH);
+    let builder = Cluster::builder()
+        .nodes(2)
+        .with_bucket()
+        .patient()
+        .patient_with_moves()
+        .set("auth.api_keys.test", API_KEY_HASH);
     // The harness sends every body as JSON.
     builder.set("attachments.content_types", "application/json")
 }

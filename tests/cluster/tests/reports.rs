@@ -100,7 +100,7 @@ async fn report(actor: &mut Actor, temp_id: &str, about: Value) -> String {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn moderators_work_through_reports_and_remove_messages_whatever_fails() {
     let receiver = Receiver::start().await;
-    let builder = (Cluster::builder().nodes(3).routers(1).workers(1).slots(16).patient())
+    let builder = (Cluster::builder().nodes(3).routers(1).workers(1).slots(16).patient().patient_with_moves())
         .set("auth.api_keys.test", API_KEY_HASH)
         .set("webhooks.url", receiver.url())
         .set("webhooks.secret", receiver.secret())

@@ -128,7 +128,14 @@ async fn messages_disappear_from_the_store_from_devices_and_with_their_last_mess
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_kind_keeps_its_number_of_messages_through_a_move_and_a_take_over_and_clients_go_on() {
-    let builder = Cluster::builder().nodes(3).routers(2).stores(2).slots(16).patient().set("router.hold_ms", 15_000);
+    let builder = Cluster::builder()
+        .nodes(3)
+        .routers(2)
+        .stores(2)
+        .slots(16)
+        .patient()
+        .patient_with_moves()
+        .set("router.hold_ms", 15_000);
     let builder = builder.set("retention.interval_ms", 100).set("retention.retry_window_ms", 1000);
     let cluster = builder.set("retention.messages", 3).set("retention.direct.messages", 0).start().await;
     cluster.wait_for_level().await;

@@ -102,7 +102,7 @@ async fn parts_of_words_are_found_in_any_script_and_what_is_deleted_or_unused_le
 
 #[tokio::test]
 async fn the_index_comes_back_after_a_crash_and_a_move_and_a_store_that_fails_leaves_the_hits_of_the_other() {
-    let builder = Cluster::builder().nodes(2).routers(1).stores(2).slots(16).patient();
+    let builder = Cluster::builder().nodes(2).routers(1).stores(2).slots(16).patient().patient_with_moves();
     let cluster = builder.set("search.tidy_ms", 200).set("search.people", true).start().await;
     cluster.wait_for_level().await;
     let mut ana = Actor::connect(&cluster, 1, "ana", Skin::NativeJson).await;

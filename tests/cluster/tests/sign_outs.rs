@@ -86,7 +86,7 @@ async fn sign_out_as_app(cluster: &Cluster, login: &Login, body: Value) {
 
 #[tokio::test]
 async fn a_sign_out_holds_on_both_routers_without_redis_and_after_a_take_over_a_move_and_a_restart() {
-    let builder = Cluster::builder().stores(2).slots(4).set("auth.api_keys.test", API_KEY_HASH);
+    let builder = Cluster::builder().patient_with_moves().stores(2).slots(4).set("auth.api_keys.test", API_KEY_HASH);
     let cluster = builder.patient().start().await;
     // The level has yet to rise, so this session is listed only if its router attaches it again.
     let earlier = now_ms() / 1000 - 600;

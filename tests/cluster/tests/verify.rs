@@ -382,7 +382,7 @@ async fn broken_inboxes(scene: &Scene) {
 
 #[tokio::test]
 async fn people_who_chat_and_slots_that_change_hands_are_no_violations() {
-    let cluster = Arc::new(Cluster::builder().nodes(3).stores(2).slots(SLOTS).start().await);
+    let cluster = Arc::new(Cluster::builder().patient_with_moves().nodes(3).stores(2).slots(SLOTS).start().await);
     let chatting = Chatting::start(&cluster).await;
     let held = verify(&cluster, &[]).await;
     assert_eq!(held.0, 0, "while people chat: {:#}", held.1);

@@ -140,6 +140,8 @@ pub struct NodeTuning {
     pub node_timeout_ms: u64,
     /// Limits the copy rate of one live move, to leave the stores capacity for normal traffic.
     pub move_bytes_per_second: u64,
+    /// A move is aborted when its slots have been sealed for this long.
+    pub move_sealed_ms: u64,
     pub raft_heartbeat_ms: u64,
     /// Without a heartbeat, an election starts after a random time between these two.
     pub raft_election_min_ms: u64,
@@ -162,6 +164,7 @@ impl Default for NodeTuning {
             pool_size: 4,
             node_timeout_ms: 600,
             move_bytes_per_second: 32 * 1024 * 1024,
+            move_sealed_ms: 500,
             raft_heartbeat_ms: 50,
             raft_election_min_ms: 150,
             raft_election_max_ms: 300,

@@ -105,6 +105,11 @@ impl Builder {
         self.set("node.node_timeout_ms", 4_000)
     }
 
+    /// Aborts no move that a loaded machine slows down: for tests of what a move keeps, and not of how long users wait for it.
+    pub fn patient_with_moves(self) -> Self {
+        self.set("node.move_sealed_ms", 4_000)
+    }
+
     /// Routers close no session for silence: for tests that leave sessions unread for long, so that they answer no ping.
     pub fn without_pings(self) -> Self {
         self.set("router.ping_interval_ms", 300_000)
