@@ -192,6 +192,18 @@ async fn the_command_watches_a_move_through_a_restart_of_all_nodes() {
     assert_eq!(slots_of(&cluster, 1).await, BTreeSet::new());
 }
 
+#[tokio::test]
+async fn a_store_that_seals_slowly_gets_the_time_that_is_configured() {
+    let builder = Cluster::builder().patient().nodes(1).routers(0).stores(2).slots(2);
+    let cluster = Arc::new(builder.set("node.move_sealed_ms", 60_000).start().await);
+    let longer_than_the_default = "
+        CREATE FUNCTION linger() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.7); RETURN NEW; END';
+        CREATE TRIGGER linger BEFORE UPDATE ON slot_fence FOR EACH ROW WHEN (NEW.sealed) EXECUTE FUNCTION linger()";
+    cluster.sql(1).await.batch_execute(longer_than_the_default).await.unwrap();
+    succeeded(&ctl(&cluster, &["move", &list(&slots_of(&cluster, 1).await), "--to", "2"]).await);
+    assert_eq!(slots_of(&cluster, 1).await, BTreeSet::new());
+}
+
 /// Waits until some slots of a move are copied; its id.
 async fn copying(cluster: &Arc<Cluster>) -> u64 {
     eventually_within("slots to be copied", COPIES_WITHIN, async || {
