@@ -278,6 +278,24 @@ test("a push of presence is newer than the reply before it in the same frame", a
   assert.equal(ana.presence.of(BRUNO).online, true);
 });
 
+test("a first message stays in view when the answer comes in the same frame as its ack", async (t) => {
+  const server = await serverOf(t);
+  const ana = await started(t, server, ANA);
+  const [session] = server.sessionsOf(ANA);
+  const { say } = session;
+  session.say = (envelope) => {
+    if (envelope.type !== "dm:ack") return say(envelope);
+    session.say = (answer) => {
+      session.say = say;
+      say([envelope, answer]);
+    };
+    server.write(BRUNO, ANA, "buenas");
+  };
+  await ana.send(ana.direct(BRUNO), "hola");
+  await until("both are there", () => textsOf(ana, ID).join() === "hola,buenas");
+  assert.deepEqual(ana.outgoing(ana.conversation(ID)), []);
+});
+
 test("pushes that overtake each other, or never come, leave no hole", async (t) => {
   const server = await serverOf(t);
   server.write(BRUNO, ANA, "1");

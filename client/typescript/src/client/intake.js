@@ -66,6 +66,8 @@ export class Intake {
     this.absorb(conversation, fresh);
     touched(conversation);
     if (conversation.log.hasGap) history.repair(conversation);
+    // A later event overtook it and began the window, as a quick answer does with the ack of a first message.
+    if (event.seq < conversation.log.firstSeq) history.loadOlder(conversation);
     return fresh;
   }
 
