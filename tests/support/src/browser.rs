@@ -105,7 +105,9 @@ impl Browser {
         for domain in ["Page", "Runtime", "Log", "Network"] {
             page.call(&format!("{domain}.enable"), json!({})).await;
         }
-        page.call("Page.addScriptToEvaluateOnNewDocument", json!({ "source": TRACK_SOCKETS })).await;
+        for source in [TRACK_SOCKETS, STOP_STRAY_CLICKS] {
+            page.call("Page.addScriptToEvaluateOnNewDocument", json!({ "source": source })).await;
+        }
         page.call("Emulation.setFocusEmulationEnabled", json!({ "enabled": true })).await;
         page.goto(url).await;
         page
@@ -136,6 +138,22 @@ const TRACK_SOCKETS: &str = r"
         }
     };
     Object.defineProperty(window, '__cutSockets', { value: () => open.forEach((socket) => socket.close(3000)) });
+";
+
+/// A live page may move an element between the look at its place and the click. What would then hit another element does
+/// not reach the page, and `__aimedAt` stays set until the element has had its click.
+const STOP_STRAY_CLICKS: &str = r"
+    for (const name of ['pointerdown', 'mousedown', 'pointerup', 'mouseup', 'click']) {
+        addEventListener(name, (event) => {
+            if (!window.__aimedAt) return;
+            if (!window.__aimedAt.contains(event.target)) {
+                event.preventDefault();
+                event.stopImmediatePropagation();
+            } else if (name === 'click') {
+                window.__aimedAt = null;
+            }
+        }, { capture: true });
+    }
 ";
 
 /// One window of one person.
@@ -224,31 +242,39 @@ impl Page {
         self.click_on(&element(testid)).await;
     }
 
-    /// Clicks the element that an expression gives.
+    /// Clicks the element that an expression gives, and aims again if it moves away under the pointer.
     pub async fn click_on(&self, expression: &str) {
-        let place = format!(
+        let aim = format!(
             "(() => {{
                 const found = {expression};
                 if (!found) return null;
                 found.scrollIntoView({{ block: 'nearest' }});
                 const {{ left, top, width, height }} = found.getBoundingClientRect();
                 const [x, y] = [left + width / 2, top + height / 2];
-                return found.contains(document.elementFromPoint(x, y)) ? {{ x, y }} : null;
+                if (!found.contains(document.elementFromPoint(x, y))) return null;
+                window.__aimedAt = found;
+                return {{ x, y }};
             }})()"
         );
-        let point = within(&format!("{expression} can be clicked"), DEADLINE, async {
+        within(&format!("{expression} can be clicked"), DEADLINE, async {
             loop {
-                match self.try_eval(&place).await {
-                    Ok(point) if point.is_object() => return point,
+                match self.try_eval(&aim).await {
+                    Ok(point) if point.is_object() && self.hits_at(&point).await => return,
                     _ => tokio::time::sleep(POLL_INTERVAL).await,
                 }
             }
         })
         .await;
+    }
+
+    /// Clicks at a point, and tells whether the element that was aimed at got the click.
+    async fn hits_at(&self, point: &Value) -> bool {
         for kind in ["mousePressed", "mouseReleased"] {
             let event = json!({ "type": kind, "x": point["x"], "y": point["y"], "button": "left", "clickCount": 1 });
             self.call("Input.dispatchMouseEvent", event).await;
         }
+        // An error is a hit too: the click led to another document.
+        !self.try_eval("Boolean(window.__aimedAt)").await.is_ok_and(|has_missed| has_missed == true)
     }
 
     pub async fn set_network(&self, network: Network) {

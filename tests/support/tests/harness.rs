@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use tertulia_test_support::{Cluster, Disks, HoldBack, Hosts, Member, Strace, Sync, eventually};
+use tertulia_test_support::{Cluster, Disks, HoldBack, Hosts, Member, Strace, Sync, browser::Browser, eventually};
 
 /// Set for the copy of this program that is to be killed.
 const VICTIM: &str = "TERTULIA_TEST_VICTIM";
@@ -191,4 +191,21 @@ async fn routers_send_uploads_to_the_clusters_bucket() {
     let answer = cluster.ask_as(&token, Member::Router(1), "POST", "/v1/attachments", Some(file)).await.unwrap();
     let url = answer.json()["upload_url"].as_str().map(str::to_owned);
     assert!(url.is_some_and(|url| url.starts_with(&format!("{}/files/", cluster.bucket_url()))), "{}", answer.body);
+}
+
+#[tokio::test]
+async fn a_click_follows_a_button_that_moves_and_hits_nothing_else() {
+    let html = "<script>const clicked = []; const swap = () => document.body.append(document.body.firstChild)</script>\
+        <body onclick='clicked.push(event.target.id)'><button id=wanted>A</button><button id=other>A</button>";
+    let browser = Browser::launch().await;
+    let page = browser.page(&format!("data:text/html,{html}")).await;
+
+    // It moves once its place has been looked at.
+    page.click_on("(window.hasMoved ||= (queueMicrotask(swap), true), wanted)").await;
+    assert_eq!(page.eval::<Vec<String>>("clicked").await, ["wanted"]);
+
+    // It moves between the press and the release.
+    page.eval::<()>("wanted.addEventListener('mousedown', swap, { once: true })").await;
+    page.click_on("wanted").await;
+    assert_eq!(page.eval::<Vec<String>>("clicked").await, ["wanted", "wanted"]);
 }
