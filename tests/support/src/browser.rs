@@ -15,6 +15,7 @@ use std::{
     time::Duration,
 };
 
+use base64::{Engine, engine::general_purpose::STANDARD as BASE64};
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
@@ -306,7 +307,7 @@ impl Page {
         let settled = "Promise.allSettled(document.getAnimations().map((it) => it.finished)).then(() => true)";
         self.eval::<bool>(settled).await;
         let answer = self.call("Page.captureScreenshot", json!({ "format": "png" })).await;
-        let image = decode_base64(answer["data"].as_str().expect("a screenshot is text"));
+        let image = BASE64.decode(answer["data"].as_str().expect("a screenshot is text")).expect("it is base64");
         if let Some(folder) = path.parent() {
             std::fs::create_dir_all(folder).expect("the folder can be made");
         }
@@ -336,36 +337,4 @@ impl Page {
 
 fn element(testid: &str) -> String {
     format!("document.querySelector('[data-testid=\"{testid}\"]')")
-}
-
-fn decode_base64(text: &str) -> Vec<u8> {
-    let digit = |character: u8| match character {
-        b'A'..=b'Z' => u32::from(character - b'A'),
-        b'a'..=b'z' => u32::from(character - b'a') + 26,
-        b'0'..=b'9' => u32::from(character - b'0') + 52,
-        b'+' => 62,
-        b'/' => 63,
-        other => panic!("{other} is no digit of base64"),
-    };
-    let digits: Vec<u32> = text.trim_end_matches('=').bytes().map(digit).collect();
-    let mut bytes = Vec::with_capacity(digits.len() * 3 / 4);
-    for group in digits.chunks(4) {
-        let value = group.iter().fold(0, |value, digit| value << 6 | digit) << (6 * (4 - group.len()));
-        bytes.extend_from_slice(&value.to_be_bytes()[1..group.len()]);
-    }
-    bytes
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn base64_is_decoded_with_every_length_of_the_last_group() {
-        assert_eq!(decode_base64(""), b"");
-        assert_eq!(decode_base64("aA=="), b"h");
-        assert_eq!(decode_base64("aGk="), b"hi");
-        assert_eq!(decode_base64("aGkh"), b"hi!");
-        assert_eq!(decode_base64("+/+/"), [0xfb, 0xff, 0xbf]);
-    }
 }
