@@ -168,17 +168,34 @@ is_ready() {
 # slots_missing NODE: prints how many of its slots the node has yet to take over. Fails if the node reports none.
 slots_missing() { [[ $(http_get "${ADDRESS[$1]}" /health/ready) =~ ([0-9]+)" of "[0-9]+" slots" ]] && say "${BASH_REMATCH[1]}"; }
 
-# has_fewer_missing NODE COUNT
-has_fewer_missing() {
-    local missing
-    if missing=$(slots_missing "$1"); then ((missing < $2)); else is_ready "$1"; fi
+# Prints how many slots have their tables, in all stores together. A store that is new or does not answer counts as none.
+slots_made() {
+    local database count total=0
+    local -x PGCONNECT_TIMEOUT=5 PGOPTIONS='-c statement_timeout=5s'
+    for database in "${DATABASES[@]}"; do
+        count=$(psql_admin -d "$database" -c 'SELECT count(*) FROM slot_fence' 2>/dev/null) || count=0
+        total=$((total + count))
+    done
+    say "$total"
 }
 
-# wait_for_slots NODE: waits as long as the node makes progress. Creating the tables of thousands of slots takes minutes.
+# has_come_further NODE MISSING MADE SINCE: whether the node is ready, misses fewer slots, or more slots have their tables. A node
+# reports slots in portions, each of which can take a slow machine minutes. Asking the stores costs more, so that waits ten seconds.
+has_come_further() {
+    local missing
+    if missing=$(slots_missing "$1"); then
+        ((missing < $2)) || { ((SECONDS >= $4 + 10)) && (($(slots_made) > $3)); }
+    else
+        is_ready "$1"
+    fi
+}
+
+# wait_for_slots NODE: waits as long as there is progress. Creating the tables of thousands of slots takes minutes.
 wait_for_slots() {
-    local missing=1000000
-    while wait_until "$(process_of "$1")" has_fewer_missing "$1" "$missing" && missing=$(slots_missing "$1"); do
-        say "$1 has $missing slots left to take over"
+    local missing=1000000 made=0
+    while wait_until "$(process_of "$1")" has_come_further "$1" "$missing" "$made" "$SECONDS" && missing=$(slots_missing "$1"); do
+        made=$(slots_made)
+        say "$1 has $missing slots left to take over; the stores have the tables of $made slots"
     done
 }
 

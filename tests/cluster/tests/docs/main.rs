@@ -21,6 +21,7 @@ mod markers;
 mod named_tests;
 mod page;
 mod ports;
+mod progress;
 mod readme;
 mod run;
 mod shell;
