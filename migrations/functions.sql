@@ -559,7 +559,7 @@ END $$;
 -- Those that write are called in autocommit only, each for many requests at once, and answer a row for each item in their order.
 -- Statements name the leaf: through the parent an UPDATE would plan, and lock, every partition.
 
--- Places in the ring of a device: DEVICE_QUEUE_MAX of wire/src/limits.rs.
+-- Places in the ring of a device: DEVICE_QUEUE_MAX of crates/wire/src/limits.rs.
 CREATE OR REPLACE FUNCTION key_places() RETURNS bigint LANGUAGE sql IMMUTABLE AS 'SELECT 1000::bigint';
 
 -- Those that messages of one other user may have: DEVICE_QUEUE_OF_ONE_MAX there. Else anybody could keep everybody's from coming.
@@ -1363,7 +1363,7 @@ BEGIN
     PERFORM pg_advisory_xact_lock(content_lock(), p_slot);
 END $$;
 
--- The keys of the bucket's files in a message's body: the values of "k" before "n", as `Attachment` in wire/src/event.rs is stored.
+-- The keys of the bucket's files in a message's body: the values of "k" before "n", as `Attachment` in crates/wire/src/event.rs is stored.
 CREATE OR REPLACE FUNCTION files_named(p_body bytea) RETURNS SETOF text LANGUAGE sql IMMUTABLE AS $$
     SELECT found[1] FROM regexp_matches(
         CASE WHEN position('\xa16bd9'::bytea IN p_body) > 0 THEN encode(p_body, 'escape') END,

@@ -17,9 +17,9 @@ pub struct Admin {
 }
 
 pub async fn run(admin: Admin, console: Console, listener: TcpListener, stop: CancellationToken) -> anyhow::Result<()> {
-    let metrics = tertulia_pages::metrics(admin.metrics.clone());
-    let app = tertulia_pages::health(move || admin.findings()).merge(metrics).merge(console.routes());
-    tertulia_pages::serve(listener, app, stop).await;
+    let metrics = tertulia_http::metrics(admin.metrics.clone());
+    let app = tertulia_http::health(move || admin.findings()).merge(metrics).merge(console.routes());
+    tertulia_http::serve(listener, app, stop).await;
     Ok(())
 }
 

@@ -43,4 +43,4 @@ pub mod session;
 mod socketio;
 
 pub use process::{Listening, run, start};
-pub use tertulia_routing as routing;
+pub use tertulia_cluster_client as routing;

@@ -52,7 +52,7 @@ pub const UPLOADS_SWEPT: &str = "tertulia_router_uploads_swept_total";
 
 /// Registers the descriptions. Call once, after the recorder is installed.
 pub fn describe() {
-    tertulia_routing::metrics::describe();
+    tertulia_cluster_client::metrics::describe();
     describe_counter!(MESSAGES_SENT, "Sends answered, by {status}: ok or the error code");
     describe_histogram!(DELIVERY_LATENCY, Unit::Seconds, "From the commit of a message to the hand-over to a session");
     describe_gauge!(ACTIVE_CONNECTIONS, "Open sessions, by WebSocket or long polling");

@@ -8,7 +8,7 @@ use axum::{
     response::Response,
     routing::get,
 };
-use tertulia_pages::Asset;
+use tertulia_http::Asset;
 
 /// Allows only the router's own scripts, styles and images.
 const CONTENT_SECURITY_POLICY: &str = "default-src 'self'; img-src 'self' data:; \

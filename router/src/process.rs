@@ -181,7 +181,7 @@ pub async fn start(
             let listener =
                 TcpListener::bind(admin.as_str()).await.with_context(|| format!("cannot listen on {admin}"))?;
             // Probes are answered for as long as sessions say goodbye.
-            let port = tertulia_pages::serve(listener, health.merge(scraping), CancellationToken::new());
+            let port = tertulia_http::serve(listener, health.merge(scraping), CancellationToken::new());
             spawn(supervisor, "admin port", port);
         }
         None => app = app.merge(scraping),

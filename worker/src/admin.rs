@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tertulia_routing::Routes;
+use tertulia_cluster_client::Routes;
 use tertulia_runtime::{health::Findings, telemetry::Metrics};
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
@@ -18,9 +18,9 @@ pub struct Admin {
 }
 
 pub async fn run(admin: Admin, listener: TcpListener, stop: CancellationToken) -> anyhow::Result<()> {
-    let metrics = tertulia_pages::metrics(admin.metrics.clone());
-    let app = tertulia_pages::health(move || admin.findings()).merge(metrics);
-    tertulia_pages::serve(listener, app, stop).await;
+    let metrics = tertulia_http::metrics(admin.metrics.clone());
+    let app = tertulia_http::health(move || admin.findings()).merge(metrics);
+    tertulia_http::serve(listener, app, stop).await;
     Ok(())
 }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use tertulia_routing::{Key, Routes, Verdict};
+use tertulia_cluster_client::{Key, Routes, Verdict};
 use tertulia_shard_map::Slot;
 use tertulia_wire::{Trace, cluster::Call};
 

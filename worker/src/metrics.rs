@@ -18,7 +18,7 @@ pub const QUEUE_OLDEST_SECONDS: &str = "tertulia_queue_oldest_seconds";
 
 /// Gives every metric its description, for the scraper.
 pub fn describe() {
-    tertulia_routing::metrics::describe();
+    tertulia_cluster_client::metrics::describe();
     describe_counter!(
         JOBS,
         "Attempts at jobs that ended, by {queue} and {outcome}: sent, refused, why not needed, again, busy, \

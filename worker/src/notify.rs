@@ -8,8 +8,8 @@ use std::{sync::Arc, time::Instant};
 
 use futures_util::future::{join_all, try_join_all};
 use reqwest::Url;
+use tertulia_cluster_client::{Key, Routes, Verdict};
 use tertulia_queue::{Consumer, Taken};
-use tertulia_routing::{Key, Routes, Verdict};
 use tertulia_runtime::config::Domain;
 use tertulia_shard_map::{DeviceId, Seq, Slot, UserId};
 use tertulia_wire::{

@@ -3,9 +3,9 @@
 use std::{fs, sync::Arc, time::Duration};
 
 use anyhow::{Context, bail};
+use tertulia_cluster_client::{Follower, Offers, Routes, Seed};
 use tertulia_connect::redis_client;
 use tertulia_queue::{Consumer, Operator, Producer, QueueName, Rules, Taken};
-use tertulia_routing::{Follower, Offers, Routes, Seed};
 use tertulia_runtime::{
     PeerName,
     cli::Start,

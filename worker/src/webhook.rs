@@ -17,8 +17,8 @@ use reqwest::{
     redirect,
 };
 use serde::Serialize;
+use tertulia_cluster_client::{Key, Routes, Verdict};
 use tertulia_queue::{Job, Taken};
-use tertulia_routing::{Key, Routes, Verdict};
 use tertulia_runtime::{config::WebhookSecret, reload::Live};
 use tertulia_shard_map::{ConversationId, EventId, SanctionId, Seq, UserId};
 use tertulia_wire::{

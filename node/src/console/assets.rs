@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use tertulia_pages::Asset;
+use tertulia_http::Asset;
 
 /// Only our own scripts, styles and images, and requests to this node.
 const CONTENT_SECURITY_POLICY: &str = "default-src 'self'; img-src 'self' data:; object-src 'none'; base-uri 'none'; \
@@ -45,7 +45,7 @@ pub static ASSETS: LazyLock<Vec<Asset>> = LazyLock::new(|| {
 mod tests {
     use std::path::Path;
 
-    use tertulia_pages::files_below;
+    use tertulia_http::files_below;
 
     use super::*;
 

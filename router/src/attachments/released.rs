@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, error::Error, sync::Arc, time::Duration};
 
 use futures_util::{StreamExt, stream};
-use tertulia_routing::{Key, Routes, Verdict};
+use tertulia_cluster_client::{Key, Routes, Verdict};
 use tertulia_shard_map::Slot;
 use tertulia_wire::cluster::{Answer, Call, RELEASED_FILES_MAX, ReleasedFile, RetentionAnswer, RetentionCall, SAFETY};
 use tokio::time::{Instant, sleep};

@@ -19,7 +19,7 @@ use axum::{
 use futures_util::FutureExt;
 use hyper::{body::Incoming, service::service_fn};
 use hyper_util::rt::TokioIo;
-use tertulia_pages::Acceptor;
+use tertulia_http::Acceptor;
 use tertulia_wire::client::ErrorCode;
 use tokio::{
     io::{AsyncRead, AsyncWrite},
@@ -237,7 +237,7 @@ async fn serve_http<F: Future<Output = Response>>(
     closed: &CancellationToken,
 ) {
     let service = service_fn(move |request| answer(request).map(Ok::<_, Infallible>));
-    let connection = tertulia_pages::http().serve_connection(TokioIo::new(stream), service).with_upgrades();
+    let connection = tertulia_http::http().serve_connection(TokioIo::new(stream), service).with_upgrades();
     let mut connection = std::pin::pin!(connection);
     tokio::select! {
         // What fails here is the peer's doing: a disconnect, a timeout, bytes that are not HTTP.

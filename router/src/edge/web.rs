@@ -49,7 +49,7 @@ pub struct Web {
 /// `/health/…`, for the client port and the admin port.
 pub fn health(web: &Web) -> Router {
     let web = web.clone();
-    tertulia_pages::health(move || findings(&web))
+    tertulia_http::health(move || findings(&web))
 }
 
 /// `/metrics`, for the admin port if there is one, or else for the client port.
@@ -57,7 +57,7 @@ pub fn scraping(web: &Web) -> Router {
     let Some(metrics) = &web.metrics else { return Router::new() };
     let shared = web.sessions.shared.clone();
     metrics.before_scrape(move || metrics::gauge!(HELD_BYTES).set(shared.held.held() as f64));
-    tertulia_pages::metrics(metrics.clone())
+    tertulia_http::metrics(metrics.clone())
 }
 
 /// The routes for clients, except for those of Socket.IO and polling.

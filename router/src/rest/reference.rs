@@ -4,7 +4,7 @@
 use std::sync::LazyLock;
 
 use axum::{Router, http::HeaderMap, routing::get};
-use tertulia_pages::Asset;
+use tertulia_http::Asset;
 
 use crate::page::asset;
 

@@ -22,7 +22,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use tertulia_routing::StoredTexts;
+use tertulia_cluster_client::StoredTexts;
 use tertulia_runtime::telemetry::traces::Traces;
 use tertulia_shard_map::{SessionId, SlotCount, UserId};
 use tertulia_wire::{

@@ -9,7 +9,7 @@ use tertulia_wire::client::{Command, EditMessage, Event, Format, Reply, SendMess
 /// From a commit to a device, on a loaded machine.
 const SOON: Duration = Duration::from_secs(20);
 /// All that our own code says, and of the rest what an operator who looks for a fault might want.
-const EVERYTHING: &str = "debug,tertulia_node=trace,tertulia_router=trace,tertulia_routing=trace,\
+const EVERYTHING: &str = "debug,tertulia_node=trace,tertulia_router=trace,tertulia_cluster_client=trace,\
                           tertulia_runtime=trace,tertulia_worker=trace,tertulia_queue=trace";
 
 struct Stage {

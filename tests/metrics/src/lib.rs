@@ -11,7 +11,7 @@ use metrics::{Counter, Gauge, Histogram, Key, KeyName, Metadata, Recorder, Share
 const SECTIONS: [(&str, fn()); 5] = [
     ("Every process", tertulia_runtime::metrics::describe),
     ("Nodes", tertulia_node::metrics::describe),
-    ("Routers and workers", tertulia_routing::metrics::describe),
+    ("Routers and workers", tertulia_cluster_client::metrics::describe),
     ("Routers", tertulia_router::metrics::describe),
     ("Workers", tertulia_worker::metrics::describe),
 ];

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use tertulia_routing::metrics::{HOLDS, RETRIES};
+use tertulia_cluster_client::metrics::{HOLDS, RETRIES};
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     Trace,

@@ -15,14 +15,14 @@ use super::{
     stage::{OPERATOR_TOKEN, Stage},
 };
 
-const SERVERS: [&str; 5] = ["node/src", "pages/src", "router/src", "server/src", "worker/src"];
+const SERVERS: [&str; 5] = ["node/src", "crates/http/src", "router/src", "server/src", "worker/src"];
 const MOUNTS: [&str; 6] =
     [".route(", ".route_service(", ".nest(", ".nest_service(", ".fallback(", ".fallback_service("];
 
 /// One entry for each place that mounts a handler without a literal path, and paths that lead to that handler.
 const COMPUTED: [(&str, &[&str]); 7] = [
     ("node/src/console/mod.rs", &["/", "/console/app.js"]),
-    ("pages/src/watching.rs", &[Probe::Live.path(), Probe::Ready.path(), Probe::Startup.path()]),
+    ("crates/http/src/watching.rs", &[Probe::Live.path(), Probe::Ready.path(), Probe::Startup.path()]),
     // The answer to unknown paths.
     ("router/src/edge/web.rs", &[]),
     ("router/src/page.rs", &["/app.js", "/desk/app.js"]),

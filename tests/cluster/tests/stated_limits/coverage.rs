@@ -16,7 +16,7 @@ const DEFAULT: Untried = Because("a default, which no request can exceed");
 const WINDOW: Untried = Because("how far back the server looks: nothing is refused");
 const TIME: Untried = Because("a setting of the rate limits, and no limit");
 
-/// Constants of `wire/src/limits.rs` and keys of `[limits]`.
+/// Constants of `crates/wire/src/limits.rs` and keys of `[limits]`.
 const UNTRIED: [(&str, Untried); 19] = [
     ("CLIENT_LIMITS", Because("the list of the others")),
     ("SERVER_FRAME_BYTES", Because("bounds what the server sends; asserted at compile time")),
@@ -36,7 +36,7 @@ const UNTRIED: [(&str, Untried); 19] = [
     ("redis_patience_ms", TIME),
     (
         "CLUSTER_FRAME_BYTES",
-        Tested("a_frame_above_the_limit_is_refused_by_its_length_alone", "wire/src/cluster/codec/tests.rs"),
+        Tested("a_frame_above_the_limit_is_refused_by_its_length_alone", "crates/wire/src/cluster/codec/tests.rs"),
     ),
     ("BACKUP_ENTRIES_MAX", Tested("a_backup_is_read_as_it_was_put_and_can_be_emptied", "node/tests/store_keys.rs")),
     (
@@ -52,7 +52,7 @@ fn read(path: &str) -> String {
 fn stated() -> BTreeSet<String> {
     let is_constant =
         |name: &&str| name.chars().all(|letter| letter.is_ascii_uppercase() || "_0123456789".contains(letter));
-    let source = read("wire/src/limits.rs");
+    let source = read("crates/wire/src/limits.rs");
     let names =
         source.lines().filter_map(|line| Some(line.trim().trim_start_matches("pub const ").split_once(": ")?.0));
     let config: toml::Table = read("cluster.toml").parse().unwrap();

@@ -7,8 +7,8 @@ use tertulia_shard_map::{NodeId, RouterId, SlotCount, StoreId, Weight};
 
 use super::*;
 
-const REPOSITORY_FILE: &str = include_str!("../../../cluster.toml");
-const KUBERNETES_FILE: &str = include_str!("../../../deploy/kubernetes/cluster.toml");
+const REPOSITORY_FILE: &str = include_str!("../../../../cluster.toml");
+const KUBERNETES_FILE: &str = include_str!("../../../../deploy/kubernetes/cluster.toml");
 
 const SMALLEST: &str = r#"[stores.1]
 name = "a"

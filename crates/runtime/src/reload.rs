@@ -141,7 +141,7 @@ mod tests {
     async fn a_secret_follows_its_file() {
         let folder = tempfile::tempdir().unwrap();
         let (file, secret) = (folder.path().join("cluster.toml"), folder.path().join("token"));
-        fs::write(&file, include_str!("../../cluster.toml")).unwrap();
+        fs::write(&file, include_str!("../../../cluster.toml")).unwrap();
         fs::write(&secret, "the-first-of-two-tokens\n").unwrap();
         let config = Config::load(&file, [], &["node.operator_token_file=token".to_owned()]).unwrap();
         let (supervisor, (seen, mut tokens)) = (Supervisor::new(), mpsc::unbounded_channel());

@@ -4,7 +4,7 @@ use crate::limits::CLIENT_LIMITS;
 
 use super::*;
 
-const CONTRACT: &str = include_str!("../../../../docs/PROTOCOL.md");
+const CONTRACT: &str = include_str!("../../../../../docs/PROTOCOL.md");
 
 /// The lines between a heading and the next one of its level.
 fn section(heading: &str) -> &'static str {

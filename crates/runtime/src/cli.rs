@@ -266,7 +266,7 @@ mod tests {
     use super::*;
 
     fn args(id: u32, sets: &[&str]) -> ProcessArgs {
-        let config = concat!(env!("CARGO_MANIFEST_DIR"), "/../cluster.toml").into();
+        let config = concat!(env!("CARGO_MANIFEST_DIR"), "/../../cluster.toml").into();
         let sets = sets.iter().map(|set| (*set).to_owned()).collect();
         ProcessArgs { config: ConfigArgs { config, sets }, id }
     }
