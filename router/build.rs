@@ -1,4 +1,4 @@
-//! Prepares the chat page for embedding: every file of `page/src`, plain and compressed. The build needs no npm.
+//! Prepares the chat page for embedding: every file of `web/chat/src`, plain and compressed. The build needs no npm.
 
 use std::{
     env,
@@ -10,7 +10,7 @@ use std::{
 
 use flate2::{Compression, write::GzEncoder};
 
-const PAGE: &str = "page/src";
+const PAGE: &str = "../web/chat/src";
 
 fn main() -> io::Result<()> {
     // The page has the client as a link.

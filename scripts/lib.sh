@@ -143,11 +143,11 @@ test_folder() {
 # Checks and tests the web pages' modules that need no browser, and the TypeScript client: its types, its tests, and whether a
 # TypeScript program can use the package that npm packs.
 test_page() {
-    local tests=("$ROOT"/router/page/tests/*.mjs "$ROOT"/node/console/tests/*.mjs "$ROOT"/client/typescript/tests/*.test.mjs) file
+    local tests=("$ROOT"/web/chat/tests/*.mjs "$ROOT"/web/console/tests/*.mjs "$ROOT"/client/typescript/tests/*.test.mjs) file
     for file in "${tests[@]}"; do [[ -e $file ]] || die "no tests: $file"; done
-    (cd "$ROOT/client/typescript" && npm run --silent check && node_modules/.bin/tsc --project "$ROOT/router/reference")
-    (cd "$ROOT/router/page" && npm run --silent check)
-    "$ROOT/client/typescript/node_modules/.bin/tsc" --project "$ROOT/node/console"
+    (cd "$ROOT/client/typescript" && npm run --silent check && node_modules/.bin/tsc --project "$ROOT/web/reference")
+    (cd "$ROOT/web/chat" && npm run --silent check)
+    "$ROOT/client/typescript/node_modules/.bin/tsc" --project "$ROOT/web/console"
     node --test "${tests[@]}"
 }
 

@@ -1,4 +1,4 @@
-//! The console's page, embedded: every file of `node/console/`.
+//! The console's page, embedded: every file of `web/console/`.
 
 use std::sync::LazyLock;
 
@@ -10,7 +10,7 @@ const CONTENT_SECURITY_POLICY: &str = "default-src 'self'; img-src 'self' data:;
 
 macro_rules! assets {
     ($($path:literal,)*) => {
-        vec![$(Asset::new($path, include_bytes!(concat!("../../console/", $path)), CONTENT_SECURITY_POLICY),)*]
+        vec![$(Asset::new($path, include_bytes!(concat!("../../../web/console/", $path)), CONTENT_SECURITY_POLICY),)*]
     };
 }
 
@@ -51,12 +51,12 @@ mod tests {
 
     #[test]
     fn every_file_of_the_page_is_embedded_with_a_type_that_browsers_take() {
-        let mut on_disk = files_below(&Path::new(env!("CARGO_MANIFEST_DIR")).join("console")).unwrap();
+        let mut on_disk = files_below(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../web/console")).unwrap();
         let mut embedded: Vec<&str> = ASSETS.iter().map(|asset| asset.path).collect();
         on_disk.retain(|path| !["tsconfig.json", "types.d.ts"].contains(&path.as_str()));
         on_disk.sort();
         embedded.sort();
-        assert_eq!(on_disk, embedded, "list every file of node/console/ in ASSETS");
+        assert_eq!(on_disk, embedded, "list every file of web/console/ in ASSETS");
         assert!(ASSETS.iter().all(|asset| asset.content_type != "application/octet-stream"));
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! `look` asks the nodes and Redis, `measure` reads the metrics of all processes, and `state` combines both with `share` and
 //! `timeline` into what the page shows. `sampler` records it in `past`. `changes` is what an operator may do, `guard` who may.
-//! The page is in `node/console/`, embedded by `assets`.
+//! The page is in `web/console/`, embedded by `assets`.
 //!
 //! Invariants:
 //! - It shows no user data, and changes nothing without the token.

@@ -11,8 +11,8 @@ use crate::page::asset;
 macro_rules! assets {
     ($($name:literal),+) => {
         vec![
-            ("/docs", asset("index.html", include_bytes!("../../reference/index.html"))),
-            $((concat!("/docs/", $name), asset($name, include_bytes!(concat!("../../reference/", $name))))),+
+            ("/docs", asset("index.html", include_bytes!("../../../web/reference/index.html"))),
+            $((concat!("/docs/", $name), asset($name, include_bytes!(concat!("../../../web/reference/", $name))))),+
         ]
     };
 }
@@ -36,7 +36,7 @@ mod tests {
     /// The `type` of a problem leads here.
     #[test]
     fn the_page_explains_every_error_code() {
-        let page = include_str!("../../reference/index.html");
+        let page = include_str!("../../../web/reference/index.html");
         for code in ErrorCode::ALL {
             let row =
                 format!(r#"<tr id="{}"><td><code>{0}</code></td><td>{}</td>"#, code.as_str(), status(code).as_u16());
