@@ -10,7 +10,7 @@ use serde_json::Value;
 use tertulia_test_support::{Client, Cluster, DEADLINE, Member, PortBlock, SLOTS, becomes, client, eventually, within};
 use tertulia_wire::client::Format;
 
-/// Wants `scripts/lib.sh`, a data folder and an address.
+/// Wants `scripts/lib/base.sh`, a data folder and an address.
 const START_REDIS: &str = r#"
 set -euo pipefail
 source "$0"
@@ -272,7 +272,7 @@ fn a_data_folder_may_have_a_space_in_its_name() {
     let mut ports = PortBlock::reserve();
     let address = format!("127.0.0.1:{}", ports.take());
     let mut bash = Command::new("bash");
-    bash.args(["-c", START_REDIS, concat!(env!("CARGO_MANIFEST_DIR"), "/../../scripts/lib.sh")]);
+    bash.args(["-c", START_REDIS, concat!(env!("CARGO_MANIFEST_DIR"), "/../../scripts/lib/base.sh")]);
     let output = bash.arg(folder.path().join("my data")).arg(address).output().unwrap();
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
 }

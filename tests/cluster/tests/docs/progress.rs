@@ -4,7 +4,7 @@ use crate::{page::Page, stage::Stage};
 
 const SCRIPT: &str = r#"```sh
 scripts/up
-source scripts/lib.sh
+source scripts/lib/base.sh
 use_cluster .tertulia
 postgres_bin
 read_endpoints

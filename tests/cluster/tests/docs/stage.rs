@@ -179,7 +179,7 @@ impl Stage {
 impl Drop for Stage {
     /// The folder's guard kills all processes, but a killed Postgres would leave its segments in `/dev/shm`.
     fn drop(&mut self) {
-        let stop = "source scripts/lib.sh; DATA=.tertulia; stop_process postgres QUIT; stop_process standby QUIT";
+        let stop = "source scripts/lib/base.sh; DATA=.tertulia; stop_process postgres QUIT; stop_process standby QUIT";
         let _ = Command::new("bash").args(["-c", stop]).current_dir(self.checkout()).output();
     }
 }

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Backs up the local Postgres with pgBackRest. Sourced by lib.sh; do not run it.
+# Backs up the local Postgres with pgBackRest. Sourced by base.sh; do not run it.
 #
 # The pgBackRest configuration is stored next to the database. Once it exists, Postgres archives its WAL at least once a minute.
 

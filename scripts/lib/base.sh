@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Shared by all scripts: paths, builds and background jobs. Source this file; do not run it.
 
-ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 CONFIG=${TERTULIA_CONFIG:-$ROOT/cluster.toml}
 TARGET=${CARGO_TARGET_DIR:-$ROOT/target}
 
@@ -12,12 +12,12 @@ die() { printf '%s: %s\n' "$(basename "$0")" "$*" >&2; exit 1; }
 usage() { sed -n '2,/^[^#]/{s/^# \{0,1\}//p}' "$0"; }
 misuse() { usage >&2; exit 2; }
 
-# shellcheck source=scripts/install.sh
-source "$ROOT/scripts/install.sh"
-# shellcheck source=scripts/cluster.sh
-source "$ROOT/scripts/cluster.sh"
-# shellcheck source=scripts/backups.sh
-source "$ROOT/scripts/backups.sh"
+# shellcheck source=scripts/lib/install.sh
+source "$ROOT/scripts/lib/install.sh"
+# shellcheck source=scripts/lib/cluster.sh
+source "$ROOT/scripts/lib/cluster.sh"
+# shellcheck source=scripts/lib/backups.sh
+source "$ROOT/scripts/lib/backups.sh"
 
 # --- building --------------------------------------------------------------------------------------------------------
 
@@ -156,7 +156,7 @@ test_backend() (
     local tools=$ROOT/target/backend-tools/venv/bin
     cd "$ROOT/backend/python" && "$tools/ruff" format --check --quiet && "$tools/ruff" check --quiet &&
         "$tools/mypy" --no-error-summary && "$tools/pytest" --quiet --ignore tests/test_cluster.py &&
-        cd ../node && npm run --silent check && npm test --silent
+        cd ../../node && npm run --silent check && npm test --silent
 )
 
 # Prints the ten slowest tests of the last run.

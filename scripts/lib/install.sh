@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Installs missing dependencies of the scripts. Sourced by lib.sh; do not run it. Every function is idempotent.
+# Installs missing dependencies of the scripts. Sourced by base.sh; do not run it. Every function is idempotent.
 #
 # The want… functions collect distribution packages, and install_wanted installs them all at once. The other install_… functions
 # install packages from npm and PyPI into folders of this checkout.

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Starts, stops and queries the processes of a local cluster. Sourced by lib.sh; do not run it. Every function is idempotent.
+# Starts, stops and queries the processes of a local cluster. Sourced by base.sh; do not run it. Every function is idempotent.
 
 # Time allowed for a process to become ready.
 READY_SECONDS=60
