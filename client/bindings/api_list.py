@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes docs/CLIENT-API.md from the exported items of src/ and their doc comments. With --check, only compares.
+"""Writes docs/reference/client-api.md from the exported items of src/ and their doc comments. With --check, only compares.
 
 It reads the sources as rustfmt lays them out. tests/cluster/tests/bindings.rs checks that the result has every call and type
 that UniFFI generates. A comment `// --- Title ---` in an exported `impl` starts a section.
@@ -12,10 +12,10 @@ from pathlib import Path
 from typing import NamedTuple
 
 SOURCES = Path(__file__).resolve().parent / "src"
-PAGE = SOURCES.parents[2] / "docs/CLIENT-API.md"
+PAGE = SOURCES.parents[2] / "docs/reference/client-api.md"
 HEAD = """# Client API
 
-Every call and type of the Python, Kotlin and Swift packages. [CLIENT.md](CLIENT.md) is the guide.
+Every call and type of the Python, Kotlin and Swift packages. [docs/build/client.md](docs/build/client.md) is the guide.
 
 <!-- Generated from the doc comments in client/bindings/src by client/bindings/api_list.py. Do not edit. -->
 
@@ -127,4 +127,4 @@ if __name__ == "__main__":
     elif sys.argv[1:] != ["--check"]:
         sys.exit(__doc__)
     elif PAGE.read_text() != page():
-        sys.exit("docs/CLIENT-API.md is out of date: run client/bindings/api_list.py")
+        sys.exit("docs/reference/client-api.md is out of date: run client/bindings/api_list.py")

@@ -389,7 +389,7 @@ def faults():
     yield from strangers_to_the_cluster()
     told = set(re.findall(r"(?m)^\| `(Tertulia\w+)` \|", (REPOSITORY / "docs" / "RECOVERY.md").read_text()))
     for name in sorted(told ^ set(re.findall(r"- alert: (\w+)", (PROMETHEUS / "alerts.yml").read_text()))):
-        yield f"{name}: either alerts.yml or the section Alerts of docs/RECOVERY.md does not have it"
+        yield f"{name}: either alerts.yml or the section Alerts of docs/operate/recovery.md does not have it"
 
 
 def strangers_to_the_cluster():

@@ -1,4 +1,4 @@
-# Every alert needs a person to act; docs/RECOVERY.md says how. None fires for a single failed scrape or a single restart.
+# Every alert needs a person to act; docs/operate/recovery.md says how. None fires for a single failed scrape or a single restart.
 #
 # critical: clients are affected, or would be if one more process failed. warning: investigate today.
 groups:
@@ -11,7 +11,7 @@ groups:
         annotations:
           summary: "{{ $labels.process }} is not responding"
           description: "Scrapes of {{ $labels.instance }} have failed for a minute. Other processes with the same role, if any, have taken over its work. Restart it."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
       - alert: TertuliaCertificateExpires
         expr: min by (process) (tertulia_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
@@ -19,7 +19,7 @@ groups:
         annotations:
           summary: "A certificate of {{ $labels.process }} expires soon"
           description: "It expires in {{ $value | humanizeDuration }}. Connections between this process and its peers will then fail."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
       - alert: TertuliaCopiesMissing
         expr: max by (store) (tertulia_node_store_copies_missing) > 0
@@ -28,7 +28,7 @@ groups:
         annotations:
           summary: "Store {{ $labels.store }} has fewer copies of messages than configured"
           description: "Messages are acknowledged with too few copies ({{ $value }} missing)."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
       - alert: TertuliaProcessRestarts
         expr: changes(process_start_time_seconds{job=~"tertulia-.+"}[15m]) > 2
@@ -36,7 +36,7 @@ groups:
         annotations:
           summary: "{{ $labels.process }} keeps restarting"
           description: "It started {{ $value }} times in 15 minutes. The log lines before each start give the reason."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
       - alert: TertuliaNodeMajorityLost
         expr: sum(up{job="tertulia-node"}) <= count(up{job="tertulia-node"}) / 2
@@ -45,7 +45,7 @@ groups:
         annotations:
           summary: "No majority of nodes: only {{ $value }} responding"
           description: "The slots of failed nodes cannot fail over until more than half of all nodes are running."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
       - alert: TertuliaNodeAbsent
         expr: max(tertulia_node_nodes_absent) > 0
@@ -54,7 +54,7 @@ groups:
         annotations:
           summary: "A node has lost contact with {{ $value }} of its peers"
           description: "A node is down, stopping, or cut off from the others."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
       - alert: TertuliaSlotsNotServed
         expr: tertulia:slots:not_served > 0
@@ -63,7 +63,7 @@ groups:
         annotations:
           summary: "{{ $value }} slots are not served"
           description: "Commands for their conversations are held, then fail with `unavailable`."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
   - name: tertulia-stores
     rules:
@@ -74,7 +74,7 @@ groups:
         annotations:
           summary: "{{ $labels.process }} cannot reach store {{ $labels.store }}"
           description: "Slots in that store accept no messages. The node's log has the error."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
       - alert: TertuliaWritesFenced
         # Counts incidents, not refused commits. A restart resets the counter, which is also a change, so resets are subtracted.
@@ -85,7 +85,7 @@ groups:
         annotations:
           summary: "{{ $labels.process }} keeps losing its slots"
           description: "Stores refused its commits {{ $value }} times in 15 minutes because other nodes had taken over its slots. No message is lost."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
       - alert: TertuliaInboxGaps
         expr: sum(increase(tertulia:faults:total{fault="inbox gaps"}[10m])) > 0
@@ -93,7 +93,7 @@ groups:
         annotations:
           summary: "Mailboxes are missing committed events"
           description: "A store has lost data, for example in a failover to a lagging standby."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
       - alert: TertuliaPoolBusy
         expr: tertulia:pool_use:ratio > 0.8
@@ -102,7 +102,7 @@ groups:
         annotations:
           summary: "{{ $labels.process }} is running out of connections to store {{ $labels.store }}"
           description: "{{ $value | humanizePercentage }} of the connections in its pool `{{ $labels.pool }}` are busy. The target is at most 80%."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
       - alert: TertuliaMovesAborted
         expr: >-
@@ -113,7 +113,7 @@ groups:
         annotations:
           summary: "Slot moves between stores are failing"
           description: "Moves were aborted in the last 10 minutes, and none completed."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
   - name: tertulia-clients
     rules:
@@ -124,7 +124,7 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of all sends fail"
           description: "Clients receive `unavailable`, `overloaded` or `internal`, and retry."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
       - alert: TertuliaApiFails
         expr: tertulia:api_failed:ratio > 0.05
@@ -133,7 +133,7 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of client requests fail ({{ $labels.api }})"
           description: "This counts reads, sign-ins and writes. Clients receive `unavailable`, `overloaded` or `internal`."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
       - alert: TertuliaSignInsFail
         # Requires over 0.5 failures a second: a single client with a rejected token may retry for ever while nobody else signs in.
@@ -145,7 +145,7 @@ groups:
         annotations:
           summary: "Clients cannot sign in"
           description: "More than half of all `hello` commands fail ({{ $value | humanize }} a second), not counting expired tokens, outdated apps and disabled users."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
       - alert: TertuliaConnectionsRefused
         expr: >-
@@ -156,7 +156,7 @@ groups:
         annotations:
           summary: "{{ $labels.process }} is refusing clients"
           description: "The router is full, has reached its open-file limit, or is getting too many connections at once or from one address."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
       - alert: TertuliaPushesDropped
         expr: >-
@@ -167,7 +167,7 @@ groups:
         annotations:
           summary: "Clients are not keeping up with their messages"
           description: "More than 1% of pushes are dropped ({{ $value | humanize }} a second). The affected clients must resync."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
   - name: tertulia-queues
     rules:
@@ -181,7 +181,7 @@ groups:
         annotations:
           summary: "Redis is unreachable or full"
           description: "Notifications and webhooks wait until it recovers. Messages are still delivered."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
       # Only workers export job metrics, so the job alerts below cannot fire without one.
       - alert: TertuliaNoWorker
@@ -191,7 +191,7 @@ groups:
         annotations:
           summary: "No worker is responding"
           description: "Notifications and webhooks wait until a worker is running."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
       - alert: TertuliaJobsLate
         expr: max by (queue) (tertulia_queue_oldest_seconds) > 120
@@ -200,7 +200,7 @@ groups:
         annotations:
           summary: "Jobs in the queue {{ $labels.queue }} are late"
           description: "The oldest job has been pending for {{ $value | humanizeDuration }}."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
       - alert: TertuliaDeadLetters
         expr: max by (queue) (tertulia_queue_depth{state="dead"}) > 0
@@ -209,7 +209,7 @@ groups:
         annotations:
           summary: "The queue {{ $labels.queue }} has {{ $value }} dead letters"
           description: "Workers have given up on these jobs. Retry or drop them."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
   - name: tertulia-slow
     rules:
@@ -220,7 +220,7 @@ groups:
         annotations:
           summary: "Messages arrive late"
           description: "The 95th percentile from commit to the recipient's session is {{ $value | humanizeDuration }}. The target is 200 ms."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
       # An undelivered message has no latency sample, so the alert above cannot detect it.
       - alert: TertuliaDeliveryStands
@@ -230,7 +230,7 @@ groups:
         annotations:
           summary: "Message delivery is stalled"
           description: "{{ $labels.process }} has a message that a mailbox has not accepted for {{ $value | humanizeDuration }}."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
       - alert: TertuliaApiSlow
         expr: tertulia:api_seconds:p95 > 0.5
@@ -239,7 +239,7 @@ groups:
         annotations:
           summary: "Responses to clients are slow ({{ $labels.api }})"
           description: "The 95th percentile of response time is {{ $value | humanizeDuration }}. The target is 500 ms."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
       - alert: TertuliaQueriesSlow
         expr: tertulia:query_seconds:p95 > 0.05
@@ -248,7 +248,7 @@ groups:
         annotations:
           summary: "The stores are slow ({{ $labels.query }})"
           description: "The 95th percentile of query time is {{ $value | humanizeDuration }}. The target is 50 ms."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts
 
       - alert: TertuliaPushSlow
         expr: tertulia:push_seconds:p95 > 5
@@ -257,4 +257,4 @@ groups:
         annotations:
           summary: "Devices are notified late"
           description: "The 95th percentile from the decision to notify to the end of the job is {{ $value | humanizeDuration }}. The target is 5 s."
-          runbook: docs/RECOVERY.md#alerts
+          runbook: docs/operate/recovery.md#alerts

@@ -28,7 +28,7 @@ tests:
             exp_annotations:
               summary: worker-1 is not responding
               description: Scrapes of w:1 have failed for a minute. Other processes with the same role, if any, have taken over its work. Restart it.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: a certificate expires in a little more than two weeks, then in less
     interval: 1m
@@ -44,7 +44,7 @@ tests:
             exp_annotations:
               summary: A certificate of node-1 expires soon
               description: It expires in 13d 23h 55m 0s. Connections between this process and its peers will then fail.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: a standby is down for half a minute, and later stays down
     interval: 15s
@@ -60,7 +60,7 @@ tests:
             exp_annotations:
               summary: Store 1 has fewer copies of messages than configured
               description: Messages are acknowledged with too few copies (1 missing).
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: a process is restarted twice, then once more
     interval: 1m
@@ -76,7 +76,7 @@ tests:
             exp_annotations:
               summary: node-1 keeps restarting
               description: It started 3 times in 15 minutes. The log lines before each start give the reason.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: one of three nodes is down, then two
     interval: 15s
@@ -96,7 +96,7 @@ tests:
             exp_annotations:
               summary: "No majority of nodes: only 1 responding"
               description: The slots of failed nodes cannot fail over until more than half of all nodes are running.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: a node restarts, and later stays down
     interval: 15s
@@ -114,7 +114,7 @@ tests:
             exp_annotations:
               summary: A node has lost contact with 1 of its peers
               description: A node is down, stopping, or cut off from the others.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: slots change owner, and later are not served
     interval: 15s
@@ -145,7 +145,7 @@ tests:
             exp_annotations:
               summary: 20 slots are not served
               description: Commands for their conversations are held, then fail with `unavailable`.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: a new node is not scraped yet, and later another node dies
     interval: 15s
@@ -173,7 +173,7 @@ tests:
             exp_annotations:
               summary: 170 slots are not served
               description: Commands for their conversations are held, then fail with `unavailable`.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: a store restarts, and later stays down
     interval: 15s
@@ -190,7 +190,7 @@ tests:
             exp_annotations:
               summary: node-1 cannot reach store 2
               description: Slots in that store accept no messages. The node's log has the error.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: a node is deposed once, and later repeatedly
     interval: 15s
@@ -206,7 +206,7 @@ tests:
             exp_annotations:
               summary: node-1 keeps losing its slots
               description: Stores refused its commits 2 times in 15 minutes because other nodes had taken over its slots. No message is lost.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: a deposed node is restarted, and later deposed twice
     interval: 15s
@@ -223,7 +223,7 @@ tests:
             exp_annotations:
               summary: node-1 keeps losing its slots
               description: Stores refused its commits 2 times in 15 minutes because other nodes had taken over its slots. No message is lost.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: the first mailbox gap fires; a missed scrape does not count the same gap again
     interval: 15s
@@ -239,7 +239,7 @@ tests:
             exp_annotations:
               summary: Mailboxes are missing committed events
               description: A store has lost data, for example in a failover to a lagging standby.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
       - {alertname: TertuliaInboxGaps, eval_time: 20m}
       - {alertname: TertuliaInboxGaps, eval_time: 27m}
 
@@ -260,7 +260,7 @@ tests:
             exp_annotations:
               summary: node-1 is running out of connections to store 1
               description: 100% of the connections in its pool `reads` are busy. The target is at most 80%.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: a move is aborted and retried successfully, and later only aborted
     interval: 15s
@@ -278,7 +278,7 @@ tests:
             exp_annotations:
               summary: Slot moves between stores are failing
               description: Moves were aborted in the last 10 minutes, and none completed.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: sends fail occasionally, and later 2 % fail constantly; forbidden sends are not failures
     interval: 15s
@@ -298,7 +298,7 @@ tests:
             exp_annotations:
               summary: 1.993% of all sends fail
               description: Clients receive `unavailable`, `overloaded` or `internal`, and retry.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: with no sends, reads fail occasionally, and later 10 % fail constantly; refused requests are not failures
     interval: 15s
@@ -322,7 +322,7 @@ tests:
             exp_annotations:
               summary: 10% of client requests fail (commands)
               description: This counts reads, sign-ins and writes. Clients receive `unavailable`, `overloaded` or `internal`.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: file requests fail, which are not commands
     interval: 15s
@@ -342,7 +342,7 @@ tests:
             exp_annotations:
               summary: 25% of client requests fail (REST)
               description: This counts reads, sign-ins and writes. Clients receive `unavailable`, `overloaded` or `internal`.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: many tokens have expired, and later routers reject all tokens; signed-in clients are unaffected
     interval: 15s
@@ -365,7 +365,7 @@ tests:
             exp_annotations:
               summary: Clients cannot sign in
               description: More than half of all `hello` commands fail (6 a second), not counting expired tokens, outdated apps and disabled users.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: the only sign-ins come from one client with a rejected token and from disabled users
     interval: 15s
@@ -396,7 +396,7 @@ tests:
             exp_annotations:
               summary: router-1 is refusing clients
               description: The router is full, has reached its open-file limit, or is getting too many connections at once or from one address.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: one client in a thousand is slow, and later one in twenty
     interval: 15s
@@ -414,7 +414,7 @@ tests:
             exp_annotations:
               summary: Clients are not keeping up with their messages
               description: More than 1% of pushes are dropped (10 a second). The affected clients must resync.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: Redis restarts, and later stays down
     interval: 15s
@@ -431,7 +431,7 @@ tests:
             exp_annotations:
               summary: Redis is unreachable or full
               description: Notifications and webhooks wait until it recovers. Messages are still delivered.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: one worker is cut off from Redis, and later both
     interval: 15s
@@ -449,7 +449,7 @@ tests:
             exp_annotations:
               summary: Redis is unreachable or full
               description: Notifications and webhooks wait until it recovers. Messages are still delivered.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: one of two workers is down, and later both
     interval: 15s
@@ -467,7 +467,7 @@ tests:
             exp_annotations:
               summary: No worker is responding
               description: Notifications and webhooks wait until a worker is running.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: a cluster configured without workers raises no alert
     interval: 15s
@@ -493,7 +493,7 @@ tests:
             exp_annotations:
               summary: Jobs in the queue push are late
               description: The oldest job has been pending for 5m 0s.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: jobs are retried, and later two are dead letters
     interval: 15s
@@ -511,7 +511,7 @@ tests:
             exp_annotations:
               summary: The queue webhook has 2 dead letters
               description: Workers have given up on these jobs. Retry or drop them.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   # In the cases below, 4 % of the samples are slow at first, then 10 %.
   - name: deliveries
@@ -532,7 +532,7 @@ tests:
             exp_annotations:
               summary: Messages arrive late
               description: The 95th percentile from commit to the recipient's session is 350ms. The target is 200 ms.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: mailboxes change owner, and later one accepts nothing; without deliveries, latency shows nothing
     interval: 15s
@@ -554,7 +554,7 @@ tests:
             exp_annotations:
               summary: Message delivery is stalled
               description: node-1 has a message that a mailbox has not accepted for 5m 15s.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: responses
     interval: 15s
@@ -578,7 +578,7 @@ tests:
             exp_annotations:
               summary: Responses to clients are slow (REST)
               description: The 95th percentile of response time is 750ms. The target is 500 ms.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: commits
     interval: 15s
@@ -598,7 +598,7 @@ tests:
             exp_annotations:
               summary: The stores are slow (commit)
               description: The 95th percentile of query time is 75ms. The target is 50 ms.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts
 
   - name: notifications; webhooks do not count
     interval: 15s
@@ -622,4 +622,4 @@ tests:
             exp_annotations:
               summary: Devices are notified late
               description: The 95th percentile from the decision to notify to the end of the job is 7.5s. The target is 5 s.
-              runbook: docs/RECOVERY.md#alerts
+              runbook: docs/operate/recovery.md#alerts

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# scripts/bindings --try: runs the Kotlin and Swift programs of docs/CLIENT.md with the commands printed below them. Sourced, never run.
+# scripts/bindings --try: runs the Kotlin and Swift programs of docs/build/client.md with the commands printed below them. Sourced, never run.
 
 COMPILERS=${XDG_CACHE_HOME:-$HOME/.cache}/tertulia
 SWIFT_ROOT=$COMPILERS/debian-13
@@ -19,7 +19,7 @@ printed() {
         /^```$/ { inside = 0 }
         inside { print; next }
         /^##+ / { here = $0 == heading }
-        here && $0 == fence { inside = 1 }' "$ROOT/docs/CLIENT.md"
+        here && $0 == fence { inside = 1 }' "$ROOT/docs/build/client.md"
 }
 
 # Debian's Kotlin, 1.3, is too old for the generated source.

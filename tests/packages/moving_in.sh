@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The commands of docs/MOVING_IN.md as they stand. --full keeps the package's 256 slots, for the stopwatch.
+# The commands of docs/start/moving-in.md as they stand. --full keeps the package's 256 slots, for the stopwatch.
 #
 #   tests/packages/sandbox --deb bash "$PWD/tests/packages/moving_in.sh" [--full]
 # shellcheck source=tests/packages/lib.sh

@@ -1,4 +1,4 @@
-//! End-to-end encryption, as apps in other languages see it. `docs/ENCRYPTION.md` says what it protects from, and what not.
+//! End-to-end encryption, as apps in other languages see it. `docs/build/encryption.md` says what it protects from, and what not.
 
 use std::path::Path;
 

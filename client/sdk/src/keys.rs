@@ -1,4 +1,4 @@
-//! The app's API for end-to-end encryption. `docs/THREAT-MODEL.md` says what it protects against.
+//! The app's API for end-to-end encryption. `docs/concepts/threat-model.md` says what it protects against.
 
 use std::{sync::mpsc, time::Duration};
 

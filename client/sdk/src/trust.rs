@@ -1,4 +1,4 @@
-//! The app's API for verifying devices, and for what they prove. `docs/ENCRYPTION.md` explains it.
+//! The app's API for verifying devices, and for what they prove. `docs/build/encryption.md` explains it.
 
 use tertulia_client_encryption::{Authorship, SafetyNumber};
 use tertulia_client_store::MessageId;

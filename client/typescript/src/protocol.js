@@ -1,4 +1,4 @@
-// The shapes of the native protocol (docs/PROTOCOL.md), as types only: field names and units are those of the wire.
+// The shapes of the native protocol (docs/reference/protocol.md), as types only: field names and units are those of the wire.
 
 /** @typedef {{ [name: string]: unknown }} Custom the app's own: a JSON object of up to 4 KiB */
 

@@ -1,6 +1,6 @@
 //! Names and descriptions of the metrics that every process has.
 //!
-//! In a description, here and in the other crates, `{label}` names a label that the metric has. `docs/METRICS.md` is made of them.
+//! In a description, here and in the other crates, `{label}` names a label that the metric has. `docs/reference/metrics.md` is made of them.
 
 use metrics::{Unit, describe_counter, describe_gauge, describe_histogram};
 

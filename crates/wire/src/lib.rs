@@ -1,4 +1,4 @@
-//! Everything that crosses a process boundary, as types: the client protocol (`docs/PROTOCOL.md`) and the cluster
+//! Everything that crosses a process boundary, as types: the client protocol (`docs/reference/protocol.md`) and the cluster
 //! protocol between routers, nodes, workers and the operator's command.
 //!
 //! Pure: bytes in, values out. No socket, no clock. Every decoder has a hard size limit and refuses trailing bytes.

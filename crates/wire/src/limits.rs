@@ -4,7 +4,7 @@ macro_rules! client_limits {
     ($( $(#[$doc:meta])* $name:ident: $type:ty = $value:expr; )*) => {
         $( $(#[$doc])* pub const $name: $type = $value; )*
 
-        /// Every limit that a client can meet. `docs/PROTOCOL.md` lists them under the same names, in lower case.
+        /// Every limit that a client can meet. `docs/reference/protocol.md` lists them under the same names, in lower case.
         pub const CLIENT_LIMITS: &[(&str, u64)] = &[$( (stringify!($name), $name as u64), )*];
     };
 }

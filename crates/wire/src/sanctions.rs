@@ -1,7 +1,7 @@
 //! What moderators have barred a user from. It is an open field of the profile, so it travels wherever `disabled` does.
 //!
 //! A sanction that has ended stays in the list until its room is needed: moderators see it, and a late retry does not impose it
-//! again. `docs/MODERATION.md` has the rules as users see them.
+//! again. `docs/moderate/moderation.md` has the rules as users see them.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, SanctionId, UserId};

@@ -1,5 +1,5 @@
 //! The server side of end-to-end encryption: devices' public keys, messages queued for devices, and key backups.
-//! `docs/THREAT-MODEL.md` says what the server can see.
+//! `docs/concepts/threat-model.md` says what the server can see.
 //!
 //! One [`keeper`] per store writes in its own fenced lane. It keeps no state between commits: each decision is made in
 //! the store, by the statement that also applies it.

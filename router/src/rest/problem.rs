@@ -81,7 +81,7 @@ impl From<ErrorReply> for Problem {
     }
 }
 
-/// The status of each code. `docs/REST.md` has the table.
+/// The status of each code. `docs/reference/rest.md` has the table.
 pub const fn status(code: ErrorCode) -> StatusCode {
     match code {
         ErrorCode::BadFrame => StatusCode::BAD_REQUEST,

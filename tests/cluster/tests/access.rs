@@ -2,7 +2,7 @@
 //!
 //! `operations` lists what the code offers, and `rows` has an example of each. `scene` and `fixtures` make what an example
 //! names, and `attempt` makes the request. `rules` says what must hold of the outcomes, and `page` writes them down in
-//! `docs/ACCESS.md`.
+//! `docs/reference/access.md`.
 
 mod attempt;
 mod callers;

@@ -1,4 +1,4 @@
-//! The client in other languages: Kotlin and Swift are generated, docs/CLIENT-API.md lists what they have, and the Python package
+//! The client in other languages: Kotlin and Swift are generated, docs/reference/client-api.md lists what they have, and the Python package
 //! passes its own tests (client/python/tests) against a real cluster.
 
 use std::{
@@ -39,7 +39,7 @@ fn the_api_list_is_up_to_date() {
 #[test]
 fn the_api_list_has_every_call_type_and_field_that_swift_has() {
     let plain = |text: &str| text.replace(['_', '`'], "").to_lowercase();
-    let page = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/CLIENT-API.md")).unwrap();
+    let page = fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/client-api.md")).unwrap();
     let (page, swift) = (plain(&page), fs::read_to_string(made("swift", ".swift")).unwrap());
     let (mut section, mut checked) = ("", 0);
     for line in swift.lines() {

@@ -14,7 +14,7 @@ use tokio::{
     process::Command,
 };
 
-const GUIDE: &str = "docs/CLIENT.md";
+const GUIDE: &str = "docs/build/client.md";
 
 fn in_checkout(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(path)

@@ -1,4 +1,4 @@
-//! Exporting and erasing a person's data, and merging accounts: `docs/PERSONAL-DATA.md`.
+//! Exporting and erasing a person's data, and merging accounts: `docs/moderate/personal-data.md`.
 
 mod canary;
 mod faults;

@@ -13,7 +13,7 @@ use tertulia_wire::client::HistoryQuery;
 use tokio::time::sleep;
 
 const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
-const METRICS: &str = include_str!("../../../docs/METRICS.md");
+const METRICS: &str = include_str!("../../../docs/reference/metrics.md");
 /// Rates want two scrapes, a second apart; some of what they count happens every few seconds.
 const LIMIT: Duration = Duration::from_secs(60);
 /// Between two messages: panels need some traffic, not a whole core of it.
@@ -100,7 +100,7 @@ async fn processes_show_what_is_documented(cluster: &Cluster) {
             let histogram = ["_bucket", "_sum", "_count"].iter().find_map(|suffix| name.strip_suffix(suffix));
             let histogram = histogram.and_then(|name| documented.get(name)).filter(|(kind, _)| *kind == "histogram");
             let known = histogram.or_else(|| documented.get(name)).map(|(_, labels)| labels);
-            assert_eq!(known, Some(&labels), "docs/METRICS.md does not have what {member} shows: {line}");
+            assert_eq!(known, Some(&labels), "docs/reference/metrics.md does not have what {member} shows: {line}");
         }
     }
 }

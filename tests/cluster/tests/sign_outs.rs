@@ -21,7 +21,7 @@ use crate::{phone::Phone, written::now_ms};
 const API_KEY: &str = "tertulia_test";
 /// SHA-256 of the key.
 const API_KEY_HASH: &str = "6a9196215dd36ed3eb98ba41a7faac81930f0fdb29786149d1f3df1c6101de67";
-/// What docs/SESSIONS.md promises.
+/// What docs/build/sessions.md promises.
 const PROMISED: Duration = Duration::from_secs(1);
 
 pub async fn sessions(actor: &mut Actor) -> Vec<ListedSession> {

@@ -1,4 +1,4 @@
-//! Commands as docs/PROTOCOL.md writes them.
+//! Commands as docs/reference/protocol.md writes them.
 
 use std::{
     sync::atomic::{AtomicU64, Ordering},

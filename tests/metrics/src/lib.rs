@@ -1,4 +1,4 @@
-//! What the processes say of their metrics. [`document`] is the text of `docs/METRICS.md`, made of the descriptions in each crate's
+//! What the processes say of their metrics. [`document`] is the text of `docs/reference/metrics.md`, made of the descriptions in each crate's
 //! `metrics.rs`, where `{label}` names a label.
 //!
 //! Whether processes keep to it, `tests/cluster/tests/prometheus.rs` finds out.
@@ -21,7 +21,7 @@ const HEAD: &str = "# Metrics
 Every process serves its metrics at `/metrics`: on its `admin_address`, or, a router without one, on its `client_address`.
 A series appears with its first event. Those that alerts use exist from the start, with 0.
 
-See also the [alerts](RECOVERY.md#alerts), and the files for [Prometheus and Grafana](../deploy/README.md).
+See also the [alerts](docs/operate/recovery.md#alerts), and the files for [Prometheus and Grafana](../deploy/README.md).
 
 <!-- Written by a test from the descriptions in the code: UPDATE_DOCS=1 cargo test -p tertulia-test-metrics -->
 ";
@@ -101,7 +101,7 @@ impl Recorder for Notes {
     }
 }
 
-/// The text of `docs/METRICS.md`.
+/// The text of `docs/reference/metrics.md`.
 pub fn document() -> String {
     let (mut text, mut known) = (HEAD.to_owned(), Vec::new());
     for (title, describe) in SECTIONS {
@@ -123,12 +123,15 @@ mod tests {
 
     #[test]
     fn the_document_is_what_the_code_says() {
-        let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/METRICS.md");
+        let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/reference/metrics.md");
         if env::var_os("UPDATE_DOCS").is_some() {
             fs::write(file, document()).unwrap();
         }
         let is_same = fs::read_to_string(file).is_ok_and(|text| text == document());
-        assert!(is_same, "docs/METRICS.md is old: UPDATE_DOCS=1 cargo test -p tertulia-test-metrics writes it");
+        assert!(
+            is_same,
+            "docs/reference/metrics.md is old: UPDATE_DOCS=1 cargo test -p tertulia-test-metrics writes it"
+        );
     }
 
     #[test]

@@ -1,4 +1,4 @@
-//! What members share of a conversation, and how the user keeps it. Fields are those of `docs/PROTOCOL.md`; `custom` is JSON text.
+//! What members share of a conversation, and how the user keeps it. Fields are those of `docs/reference/protocol.md`; `custom` is JSON text.
 
 use tertulia_client::{Seq, SettingsChange, TimerStart};
 

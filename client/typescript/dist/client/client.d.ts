@@ -187,7 +187,7 @@ export class Client {
      */
     setBlocked(userId: string | number, blocked: boolean): Promise<void>;
     /**
-     * Any command of docs/PROTOCOL.md that makes no event. Resolves with the reply's data.
+     * Any command of docs/reference/protocol.md that makes no event. Resolves with the reply's data.
      * @param {string} type
      * @param {object} [data]
      */

@@ -433,7 +433,7 @@ export class Client {
   }
 
   /**
-   * Any command of docs/PROTOCOL.md that makes no event. Resolves with the reply's data.
+   * Any command of docs/reference/protocol.md that makes no event. Resolves with the reply's data.
    * @param {string} type
    * @param {object} [data]
    */

@@ -1,6 +1,6 @@
 // What arrives: rows and events, whatever way they came, and what they mean to each part.
 //
-// Rules it keeps (docs/PROTOCOL.md): the log is ordered by `seq` only; an event already held is dropped, a hole is
+// Rules it keeps (docs/reference/protocol.md): the log is ordered by `seq` only; an event already held is dropped, a hole is
 // filled from `history`; an own event with a pending `temp_id` is as good as its ack; a conversation that nobody knew is
 // looked up in `sync`; who was away and is back begins a new window.
 

@@ -1,4 +1,4 @@
-// The router's REST API for keys and files (docs/ENCRYPTION-API.md, docs/UPLOADS.md). Responses are bounded, and items
+// The router's REST API for keys and files (docs/reference/encryption-api.md, docs/build/uploads.md). Responses are bounded, and items
 // of the wrong shape are dropped here.
 
 import { CommandError } from "tertulia-client";

@@ -1,4 +1,4 @@
-//! The client protocol, version 1: what `docs/PROTOCOL.md` describes, as types.
+//! The client protocol, version 1: what `docs/reference/protocol.md` describes, as types.
 //!
 //! A client sends [`Command`]s, each answered by one [`Reply`] with the same `id`, and receives [`Push`]es without one.
 //! The same names and payloads are spoken as JSON text frames and as MessagePack binary frames (maps with the same

@@ -1,4 +1,4 @@
-//! The figures of a state that go into the history. `docs/CONSOLE.md` lists the names.
+//! The figures of a state that go into the history. `docs/operate/console.md` lists the names.
 
 use super::{State, rounded};
 use crate::console::past::Point;

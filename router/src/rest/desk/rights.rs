@@ -1,4 +1,4 @@
-//! The routes under `/v1/app` that staff may call, each with the least role. `docs/DESK.md` has the same table.
+//! The routes under `/v1/app` that staff may call, each with the least role. `docs/moderate/desk.md` has the same table.
 //!
 //! The scopes of API keys are too wide for this: the one that deletes a message also sends one.
 

@@ -1,4 +1,4 @@
-//! The matrix's columns. `docs/ACCESS.md` describes each.
+//! The matrix's columns. `docs/reference/access.md` describes each.
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Caller {

@@ -1,4 +1,4 @@
-//! Writes the outcomes as the tables of `docs/ACCESS.md`. The text above [`MARKER`] is kept.
+//! Writes the outcomes as the tables of `docs/reference/access.md`. The text above [`MARKER`] is kept.
 
 use std::{env, fs};
 
@@ -8,7 +8,7 @@ use super::{
     rows::{Table, root},
 };
 
-const PAGE: &str = "docs/ACCESS.md";
+const PAGE: &str = "docs/reference/access.md";
 const MARKER: &str = "<!-- A test writes the rest of this page. -->\n";
 
 /// Callers with the same outcomes throughout a table.

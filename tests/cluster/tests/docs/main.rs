@@ -10,7 +10,7 @@
 //! | `<!-- not run: REASON -->` | only its scripts, subcommands and flags are checked, against `--help` |
 //!
 //! Pages are read at run time, so this is a program of its own: after an edit it runs again without a build.
-//! `TERTULIA_DOCS_PAGE=docs/REST.md` limits the checks that need no cluster to one page.
+//! `TERTULIA_DOCS_PAGE=docs/reference/rest.md` limits the checks that need no cluster to one page.
 
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 

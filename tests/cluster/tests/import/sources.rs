@@ -1,4 +1,4 @@
-//! The SQL and the converter of docs/IMPORT.md make files that are taken whole.
+//! The SQL and the converter of docs/operate/import.md make files that are taken whole.
 
 use std::{fs, process::Command};
 
@@ -25,7 +25,7 @@ const OLD_DATABASE: &str = r#"
 
 /// The page's block that has these words.
 fn block(with: &str) -> String {
-    let page = text_of("docs/IMPORT.md");
+    let page = text_of("docs/operate/import.md");
     let block = page.split("```").skip(1).step_by(2).find(|block| block.contains(with)).unwrap();
     block.split_once('\n').unwrap().1.to_owned()
 }

@@ -19,7 +19,7 @@ use crate::{
     written::{HOUR_MS, now_ms},
 };
 
-const MANUAL: &str = include_str!("../../../../docs/PERSONAL-DATA.md");
+const MANUAL: &str = include_str!("../../../../docs/moderate/personal-data.md");
 const CANARY: &str = "canary4711";
 /// In all that the other user writes.
 const OTHERS: &str = "sparrow0815";
@@ -212,7 +212,7 @@ async fn every_table_is_in_the_manual(cluster: &Cluster) {
         let table: &str = row.get(0);
         assert!(
             named.contains(&format!("`{table}`")),
-            "export and erase `{table}`, and add it to docs/PERSONAL-DATA.md"
+            "export and erase `{table}`, and add it to docs/moderate/personal-data.md"
         );
     }
 }

@@ -1,4 +1,4 @@
-// Types that all modules of the desk use. docs/REST.md and /docs describe those that come from the server.
+// Types that all modules of the desk use. docs/reference/rest.md and /docs describe those that come from the server.
 
 type StaffRole = "support" | "moderator" | "admin";
 

@@ -1,4 +1,4 @@
-// Files go between the browser and the bucket; the router only signs the way (docs/UPLOADS.md).
+// Files go between the browser and the bucket; the router only signs the way (docs/build/uploads.md).
 
 const LINKS_MAX = 500;
 /** A link is asked for again well before its five minutes end. */

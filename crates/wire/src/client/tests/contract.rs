@@ -1,10 +1,10 @@
-//! `docs/PROTOCOL.md`, from which others write their clients, against the code: each way round.
+//! `docs/reference/protocol.md`, from which others write their clients, against the code: each way round.
 
 use crate::limits::CLIENT_LIMITS;
 
 use super::*;
 
-const CONTRACT: &str = include_str!("../../../../../docs/PROTOCOL.md");
+const CONTRACT: &str = include_str!("../../../../../docs/reference/protocol.md");
 
 /// The lines between a heading and the next one of its level.
 fn section(heading: &str) -> &'static str {

@@ -1,5 +1,5 @@
 //! Routes for end-to-end encryption: devices' public keys, messages between devices, and the key backup. The cluster
-//! treats all of it as opaque text. See `docs/ENCRYPTION-API.md`.
+//! treats all of it as opaque text. See `docs/reference/encryption-api.md`.
 
 pub mod backup;
 pub mod devices;
