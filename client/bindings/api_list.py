@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Writes docs/reference/client-api.md from the exported items of src/ and their doc comments. With --check, only compares.
 
-It reads the sources as rustfmt lays them out. tests/cluster/tests/bindings.rs checks that the result has every call and type
+It reads the sources as rustfmt lays them out. tests/cluster/tests/clients/bindings.rs checks that the result has every call and type
 that UniFFI generates. A comment `// --- Title ---` in an exported `impl` starts a section.
 """
 

@@ -179,10 +179,10 @@ install_backend_tools() {
     python_tools "$ROOT/backend/python/requirements.txt" "$ROOT/target/backend-tools"
 }
 
-# For the test of the OpenAPI document (tests/cluster/tests/openapi.rs).
+# For the test of the OpenAPI document (tests/cluster/tests/edge/openapi.rs).
 install_schemathesis() { python_tools "$ROOT/tests/rest/requirements.txt" "$ROOT/target/schemathesis"; }
 
-# For building and testing the client's Python package (tests/cluster/tests/bindings.rs).
+# For building and testing the client's Python package (tests/cluster/tests/clients/bindings.rs).
 install_maturin() { python_tools "$ROOT/client/python/requirements.txt" "$ROOT/target/python-tools"; }
 
 # For scripts/check-libraries. conda-forge has a build of it; compiling it takes minutes.

@@ -1,4 +1,4 @@
-// The chat page as people use it, in Chromium, on a real cluster with a bucket. tests/cluster/tests/page.rs runs this.
+// The chat page as people use it, in Chromium, on a real cluster with a bucket. tests/cluster/tests/web/page.rs runs this.
 
 import assert from "node:assert/strict";
 import { after, describe, test } from "node:test";

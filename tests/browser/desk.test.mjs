@@ -1,4 +1,4 @@
-// The desk, in a browser and by its routes. tests/cluster/tests/desk.rs starts the cluster that this needs.
+// The desk, in a browser and by its routes. tests/cluster/tests/web/desk.rs starts the cluster that this needs.
 
 import assert from "node:assert/strict";
 import { createCipheriv, createHash, randomBytes } from "node:crypto";

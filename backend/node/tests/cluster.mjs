@@ -1,4 +1,4 @@
-// The package against a real cluster. tests/cluster/tests/backend.rs runs this file.
+// The package against a real cluster. tests/cluster/tests/clients/backend.rs runs this file.
 
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";

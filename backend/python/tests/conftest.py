@@ -1,4 +1,4 @@
-"""A scripted HTTP server, and the real cluster that tests/cluster/tests/backend.rs starts."""
+"""A scripted HTTP server, and the real cluster that tests/cluster/tests/clients/backend.rs starts."""
 
 import os
 import threading

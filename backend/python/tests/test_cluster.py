@@ -1,4 +1,4 @@
-"""The package and the Flask example against a real cluster. tests/cluster/tests/backend.rs runs this file."""
+"""The package and the Flask example against a real cluster. tests/cluster/tests/clients/backend.rs runs this file."""
 
 import json
 import re
@@ -21,7 +21,7 @@ import tertulia_backend as tertulia
 from tertulia_backend import APP, Tertulia, TokenSigner, direct_conversation_id
 
 if "TERTULIA_TEST_CLUSTER" not in environ:
-    pytest.skip("needs the cluster of tests/cluster/tests/backend.rs", allow_module_level=True)
+    pytest.skip("needs the cluster of tests/cluster/tests/clients/backend.rs", allow_module_level=True)
 
 T = TypeVar("T")
 PACKAGE = Path(__file__).parent.parent

@@ -1,4 +1,4 @@
-// Serves a small encrypting app from an origin of its own, for tests/cluster/tests/encryption_web.rs. It prints the
+// Serves a small encrypting app from an origin of its own, for tests/cluster/tests/encryption/web.rs. It prints the
 // origin, and ends when its input is closed.
 
 import { readFile } from "node:fs/promises";

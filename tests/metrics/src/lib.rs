@@ -1,7 +1,7 @@
 //! What the processes say of their metrics. [`document`] is the text of `docs/reference/metrics.md`, made of the descriptions in each crate's
 //! `metrics.rs`, where `{label}` names a label.
 //!
-//! Whether processes keep to it, `tests/cluster/tests/prometheus.rs` finds out.
+//! Whether processes keep to it, `tests/cluster/tests/operations/prometheus.rs` finds out.
 
 use std::{cell::RefCell, fmt::Write as _};
 

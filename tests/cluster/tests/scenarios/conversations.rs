@@ -13,7 +13,7 @@ use super::{
     messages::{delete, edit},
     stage::Stage,
 };
-use crate::written::{about, now_ms, once, schedule, set};
+use crate::fixtures::commands::{about, now_ms, once, schedule, set};
 
 pub fn add(conversation_id: ConversationId, temp_id: &str, users: &[UserId]) -> Command {
     Command::AddMembers(MembersChange { conversation_id, temp_id: temp_id.into(), user_ids: users.to_vec() })

@@ -9,7 +9,7 @@ use super::{
     messages::{delete, edit},
     stage::Stage,
 };
-use crate::written::{FAR_MS, about, keep, send};
+use crate::fixtures::commands::{FAR_MS, about, keep, send};
 
 fn reply(first: &Event, text: &str) -> Command {
     send(first.conversation_id, json!({ "content": text, "thread": first.id }))

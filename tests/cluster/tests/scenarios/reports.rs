@@ -6,7 +6,7 @@ use tertulia_test_support::actor::Actor;
 use tertulia_wire::client::{Command, ErrorCode, Reply};
 
 use super::stage::Stage;
-use crate::written::{command, once};
+use crate::fixtures::commands::{command, once};
 
 fn report(temp_id: &str, mut about: Value) -> Command {
     (about["temp_id"], about["reason"]) = (json!(temp_id), json!("harassment"));

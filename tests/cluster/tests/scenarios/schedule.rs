@@ -10,7 +10,7 @@ use tertulia_test_support::{
 use tertulia_wire::client::{ErrorCode, Reply, ScheduledMessage};
 
 use super::stage::Stage;
-use crate::written::{HOUR_MS, about, command, now_ms, schedule, set};
+use crate::fixtures::commands::{HOUR_MS, about, command, now_ms, schedule, set};
 
 async fn listed(actor: &mut Actor) -> Vec<ScheduledMessage> {
     match actor.call(command("schedule:list", &json!({}))).await {

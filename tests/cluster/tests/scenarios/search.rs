@@ -10,8 +10,8 @@ use super::{
     stage::Stage,
 };
 use crate::{
-    search::{finds, finds_people, found},
-    written::{about, command},
+    fixtures::commands::{about, command},
+    messaging::search::{finds, finds_people, found},
 };
 
 pub async fn members_find_what_they_may_read_as_it_is_now(stage: &Stage<'_>) {

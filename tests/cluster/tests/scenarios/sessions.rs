@@ -4,7 +4,7 @@ use serde_json::json;
 use tertulia_wire::client::{ErrorCode, Reply, SignOut, SignOutScope, SignedOut};
 
 use super::stage::Stage;
-use crate::{sign_outs::sessions, written::command};
+use crate::{fixtures::commands::command, safety::sign_outs::sessions};
 
 const STAYS: Reply = Reply::SignedOut(SignedOut { current: false });
 const LEAVES: Reply = Reply::SignedOut(SignedOut { current: true });

@@ -10,7 +10,7 @@ use super::{
     messages::{delete, edit},
     stage::Stage,
 };
-use crate::written::{FAR_MS, command, once, send, set, update};
+use crate::fixtures::commands::{FAR_MS, command, once, send, set, update};
 
 const CODE: &str = "0123456789abcdef";
 

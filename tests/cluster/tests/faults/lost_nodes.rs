@@ -1,0 +1,54 @@
+//! All nodes' folders are gone, and the stores are there.
+
+use std::fs;
+
+use tertulia_test_support::{Cluster, Member, SLOTS, eventually};
+
+use crate::fixtures::chatting::Chatting;
+
+#[tokio::test]
+async fn a_new_cluster_adopts_the_stores_of_one_whose_nodes_are_lost() {
+    let cluster = Cluster::builder().patient_with_moves().start().await;
+    let chatting = Chatting::start(&cluster).await;
+    chatting.goes_on().await;
+    let (said, _) = chatting.end().await;
+    // So that they are not where a new cluster would put them.
+    let moved = cluster.ctl(&["move", "0,1", "--to", "2"]);
+    assert!(moved.status.success(), "{}", String::from_utf8_lossy(&moved.stderr));
+
+    let ours: Vec<Member> = cluster.members().into_iter().filter(|member| member.is_ours()).collect();
+    ours.iter().for_each(|member| cluster.kill(*member));
+    // As where they died before anybody had taken it in its new store.
+    let talks = cluster.sql(2).await.query_one("SELECT count(*) FROM event_s0", &[]).await.unwrap();
+    assert!(talks.get::<_, i64>(0) > 0, "there is something to lose");
+    let nobodys = "UPDATE slot_fence SET node = 0, incarnation = 0 WHERE slot = 0";
+    assert_eq!(cluster.sql(2).await.execute(nobodys, &[]).await.unwrap(), 1);
+    fs::remove_dir_all(cluster.folder().join("data")).unwrap();
+    ours.iter().for_each(|member| cluster.start(*member));
+    let refused = cluster.ctl(&["init", "--wait", "20"]);
+    let reason = String::from_utf8_lossy(&refused.stderr).into_owned();
+    assert!(!refused.status.success() && reason.contains("init --adopt"), "{reason}");
+    let adopted = cluster.ctl(&["init", "--adopt"]);
+    assert!(adopted.status.success(), "{}", String::from_utf8_lossy(&adopted.stderr));
+    for member in ours {
+        cluster.wait_ready(member).await;
+    }
+    eventually("all slots to be served", async || {
+        let mut serving = 0.0;
+        for node in 1..=3 {
+            serving += cluster.slots_serving(node).await;
+        }
+        (serving == f64::from(SLOTS)).then_some(())
+    })
+    .await;
+
+    for (pair, log) in said.iter().enumerate() {
+        let mut sender = cluster.connect(1, &format!("a{pair}")).await;
+        let to = cluster.login(&format!("b{pair}")).await.user;
+        let next = sender.send(to, "after", "we are back").await;
+        assert_eq!(next.seq.get(), log.len() as u64 + 1, "what was said is there, and counts");
+    }
+    let verified = cluster.ctl(&["verify"]);
+    assert!(verified.status.success(), "{}", String::from_utf8_lossy(&verified.stdout));
+    cluster.assert_no_errors();
+}

@@ -1,0 +1,13 @@
+//! Processes, stores, disks and networks that fail.
+
+pub mod chaos;
+pub mod disks;
+pub mod failover;
+pub mod fencing;
+pub mod losses;
+pub mod lost_nodes;
+pub mod recovery;
+pub mod restart;
+pub mod soak;
+pub mod stores;
+pub mod take_over;

@@ -1,0 +1,16 @@
+//! What operators install, change and watch.
+
+pub mod alerts;
+pub mod import;
+pub mod load;
+pub mod logs;
+pub mod membership;
+pub mod moves;
+pub mod one_process;
+pub mod operator;
+pub mod packages;
+pub mod peers;
+pub mod prometheus;
+pub mod router_admin;
+pub mod traces;
+pub mod verify;

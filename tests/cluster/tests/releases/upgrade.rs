@@ -1,0 +1,267 @@
+//! A cluster of an earlier release becomes one of today's while people chat: process by process, in the order that
+//! docs/operate/operations.md gives. Whatever it consists of meanwhile, it works, and a process may go back. Once all are new, none may.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    process,
+};
+
+use serde_json::{Value, json};
+use tertulia_shard_map::{ConversationId, DirectPair, EventId, Seq, UserId};
+use tertulia_test_support::{
+    Cluster, DEADLINE, Device, FakeFcm, Member, Release, SLOTS_RETURN, actor::message_in, client::message,
+    device::Held, eventually, eventually_within, within,
+};
+use tertulia_wire::{
+    ReactionChange,
+    client::{Command, CreateConversation, DeleteMessage, EditMessage, ReactToMessage, Reply},
+};
+
+use crate::fixtures::{
+    commands::{command, keep, send},
+    talking::Talking,
+};
+
+/// People who talk all the time.
+const PAIRS: u32 = 2;
+/// What [`Friends::live`] adds to the group's log.
+const EVENTS_PER_ROUND: u64 = 5;
+
+/// The release that a process is started as.
+#[derive(Debug, Clone, Copy)]
+enum As {
+    Earlier,
+    Today,
+}
+
+/// Nodes, then routers; the worker is the last. On the way an old node is restarted as the old one that it is, and a new one goes
+/// back and comes again.
+const STEPS: [(Member, As); 8] = [
+    (Member::Node(1), As::Today),
+    (Member::Node(2), As::Earlier),
+    (Member::Node(2), As::Today),
+    (Member::Node(1), As::Earlier),
+    (Member::Node(1), As::Today),
+    (Member::Node(3), As::Today),
+    (Member::Router(1), As::Today),
+    (Member::Router(2), As::Today),
+];
+
+const LEVEL: u64 = 6;
+const TOO_OLD: &str = "the cluster is at level 6, and this process speaks level 0: start a newer release";
+
+/// What is started as of the earlier release in a cluster of today, and what it says then. A node does not get as far as to the
+/// others: it cannot open what it has kept of the cluster.
+const TURNED_AWAY: [(Member, &str); 3] = [
+    (Member::Router(2), TOO_OLD),
+    (Member::Worker(1), TOO_OLD),
+    (Member::Node(3), "format version 7, this build reads version 1"),
+];
+
+/// Ana, Bea and Caro, who have a group, and Dora, who is away and has a phone.
+struct Friends {
+    ana: Device,
+    bea: Device,
+    caro: Device,
+    dora: UserId,
+    group: ConversationId,
+    rounds: u64,
+    /// Messages of which Dora's phone is to be told.
+    for_dora: Vec<EventId>,
+}
+
+impl Friends {
+    async fn meet(cluster: &Cluster) -> Self {
+        let mut ana = Device::new(cluster, 1, "ana", 1).await;
+        let bea = Device::new(cluster, 2, "bea", 2).await;
+        let caro = Device::new(cluster, 1, "caro", 3).await;
+        let dora = cluster.login_with_phone("dora").await.user;
+        let group = "01JDDDDDDDDDDDDDDDDDDDDDDD".parse().expect("an id");
+        ana.say(Command::Create(CreateConversation {
+            conversation_id: Some(group),
+            temp_id: "group".into(),
+            name: "friends".into(),
+            user_ids: vec![bea.user(), caro.user()],
+        }));
+        ana.catch_up().await;
+        Self { ana, bea, caro, dora, group, rounds: 0, for_dora: Vec::new() }
+    }
+
+    /// Everything that people do, once, until all of them have it.
+    async fn live(&mut self) {
+        self.rounds += 1;
+        let (group, round) = (self.group, self.rounds);
+        let named = |what: &str| format!("{what} {round}");
+        for what in ["kept", "deleted"] {
+            self.ana.say(Command::Send(message_in(group, &named(what), &named(what))));
+        }
+        self.ana.say(Command::Send(message(self.dora, &named("to dora"), &named("are you there?"))));
+        self.ana.catch_up().await;
+        let direct = DirectPair::new(self.ana.user(), self.dora).conversation_id();
+        self.for_dora.push(held(&self.ana, direct, &named("to dora")).id);
+
+        let [kept, deleted] = ["kept", "deleted"].map(|what| held(&self.ana, group, &named(what)).id);
+        self.ana.say(Command::Edit(EditMessage::plain(group, kept, named("edit"), named("edited"))));
+        let (conversation_id, message_id, temp_id) = (group, deleted, named("delete"));
+        self.ana.say(Command::Delete(DeleteMessage { conversation_id, message_id, temp_id }));
+        let (message_id, temp_id, emoji, change) = (kept, named("react"), "👍".into(), ReactionChange::Add);
+        self.bea.say(Command::React(ReactToMessage { conversation_id, message_id, temp_id, emoji, change }));
+        self.ana.catch_up().await;
+        self.bea.catch_up().await;
+
+        let last = Seq::new(1 + round * EVENTS_PER_ROUND);
+        for device in [&mut self.ana, &mut self.bea, &mut self.caro] {
+            within("all to have all of it", DEADLINE, async {
+                while device.events(group).last().is_none_or(|event| event.seq < last) {
+                    device.catch_up().await;
+                }
+            })
+            .await;
+        }
+        within("caro to have read it", DEADLINE, async {
+            while self.caro.rows().get(&group).is_none_or(|row| row.read_seq < last) {
+                self.caro.read(group);
+                self.caro.catch_up().await;
+            }
+        })
+        .await;
+    }
+
+    async fn dora_is_told(&self, fcm: &FakeFcm) {
+        eventually("dora's phone to be told of every message", async || {
+            let told: BTreeSet<String> = fcm.sent().iter().map(|sent| sent.data["event_id"].clone()).collect();
+            self.for_dora.iter().all(|id| told.contains(&id.to_string())).then_some(())
+        })
+        .await;
+    }
+
+    /// For nobody anything is lost, doubled or in another order.
+    async fn check(&self, cluster: &Cluster) {
+        let seqs: Vec<u64> = (1..=1 + self.rounds * EVENTS_PER_ROUND).collect();
+        for (name, device) in [("ana", &self.ana), ("bea", &self.bea), ("caro", &self.caro)] {
+            let history = cluster.connect(1, name).await.history(self.group).await;
+            let history: Vec<Held> = history.into_iter().map(Held::from).collect();
+            assert_eq!(history.iter().map(|event| event.seq.get()).collect::<Vec<_>>(), seqs, "{name}");
+            assert_eq!(device.events(self.group), history, "{name}'s device has what the cluster has");
+            assert_eq!(device.refused(), [], "{name}");
+        }
+    }
+}
+
+/// What the device holds under this `temp_id`.
+fn held(device: &Device, conversation: ConversationId, temp_id: &str) -> Held {
+    let found = device.events(conversation).into_iter().find(|event| event.temp_id == temp_id);
+    found.unwrap_or_else(|| panic!("{temp_id:?} is acked, and not held"))
+}
+
+/// As an operator does it.
+async fn restart(cluster: &Cluster, member: Member, release: As) {
+    let status = cluster.terminate(member).await;
+    assert!(status.success(), "{member}: {status}");
+    match release {
+        As::Earlier => cluster.downgrade(member),
+        As::Today => cluster.upgrade(member),
+    }
+    cluster.start(member);
+    cluster.wait_ready(member).await;
+    println!("{member} is of the release {release:?}");
+}
+
+fn status(cluster: &Cluster) -> Value {
+    let output = cluster.ctl(&["status", "--json"]);
+    let complaint = String::from_utf8_lossy(&output.stderr);
+    serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {complaint}"))
+}
+
+/// Waits until the cluster knows which process speaks what.
+async fn knows_its_processes(cluster: &Cluster) {
+    let ours = cluster.members().into_iter().filter(|member| member.is_ours());
+    let wanted: BTreeMap<String, u64> =
+        ours.map(|member| (member.to_string(), if cluster.is_earlier(member) { 0 } else { LEVEL })).collect();
+    eventually(&format!("these levels to be known: {wanted:?}"), async || {
+        let status = status(cluster);
+        let processes = status["processes"].as_array().expect("a list").iter();
+        let known = processes.map(|it| {
+            let (name, level) = (it["process"].as_str().expect("a name"), it["level"].as_u64().expect("a number"));
+            assert_eq!(it.get("version").is_some(), level > 0, "the first release does not say which it is: {it}");
+            (name.to_owned(), level)
+        });
+        (known.collect::<BTreeMap<_, _>>() == wanted).then_some(())
+    })
+    .await;
+}
+
+/// By either release's `tertuliactl`.
+fn verify(mut ctl: process::Command) {
+    let output = ctl.args(["verify", "--no-rest"]).output().expect("tertuliactl starts");
+    let complaint = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.success(), "{}{complaint}", String::from_utf8_lossy(&output.stdout));
+}
+
+// `tertuliactl` blocks, and people go on chatting.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_cluster_of_an_earlier_release_becomes_one_of_today_while_people_chat() {
+    let Some(earlier) = Release::kept("7dd36f5") else { return };
+    let fcm = FakeFcm::start().await;
+    let builder = Cluster::builder().workers(1).slots(8).patient().notifying_by(&fcm).release(&earlier);
+    let cluster = builder.set("push.push_after_ms", 1_000).set("queue.resweep_ms", 1_000).start().await;
+    let talking = Talking::start(&cluster, PAIRS, |_| [1, 2]).await;
+    let mut friends = Friends::meet(&cluster).await;
+    friends.live().await;
+
+    for (member, release) in STEPS {
+        restart(&cluster, member, release).await;
+        friends.live().await;
+        verify(cluster.binary("tertuliactl"));
+        knows_its_processes(&cluster).await;
+        assert_eq!(status(&cluster)["level"], 0, "there are old processes");
+    }
+    // The level waits for the same calm as slots that go back to their nodes: so it would rise now, but for the old worker.
+    let is_balanced = async || (cluster.ctl(&["plan"]).status.code() == Some(0)).then_some(());
+    eventually_within("every slot to be where it belongs", SLOTS_RETURN, is_balanced).await;
+    friends.live().await;
+    verify(cluster.first_binary("tertuliactl"));
+    assert_eq!(status(&cluster)["level"], 0, "the worker is an old one");
+    let pinning = keep(friends.group, json!({ "pinned": true }));
+    let sign_out = command("session:sign_out", &json!({ "scope": "everywhere" }));
+    for new in [pinning.clone(), sign_out, send(friends.group, json!({ "content": "x", "custom": { "a": 1 } }))] {
+        let reply = cluster.connect(1, "ana").await.call(new).await;
+        assert!(matches!(&reply, Reply::Error(error) if error.message.contains("upgrade")), "{reply:?}");
+    }
+
+    restart(&cluster, Member::Worker(1), As::Today).await;
+    let has_risen = async || (status(&cluster)["level"] == LEVEL).then_some(());
+    eventually_within("the cluster to be at today's level", SLOTS_RETURN, has_risen).await;
+    knows_its_processes(&cluster).await;
+    cluster.wait_for_level().await;
+    assert!(matches!(cluster.connect(1, "ana").await.call(pinning).await, Reply::Kept(_)));
+    // Bea's device has been connected since before the level rose.
+    let bea = cluster.login_with_claims("bea", json!({ "sid": "another" })).await;
+    eventually("bea's device to be listed", async || {
+        let list = cluster.ask_as(&bea.token, Member::Router(1), "POST", "/v1/session/list", Some("{}")).await.ok()?;
+        (list.json()["sessions"][1]["connected"] == true).then_some(())
+    })
+    .await;
+
+    // An old worker takes notifications from Redis, whoever turns it away.
+    friends.dora_is_told(&fcm).await;
+    for (member, reason) in TURNED_AWAY {
+        assert!(cluster.terminate(member).await.success(), "{member}");
+        cluster.downgrade(member);
+        cluster.start(member);
+        let says_why = async || cluster.log(member).contains(reason).then_some(());
+        eventually(&format!("{member} to say {reason:?}"), says_why).await;
+        assert!(!cluster.is_ready(member).await, "{member} takes no part");
+        cluster.upgrade(member);
+        cluster.restart(member).await;
+    }
+    friends.live().await;
+    friends.dora_is_told(&fcm).await;
+    // An operator's command may be of any release.
+    verify(cluster.first_binary("tertuliactl"));
+    verify(cluster.binary("tertuliactl"));
+
+    talking.end(&cluster, 1).await;
+    friends.check(&cluster).await;
+    cluster.assert_no_errors();
+}

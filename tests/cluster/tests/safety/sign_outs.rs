@@ -1,0 +1,174 @@
+//! Signing out holds on every router, without Redis, and through a take-over, a move and a restart of everything.
+
+use std::time::Duration;
+
+use serde_json::{Value, json};
+use tertulia_client::ClientError;
+use tertulia_test_support::{
+    Client, Cluster, Login, Member,
+    actor::{Actor, Skin},
+    becomes,
+    client::{Closed, hello},
+    eventually,
+};
+use tertulia_wire::client::{
+    Command, ErrorCode, Format, ListSessions, ListedSession, Reply, SignOut, SignOutScope, SignedOut,
+};
+use tokio::time::sleep;
+
+use crate::fixtures::{commands::now_ms, phone::Phone};
+
+const API_KEY: &str = "tertulia_test";
+/// SHA-256 of the key.
+const API_KEY_HASH: &str = "6a9196215dd36ed3eb98ba41a7faac81930f0fdb29786149d1f3df1c6101de67";
+/// What docs/build/sessions.md promises.
+const PROMISED: Duration = Duration::from_secs(1);
+
+pub async fn sessions(actor: &mut Actor) -> Vec<ListedSession> {
+    match actor.call(ListSessions {}.into()).await {
+        Reply::Sessions(list) => list.sessions,
+        other => panic!("no sessions, but {other:?}"),
+    }
+}
+
+/// The first answer that is not `unavailable`.
+async fn ask(cluster: &Cluster, router: u32, token: &str, path: &str, body: Option<Value>) -> (u16, Value) {
+    let (method, body) = (if body.is_some() { "POST" } else { "GET" }, body.map(|it| it.to_string()));
+    eventually(path, async || {
+        let answer = cluster.ask_as(token, Member::Router(router), method, path, body.as_deref()).await.ok()?;
+        (answer.status != 503).then(|| (answer.status, answer.json()))
+    })
+    .await
+}
+
+/// Whether the token is accepted. Both routers, by REST and by socket, must agree.
+async fn is_accepted(cluster: &Cluster, login: &Login) -> bool {
+    let mut verdicts = Vec::new();
+    for router in [1, 2] {
+        let (status, answer) = ask(cluster, router, &login.token, "/v1/conversations", None).await;
+        assert!(status == 200 || answer["code"] == "unauthorized", "{answer}");
+        verdicts.push(status == 200);
+        let by_socket = eventually("an answer to hello", async || {
+            let mut client = Client::connect(&cluster.ws_url(router), Format::Json).await;
+            match client.call(Command::Hello(hello(&login.token))).await {
+                Reply::Error(error) if error.retryable => None,
+                Reply::Error(error) => {
+                    assert_eq!((error.code, client.closed().await), (ErrorCode::Unauthorized, Closed::Code(4401)));
+                    Some(false)
+                }
+                _ => Some(true),
+            }
+        });
+        verdicts.push(by_socket.await);
+    }
+    assert!(verdicts.iter().all(|it| *it == verdicts[0]), "{verdicts:?}");
+    verdicts[0]
+}
+
+async fn check(cluster: &Cluster, when: &str, accepted: &[&Login], refused: &[&Login]) {
+    for (logins, expected) in [(accepted, true), (refused, false)] {
+        for (number, login) in logins.iter().enumerate() {
+            assert_eq!(is_accepted(cluster, login).await, expected, "{when}: token {number}");
+        }
+    }
+}
+
+async fn listed(cluster: &Cluster, login: &Login) -> Vec<Value> {
+    let (status, answer) = ask(cluster, 1, API_KEY, &format!("/v1/app/users/{}/sessions", login.user), None).await;
+    assert_eq!(status, 200, "{answer}");
+    answer["sessions"].as_array().unwrap().clone()
+}
+
+async fn sign_out_as_app(cluster: &Cluster, login: &Login, body: Value) {
+    let answer = ask(cluster, 1, API_KEY, &format!("/v1/app/users/{}/sign-out", login.user), Some(body)).await;
+    assert_eq!(answer, (200, json!({ "current": false })));
+}
+
+#[tokio::test]
+async fn a_sign_out_holds_on_both_routers_without_redis_and_after_a_take_over_a_move_and_a_restart() {
+    let builder = Cluster::builder().patient_with_moves().stores(2).slots(4).set("auth.api_keys.test", API_KEY_HASH);
+    let cluster = builder.patient().start().await;
+    // The level has yet to rise, so this session is listed only if its router attaches it again.
+    let earlier = now_ms() / 1000 - 600;
+    let firebase = async |auth_time: i64| cluster.login_with_claims("ana", json!({ "auth_time": auth_time })).await;
+    let old = firebase(earlier).await;
+    let socket = Actor::connect_as(&cluster, 2, old.clone(), Skin::NativeJson).await;
+    cluster.wait_for_level().await;
+    becomes("the session to be listed", 1, async || listed(&cluster, &old).await.len()).await;
+    let entry = listed(&cluster, &old).await.remove(0);
+    assert_eq!((&entry["since_ms"], &entry["connected"]), (&json!(earlier * 1000), &json!(true)));
+
+    let unused = cluster.login_with_claims("ana", json!({ "jti": "never used" })).await;
+    let timeless = cluster.login_with_claims("ana", json!({ "iat": null })).await;
+    let fast = cluster.login_with_claims("ana", json!({ "iat": earlier + 900 })).await;
+    let fast_socket = Actor::connect_as(&cluster, 1, fast.clone(), Skin::NativeMessagePack).await;
+    let bea = cluster.login("bea").await;
+    cluster.kill(Member::Redis);
+    check(&cluster, "before", &[&old, &timeless], &[]).await;
+
+    sign_out_as_app(&cluster, &old, json!({})).await;
+    sleep(PROMISED).await;
+    let refreshed = firebase(earlier).await;
+    let (new, lost) = (firebase(now_ms() / 1000).await, cluster.login_with_claims("ana", json!({ "sid": "s" })).await);
+    assert_ne!(refreshed.token, old.token);
+    check(&cluster, "a second later", &[&new, &lost, &bea], &[&old, &refreshed, &unused, &timeless, &fast]).await;
+    socket.is_signed_out().await;
+    fast_socket.is_signed_out().await;
+
+    let mut leaving = Actor::connect_as(&cluster, 1, lost.clone(), Skin::NativeJson).await;
+    let reply = leaving.call(SignOut::from(SignOutScope::This).into()).await;
+    assert_eq!(reply, Reply::SignedOut(SignedOut { current: true }));
+    sleep(PROMISED).await;
+    let lost = cluster.login_with_claims("ana", json!({ "sid": "s" })).await;
+    let holds = async |when| check(&cluster, when, &[&new], &[&old, &lost]).await;
+    holds("after signing out one").await;
+    cluster.start(Member::Redis);
+    cluster.wait_ready(Member::Redis).await;
+
+    let place = || {
+        let map: Value = serde_json::from_slice(&cluster.ctl(&["map", "--json"]).stdout).unwrap();
+        let slot = tertulia_shard_map::SlotCount::try_from(4).unwrap().of_user(old.user).get();
+        map["slots"].as_array().unwrap().iter().find(|it| it["slot"] == slot).unwrap().clone()
+    };
+    let other_store = if place()["store"] == 1 { "2" } else { "1" };
+    let moved = cluster.ctl(&["move", &place()["slot"].to_string(), "--to", other_store]);
+    assert!(moved.status.success(), "{}", String::from_utf8_lossy(&moved.stderr));
+    holds("after a move").await;
+
+    // A sign-out in the middle of a take-over reaches a session that is attaching again.
+    let third = cluster.login_with_claims("ana", json!({ "sid": "third" })).await;
+    let mut homeless = Actor::connect_as(&cluster, 2, third.clone(), Skin::NativeJson).await;
+    let sign_in_id = sessions(&mut homeless).await[0].sign_in_id;
+    let owner = Member::Node(place()["owner"].as_u64().unwrap() as u32);
+    cluster.kill(owner);
+    sign_out_as_app(&cluster, &third, json!({ "sign_in_id": sign_in_id })).await;
+    homeless.is_signed_out().await;
+    holds("after a take-over").await;
+
+    let ours: Vec<Member> = cluster.members().into_iter().filter(|member| member.is_ours()).collect();
+    ours.iter().filter(|member| **member != owner).for_each(|member| cluster.kill(*member));
+    ours.iter().for_each(|member| cluster.start(*member));
+    for member in ours {
+        cluster.wait_ready(member).await;
+    }
+    check(&cluster, "after a restart", &[&new], &[&old, &lost, &third]).await;
+    cluster.assert_no_errors();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_rust_client_signs_out_another_device_and_then_itself() {
+    let cluster = Cluster::builder().nodes(1).stores(1).patient().start().await;
+    cluster.wait_for_level().await;
+    let login = cluster.login_with_claims("ana", json!({ "sid": "laptop" })).await;
+    let laptop = Actor::connect_as(&cluster, 2, login, Skin::NativeJson).await;
+    let phone = Phone::new(&cluster, "ana").await;
+    let listed = eventually("the phone to be online", async || phone.client.sessions().ok()).await;
+    assert_eq!(listed.iter().map(|it| it.current).collect::<Vec<_>>(), [true, false]);
+
+    assert!(!phone.client.sign_out(listed[1].sign_in_id).unwrap().current);
+    laptop.is_signed_out().await;
+    assert_eq!(phone.client.sessions().unwrap(), listed[..1]);
+    assert!(phone.client.sign_out(SignOutScope::This).unwrap().current);
+    assert!(matches!(phone.client.sessions(), Err(ClientError::Offline)));
+    cluster.assert_no_errors();
+}
