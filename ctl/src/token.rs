@@ -9,7 +9,7 @@ use tertulia_runtime::{
     config::{Config, Unusable, read_text},
     pki::JWT_KEY_FILE,
 };
-use tertulia_shard_map::{DevName, InvalidUserText, UserId};
+use tertulia_shard_map::{DevName, InvalidExternalId, UserId};
 
 #[derive(Debug, Args)]
 pub struct TokenArgs {
@@ -42,7 +42,7 @@ struct Claims<'a> {
     exp: u64,
 }
 
-fn user(text: &str) -> Result<String, InvalidUserText> {
+fn user(text: &str) -> Result<String, InvalidExternalId> {
     UserId::of_text(text).map(|_| text.to_owned())
 }
 

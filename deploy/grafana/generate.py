@@ -387,7 +387,7 @@ def faults():
         for name in unknown_metrics(expressions, declared):
             yield f"{file}: no metrics.rs and no rule has {name}"
     yield from strangers_to_the_cluster()
-    told = set(re.findall(r"(?m)^\| `(Tertulia\w+)` \|", (REPOSITORY / "docs" / "RECOVERY.md").read_text()))
+    told = set(re.findall(r"(?m)^\| `(Tertulia\w+)` \|", (REPOSITORY / "docs" / "operate" / "recovery.md").read_text()))
     for name in sorted(told ^ set(re.findall(r"- alert: (\w+)", (PROMETHEUS / "alerts.yml").read_text()))):
         yield f"{name}: either alerts.yml or the section Alerts of docs/operate/recovery.md does not have it"
 

@@ -7,7 +7,7 @@
 //! - [`mailbox`] pushes to attached sessions and folds inbox rows.
 //! - [`notify`] queues notifications for users who do not acknowledge, and [`webhooks`] queues calls to the app's back
 //!   end.
-//! - [`keys`] stores what devices need for end-to-end encryption, and [`user_texts`] the ids that apps gave their users.
+//! - [`keys`] stores what devices need for end-to-end encryption, and [`external_ids`] the ids that apps gave their users.
 //! - [`schedule`] sends scheduled messages, and [`search`] finds messages and people.
 //! - [`reports`] keeps the moderators' queue, and removes messages in bulk.
 //! - [`retention`] empties and deletes what has expired.
@@ -25,6 +25,7 @@ pub mod console;
 pub mod controller;
 mod disk_usage;
 pub mod entry;
+mod external_ids;
 pub mod fanout;
 mod gauges;
 mod keys;
@@ -52,5 +53,4 @@ pub mod service;
 pub mod slots;
 pub mod store;
 mod timetable;
-mod user_texts;
 mod webhooks;

@@ -24,7 +24,7 @@ use crate::{
     audit, cache,
     console::{Console, ConsoleParts},
     controller::{Controller, Levels},
-    disk_usage,
+    disk_usage, external_ids,
     fanout::{self, Backlog, COMMITTED_CHANNEL, Fanout, FanoutHandle, TYPING_CHANNEL},
     gauges::Gauges,
     keys,
@@ -44,7 +44,6 @@ use crate::{
     service::{self, Load, NodeService, Parts},
     slots::{self, Keeper, Lanes, SlotTable},
     store::{Lane, LaneId, Store, Writer},
-    user_texts,
     webhooks::{self, LedgerSettings, Wanted, WebhookParts},
 };
 
@@ -282,7 +281,7 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
         retention: retention::start(&config, retention, &supervisor),
         personal: personal::start(&stores, &supervisor),
         schedule: schedule::start(&stores, &table, &peers, &supervisor),
-        user_texts: user_texts::start(&stores, &supervisor),
+        external_ids: external_ids::start(&stores, &supervisor),
         search: search::start(config.search, &stores, &raft, &supervisor),
         cache,
         peers: peers.clone(),

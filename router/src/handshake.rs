@@ -1,4 +1,4 @@
-//! The WebSocket handshake for `GET /v1/ws`, parts of which other skins share.
+//! The WebSocket handshake for `GET /v1/ws`, parts of which other transports share.
 //!
 //! axum's extractor is not used because it hides two things: the bare TCP stream, which saves memory per idle session,
 //! and the exact error for an oversized frame, which has its own close code.
@@ -50,7 +50,7 @@ struct Accepted {
     trace: Option<Trace>,
 }
 
-/// A handshake that was accepted, of whichever skin. The connection is there once `response` was sent.
+/// A handshake that was accepted, of whichever transport. The connection is there once `response` was sent.
 pub(crate) struct Upgrade {
     pub(crate) connection: OnUpgrade,
     /// To be held for as long as the connection is open.
@@ -60,7 +60,7 @@ pub(crate) struct Upgrade {
     pub(crate) response: Response,
 }
 
-/// An acceptable handshake of the native skin.
+/// An acceptable handshake of the native transport.
 pub struct Handshake {
     pub client: Client,
     /// What to answer,
@@ -75,7 +75,7 @@ pub struct Upgrading {
     permit: Option<ConnectionPermit>,
 }
 
-/// Checks a handshake of the native skin; an `Err` is to be the answer to a bad one.
+/// Checks a handshake of the native transport; an `Err` is to be the answer to a bad one.
 pub fn handshake(mut request: Request) -> Result<Handshake, Refused> {
     let format = tokens(request.headers(), header::SEC_WEBSOCKET_PROTOCOL).find_map(Format::from_subprotocol);
     let Upgrade { connection, permit, bearer, trace, mut response } = accept(&mut request)?;
@@ -87,7 +87,7 @@ pub fn handshake(mut request: Request) -> Result<Handshake, Refused> {
     Ok(Handshake { client, response, upgrading: Upgrading { connection, permit } })
 }
 
-/// Accepts a handshake of another skin, or says why not.
+/// Accepts a handshake of another transport, or says why not.
 pub(crate) fn upgrade(request: &mut Request, draining: &CancellationToken) -> Result<Upgrade, Refused> {
     goes_on(draining)?;
     accept(request)

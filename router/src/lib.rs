@@ -6,12 +6,12 @@
 //! - [`session`]: one client's pure core and its driver
 //! - [`socketio`]: the same for Socket.IO clients
 //! - `polling`, [`pipe`]: long polling for both, and passing its requests on between routers
-//! - [`commands`]: the meaning of each command, for all skins
+//! - [`commands`]: the meaning of each command, for all transports
 //! - `rest`: the HTTP API for users and for the app's back end
 //! - [`routing`]: the shard map, connections to nodes, holds and retries
 //! - [`limits`]: rate limits
-//! - [`gate`]: sanctions, lists of words and the app's hook
-//! - [`holders`]: which user holds a device
+//! - [`moderation`]: sanctions, lists of words and the app's hook
+//! - [`device_owners`]: which user holds a device
 //! - [`attachments`]: files in a bucket
 //! - [`auth`]: tokens and API keys
 //!
@@ -26,12 +26,12 @@ pub mod auth;
 mod background;
 mod clock;
 pub mod commands;
+pub mod device_owners;
 pub mod edge;
-pub mod gate;
 pub mod handshake;
-pub mod holders;
 pub mod limits;
 pub mod metrics;
+pub mod moderation;
 pub mod origin;
 mod page;
 mod personal;

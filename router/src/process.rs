@@ -33,11 +33,10 @@ use crate::{
     attachments::Attachments,
     auth::{Loader, dev::DevSigner, staff::Desk},
     background::spawn,
+    device_owners::DeviceOwners,
     edge::{self, Closing, Cors, Port, Web},
-    gate,
-    holders::Holders,
     limits::Limits,
-    metrics, personal,
+    metrics, moderation, personal,
     polling::{Hops, Lifetime, Polling},
     routing::{Follower, Offers, Routes, Seed},
     session::{self, Detacher, Drain, HeldBytes, Meter, Policy, Registry, RouterInbox, Sessions, Shared},
@@ -102,8 +101,8 @@ pub async fn start(
     let (detacher, ended) = Detacher::new(tuning.sessions_max);
     let redis = redis_client(&config.redis)?;
     redis.follow(config, supervisor);
-    let gate = gate::start(config, redis.clone(), supervisor)?;
-    let (limits, holders) = (Limits::new(config.limits, redis.clone()), Some(Holders::new(redis)));
+    let moderation = moderation::start(config, redis.clone(), supervisor)?;
+    let (limits, device_owners) = (Limits::new(config.limits, redis.clone()), Some(DeviceOwners::new(redis)));
     let (held, meter) = (HeldBytes::new(HELD_BYTES_MAX), Meter::new());
     let attachments = Attachments::new(&config.attachments)?;
     let shared = Arc::new(Shared {
@@ -111,8 +110,8 @@ pub async fn start(
         verifier,
         limits: limits.clone(),
         attachments: attachments.clone(),
-        holders,
-        gate,
+        device_owners,
+        moderation,
         stored_texts: routes.stored_texts().clone(),
         held,
         meter,

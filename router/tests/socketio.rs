@@ -1,4 +1,4 @@
-//! The Socket.IO skin of a real router, frame by frame, against nodes that do what the test says.
+//! The Socket.IO transport of a real router, frame by frame, against nodes that do what the test says.
 
 use std::time::{Duration, Instant};
 

@@ -147,10 +147,10 @@ npm_install() {
 
 npm_and_pip_install() { npm_install "$1" && pip_install "$1" "$2"; }
 
-# Installs the official Socket.IO clients for the scenario suite (tests/skins), in the folder where
+# Installs the official Socket.IO clients for the scenario suite (tests/transports), in the folder where
 # tests/support/src/actor/bridge.rs expects them.
 install_socketio_clients() {
-    local from=$ROOT/tests/skins to=$ROOT/target/socketio-clients
+    local from=$ROOT/tests/transports to=$ROOT/target/socketio-clients
     mkdir -p "$to"
     # Copy the programs next to node_modules, so that node finds their packages.
     install -m 644 "$from/app.mjs" "$from/bridge.mjs" "$from/package.json" "$from/package-lock.json" "$from/.npmrc" "$to"

@@ -12,6 +12,7 @@ mod change;
 mod dev_user;
 mod device;
 mod direct;
+mod external_id;
 #[cfg(test)]
 mod fixtures;
 mod generations;
@@ -27,13 +28,13 @@ mod report;
 mod ring;
 mod slot;
 mod told;
-mod user_text;
 mod weight;
 
 pub use change::{Change, ChangeRefused, HeldSlot, Inherited, NewNode, NewStore, OwnerChange, apply};
 pub use dev_user::{DevName, InvalidDevName};
 pub use device::device_id;
 pub use direct::DirectPair;
+pub use external_id::{EXTERNAL_ID_BYTES, InvalidExternalId, with_missing_texts};
 pub use generations::Generations;
 pub use group::derived_group_id;
 pub use ids::{
@@ -52,5 +53,4 @@ pub use plan::{
 };
 pub use slot::{InvalidSlotCount, Slot, SlotCount};
 pub use told::Told;
-pub use user_text::{InvalidUserText, USER_TEXT_BYTES, with_missing_texts};
 pub use weight::{InvalidWeight, Weight};

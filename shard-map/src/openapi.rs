@@ -9,8 +9,8 @@ use utoipa::{
 };
 
 use crate::{
-    AttachmentId, ConversationId, DeviceId, DeviceMessageId, EventId, KeyDeviceId, MessageNo, QueuePosition, ReportId,
-    Rev, SanctionId, Seq, SignInId, USER_TEXT_BYTES, UserId,
+    AttachmentId, ConversationId, DeviceId, DeviceMessageId, EXTERNAL_ID_BYTES, EventId, KeyDeviceId, MessageNo,
+    QueuePosition, ReportId, Rev, SanctionId, Seq, SignInId, UserId,
 };
 
 /// Stores keep counters as signed 64-bit integers.
@@ -34,7 +34,7 @@ fn user() -> RefOr<Schema> {
         .schema_type(Type::String)
         .pattern(Some(r"^[^\x00-\x1F\x7F-\x9F]+$"))
         .min_length(Some(1))
-        .max_length(Some(USER_TEXT_BYTES))
+        .max_length(Some(EXTERNAL_ID_BYTES))
         .description(Some("The id of a user, as the app writes it: text of up to 128 bytes. 26 zeros: the app itself."))
         .examples(["01BX5ZZKBKACTAV9WEVGEMMVRZ", "ana@example.org"]);
     object.into()

@@ -11,7 +11,7 @@
 
 mod admin;
 mod ask;
-mod holders;
+mod device_owners;
 mod jobs;
 pub mod metrics;
 mod notify;

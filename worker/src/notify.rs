@@ -24,7 +24,7 @@ use tertulia_wire::{
 
 use crate::{
     ask::{ask, why},
-    holders::Holders,
+    device_owners::DeviceOwners,
     jobs::Done,
     metrics as names,
     push::{self, PushOutcome, Target, body::preview, fcm::Fcm, webpush::WebPush},
@@ -43,7 +43,7 @@ pub fn trace_of(taken: &Taken) -> Option<Trace> {
 pub struct Notifier {
     pub routes: Arc<Routes>,
     pub consumer: Arc<Consumer>,
-    pub holders: Holders,
+    pub device_owners: DeviceOwners,
     pub fcm: Option<Fcm>,
     pub webpush: Option<WebPush>,
     /// The allowed hosts of senders' pictures.
@@ -194,7 +194,7 @@ impl Notifier {
 
     /// Whether another user has registered the device since this one did. As long as that is not known, nothing is shown there.
     async fn has_changed_hands(&self, user: UserId, device: DeviceId) -> Result<bool, Ended> {
-        let others = self.holders.in_place_of(user, device).await;
+        let others = self.device_owners.in_place_of(user, device).await;
         let others = others.ok_or_else(|| Ended(Done::again("Redis does not say who has a device")))?;
         if others.is_empty() {
             return Ok(false);

@@ -21,7 +21,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     admin::{self, Admin},
-    holders::Holders,
+    device_owners::DeviceOwners,
     jobs::{self, Health, JobSettings, Source, Will},
     metrics,
     notify::{self, Notifier},
@@ -105,7 +105,7 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
         let notifier = Arc::new(Notifier {
             routes: routes.clone(),
             consumer: pushes.consumer.clone(),
-            holders: Holders::new(redis.clone()),
+            device_owners: DeviceOwners::new(redis.clone()),
             fcm,
             webpush,
             picture_hosts: config.push.picture_hosts.clone(),

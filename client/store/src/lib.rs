@@ -100,7 +100,7 @@ impl Store {
     fn with(mut connection: Connection, user: UserId) -> Result<Self, StoreError> {
         schema::prepare(&connection)?;
         schema::migrate(&mut connection, user)?;
-        schema::recall_user_texts(&connection)?;
+        schema::recall_external_ids(&connection)?;
         Ok(Self { connection, user })
     }
 

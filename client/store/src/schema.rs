@@ -47,7 +47,7 @@ pub fn prepare(connection: &Connection) -> Result<(), StoreError> {
 }
 
 /// Has the process remember the texts of the user ids in the file: reading a text is what does that.
-pub fn recall_user_texts(connection: &Connection) -> Result<(), StoreError> {
+pub fn recall_external_ids(connection: &Connection) -> Result<(), StoreError> {
     let mut texts = connection.prepare("SELECT text FROM user_texts")?;
     for text in texts.query_map([], |row| row.get::<_, String>(0))? {
         UserId::of_text(&text?).map_err(StoreError::unreadable)?;

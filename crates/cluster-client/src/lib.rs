@@ -8,13 +8,13 @@
 
 mod audit;
 mod erased;
+mod external_ids;
 mod follow;
 pub mod metrics;
 mod routes;
-mod user_texts;
 mod verdict;
 
+pub use external_ids::StoredExternalIds;
 pub use follow::{Follower, Offers, Seed};
 pub use routes::{Attachment, Health, Key, Routes, Target};
-pub use user_texts::StoredTexts;
 pub use verdict::{HoldReason, Verdict, backoff, judge};

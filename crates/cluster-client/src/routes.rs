@@ -21,7 +21,7 @@ use tokio::{
     time::{Instant, sleep, timeout_at},
 };
 
-use super::{HoldReason, StoredTexts, Verdict, backoff, judge};
+use super::{HoldReason, StoredExternalIds, Verdict, backoff, judge};
 use crate::metrics::{HOLDS, RETRIES};
 
 /// What a command's slot is derived from.
@@ -114,7 +114,7 @@ pub struct Routes {
     heard_of: watch::Sender<MapVersion>,
     /// Owners that are connected and cannot do their work.
     disabled_owners: Recurring,
-    stored_texts: Arc<StoredTexts>,
+    stored_texts: Arc<StoredExternalIds>,
 }
 
 impl Routes {
@@ -128,7 +128,7 @@ impl Routes {
         })
     }
 
-    pub fn stored_texts(&self) -> &Arc<StoredTexts> {
+    pub fn stored_texts(&self) -> &Arc<StoredExternalIds> {
         &self.stored_texts
     }
 

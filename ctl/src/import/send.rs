@@ -8,8 +8,8 @@ use futures_util::{StreamExt, TryStreamExt, future::try_join_all, stream};
 use tertulia_runtime::rpc::CallError;
 use tertulia_shard_map::{NodeId, ShardMap, Slot, UserId};
 use tertulia_wire::cluster::{
-    APP_USERS, Answer, Call, IMPORT_ENTRIES_MAX, Import, ImportAction, ImportEntry, ImportProfile, Imported, Refusal,
-    USER_TEXTS_MAX,
+    APP_USERS, Answer, Call, EXTERNAL_IDS_MAX, IMPORT_ENTRIES_MAX, Import, ImportAction, ImportEntry, ImportProfile,
+    Imported, Refusal,
 };
 use tokio::time::{Instant, sleep};
 
@@ -55,7 +55,7 @@ impl<'a> Sender<'a> {
     pub async fn texts(&self, texts: Vec<(UserId, String)>) -> anyhow::Result<()> {
         let slots = grouped(texts, |(user, _)| self.map.borrow().slot_of_user(*user));
         let store = async |(slot, texts): (Slot, Vec<(UserId, String)>)| {
-            for part in texts.chunks(USER_TEXTS_MAX) {
+            for part in texts.chunks(EXTERNAL_IDS_MAX) {
                 let texts = part.iter().map(|(_, text)| text.clone()).collect();
                 self.ask(slot, Call::StoreUserTexts { slot, texts }).await?;
             }

@@ -17,7 +17,7 @@ pub enum Part {
     Retention,
     Personal,
     Schedule,
-    UserTexts,
+    ExternalIds,
     Relayed,
 }
 
@@ -94,7 +94,7 @@ pub const fn place(call: &Call) -> (Callers, Part) {
         // Each has its own callers: see `personal::may_make`.
         Call::Personal(_) => (ALL_BUT_NODES, Part::Personal),
         Call::ChangeSchedule(_) | Call::Schedule { .. } => (ROUTERS, Part::Schedule),
-        Call::StoreUserTexts { .. } | Call::UserTexts { .. } => (ALL_BUT_NODES, Part::UserTexts),
+        Call::StoreUserTexts { .. } | Call::UserTexts { .. } => (ALL_BUT_NODES, Part::ExternalIds),
         Call::Relay { .. } => (ROUTERS, Part::Relayed),
         Call::Profiles { .. } => (ALL_BUT_OPERATORS, Part::Mailboxes),
         Call::Devices { .. } | Call::ChangeDevice(_) => (ROUTERS_AND_WORKERS, Part::Notifications),

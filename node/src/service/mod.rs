@@ -3,6 +3,7 @@
 mod audit;
 mod calls;
 mod conversations;
+mod external_ids;
 mod genesis;
 mod import;
 mod keys;
@@ -16,7 +17,6 @@ mod reports;
 mod retention;
 mod schedule;
 mod sign_ins;
-mod user_texts;
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -55,6 +55,7 @@ use crate::{
     cache::Cache,
     clock,
     controller::{Pulse, Pulses},
+    external_ids::ExternalIdsHandle,
     fanout::{Backlog, FanoutHandle},
     keys::KeysHandle,
     load::Meter,
@@ -71,7 +72,6 @@ use crate::{
     search::Search,
     slots::{Lanes, Serving, SlotTable},
     store::{Store, StoreError},
-    user_texts::UserTextsHandle,
 };
 
 /// The limit for reads of conversations' heads, over all stores.
@@ -102,7 +102,7 @@ struct Shared {
     retention: RetentionHandle,
     personal: PersonalHandle,
     schedule: ScheduleHandle,
-    user_texts: UserTextsHandle,
+    external_ids: ExternalIdsHandle,
     search: Search,
     cache: Cache,
     peers: Peers,
@@ -135,7 +135,7 @@ pub struct Parts {
     pub retention: RetentionHandle,
     pub personal: PersonalHandle,
     pub schedule: ScheduleHandle,
-    pub user_texts: UserTextsHandle,
+    pub external_ids: ExternalIdsHandle,
     pub search: Search,
     pub cache: Cache,
     pub peers: Peers,
@@ -173,7 +173,7 @@ impl NodeService {
             retention,
             personal,
             schedule,
-            user_texts,
+            external_ids,
             search,
             cache,
             peers,
@@ -202,7 +202,7 @@ impl NodeService {
             retention,
             personal,
             schedule,
-            user_texts,
+            external_ids,
             search,
             cache,
             peers,
@@ -284,7 +284,7 @@ impl Service for NodeService {
             Part::Retention => self.retention_call(trace, call, reply),
             Part::Personal => self.personal_call(from.peer(), trace, call, reply),
             Part::Schedule => self.schedule_call(trace, call, reply),
-            Part::UserTexts => self.user_texts_call(trace, call, reply),
+            Part::ExternalIds => self.external_ids_call(trace, call, reply),
             Part::Relayed => self.relayed_call(trace, call, reply),
             Part::Cluster => self.cluster_call(from, trace, call, reply),
         }

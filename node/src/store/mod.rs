@@ -13,6 +13,7 @@ mod conversations;
 mod cursors;
 mod details;
 mod duplicates;
+mod external_ids;
 mod fence;
 mod history;
 mod imported;
@@ -40,7 +41,6 @@ mod size;
 mod standby;
 mod threads;
 mod turns;
-mod user_texts;
 
 use std::{sync::Arc, time::Duration};
 

@@ -25,7 +25,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use tertulia_runtime::reload::Live;
-use tertulia_shard_map::{InvalidUserText, UserId};
+use tertulia_shard_map::{InvalidExternalId, UserId};
 use tertulia_wire::{
     SignIn,
     client::{ErrorCode, ErrorReply},
@@ -91,7 +91,7 @@ pub enum TokenError {
     #[error("the token's claim `{0}` is missing or malformed")]
     Claim(String),
     #[error("the token's claim `{0}` is not the id of a user: {1}")]
-    NoUser(String, InvalidUserText),
+    NoUser(String, InvalidExternalId),
     #[error("the token names the app itself, which uses API keys")]
     App,
     #[error("the token is not valid yet")]

@@ -1,4 +1,4 @@
-//! Executes work with holds and retries: jobs that a session starts, and whole commands for skins without sessions.
+//! Executes work with holds and retries: jobs that a session starts, and whole commands for transports without sessions.
 
 use std::sync::Arc;
 
@@ -18,9 +18,9 @@ use super::{
 };
 use crate::{
     attachments::Receipts,
-    gate::Screen,
     limits::{Allowance, Deed, Limited, Limits},
     metrics::count_command,
+    moderation::Screen,
     routing::{HoldReason, Key, Routes},
 };
 
@@ -38,7 +38,7 @@ pub struct Checks<'a> {
     pub screen: Option<Screen<'a>>,
 }
 
-/// Carries one command out, from validation to reply, holding and retrying until `deadline`. For skins without a
+/// Carries one command out, from validation to reply, holding and retrying until `deadline`. For transports without a
 /// session: nothing is ordered here.
 ///
 /// Beside the reply, what is left of the limit that the command counted against.

@@ -1,7 +1,7 @@
-//! The meaning of each command, shared by all skins: the call to the cluster, and the reply to the client.
+//! The meaning of each command, shared by all transports: the call to the cluster, and the reply to the client.
 //!
 //! [`plan`] turns a validated command into work, and each [`Planned`] item builds the reply from its [`Outcome`]. Both
-//! are pure. A session starts the work itself, because it has its own ordering and bounds. A skin without sessions uses
+//! are pure. A session starts the work itself, because it has its own ordering and bounds. A transport without sessions uses
 //! [`execute`].
 //!
 //! Not here: commands that need a session (`hello`, `ping`, subscriptions, throttles), and encoding.

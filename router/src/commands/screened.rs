@@ -1,4 +1,4 @@
-//! Carries out a write about which the [gate](crate::gate) has found something.
+//! Carries out a write about which [moderation](crate::moderation) has found something.
 //!
 //! A write that is stopped still goes to the conversation's owner, as `Withheld`: it may be the retry of a committed one, which gets
 //! its first answer whatever the rules are now.
@@ -18,15 +18,15 @@ use super::{
     steps::{OTHER_ANSWER, Steps},
 };
 use crate::{
-    gate::{Finding, HookVerdict, Masked, Question, Screen, Stop},
     limits::{self, Deed},
     metrics::SCREENED,
+    moderation::{Finding, HookVerdict, Masked, Question, Screen, Stop},
     routing::Key,
 };
 
 const HOOK: &str = "hook";
 
-/// A write, and what the gate has found.
+/// A write, and what moderation has found.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Screened {
     pub append: Append,
@@ -36,7 +36,7 @@ pub struct Screened {
 }
 
 impl Work {
-    /// The same work, past the gate if it writes.
+    /// The same work, past moderation if it writes.
     #[must_use]
     pub fn screened(self, screen: Screen<'_>) -> Self {
         let (append, send_at_ms) = match &self {
@@ -127,7 +127,7 @@ impl Screened {
         }
         if let Some((masked, event)) = masked.zip(event) {
             count("masked", &masked.rule);
-            self.finding.gate.announce(WebhookJob::MessageMasked(self.described(masked.rule, event)));
+            self.finding.moderation.announce(WebhookJob::MessageMasked(self.described(masked.rule, event)));
         }
         outcome
     }
@@ -161,7 +161,7 @@ impl Screened {
     fn refuse(&self, rule: String, told: Moderation) -> ErrorReply {
         count("refused", &rule);
         if matches!(self.append.action, Action::Message { .. } | Action::Edit { .. }) {
-            self.finding.gate.announce(WebhookJob::MessageRefused(self.described(rule, None)));
+            self.finding.moderation.announce(WebhookJob::MessageRefused(self.described(rule, None)));
         }
         told.into()
     }

@@ -1,7 +1,7 @@
 //! Erases a user from Redis.
 //!
 //! It goes through all keys once and removes those that have the user's id in their name, so a new kind of key needs no
-//! code here. It also removes the cached pages of the user's conversations, and the user from each device's holders.
+//! code here. It also removes the cached pages of the user's conversations, and the user from each device's owners.
 
 use std::{collections::HashSet, time::Duration};
 

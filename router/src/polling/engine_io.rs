@@ -66,7 +66,7 @@ pub(super) async fn answer(polling: &Polling, request: Request) -> Response {
     let method = request.method().clone();
     let answered = match found {
         None if is_socket => {
-            Ok(socketio::connect(&polling.skin, &polling.lifetime.tasks, &polling.lifetime.draining, request))
+            Ok(socketio::connect(&polling.transport, &polling.lifetime.tasks, &polling.lifetime.draining, request))
         }
         None if method == Method::GET => Ok(open(polling, request).await),
         None => Ok(refuse_handshake(BAD_HANDSHAKE_METHOD)),
@@ -102,7 +102,7 @@ async fn open(polling: &Polling, request: Request) -> Response {
     };
     let (sid, (pipe, end)) = (Sid::new(polling.router), Pipe::new());
     polling.table.insert(sid, Dialect::EngineIo, pipe.clone(), place);
-    socketio::connect_piped(&polling.skin, end, bearer, handshake::trace(request.headers()));
+    socketio::connect_piped(&polling.transport, end, bearer, handshake::trace(request.headers()));
     match pipe.fetch(1).await {
         Fetched::Messages(first) => first.first().and_then(|packet| open_packet(packet, sid)).map(text),
         Fetched::Upgrading | Fetched::Ended(_) => None,

@@ -56,7 +56,7 @@ const ENGINE_IO_PATHS: [&str; 2] = ["/socket.io/", "/socket.io"];
 pub(crate) struct Polling {
     router: RouterId,
     sessions: Sessions,
-    skin: socketio::Skin,
+    transport: socketio::Transport,
     table: Table,
     /// `None` for requests that another router has passed on.
     hops: Option<Hops>,
@@ -90,9 +90,9 @@ enum Found<'a> {
 
 impl Polling {
     pub(crate) fn new(router: RouterId, sessions: Sessions, hops: Hops, lifetime: Lifetime) -> Self {
-        let skin = socketio::Skin::new(sessions.clone(), lifetime.tasks.clone());
+        let transport = socketio::Transport::new(sessions.clone(), lifetime.tasks.clone());
         let table = Table::new(2 * sessions.shared.policy.ping_interval, lifetime.clone());
-        Self { router, sessions, skin, table, hops: Some(hops), lifetime }
+        Self { router, sessions, transport, table, hops: Some(hops), lifetime }
     }
 
     /// The routes for clients: all of Socket.IO, and the native protocol's fallback.

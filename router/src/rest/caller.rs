@@ -27,8 +27,8 @@ use crate::{
     auth::{ApiKey, Identity, KeyRefusal, TokenError, staff::StaffRole},
     clock::unix_ms,
     commands::Caller,
-    gate::{Gate, Restraints},
-    holders::Holders,
+    device_owners::DeviceOwners,
+    moderation::{Restraints, Screener},
 };
 
 /// The sender id of the app's own messages: 26 zeros.
@@ -59,7 +59,7 @@ impl AsUser {
     }
 
     pub fn ask(&self) -> Ask<'_> {
-        let screen = Some(self.api.shared.gate.screen(&self.restraints, unix_ms()));
+        let screen = Some(self.api.shared.moderation.screen(&self.restraints, unix_ms()));
         Ask { screen, ..self.api.ask(self.trace, self.left.as_ref()) }
     }
 
@@ -72,8 +72,8 @@ impl AsUser {
         reply
     }
 
-    pub fn holders(&self) -> Option<&Holders> {
-        self.api.shared.holders.as_ref()
+    pub fn device_owners(&self) -> Option<&DeviceOwners> {
+        self.api.shared.device_owners.as_ref()
     }
 }
 
@@ -102,8 +102,8 @@ impl AsApp {
         self.presented.act().as_ref().map(|act| act.actor.to_string()).unwrap_or_default()
     }
 
-    pub fn gate(&self) -> &Gate {
-        &self.api.shared.gate
+    pub fn moderation(&self) -> &Screener {
+        &self.api.shared.moderation
     }
 
     /// Makes enabling, disabling or signing out a user take effect at once on this router.

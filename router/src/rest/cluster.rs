@@ -19,8 +19,8 @@ use crate::{
     attachments::Attachments,
     auth::Identity,
     commands::{self, Caller, Checks, Outcome, Routed, Work},
-    gate::Screen,
     limits::{Allowance, Deed, Limits},
+    moderation::Screen,
     routing::{Key, Routes},
 };
 

@@ -9,7 +9,7 @@ use axum::{
 };
 use serde::{Deserializer, de::DeserializeOwned};
 use serde_json::Value;
-use tertulia_shard_map::InvalidUserText;
+use tertulia_shard_map::InvalidExternalId;
 use tertulia_wire::client::{ErrorCode, settle};
 use tokio::time::timeout;
 
@@ -80,7 +80,7 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for Body<T> {
 /// A user id's length in bytes is a limit, which no schema can state: like other limits it gets 422, not 400. Serde's errors are only
 /// text.
 pub fn wrong_value(detail: String) -> Problem {
-    if detail.contains(&InvalidUserText::Length.to_string()) {
+    if detail.contains(&InvalidExternalId::Length.to_string()) {
         Problem::new(ErrorCode::BadRequest, detail)
     } else {
         Problem::malformed(detail)

@@ -17,7 +17,7 @@ use tertulia_wire::{
 };
 
 use super::{Problem, cluster::Ask};
-use crate::{auth::Identity, clock::unix_ms, gate::Restraints};
+use crate::{auth::Identity, clock::unix_ms, moderation::Restraints};
 
 /// How long an answer is used, counted from the question. Disabling or signing out can take this long to have an effect.
 const KEPT: Duration = Duration::from_secs(1);

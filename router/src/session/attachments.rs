@@ -26,10 +26,10 @@ use tertulia_wire::{
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
-use super::{Detacher, Ended, Mailslot, ProfileFlags, Registry, presence};
+use super::{Detacher, Ended, ProfileFlags, PushQueue, Registry, presence};
 use crate::{
-    gate::Restraints,
     metrics::{REATTACHED, WATCHES_RENEWED},
+    moderation::Restraints,
     routing::{Key, Routes, Verdict},
 };
 
@@ -73,9 +73,9 @@ pub async fn reattach(routes: Arc<Routes>, registry: Registry, detacher: Detache
 #[derive(Default)]
 struct Misplaced {
     /// Sessions whose mailbox it owns.
-    sessions: Vec<(Arc<Mailslot>, UserId)>,
+    sessions: Vec<(Arc<PushQueue>, UserId)>,
     /// Sessions that watch users whose mailbox it owns.
-    watchers: Vec<Arc<Mailslot>>,
+    watchers: Vec<Arc<PushQueue>>,
 }
 
 enum RoundEnd {
@@ -98,22 +98,22 @@ impl Reattachment {
     fn misplaced(&self, except: &BTreeSet<NodeId>) -> BTreeMap<NodeId, Misplaced> {
         let mut misplaced: BTreeMap<NodeId, Misplaced> = BTreeMap::new();
         let lists_sessions = self.routes.level() >= APP_USERS;
-        self.registry.for_each(|mailslot| {
+        self.registry.for_each(|push_queue| {
             // Without an attachment its own session is about to make one.
-            if let Some(signed_in) = mailslot.signed_in()
+            if let Some(signed_in) = push_queue.signed_in()
                 && let Some(attached) = signed_in.attached
                 && let Ok(target) = self.routes.target(Key::User(signed_in.user))
                 && (target.attachment != attached || (lists_sessions && !signed_in.is_listed))
             {
                 let node = misplaced.entry(target.attachment.node).or_default();
-                node.sessions.push((mailslot.clone(), signed_in.user));
+                node.sessions.push((push_queue.clone(), signed_in.user));
             }
-            if mailslot.watches_anybody() {
+            if push_queue.watches_anybody() {
                 let target = |user| self.routes.target(Key::User(user)).ok().map(|target| target.attachment);
-                let users = mailslot.misplaced_watches(target);
+                let users = push_queue.misplaced_watches(target);
                 let nodes: BTreeSet<NodeId> = users.into_iter().filter_map(target).map(|it| it.node).collect();
                 for node in nodes {
-                    misplaced.entry(node).or_default().watchers.push(mailslot.clone());
+                    misplaced.entry(node).or_default().watchers.push(push_queue.clone());
                 }
             }
         });
@@ -126,7 +126,7 @@ impl Reattachment {
         let mut changes = self.routes.changes();
         let (sessions, mut failed) = (misplaced.sessions.len(), 0_usize);
         let mut attached = stream::iter(misplaced.sessions)
-            .map(|(mailslot, user)| async move { self.attach(&mailslot, user).await })
+            .map(|(push_queue, user)| async move { self.attach(&push_queue, user).await })
             .buffer_unordered(ATTACHES_AT_ONCE);
         while let Some(outcome) = attached.next().await {
             failed += usize::from(outcome.is_err());
@@ -146,67 +146,67 @@ impl Reattachment {
     }
 
     /// Watches anew whom these sessions watch elsewhere than at the node. How many sessions have to be tried again.
-    async fn renew(&self, node: NodeId, watchers: Vec<Arc<Mailslot>>) -> usize {
+    async fn renew(&self, node: NodeId, watchers: Vec<Arc<PushQueue>>) -> usize {
         let target = |user| {
             let target = self.routes.target(Key::User(user)).ok()?.attachment;
             (target.node == node).then_some(target)
         };
-        let renewals = stream::iter(watchers).map(|mailslot| async move {
-            let users = mailslot.misplaced_watches(target);
+        let renewals = stream::iter(watchers).map(|push_queue| async move {
+            let users = push_queue.misplaced_watches(target);
             if users.is_empty() {
                 return false;
             }
             let deadline = Instant::now() + ATTACH_TIMEOUT;
-            let renewed = presence::renew(&self.routes, &mailslot, &users, deadline).await;
+            let renewed = presence::renew(&self.routes, &push_queue, &users, deadline).await;
             metrics::counter!(WATCHES_RENEWED).increment(if renewed.is_ok() { users.len() as u64 } else { 0 });
             renewed.is_err()
         });
         renewals.buffer_unordered(ATTACHES_AT_ONCE).filter(|failed| std::future::ready(*failed)).count().await
     }
 
-    async fn attach(&self, mailslot: &Mailslot, user: UserId) -> Result<(), NotNow> {
-        let details = mailslot.details_at(self.routes.level());
-        let (has_details, before) = (details.is_some(), mailslot.signed_in().and_then(|it| it.attached));
-        let attach = Attach { user, session: mailslot.id, name: None, details };
+    async fn attach(&self, push_queue: &PushQueue, user: UserId) -> Result<(), NotNow> {
+        let details = push_queue.details_at(self.routes.level());
+        let (has_details, before) = (details.is_some(), push_queue.signed_in().and_then(|it| it.attached));
+        let attach = Attach { user, session: push_queue.id, name: None, details };
         let deadline = Instant::now() + ATTACH_TIMEOUT;
-        mailslot.ask_flags();
+        push_queue.ask_flags();
         match self.routes.attempt(Key::User(user), |_| Call::Attach(attach), deadline, None).await {
             (Verdict::Answered(Answer::Attach(attached)), Some(attachment)) => {
-                mailslot.answer_flags(mailslot.flags_of(&attached.profile));
+                push_queue.answer_flags(push_queue.flags_of(&attached.profile));
                 if has_details {
-                    mailslot.set_listed();
+                    push_queue.set_listed();
                 }
-                mailslot.set_attached(attachment);
+                push_queue.set_attached(attachment);
                 if before != Some(attachment) {
                     metrics::counter!(REATTACHED).increment(1);
-                    mailslot.resync(ResyncReason::OwnerChanged);
+                    push_queue.resync(ResyncReason::OwnerChanged);
                 }
-                self.detach_if_ended(mailslot);
+                self.detach_if_ended(push_queue);
                 Ok(())
             }
             // It ends by that.
             (Verdict::Refused(Refusal::NotAllowed(_)), Some(attachment)) => {
-                mailslot.set_flags(ProfileFlags {
+                push_queue.set_flags(ProfileFlags {
                     shares_presence: false,
                     disabled: true,
                     signed_out: false,
                     restraints: Restraints::NONE,
                 });
-                mailslot.set_listed();
-                mailslot.set_attached(attachment);
+                push_queue.set_listed();
+                push_queue.set_attached(attachment);
                 Ok(())
             }
             _ => Err(NotNow),
         }
     }
 
-    fn detach_if_ended(&self, mailslot: &Mailslot) {
+    fn detach_if_ended(&self, push_queue: &PushQueue) {
         // It may have ended meanwhile, its detach sent to the old owner.
-        if self.registry.get(mailslot.id).is_none()
-            && let Some(signed_in) = mailslot.signed_in()
+        if self.registry.get(push_queue.id).is_none()
+            && let Some(signed_in) = push_queue.signed_in()
         {
-            let watched = mailslot.take_watches();
-            self.detacher.ended(Ended { user: signed_in.user, session: mailslot.id, watched });
+            let watched = push_queue.take_watches();
+            self.detacher.ended(Ended { user: signed_in.user, session: push_queue.id, watched });
         }
     }
 }

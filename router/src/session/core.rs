@@ -7,7 +7,7 @@
 //! - Nothing is carried out for a user who may not sign in, or for a token that is known to be signed out.
 //! - No effect follows a `Close`.
 //!
-//! Not here: the socket ([driver](super::driver)), the push queue ([mailslot](super::mailslot)), presence subscriptions
+//! Not here: the socket ([driver](super::driver)), the push queue ([push_queue](super::push_queue)), presence subscriptions
 //! and calls to nodes ([`perform`](super::perform)), and the meaning of [`commands`](crate::commands).
 
 mod carry;
@@ -22,7 +22,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use tertulia_cluster_client::StoredTexts;
+use tertulia_cluster_client::StoredExternalIds;
 use tertulia_runtime::telemetry::traces::Traces;
 use tertulia_shard_map::{SessionId, SlotCount, UserId};
 use tertulia_wire::{
@@ -44,9 +44,9 @@ use crate::{
     auth::{Identity, Verifier},
     clock::unix_ms,
     commands::{Asked, Caller, Routed, Work, overloaded},
-    gate::{Gate, Restraints},
-    holders::Holders,
+    device_owners::DeviceOwners,
     limits::Limits,
+    moderation::{Restraints, Screener},
 };
 
 /// What a client is told to wait where one of its own limits is reached.
@@ -78,9 +78,9 @@ pub struct Shared {
     /// `None` if uploads are off and attachments are unchecked.
     pub attachments: Option<Attachments>,
     /// `None` if devices are not registered.
-    pub holders: Option<Holders>,
-    pub gate: Gate,
-    pub stored_texts: Arc<StoredTexts>,
+    pub device_owners: Option<DeviceOwners>,
+    pub moderation: Screener,
+    pub stored_texts: Arc<StoredExternalIds>,
     pub held: HeldBytes,
     pub meter: Meter,
     pub traces: Traces,
@@ -283,7 +283,7 @@ impl Core {
         }
     }
 
-    /// Handles one command from any skin.
+    /// Handles one command from any transport.
     pub fn command(&mut self, id: Option<CommandId>, command: Command, now: Now, effects: &mut Vec<Effect>) {
         let kind = command.type_name();
         match (&mut self.phase, command) {

@@ -12,7 +12,7 @@ use tertulia_wire::cluster::Call;
 use tokio::{sync::mpsc, time::Instant};
 use tokio_util::sync::CancellationToken;
 
-use super::{Mailslot, presence, registry::Registration};
+use super::{PushQueue, presence, registry::Registration};
 use crate::{
     metrics::DETACHES_DROPPED,
     routing::{Key, Routes, Verdict},
@@ -52,23 +52,23 @@ impl Detacher {
 
     /// Has the end of a session noted, also where its task panics.
     pub(super) fn attend(&self, registration: Registration) -> Attendance {
-        let mailslot = registration.mailslot().clone();
-        Attendance { registration: Some(registration), mailslot, detacher: self.clone() }
+        let push_queue = registration.push_queue().clone();
+        Attendance { registration: Some(registration), push_queue, detacher: self.clone() }
     }
 }
 
 /// When dropped the session cannot be found any more, and its end is noted.
 pub(super) struct Attendance {
     registration: Option<Registration>,
-    mailslot: Arc<Mailslot>,
+    push_queue: Arc<PushQueue>,
     detacher: Detacher,
 }
 
 impl Drop for Attendance {
     fn drop(&mut self) {
         drop(self.registration.take());
-        if let Some(signed_in) = self.mailslot.signed_in() {
-            let (session, watched) = (self.mailslot.id, self.mailslot.take_watches());
+        if let Some(signed_in) = self.push_queue.signed_in() {
+            let (session, watched) = (self.push_queue.id, self.push_queue.take_watches());
             self.detacher.ended(Ended { user: signed_in.user, session, watched });
         }
     }
@@ -109,10 +109,10 @@ mod tests {
     fn the_end_of_a_session_whose_task_panics_is_noted_after_it_is_gone() {
         let (detacher, mut ended) = Detacher::new(1);
         let (registry, user) = (Registry::new(), UserId::from_u128(9));
-        let mailslot = Arc::new(Mailslot::new(SessionId::from_u128(1), Format::Json, 1000));
-        mailslot.sign_in(user);
-        mailslot.watch(&[UserId::from_u128(2)]).unwrap();
-        let attendance = detacher.attend(registry.register(mailslot.clone()));
+        let push_queue = Arc::new(PushQueue::new(SessionId::from_u128(1), Format::Json, 1000));
+        push_queue.sign_in(user);
+        push_queue.watch(&[UserId::from_u128(2)]).unwrap();
+        let attendance = detacher.attend(registry.register(push_queue.clone()));
         let task = std::thread::spawn(move || {
             let _attendance = attendance;
             std::panic::resume_unwind(Box::new("a fault"));
@@ -120,14 +120,14 @@ mod tests {
         assert!(task.join().is_err());
         assert!(registry.is_empty());
         let noted = ended.try_recv().unwrap();
-        assert_eq!((noted.user, noted.session, noted.watched), (user, mailslot.id, vec![UserId::from_u128(2)]));
+        assert_eq!((noted.user, noted.session, noted.watched), (user, push_queue.id, vec![UserId::from_u128(2)]));
     }
 
     #[test]
     fn a_session_that_never_said_who_it_is_needs_no_detach() {
         let (detacher, mut ended) = Detacher::new(1);
-        let mailslot = Arc::new(Mailslot::new(SessionId::from_u128(1), Format::Json, 1000));
-        drop(detacher.attend(Registry::new().register(mailslot)));
+        let push_queue = Arc::new(PushQueue::new(SessionId::from_u128(1), Format::Json, 1000));
+        drop(detacher.attend(Registry::new().register(push_queue)));
         assert!(ended.try_recv().is_err());
     }
 }

@@ -9,18 +9,18 @@ use tertulia_shard_map::UserId;
 use tertulia_wire::cluster::PushItem;
 use tokio::sync::mpsc;
 
-use super::{mailslot::Mailslot, pushes::RouterInbox};
+use super::{push_queue::PushQueue, pushes::RouterInbox};
 use crate::routing::Routes;
 
 /// Pushes that wait, each for all its sessions. An event has 64 KiB at most.
 const WAITING_MAX: usize = 4096;
 const AT_ONCE: usize = 1024;
 
-/// One push, and the sessions that are [behind](Mailslot::fall_behind) until it is handed to them or dropped.
+/// One push, and the sessions that are [behind](PushQueue::fall_behind) until it is handed to them or dropped.
 pub(super) struct Detoured {
     pub item: PushItem,
     pub missing: Vec<UserId>,
-    pub sessions: Vec<Arc<Mailslot>>,
+    pub sessions: Vec<Arc<PushQueue>>,
 }
 
 /// The task that fetches the texts and hands the pushes over.

@@ -81,11 +81,11 @@ pub async fn let_go(registry: &Registry, drain: Drain) {
     while !registry.is_empty() {
         let now = Instant::now();
         let mut untold = 0;
-        registry.for_each(|mailslot| untold += usize::from(!mailslot.is_leaving()));
+        registry.for_each(|push_queue| untold += usize::from(!push_queue.is_leaving()));
         let mut batch = drain.batch(untold, now);
-        registry.for_each(|mailslot| {
-            if batch > 0 && !mailslot.is_leaving() {
-                mailslot.go_away(drain.leave(now, rand::random()));
+        registry.for_each(|push_queue| {
+            if batch > 0 && !push_queue.is_leaving() {
+                push_queue.go_away(drain.leave(now, rand::random()));
                 batch -= 1;
             }
         });

@@ -1,4 +1,4 @@
-//! Performs the effects of a session's [core](super::core): socket IO, pushes from the mailslot, calls to nodes and
+//! Performs the effects of a session's [core](super::core): socket IO, pushes from the push queue, calls to nodes and
 //! timers.
 //!
 //! It is one hand-written future, so a session costs one small task and pending output goes out in one write.
@@ -38,7 +38,7 @@ use super::{
     encoding::{encoded_push, encoded_reply, resync_name},
     fragments::Fragments,
     lanes::Ticket,
-    mailslot::Mailslot,
+    push_queue::PushQueue,
     sessions::End,
 };
 use crate::{commands::Outcome, metrics::RESYNCS, pipe::Carrier};
@@ -58,7 +58,7 @@ type Running<F> = FuturesUnordered<Pin<Box<F>>>;
 pub(super) struct Driver<S, F> {
     socket: WebSocketStream<Carrier>,
     core: Core,
-    mailslot: Arc<Mailslot>,
+    push_queue: Arc<PushQueue>,
     shared: Arc<Shared>,
     start: S,
     work: Running<F>,
@@ -95,7 +95,7 @@ where
     pub(super) fn new(
         socket: WebSocketStream<Carrier>,
         core: Core,
-        mailslot: Arc<Mailslot>,
+        push_queue: Arc<PushQueue>,
         shared: Arc<Shared>,
         start: S,
         now: Now,
@@ -104,7 +104,7 @@ where
         Self {
             socket,
             core,
-            mailslot,
+            push_queue,
             shared,
             start,
             work: FuturesUnordered::new(),
@@ -150,7 +150,7 @@ where
         }
         let before = self.out.len();
         let room = if self.core.is_active() { self.room() } else { 0 };
-        let taken = self.mailslot.take(room, &mut self.out);
+        let taken = self.push_queue.take(room, &mut self.out);
         self.out_bytes += self.out.iter().skip(before).map(Bytes::len).sum::<usize>();
         if let Some(reason) = taken.resync {
             metrics::counter!(RESYNCS, "reason" => resync_name(reason)).increment(1);
@@ -175,7 +175,7 @@ where
             let Poll::Ready(message) = self.socket.poll_next_unpin(cx) else { return None };
             let now = Now::read();
             self.core.heard(now);
-            match (message, self.mailslot.format) {
+            match (message, self.push_queue.format) {
                 (Some(Ok(Message::Text(text))), Format::Json) => {
                     self.core.frame(text.as_bytes(), now, &mut self.effects);
                 }
@@ -210,16 +210,16 @@ where
 
     fn perform(&mut self, effect: Effect) {
         match effect {
-            Effect::Reply { id, reply } => match encoded_reply(self.mailslot.format, id, &reply) {
+            Effect::Reply { id, reply } => match encoded_reply(self.push_queue.format, id, &reply) {
                 (envelope, missing) if missing.is_empty() => self.queue(envelope),
                 (_, missing) => {
                     let fetch = self.core.fetch_texts(id, reply, missing, Now::read());
                     self.perform(fetch);
                 }
             },
-            Effect::FetchedReply { id, reply } => self.queue(encoded_reply(self.mailslot.format, id, &reply).0),
+            Effect::FetchedReply { id, reply } => self.queue(encoded_reply(self.push_queue.format, id, &reply).0),
             Effect::Push(push) => self.push(&push),
-            Effect::SignIn(user) => self.mailslot.sign_in(user),
+            Effect::SignIn(user) => self.push_queue.sign_in(user),
             Effect::Start { ticket, job, deadline, trace } => {
                 let (trace, work) = (self.start)(ticket, job, deadline, trace);
                 self.core.started(ticket, trace);
@@ -235,7 +235,7 @@ where
     }
 
     fn push(&mut self, push: &Push) {
-        self.queue(encoded_push(self.mailslot.format, push));
+        self.queue(encoded_push(self.push_queue.format, push));
     }
 
     fn queue(&mut self, envelope: Bytes) {
@@ -313,7 +313,7 @@ where
     /// One at a time: what waits in the socket is bounded, and that it took one shows that the client reads.
     fn next_frame(&mut self) -> Option<Message> {
         if self.fragments.bytes_left() == 0 {
-            self.fragments = Fragments::new(self.mailslot.format, self.next_payload());
+            self.fragments = Fragments::new(self.push_queue.format, self.next_payload());
         }
         self.fragments.next()
     }
@@ -322,7 +322,7 @@ where
         let payload = if self.out.len() == 1 {
             self.out.pop_front().unwrap_or_default()
         } else {
-            let mut frame = FrameBuilder::new(self.mailslot.format, FRAME_BYTES);
+            let mut frame = FrameBuilder::new(self.push_queue.format, FRAME_BYTES);
             while let Some(envelope) = self.out.front()
                 && frame.fits(envelope.len())
             {
@@ -442,7 +442,7 @@ where
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<End> {
         let this = self.get_mut();
         // Before anything is looked at: what comes later wakes.
-        this.mailslot.register(cx.waker());
+        this.push_queue.register(cx.waker());
         loop {
             this.poll_work(cx);
             this.take_pushes();

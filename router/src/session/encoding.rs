@@ -1,4 +1,4 @@
-//! Encodes what a session itself sends, for the drivers of all skins.
+//! Encodes what a session itself sends, for the drivers of all transports.
 
 use bytes::Bytes;
 use tertulia_shard_map::{UserId, with_missing_texts};

@@ -15,7 +15,7 @@ use tertulia_shard_map::ConversationId;
 use tertulia_wire::{Trace, client::CommandId};
 
 use super::held::HeldPermit;
-use crate::{commands::Ordered, gate::Finding};
+use crate::{commands::Ordered, moderation::Finding};
 
 /// Names one piece of work of a session; grows with each.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,7 +1,7 @@
 //! Sessions: one client on one WebSocket each.
 //!
 //! A session is one task. Its [`core`] (pure) decides, and its [`driver`] does the IO. Pushes arrive through its
-//! [`mailslot`], which the [`registry`] finds by session id. Memory matters, because a router holds tens of thousands
+//! [`push_queue`], which the [`registry`] finds by session id. Memory matters, because a router holds tens of thousands
 //! of idle sessions.
 
 mod attachments;
@@ -14,11 +14,11 @@ mod encoding;
 mod fragments;
 mod held;
 mod lanes;
-mod mailslot;
 mod marks;
 mod meter;
 mod perform;
 mod presence;
+mod push_queue;
 mod pushes;
 mod registry;
 mod sessions;
@@ -32,9 +32,9 @@ pub use self::{
     drain::{Drain, Leave, let_go},
     held::{HeldBytes, HeldPermit},
     lanes::Ticket,
-    mailslot::{Mailslot, Pushed, SignedIn, Taken},
     meter::Meter,
     perform::{begin, perform},
+    push_queue::{PushQueue, Pushed, SignedIn, Taken},
     pushes::RouterInbox,
     registry::Registry,
     sessions::{Client, Sessions},

@@ -13,7 +13,7 @@ use tertulia_wire::{
 };
 use tokio::time::Instant;
 
-use super::{Job, Mailslot, Ticket, presence};
+use super::{Job, PushQueue, Ticket, presence};
 use crate::{
     commands::{Failure, Outcome, Routed, Work, carry_out},
     limits::Turnstile,
@@ -36,7 +36,7 @@ pub fn begin(traces: &Traces, trace: Trace, session: SessionId, job: &Job) -> (S
 pub async fn perform(
     routes: Arc<Routes>,
     turnstile: Turnstile,
-    mailslot: Arc<Mailslot>,
+    push_queue: Arc<PushQueue>,
     ticket: Ticket,
     job: Job,
     deadline: Instant,
@@ -60,7 +60,7 @@ pub async fn perform(
                 None => routes.attempt(key, |_| call, deadline, trace).await.0.into(),
             }
         }
-        other => Box::pin(held(routes, turnstile, mailslot, other, deadline, trace)).await,
+        other => Box::pin(held(routes, turnstile, push_queue, other, deadline, trace)).await,
     };
     end(step, &outcome);
     (ticket, outcome)
@@ -95,19 +95,19 @@ fn name(job: &Job) -> &'static str {
 async fn held(
     routes: Arc<Routes>,
     turnstile: Turnstile,
-    mailslot: Arc<Mailslot>,
+    push_queue: Arc<PushQueue>,
     job: Job,
     deadline: Instant,
     trace: Option<Trace>,
 ) -> Outcome {
     match job {
         Job::Attach { user, name, details } => {
-            mailslot.describe(details);
-            attach(&routes, &mailslot, user, name, deadline, trace).await
+            push_queue.describe(details);
+            attach(&routes, &push_queue, user, name, deadline, trace).await
         }
         Job::Hold(work) => carry_out(&routes, turnstile.limits(), &work, deadline, trace).await.0,
-        Job::Watch(users) => presence::watch(&routes, &mailslot, &users, deadline, trace).await,
-        Job::Unwatch(users) => presence::unwatch(&routes, &mailslot, &users, deadline, trace).await,
+        Job::Watch(users) => presence::watch(&routes, &push_queue, &users, deadline, trace).await,
+        Job::Unwatch(users) => presence::unwatch(&routes, &push_queue, &users, deadline, trace).await,
         Job::Attempt { routed: Routed { key, call }, .. } => {
             routes.attempt(key, |_| call, deadline, trace).await.0.into()
         }
@@ -116,21 +116,21 @@ async fn held(
 
 async fn attach(
     routes: &Routes,
-    mailslot: &Mailslot,
+    push_queue: &PushQueue,
     user: UserId,
     name: Option<String>,
     deadline: Instant,
     trace: Option<Trace>,
 ) -> Outcome {
-    let session = mailslot.id;
-    let details = mailslot.details_at(routes.level());
+    let session = push_queue.id;
+    let details = push_queue.details_at(routes.level());
     let call = |_| Call::Attach(Attach { user, session, name: name.clone(), details: details.clone() });
     let (verdict, attachment) = routes.hold(Key::User(user), call, deadline, trace).await;
     if let (Verdict::Answered(Answer::Attach(_)), Some(attachment)) = (&verdict, attachment) {
         if details.is_some() {
-            mailslot.set_listed();
+            push_queue.set_listed();
         }
-        mailslot.set_attached(attachment);
+        push_queue.set_attached(attachment);
         // The owner or the level may have changed between the call and now, unseen by whoever attaches again.
         let lacks_details = details.is_none() && routes.level() >= APP_USERS;
         if lacks_details || routes.target(Key::User(user)).is_ok_and(|target| target.attachment != attachment) {

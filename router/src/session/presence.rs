@@ -13,7 +13,7 @@ use tertulia_wire::{
 };
 use tokio::time::Instant;
 
-use super::{Mailslot, watches::TooManyWatched};
+use super::{PushQueue, watches::TooManyWatched};
 use crate::{
     commands::{Failure, Outcome, presence_state},
     routing::{Attachment, HoldReason, Key, Routes},
@@ -25,24 +25,24 @@ const CALLS_AT_ONCE: usize = 16;
 /// Subscribes the session to all of these users, or to none.
 pub async fn watch(
     routes: &Routes,
-    mailslot: &Mailslot,
+    push_queue: &PushQueue,
     users: &[UserId],
     deadline: Instant,
     trace: Option<Trace>,
 ) -> Outcome {
-    let new = match mailslot.watch(users) {
+    let new = match push_queue.watch(users) {
         Ok(new) => new,
         Err(TooManyWatched) => {
             let limit = format!("a session can subscribe to {PRESENCE_USERS_MAX} users");
             return Outcome::Failed(Failure::Refused(Refusal::LimitReached(limit)));
         }
     };
-    match subscribe(routes, mailslot, users, Patience::Hold, deadline, trace, |news| mailslot.tell(news)).await {
+    match subscribe(routes, push_queue, users, Patience::Hold, deadline, trace, |news| push_queue.tell(news)).await {
         // What was pushed meanwhile is in it too.
-        Ok(()) => Outcome::Answered(Answer::WatchPresence(mailslot.told(users))),
+        Ok(()) => Outcome::Answered(Answer::WatchPresence(push_queue.told(users))),
         Err(failure) => {
-            mailslot.unwatch(&new);
-            end(routes, mailslot.id, &new, deadline, trace).await;
+            push_queue.unwatch(&new);
+            end(routes, push_queue.id, &new, deadline, trace).await;
             failure
         }
     }
@@ -60,17 +60,17 @@ enum Patience {
 /// failure, once all have answered.
 async fn subscribe(
     routes: &Routes,
-    mailslot: &Mailslot,
+    push_queue: &PushQueue,
     users: &[UserId],
     patience: Patience,
     deadline: Instant,
     trace: Option<Trace>,
     mut tell: impl FnMut(&Presence),
 ) -> Result<(), Outcome> {
-    let (Some(signed_in), Some(by_slot)) = (mailslot.signed_in(), routes.users_by_slot(users)) else {
+    let (Some(signed_in), Some(by_slot)) = (push_queue.signed_in(), routes.users_by_slot(users)) else {
         return Err(Outcome::Failed(Failure::Hold(HoldReason::NoMap)));
     };
-    let (watcher, session) = (signed_in.user, mailslot.id);
+    let (watcher, session) = (signed_in.user, push_queue.id);
     let mut answers = stream::iter(by_slot)
         .map(|(slot, users)| async move {
             let (key, watched) = (Key::Slot(slot), users.clone());
@@ -86,8 +86,8 @@ async fn subscribe(
     while let Some((users, (verdict, at))) = answers.next().await {
         match (Outcome::from(verdict), at) {
             (Outcome::Answered(Answer::WatchPresence(states)), Some(at)) => {
-                mailslot.watched(&users, &states, at).iter().for_each(&mut tell);
-                settle(routes, mailslot, &users, at, deadline, trace).await;
+                push_queue.watched(&users, &states, at).iter().for_each(&mut tell);
+                settle(routes, push_queue, &users, at, deadline, trace).await;
             }
             (other, _) => result = result.and(Err(other)),
         }
@@ -96,20 +96,25 @@ async fn subscribe(
 }
 
 /// Renews the subscriptions to users whose owner has changed, and pushes any changes.
-pub async fn renew(routes: &Routes, mailslot: &Mailslot, users: &[UserId], deadline: Instant) -> Result<(), Outcome> {
-    mailslot.ask_watches(users);
+pub async fn renew(
+    routes: &Routes,
+    push_queue: &PushQueue,
+    users: &[UserId],
+    deadline: Instant,
+) -> Result<(), Outcome> {
+    push_queue.ask_watches(users);
     let push = |presence: &Presence| {
         let mut envelope = Vec::new();
-        encode_push(mailslot.format, &Push::Presence(presence_state(*presence)), &mut envelope);
-        mailslot.push_presence(presence, envelope.into());
+        encode_push(push_queue.format, &Push::Presence(presence_state(*presence)), &mut envelope);
+        push_queue.push_presence(presence, envelope.into());
     };
-    subscribe(routes, mailslot, users, Patience::Once, deadline, None, push).await
+    subscribe(routes, push_queue, users, Patience::Once, deadline, None, push).await
 }
 
 /// After an owner has begun to watch: what changed meanwhile, unseen by it.
 async fn settle(
     routes: &Routes,
-    mailslot: &Mailslot,
+    push_queue: &PushQueue,
     users: &[UserId],
     at: Attachment,
     deadline: Instant,
@@ -120,22 +125,22 @@ async fn settle(
     if key.is_some_and(|key| routes.target(key).is_ok_and(|target| target.attachment != at)) {
         routes.changed();
     }
-    let gone = mailslot.not_watched(users);
+    let gone = push_queue.not_watched(users);
     if !gone.is_empty() {
-        end(routes, mailslot.id, &gone, deadline, trace).await;
+        end(routes, push_queue.id, &gone, deadline, trace).await;
     }
 }
 
 /// Unsubscribes the session from these users, even if an owner cannot be reached.
 pub async fn unwatch(
     routes: &Routes,
-    mailslot: &Mailslot,
+    push_queue: &PushQueue,
     users: &[UserId],
     deadline: Instant,
     trace: Option<Trace>,
 ) -> Outcome {
-    mailslot.unwatch(users);
-    end(routes, mailslot.id, users, deadline, trace).await;
+    push_queue.unwatch(users);
+    end(routes, push_queue.id, users, deadline, trace).await;
     Outcome::Answered(Answer::UnwatchPresence)
 }
 

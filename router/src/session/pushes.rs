@@ -23,7 +23,7 @@ use tokio::sync::mpsc;
 
 use super::{
     detour::{Detour, Detoured},
-    mailslot::{Mailslot, Pushed},
+    push_queue::{PushQueue, Pushed},
     registry::Registry,
 };
 use crate::{
@@ -75,16 +75,16 @@ impl RouterInbox {
             let _step = trace.map(|trace| self.follow(trace, item.item, target.sessions.len()));
             let mut behind = Vec::new();
             // A session that is not found just ended: the node will hear of it.
-            for mailslot in target.sessions.iter().filter_map(|session| self.registry.get(*session)) {
-                if !Self::is_for_client(item.item, &mailslot) {
+            for push_queue in target.sessions.iter().filter_map(|session| self.registry.get(*session)) {
+                if !Self::is_for_client(item.item, &push_queue) {
                     continue;
                 }
-                let envelope = item.encoded(mailslot.format);
-                if item.missing.is_empty() && !mailslot.is_behind() {
-                    self.hand_over(item.item, envelope, &mailslot, now_ms);
+                let envelope = item.encoded(push_queue.format);
+                if item.missing.is_empty() && !push_queue.is_behind() {
+                    self.hand_over(item.item, envelope, &push_queue, now_ms);
                 } else {
-                    mailslot.fall_behind();
-                    behind.push(mailslot);
+                    push_queue.fall_behind();
+                    behind.push(push_queue);
                 }
             }
             if !behind.is_empty() {
@@ -97,24 +97,24 @@ impl RouterInbox {
     /// Hands over a push that has waited.
     pub(super) fn resume(&self, push: Detoured) {
         let (mut item, now_ms) = (Lazy::new(&push.item, self.receipts.as_ref()), unix_ms());
-        for mailslot in push.sessions {
-            if !matches!(&push.item, PushItem::Presence(presence) if !mailslot.is_news(presence)) {
-                self.hand_over(&push.item, item.encoded(mailslot.format), &mailslot, now_ms);
+        for push_queue in push.sessions {
+            if !matches!(&push.item, PushItem::Presence(presence) if !push_queue.is_news(presence)) {
+                self.hand_over(&push.item, item.encoded(push_queue.format), &push_queue, now_ms);
             }
-            mailslot.catch_up();
+            push_queue.catch_up();
         }
     }
 
     /// Drops a push that cannot wait, or has waited in vain.
     pub(super) fn give_up(&self, push: Detoured) {
-        for mailslot in push.sessions {
+        for push_queue in push.sessions {
             if matches!(push.item, PushItem::Presence(_) | PushItem::Typing(_) | PushItem::KeysWaiting(_)) {
                 self.ephemeral_dropped.increment(1);
             } else {
                 self.dropped.increment(1);
-                mailslot.resync(ResyncReason::Overflow);
+                push_queue.resync(ResyncReason::Overflow);
             }
-            mailslot.catch_up();
+            push_queue.catch_up();
         }
     }
 
@@ -129,26 +129,26 @@ impl RouterInbox {
     }
 
     /// Tells the session what concerns itself, which never waits. Returns whether its client gets the item.
-    fn is_for_client(item: &PushItem, mailslot: &Mailslot) -> bool {
+    fn is_for_client(item: &PushItem, push_queue: &PushQueue) -> bool {
         match item {
-            PushItem::Presence(presence) => mailslot.is_news(presence),
+            PushItem::Presence(presence) => push_queue.is_news(presence),
             PushItem::Profile(record) => {
-                let flags = mailslot.flags_of(record);
+                let flags = push_queue.flags_of(record);
                 let stays = !flags.disabled && !flags.signed_out && flags.restraints.ban().is_none();
-                mailslot.set_flags(flags);
+                push_queue.set_flags(flags);
                 stays
             }
             _ => true,
         }
     }
 
-    fn hand_over(&self, item: &PushItem, envelope: Bytes, mailslot: &Mailslot, now_ms: i64) {
+    fn hand_over(&self, item: &PushItem, envelope: Bytes, push_queue: &PushQueue, now_ms: i64) {
         let (pushed, dropped) = match item {
-            PushItem::Presence(presence) => (mailslot.push_presence(presence, envelope), &self.ephemeral_dropped),
+            PushItem::Presence(presence) => (push_queue.push_presence(presence, envelope), &self.ephemeral_dropped),
             PushItem::Typing(_) | PushItem::KeysWaiting(_) => {
-                (mailslot.push_ephemeral(envelope), &self.ephemeral_dropped)
+                (push_queue.push_ephemeral(envelope), &self.ephemeral_dropped)
             }
-            _ => (mailslot.push(envelope), &self.dropped),
+            _ => (push_queue.push(envelope), &self.dropped),
         };
         match (pushed, item) {
             (Pushed::Queued, PushItem::Event(record)) => {

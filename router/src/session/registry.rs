@@ -11,7 +11,7 @@ use std::{
 
 use tertulia_shard_map::SessionId;
 
-use super::mailslot::Mailslot;
+use super::push_queue::PushQueue;
 
 const SHARDS: usize = 64;
 
@@ -26,12 +26,12 @@ struct Inner {
     sessions: AtomicUsize,
 }
 
-type Shard = HashMap<SessionId, Arc<Mailslot>, BuildHasherDefault<IdHasher>>;
+type Shard = HashMap<SessionId, Arc<PushQueue>, BuildHasherDefault<IdHasher>>;
 
 /// Removes the session when dropped.
 pub struct Registration {
     registry: Registry,
-    mailslot: Arc<Mailslot>,
+    push_queue: Arc<PushQueue>,
 }
 
 impl Registry {
@@ -40,13 +40,13 @@ impl Registry {
         Self { inner: Arc::new(inner) }
     }
 
-    pub fn register(&self, mailslot: Arc<Mailslot>) -> Registration {
-        self.shard(mailslot.id).insert(mailslot.id, mailslot.clone());
+    pub fn register(&self, push_queue: Arc<PushQueue>) -> Registration {
+        self.shard(push_queue.id).insert(push_queue.id, push_queue.clone());
         self.inner.sessions.fetch_add(1, Ordering::Relaxed);
-        Registration { registry: self.clone(), mailslot }
+        Registration { registry: self.clone(), push_queue }
     }
 
-    pub fn get(&self, id: SessionId) -> Option<Arc<Mailslot>> {
+    pub fn get(&self, id: SessionId) -> Option<Arc<PushQueue>> {
         self.shard(id).get(&id).cloned()
     }
 
@@ -59,7 +59,7 @@ impl Registry {
     }
 
     /// Visits every session, one shard locked at a time: `visit` must be short and must not call back.
-    pub fn for_each(&self, mut visit: impl FnMut(&Arc<Mailslot>)) {
+    pub fn for_each(&self, mut visit: impl FnMut(&Arc<PushQueue>)) {
         for shard in &self.inner.shards {
             lock(shard).values().for_each(&mut visit);
         }
@@ -77,14 +77,14 @@ impl Default for Registry {
 }
 
 impl Registration {
-    pub(super) fn mailslot(&self) -> &Arc<Mailslot> {
-        &self.mailslot
+    pub(super) fn push_queue(&self) -> &Arc<PushQueue> {
+        &self.push_queue
     }
 }
 
 impl Drop for Registration {
     fn drop(&mut self) {
-        let removed = self.registry.shard(self.mailslot.id).remove(&self.mailslot.id);
+        let removed = self.registry.shard(self.push_queue.id).remove(&self.push_queue.id);
         if removed.is_some() {
             self.registry.inner.sessions.fetch_sub(1, Ordering::Relaxed);
         }
@@ -122,14 +122,14 @@ mod tests {
 
     use super::*;
 
-    fn mailslot(id: u128) -> Arc<Mailslot> {
-        Arc::new(Mailslot::new(SessionId::from_u128(id), Format::Json, 1000))
+    fn push_queue(id: u128) -> Arc<PushQueue> {
+        Arc::new(PushQueue::new(SessionId::from_u128(id), Format::Json, 1000))
     }
 
     #[test]
     fn a_session_is_found_until_its_registration_is_dropped() {
         let registry = Registry::new();
-        let registrations: Vec<_> = (0..1000).map(|id| registry.register(mailslot(id))).collect();
+        let registrations: Vec<_> = (0..1000).map(|id| registry.register(push_queue(id))).collect();
         assert_eq!(registry.len(), 1000);
         assert!((0..1000).all(|id| registry.get(SessionId::from_u128(id)).is_some()));
         drop(registrations);

@@ -14,8 +14,8 @@ use super::{
     detaches::{Attendance, Detacher},
     driver::Driver,
     lanes::Ticket,
-    mailslot::Mailslot,
     perform::{begin, perform},
+    push_queue::PushQueue,
     registry::Registry,
     trace::SessionTrace,
 };
@@ -50,41 +50,41 @@ impl Sessions {
         let Client { format, bearer, trace } = client;
         let (id, now, trace) = (new_session_id(), Now::read(), SessionTrace::new(trace));
         let open = self.open(id, format, trace);
-        let (routes, slot, traces) = (self.routes.clone(), open.mailslot.clone(), self.shared.traces.clone());
+        let (routes, slot, traces) = (self.routes.clone(), open.push_queue.clone(), self.shared.traces.clone());
         let turnstile = Turnstile::new(self.shared.limits.clone());
         let start = move |ticket: Ticket, job: Job, deadline: Instant, named: Option<Trace>| {
             let (step, trace) = begin(&traces, named.unwrap_or_else(|| trace.of(ticket)), id, &job);
             (trace, perform(routes.clone(), turnstile.clone(), slot.clone(), ticket, job, deadline.into(), step))
         };
         let core = Core::new(self.shared.clone(), id, format, bearer, now);
-        let driver = Box::pin(Driver::new(socket, core, open.mailslot.clone(), self.shared.clone(), start, now));
+        let driver = Box::pin(Driver::new(socket, core, open.push_queue.clone(), self.shared.clone(), start, now));
         async move { open.end(driver.await) }
     }
 
     /// Has pushes find the session from now on.
     pub(crate) fn open(&self, id: SessionId, format: Format, trace: SessionTrace) -> Open {
-        let mailslot = Arc::new(Mailslot::new(id, format, self.shared.policy.queue_bytes));
-        let attendance = self.detacher.attend(self.registry.register(mailslot.clone()));
+        let push_queue = Arc::new(PushQueue::new(id, format, self.shared.policy.queue_bytes));
+        let attendance = self.detacher.attend(self.registry.register(push_queue.clone()));
         metrics::gauge!(ACTIVE_CONNECTIONS).increment(1.0);
         tracing::debug!(trace_id = %trace.id(), session = %id, "session begins");
-        Open { mailslot, attendance, trace }
+        Open { push_queue, attendance, trace }
     }
 }
 
 /// A session that is under way, whichever way its client came.
 pub(crate) struct Open {
-    pub(crate) mailslot: Arc<Mailslot>,
+    pub(crate) push_queue: Arc<PushQueue>,
     attendance: Attendance,
     trace: SessionTrace,
 }
 
 impl Open {
     pub(crate) fn end(self, end: End) {
-        let Self { mailslot, attendance, trace } = self;
+        let Self { push_queue, attendance, trace } = self;
         drop(attendance);
         metrics::gauge!(ACTIVE_CONNECTIONS).decrement(1.0);
         metrics::counter!(SESSIONS_CLOSED, "reason" => end.as_str()).increment(1);
-        tracing::debug!(trace_id = %trace.id(), session = %mailslot.id, reason = end.as_str(), "session ended");
+        tracing::debug!(trace_id = %trace.id(), session = %push_queue.id, reason = end.as_str(), "session ended");
     }
 }
 

@@ -33,7 +33,7 @@ use super::{
 use crate::{
     commands::Outcome,
     metrics::RESYNCS,
-    session::{Core, Effect, End, Job, Mailslot, Now, Shared, Ticket, encoded_push, encoded_reply, resync_name},
+    session::{Core, Effect, End, Job, Now, PushQueue, Shared, Ticket, encoded_push, encoded_reply, resync_name},
 };
 
 /// Packets handed to the library that are not written yet.
@@ -60,7 +60,7 @@ pub(super) struct Driver<S, F> {
     socket: SocketRef,
     link: Arc<Link>,
     core: Core,
-    mailslot: Arc<Mailslot>,
+    push_queue: Arc<PushQueue>,
     shared: Arc<Shared>,
     start: S,
     work: Running<F>,
@@ -120,7 +120,7 @@ where
         admitted: Admitted,
         socket: SocketRef,
         link: Arc<Link>,
-        mailslot: Arc<Mailslot>,
+        push_queue: Arc<PushQueue>,
         shared: Arc<Shared>,
         start: S,
     ) -> Self {
@@ -130,7 +130,7 @@ where
             socket,
             link,
             core,
-            mailslot,
+            push_queue,
             shared,
             start,
             work: FuturesUnordered::new(),
@@ -216,7 +216,7 @@ where
         let mut pushes = VecDeque::new();
         // Where the queue is full no pushes are taken, but that the session is to leave is heard.
         let room = if self.core.is_active() { self.queue_bytes().saturating_sub(self.waiting_bytes()) } else { 0 };
-        let taken = self.mailslot.take(room, &mut pushes);
+        let taken = self.push_queue.take(room, &mut pushes);
         for envelope in pushes {
             self.queue(envelope, None);
         }
@@ -281,7 +281,7 @@ where
             },
             Effect::FetchedReply { id, reply } => self.answer(id, encoded_reply(Format::Json, None, &reply).0),
             Effect::Push(push) => self.push(&push),
-            Effect::SignIn(user) => self.mailslot.sign_in(user),
+            Effect::SignIn(user) => self.push_queue.sign_in(user),
             Effect::Start { ticket, job, deadline, trace } => {
                 let (trace, work) = (self.start)(ticket, job, deadline, trace);
                 self.core.started(ticket, trace);
@@ -470,7 +470,7 @@ where
     fn poll(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<End> {
         let this = self.get_mut();
         // Before anything is looked at: what comes later wakes.
-        this.mailslot.register(cx.waker());
+        this.push_queue.register(cx.waker());
         this.link.register(cx.waker());
         let Some(end) = this.step(cx) else { return Poll::Pending };
         // Whatever the library is at.

@@ -1,4 +1,4 @@
-//! The minimal WebSocket framing that this skin needs: recognising which packets the library has written, and building
+//! The minimal WebSocket framing that this transport needs: recognising which packets the library has written, and building
 //! the close frame.
 
 /// Counts the packets of a session among the bytes that a server writes: events, acks and the disconnect. The handshake,

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use tertulia_wire::Trace;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
-use super::{Skin, link::Link, transport::Transport};
+use super::{Transport, link::Link, stream::ClientStream};
 use crate::{
     handshake::{self, Upgrade},
     metrics::HANDSHAKES,
@@ -20,7 +20,7 @@ use crate::{
 
 /// Upgrades a connection and gives it to the library. `tasks` is where that runs.
 pub(crate) fn connect(
-    skin: &Skin,
+    transport: &Transport,
     tasks: &TaskTracker,
     draining: &CancellationToken,
     mut request: Request,
@@ -31,19 +31,19 @@ pub(crate) fn connect(
     };
     metrics::counter!(HANDSHAKES, "outcome" => "ok").increment(1);
     let link = Arc::new(Link::new(bearer, trace));
-    let skin = skin.clone();
+    let transport = transport.clone();
     tasks.spawn(async move {
         if let Some((stream, ahead)) = handshake::stream(connection).await {
-            skin.serve(Transport::new(Carrier::Left(stream), ahead, link.clone(), permit), link, query());
+            transport.serve(ClientStream::new(Carrier::Left(stream), ahead, link.clone(), permit), link, query());
         }
     });
     response
 }
 
 /// Gives the library a pipe, which it takes for a WebSocket.
-pub(crate) fn connect_piped(skin: &Skin, end: PipeEnd, bearer: Option<Box<str>>, trace: Option<Trace>) {
+pub(crate) fn connect_piped(transport: &Transport, end: PipeEnd, bearer: Option<Box<str>>, trace: Option<Trace>) {
     let link = Arc::new(Link::new(bearer, trace));
-    skin.serve(Transport::new(Carrier::Right(end), Bytes::new(), link.clone(), None), link, query());
+    transport.serve(ClientStream::new(Carrier::Right(end), Bytes::new(), link.clone(), None), link, query());
 }
 
 /// What the library looks at of a request, and no more of it: it keeps it for as long as the connection lives.

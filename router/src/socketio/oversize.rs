@@ -1,4 +1,4 @@
-//! Refuses a message above the frame limit with close code 1009, as the native skin does. The library would drop the
+//! Refuses a message above the frame limit with close code 1009, as the native transport does. The library would drop the
 //! connection without a word, so it is never shown the head of such a frame.
 
 use std::{

@@ -21,7 +21,7 @@ use super::{
     incoming::{Incoming, RawAuth},
     link::Link,
     session::Admitted,
-    transport::Transport,
+    stream::ClientStream,
 };
 use crate::{
     commands::internal,
@@ -38,11 +38,11 @@ const ATTACHMENTS_WITHIN: Duration = Duration::from_secs(10);
 
 /// Takes connections. Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct Skin {
+pub(crate) struct Transport {
     service: SocketIoService<()>,
 }
 
-impl Skin {
+impl Transport {
     /// `tasks` is where sessions run.
     pub(crate) fn new(sessions: Sessions, tasks: TaskTracker) -> Self {
         let Policy { hello_timeout, ping_interval, .. } = sessions.shared.policy;
@@ -77,7 +77,7 @@ impl Skin {
     }
 
     /// Gives a connection to the library, from behind the handshake on. `query` is the handshake's.
-    pub(super) fn serve(&self, stream: Transport, link: Arc<Link>, mut query: Request<()>) {
+    pub(super) fn serve(&self, stream: ClientStream, link: Arc<Link>, mut query: Request<()>) {
         query.extensions_mut().insert(link);
         let mut service = self.service.clone();
         // Fails on a query that was not checked before.

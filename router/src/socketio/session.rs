@@ -49,14 +49,14 @@ impl Admitted {
     pub(super) async fn run(self: Box<Self>, sessions: &Sessions, socket: SocketRef, link: Arc<Link>) {
         let (id, trace) = (self.core.id(), SessionTrace::new(link.trace));
         let open = sessions.open(id, Format::Json, trace);
-        let (routes, mailslot) = (sessions.routes.clone(), open.mailslot.clone());
-        let (slot, traces) = (mailslot.clone(), sessions.shared.traces.clone());
+        let (routes, push_queue) = (sessions.routes.clone(), open.push_queue.clone());
+        let (slot, traces) = (push_queue.clone(), sessions.shared.traces.clone());
         let turnstile = Turnstile::new(sessions.shared.limits.clone());
         let start = move |ticket: Ticket, job: Job, deadline: Instant, named: Option<Trace>| {
             let (step, trace) = begin(&traces, named.unwrap_or_else(|| trace.of(ticket)), id, &job);
             (trace, perform(routes.clone(), turnstile.clone(), slot.clone(), ticket, job, deadline.into(), step))
         };
-        let end = Box::pin(Driver::new(*self, socket, link, mailslot, sessions.shared.clone(), start)).await;
+        let end = Box::pin(Driver::new(*self, socket, link, push_queue, sessions.shared.clone(), start)).await;
         open.end(end);
     }
 }

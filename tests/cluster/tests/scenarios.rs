@@ -1,4 +1,4 @@
-//! The scenario suite: what a chat app expects, each scenario written once and run on every skin, and with all skins
+//! The scenario suite: what a chat app expects, each scenario written once and run on every transport, and with all transports
 //! talking to each other, on three nodes and two routers.
 
 mod conversations;
@@ -14,7 +14,7 @@ mod settings;
 mod stage;
 
 use stage::{Casting, Needs, Scenario, play};
-use tertulia_test_support::actor::Skin;
+use tertulia_test_support::actor::Transport;
 
 macro_rules! scenarios {
     ($($needs:ident $module:ident::$name:ident,)*) => {
@@ -67,15 +67,15 @@ const SCENARIOS: &[Scenario] = scenarios![
 
 /// With the official clients of both languages, too. By REST only what needs no live pushes.
 const CASTINGS: [Casting; 6] = [
-    Casting::All(Skin::NativeJson),
-    Casting::All(Skin::NativeMessagePack),
-    Casting::All(Skin::SocketIoJavaScript),
-    Casting::All(Skin::SocketIoPython),
-    Casting::All(Skin::Rest),
+    Casting::All(Transport::NativeJson),
+    Casting::All(Transport::NativeMessagePack),
+    Casting::All(Transport::SocketIoJavaScript),
+    Casting::All(Transport::SocketIoPython),
+    Casting::All(Transport::Rest),
     Casting::Mixed,
 ];
 
 #[tokio::test]
-async fn every_scenario_passes_on_every_skin_and_with_all_skins_talking_to_each_other() {
+async fn every_scenario_passes_on_every_transport_and_with_all_transports_talking_to_each_other() {
     play(SCENARIOS, &CASTINGS).await;
 }

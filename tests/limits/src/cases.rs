@@ -1,7 +1,7 @@
 //! Every stated limit on a field of a request, with each request that has such a field.
 
 use serde_json::{Value, json};
-use tertulia_shard_map::USER_TEXT_BYTES;
+use tertulia_shard_map::EXTERNAL_ID_BYTES;
 use tertulia_wire::{audit::PAGE_MAX as AUDIT_PAGE_MAX, limits::*, sanctions::REASON_BYTES};
 
 use self::Fill::{Copies, Custom, DaysAhead, Nested, Number, Prefixed, Shortest, Text, Users};
@@ -157,7 +157,7 @@ pub const CASES: &[Case] = cases! {
         "custom": CUSTOM_DEPTH_MAX, Nested;
     }
     "profile:get" { "user_ids": PROFILES_MAX, Users; }
-    "block" { "user_id": USER_TEXT_BYTES, Text; }
+    "block" { "user_id": EXTERNAL_ID_BYTES, Text; }
     "block:list" { "limit": BLOCKS_PAGE_MAX, Number; }
     "presence:subscribe" { "user_ids": PRESENCE_USERS_MAX, Users; }
     "presence:unsubscribe" { "user_ids": PRESENCE_USERS_MAX, Users; }

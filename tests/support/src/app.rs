@@ -1,6 +1,6 @@
 //! Apps without a screen, each on a client of its own in a process of its own, driven by lines of JSON: a command has an `id`, a
 //! name in `do` and fields, and is answered by `{"id", "ok"}` or `{"id", "error"}`; what the client tells by itself is
-//! `{"event", "data"}`. `tests/skins` has them, each with a list of its commands.
+//! `{"event", "data"}`. `tests/transports` has them, each with a list of its commands.
 
 use std::{
     collections::{HashMap, VecDeque},
@@ -50,7 +50,7 @@ impl App {
     }
 
     async fn on_typescript(mut command: Command, router_url: &str, login: &Login, folder: &Path, start: Start) -> Self {
-        command.arg(skins().join("native.mjs"));
+        command.arg(transports().join("native.mjs"));
         let open = json!({
             "url": router_url,
             "user_id": login.user,
@@ -72,7 +72,7 @@ impl App {
     /// On the Python package of the offline-first client, which this interpreter has.
     pub async fn python(python: &Path, ws_url: &str, login: &Login, database: &Path) -> Self {
         let mut command = Command::new(python);
-        command.arg(skins().join("offline.py"));
+        command.arg(transports().join("offline.py"));
         let open = json!({ "url": ws_url, "user_id": login.user, "token": login.token, "database": database });
         Self::open(command, open).await
     }
@@ -185,6 +185,6 @@ fn root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../..")
 }
 
-fn skins() -> PathBuf {
-    root().join("tests/skins")
+fn transports() -> PathBuf {
+    root().join("tests/transports")
 }

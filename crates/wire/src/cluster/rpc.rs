@@ -144,7 +144,7 @@ pub enum Call {
     },
 
     // Since level 4, to the owner of the users' slot.
-    /// Stores ids that are no ULIDs as the app wrote them: at most [`USER_TEXTS_MAX`], all of one slot.
+    /// Stores ids that are no ULIDs as the app wrote them: at most [`EXTERNAL_IDS_MAX`], all of one slot.
     StoreUserTexts {
         slot: Slot,
         texts: Vec<String>,

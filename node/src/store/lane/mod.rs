@@ -3,6 +3,7 @@
 
 mod append;
 mod audit;
+mod external_ids;
 mod fold;
 mod keys;
 mod notices;
@@ -11,7 +12,6 @@ mod recovery;
 mod reports;
 mod retention;
 mod schedule;
-mod user_texts;
 
 use std::{
     collections::HashMap,
@@ -76,7 +76,7 @@ impl LaneId {
     /// The lane that keeps exports and erasures, and erases rows.
     pub const PERSONAL: Self = Self(1009);
     /// The lane that keeps the texts of user ids.
-    pub const USER_TEXTS: Self = Self(1004);
+    pub const EXTERNAL_IDS: Self = Self(1004);
 
     /// The lane that appends to the audit log.
     pub const AUDIT: Self = Self(1005);

@@ -111,7 +111,7 @@ pub async fn impose_sanction(
     if imposed.imposed_at_ms == imposed_at_ms {
         metrics::counter!(SANCTIONS, "kind" => kind.as_str(), "change" => "imposed").increment(1);
     }
-    app.gate().announce(WebhookJob::SanctionImposed { user, sanction: sanction_id });
+    app.moderation().announce(WebhookJob::SanctionImposed { user, sanction: sanction_id });
     Ok((StatusCode::CREATED, Json(imposed.into())))
 }
 
@@ -132,7 +132,7 @@ pub async fn lift_sanction(app: AsApp, Path(path): Path<SanctionPath>) -> Result
         metrics::counter!(SANCTIONS, "kind" => lifted.kind.as_str(), "change" => "lifted").increment(1);
     }
     if lifted.lifted_at_ms.is_some() {
-        app.gate().announce(WebhookJob::SanctionLifted { user, sanction: id });
+        app.moderation().announce(WebhookJob::SanctionLifted { user, sanction: id });
     }
     Ok(Json(lifted.into()))
 }

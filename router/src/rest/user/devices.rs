@@ -119,11 +119,11 @@ pub async fn register_device(user: AsUser, Body(body): Body<DeviceRegistration>)
     let sign_in = (user.ask().level() >= APP_USERS).then(|| Box::new(user.identity.sign_in));
     let new = NewDevice { platform: platform.into(), token, app_version, sign_in };
     let device_id = change(&user, DeviceWork::Register(new)).await?;
-    if let Some(holders) = user.holders() {
+    if let Some(device_owners) = user.device_owners() {
         if shared {
-            holders.share(device_id, user.id()).await;
+            device_owners.share(device_id, user.id()).await;
         } else {
-            for other in holders.take(device_id, user.id()).await {
+            for other in device_owners.take(device_id, user.id()).await {
                 // Where that fails, a worker does it, before it would notify the device.
                 let _ = user.ask().take_device(other, device_id).await;
             }

@@ -74,7 +74,7 @@ impl Core {
                 Ok(())
             }
             Ok(Planned::Query(Query { work, asked })) => {
-                let work = work.screened(self.shared.gate.screen(&self.restraints, now.unix_ms));
+                let work = work.screened(self.shared.moderation.screen(&self.restraints, now.unix_ms));
                 self.query(id, kind, asked, Job::Hold(work), now, effects);
                 Ok(())
             }
@@ -96,7 +96,9 @@ impl Core {
         let held = self.hold(ordered.bytes() + OVERHEAD_BYTES)?;
         let (ticket, deadline) = (self.ticket(), now.instant + self.shared.policy.hold);
         let finding = match &ordered {
-            Ordered::Event { append, .. } => self.shared.gate.screen(&self.restraints, now.unix_ms).examine(append),
+            Ordered::Event { append, .. } => {
+                self.shared.moderation.screen(&self.restraints, now.unix_ms).examine(append)
+            }
             Ordered::Block(_) | Ordered::Keep(_) => None,
         };
         let has_steps = finding.is_some()
@@ -163,7 +165,7 @@ impl Core {
     fn type_on(&mut self, typing: Typing, now: Now, effects: &mut Vec<Effect>) {
         let Phase::Active { shares_presence, .. } = self.phase else { return };
         let busy = self.in_flight() > self.shared.policy.commands_in_flight / 2;
-        let screen = self.shared.gate.screen(&self.restraints, now.unix_ms);
+        let screen = self.shared.moderation.screen(&self.restraints, now.unix_ms);
         if !shares_presence || busy || !screen.lets_type(typing.conversation) {
             return;
         }

@@ -16,7 +16,7 @@ use super::{
 use crate::{
     auth::Identity,
     commands::{Failure, Outcome, error_of, internal, overloaded, profile},
-    gate::Restraints,
+    moderation::Restraints,
 };
 
 const HELLO: &str = "hello";

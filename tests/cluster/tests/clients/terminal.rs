@@ -15,7 +15,7 @@ use crate::{
 use serde_json::Value;
 use tertulia_test_support::{
     Cluster, Member,
-    actor::{Actor, Skin, message_in},
+    actor::{Actor, Transport, message_in},
     binary, eventually,
     terminal::{Terminal, data, json, run, script},
 };
@@ -100,7 +100,7 @@ async fn two_terminals_chat() {
 async fn a_group_in_the_terminal_has_invitations_threads_pins_and_drafts() {
     let cluster = Cluster::builder().set("search.people", true).nodes(1).stores(1).patient().start().await;
     let [ana, bruno] = ["ana", "bruno"].map(|name| Terminal::start(&cluster, name, 1, (110, 30)));
-    let mut tablet = Actor::connect(&cluster, 2, "ana", Skin::NativeJson).await;
+    let mut tablet = Actor::connect(&cluster, 2, "ana", Transport::NativeJson).await;
     let group = tablet.create("g", "Libros", &[]).await.conversation_id;
     cluster.wait_for_level().await;
     ana.shows("Libros").await;
@@ -226,8 +226,8 @@ async fn what_is_typed_without_a_router_arrives_once_and_the_banner_comes_and_go
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn tail_shows_as_many_as_are_wanted_also_of_somebody_new() {
     let cluster = Cluster::builder().nodes(1).routers(1).stores(1).start().await;
-    let mut ana = Actor::connect(&cluster, 1, "ana", Skin::NativeJson).await;
-    let bruno = Actor::connect(&cluster, 1, "bruno", Skin::NativeJson).await;
+    let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
+    let bruno = Actor::connect(&cluster, 1, "bruno", Transport::NativeJson).await;
     for number in 1..=60 {
         ana.send(bruno.user(), &format!("t{number}"), &number.to_string()).await;
     }

@@ -3,7 +3,7 @@
 use crate::fixtures::talking::Talking;
 use tertulia_test_support::{
     Cluster, Member,
-    actor::{Actor, Skin},
+    actor::{Actor, Transport},
     eventually,
 };
 use tertulia_wire::client::Push;
@@ -45,8 +45,8 @@ async fn whatever_a_client_speaks_it_is_told_to_go_and_goes_on_at_the_other_rout
     let cluster = Cluster::builder().patient().start().await;
     let mut bea = cluster.connect(2, "bea").await;
     let mut actors = Vec::new();
-    for (number, skin) in Skin::ALL.into_iter().filter(|skin| skin.is_live()).enumerate() {
-        let mut actor = Actor::connect(&cluster, 1, &format!("ana{number}"), skin).await;
+    for (number, transport) in Transport::ALL.into_iter().filter(|transport| transport.is_live()).enumerate() {
+        let mut actor = Actor::connect(&cluster, 1, &format!("ana{number}"), transport).await;
         let sent = actor.send(bea.user(), "before", "I am about to move").await;
         let (_, rev) = actor.sync(tertulia_shard_map::Rev::ZERO).await;
         actors.push((actor, sent, rev));
@@ -55,21 +55,21 @@ async fn whatever_a_client_speaks_it_is_told_to_go_and_goes_on_at_the_other_rout
     assert!(status.success(), "a stop that was asked for: {status}");
 
     for (mut actor, sent, rev) in actors {
-        let (user, skin) = (actor.user(), actor.skin());
+        let (user, transport) = (actor.user(), actor.transport());
         let told = actor.pushes_until_closed().await;
         let goaways = told.iter().filter(|push| matches!(push, Push::GoAway(_))).count();
-        assert_eq!(goaways, 1, "{skin}: {told:?}");
+        assert_eq!(goaways, 1, "{transport}: {told:?}");
         // The session is gone on its node as well, so this finds nobody.
         let missed = bea.send(user, &format!("to {user}"), "and while you moved?").await;
         assert_eq!(missed.conversation_id, sent.conversation_id);
 
-        let mut again = Actor::connect(&cluster, 2, actor.name(), skin).await;
+        let mut again = Actor::connect(&cluster, 2, actor.name(), transport).await;
         eventually("the list to say what was missed", async || {
             let (rows, _) = again.sync(rev).await;
             rows.iter().any(|row| row.last_seq == missed.seq && row.unread == 1).then_some(())
         })
         .await;
-        assert_eq!(again.history(sent.conversation_id).await, [sent, missed], "{skin}");
+        assert_eq!(again.history(sent.conversation_id).await, [sent, missed], "{transport}");
     }
     cluster.assert_no_errors();
 }

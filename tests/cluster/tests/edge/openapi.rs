@@ -5,7 +5,7 @@ use std::{fs, path::PathBuf, process::Stdio, time::Duration};
 
 use tertulia_test_support::{
     Cluster, Member,
-    actor::{Actor, Skin},
+    actor::{Actor, Transport},
     within,
 };
 
@@ -31,11 +31,11 @@ async fn schemathesis_finds_nothing() {
         Cluster::builder().patient().set("search.people", true).set("auth.api_keys.test", API_KEY_HASH).start().await;
     cluster.wait_for_level().await;
     // Something to ask for: what schemathesis makes up exists nowhere.
-    let mut ana = Actor::connect(&cluster, 1, "ana", Skin::NativeJson).await;
-    let bea = Actor::connect(&cluster, 1, "bea", Skin::NativeJson).await;
+    let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
+    let bea = Actor::connect(&cluster, 1, "bea", Transport::NativeJson).await;
     let direct = ana.send(bea.user(), "direct", "hello").await;
     let group = ana.create("group", "we", &[bea.user()]).await;
-    let caro = Actor::connect(&cluster, 2, "caro", Skin::NativeJson).await;
+    let caro = Actor::connect(&cluster, 2, "caro", Transport::NativeJson).await;
     let spare = ana.create("spare", "they", &[bea.user(), caro.user()]).await;
     let message = ana.send_in(group.conversation_id, "message", "hello, all").await;
 

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use tertulia_shard_map::KeyDeviceId;
 use tertulia_test_support::{
     Cluster, Login, Member,
-    actor::{Actor, Skin},
+    actor::{Actor, Transport},
     eventually,
 };
 use tertulia_wire::client::{KeysWaiting, Push};
@@ -121,7 +121,7 @@ async fn keys_messages_and_backups_are_put_found_and_refused() {
     let cluster = Arc::new(Cluster::builder().patient().nodes(2).routers(2).slots(8).start().await);
     tokio::join!(
         two_users_find_claim_and_write_to_each_others_devices(&cluster),
-        a_session_is_told_that_a_message_waits_on_every_skin(&cluster),
+        a_session_is_told_that_a_message_waits_on_every_transport(&cluster),
         what_is_anothers_unknown_or_too_much_is_refused(&cluster),
         a_backup_is_put_read_in_pages_and_emptied(&cluster),
     );
@@ -177,14 +177,14 @@ async fn two_users_find_claim_and_write_to_each_others_devices(cluster: &Arc<Clu
     assert_eq!(bea.refused("PUT", &bea.path(), Some(bea.upload(&[], None))).await, (409, "conflict".to_owned()));
 }
 
-async fn a_session_is_told_that_a_message_waits_on_every_skin(cluster: &Arc<Cluster>) {
+async fn a_session_is_told_that_a_message_waits_on_every_transport(cluster: &Arc<Cluster>) {
     let (ana, bea) = (Phone::new(cluster, "ana2", 1, 21).await, Phone::new(cluster, "bea2", 2, 22).await);
     bea.put(&[], None).await;
     let mut sessions = Vec::new();
-    for skin in Skin::ALL.into_iter().filter(|skin| skin.is_live()) {
-        sessions.push(Actor::connect(cluster, 1, "bea2", skin).await);
+    for transport in Transport::ALL.into_iter().filter(|transport| transport.is_live()) {
+        sessions.push(Actor::connect(cluster, 1, "bea2", transport).await);
     }
-    let mut caro = Actor::connect(cluster, 1, "caro2", Skin::NativeJson).await;
+    let mut caro = Actor::connect(cluster, 1, "caro2", Transport::NativeJson).await;
     assert_eq!(ana.send(&[ana.message(1, &bea)]).await, ["ok"]);
     let wanted = Push::KeysWaiting(KeysWaiting { device_id: bea.device.parse().unwrap() });
     for session in &mut sessions {

@@ -3,7 +3,7 @@
 use tertulia_shard_map::{ConversationId, Seq, UserId};
 use tertulia_test_support::{
     Cluster, DEADLINE, Login, Member,
-    actor::{Actor, Skin},
+    actor::{Actor, Transport},
     eventually, within,
 };
 use tertulia_wire::{
@@ -150,9 +150,9 @@ struct Stage {
 impl Stage {
     async fn open(is_cached: bool) -> Self {
         let cluster = cluster(is_cached).await;
-        let mut ana = Actor::connect(&cluster, 1, "ana", Skin::NativeJson).await;
-        let bea = Actor::connect(&cluster, 2, "bea", Skin::NativeMessagePack).await;
-        let caro = Actor::connect(&cluster, 1, "caro", Skin::NativeJson).await;
+        let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
+        let bea = Actor::connect(&cluster, 2, "bea", Transport::NativeMessagePack).await;
+        let caro = Actor::connect(&cluster, 1, "caro", Transport::NativeJson).await;
         let group = ana.create("group", "we", &[bea.user()]).await.conversation_id;
         let mut stage = Self { cluster, ana, bea, caro, group, sent: 0 };
         for _ in 0..3 {
@@ -242,7 +242,7 @@ async fn who_has_left_sees_nothing_more_although_the_page_is_cached() {
     let removed = stage.ana.make(Command::RemoveMembers(members(group, "bea goes", bea))).await;
     assert_eq!(latest(&mut stage.ana, group).await.last().map(|event| event.id), Some(removed.id));
     assert_eq!(page(&mut stage.bea, group, None).await, Err(ErrorCode::NotFound));
-    let stranger = &mut Actor::connect(&stage.cluster, 2, "dora", Skin::NativeJson).await;
+    let stranger = &mut Actor::connect(&stage.cluster, 2, "dora", Transport::NativeJson).await;
     assert_eq!(page(stranger, group, None).await, Err(ErrorCode::NotFound));
 
     // Who comes back sees what is said from then on.
@@ -260,8 +260,8 @@ async fn who_has_left_sees_nothing_more_although_the_page_is_cached() {
 #[tokio::test]
 async fn profiles_show_at_once_and_who_is_disabled_stays_so() {
     let cluster = cluster(true).await;
-    let mut ana = Actor::connect(&cluster, 1, "ana", Skin::NativeJson).await;
-    let mut bea = Actor::connect(&cluster, 2, "bea", Skin::NativeJson).await;
+    let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
+    let mut bea = Actor::connect(&cluster, 2, "bea", Transport::NativeJson).await;
     let users = [ana.user(), bea.user()];
     let mut old = Vec::new();
     for round in 0..5 {

@@ -8,7 +8,7 @@ use std::{
 use tertulia_shard_map::{ConversationId, Rev, Seq, UserId};
 use tertulia_test_support::{
     Cluster, Member,
-    actor::{Actor, Skin, event_of},
+    actor::{Actor, Transport, event_of},
     eventually, within,
 };
 use tertulia_wire::client::{
@@ -95,10 +95,10 @@ async fn a_group_of_ten_thousand_chats_without_a_write_per_member() {
     let cluster = Cluster::builder().patient().without_pings().start().await;
     let mut attached = Vec::new();
     for number in 0..ATTACHED {
-        let skin = [Skin::NativeJson, Skin::NativeMessagePack][number / 2 % 2];
-        attached.push(Actor::connect(&cluster, 1 + number as u32 % 2, &format!("m{number}"), skin).await);
+        let transport = [Transport::NativeJson, Transport::NativeMessagePack][number / 2 % 2];
+        attached.push(Actor::connect(&cluster, 1 + number as u32 % 2, &format!("m{number}"), transport).await);
     }
-    let mut ana = Actor::connect(&cluster, 1, "ana", Skin::NativeJson).await;
+    let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
 
     // Half of those who are there from the first event on, the others from the last step on.
     let (early, late) = attached.split_at_mut(ATTACHED / 2);
@@ -247,8 +247,8 @@ async fn a_killed_node_comes_back_and_everybody_hears_again(
 #[tokio::test]
 async fn a_group_that_grows_over_the_limit_says_so_in_one_event() {
     let cluster = Cluster::builder().patient().start().await;
-    let mut ana = Actor::connect(&cluster, 1, "ana", Skin::NativeJson).await;
-    let mut bea = Actor::connect(&cluster, 2, "bea", Skin::NativeMessagePack).await;
+    let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
+    let mut bea = Actor::connect(&cluster, 2, "bea", Transport::NativeMessagePack).await;
     let mut users: Vec<UserId> = (0..449).map(absent).collect();
     users.push(bea.user());
     let created = ana.create("g", "growing", &users).await;

@@ -9,7 +9,7 @@ use rand::{Rng, SeedableRng, rngs::StdRng, seq::IndexedRandom};
 use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_test_support::{
     Cluster, DEADLINE, Device,
-    actor::{Actor, Skin, message_in},
+    actor::{Actor, Transport, message_in},
     client::message,
     device::{Held, Leaving},
 };
@@ -212,8 +212,8 @@ async fn who_comes_and_goes_ends_with_what_everybody_has() {
     for round in 0..ROUNDS {
         let mut dice = StdRng::seed_from_u64(seed.wrapping_add(round));
         let names = ["ana", "bea", "caro", "dana"].map(|name| format!("{name}{round}"));
-        let mut ana = Actor::connect(&cluster, 1, &names[0], Skin::NativeJson).await;
-        let bea = Actor::connect(&cluster, 2, &names[1], Skin::NativeMessagePack).await;
+        let mut ana = Actor::connect(&cluster, 1, &names[0], Transport::NativeJson).await;
+        let bea = Actor::connect(&cluster, 2, &names[1], Transport::NativeMessagePack).await;
         let caro = cluster.login(&names[2]).await.user;
         let phone = Device::new(&cluster, 1, &names[3], dice.random()).await;
         let laptop = Device::new(&cluster, 2, &names[3], dice.random()).await;

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use tertulia_shard_map::UserId;
 use tertulia_test_support::{
     Cluster, Member,
-    actor::{Actor, Skin},
+    actor::{Actor, Transport},
     eventually,
 };
 use tertulia_wire::client::{ErrorCode, ExcerptPart, Reply};
@@ -60,7 +60,7 @@ async fn parts_of_words_are_found_in_any_script_and_what_is_deleted_or_unused_le
     let cluster =
         Cluster::builder().nodes(1).routers(1).stores(1).slots(16).set("search.tidy_ms", 200).patient().start().await;
     cluster.wait_for_level().await;
-    let mut ana = Actor::connect(&cluster, 1, "ana", Skin::NativeJson).await;
+    let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
     let canary = ana.send(ana.user(), "c", "canary").await;
     let notes = canary.conversation_id;
     index_empties(&cluster, 1).await;
@@ -105,7 +105,7 @@ async fn the_index_comes_back_after_a_crash_and_a_move_and_a_store_that_fails_le
     let builder = Cluster::builder().nodes(2).routers(1).stores(2).slots(16).patient().patient_with_moves();
     let cluster = builder.set("search.tidy_ms", 200).set("search.people", true).start().await;
     cluster.wait_for_level().await;
-    let mut ana = Actor::connect(&cluster, 1, "ana", Skin::NativeJson).await;
+    let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
     let (me, needle) = (ana.user(), json!({ "text": "needle" }));
     // More than one step of indexing, and than one page.
     for number in 0..24 {
@@ -150,7 +150,7 @@ async fn searches_can_be_switched_off_and_have_a_limit_of_their_own() {
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(16).patient().set("search.messages", false);
     let cluster = builder.set("limits.enabled", true).set("limits.searches", 1).start().await;
     cluster.wait_for_level().await;
-    let mut ana = Actor::connect(&cluster, 1, "ana", Skin::Rest).await;
+    let mut ana = Actor::connect(&cluster, 1, "ana", Transport::Rest).await;
     let search = command("search:messages", &json!({ "text": "a" }));
     assert!(ana.refused(search.clone()).await.message.contains("search.messages"));
     assert!(matches!(ana.call(search).await, Reply::Error(error) if error.code == ErrorCode::RateLimited));

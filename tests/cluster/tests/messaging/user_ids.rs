@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use tertulia_shard_map::UserId;
 use tertulia_test_support::{
     Builder, Cluster, Member, Receiver,
-    actor::{Actor, Skin},
+    actor::{Actor, Transport},
     client::message,
 };
 use tertulia_wire::client::{Command, ErrorCode, Reply, SendMessage};
@@ -66,16 +66,16 @@ async fn ids_come_back_on_every_way_out_of_a_process_that_has_never_read_them() 
     let taken = &receiver.taken("message.created")[&hook]["data"];
     assert_eq!((&taken["sender_id"], &taken["mentions"]), (&json!("42"), &json!(["guest 1"])));
 
-    // The texts outlive nodes, and each skin reads from a router that has just started.
+    // The texts outlive nodes, and each transport reads from a router that has just started.
     cluster.restart(Member::Node(1)).await;
-    for skin in [Skin::NativeMessagePack, Skin::SocketIoJavaScript, Skin::Rest] {
+    for transport in [Transport::NativeMessagePack, Transport::SocketIoJavaScript, Transport::Rest] {
         cluster.restart(Member::Router(2)).await;
-        let mut bea = Actor::connect(&cluster, 2, "id:bea@example.org", skin).await;
+        let mut bea = Actor::connect(&cluster, 2, "id:bea@example.org", transport).await;
         let Reply::HistoryPage(page) = bea.call(about("history", conversation, json!({}))).await else {
-            panic!("{skin}")
+            panic!("{transport}")
         };
         let mentions: BTreeSet<String> = page.events.iter().flat_map(|it| &it.mentions).map(|it| it.text()).collect();
-        assert_eq!(mentions, BTreeSet::from([1, 4, 7, 10].map(|number| format!("guest {number}"))), "{skin}");
+        assert_eq!(mentions, BTreeSet::from([1, 4, 7, 10].map(|number| format!("guest {number}"))), "{transport}");
     }
 
     // The back end names users who have never signed in, in paths, queries and bodies.

@@ -7,7 +7,7 @@ use serde_json::Value;
 use tertulia_shard_map::{ConversationId, DevName, DirectPair, Slot, SlotCount, UserId};
 use tertulia_test_support::{
     Cluster, DEADLINE, Member,
-    actor::{Actor, Skin},
+    actor::{Actor, Transport},
     eventually, eventually_within,
 };
 use tertulia_wire::{
@@ -71,7 +71,7 @@ impl Scene {
         let cluster = Arc::new(builder.set("node.fanout_limit", 4).start().await);
         let mut people = Vec::new();
         for (number, name) in ["ana", "bea", "caro", "dan", "eva", "flo"].into_iter().enumerate() {
-            people.push(Actor::connect(&cluster, 1 + number as u32 % 2, name, Skin::NativeJson).await);
+            people.push(Actor::connect(&cluster, 1 + number as u32 % 2, name, Transport::NativeJson).await);
         }
         let users: Vec<UserId> = people.iter().map(Actor::user).collect();
         let [ana, bea, caro, dan, ..] = people.as_mut_slice() else { unreachable!("there are six") };
@@ -438,7 +438,7 @@ async fn a_store_that_is_away_is_told_and_is_no_success() {
     let stays = |slot: Slot| map["slots"][slot.index()]["store"] == 1;
     let is_there = |name: &String| stays(slots.of_user(name.parse::<DevName>().expect("a name").user_id()));
     let name = (0..).map(|number| format!("ana{number}")).find(is_there).expect("half of them are");
-    let mut ana = Actor::connect(&cluster, 1, &name, Skin::NativeJson).await;
+    let mut ana = Actor::connect(&cluster, 1, &name, Transport::NativeJson).await;
     let conversation = |to: UserId| DirectPair::new(ana.user(), to).conversation_id();
     let is_there = |to: &UserId| stays(slots.of_user(*to)) && stays(slots.of_conversation(conversation(*to)));
     let to = (1..).map(UserId::from_u128).find(is_there).expect("a quarter of them are");

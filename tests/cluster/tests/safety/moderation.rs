@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use tertulia_shard_map::UserId;
 use tertulia_test_support::{
     Builder, Cluster, Member, Receiver,
-    actor::{Actor, Skin},
+    actor::{Actor, Transport},
     eventually,
 };
 use tertulia_wire::client::{ErrorCode, ErrorReply, Moderation, ModerationKind, Push};
@@ -47,8 +47,8 @@ impl Stage {
     }
 
     /// On the router that the app does not call.
-    async fn actor(&self, name: &str, skin: Skin) -> Actor {
-        Actor::connect(&self.cluster, 2, name, skin).await
+    async fn actor(&self, name: &str, transport: Transport) -> Actor {
+        Actor::connect(&self.cluster, 2, name, transport).await
     }
 
     /// The first answer that is not `unavailable`.
@@ -78,7 +78,7 @@ impl Stage {
 
     /// Changes the sanctions of the user with this name, and waits until the user's sessions know.
     async fn known_to<T>(&self, name: &str, change: impl Future<Output = T>) -> T {
-        let mut witness = self.actor(name, Skin::NativeJson).await;
+        let mut witness = self.actor(name, Transport::NativeJson).await;
         let changed = change.await;
         witness.hear(|push| matches!(push, Push::ProfileChanged(_)).then_some(())).await;
         witness.close().await;
@@ -128,7 +128,7 @@ fn told(error: ErrorReply, kind: ModerationKind) -> Moderation {
 async fn sanctions_hold_on_every_way_in_and_after_a_take_over() {
     let stage = Stage::new(|builder| builder.set("node.fanout_limit", 2)).await;
     tokio::join!(
-        sanctions::a_bar_from_writing_holds_on_every_skin(&stage),
+        sanctions::a_bar_from_writing_holds_on_every_transport(&stage),
         sanctions::a_bar_in_one_conversation_ends_by_itself(&stage),
         sanctions::a_ban_closes_sessions_and_says_why(&stage),
         sanctions::imposing_is_idempotent_and_bounded(&stage),

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_test_support::{
     Cluster, Member, Receiver,
-    actor::{Actor, Skin},
+    actor::{Actor, Transport},
     eventually, eventually_within,
 };
 use tertulia_wire::{
@@ -29,7 +29,7 @@ struct Stage {
 
 impl Stage {
     async fn user(&self, name: &str) -> Actor {
-        Actor::connect(&self.cluster, 1, name, Skin::NativeJson).await
+        Actor::connect(&self.cluster, 1, name, Transport::NativeJson).await
     }
 
     /// Retries while the cluster is unavailable.

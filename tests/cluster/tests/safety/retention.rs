@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use tertulia_shard_map::{ConversationId, Seq};
 use tertulia_test_support::{
     Cluster, Member,
-    actor::{Actor, Skin},
+    actor::{Actor, Transport},
     becomes, eventually,
 };
 use tertulia_wire::client::{ClientEventKind, ErrorCode, Event, Timer, TimerStart};
@@ -70,8 +70,8 @@ async fn messages_disappear_from_the_store_from_devices_and_with_their_last_mess
     let builder = builder.set("retention.interval_ms", 200).set("retention.file_grace_ms", 0);
     let cluster = builder.set("attachments.sweep_interval_ms", 1000).start().await;
     cluster.wait_for_level().await;
-    let mut ana = Actor::connect(&cluster, 1, "ana", Skin::NativeJson).await;
-    let mut bea = Actor::connect(&cluster, 1, "bea", Skin::NativeJson).await;
+    let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
+    let mut bea = Actor::connect(&cluster, 1, "bea", Transport::NativeJson).await;
     let phone = Phone::new(&cluster, "bea").await;
     let direct = ana.send(bea.user(), "before", "before").await.conversation_id;
     for (refused, code) in [
@@ -141,8 +141,8 @@ async fn a_kind_keeps_its_number_of_messages_through_a_move_and_a_take_over_and_
     let builder = builder.set("retention.interval_ms", 100).set("retention.retry_window_ms", 1000);
     let cluster = builder.set("retention.messages", 3).set("retention.direct.messages", 0).start().await;
     cluster.wait_for_level().await;
-    let mut ana = Actor::connect(&cluster, 1, "ana", Skin::NativeJson).await;
-    let mut bea = Actor::connect(&cluster, 1, "bea", Skin::NativeJson).await;
+    let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
+    let mut bea = Actor::connect(&cluster, 1, "bea", Transport::NativeJson).await;
     let group = ana.create("g", "brief", &[bea.user()]).await.conversation_id;
     let first = bea.send_in(group, "first", "first").await;
     ana.make(once("dm:react", group, json!({ "message_id": first.id, "emoji": "👍" }))).await;

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use tertulia_client::ClientError;
 use tertulia_test_support::{
     Client, Cluster, Login, Member,
-    actor::{Actor, Skin},
+    actor::{Actor, Transport},
     becomes,
     client::{Closed, hello},
     eventually,
@@ -92,7 +92,7 @@ async fn a_sign_out_holds_on_both_routers_without_redis_and_after_a_take_over_a_
     let earlier = now_ms() / 1000 - 600;
     let firebase = async |auth_time: i64| cluster.login_with_claims("ana", json!({ "auth_time": auth_time })).await;
     let old = firebase(earlier).await;
-    let socket = Actor::connect_as(&cluster, 2, old.clone(), Skin::NativeJson).await;
+    let socket = Actor::connect_as(&cluster, 2, old.clone(), Transport::NativeJson).await;
     cluster.wait_for_level().await;
     becomes("the session to be listed", 1, async || listed(&cluster, &old).await.len()).await;
     let entry = listed(&cluster, &old).await.remove(0);
@@ -101,7 +101,7 @@ async fn a_sign_out_holds_on_both_routers_without_redis_and_after_a_take_over_a_
     let unused = cluster.login_with_claims("ana", json!({ "jti": "never used" })).await;
     let timeless = cluster.login_with_claims("ana", json!({ "iat": null })).await;
     let fast = cluster.login_with_claims("ana", json!({ "iat": earlier + 900 })).await;
-    let fast_socket = Actor::connect_as(&cluster, 1, fast.clone(), Skin::NativeMessagePack).await;
+    let fast_socket = Actor::connect_as(&cluster, 1, fast.clone(), Transport::NativeMessagePack).await;
     let bea = cluster.login("bea").await;
     cluster.kill(Member::Redis);
     check(&cluster, "before", &[&old, &timeless], &[]).await;
@@ -115,7 +115,7 @@ async fn a_sign_out_holds_on_both_routers_without_redis_and_after_a_take_over_a_
     socket.is_signed_out().await;
     fast_socket.is_signed_out().await;
 
-    let mut leaving = Actor::connect_as(&cluster, 1, lost.clone(), Skin::NativeJson).await;
+    let mut leaving = Actor::connect_as(&cluster, 1, lost.clone(), Transport::NativeJson).await;
     let reply = leaving.call(SignOut::from(SignOutScope::This).into()).await;
     assert_eq!(reply, Reply::SignedOut(SignedOut { current: true }));
     sleep(PROMISED).await;
@@ -137,7 +137,7 @@ async fn a_sign_out_holds_on_both_routers_without_redis_and_after_a_take_over_a_
 
     // A sign-out in the middle of a take-over reaches a session that is attaching again.
     let third = cluster.login_with_claims("ana", json!({ "sid": "third" })).await;
-    let mut homeless = Actor::connect_as(&cluster, 2, third.clone(), Skin::NativeJson).await;
+    let mut homeless = Actor::connect_as(&cluster, 2, third.clone(), Transport::NativeJson).await;
     let sign_in_id = sessions(&mut homeless).await[0].sign_in_id;
     let owner = Member::Node(place()["owner"].as_u64().unwrap() as u32);
     cluster.kill(owner);
@@ -160,7 +160,7 @@ async fn the_rust_client_signs_out_another_device_and_then_itself() {
     let cluster = Cluster::builder().nodes(1).stores(1).patient().start().await;
     cluster.wait_for_level().await;
     let login = cluster.login_with_claims("ana", json!({ "sid": "laptop" })).await;
-    let laptop = Actor::connect_as(&cluster, 2, login, Skin::NativeJson).await;
+    let laptop = Actor::connect_as(&cluster, 2, login, Transport::NativeJson).await;
     let phone = Phone::new(&cluster, "ana").await;
     let listed = eventually("the phone to be online", async || phone.client.sessions().ok()).await;
     assert_eq!(listed.iter().map(|it| it.current).collect::<Vec<_>>(), [true, false]);

@@ -129,7 +129,7 @@ pub async fn members_come_and_go(stage: &Stage<'_>) {
     // The removal is the last that she hears.
     let removed = ana.make(remove(group, "r", &[caro.user()])).await;
     assert_eq!(removed.kind, ClientEventKind::Left);
-    if caro.skin().is_live() {
+    if caro.transport().is_live() {
         // Who has to ask may not read it any more: the row below says it.
         assert_eq!(caro.hear_event(removed.id).await, removed);
     }

@@ -97,7 +97,7 @@ pub async fn kept_state_reaches_the_users_devices_and_nobody_else(stage: &Stage<
     assert_eq!((now.version, now.pinned, &*now.draft), (2, true, "dear\nBea"));
     assert_eq!(kept(&mut ana, change).await, now, "a retry");
     assert_eq!(tablet.sync(rev).await.0[0].kept.as_ref(), Some(&now));
-    if tablet.skin().is_live() {
+    if tablet.transport().is_live() {
         tablet.hear(|push| matches!(push, Push::Kept(it) if it.kept == now).then_some(())).await;
     }
 

@@ -14,7 +14,7 @@ pub async fn a_user_sees_their_sessions_and_signs_out_one_and_then_this_device(s
     let mut laptop = stage.device_with_claims("ana", 1, json!({ "sid": "laptop" })).await;
     let own = sessions(&mut laptop).await.remove(0);
     assert!(own.current);
-    assert_eq!((own.connected, own.platform.is_some()), (laptop.skin().is_live(), laptop.skin().is_live()));
+    assert_eq!((own.connected, own.platform.is_some()), (laptop.transport().is_live(), laptop.transport().is_live()));
     let seen = sessions(&mut phone).await;
     let others: Vec<_> = seen.iter().filter(|it| !it.current).map(|it| (it.sign_in_id, it.since_ms)).collect();
     assert_eq!(others, Vec::from_iter(own.connected.then_some((own.sign_in_id, own.since_ms))));

@@ -5,7 +5,7 @@ use std::{fmt, future::Future, panic::AssertUnwindSafe, pin::Pin, time::Instant}
 use futures_util::{FutureExt, StreamExt, stream};
 use tertulia_test_support::{
     Cluster, Login,
-    actor::{Actor, Skin},
+    actor::{Actor, Transport},
 };
 
 /// Plays that go on beside each other: they mostly wait, for programs to start and for what was said to get around.
@@ -17,7 +17,7 @@ pub struct Scenario {
     pub play: for<'a> fn(&'a Stage<'a>) -> Pin<Box<dyn Future<Output = ()> + 'a>>,
 }
 
-/// What a scenario needs of the skins it is played on.
+/// What a scenario needs of the transports it is played on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Needs {
     Anything,
@@ -25,10 +25,10 @@ pub enum Needs {
     Live,
 }
 
-/// Which actor is on which skin.
+/// Which actor is on which transport.
 #[derive(Debug, Clone, Copy)]
 pub enum Casting {
-    All(Skin),
+    All(Transport),
     /// Each on another one, in turns.
     /// Their ids are awkward texts, where all other castings have ULIDs.
     Mixed,
@@ -36,15 +36,15 @@ pub enum Casting {
 
 impl Casting {
     fn can_play(self, scenario: &Scenario) -> bool {
-        !matches!(self, Self::All(skin) if scenario.needs == Needs::Live && !skin.is_live())
+        !matches!(self, Self::All(transport) if scenario.needs == Needs::Live && !transport.is_live())
     }
 }
 
 impl fmt::Display for Casting {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::All(skin) => write!(f, "all on {skin}"),
-            Self::Mixed => f.write_str("each on another skin"),
+            Self::All(transport) => write!(f, "all on {transport}"),
+            Self::Mixed => f.write_str("each on another transport"),
         }
     }
 }
@@ -52,14 +52,14 @@ impl fmt::Display for Casting {
 pub struct Stage<'a> {
     cluster: &'a Cluster,
     casting: Casting,
-    /// Live skins only.
+    /// Live transports only.
     needs: Needs,
     /// Keeps the users of plays apart.
     number: usize,
 }
 
 impl Stage<'_> {
-    /// A device of the user. Devices of one scenario are spread over routers, and over skins where those are mixed: a
+    /// A device of the user. Devices of one scenario are spread over routers, and over transports where those are mixed: a
     /// `place` is the number of the device in the scenario.
     pub async fn device(&self, name: &str, place: usize) -> Actor {
         self.connect(self.cluster.login(&self.login_name(name)).await, place).await
@@ -78,14 +78,16 @@ impl Stage<'_> {
     }
 
     async fn connect(&self, login: Login, place: usize) -> Actor {
-        let live: Vec<Skin> =
-            Skin::ALL.into_iter().filter(|skin| self.needs == Needs::Anything || skin.is_live()).collect();
-        let skin = match self.casting {
-            Casting::All(skin) => skin,
+        let live: Vec<Transport> = Transport::ALL
+            .into_iter()
+            .filter(|transport| self.needs == Needs::Anything || transport.is_live())
+            .collect();
+        let transport = match self.casting {
+            Casting::All(transport) => transport,
             Casting::Mixed => live[(self.number + place) % live.len()],
         };
         let router = (place % 2) as u32 + 1;
-        Actor::connect_as(self.cluster, router, login, skin).await
+        Actor::connect_as(self.cluster, router, login, transport).await
     }
 
     /// The development name of a user of this scenario.

@@ -1,4 +1,4 @@
-//! An official Socket.IO client in a process of its own (`tests/skins`), driven by lines of JSON.
+//! An official Socket.IO client in a process of its own (`tests/transports`), driven by lines of JSON.
 
 use std::{
     collections::{HashMap, VecDeque},
@@ -63,7 +63,7 @@ impl Bridge {
             }
             Language::Python => {
                 let mut command = tokio::process::Command::new(clients.join("venv/bin/python3"));
-                command.arg(root.join("tests/skins/bridge.py"));
+                command.arg(root.join("tests/transports/bridge.py"));
                 command
             }
         };

@@ -1,4 +1,4 @@
-//! One user's device on any of the skins: commands, replies and pushes are the same everywhere, only the way differs.
+//! One user's device on any of the transports: commands, replies and pushes are the same everywhere, only the way differs.
 
 mod bridge;
 mod rest;
@@ -17,7 +17,7 @@ use rest::Rest;
 
 /// A way into the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Skin {
+pub enum Transport {
     NativeJson,
     NativeMessagePack,
     /// The official client of npm.
@@ -28,7 +28,7 @@ pub enum Skin {
     Rest,
 }
 
-impl Skin {
+impl Transport {
     pub const ALL: [Self; 5] =
         [Self::NativeJson, Self::NativeMessagePack, Self::SocketIoJavaScript, Self::SocketIoPython, Self::Rest];
 
@@ -38,7 +38,7 @@ impl Skin {
     }
 }
 
-impl fmt::Display for Skin {
+impl fmt::Display for Transport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::NativeJson => "native, JSON",
@@ -54,7 +54,7 @@ impl fmt::Display for Skin {
 #[derive(Debug)]
 pub struct Actor {
     login: Login,
-    skin: Skin,
+    transport: Transport,
     device: Device,
 }
 
@@ -67,11 +67,11 @@ enum Device {
 
 impl Actor {
     /// Signs the development user in and connects to this router.
-    pub async fn connect(cluster: &Cluster, router: u32, name: &str, skin: Skin) -> Self {
-        Self::connect_as(cluster, router, cluster.login(name).await, skin).await
+    pub async fn connect(cluster: &Cluster, router: u32, name: &str, transport: Transport) -> Self {
+        Self::connect_as(cluster, router, cluster.login(name).await, transport).await
     }
 
-    pub async fn connect_as(cluster: &Cluster, router: u32, login: Login, skin: Skin) -> Self {
+    pub async fn connect_as(cluster: &Cluster, router: u32, login: Login, transport: Transport) -> Self {
         let native = async |format| {
             let mut client = Client::connect(&cluster.ws_url(router), format).await;
             client.hello(client::hello(&login.token)).await;
@@ -80,17 +80,17 @@ impl Actor {
         let bridge = async |language| {
             Device::SocketIo(Box::new(Bridge::connect(language, &cluster.router_url(router), &login.token).await))
         };
-        let device = match skin {
-            Skin::NativeJson => native(Format::Json).await,
-            Skin::NativeMessagePack => native(Format::MessagePack).await,
-            Skin::SocketIoJavaScript => bridge(Language::JavaScript).await,
-            Skin::SocketIoPython => bridge(Language::Python).await,
-            Skin::Rest => {
+        let device = match transport {
+            Transport::NativeJson => native(Format::Json).await,
+            Transport::NativeMessagePack => native(Format::MessagePack).await,
+            Transport::SocketIoJavaScript => bridge(Language::JavaScript).await,
+            Transport::SocketIoPython => bridge(Language::Python).await,
+            Transport::Rest => {
                 let address = cluster.address(crate::Member::Router(router));
                 Device::Rest(Box::new(Rest::new(address, login.clone()).await))
             }
         };
-        Self { login, skin, device }
+        Self { login, transport, device }
     }
 
     pub fn user(&self) -> UserId {
@@ -101,8 +101,8 @@ impl Actor {
         &self.login.name
     }
 
-    pub fn skin(&self) -> Skin {
-        self.skin
+    pub fn transport(&self) -> Transport {
+        self.transport
     }
 
     // --- commands ---

@@ -314,7 +314,7 @@ fn read<T: DeserializeOwned>(value: Value) -> T {
     serde_json::from_value(value).unwrap_or_else(|error| panic!("{error}: {text}"))
 }
 
-/// An error, as the other skins have it.
+/// An error, as the other transports have it.
 fn problem(answer: &HttpResponse) -> ErrorReply {
     assert_eq!(answer.header("content-type"), Some("application/problem+json"), "{}", answer.body);
     let problem = answer.json();

@@ -172,7 +172,7 @@ fn typing_of_a_user_who_does_not_share_presence_stays_here() {
         shares_presence: false,
         disabled: false,
         signed_out: false,
-        restraints: crate::gate::Restraints::NONE,
+        restraints: crate::moderation::Restraints::NONE,
     };
     assert!(it.flags_changed(flags).is_empty());
     assert_eq!(typing(&mut it, 5).len(), 1);

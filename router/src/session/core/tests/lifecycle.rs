@@ -135,7 +135,7 @@ fn a_disabled_user_is_turned_away() {
         shares_presence: true,
         disabled: true,
         signed_out: false,
-        restraints: crate::gate::Restraints::NONE,
+        restraints: crate::moderation::Restraints::NONE,
     });
     assert_eq!(error(&effects), (None, ErrorCode::Forbidden));
     assert_eq!(effects[1], Effect::Close(CloseCode::Unauthorized));
@@ -194,7 +194,7 @@ fn what_is_said_of_the_user_during_the_attach_is_newer_than_its_answer() {
         shares_presence: false,
         disabled: false,
         signed_out: false,
-        restraints: crate::gate::Restraints::NONE,
+        restraints: crate::moderation::Restraints::NONE,
     });
     it.done(hello, attached(|_| ()));
     assert_eq!(typing(&mut it, 5).len(), 1, "it is not passed on");

@@ -11,7 +11,7 @@ const SIGNED_OUT: ProfileFlags = ProfileFlags {
     shares_presence: true,
     disabled: false,
     signed_out: true,
-    restraints: crate::gate::Restraints::NONE,
+    restraints: crate::moderation::Restraints::NONE,
 };
 const CLOSE: Effect = Effect::Close(CloseCode::Unauthorized);
 const DONE: Reply = Reply::SignedOut(SignedOut { current: true });

@@ -3,7 +3,7 @@
 use serde_json::{Value, from_value, json};
 use tertulia_test_support::{
     Cluster,
-    actor::{Actor, Skin},
+    actor::{Actor, Transport},
 };
 use tertulia_wire::client::{Command, Reply};
 
@@ -11,9 +11,9 @@ use super::{assert_sound, count, export, import, small, text_of};
 
 /// Everything that users do, in a direct conversation and a group.
 async fn chat(cluster: &Cluster) {
-    let mut ana = Actor::connect(cluster, 1, "ana", Skin::NativeJson).await;
-    let mut bea = Actor::connect(cluster, 1, "bea", Skin::NativeJson).await;
-    let caro = Actor::connect(cluster, 1, "caro", Skin::NativeJson).await.user();
+    let mut ana = Actor::connect(cluster, 1, "ana", Transport::NativeJson).await;
+    let mut bea = Actor::connect(cluster, 1, "bea", Transport::NativeJson).await;
+    let caro = Actor::connect(cluster, 1, "caro", Transport::NativeJson).await.user();
     let hello = ana.send(bea.user(), "t1", "hello").await;
     let group = ana.create("g", "us", &[bea.user()]).await.conversation_id;
     let (first, regretted) = (bea.send_in(group, "t1", "first").await, ana.send_in(group, "t2", "regretted").await);

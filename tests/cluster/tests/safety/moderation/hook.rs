@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use tertulia_test_support::{
     Member, Receiver,
-    actor::{Skin, message_in},
+    actor::{Transport, message_in},
     client::message,
     receiver::Answer,
 };
@@ -37,7 +37,7 @@ pub async fn play(stage: &Stage) {
     };
     configure("timeout_ms = 2500\nunanswered = 'retry'").await;
     let (mut ana, bea) =
-        (stage.actor("id:ana@example.org", Skin::NativeJson).await, stage.cluster.login("bea").await.user);
+        (stage.actor("id:ana@example.org", Transport::NativeJson).await, stage.cluster.login("bea").await.user);
     let first = ana.send(bea, "first", "hello").await;
     let direct = first.conversation_id;
     let asked = hook.taken("message.check").into_values().next().unwrap();
@@ -51,7 +51,7 @@ pub async fn play(stage: &Stage) {
     assert_eq!(masked.content.as_deref(), Some("m**k"));
     assert_eq!(told(ana.refused(say("refuse")).await, ModerationKind::Refused).reason.as_deref(), Some("Not here."));
     let edit = once("dm:edit", direct, json!({ "message_id": first.id, "content": "refuse" }));
-    told(stage.actor("id:ana@example.org", Skin::Rest).await.refused(edit).await, ModerationKind::Refused);
+    told(stage.actor("id:ana@example.org", Transport::Rest).await.refused(edit).await, ModerationKind::Refused);
     told(ana.refused(say("hold")).await, ModerationKind::Held);
     assert_eq!(ana.refused(say("nonsense")).await.code, ErrorCode::Unavailable);
     stage.webhook("message.refused", json!({ "user_id": "ana@example.org", "rule": "hook" })).await;

@@ -3,7 +3,7 @@
 use serde_json::json;
 use tertulia_test_support::{
     Member,
-    actor::{Skin, event_of, message_in},
+    actor::{Transport, event_of, message_in},
     eventually,
 };
 use tertulia_wire::client::{Command, ErrorCode, ModerationKind, Reply};
@@ -25,8 +25,9 @@ words = ["crypto*"]
 "#;
 
 pub async fn play(stage: &Stage) {
-    let (mut ana, mut bea) = (stage.actor("ana", Skin::NativeJson).await, stage.actor("bea", Skin::NativeJson).await);
-    let mut by_rest = stage.actor("ana", Skin::Rest).await;
+    let (mut ana, mut bea) =
+        (stage.actor("ana", Transport::NativeJson).await, stage.actor("bea", Transport::NativeJson).await);
+    let mut by_rest = stage.actor("ana", Transport::Rest).await;
     let group = ana.create("g", "g", &[bea.user()]).await.conversation_id;
     let early = [("early", "darn"), ("early-scam", "free money"), ("early-crypto", "crypto")];
     let mut acks = Vec::new();
@@ -64,7 +65,7 @@ pub async fn play(stage: &Stage) {
 
     // A stranger fills no queue.
     let held = Command::Send(message_in(group, "held", "darn cryptocurrency"));
-    assert_eq!(stage.actor("caro", Skin::NativeJson).await.refused(held.clone()).await.code, ErrorCode::NotFound);
+    assert_eq!(stage.actor("caro", Transport::NativeJson).await.refused(held.clone()).await.code, ErrorCode::NotFound);
     told(ana.refused(held.clone()).await, ModerationKind::Held);
     told(by_rest.refused(held.clone()).await, ModerationKind::Held);
     assert!(bea.history(group).await.iter().all(|it| it.temp_id != "held"));
@@ -86,7 +87,7 @@ pub async fn play(stage: &Stage) {
         assert_eq!(ana.send_in(group, temp_id, text).await, *ack, "a retry under the lists");
     }
     stage.configure("[moderation.new_users]\nperiod_ms = 3600000\nlinks = 'refuse'\ngroups = false").await;
-    let mut dora = stage.actor("dora", Skin::NativeJson).await;
+    let mut dora = stage.actor("dora", Transport::NativeJson).await;
     let to_bea = |temp_id: &str, content| {
         command("dm:send", &json!({ "to": bea.user(), "temp_id": temp_id, "content": content }))
     };

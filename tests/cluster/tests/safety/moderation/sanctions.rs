@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use tertulia_shard_map::{SlotCount, UserId};
 use tertulia_test_support::{
     Client, Member,
-    actor::{Actor, Skin, message_in},
+    actor::{Actor, Transport, message_in},
     becomes,
     client::{Closed, hello},
     eventually,
@@ -20,11 +20,13 @@ use crate::fixtures::{
     phone::Phone,
 };
 
-pub async fn a_bar_from_writing_holds_on_every_skin(stage: &Stage) {
-    let mut bea = stage.actor("bea", Skin::NativeJson).await;
+pub async fn a_bar_from_writing_holds_on_every_transport(stage: &Stage) {
+    let mut bea = stage.actor("bea", Transport::NativeJson).await;
     let mut devices = Vec::new();
-    for skin in [Skin::NativeJson, Skin::NativeMessagePack, Skin::SocketIoJavaScript, Skin::Rest] {
-        devices.push(stage.actor("ana", skin).await);
+    for transport in
+        [Transport::NativeJson, Transport::NativeMessagePack, Transport::SocketIoJavaScript, Transport::Rest]
+    {
+        devices.push(stage.actor("ana", transport).await);
     }
     let ana = devices[0].user();
     let group = devices[0].create("g", "us", &[bea.user()]).await.conversation_id;
@@ -44,7 +46,12 @@ pub async fn a_bar_from_writing_holds_on_every_skin(stage: &Stage) {
             schedule(message_in(group, "later", "more"), now_ms()),
         ] {
             let told = told(device.refused(write).await, ModerationKind::Sanctioned);
-            assert_eq!((told.reason.as_deref(), told.until_ms), (Some("Spam."), Some(FAR_MS)), "{}", device.skin());
+            assert_eq!(
+                (told.reason.as_deref(), told.until_ms),
+                (Some("Spam."), Some(FAR_MS)),
+                "{}",
+                device.transport()
+            );
         }
         assert_eq!(device.send_in(group, "first", "hello").await, first, "a retry");
     }
@@ -72,7 +79,7 @@ pub async fn a_bar_from_writing_holds_on_every_skin(stage: &Stage) {
 }
 
 pub async fn a_bar_in_one_conversation_ends_by_itself(stage: &Stage) {
-    let (mut caro, dora) = (stage.actor("caro", Skin::NativeJson).await, stage.cluster.login("dora").await.user);
+    let (mut caro, dora) = (stage.actor("caro", Transport::NativeJson).await, stage.cluster.login("dora").await.user);
     let here = caro.create("here", "here", &[dora]).await.conversation_id;
     let there = caro.create("there", "there", &[dora]).await.conversation_id;
     let mut bar = json!({ "kind": "write", "conversation_id": here, "reason": "r" });
@@ -93,7 +100,7 @@ pub async fn a_bar_in_one_conversation_ends_by_itself(stage: &Stage) {
 pub async fn a_ban_closes_sessions_and_says_why(stage: &Stage) {
     let cluster = &stage.cluster;
     let (login, mut socket) = (cluster.login("eva").await, cluster.connect(2, "eva").await);
-    let (mut rest, phone) = (stage.actor("eva", Skin::Rest).await, Phone::new(cluster, "eva").await);
+    let (mut rest, phone) = (stage.actor("eva", Transport::Rest).await, Phone::new(cluster, "eva").await);
     let sanction = stage.impose(login.user, json!({ "kind": "sign_in", "reason": "Threats." })).await;
 
     assert_eq!(socket.closed().await, Closed::Code(4401));
@@ -148,7 +155,7 @@ pub async fn imposing_is_idempotent_and_bounded(stage: &Stage) {
 /// One is imposed before the owner dies, and one while it is replaced. A message that was scheduled before is stopped too.
 pub async fn they_hold_after_a_take_over(stage: &Stage) {
     let cluster = &stage.cluster;
-    let mut fay = stage.actor("fay", Skin::NativeJson).await;
+    let mut fay = stage.actor("fay", Transport::NativeJson).await;
     let user = fay.user();
     let group = fay.create("g", "g", &[UserId::from_u128(1)]).await.conversation_id;
     let notes = fay.send(user, "note", "note").await.conversation_id;
@@ -171,7 +178,7 @@ pub async fn they_hold_after_a_take_over(stage: &Stage) {
         };
         told(eventually("a final answer", refusal).await, ModerationKind::Sanctioned).reason.unwrap()
     };
-    for actor in [&mut fay, &mut stage.actor("fay", Skin::Rest).await] {
+    for actor in [&mut fay, &mut stage.actor("fay", Transport::Rest).await] {
         assert_eq!([reason(actor, group).await, reason(actor, notes).await], ["before", "meanwhile"]);
     }
     let failure = async || match fay.call(command("schedule:list", &json!({}))).await {

@@ -3,7 +3,7 @@
 use serde_json::json;
 use tertulia_shard_map::UserId;
 use tertulia_test_support::{
-    actor::{Actor, Skin, event_of, message_in},
+    actor::{Actor, Transport, event_of, message_in},
     becomes, eventually,
 };
 use tertulia_wire::client::{ClientEventKind, ConversationKind, ErrorCode, Event, Push, Reply};
@@ -24,9 +24,10 @@ async fn finds(actor: &mut Actor) -> usize {
 }
 
 pub async fn only_its_sender_and_the_app_see_what_a_shadowed_user_writes(stage: &Stage) {
-    let (mut sam, mut tia) = (stage.actor("sam", Skin::NativeJson).await, stage.actor("tia", Skin::NativeJson).await);
+    let (mut sam, mut tia) =
+        (stage.actor("sam", Transport::NativeJson).await, stage.actor("tia", Transport::NativeJson).await);
     let (mut sams_tablet, mut by_rest) =
-        (stage.actor("sam", Skin::NativeJson).await, stage.actor("sam", Skin::Rest).await);
+        (stage.actor("sam", Transport::NativeJson).await, stage.actor("sam", Transport::Rest).await);
     let group = sam.create("g", "g", &[tia.user()]).await.conversation_id;
     let open = sam.send_in(group, "open", "in the open").await;
     let (sams_phone, tias_phone) = (Phone::new(&stage.cluster, "sam").await, Phone::new(&stage.cluster, "tia").await);
@@ -83,8 +84,9 @@ pub async fn only_its_sender_and_the_app_see_what_a_shadowed_user_writes(stage: 
 }
 
 pub async fn a_large_group_hides_it_too(stage: &Stage) {
-    let (mut uma, mut val) = (stage.actor("uma", Skin::NativeJson).await, stage.actor("val", Skin::NativeJson).await);
-    let mut umas_tablet = stage.actor("uma", Skin::NativeJson).await;
+    let (mut uma, mut val) =
+        (stage.actor("uma", Transport::NativeJson).await, stage.actor("val", Transport::NativeJson).await);
+    let mut umas_tablet = stage.actor("uma", Transport::NativeJson).await;
     let created = uma.create("g", "g", &[val.user(), UserId::from_u128(1)]).await;
     let group = created.conversation_id;
     let shadow = json!({ "kind": "shadow", "conversation_id": group, "reason": "Spam." });

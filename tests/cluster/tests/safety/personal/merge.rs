@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use tertulia_shard_map::DirectPair;
 use tertulia_test_support::{
     Builder, Cluster, Member, Receiver,
-    actor::{Actor, Skin, event_of},
+    actor::{Actor, Transport, event_of},
     eventually, eventually_within,
 };
 use tertulia_wire::client::ClientEventKind;
@@ -179,8 +179,8 @@ async fn a_merge_is_whole_for_everybody_and_a_second_one_an_export_and_an_erasur
     let builder = small().workers(1).set("webhooks.url", receiver.url()).set("webhooks.secret", receiver.secret());
     let cluster = builder.set("webhooks.events", "user.merged").start().await;
     let before = Before::made(&cluster).await;
-    let mut guest = Actor::connect(&cluster, 1, "id:guest", Skin::NativeJson).await;
-    let mut bea = Actor::connect(&cluster, 1, "id:bea", Skin::NativeMessagePack).await;
+    let mut guest = Actor::connect(&cluster, 1, "id:guest", Transport::NativeJson).await;
+    let mut bea = Actor::connect(&cluster, 1, "id:bea", Transport::NativeMessagePack).await;
 
     let said = ctl(&cluster, &["user", "merge", "guest", "--into", "ana", "--yes"]);
     assert!(said.starts_with("guest is merged into ana\n") && said.contains("2  groups"), "{said}");

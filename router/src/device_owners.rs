@@ -2,7 +2,7 @@
 //! no more notifications on it, even if the app could not unregister it.
 //!
 //! The record is in Redis, because only a mailbox's owner knows that user's devices. If Redis has lost the previous
-//! holder, a worker detects the change before it notifies. If Redis is down during a registration, the previous user
+//! owner, a worker detects the change before it notifies. If Redis is down during a registration, the previous user
 //! keeps the device until the next registration; apps register at every start.
 
 use std::time::Duration;
@@ -10,7 +10,7 @@ use std::time::Duration;
 use redis::{FromRedisValue, Pipeline, RedisError, aio::MultiplexedConnection};
 use tertulia_connect::RedisClient;
 use tertulia_shard_map::{DeviceId, UserId};
-use tertulia_wire::holders::{SHARED, key};
+use tertulia_wire::device_owners::{SHARED, key};
 use tokio::{
     sync::Mutex,
     time::{Instant, timeout},
@@ -22,7 +22,7 @@ const REST: Duration = Duration::from_secs(1);
 /// Longer than an app is not started that is notified still.
 const KEPT: Duration = Duration::from_secs(180 * 24 * 60 * 60);
 
-pub struct Holders {
+pub struct DeviceOwners {
     client: RedisClient,
     link: Mutex<Link>,
 }
@@ -34,7 +34,7 @@ struct Link {
     rests_until: Option<Instant>,
 }
 
-impl Holders {
+impl DeviceOwners {
     pub fn new(client: RedisClient) -> Self {
         Self { client, link: Mutex::default() }
     }
@@ -45,11 +45,11 @@ impl Holders {
         let mut take = redis::pipe();
         take.atomic().smembers(&key).del(&key).ignore();
         take.sadd(&key, user.to_string()).ignore().expire(&key, kept).ignore();
-        let (holders,): (Vec<String>,) = self.ask(&take).await.unwrap_or_default();
-        holders.iter().filter_map(|holder| holder.parse().ok()).filter(|holder| *holder != user).collect()
+        let (owners,): (Vec<String>,) = self.ask(&take).await.unwrap_or_default();
+        owners.iter().filter_map(|owner| owner.parse().ok()).filter(|owner| *owner != user).collect()
     }
 
-    /// Adds the user to the device's holders, keeping the others.
+    /// Adds the user to the device's owners, keeping the others.
     pub async fn share(&self, device: DeviceId, user: UserId) {
         let (key, kept) = (key(device), KEPT.as_secs().cast_signed());
         let mut share = redis::pipe();

@@ -21,14 +21,14 @@ use sha2::{Digest, Sha256};
 use crate::UserId;
 
 /// The longest user id, in bytes of UTF-8.
-pub const USER_TEXT_BYTES: usize = 128;
+pub const EXTERNAL_ID_BYTES: usize = 128;
 
 const DOMAIN: &[u8] = b"tertulia/user/v1";
 const STAND_IN: &str = "tertulia:";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub enum InvalidUserText {
-    #[error("a user id has 1 to {USER_TEXT_BYTES} bytes")]
+pub enum InvalidExternalId {
+    #[error("a user id has 1 to {EXTERNAL_ID_BYTES} bytes")]
     Length,
     #[error("a user id has no control characters")]
     ControlCharacter,
@@ -41,20 +41,20 @@ impl UserId {
     /// becomes `SHA-256("tertulia/user/v1" ‖ text)`, first 16 bytes, top bit set.
     ///
     /// Use this for whatever grants a user's rights, such as a token: it refuses the stand-in of another user.
-    pub fn of_text(text: &str) -> Result<Self, InvalidUserText> {
+    pub fn of_text(text: &str) -> Result<Self, InvalidExternalId> {
         if let Ok(user) = text.parse::<Self>()
             && !user.is_mapped()
         {
             return Ok(user);
         }
-        if !(1..=USER_TEXT_BYTES).contains(&text.len()) {
-            return Err(InvalidUserText::Length);
+        if !(1..=EXTERNAL_ID_BYTES).contains(&text.len()) {
+            return Err(InvalidExternalId::Length);
         }
         if text.chars().any(char::is_control) {
-            return Err(InvalidUserText::ControlCharacter);
+            return Err(InvalidExternalId::ControlCharacter);
         }
         if Self::of_stand_in(text).is_some() {
-            return Err(InvalidUserText::Reserved);
+            return Err(InvalidExternalId::Reserved);
         }
         let digest = Sha256::new().chain_update(DOMAIN).chain_update(text).finalize();
         let mut bytes = [0; 16];
@@ -66,7 +66,7 @@ impl UserId {
     }
 
     /// The inverse of [`text`](Self::text): like [`of_text`](Self::of_text), and takes a stand-in too.
-    pub fn named(text: &str) -> Result<Self, InvalidUserText> {
+    pub fn named(text: &str) -> Result<Self, InvalidExternalId> {
         Self::of_stand_in(text).map_or_else(|| Self::of_text(text), Ok)
     }
 

@@ -1,5 +1,5 @@
-//! Reads a device's current holders, which routers record in Redis. It is checked before each notification, because a
-//! phone may have changed hands while Redis had lost its previous holder.
+//! Reads a device's current owners, which routers record in Redis. It is checked before each notification, because a
+//! phone may have changed hands while Redis had lost its previous owner.
 //!
 //! Redis is only a hint, because it may have been down when a user registered. The stores decide who registered last.
 
@@ -8,19 +8,19 @@ use std::time::Duration;
 use redis::{RedisError, aio::MultiplexedConnection};
 use tertulia_connect::RedisClient;
 use tertulia_shard_map::{DeviceId, UserId};
-use tertulia_wire::holders::{SHARED, key};
+use tertulia_wire::device_owners::{SHARED, key};
 use tokio::{sync::Mutex, time::timeout};
 
 const PATIENCE: Duration = Duration::from_secs(1);
 /// A connection may have ended while nobody used it.
 const ATTEMPTS: usize = 2;
 
-pub struct Holders {
+pub struct DeviceOwners {
     client: RedisClient,
     connection: Mutex<Option<MultiplexedConnection>>,
 }
 
-impl Holders {
+impl DeviceOwners {
     pub fn new(client: RedisClient) -> Self {
         Self { client, connection: Mutex::default() }
     }
@@ -53,8 +53,8 @@ impl Holders {
 }
 
 fn in_place_of(user: UserId, members: &[String]) -> Vec<UserId> {
-    let holders: Vec<UserId> = members.iter().filter_map(|member| member.parse().ok()).collect();
-    if holders.contains(&user) || members.iter().any(|member| member == SHARED) { Vec::new() } else { holders }
+    let owners: Vec<UserId> = members.iter().filter_map(|member| member.parse().ok()).collect();
+    if owners.contains(&user) || members.iter().any(|member| member == SHARED) { Vec::new() } else { owners }
 }
 
 #[cfg(test)]
@@ -79,7 +79,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_redis_that_does_not_answer_has_not_said_that_nobody_else_has_a_device() {
-        let holders = Holders::new(redis::Client::open("redis://127.0.0.1:1").expect("an address").into());
-        assert_eq!(holders.in_place_of(UserId::from_u128(1), DeviceId::from_bytes([1; 16])).await, None);
+        let owners = DeviceOwners::new(redis::Client::open("redis://127.0.0.1:1").expect("an address").into());
+        assert_eq!(owners.in_place_of(UserId::from_u128(1), DeviceId::from_bytes([1; 16])).await, None);
     }
 }

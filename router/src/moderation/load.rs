@@ -15,7 +15,7 @@ use tertulia_runtime::{
     tasks::Supervisor,
 };
 
-use super::{Gate, Inner, announcer::Announcer, hook::Hook, lists::List};
+use super::{Inner, Screener, announcer::Announcer, hook::Hook, lists::List};
 
 const FILE_BYTES_MAX: u64 = 1024 * 1024;
 
@@ -54,17 +54,18 @@ impl Rules {
 }
 
 /// Fails if the rules cannot be used. A later mistake leaves the old rules in force.
-pub fn start(config: &Config, redis: RedisClient, supervisor: &Supervisor) -> Result<Gate, Unusable> {
+pub fn start(config: &Config, redis: RedisClient, supervisor: &Supervisor) -> Result<Screener, Unusable> {
     config.require_secrets("moderation")?;
-    let gate = Gate(Arc::new(Inner { announcer: Announcer::start(config, redis, supervisor), ..Inner::default() }));
-    let mut loader = Loader { gate: gate.clone(), loaded: ModerationConfig::default() };
+    let moderation =
+        Screener(Arc::new(Inner { announcer: Announcer::start(config, redis, supervisor), ..Inner::default() }));
+    let mut loader = Loader { moderation: moderation.clone(), loaded: ModerationConfig::default() };
     loader.load(&config.moderation)?;
     reload::follow(config, "moderation", supervisor, move |config| loader.load(&config.moderation));
-    Ok(gate)
+    Ok(moderation)
 }
 
 struct Loader {
-    gate: Gate,
+    moderation: Screener,
     loaded: ModerationConfig,
 }
 
@@ -77,10 +78,10 @@ impl Loader {
         }
         // The same hook keeps its connections, and its count of calls in flight.
         let hook = match config.hook == self.loaded.hook {
-            true => self.gate.0.rules.get().hook.clone(),
+            true => self.moderation.0.rules.get().hook.clone(),
             false => Hook::new(&config.hook)?.map(Arc::new),
         };
-        self.gate.set(Rules::new(&config, hook)?);
+        self.moderation.set(Rules::new(&config, hook)?);
         self.loaded = config;
         Ok(true)
     }
@@ -127,17 +128,17 @@ mod tests {
         let list =
             ListConfig { action, words: vec![], words_file: None, patterns: vec![], patterns_file, reason: None };
         let config = ModerationConfig { lists: [("l".to_owned(), list)].into(), ..ModerationConfig::default() };
-        let gate = Gate::default();
-        let mut loader = Loader { gate: gate.clone(), loaded: ModerationConfig::default() };
-        let finds = |text| gate.0.rules.get().lists[0].list.is_in(&Folded::new(text));
+        let moderation = Screener::default();
+        let mut loader = Loader { moderation: moderation.clone(), loaded: ModerationConfig::default() };
+        let finds = |text| moderation.0.rules.get().lists[0].list.is_in(&Folded::new(text));
 
         fs::write(&file, "\u{feff}# one\r\n\r\n two \r\n").unwrap();
         assert_eq!([loader.load(&config).unwrap(), loader.load(&config).unwrap()], [true, false]);
-        assert!(gate.has_rules() && finds("two") && !finds("# one"));
+        assert!(moderation.has_rules() && finds("two") && !finds("# one"));
         for wrong in ["(".to_owned(), String::new(), "a\n".repeat(600_000)] {
             fs::write(&file, wrong).unwrap();
             assert!(loader.load(&config).is_err() && finds("two"));
         }
-        assert!(loader.load(&ModerationConfig::default()).unwrap() && !gate.has_rules());
+        assert!(loader.load(&ModerationConfig::default()).unwrap() && !moderation.has_rules());
     }
 }

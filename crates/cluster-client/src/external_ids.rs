@@ -11,7 +11,7 @@ use futures_util::{StreamExt, stream};
 use tertulia_shard_map::{Generations, Slot, UserId, with_missing_texts};
 use tertulia_wire::{
     Trace,
-    cluster::{APP_USERS, Answer, Call, Refusal, USER_TEXTS_MAX},
+    cluster::{APP_USERS, Answer, Call, EXTERNAL_IDS_MAX, Refusal},
 };
 use tokio::time::{Instant, timeout_at};
 
@@ -25,17 +25,17 @@ const STORED_PER_GENERATION: usize = 131_072;
 const SLOTS_AT_ONCE: usize = 32;
 
 /// The users whose texts this process knows to be stored.
-pub struct StoredTexts {
+pub struct StoredExternalIds {
     since: Mutex<Generations<UserId, Instant>>,
 }
 
-impl Default for StoredTexts {
+impl Default for StoredExternalIds {
     fn default() -> Self {
         Self { since: Mutex::new(Generations::new(STORED_PER_GENERATION)) }
     }
 }
 
-impl StoredTexts {
+impl StoredExternalIds {
     /// Those of these mapped users whose texts have to be stored before a call names them.
     pub fn lacking(&self, mut users: Vec<UserId>) -> Vec<UserId> {
         if !users.is_empty() {
@@ -126,7 +126,7 @@ impl Routes {
         let by_slot = self.users_by_slot(users).ok_or(Verdict::Hold { reason: HoldReason::NoMap, newer: None })?;
         let mut calls = Vec::new();
         for (slot, users) in by_slot {
-            calls.extend(users.chunks(USER_TEXTS_MAX).map(|users| work(slot, users.to_vec())));
+            calls.extend(users.chunks(EXTERNAL_IDS_MAX).map(|users| work(slot, users.to_vec())));
         }
         let outcomes: Vec<_> = stream::iter(calls).buffer_unordered(SLOTS_AT_ONCE).collect().await;
         outcomes.into_iter().collect()

@@ -33,10 +33,10 @@ fn a_ulid_is_its_own_id_in_either_case() {
 #[test]
 fn what_is_no_id_is_refused_by_cause() {
     assert!(UserId::of_text(&"é".repeat(64)).is_ok());
-    assert_eq!(UserId::of_text(&format!("{}x", "é".repeat(64))), Err(InvalidUserText::Length));
-    assert_eq!(UserId::of_text(""), Err(InvalidUserText::Length));
+    assert_eq!(UserId::of_text(&format!("{}x", "é".repeat(64))), Err(InvalidExternalId::Length));
+    assert_eq!(UserId::of_text(""), Err(InvalidExternalId::Length));
     for text in ["a\0b", "a\n", "\u{1b}[2J", "\u{85}"] {
-        assert_eq!(UserId::of_text(text), Err(InvalidUserText::ControlCharacter), "{text:?}");
+        assert_eq!(UserId::of_text(text), Err(InvalidExternalId::ControlCharacter), "{text:?}");
     }
 }
 
@@ -52,5 +52,5 @@ fn an_id_without_its_text_is_reported_and_written_so_that_it_reads_back() {
 fn nobody_becomes_another_user_by_choosing_an_id() {
     let victim = UserId::of_text("victim@example.org").unwrap();
     assert_ne!(UserId::of_text(&victim.to_string()), Ok(victim));
-    assert_eq!(UserId::of_text(&victim.stand_in()), Err(InvalidUserText::Reserved));
+    assert_eq!(UserId::of_text(&victim.stand_in()), Err(InvalidExternalId::Reserved));
 }

@@ -19,7 +19,7 @@ use super::{
 };
 use crate::{admission::ConnectionPermit, pipe::Carrier};
 
-pub(super) struct Transport {
+pub(super) struct ClientStream {
     stream: Carrier,
     /// What came behind the handshake's head and was read along with it.
     ahead: Bytes,
@@ -31,13 +31,13 @@ pub(super) struct Transport {
     _permit: Option<ConnectionPermit>,
 }
 
-impl Transport {
+impl ClientStream {
     pub(super) fn new(stream: Carrier, ahead: Bytes, link: Arc<Link>, permit: Option<ConnectionPermit>) -> Self {
         Self { stream, ahead, link, sizes: MessageSizes::default(), too_big: None, _permit: permit }
     }
 }
 
-impl AsyncRead for Transport {
+impl AsyncRead for ClientStream {
     fn poll_read(self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let this = self.get_mut();
         if let Some(too_big) = &mut this.too_big {
@@ -78,7 +78,7 @@ impl AsyncRead for Transport {
     }
 }
 
-impl AsyncWrite for Transport {
+impl AsyncWrite for ClientStream {
     fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         let this = self.get_mut();
         if this.too_big.is_some() {
@@ -108,7 +108,7 @@ impl AsyncWrite for Transport {
     }
 }
 
-impl Drop for Transport {
+impl Drop for ClientStream {
     fn drop(&mut self) {
         self.link.gone();
     }

@@ -4,14 +4,14 @@ use tertulia_runtime::rpc::Responder;
 use tertulia_shard_map::{Slot, UserId};
 use tertulia_wire::{
     Trace,
-    cluster::{Answer, Call, Refusal, USER_TEXTS_MAX},
+    cluster::{Answer, Call, EXTERNAL_IDS_MAX, Refusal},
 };
 
 use super::NodeService;
-use crate::{slots::Serving, user_texts::UserTexts};
+use crate::{external_ids::ExternalIds, slots::Serving};
 
 impl NodeService {
-    pub(super) fn user_texts_call(&self, trace: Option<Trace>, call: Call, reply: Responder) {
+    pub(super) fn external_ids_call(&self, trace: Option<Trace>, call: Call, reply: Responder) {
         match call {
             Call::StoreUserTexts { slot, texts } => {
                 let checked = users_of(texts).and_then(|texts| {
@@ -19,13 +19,13 @@ impl NodeService {
                     Ok((self.serving_of_all(slot, &users)?, texts))
                 });
                 match checked {
-                    Ok((serving, texts)) => self.shared.user_texts.write(slot, serving, texts, reply),
+                    Ok((serving, texts)) => self.shared.external_ids.write(slot, serving, texts, reply),
                     Err(refusal) => reply.refuse(refusal),
                 }
             }
             Call::UserTexts { slot, users } => match self.serving_of_all(slot, &users) {
                 Ok(serving) => self.read(serving, trace, reply, |shared| async move {
-                    let found = shared.store(serving)?.user_texts(slot, serving.epoch, &users).await;
+                    let found = shared.store(serving)?.external_ids(slot, serving.epoch, &users).await;
                     found.map(Answer::UserTexts).map_err(|error| shared.refusal(&error))
                 }),
                 Err(refusal) => reply.refuse(refusal),
@@ -36,15 +36,15 @@ impl NodeService {
 
     fn serving_of_all(&self, slot: Slot, users: &[UserId]) -> Result<Serving, Refusal> {
         let slots = self.shared.map.borrow().as_ref().ok_or(Refusal::NotInitialised)?.slot_count();
-        if !(1..=USER_TEXTS_MAX).contains(&users.len()) || users.iter().any(|user| slots.of_user(*user) != slot) {
-            return Err(Refusal::Invalid(format!("want 1 to {USER_TEXTS_MAX} users, all of the slot")));
+        if !(1..=EXTERNAL_IDS_MAX).contains(&users.len()) || users.iter().any(|user| slots.of_user(*user) != slot) {
+            return Err(Refusal::Invalid(format!("want 1 to {EXTERNAL_IDS_MAX} users, all of the slot")));
         }
         self.slot(|_| slot).map(|(_, serving)| serving)
     }
 }
 
 /// The node derives the ids itself, so that no caller can store a wrong text.
-fn users_of(texts: Vec<String>) -> Result<UserTexts, Refusal> {
+fn users_of(texts: Vec<String>) -> Result<ExternalIds, Refusal> {
     let with_user = |text: String| match UserId::of_text(&text) {
         Ok(user) if user.is_mapped() => Ok((user, text)),
         Ok(_) => Err(Refusal::Invalid("a ULID has no text to store".into())),

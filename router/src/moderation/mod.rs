@@ -40,7 +40,7 @@ pub use self::{
 
 /// The rules of one router. Cheap to clone; the default has none.
 #[derive(Clone, Default)]
-pub struct Gate(Arc<Inner>);
+pub struct Screener(Arc<Inner>);
 
 #[derive(Default)]
 struct Inner {
@@ -50,10 +50,10 @@ struct Inner {
     announcer: Announcer,
 }
 
-impl Gate {
-    /// The gate as it stands before one user.
+impl Screener {
+    /// The rules as they apply to one user.
     pub fn screen<'a>(&'a self, restraints: &'a Restraints, now_ms: i64) -> Screen<'a> {
-        Screen { gate: self, restraints, now_ms }
+        Screen { moderation: self, restraints, now_ms }
     }
 
     /// Has a webhook sent, if its event is enabled. Never waits.
@@ -72,15 +72,15 @@ impl Gate {
     }
 }
 
-/// Work names its gate, and tests compare work.
-impl PartialEq for Gate {
+/// Work refers to it, and tests compare work.
+impl PartialEq for Screener {
     fn eq(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
     }
 }
 
-impl fmt::Debug for Gate {
+impl fmt::Debug for Screener {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Gate")
+        f.write_str("Screener")
     }
 }

@@ -12,32 +12,32 @@ use crate::{
 };
 
 /// Users of one slot, each with the text that its id is the hash of.
-pub type UserTexts = Vec<(UserId, String)>;
-pub type UserTextsHandle = RoundsHandle<UserTexts>;
+pub type ExternalIds = Vec<(UserId, String)>;
+pub type ExternalIdsHandle = RoundsHandle<ExternalIds>;
 
 /// Starts the tasks.
-pub fn start(stores: &BTreeMap<StoreId, Store>, supervisor: &Supervisor) -> UserTextsHandle {
+pub fn start(stores: &BTreeMap<StoreId, Store>, supervisor: &Supervisor) -> ExternalIdsHandle {
     rounds::start(stores, supervisor, || TextWriter)
 }
 
 struct TextWriter;
 
 impl Writer for TextWriter {
-    type Write = UserTexts;
-    const LANE: LaneId = LaneId::USER_TEXTS;
+    type Write = ExternalIds;
+    const LANE: LaneId = LaneId::EXTERNAL_IDS;
     const WHAT: &str = "user ids";
 
     async fn commit(
         &mut self,
         lane: &mut Lane,
         slots: &[(Slot, Epoch)],
-        writes: &[(Slot, &UserTexts)],
+        writes: &[(Slot, &ExternalIds)],
     ) -> Result<Vec<Answer>, StoreError> {
-        let of_write = |&(slot, texts): &(Slot, &UserTexts)| -> Vec<_> {
+        let of_write = |&(slot, texts): &(Slot, &ExternalIds)| -> Vec<_> {
             texts.iter().map(|(user, text)| (slot, *user, text.clone())).collect()
         };
         let rows: Vec<_> = writes.iter().flat_map(of_write).collect();
-        lane.store_user_texts(slots, &rows).await?;
+        lane.store_external_ids(slots, &rows).await?;
         Ok(vec![Answer::StoreUserTexts; writes.len()])
     }
 }

@@ -6,7 +6,7 @@ use super::{Action, Append, Call, ScheduleChange};
 use crate::{MessageBody, decode_message};
 
 /// The most texts that one call stores or fetches.
-pub const USER_TEXTS_MAX: usize = 1024;
+pub const EXTERNAL_IDS_MAX: usize = 1024;
 
 impl Call {
     /// The mapped ids that this call may store. Other calls store only ids that one of these has brought.

@@ -9,7 +9,7 @@ const STORE: &str = "SELECT store_user_texts($1,$2,$3,$4,$5,$6, $7,$8,$9)";
 
 impl Lane {
     /// Texts that are stored already stay as they are.
-    pub async fn store_user_texts(
+    pub async fn store_external_ids(
         &mut self,
         slots: &[(Slot, Epoch)],
         rows: &[(Slot, UserId, String)],

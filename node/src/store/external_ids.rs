@@ -1,4 +1,4 @@
-//! Reads the texts of user ids. `lane::user_texts` writes them.
+//! Reads the texts of user ids. `lane::external_ids` writes them.
 
 use tertulia_shard_map::{Epoch, Slot, UserId};
 use uuid::Uuid;
@@ -19,7 +19,7 @@ const TEXTS: &str = concat!(
 
 impl Store {
     /// The texts of those users who have one.
-    pub async fn user_texts(&self, slot: Slot, epoch: Epoch, users: &[UserId]) -> Result<Vec<String>, StoreError> {
+    pub async fn external_ids(&self, slot: Slot, epoch: Epoch, users: &[UserId]) -> Result<Vec<String>, StoreError> {
         let users: Vec<Uuid> = users.iter().copied().map(user_column).collect();
         let rows = self.ask(Query::UserTexts, TEXTS, &self.claim(slot, epoch).and(&[&users])).await?;
         owned(&rows)?;

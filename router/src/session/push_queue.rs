@@ -26,7 +26,7 @@ use super::{
     drain::Leave,
     watches::{TooManyWatched, Watches},
 };
-use crate::{clock::unix_ms, gate::Restraints, routing::Attachment};
+use crate::{clock::unix_ms, moderation::Restraints, routing::Attachment};
 
 /// Bookkeeping of a queued push beside its bytes, so that many small ones are bounded too.
 const PUSH_OVERHEAD_BYTES: usize = 64;
@@ -34,7 +34,7 @@ const PUSH_OVERHEAD_BYTES: usize = 64;
 const EPHEMERAL_SHARE: usize = 4;
 
 /// One session, as the registry holds it.
-pub struct Mailslot {
+pub struct PushQueue {
     pub id: SessionId,
     pub format: Format,
     queue_bytes_max: usize,
@@ -88,7 +88,7 @@ pub struct Taken {
     pub flags: Option<ProfileFlags>,
 }
 
-impl Mailslot {
+impl PushQueue {
     pub fn new(id: SessionId, format: Format, queue_bytes_max: usize) -> Self {
         Self {
             id,
@@ -357,8 +357,8 @@ mod tests {
 
     use super::{super::drain::Drain, *};
 
-    fn mailslot(queue_bytes: usize) -> Mailslot {
-        Mailslot::new(SessionId::from_u128(1), Format::Json, queue_bytes)
+    fn push_queue(queue_bytes: usize) -> PushQueue {
+        PushQueue::new(SessionId::from_u128(1), Format::Json, queue_bytes)
     }
 
     fn envelope() -> Bytes {
@@ -367,7 +367,7 @@ mod tests {
 
     #[test]
     fn an_overflow_drops_pushes_and_ends_with_a_resync() {
-        let slot = mailslot(250);
+        let slot = push_queue(250);
         let outcomes = [(); 4].map(|()| slot.push(envelope()));
         assert_eq!(outcomes, [Pushed::Queued, Pushed::Queued, Pushed::Dropped, Pushed::Dropped]);
 
@@ -382,7 +382,7 @@ mod tests {
 
     #[test]
     fn a_client_without_room_hears_of_a_drop_later_and_of_its_end_at_once() {
-        let slot = mailslot(250);
+        let slot = push_queue(250);
         let mut out = VecDeque::new();
         slot.resync(ResyncReason::OwnerChanged);
         let disabled =
@@ -401,8 +401,8 @@ mod tests {
             signed_out: false,
             restraints: Restraints::NONE,
         };
-        let take = |slot: &Mailslot| slot.take(0, &mut VecDeque::new()).flags;
-        let slot = mailslot(250);
+        let take = |slot: &PushQueue| slot.take(0, &mut VecDeque::new()).flags;
+        let slot = push_queue(250);
         slot.ask_flags();
         slot.answer_flags(flags(false));
         assert_eq!(take(&slot), Some(flags(false)));
@@ -414,14 +414,14 @@ mod tests {
 
     #[test]
     fn many_small_pushes_are_bounded_too() {
-        let slot = mailslot(1000);
+        let slot = push_queue(1000);
         let queued = (0..1000).filter(|_| slot.push(Bytes::from_static(b"x")) == Pushed::Queued).count();
         assert!(queued < 20, "{queued}");
     }
 
     #[test]
     fn what_is_ephemeral_is_dropped_first_and_without_a_word() {
-        let slot = mailslot(1000);
+        let slot = push_queue(1000);
         let queued = |outcome| outcome == Pushed::Queued;
         assert_eq!([(); 4].map(|()| queued(slot.push_ephemeral(envelope()))), [true, true, false, false]);
         assert!(queued(slot.push(envelope())), "there is room for what counts");
@@ -433,14 +433,14 @@ mod tests {
 
     #[test]
     fn a_presence_that_was_dropped_is_still_news() {
-        let (slot, user) = (mailslot(300), UserId::from_u128(1));
+        let (slot, user) = (push_queue(300), UserId::from_u128(1));
         slot.watch(&[user]).unwrap();
         let online = Presence { user, online: true, last_seen_ms: None };
         slot.push(envelope());
         assert_eq!(slot.push_presence(&online, envelope()), Pushed::Dropped);
         assert!(slot.is_news(&online));
         slot.take(1000, &mut VecDeque::new());
-        let slot = mailslot(1000);
+        let slot = push_queue(1000);
         slot.watch(&[user]).unwrap();
         assert_eq!(slot.push_presence(&online, envelope()), Pushed::Queued);
         assert!(!slot.is_news(&online));
@@ -450,7 +450,7 @@ mod tests {
 
     #[test]
     fn a_word_to_the_session_is_given_out_once() {
-        let slot = mailslot(1000);
+        let slot = push_queue(1000);
         let leave = Drain::new(Duration::from_secs(1), 1, Instant::now()).leave(Instant::now(), 0.0);
         slot.go_away(leave);
         slot.resync(ResyncReason::OwnerChanged);

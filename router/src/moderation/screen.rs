@@ -14,7 +14,7 @@ use tertulia_wire::{
 };
 
 use super::{
-    Gate, HookVerdict, Question, Restraints,
+    HookVerdict, Question, Restraints, Screener,
     load::{NamedList, Rules},
     text::Folded,
 };
@@ -30,10 +30,10 @@ static LINK: LazyLock<Regex> = LazyLock::new(|| {
     .expect("a test compiles it")
 });
 
-/// The gate, for one user at one time.
+/// Moderation, for one user at one time.
 #[derive(Clone, Copy)]
 pub struct Screen<'a> {
-    pub(super) gate: &'a Gate,
+    pub(super) moderation: &'a Screener,
     pub(super) restraints: &'a Restraints,
     pub(super) now_ms: i64,
 }
@@ -41,7 +41,7 @@ pub struct Screen<'a> {
 /// Why a write cannot simply be committed.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Finding {
-    pub gate: Gate,
+    pub moderation: Screener,
     pub stop: Option<Stop>,
     pub masked: Option<Masked>,
     pub is_shadowed: bool,
@@ -80,17 +80,17 @@ impl Screen<'_> {
     /// `None` for what goes its usual way.
     #[inline]
     pub fn examine(&self, append: &Append) -> Option<Box<Finding>> {
-        let is_special = self.gate.has_rules()
+        let is_special = self.moderation.has_rules()
             || self.restraints.has_sanctions()
             || !self.restraints.former_ids(&append.action).is_empty();
         if is_special { self.examine_closely(append) } else { None }
     }
 
     fn examine_closely(&self, append: &Append) -> Option<Box<Finding>> {
-        let (gate, rules) = (self.gate.clone(), self.gate.0.rules.get());
+        let (moderation, rules) = (self.moderation.clone(), self.moderation.0.rules.get());
         let former_ids = self.restraints.former_ids(&append.action).to_vec();
         let mut finding = Finding {
-            gate,
+            moderation,
             stop: None,
             masked: None,
             is_shadowed: false,
@@ -173,7 +173,7 @@ impl Finding {
     }
 
     pub async fn ask_hook(&self, routes: &Routes, question: &Question<'_>, trace: Option<Trace>) -> HookVerdict {
-        let hook = self.gate.0.rules.get().hook.clone();
+        let hook = self.moderation.0.rules.get().hook.clone();
         match hook {
             Some(hook) => hook.ask(routes, question, trace).await,
             None => HookVerdict::Allow,
