@@ -1,5 +1,7 @@
 //! A seeded random number generator.
 
+use tertulia_backoff::Backoff;
+
 /// SplitMix64 (Steele, Lea, Flood: "Fast splittable pseudorandom number generators"). For waits, never for secrets.
 #[derive(Debug, Clone)]
 pub struct Dice(u64);
@@ -27,7 +29,6 @@ impl Dice {
 
     /// Full jitter: from 0 to the least of `most` and `first` × 2^`attempt`, in milliseconds.
     pub fn backoff(&mut self, first_ms: u64, most_ms: u64, attempt: u32) -> u64 {
-        let doubled = first_ms.saturating_mul(1_u64.checked_shl(attempt.min(32)).unwrap_or(u64::MAX));
-        self.up_to(doubled.min(most_ms))
+        self.up_to(Backoff::from_millis(first_ms, most_ms).delay_ms(attempt))
     }
 }

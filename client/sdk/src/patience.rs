@@ -2,24 +2,25 @@
 
 use std::time::Duration;
 
+use tertulia_backoff::Backoff;
 use tokio::time::Instant;
 
-const FIRST: Duration = Duration::from_secs(2);
-const LONGEST: Duration = Duration::from_secs(30);
+const BACKOFF: Backoff = Backoff::from_millis(2_000, 30_000);
 /// After this long without a failure, the delay is reset.
 const FORGOTTEN_AFTER: Duration = Duration::from_secs(60);
 
 #[derive(Debug, Default)]
 pub struct Patience {
-    last: Option<(Instant, Duration)>,
+    last: Option<(Instant, Backoff)>,
 }
 
 impl Patience {
     /// Records a failure, and returns the delay before the next attempt.
     pub fn failed(&mut self, now: Instant) -> Duration {
         let recent = self.last.filter(|(at, _)| now.saturating_duration_since(*at) < FORGOTTEN_AFTER);
-        let wait = recent.map_or(FIRST, |(_, wait)| (wait * 2).min(LONGEST));
-        self.last = Some((now, wait));
+        let mut backoff = recent.map_or(BACKOFF, |(_, backoff)| backoff);
+        let wait = backoff.next_delay();
+        self.last = Some((now, backoff));
         wait
     }
 }
@@ -38,6 +39,6 @@ mod tests {
             now += wait;
         }
         assert_eq!(waits, [2, 4, 8, 16, 30, 30]);
-        assert_eq!(patience.failed(now + FORGOTTEN_AFTER), FIRST);
+        assert_eq!(patience.failed(now + FORGOTTEN_AFTER).as_secs(), 2);
     }
 }

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
+use tertulia_backoff::Backoff;
 use tertulia_runtime::rpc::CallError;
 use tertulia_shard_map::{Epoch, MapVersion};
 use tertulia_wire::cluster::{Answer, Refusal};
 
-const BACKOFF_MIN: Duration = Duration::from_millis(5);
-const BACKOFF_MAX: Duration = Duration::from_millis(250);
+const BACKOFF: Backoff = Backoff::from_millis(5, 250);
 /// What a client is told to wait where the connection to a node is full.
 const LINK_FULL_RETRY_AFTER_MS: u64 = 200;
 
@@ -103,9 +103,7 @@ pub fn judge(outcome: Result<Answer, CallError>, epoch: Epoch) -> Verdict {
 
 /// The wait before the attempt after `failures` failed ones (1 or more). `random` is from 0 to 1.
 pub fn backoff(failures: u32, random: f64) -> Duration {
-    let doublings = failures.saturating_sub(1).min(16);
-    let longest = (BACKOFF_MIN * (1 << doublings)).min(BACKOFF_MAX);
-    longest.mul_f64(0.5 + random.clamp(0.0, 1.0) / 2.0)
+    BACKOFF.delay(failures.saturating_sub(1)).mul_f64(0.5 + random.clamp(0.0, 1.0) / 2.0)
 }
 
 #[cfg(test)]
@@ -170,6 +168,6 @@ mod tests {
         assert_eq!(backoff(1, 1.0), Duration::from_millis(5));
         assert_eq!(backoff(2, 1.0), Duration::from_millis(10));
         assert_eq!(backoff(2, 0.0), Duration::from_millis(5));
-        assert_eq!(backoff(u32::MAX, 1.0), BACKOFF_MAX);
+        assert_eq!(backoff(u32::MAX, 1.0), BACKOFF.max());
     }
 }

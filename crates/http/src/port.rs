@@ -11,6 +11,7 @@ use hyper_util::{
     rt::{TokioIo, TokioTimer},
     service::TowerToHyperService,
 };
+use tertulia_backoff::Backoff;
 use tokio::{
     net::{TcpListener, TcpStream},
     task::{AbortHandle, JoinSet},
@@ -27,8 +28,7 @@ const CONNECTIONS_MAX: usize = 256;
 /// What requests that are under way get once an admin port is closed.
 const CLOSE_WITHIN: Duration = Duration::from_secs(1);
 /// Wait after an error of `accept` that will not go away by itself (no more files, no memory).
-const BACKOFF_MIN: Duration = Duration::from_millis(20);
-const BACKOFF_MAX: Duration = Duration::from_secs(1);
+const BACKOFF: Backoff = Backoff::from_millis(20, 1_000);
 /// At most one log line about it in this time.
 const WARN_EVERY: Duration = Duration::from_secs(10);
 
@@ -47,7 +47,7 @@ pub fn http() -> http1::Builder {
 pub struct Acceptor {
     listener: TcpListener,
     on_error: fn(),
-    backoff: Duration,
+    backoff: Backoff,
     not_before: Option<Instant>,
     warned: Option<Instant>,
 }
@@ -55,7 +55,7 @@ pub struct Acceptor {
 impl Acceptor {
     /// `on_error` is called for errors that affect more than one connection.
     pub fn new(listener: TcpListener, on_error: fn()) -> Self {
-        Self { listener, on_error, backoff: BACKOFF_MIN, not_before: None, warned: None }
+        Self { listener, on_error, backoff: BACKOFF, not_before: None, warned: None }
     }
 
     /// Accepts the next connection. This is cancel-safe.
@@ -67,7 +67,7 @@ impl Acceptor {
             }
             match self.listener.accept().await {
                 Ok(accepted) => {
-                    self.backoff = BACKOFF_MIN;
+                    self.backoff.reset();
                     return accepted;
                 }
                 Err(error) if is_of_one_connection(&error) => {}
@@ -77,8 +77,7 @@ impl Acceptor {
                         self.warned = Some(Instant::now());
                         tracing::warn!(%error, "cannot accept connections");
                     }
-                    self.not_before = Some(Instant::now() + self.backoff);
-                    self.backoff = (self.backoff * 2).min(BACKOFF_MAX);
+                    self.not_before = Some(Instant::now() + self.backoff.next_delay());
                 }
             }
         }

@@ -9,14 +9,14 @@ use std::{
     time::Duration,
 };
 
+use tertulia_backoff::Backoff;
 use tertulia_shard_map::{NodeId, StoreId};
 use tokio::time::Instant;
 
 /// How long one node must fail to reach a store that another reaches, before it counts as cut off. It is longer than
 /// all nodes need to notice that a store is down.
 pub const CUT_OFF_AFTER: Duration = Duration::from_secs(3);
-const PROBATION_MIN: Duration = Duration::from_secs(10);
-const PROBATION_MAX: Duration = Duration::from_secs(600);
+const PROBATION: Backoff = Backoff::from_millis(10_000, 600_000);
 /// Then it starts again with the shortest.
 const FORGOTTEN_AFTER: Duration = Duration::from_secs(3600);
 
@@ -48,7 +48,7 @@ struct Cut {
 
 impl Cut {
     fn probation(&self) -> Duration {
-        PROBATION_MIN.saturating_mul(1 << self.times.saturating_sub(1).min(16)).min(PROBATION_MAX)
+        PROBATION.delay(self.times.saturating_sub(1))
     }
 }
 

@@ -16,6 +16,7 @@ use std::{
 };
 
 use futures_util::{FutureExt, StreamExt, future::BoxFuture, stream::FuturesUnordered};
+use tertulia_backoff::Backoff;
 use tertulia_runtime::{
     rpc::CallOptions,
     telemetry::traces::{Step, Traces},
@@ -46,9 +47,7 @@ use tail::{Effect, PAGE_ENTRIES, Purpose, SEND_BYTES_MAX, SendId, SendOutcome, T
 /// Longest time from a send to the commit of the inbox rows at its receiver.
 const DELIVER_DEADLINE: Duration = Duration::from_secs(10);
 /// After a failed send or read.
-const RETRY_PAUSE: Duration = Duration::from_millis(100);
-/// The pause doubles so often: to 1.6 s.
-const RETRY_DOUBLINGS: u32 = 4;
+const BACKOFF: Backoff = Backoff::from_millis(100, 1_600);
 /// Outcomes that are taken before the next commits are.
 const DONE_AT_ONCE: usize = 256;
 /// Group commits that wait; beyond, the lanes wait.
@@ -335,7 +334,7 @@ impl Driver {
                 Effect::Pause { slot, purpose, number } => {
                     let Some((_, tail)) = self.tails.get(&slot) else { continue };
                     let epoch = tail.epoch();
-                    let pause = RETRY_PAUSE * 2_u32.pow(number.saturating_sub(1).min(RETRY_DOUBLINGS));
+                    let pause = BACKOFF.delay(number.saturating_sub(1));
                     let paused = move |()| Done::Paused { slot, epoch, purpose, number };
                     self.under_way.push(sleep(pause).map(paused).boxed());
                 }

@@ -18,6 +18,7 @@ use futures_util::{
     StreamExt,
     stream::{self, FuturesUnordered},
 };
+use tertulia_backoff::Backoff;
 use tertulia_shard_map::{NodeId, UserId};
 use tertulia_wire::{
     client::ResyncReason,
@@ -36,9 +37,8 @@ use crate::{
 /// In one round.
 const ATTACHES_AT_ONCE: usize = 64;
 const ATTACH_TIMEOUT: Duration = Duration::from_secs(2);
-/// Wait before a node's next round where some sessions could not be attached; doubles up to the second.
-const ROUND_WAIT_MIN: Duration = Duration::from_millis(50);
-const ROUND_WAIT_MAX: Duration = Duration::from_secs(1);
+/// Wait before a node's next round where some sessions could not be attached.
+const ROUND_BACKOFF: Backoff = Backoff::from_millis(50, 1_000);
 
 /// Attaches sessions again, as long as the router lives.
 pub async fn reattach(routes: Arc<Routes>, registry: Registry, detacher: Detacher, shutdown: CancellationToken) {
@@ -46,21 +46,22 @@ pub async fn reattach(routes: Arc<Routes>, registry: Registry, detacher: Detache
     let mut changes = at_work.routes.changes();
     let mut rounds = FuturesUnordered::new();
     // The nodes with a round, and the wait after it should it fail.
-    let mut under_way: BTreeMap<NodeId, Duration> = BTreeMap::new();
+    let mut under_way: BTreeMap<NodeId, Backoff> = BTreeMap::new();
     // Nodes whose last round failed.
-    let mut waits: BTreeMap<NodeId, Duration> = BTreeMap::new();
+    let mut backoffs: BTreeMap<NodeId, Backoff> = BTreeMap::new();
     loop {
         changes.mark_unchanged();
         for (node, misplaced) in at_work.misplaced(&under_way.keys().copied().collect()) {
-            let wait = waits.remove(&node).unwrap_or(ROUND_WAIT_MIN);
-            under_way.insert(node, wait);
+            let mut backoff = backoffs.remove(&node).unwrap_or(ROUND_BACKOFF);
+            let wait = backoff.next_delay();
+            under_way.insert(node, backoff);
             rounds.push(at_work.round(node, misplaced, wait));
         }
         tokio::select! {
             Some((node, end)) = rounds.next() => {
-                let wait = under_way.remove(&node);
-                if let (RoundEnd::Failed, Some(wait)) = (end, wait) {
-                    waits.insert(node, (wait * 2).min(ROUND_WAIT_MAX));
+                let backoff = under_way.remove(&node);
+                if let (RoundEnd::Failed, Some(backoff)) = (end, backoff) {
+                    backoffs.insert(node, backoff);
                 }
             }
             _ = changes.changed() => {}

@@ -19,6 +19,7 @@ use socketioxide::{
     SendError, SocketError,
     extract::{AckSender, SocketRef},
 };
+use tertulia_backoff::Backoff;
 use tertulia_wire::{
     Trace,
     client::{CloseCode, Command, CommandId, ErrorReply, Format, Hello, Push, Reply, Resync},
@@ -44,9 +45,8 @@ const TRANSIT_BYTES_MAX: usize = 64 * 1024;
 const COMMANDS_PER_POLL: usize = 64;
 /// At the end: how long the client gets to take what is queued, and the library to close.
 const CLOSE_GRACE: Duration = Duration::from_secs(3);
-/// Wait before `hello` is said again; doubles up to the second.
-const HELLO_WAIT_MIN: Duration = Duration::from_millis(200);
-const HELLO_WAIT_MAX: Duration = Duration::from_secs(2);
+/// Wait before `hello` is retried.
+const HELLO_BACKOFF: Backoff = Backoff::from_millis(200, 2_000);
 /// Deadlines closer than this are met a little late.
 const TICK_MIN: Duration = Duration::from_millis(1);
 const OUT_IDLE_CAPACITY: usize = 4;
@@ -91,7 +91,7 @@ struct Outgoing {
 /// Until the client is welcome.
 struct Greeting {
     hello: Hello,
-    wait: Duration,
+    backoff: Backoff,
     again_at: Option<Instant>,
 }
 
@@ -141,7 +141,7 @@ where
             out_bytes: 0,
             transit: VecDeque::new(),
             transit_bytes: 0,
-            greeting: Some(Box::new(Greeting { hello, wait: HELLO_WAIT_MIN, again_at: None })),
+            greeting: Some(Box::new(Greeting { hello, backoff: HELLO_BACKOFF, again_at: None })),
             news: News::default(),
             timer: Box::pin(tokio::time::sleep_until(armed.into())),
             armed,
@@ -442,9 +442,8 @@ where
 
 impl Greeting {
     fn wait_for(&mut self, error: &ErrorReply) {
-        let wait = self.wait.max(Duration::from_millis(error.retry_after_ms.unwrap_or(0)));
-        self.again_at = Some(Instant::now() + wait.min(HELLO_WAIT_MAX));
-        self.wait = (self.wait * 2).min(HELLO_WAIT_MAX);
+        let wait = self.backoff.next_delay().max(Duration::from_millis(error.retry_after_ms.unwrap_or(0)));
+        self.again_at = Some(Instant::now() + wait.min(HELLO_BACKOFF.max()));
     }
 }
 

@@ -10,6 +10,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use tertulia_backoff::Backoff;
 use tertulia_wire::{
     Trace,
     cluster::{Answer, Call, CodecError, Frame, Introduction, LEVEL, UnknownFrame, Version},
@@ -32,9 +33,8 @@ use super::{
 };
 use crate::PeerName;
 
-const BACKOFF_MIN: Duration = Duration::from_millis(20);
-const BACKOFF_MAX: Duration = Duration::from_secs(1);
-/// A connection that lived this long was a good one: after it, attempts start anew at [`BACKOFF_MIN`].
+const BACKOFF: Backoff = Backoff::from_millis(20, 1_000);
+/// A connection that lived this long was a good one: after it, the backoff is reset.
 const STABLE_AFTER: Duration = Duration::from_secs(1);
 
 /// Where it is said that this process is too old for its cluster, and why.
@@ -181,7 +181,7 @@ pub(super) async fn keep(shared: Arc<Shared>, way: Way, stop: CancellationToken)
 async fn keep_for_ever(shared: &Arc<Shared>, way: &Way) {
     shared.wanted.notified().await;
     let mut address = shared.address.subscribe();
-    let mut backoff = BACKOFF_MIN;
+    let mut backoff = BACKOFF;
     let mut generation = 0;
     shared.enter(Phase::Connecting);
     loop {
@@ -199,7 +199,7 @@ async fn keep_for_ever(shared: &Arc<Shared>, way: &Way) {
                 drop(gauge);
                 tracing::info!(peer = %shared.name, class = shared.class.as_str(), generation, %reason, "connection lost");
                 if up_since.elapsed() >= STABLE_AFTER {
-                    backoff = BACKOFF_MIN;
+                    backoff.reset();
                 }
             }
             Err(error) => {
@@ -218,12 +218,11 @@ async fn keep_for_ever(shared: &Arc<Shared>, way: &Way) {
             }
         }
         // Full jitter, so that those who lost the same peer do not all return at once.
-        let wait = backoff.mul_f64(rand::random::<f64>());
-        backoff = (backoff * 2).min(BACKOFF_MAX);
+        let wait = backoff.next_delay().mul_f64(rand::random::<f64>());
         tokio::select! {
             () = sleep(wait) => {}
             // A new address is worth an attempt at once. The sender lives in `shared`: it is never gone.
-            _ = address.changed() => backoff = BACKOFF_MIN,
+            _ = address.changed() => backoff.reset(),
         }
     }
 }

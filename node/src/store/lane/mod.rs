@@ -13,11 +13,9 @@ mod reports;
 mod retention;
 mod schedule;
 
-use std::{
-    collections::HashMap,
-    time::{Duration, Instant},
-};
+use std::{collections::HashMap, time::Instant};
 
+use tertulia_backoff::Backoff;
 use tertulia_runtime::telemetry::{Recurring, Trouble};
 use tertulia_shard_map::{Epoch, Slot, StoreId};
 use tokio_postgres::{Client, Row, Statement, types::ToSql};
@@ -93,7 +91,7 @@ pub struct Lane {
     open: Option<Open>,
     unreached: Recurring,
     /// Before the next attempt to reach the store.
-    pause: Duration,
+    backoff: Backoff,
 }
 
 struct Open {
@@ -108,7 +106,7 @@ struct Open {
 
 impl Lane {
     pub fn new(store: Store, id: LaneId) -> Self {
-        Self { store, id, token: 0, open: None, unreached: Recurring::default(), pause: recovery::PAUSE_MIN }
+        Self { store, id, token: 0, open: None, unreached: Recurring::default(), backoff: recovery::BACKOFF }
     }
 
     pub fn store(&self) -> &Store {

@@ -3,15 +3,13 @@
 //! If the outcome is unknown, nothing else may commit until it is resolved. The lane is reopened, which fences off the
 //! old connection, and the same write is retried.
 
-use std::time::Duration;
-
+use tertulia_backoff::Backoff;
 use tertulia_shard_map::Slot;
 use tokio::time::{Sleep, sleep};
 
 use super::{Lane, StoreError};
 
-pub(super) const PAUSE_MIN: Duration = Duration::from_millis(50);
-const PAUSE_MAX: Duration = Duration::from_secs(2);
+pub(super) const BACKOFF: Backoff = Backoff::from_millis(50, 2_000);
 
 /// How a writer goes on.
 #[derive(Debug)]
@@ -37,7 +35,7 @@ impl Lane {
             StoreError::SlotsFenced(slots) if !slots.is_empty() => Ok(Recovery::Deposed(slots)),
             StoreError::Unavailable(_) | StoreError::LaneFenced => match self.reopen().await {
                 Ok(()) => {
-                    self.pause = PAUSE_MIN;
+                    self.backoff.reset();
                     Ok(Recovery::Repeat)
                 }
                 Err(StoreError::LaneFenced) => Err(Superseded),
@@ -49,8 +47,6 @@ impl Lane {
 
     /// Twice as long each time, until the store is reached again.
     pub fn pause(&mut self) -> Sleep {
-        let pause = self.pause;
-        self.pause = (pause * 2).min(PAUSE_MAX);
-        sleep(pause)
+        sleep(self.backoff.next_delay())
     }
 }

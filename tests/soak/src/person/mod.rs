@@ -7,6 +7,7 @@ mod talk;
 use std::{rc::Rc, time::Duration};
 
 use rand::Rng;
+use tertulia_backoff::Backoff;
 use tertulia_bench::connection::Session;
 use tertulia_wire::client::Format;
 use tokio::time::sleep;
@@ -14,8 +15,7 @@ use tokio::time::sleep;
 use self::{stay::Memory, talk::Talk};
 use crate::{tally::add, world::World};
 
-const RECONNECT_FIRST: Duration = Duration::from_millis(50);
-const RECONNECT_MAX: Duration = Duration::from_secs(2);
+const RECONNECT: Backoff = Backoff::from_millis(50, 2_000);
 /// How long a restless person stays, at most, and stays away.
 const STAY_MAX: Duration = Duration::from_secs(60);
 const AWAY_MAX: Duration = Duration::from_secs(10);
@@ -54,7 +54,7 @@ pub async fn live(world: Rc<World>, me: usize) {
                 }
             }
             Err(_) => {
-                let most = RECONNECT_MAX.min(RECONNECT_FIRST * 2_u32.pow(failures.min(8)));
+                let most = RECONNECT.delay(failures);
                 failures += 1;
                 sleep(most.mul_f64(rand::random())).await;
             }
