@@ -4,7 +4,7 @@ resources: [namespace.yaml, nodes.yaml, routers.yaml, workers.yaml, operator.yam
 images:
   - name: tertulia
     newName: registry.example/tertulia
-    newTag: "0.2.0"
+    newTag: "0.3.0"
 configMapGenerator:
   # The ConfigMap's name depends on its content, so a change triggers a rolling restart.
   - name: tertulia
