@@ -8,7 +8,7 @@
 //! - `polling`, [`pipe`]: long polling for both, and passing its requests on between routers
 //! - [`commands`]: the meaning of each command, for all transports
 //! - `rest`: the HTTP API for users and for the app's back end
-//! - [`routing`]: the shard map, connections to nodes, holds and retries
+//! - [`tertulia_cluster_client`]: the shard map, connections to nodes, holds and retries
 //! - [`limits`]: rate limits
 //! - [`moderation`]: sanctions, lists of words and the app's hook
 //! - [`device_owners`]: which user holds a device
@@ -43,4 +43,3 @@ pub mod session;
 mod socketio;
 
 pub use process::{Listening, run, start};
-pub use tertulia_cluster_client as routing;

@@ -10,6 +10,7 @@ use std::{
 
 use anyhow::{Context as _, bail};
 use socket2::SockRef;
+use tertulia_cluster_client::{Follower, Offers, Routes, Seed};
 use tertulia_connect::redis_client;
 use tertulia_runtime::{
     PeerName,
@@ -31,14 +32,13 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use crate::{
     admission::{self, Admission, AdmissionLimits},
     attachments::Attachments,
-    auth::{Loader, dev::DevSigner, staff::Desk},
+    auth::{Loader, dev::DevSigner, staff::StaffAuth},
     background::spawn,
     device_owners::DeviceOwners,
     edge::{self, Closing, Cors, Port, Web},
     limits::Limits,
     metrics, moderation, personal,
     polling::{Hops, Lifetime, Polling},
-    routing::{Follower, Offers, Routes, Seed},
     session::{self, Detacher, Drain, HeldBytes, Meter, Policy, Registry, RouterInbox, Sessions, Shared},
 };
 
@@ -89,7 +89,7 @@ pub async fn start(
     let (verifier, api_keys) = (auth.verifier(), auth.api_keys());
     let (id, own) = own_section(config, name)?;
     let dev = DevSigner::configured(&config.auth, &own.client_address)?;
-    let desk = Desk::start(config, supervisor)?;
+    let desk = StaffAuth::start(config, supervisor)?;
     let identity = Identity::load(name, &config.tls)?;
     let endpoint = Endpoint::bind(EndpointConfig::client(Arc::new(identity)), supervisor)?.beside(neighbours);
 
@@ -138,9 +138,9 @@ pub async fn start(
     let auditor = routes.auditor(supervisor);
     let offers = Offers::new();
     let receipts = attachments.as_ref().map(|attachments| attachments.receipts().clone());
-    let (inbox, detour) = RouterInbox::new(registry.clone(), offers.clone(), traces, receipts);
+    let (inbox, deferred) = RouterInbox::new(registry.clone(), offers.clone(), traces, receipts);
     let inbox = Arc::new(inbox);
-    spawn(supervisor, "pushes that wait for user ids", detour.run(routes.clone(), inbox.clone()));
+    spawn(supervisor, "pushes that wait for user ids", deferred.run(routes.clone(), inbox.clone()));
     let seeds = config.nodes.iter().map(|(&node, entry)| Seed { node, address: entry.cluster_address.to_string() });
     let follower = Follower::new(routes.clone(), endpoint.clone(), inbox, offers, seeds.collect(), supervisor.clone());
     // These go on while sessions say goodbye.

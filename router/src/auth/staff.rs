@@ -69,7 +69,7 @@ enum Source {
 
 /// The current [`Roster`], if there is a desk. Cheap to clone; all clones are one.
 #[derive(Clone, Default)]
-pub struct Desk(Live<Option<Arc<Roster>>>);
+pub struct StaffAuth(Live<Option<Arc<Roster>>>);
 
 /// Who may sign in, by one version of `[desk]`.
 pub struct Roster {
@@ -78,7 +78,7 @@ pub struct Roster {
     signer: Signer,
 }
 
-impl Desk {
+impl StaffAuth {
     /// Follows changes of `[desk]`, if the router starts with a desk.
     pub fn start(config: &Config, supervisor: &Supervisor) -> Result<Self, Unusable> {
         let desk = Self::default();
@@ -194,13 +194,13 @@ mod tests {
 
     const HOUR_MS: i64 = 3_600_000;
 
-    fn desk(key: &str, change: impl FnOnce(&mut DeskConfig)) -> Desk {
+    fn desk(key: &str, change: impl FnOnce(&mut DeskConfig)) -> StaffAuth {
         let mut config = DeskConfig { issuer: Some("https://id.example.org".into()), ..DeskConfig::default() };
         config.support.groups = vec!["help".into()];
         config.moderator.groups = vec!["safety".into()];
         config.admin.people = vec!["Root@example.org".into()];
         change(&mut config);
-        Desk(Live::new(Some(Arc::new(Roster { config, provider: None, signer: Signer::new(&Secret::new(key)) }))))
+        StaffAuth(Live::new(Some(Arc::new(Roster { config, provider: None, signer: Signer::new(&Secret::new(key)) }))))
     }
 
     fn admit(id: &str, groups: &[&str]) -> Result<(String, Staff), StaffRefusal> {
@@ -208,7 +208,7 @@ mod tests {
         desk("k", |_| {}).roster().unwrap().admit(person, 0)
     }
 
-    fn role(desk: &Desk, token: &str, now_ms: i64) -> Result<StaffRole, StaffRefusal> {
+    fn role(desk: &StaffAuth, token: &str, now_ms: i64) -> Result<StaffRole, StaffRefusal> {
         desk.verify(token, now_ms).unwrap().map(|staff| staff.role)
     }
 

@@ -1,6 +1,7 @@
 //! Commands that must stay in order within a conversation: those that create an event, blocks (which decide whether an
 //! event is allowed), and kept state (where the last write wins). All are idempotent.
 
+use tertulia_cluster_client::Key;
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, UserId, derived_group_id};
 use tertulia_wire::{
     MessageBody, Open,
@@ -19,7 +20,7 @@ use super::{
     refusal::{internal, unexpected},
     steps::newcomers,
 };
-use crate::{attachments::Receipts, routing::Key};
+use crate::attachments::Receipts;
 
 /// Work that must stay in order within its conversation.
 #[derive(Debug, Clone, PartialEq, Eq)]

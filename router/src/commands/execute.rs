@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use futures_util::{StreamExt, stream};
+use tertulia_cluster_client::{HoldReason, Key, Routes};
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     Trace,
@@ -21,7 +22,6 @@ use crate::{
     limits::{Allowance, Deed, Limited, Limits},
     metrics::count_command,
     moderation::Screen,
-    routing::{HoldReason, Key, Routes},
 };
 
 /// Slots that one `profile:get` asks at the same time.

@@ -1,14 +1,12 @@
 //! The result of a piece of work.
 
+use tertulia_cluster_client::{HoldReason, Verdict};
 use tertulia_wire::{
     client::ErrorReply,
     cluster::{Answer, Refusal},
 };
 
-use crate::{
-    limits::Limited,
-    routing::{HoldReason, Verdict},
-};
+use crate::limits::Limited;
 
 #[derive(Debug, Clone, PartialEq)]
 pub enum Outcome {

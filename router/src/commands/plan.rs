@@ -1,5 +1,6 @@
 //! Validates a command, and turns it into a call and the key that selects the owner.
 
+use tertulia_cluster_client::Key;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     client::{Command, ErrorCode, ErrorReply},
@@ -7,7 +8,7 @@ use tertulia_wire::{
 };
 
 use super::{Asked, Caller, Ordered, Screened, event, query, schedule};
-use crate::{attachments::Receipts, routing::Key};
+use crate::attachments::Receipts;
 
 /// What a command asks for, by how it may be carried out.
 #[derive(Debug, Clone, PartialEq)]

@@ -1,5 +1,6 @@
 //! Commands that may be carried out in any order: reads, watermarks, profiles, presence, typing.
 
+use tertulia_cluster_client::Key;
 use tertulia_shard_map::Seq;
 use tertulia_wire::{
     Open,
@@ -14,7 +15,6 @@ use tertulia_wire::{
 };
 
 use super::{Asked, Caller, Planned, Query, Routed, Work, plan::not_expected};
-use crate::routing::Key;
 
 pub(super) fn delivered(caller: &Caller, command: &client::Mark) -> Result<Planned, ErrorReply> {
     mark(caller, command, command.seq, Seq::ZERO)

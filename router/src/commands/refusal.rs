@@ -1,12 +1,12 @@
 //! Turns the cluster's refusals into client errors.
 
+use tertulia_cluster_client::HoldReason;
 use tertulia_wire::{
     client::{ErrorCode, ErrorReply, Reply},
     cluster::{APP_USERS, Answer, Refusal},
 };
 
 use super::{Failure, Outcome};
-use crate::routing::HoldReason;
 
 /// The error of a command that was not carried out.
 pub fn error_of(failure: Failure) -> ErrorReply {

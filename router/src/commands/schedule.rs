@@ -1,5 +1,6 @@
 //! Scheduled messages. Each is validated like `dm:send`, and stored as its future append.
 
+use tertulia_cluster_client::Key;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     client::{CancelSchedule, ErrorReply, ListSchedule, Schedule, ScheduledMessage, SendMessage, SetSchedule},
@@ -8,7 +9,7 @@ use tertulia_wire::{
 };
 
 use super::{Asked, Caller, Planned, event, query::call};
-use crate::{attachments::Receipts, routing::Key};
+use crate::attachments::Receipts;
 
 pub(super) fn set(caller: &Caller, receipts: Option<&Receipts>, command: SetSchedule) -> Result<Planned, ErrorReply> {
     command.validate()?;

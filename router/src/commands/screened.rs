@@ -4,6 +4,7 @@
 //! its first answer whatever the rules are now.
 
 use sha2::{Digest, Sha256};
+use tertulia_cluster_client::Key;
 use tertulia_shard_map::EventId;
 use tertulia_wire::{
     MessageBody, ScreenedMessage, WebhookJob,
@@ -21,7 +22,6 @@ use crate::{
     limits::{self, Deed},
     metrics::SCREENED,
     moderation::{Finding, HookVerdict, Masked, Question, Screen, Stop},
-    routing::Key,
 };
 
 const HOOK: &str = "hook";

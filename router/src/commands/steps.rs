@@ -1,6 +1,7 @@
 //! Calls that need an answer from a second owner. The router asks both, so that no owner waits for another.
 
 use futures_util::{StreamExt, TryStreamExt, stream};
+use tertulia_cluster_client::{HoldReason, Key, Routes};
 use tertulia_shard_map::{ConversationId, DirectPair, UserId};
 use tertulia_wire::{
     Open, Trace,
@@ -13,7 +14,6 @@ use tertulia_wire::{
 use tokio::time::Instant;
 
 use super::{Failure, Outcome};
-use crate::routing::{HoldReason, Key, Routes};
 
 /// Owners that one command asks at the same time.
 const OWNERS_AT_ONCE: usize = 16;

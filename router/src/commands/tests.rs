@@ -3,6 +3,7 @@
 mod answers;
 
 use bytes::Bytes;
+use tertulia_cluster_client::{HoldReason, Key};
 use tertulia_runtime::config::Secret;
 use tertulia_shard_map::{
     ConversationId, DirectPair, EventId, MessageNo, Rev, Seq, SessionId, UserId, derived_group_id,
@@ -15,10 +16,7 @@ use tertulia_wire::{
 };
 
 use super::*;
-use crate::{
-    attachments::Receipts,
-    routing::{HoldReason, Key},
-};
+use crate::attachments::Receipts;
 
 const ME: UserId = UserId::from_u128(1);
 const OTHER: UserId = UserId::from_u128(2);

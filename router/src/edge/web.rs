@@ -17,11 +17,11 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 use crate::{
     attachments::Attachments,
-    auth::{ApiKeys, dev::DevSigner, staff::Desk},
+    auth::{ApiKeys, dev::DevSigner, staff::StaffAuth},
     clock::unix_ms,
     handshake::{Handshake, goes_on, handshake},
     metrics::HELD_BYTES,
-    page, rest, routing,
+    page, rest,
     session::Sessions,
 };
 
@@ -38,7 +38,7 @@ pub struct Web {
     pub dev: Option<Arc<DevSigner>>,
     /// The API keys of the app's back end.
     pub api_keys: ApiKeys,
-    pub desk: Desk,
+    pub desk: StaffAuth,
     pub auditor: Auditor,
     /// Tracks the sessions' tasks.
     pub tasks: TaskTracker,
@@ -105,7 +105,7 @@ fn findings(web: &Web) -> Findings {
 }
 
 /// What is not served, by this router and any other.
-fn warnings(health: &routing::Health) -> Vec<String> {
+fn warnings(health: &tertulia_cluster_client::Health) -> Vec<String> {
     let mut warnings: Vec<String> =
         health.owners_away.iter().map(|node| format!("node {node} is not connected")).collect();
     if health.slots_without_owner > 0 {

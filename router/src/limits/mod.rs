@@ -11,7 +11,7 @@
 
 mod action;
 mod redis;
-mod turnstile;
+mod session_limiter;
 mod windows;
 
 use std::{
@@ -29,7 +29,7 @@ use tokio_util::sync::CancellationToken;
 
 pub use self::{
     action::{Action, Deed, Subject},
-    turnstile::Turnstile,
+    session_limiter::SessionLimiter,
 };
 use self::{
     redis::{Counted, SharedWindows},

@@ -8,6 +8,7 @@ use aws_lc_rs::hmac;
 use base64::{Engine, engine::general_purpose::STANDARD as BASE64};
 use reqwest::{Client, Url, header::CONTENT_TYPE, redirect::Policy};
 use serde::{Deserialize, Serialize};
+use tertulia_cluster_client::Routes;
 use tertulia_runtime::{
     config::{HookConfig, Unanswered, Unusable},
     telemetry::{Recurring, Trouble},
@@ -26,7 +27,6 @@ use tokio::{
 use crate::{
     clock::unix_ms,
     metrics::{HOOK_CALLS, HOOK_LATENCY},
-    routing::Routes,
 };
 
 /// Room for the longest content, with every character escaped.

@@ -3,6 +3,7 @@
 use std::sync::LazyLock;
 
 use regex::Regex;
+use tertulia_cluster_client::Routes;
 use tertulia_runtime::config::{ListAction, NewUserRule, NewUsersConfig};
 use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
@@ -18,7 +19,6 @@ use super::{
     load::{NamedList, Rules},
     text::Folded,
 };
-use crate::routing::Routes;
 
 const NEW_USER: &str = "new_user";
 

@@ -3,6 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use anyhow::{Context as _, anyhow, bail};
+use tertulia_cluster_client::{Key, Routes, Verdict};
 use tertulia_shard_map::{ConversationId, Seq, ShardMap, Slot, UserId};
 use tertulia_wire::{
     EventRecord,
@@ -13,8 +14,6 @@ use tertulia_wire::{
     },
 };
 use tokio::time::{Instant, sleep};
-
-use crate::routing::{Key, Routes, Verdict};
 
 /// After this time without an answer the attempt ends, and the job is begun again later.
 const PATIENCE: Duration = Duration::from_secs(60);

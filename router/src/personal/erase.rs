@@ -7,6 +7,7 @@ use std::{collections::HashSet, time::Duration};
 
 use anyhow::{Context as _, ensure};
 use futures_util::future::try_join_all;
+use tertulia_cluster_client::Key;
 use tertulia_shard_map::{ConversationId, Seq, UserId};
 use tertulia_wire::{
     Custom, EventKind, EventRecord, Open, ReactionBody, ReactionChange,
@@ -25,7 +26,7 @@ use super::{
     calls::{Stretch, unexpected},
     redis,
 };
-use crate::{attachments::Folder, routing::Key};
+use crate::attachments::Folder;
 
 pub(super) const APP: UserId = UserId::from_u128(0);
 const FORMER_WITHIN: Duration = Duration::from_secs(60);

@@ -3,6 +3,7 @@
 use anyhow::{Context as _, anyhow, ensure};
 use serde::Serialize;
 use serde_json::{Value, json};
+use tertulia_cluster_client::Key;
 use tertulia_shard_map::{Seq, UserId};
 use tertulia_wire::{
     client::Event,
@@ -24,7 +25,6 @@ use crate::{
     attachments::{Attachments, FileContent, Folder},
     clock::unix_ms,
     commands::{conversation_row, profile, schedule_of},
-    routing::Key,
 };
 
 const FORMAT: u32 = 1;

@@ -17,6 +17,7 @@ mod repeat;
 use std::{sync::Arc, time::Duration};
 
 use rand::seq::SliceRandom;
+use tertulia_cluster_client::Key;
 use tertulia_connect::{RedisClient, redis_client};
 use tertulia_queue::{Job, Producer, QueueName};
 use tertulia_runtime::{audit::Auditor, config::Config, tasks::Supervisor};
@@ -33,10 +34,7 @@ use tokio::{
 };
 
 use self::calls::Calls;
-use crate::{
-    attachments::Attachments, background::spawn, clock::unix_ms, metrics::PERSONAL_JOBS, routing::Key,
-    session::Sessions,
-};
+use crate::{attachments::Attachments, background::spawn, clock::unix_ms, metrics::PERSONAL_JOBS, session::Sessions};
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 const SAVE_EVERY: Duration = Duration::from_secs(2);

@@ -5,12 +5,13 @@
 
 use std::time::Duration;
 
+use tertulia_cluster_client::Key;
 use tertulia_shard_map::{Rev, ShardMap};
 use tertulia_wire::cluster::{ERASURES_PAGE_MAX, PersonalCall, SAFETY};
 use tokio::time::{Instant, sleep};
 
 use super::calls::Calls;
-use crate::{attachments::Attachments, metrics::ERASURES_REPEATED, routing::Key};
+use crate::{attachments::Attachments, metrics::ERASURES_REPEATED};
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 const RETRY_AFTER: Duration = Duration::from_secs(10);

@@ -3,6 +3,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use tertulia_cluster_client::{Key, Routes};
 use tertulia_shard_map::{DeviceId, SessionId, Slot, UserId};
 use tertulia_wire::{
     Trace,
@@ -21,7 +22,6 @@ use crate::{
     commands::{self, Caller, Checks, Outcome, Routed, Work},
     limits::{Allowance, Deed, Limits},
     moderation::Screen,
-    routing::{Key, Routes},
 };
 
 /// The longest hold of a request, whatever the sessions' setting. The client port allows 15 s for a whole request.

@@ -10,14 +10,12 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use serde::Serialize;
+use tertulia_cluster_client::Routes;
 use tertulia_shard_map::{UserId, with_missing_texts};
 use tertulia_wire::Trace;
 
 use super::Problem;
-use crate::{
-    commands::{Outcome, error_of},
-    routing::Routes,
-};
+use crate::commands::{Outcome, error_of};
 
 /// A response of JSON. Unlike `axum::Json`, it has [`fetch_texts`] supply the texts of user ids that this router lacks.
 pub struct Json<T>(pub T);

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use futures_util::{StreamExt, stream};
+use tertulia_cluster_client::{HoldReason, Key};
 use tertulia_shard_map::{Level, Slot, UserId};
 use tertulia_wire::{
     client::ErrorCode,
@@ -16,7 +17,6 @@ use super::{
 use crate::{
     commands::{self, Failure},
     limits::{Action, Deed},
-    routing::{HoldReason, Key},
 };
 
 /// The number of slots that one request calls concurrently.

@@ -39,6 +39,7 @@ use axum::{
     response::{IntoResponse, Response},
     routing::get,
 };
+use tertulia_cluster_client::Routes;
 use tertulia_runtime::audit::Auditor;
 use tertulia_wire::{Trace, client::ErrorCode};
 use tokio::time::Instant;
@@ -54,11 +55,10 @@ use self::{
     sign_in::SignIns,
 };
 use crate::{
-    auth::{ApiKeys, staff::Desk},
+    auth::{ApiKeys, staff::StaffAuth},
     handshake::trace_of,
     limits::Allowance,
     metrics::{REST_LATENCY, REST_REQUESTS},
-    routing::Routes,
     session::Shared,
 };
 
@@ -73,7 +73,7 @@ pub struct Api {
     routes: Arc<Routes>,
     shared: Arc<Shared>,
     keys: ApiKeys,
-    desk: Desk,
+    desk: StaffAuth,
     auditor: Auditor,
     admission: Admission,
     sign_ins: Arc<SignIns>,
@@ -85,7 +85,7 @@ impl Api {
             routes,
             shared,
             keys,
-            desk: Desk::default(),
+            desk: StaffAuth::default(),
             auditor,
             admission: Admission::new(),
             sign_ins: Arc::default(),
@@ -93,7 +93,7 @@ impl Api {
     }
 
     /// Lets the desk's staff in, beside the holders of API keys.
-    pub fn with_desk(self, desk: Desk) -> Self {
+    pub fn with_desk(self, desk: StaffAuth) -> Self {
         Self { desk, ..self }
     }
 

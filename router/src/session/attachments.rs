@@ -19,6 +19,7 @@ use futures_util::{
     stream::{self, FuturesUnordered},
 };
 use tertulia_backoff::Backoff;
+use tertulia_cluster_client::{Key, Routes, Verdict};
 use tertulia_shard_map::{NodeId, UserId};
 use tertulia_wire::{
     client::ResyncReason,
@@ -31,7 +32,6 @@ use super::{Detacher, Ended, ProfileFlags, PushQueue, Registry, presence};
 use crate::{
     metrics::{REATTACHED, WATCHES_RENEWED},
     moderation::Restraints,
-    routing::{Key, Routes, Verdict},
 };
 
 /// In one round.

@@ -7,16 +7,14 @@
 use std::{sync::Arc, time::Duration};
 
 use futures_util::{StreamExt, stream};
+use tertulia_cluster_client::{Key, Routes, Verdict};
 use tertulia_shard_map::{SessionId, UserId};
 use tertulia_wire::cluster::Call;
 use tokio::{sync::mpsc, time::Instant};
 use tokio_util::sync::CancellationToken;
 
 use super::{PushQueue, presence, registry::Registration};
-use crate::{
-    metrics::DETACHES_DROPPED,
-    routing::{Key, Routes, Verdict},
-};
+use crate::metrics::DETACHES_DROPPED;
 
 const DETACHES_AT_ONCE: usize = 256;
 /// By then the mailbox has an owner again, or the connection that knew of the session is lost.

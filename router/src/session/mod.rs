@@ -6,8 +6,8 @@
 
 mod attachments;
 mod core;
+mod deferred_pushes;
 mod detaches;
-mod detour;
 mod drain;
 mod driver;
 mod encoding;

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use tertulia_cluster_client::{Key, Routes, Verdict};
 use tertulia_runtime::{
     rpc::CallKind,
     telemetry::traces::{Step, Traces},
@@ -16,8 +17,7 @@ use tokio::time::Instant;
 use super::{Job, PushQueue, Ticket, presence};
 use crate::{
     commands::{Failure, Outcome, Routed, Work, carry_out},
-    limits::Turnstile,
-    routing::{Key, Routes, Verdict},
+    limits::SessionLimiter,
 };
 
 /// The first step of a command's way, to be handed to [`perform`], and the trace under which it is tried again.
@@ -35,7 +35,7 @@ pub fn begin(traces: &Traces, trace: Trace, session: SessionId, job: &Job) -> (S
 /// The frequent case is the first poll of a first attempt: it reaches the owner's stream before this returns `Pending`.
 pub async fn perform(
     routes: Arc<Routes>,
-    turnstile: Turnstile,
+    limiter: SessionLimiter,
     push_queue: Arc<PushQueue>,
     ticket: Ticket,
     job: Job,
@@ -50,17 +50,17 @@ pub async fn perform(
                 Box::pin(routes.wait_to_retry(key, attempt, deadline)).await;
             }
             // Counted once, however often it is tried.
-            let deed = turnstile.limits().deed(&call).filter(|_| attempt == 0);
+            let deed = limiter.limits().deed(&call).filter(|_| attempt == 0);
             match deed {
                 Some(deed) => {
                     let attempt = async { routes.attempt(key, |_| call, deadline, trace).await.0 };
-                    let passed = Box::pin(turnstile.pass(deed, attempt)).await;
+                    let passed = Box::pin(limiter.pass(deed, attempt)).await;
                     passed.map_or_else(|limited| Outcome::Failed(Failure::Limited(limited)), Outcome::from)
                 }
                 None => routes.attempt(key, |_| call, deadline, trace).await.0.into(),
             }
         }
-        other => Box::pin(held(routes, turnstile, push_queue, other, deadline, trace)).await,
+        other => Box::pin(held(routes, limiter, push_queue, other, deadline, trace)).await,
     };
     end(step, &outcome);
     (ticket, outcome)
@@ -94,7 +94,7 @@ fn name(job: &Job) -> &'static str {
 
 async fn held(
     routes: Arc<Routes>,
-    turnstile: Turnstile,
+    limiter: SessionLimiter,
     push_queue: Arc<PushQueue>,
     job: Job,
     deadline: Instant,
@@ -105,7 +105,7 @@ async fn held(
             push_queue.describe(details);
             attach(&routes, &push_queue, user, name, deadline, trace).await
         }
-        Job::Hold(work) => carry_out(&routes, turnstile.limits(), &work, deadline, trace).await.0,
+        Job::Hold(work) => carry_out(&routes, limiter.limits(), &work, deadline, trace).await.0,
         Job::Watch(users) => presence::watch(&routes, &push_queue, &users, deadline, trace).await,
         Job::Unwatch(users) => presence::unwatch(&routes, &push_queue, &users, deadline, trace).await,
         Job::Attempt { routed: Routed { key, call }, .. } => {

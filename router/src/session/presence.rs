@@ -4,6 +4,7 @@
 //! undo a newer subscribe, and a failed command cannot roll back another's work.
 
 use futures_util::{StreamExt, stream};
+use tertulia_cluster_client::{Attachment, HoldReason, Key, Routes};
 use tertulia_shard_map::{SessionId, UserId};
 use tertulia_wire::{
     Trace,
@@ -14,10 +15,7 @@ use tertulia_wire::{
 use tokio::time::Instant;
 
 use super::{PushQueue, watches::TooManyWatched};
-use crate::{
-    commands::{Failure, Outcome, presence_state},
-    routing::{Attachment, HoldReason, Key, Routes},
-};
+use crate::commands::{Failure, Outcome, presence_state};
 
 /// Owners that one command calls at the same time.
 const CALLS_AT_ONCE: usize = 16;

@@ -15,6 +15,7 @@ use std::{
 
 use bytes::Bytes;
 use futures_util::task::AtomicWaker;
+use tertulia_cluster_client::Attachment;
 use tertulia_shard_map::{Level, SessionId, UserId};
 use tertulia_wire::{
     client::{Format, ResyncReason},
@@ -26,7 +27,7 @@ use super::{
     drain::Leave,
     watches::{TooManyWatched, Watches},
 };
-use crate::{clock::unix_ms, moderation::Restraints, routing::Attachment};
+use crate::{clock::unix_ms, moderation::Restraints};
 
 /// Bookkeeping of a queued push beside its bytes, so that many small ones are bounded too.
 const PUSH_OVERHEAD_BYTES: usize = 64;
@@ -38,7 +39,7 @@ pub struct PushQueue {
     pub id: SessionId,
     pub format: Format,
     queue_bytes_max: usize,
-    /// Its pushes that are on the [detour](super::detour).
+    /// Its pushes that are [deferred](super::deferred_pushes).
     behind: AtomicU32,
     waker: AtomicWaker,
     state: Mutex<State>,

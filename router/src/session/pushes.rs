@@ -1,9 +1,10 @@
 //! Handles notices from nodes: maps go to the follower, and everything else to the sessions that it names.
 //!
 //! It runs inline in the reader of a node's connection, so nothing here waits. Each item is decoded once and encoded
-//! once per format, however many sessions receive it. One that needs the text of a user id takes the [detour](super::detour).
+//! once per format, however many sessions receive it. One that needs the text of a user id is [deferred](super::deferred_pushes).
 
 use bytes::Bytes;
+use tertulia_cluster_client::Offers;
 use tertulia_runtime::{
     PeerName,
     rpc::Inbox,
@@ -22,7 +23,7 @@ use tertulia_wire::{
 use tokio::sync::mpsc;
 
 use super::{
-    detour::{Detour, Detoured},
+    deferred_pushes::{DeferredPush, DeferredPushes},
     push_queue::{PushQueue, Pushed},
     registry::Registry,
 };
@@ -31,7 +32,6 @@ use crate::{
     clock::unix_ms,
     commands::{presence_state, profile},
     metrics::{DELIVERY_LATENCY, EPHEMERAL_DROPPED, PUSHES, PUSHES_DROPPED, PUSHES_UNREADABLE},
-    routing::Offers,
 };
 
 /// The router's end of every connection to a node.
@@ -44,13 +44,18 @@ pub struct RouterInbox {
     latency: metrics::Histogram,
     traces: Traces,
     receipts: Option<Receipts>,
-    detour: mpsc::Sender<Detoured>,
+    deferred: mpsc::Sender<DeferredPush>,
 }
 
 impl RouterInbox {
     /// Call after the metrics recorder is installed.
-    pub fn new(registry: Registry, offers: Offers, traces: Traces, receipts: Option<Receipts>) -> (Self, Detour) {
-        let (detour, task) = Detour::new();
+    pub fn new(
+        registry: Registry,
+        offers: Offers,
+        traces: Traces,
+        receipts: Option<Receipts>,
+    ) -> (Self, DeferredPushes) {
+        let (deferred, task) = DeferredPushes::new();
         let inbox = Self {
             registry,
             offers,
@@ -60,7 +65,7 @@ impl RouterInbox {
             latency: metrics::histogram!(DELIVERY_LATENCY),
             traces,
             receipts,
-            detour,
+            deferred,
         };
         (inbox, task)
     }
@@ -88,14 +93,14 @@ impl RouterInbox {
                 }
             }
             if !behind.is_empty() {
-                let push = Detoured { item: item.item.clone(), missing: item.missing.clone(), sessions: behind };
-                self.detour.try_send(push).unwrap_or_else(|full| self.give_up(full.into_inner()));
+                let push = DeferredPush { item: item.item.clone(), missing: item.missing.clone(), sessions: behind };
+                self.deferred.try_send(push).unwrap_or_else(|full| self.give_up(full.into_inner()));
             }
         }
     }
 
     /// Hands over a push that has waited.
-    pub(super) fn resume(&self, push: Detoured) {
+    pub(super) fn resume(&self, push: DeferredPush) {
         let (mut item, now_ms) = (Lazy::new(&push.item, self.receipts.as_ref()), unix_ms());
         for push_queue in push.sessions {
             if !matches!(&push.item, PushItem::Presence(presence) if !push_queue.is_news(presence)) {
@@ -106,7 +111,7 @@ impl RouterInbox {
     }
 
     /// Drops a push that cannot wait, or has waited in vain.
-    pub(super) fn give_up(&self, push: Detoured) {
+    pub(super) fn give_up(&self, push: DeferredPush) {
         for push_queue in push.sessions {
             if matches!(push.item, PushItem::Presence(_) | PushItem::Typing(_) | PushItem::KeysWaiting(_)) {
                 self.ephemeral_dropped.increment(1);

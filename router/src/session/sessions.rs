@@ -2,6 +2,7 @@
 
 use std::{sync::Arc, time::Instant};
 
+use tertulia_cluster_client::Routes;
 use tertulia_shard_map::SessionId;
 use tertulia_wire::{
     Trace,
@@ -21,10 +22,9 @@ use super::{
 };
 use crate::{
     clock::unix_ms,
-    limits::Turnstile,
+    limits::SessionLimiter,
     metrics::{ACTIVE_CONNECTIONS, SESSIONS_CLOSED},
     pipe::Carrier,
-    routing::Routes,
 };
 
 /// What sessions need of the router. Cheap to clone.
@@ -51,10 +51,10 @@ impl Sessions {
         let (id, now, trace) = (new_session_id(), Now::read(), SessionTrace::new(trace));
         let open = self.open(id, format, trace);
         let (routes, slot, traces) = (self.routes.clone(), open.push_queue.clone(), self.shared.traces.clone());
-        let turnstile = Turnstile::new(self.shared.limits.clone());
+        let limiter = SessionLimiter::new(self.shared.limits.clone());
         let start = move |ticket: Ticket, job: Job, deadline: Instant, named: Option<Trace>| {
             let (step, trace) = begin(&traces, named.unwrap_or_else(|| trace.of(ticket)), id, &job);
-            (trace, perform(routes.clone(), turnstile.clone(), slot.clone(), ticket, job, deadline.into(), step))
+            (trace, perform(routes.clone(), limiter.clone(), slot.clone(), ticket, job, deadline.into(), step))
         };
         let core = Core::new(self.shared.clone(), id, format, bearer, now);
         let driver = Box::pin(Driver::new(socket, core, open.push_queue.clone(), self.shared.clone(), start, now));

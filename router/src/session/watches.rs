@@ -6,10 +6,9 @@
 
 use std::collections::BTreeMap;
 
+use tertulia_cluster_client::Attachment;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{cluster::Presence, limits::PRESENCE_USERS_MAX};
-
-use crate::routing::Attachment;
 
 /// A session's subscriptions: at most [`PRESENCE_USERS_MAX`].
 #[derive(Debug, Default)]

@@ -10,7 +10,7 @@ use tertulia_wire::{
 
 use super::{driver::Driver, link::Link};
 use crate::{
-    limits::Turnstile,
+    limits::SessionLimiter,
     session::{Core, Effect, Job, Now, SessionTrace, Sessions, Ticket, begin, new_session_id, perform},
 };
 
@@ -51,10 +51,10 @@ impl Admitted {
         let open = sessions.open(id, Format::Json, trace);
         let (routes, push_queue) = (sessions.routes.clone(), open.push_queue.clone());
         let (slot, traces) = (push_queue.clone(), sessions.shared.traces.clone());
-        let turnstile = Turnstile::new(sessions.shared.limits.clone());
+        let limiter = SessionLimiter::new(sessions.shared.limits.clone());
         let start = move |ticket: Ticket, job: Job, deadline: Instant, named: Option<Trace>| {
             let (step, trace) = begin(&traces, named.unwrap_or_else(|| trace.of(ticket)), id, &job);
-            (trace, perform(routes.clone(), turnstile.clone(), slot.clone(), ticket, job, deadline.into(), step))
+            (trace, perform(routes.clone(), limiter.clone(), slot.clone(), ticket, job, deadline.into(), step))
         };
         let end = Box::pin(Driver::new(*self, socket, link, push_queue, sessions.shared.clone(), start)).await;
         open.end(end);

@@ -3,6 +3,7 @@
 use std::{collections::HashMap, time::Duration};
 
 use anyhow::ensure;
+use tertulia_cluster_client::Key;
 use tertulia_shard_map::{ConversationId, DirectPair, SanctionId, Seq, UserId};
 use tertulia_wire::{
     Open,
@@ -22,7 +23,6 @@ use crate::{
         calls::unexpected,
         erase::{APP, as_app},
     },
-    routing::Key,
 };
 
 /// A row follows its conversation's event.

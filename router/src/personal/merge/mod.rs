@@ -10,6 +10,7 @@ mod rules;
 mod schedule;
 
 use anyhow::{Context as _, bail, ensure};
+use tertulia_cluster_client::Key;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     audit::{Act, Actor, Outcome},
@@ -20,7 +21,7 @@ use tokio::time::sleep;
 
 use self::rules::{Account, obstacle};
 use super::{Attempt, Impossible, LEASE_MS, calls::unexpected};
-use crate::{clock::unix_ms, routing::Key};
+use crate::clock::unix_ms;
 
 /// The roll forward of one account into another.
 struct Merge<'a> {

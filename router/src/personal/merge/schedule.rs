@@ -1,5 +1,6 @@
 //! Moves scheduled messages to the user who is merged into.
 
+use tertulia_cluster_client::Key;
 use tertulia_shard_map::{DirectPair, UserId};
 use tertulia_wire::{
     cluster::{Action, Answer, Append, Call, Refusal, ScheduleChange, ScheduledAppend},
@@ -7,10 +8,7 @@ use tertulia_wire::{
 };
 
 use super::Merge;
-use crate::{
-    personal::{Attempt, calls::unexpected},
-    routing::Key,
-};
+use crate::personal::{Attempt, calls::unexpected};
 
 impl Attempt {
     pub(super) async fn scheduled(&self, user: UserId) -> anyhow::Result<Vec<ScheduledAppend>> {

@@ -1,6 +1,7 @@
 //! The route that reads the audit log.
 
 use serde::{Deserialize, Serialize};
+use tertulia_cluster_client::Key;
 use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
     audit::{AuditAnswer, AuditCall, AuditRead, Entry, Filter, PAGE_MAX, SLOT, Start},
@@ -8,15 +9,12 @@ use tertulia_wire::{
 };
 use utoipa::{IntoParams, ToSchema};
 
-use crate::{
-    rest::{
-        Json, Problem,
-        caller::AsApp,
-        cluster::unexpected,
-        extract::{Query, wrong_value},
-        params::page_limit,
-    },
-    routing::Key,
+use crate::rest::{
+    Json, Problem,
+    caller::AsApp,
+    cluster::unexpected,
+    extract::{Query, wrong_value},
+    params::page_limit,
 };
 
 const LIMIT: u32 = 50;

@@ -1,5 +1,6 @@
 //! What the app's back end and the desk look up about users: names, devices and conversations.
 
+use tertulia_cluster_client::Key;
 use tertulia_wire::{
     client::{Command, ProfileList, ProfileQuery},
     cluster::{Answer, Call, InboxRead},
@@ -16,7 +17,6 @@ use crate::rest::{
         devices::{DeviceList, devices_of},
     },
 };
-use crate::routing::Key;
 
 /// Get users
 ///

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
+use tertulia_cluster_client::Key;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     client::ErrorCode,
@@ -25,7 +26,6 @@ use crate::{
         params::UserPath,
         user::attachments::available,
     },
-    routing::Key,
 };
 
 /// The erasure of a user. Once it is done, its report.

@@ -3,6 +3,7 @@
 mod shapes;
 
 use axum::http::StatusCode;
+use tertulia_cluster_client::{HoldReason, Key};
 use tertulia_wire::{
     client::ErrorCode,
     cluster::{Answer, Call, Remove, ReportAnswer, ReportCall, ReportsRead, Resolve},
@@ -25,7 +26,6 @@ use crate::{
         params::{UserPath, page_limit},
         user::attachments::{AttachmentLink, available},
     },
-    routing::{HoldReason, Key},
 };
 
 /// List reports

@@ -3,6 +3,7 @@
 use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
+use tertulia_cluster_client::Key;
 use tertulia_shard_map::{ConversationId, SanctionId, UserId};
 use tertulia_wire::{
     WebhookJob,
@@ -23,7 +24,6 @@ use crate::{
         params::UserPath,
         schemas,
     },
-    routing::Key,
 };
 
 #[derive(Deserialize, IntoParams)]

@@ -22,7 +22,7 @@ use crate::{
     admission::ClientAddress,
     auth::{
         openid::{Departure, SignInError},
-        staff::{Desk, Roster, Staff, StaffRefusal, StaffRole},
+        staff::{Roster, Staff, StaffAuth, StaffRefusal, StaffRole},
     },
     clock::unix_ms,
     rest::{Json, Problem, extract::Body},
@@ -33,7 +33,7 @@ const SIGN_INS_MAX: usize = 16;
 
 #[derive(Clone)]
 struct Door {
-    desk: Desk,
+    desk: StaffAuth,
     auditor: Auditor,
     room: Arc<Semaphore>,
 }
@@ -65,7 +65,7 @@ struct SignedIn {
     staff: Staff,
 }
 
-pub fn router<S: Clone + Send + Sync + 'static>(desk: Desk, auditor: Auditor) -> Router<S> {
+pub fn router<S: Clone + Send + Sync + 'static>(desk: StaffAuth, auditor: Auditor) -> Router<S> {
     Router::new()
         .route("/desk/api/ways", get(ways))
         .route("/desk/api/begin", post(begin))

@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
-use tertulia_cluster_client::metrics::{HOLDS, RETRIES};
+use tertulia_cluster_client::{
+    HoldReason, Key,
+    metrics::{HOLDS, RETRIES},
+};
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     Trace,
@@ -18,7 +21,6 @@ use crate::{
         plan,
     },
     metrics::EPHEMERAL_DROPPED,
-    routing::{HoldReason, Key},
     session::{
         lanes::{End, Pending, State, Ticket},
         marks::{Flight, MarkEnd, PendingMark},

@@ -2,13 +2,13 @@
 
 use std::time::{Duration, Instant};
 
+use tertulia_cluster_client::HoldReason;
 use tertulia_wire::client::{CloseCode, ErrorCode, ErrorReply, GoAway, Push};
 
 use super::{Core, Effect, Leave, Now, Phase};
 use crate::{
     auth::TokenError,
     commands::{Failure, Outcome},
-    routing::HoldReason,
 };
 
 /// A token further in the future than this is looked at again then.

@@ -7,6 +7,7 @@ mod sign_out;
 
 use bytes::Bytes;
 use rcgen::KeyPair;
+use tertulia_cluster_client::{HoldReason, Key};
 use tertulia_shard_map::{ConversationId, DevName, DirectPair, Epoch, EventId, MessageNo, Rev, Seq};
 use tertulia_wire::{
     EventRecord,
@@ -25,7 +26,6 @@ use crate::{
     auth::dev::DevSigner,
     commands::{Failure, Outcome},
     limits::Limits,
-    routing::{HoldReason, Key},
     session::Drain,
 };
 

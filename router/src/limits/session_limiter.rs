@@ -8,13 +8,13 @@ use super::{Deed, Limited, Limits};
 
 /// Lets a session's commands through one after the other, as they came.
 #[derive(Clone)]
-pub struct Turnstile {
+pub struct SessionLimiter {
     limits: Limits,
     /// Fair: whoever waits first goes first.
     turn: Arc<Mutex<()>>,
 }
 
-impl Turnstile {
+impl SessionLimiter {
     pub fn new(limits: Limits) -> Self {
         Self { limits, turn: Arc::default() }
     }

@@ -5,31 +5,31 @@
 
 use std::sync::Arc;
 
+use tertulia_cluster_client::Routes;
 use tertulia_shard_map::UserId;
 use tertulia_wire::cluster::PushItem;
 use tokio::sync::mpsc;
 
 use super::{push_queue::PushQueue, pushes::RouterInbox};
-use crate::routing::Routes;
 
 /// Pushes that wait, each for all its sessions. An event has 64 KiB at most.
 const WAITING_MAX: usize = 4096;
 const AT_ONCE: usize = 1024;
 
 /// One push, and the sessions that are [behind](PushQueue::fall_behind) until it is handed to them or dropped.
-pub(super) struct Detoured {
+pub(super) struct DeferredPush {
     pub item: PushItem,
     pub missing: Vec<UserId>,
     pub sessions: Vec<Arc<PushQueue>>,
 }
 
 /// The task that fetches the texts and hands the pushes over.
-pub struct Detour {
-    waiting: mpsc::Receiver<Detoured>,
+pub struct DeferredPushes {
+    waiting: mpsc::Receiver<DeferredPush>,
 }
 
-impl Detour {
-    pub(super) fn new() -> (mpsc::Sender<Detoured>, Self) {
+impl DeferredPushes {
+    pub(super) fn new() -> (mpsc::Sender<DeferredPush>, Self) {
         let (sender, waiting) = mpsc::channel(WAITING_MAX);
         (sender, Self { waiting })
     }
