@@ -158,77 +158,77 @@ pub enum ChangeRefused {
     NotInitialised,
     #[error("the cluster is already initialised, as {0}")]
     AlreadyInitialised(ClusterId),
-    #[error("a cluster wants at least one store")]
+    #[error("a cluster needs at least one store")]
     NoStores,
-    #[error("a cluster wants at least one node")]
+    #[error("a cluster needs at least one node")]
     NoNodes,
-    #[error("a cluster has at most {MAX_STORES} stores")]
+    #[error("a cluster can have at most {MAX_STORES} stores")]
     TooManyStores,
-    #[error("a cluster has at most {MAX_NODES} nodes")]
+    #[error("a cluster can have at most {MAX_NODES} nodes")]
     TooManyNodes,
-    #[error("a cluster has at most {MAX_RETIRED_IDS} removed stores, and as many removed nodes")]
+    #[error("at most {MAX_RETIRED_IDS} stores and {MAX_RETIRED_IDS} nodes can ever be removed from a cluster")]
     TooManyRetired,
-    #[error("store {0} exists")]
+    #[error("store {0} already exists")]
     StoreExists(StoreId),
     #[error("store {0} does not exist")]
     UnknownStore(StoreId),
-    #[error("store {0} was removed, and ids are never used again")]
+    #[error("store {0} was removed and its id cannot be reused; choose a new id")]
     StoreRetired(StoreId),
-    #[error("store {0} wants a name of 1 to {max} bytes of a-z, 0-9, _ and -", max = map::MAX_NAME_BYTES)]
+    #[error("invalid name for store {0}: expected 1 to {max} bytes of a-z, 0-9, _ and -", max = map::MAX_NAME_BYTES)]
     BadStoreName(StoreId),
-    #[error("store {0} has that name")]
+    #[error("store {0} already uses that name")]
     StoreNameTaken(StoreId),
-    #[error("store {store} holds {slots} slots")]
+    #[error("store {store} holds {slots} slots; drain it first")]
     StoreHoldsSlots { store: StoreId, slots: u32 },
-    #[error("store {store} is the home of node {node}")]
+    #[error("store {store} is the home store of node {node}; change the node's home store first")]
     StoreIsHome { store: StoreId, node: NodeId },
-    #[error("node {0} exists")]
+    #[error("node {0} already exists")]
     NodeExists(NodeId),
     #[error("node {0} does not exist")]
     UnknownNode(NodeId),
-    #[error("node {0} was removed, and ids are never used again")]
+    #[error("node {0} was removed and its id cannot be reused; choose a new id")]
     NodeRetired(NodeId),
-    #[error("node {0} wants an address of the form host:port")]
+    #[error("invalid address for node {0}: expected host:port")]
     BadAddress(NodeId),
-    #[error("node {0} has that address")]
+    #[error("node {0} already uses that address")]
     AddressTaken(NodeId),
-    #[error("node {node} owns {slots} slots")]
+    #[error("node {node} owns {slots} slots; drain it first")]
     NodeOwnsSlots { node: NodeId, slots: u32 },
-    #[error("node {0} is the last one")]
+    #[error("node {0} is the last node and cannot be removed")]
     LastNode(NodeId),
-    #[error("node {node} is known to have started as incarnation {known}: want one above it")]
+    #[error("node {node} has already started as incarnation {known}: expected a higher incarnation")]
     StaleIncarnation { node: NodeId, known: Incarnation },
     #[error("incarnation {0} is out of range")]
     IncarnationOutOfRange(Incarnation),
-    #[error("slot {0} is not one of this cluster's")]
+    #[error("slot {0} does not exist in this cluster")]
     UnknownSlot(Slot),
     #[error("slot {0} is listed twice")]
     SlotTwice(Slot),
-    #[error("slot {slot} is at epoch {current}")]
+    #[error("epoch mismatch: slot {slot} is at epoch {current}")]
     EpochMismatch { slot: Slot, current: Epoch },
-    #[error("slot {slot} is owned by node {node} already")]
+    #[error("slot {slot} is already owned by node {node}")]
     AlreadyOwner { slot: Slot, node: NodeId },
     #[error("node {0} is draining")]
     NodeDraining(NodeId),
     #[error("store {0} is draining")]
     StoreDraining(StoreId),
-    #[error("store {store} has a part in move {id}")]
+    #[error("store {store} is involved in move {id}; wait for the move to end")]
     StoreInMove { store: StoreId, id: MoveId },
-    #[error("slots of store {0} cannot move to that store")]
+    #[error("store {0} cannot be both the source and the target of a move")]
     MoveToItself(StoreId),
-    #[error("a move has at most {MAX_SLOTS_PER_MOVE} slots")]
+    #[error("a move can have at most {MAX_SLOTS_PER_MOVE} slots")]
     TooManySlots,
-    #[error("a cluster has at most {MAX_MOVES} moves that are not ended")]
+    #[error("at most {MAX_MOVES} moves can be in progress; wait for one to end")]
     TooManyMoves,
-    #[error("slot {slot} is in store {store}")]
+    #[error("slot {slot} is in store {store}, not in the source store")]
     SlotElsewhere { slot: Slot, store: StoreId },
-    #[error("slot {slot} is in move {id}")]
+    #[error("slot {slot} is already part of move {id}")]
     SlotInMove { slot: Slot, id: MoveId },
-    #[error("move {0} is ended, or never began")]
+    #[error("move {0} not found: it has ended or never started")]
     UnknownMove(MoveId),
     #[error("move {id} is {step}")]
     MoveIsAt { id: MoveId, step: MoveStep },
-    #[error("the map is like that already")]
+    #[error("no change: the shard map is already in that state")]
     Unchanged,
 }
 

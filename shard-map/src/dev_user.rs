@@ -14,7 +14,7 @@ const NAME_CHARS_MAX: usize = 32;
 pub struct DevName(String);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("a name is 1 to {NAME_CHARS_MAX} characters of a-z, 0-9, _ and -")]
+#[error("a name must be 1 to {NAME_CHARS_MAX} characters of a-z, 0-9, _ and -")]
 pub struct InvalidDevName;
 
 impl DevName {

@@ -10,7 +10,7 @@ use ulid::Ulid;
 
 /// The text or the bytes are not a ULID, or not one of the wanted kind.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("not a valid {kind}: want 26 characters of Crockford base32 (a ULID)")]
+#[error("not a valid {kind}: expected 26 characters of Crockford base32 (a ULID)")]
 pub struct InvalidId {
     kind: &'static str,
 }

@@ -154,13 +154,13 @@ impl<'de> Deserialize<'de> for ShardMap {
 /// A violated invariant of the map.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum UnsoundMap {
-    #[error("the map's version is {0}: want 1 or more")]
+    #[error("the map's version is {0}: expected 1 or more")]
     Version(MapVersion),
-    #[error("{len} slots are listed, and slots = {count}", count = .slot_count.get())]
+    #[error("the map lists {len} slots: expected {count}", count = .slot_count.get())]
     SlotsListed { len: usize, slot_count: SlotCount },
-    #[error("{0} stores: want 1 to {MAX_STORES}")]
+    #[error("{0} stores: expected 1 to {MAX_STORES}")]
     Stores(usize),
-    #[error("{0} nodes: want 1 to {MAX_NODES}")]
+    #[error("{0} nodes: expected 1 to {MAX_NODES}")]
     Nodes(usize),
     #[error("more than {MAX_RETIRED_IDS} retired ids")]
     Retired,
@@ -182,23 +182,23 @@ pub enum UnsoundMap {
     SlotStore { slot: Slot, store: StoreId },
     #[error("slot {slot} is owned by node {node}, which does not exist")]
     SlotOwner { slot: Slot, node: NodeId },
-    #[error("slot {slot} has epoch {epoch}: want 1 or more where there is an owner")]
+    #[error("slot {slot} has epoch {epoch}: expected 1 or more for a slot with an owner")]
     SlotEpoch { slot: Slot, epoch: Epoch },
-    #[error("slot {0} has another seal than its move wants")]
+    #[error("the seal of slot {0} does not match the state of its move")]
     SlotSeal(Slot),
     #[error("slot {slot} is in moves {first} and {second}")]
     SlotInMoves { slot: Slot, first: MoveId, second: MoveId },
-    #[error("{0} moves: want at most {MAX_MOVES}")]
+    #[error("{0} moves: expected at most {MAX_MOVES}")]
     Moves(usize),
-    #[error("move {0} has an id that is no version up to the map's")]
+    #[error("invalid move id {0}: expected a map version no higher than the current one")]
     MoveId(MoveId),
-    #[error("move {0} has its source as its target")]
+    #[error("move {0} has the same source and target")]
     MoveToItself(MoveId),
-    #[error("move {id} wants store {store}, which does not exist")]
+    #[error("move {id} refers to store {store}, which does not exist")]
     MoveStore { id: MoveId, store: StoreId },
-    #[error("move {id} has {slots} slots: want 1 to {MAX_SLOTS_PER_MOVE}")]
+    #[error("move {id} has {slots} slots: expected 1 to {MAX_SLOTS_PER_MOVE}")]
     MoveSlots { id: MoveId, slots: usize },
-    #[error("move {id} has slot {slot}, which is not in the store where it has to be")]
+    #[error("move {id} includes slot {slot}, which is not in the expected store")]
     MoveSlot { id: MoveId, slot: Slot },
 }
 

@@ -318,14 +318,14 @@ impl fmt::Display for StoreMove {
 impl fmt::Display for PlannedOwnerChange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let OwnerChange { slot, to, .. } = self.change;
-        let Some(from) = self.from else { return write!(f, "slot {slot}: owner node {to} (it has none)") };
+        let Some(from) = self.from else { return write!(f, "slot {slot}: owner node {to} (currently unowned)") };
         write!(f, "slot {slot}: owner node {from} → {to}")?;
         match self.reason {
             OwnerReason::NoOwner => Ok(()),
-            OwnerReason::NodeAbsent => write!(f, " (node {from} is not heard of)"),
-            OwnerReason::NodeCutOff => write!(f, " (node {from} does not reach the slot's store)"),
+            OwnerReason::NodeAbsent => write!(f, " (node {from} is unresponsive)"),
+            OwnerReason::NodeCutOff => write!(f, " (node {from} cannot reach the slot's store)"),
             OwnerReason::NodeDraining => write!(f, " (node {from} is draining)"),
-            OwnerReason::NodeNotAtHome => write!(f, " (node {from} is not at home in the slot's store)"),
+            OwnerReason::NodeNotAtHome => write!(f, " (the slot is not in the home store of node {from})"),
             OwnerReason::NodeAboveShare => write!(f, " (node {from} is above its share)"),
             OwnerReason::TargetBelowShare => write!(f, " (node {to} is below its share)"),
         }

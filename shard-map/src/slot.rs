@@ -43,7 +43,7 @@ impl fmt::Debug for Slot {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("slots = {0} is not allowed: want a power of two from 1 to {max}", max = SlotCount::MAX)]
+#[error("slots = {0} is not allowed: expected a power of two from 1 to {max}", max = SlotCount::MAX)]
 pub struct InvalidSlotCount(pub u32);
 
 /// How many slots a cluster has: a power of two, fixed when the cluster is initialised.

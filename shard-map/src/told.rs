@@ -6,7 +6,7 @@
 
 use std::{collections::BTreeMap, fmt::Write as _};
 
-use crate::{AbortReason, Change, MapVersion, NodeId, NodeState, OwnerChange, ShardMap, StoreId, StoreState};
+use crate::{Change, MapVersion, NodeId, NodeState, OwnerChange, ShardMap, StoreId, StoreState};
 
 /// The most owner-to-owner transfers, and reasons, that are listed. Further transfers are only counted.
 const WAYS_MAX: usize = 6;
@@ -26,27 +26,27 @@ impl Change {
             Self::Genesis { slots, stores, nodes, .. } => {
                 let slots = count(slots.get().into(), "slot");
                 let (stores, nodes) = (count(stores.len(), "store"), count(nodes.len(), "node"));
-                format!("the cluster is made, of {slots}, {stores} and {nodes}")
+                format!("cluster created with {slots}, {stores} and {nodes}")
             }
             Self::NodeStarted { node, incarnation, .. } => format!("node-{node} has started (start {incarnation})"),
-            Self::AddNode(new) => format!("node-{} joins", new.id),
-            Self::RemoveNode { node } => format!("node-{node} has left for good"),
-            Self::AddStore(new) => format!("store {} ({}) joins", new.id, new.name),
-            Self::RemoveStore { store } => format!("store {store} has left for good"),
+            Self::AddNode(new) => format!("node-{} was added", new.id),
+            Self::RemoveNode { node } => format!("node-{node} was removed"),
+            Self::AddStore(new) => format!("store {} ({}) was added", new.id, new.name),
+            Self::RemoveStore { store } => format!("store {store} was removed"),
             Self::SetNodeWeight { node, weight } => format!("node-{node} has weight {weight}"),
-            Self::SetNodeHome { node, store } => format!("node-{node} is at home in store {store}"),
+            Self::SetNodeHome { node, store } => format!("node-{node} has home store {store}"),
             Self::SetNodeState { node, state: NodeState::Draining } => format!("node-{node} is draining"),
-            Self::SetNodeState { node, state: NodeState::Active } => format!("node-{node} may own slots again"),
+            Self::SetNodeState { node, state: NodeState::Active } => format!("node-{node} is active again"),
             Self::SetStoreWeight { store, weight } => format!("store {store} has weight {weight}"),
             Self::SetStoreState { store, state: StoreState::Draining } => format!("store {store} is draining"),
-            Self::SetStoreState { store, state: StoreState::Active } => format!("store {store} may hold slots again"),
+            Self::SetStoreState { store, state: StoreState::Active } => format!("store {store} is active again"),
             Self::Reassign { slots } => return reassigned(before, slots),
             Self::BeginMove(new) => {
                 let (slots, source, target) = (count(new.slots.len(), "slot"), new.source, new.target);
                 let id = before.map_or(MapVersion::ZERO, |map| map.version().next());
                 format!("move {id} begins: {slots} from store {source} to store {target}")
             }
-            Self::SealMove { id } => format!("move {id}: its slots take no writes for a moment"),
+            Self::SealMove { id } => format!("move {id}: writes to its slots are paused"),
             Self::FlipMove { id } => {
                 let place = before.and_then(|map| map.move_entry(*id)).map(|entry| entry.target);
                 format!("move {id}: its slots are {}", in_store(place))
@@ -55,14 +55,14 @@ impl Change {
                 let place = before.and_then(|map| map.move_entry(*id)).map(|entry| entry.source);
                 format!("move {id} is aborted: its slots stay {}", in_store(place))
             }
-            Self::EndMove { id } => format!("move {id} has ended, and is cleaned up"),
+            Self::EndMove { id } => format!("move {id} has ended and was cleaned up"),
             Self::RaiseLevel { to } => format!("the cluster is at level {to}"),
-            Self::GoBack { .. } => "all slots are taken anew, and clients begin anew".to_owned(),
+            Self::GoBack { .. } => "all slots are reopened and clients must resync".to_owned(),
         };
         let why = match self {
             Self::AbortMove { reason, .. } => Some(reason.to_string()),
-            Self::RaiseLevel { .. } => Some("all processes speak it".to_owned()),
-            Self::GoBack { .. } => Some("a store has lost what was committed last".to_owned()),
+            Self::RaiseLevel { .. } => Some("all processes support it".to_owned()),
+            Self::GoBack { .. } => Some("a store lost its most recent commits".to_owned()),
             Self::Genesis { .. }
             | Self::NodeStarted { .. }
             | Self::BeginMove(_)
@@ -70,7 +70,7 @@ impl Change {
             | Self::FlipMove { .. }
             | Self::EndMove { .. } => None,
             // Nobody else says who takes part, and with how much.
-            _ => Some(AbortReason::Operator.to_string()),
+            _ => Some("requested by an operator".to_owned()),
         };
         Told { what, why }
     }
@@ -81,7 +81,7 @@ fn count(count: usize, thing: &str) -> String {
 }
 
 fn in_store(store: Option<StoreId>) -> String {
-    store.map_or_else(|| "where they are".to_owned(), |store| format!("in store {store}"))
+    store.map_or_else(|| "in an unknown store".to_owned(), |store| format!("in store {store}"))
 }
 
 fn reassigned(before: Option<&ShardMap>, slots: &[OwnerChange]) -> Told {
@@ -90,7 +90,7 @@ fn reassigned(before: Option<&ShardMap>, slots: &[OwnerChange]) -> Told {
         let from = before.and_then(|map| map.get(change.slot)?.owner);
         *ways.entry((from, change.to)).or_default() += 1;
     }
-    let verb = if slots.len() == 1 { "changes hands" } else { "change hands" };
+    let verb = if slots.len() == 1 { "changes owner" } else { "change owner" };
     let mut what = format!("{} {verb}: ", count(slots.len(), "slot"));
     for (place, ((from, to), slots)) in ways.iter().take(WAYS_MAX).enumerate() {
         let from = from.map_or_else(|| "nobody".to_owned(), |from| format!("node-{from}"));
@@ -98,7 +98,7 @@ fn reassigned(before: Option<&ShardMap>, slots: &[OwnerChange]) -> Told {
         let _ = write!(what, "{}{from} → node-{to} ({slots})", if place > 0 { ", " } else { "" });
     }
     if ways.len() > WAYS_MAX {
-        let _ = write!(what, " and {} more ways", ways.len() - WAYS_MAX);
+        let _ = write!(what, " and {} more transfers", ways.len() - WAYS_MAX);
     }
 
     let mut lost: BTreeMap<NodeId, usize> = BTreeMap::new();
@@ -113,11 +113,11 @@ fn reassigned(before: Option<&ShardMap>, slots: &[OwnerChange]) -> Told {
         if entry.state == NodeState::Draining {
             reasons.push(format!("node-{from} is draining"));
         } else if before.is_some_and(|map| map.owned_by(from).count() == slots) {
-            reasons.push(format!("node-{from} was not heard of, or was stopping"));
+            reasons.push(format!("node-{from} was unresponsive or shutting down"));
         }
     }
     reasons.truncate(WAYS_MAX);
-    let why = if reasons.is_empty() { "so that each node has its share".to_owned() } else { reasons.join(", ") };
+    let why = if reasons.is_empty() { "to balance slots across nodes".to_owned() } else { reasons.join(", ") };
     Told { what, why: Some(why) }
 }
 
@@ -125,7 +125,7 @@ fn reassigned(before: Option<&ShardMap>, slots: &[OwnerChange]) -> Told {
 mod tests {
     use super::*;
     use crate::{
-        MoveId, apply,
+        AbortReason, MoveId, apply,
         fixtures::{after, all_started, begun, new_move, small_map},
     };
 
@@ -147,15 +147,15 @@ mod tests {
         let map = all_started(&small_map());
         let owned = map.owned_by(NodeId::new(1)).count();
         let (what, why) = told(&map, &hand_over(&map, 1, 3, owned));
-        assert_eq!(what, format!("{owned} slots change hands: node-1 → node-3 ({owned})"));
-        assert_eq!(why.as_deref(), Some("node-1 was not heard of, or was stopping"));
+        assert_eq!(what, format!("{owned} slots change owner: node-1 → node-3 ({owned})"));
+        assert_eq!(why.as_deref(), Some("node-1 was unresponsive or shutting down"));
 
         let (what, why) = told(&map, &hand_over(&map, 1, 3, 1));
-        assert_eq!(what, "1 slot changes hands: node-1 → node-3 (1)");
-        assert_eq!(why.as_deref(), Some("so that each node has its share"));
+        assert_eq!(what, "1 slot changes owner: node-1 → node-3 (1)");
+        assert_eq!(why.as_deref(), Some("to balance slots across nodes"));
 
         let drain = Change::SetNodeState { node: NodeId::new(1), state: NodeState::Draining };
-        assert_eq!(told(&map, &drain), ("node-1 is draining".to_owned(), Some("an operator wanted it".to_owned())));
+        assert_eq!(told(&map, &drain), ("node-1 is draining".to_owned(), Some("requested by an operator".to_owned())));
         let draining = after(&map, &drain);
         assert_eq!(told(&draining, &hand_over(&draining, 1, 3, 1)).1.as_deref(), Some("node-1 is draining"));
     }
@@ -186,6 +186,6 @@ mod tests {
             to: NodeId::new(100 + u32::from(slot.get())),
         });
         let Told { what, .. } = Change::Reassign { slots: slots.collect() }.tell(Some(&map));
-        assert!(what.ends_with(" and 10 more ways") && what.len() < 250, "{what}");
+        assert!(what.ends_with(" and 10 more transfers") && what.len() < 250, "{what}");
     }
 }

@@ -13,7 +13,7 @@ pub struct Weight(u32);
 
 /// The number is not a weight.
 #[derive(Debug, Clone, Copy, PartialEq, thiserror::Error)]
-#[error("{0} is not a weight: want a number from {min} to {max}", min = Weight::MIN, max = Weight::MAX)]
+#[error("{0} is not a weight: expected a number from {min} to {max}", min = Weight::MIN, max = Weight::MAX)]
 pub struct InvalidWeight(pub f64);
 
 impl Weight {
@@ -94,7 +94,7 @@ mod tests {
             assert_eq!(Weight::try_from(bad), Err(InvalidWeight(bad)));
         }
         assert!(Weight::try_from(f64::NAN).is_err());
-        assert_eq!(InvalidWeight(0.0).to_string(), "0 is not a weight: want a number from 0.01 to 16");
+        assert_eq!(InvalidWeight(0.0).to_string(), "0 is not a weight: expected a number from 0.01 to 16");
     }
 
     #[test]

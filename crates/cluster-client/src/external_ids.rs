@@ -105,7 +105,7 @@ impl Routes {
         self.fetch_texts(&unknown, trace).await?;
         self.slot_by_slot(users, |slot, users| async move {
             let texts: Option<Vec<String>> = users.iter().map(|user| Some(user.known_text()?.to_string())).collect();
-            let texts = texts.ok_or_else(|| Verdict::Refused(Refusal::Invalid("not the id of a user".into())))?;
+            let texts = texts.ok_or_else(|| Verdict::Refused(Refusal::Invalid("unknown user id".into())))?;
             let call = |slot| Call::StoreUserTexts { slot, texts: texts.clone() };
             match self.retry(Key::Slot(slot), call, deadline, trace).await.0 {
                 Verdict::Answered(Answer::StoreUserTexts) => {

@@ -163,7 +163,7 @@ impl Follower {
                     behind_at = None;
                     let newest = *heard_of.borrow();
                     if self.routes.version() < newest {
-                        tracing::info!(%newest, version = %self.routes.version(), "the followed nodes are behind");
+                        tracing::info!(%newest, version = %self.routes.version(), "the followed nodes have an outdated shard map");
                         following.clear();
                         followed.clear();
                         turn += FOLLOWED;
@@ -245,7 +245,7 @@ async fn follow(node: NodeId, client: &Client, have: MapVersion, offers: &Offers
         }
         Ok(_) => sleep(RETRY_WAIT).await,
         Err(error) => {
-            tracing::debug!(%node, %error, "cannot follow the shard map here");
+            tracing::debug!(%node, %error, "failed to follow the shard map on this node");
             sleep(RETRY_WAIT).await;
         }
     }

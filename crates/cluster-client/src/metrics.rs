@@ -10,9 +10,9 @@ pub const LINKS_UP: &str = "tertulia_routing_links_up";
 
 /// Gives every metric its description, for the scraper.
 pub fn describe() {
-    describe_counter!(HOLDS, "Commands that could not be carried out at once and were held, by the first {reason}");
-    describe_counter!(RETRIES, "Attempts after the first, by the {reason} of the one before");
+    describe_counter!(HOLDS, "Commands held for a retry, by the {reason} of the first failure");
+    describe_counter!(RETRIES, "Command retries, by the {reason} the previous attempt failed");
     describe_gauge!(MAP_VERSION, "Version of the shard map in use");
-    describe_counter!(MAPS_REFUSED, "Maps that were not accepted, by {reason}");
+    describe_counter!(MAPS_REFUSED, "Shard maps rejected, by {reason}");
     describe_gauge!(LINKS_UP, "Nodes that this process has a live connection to");
 }

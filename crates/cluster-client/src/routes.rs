@@ -239,7 +239,7 @@ impl Routes {
         let call = call(target.slot);
         let level = call.level();
         if level > Level::ZERO && level > self.level() {
-            let why = format!("this needs a cluster of level {level}: its upgrade is not complete");
+            let why = format!("this feature requires cluster level {level}; complete the cluster upgrade first");
             return (Verdict::Refused(Refusal::NotAllowed(why)), None);
         }
         let left = deadline.saturating_duration_since(Instant::now());
@@ -267,13 +267,13 @@ impl Routes {
         match verdict {
             Verdict::Hold { reason: reason @ (HoldReason::StoreUnavailable | HoldReason::NoAnswer), .. } => {
                 if let Some(Trouble { failures, .. }) = self.disabled_owners.failed(now) {
-                    tracing::warn!(%node, reason = reason.as_str(), failures, "a node cannot do what it is asked for");
+                    tracing::warn!(%node, reason = reason.as_str(), failures, "requests to a node are failing");
                 }
             }
             Verdict::Hold { .. } => {}
             Verdict::Answered(_) | Verdict::Refused(_) => {
                 if let Some(Trouble { failures, seconds }) = self.disabled_owners.worked(now) {
-                    tracing::info!(failures, seconds, "nodes do again what they are asked for");
+                    tracing::info!(failures, seconds, "nodes have recovered");
                 }
             }
         }

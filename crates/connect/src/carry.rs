@@ -14,9 +14,7 @@ where
     while let Some(message) = poll_fn(|context| connection.poll_message(context)).await {
         match message {
             Ok(AsyncMessage::Notice(notice)) if is_unconfirmed(&notice) => {
-                tracing::warn!(
-                    "a wait for a standby was cancelled: the commit is answered as if the connection were lost"
-                );
+                tracing::warn!("a wait for a standby was cancelled; treating the outcome of the commit as unknown");
                 return;
             }
             Ok(_) => {}

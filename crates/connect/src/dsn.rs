@@ -44,11 +44,11 @@ struct Login {
 pub enum LoginRefused {
     #[error(transparent)]
     Invalid(#[from] InvalidDsn),
-    #[error("other hosts, ports or databases need a restart")]
+    #[error("changing the hosts, ports or database requires a restart")]
     Elsewhere,
-    #[error("cannot connect with it")]
+    #[error("cannot connect with the new credentials")]
     Connect(#[source] tokio_postgres::Error),
-    #[error("Postgres does not answer")]
+    #[error("timed out connecting to Postgres")]
     Silent,
 }
 

@@ -37,15 +37,15 @@ pub enum Roots {
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidOption {
-    #[error("sslmode: want one of disable, allow, prefer, require, verify-ca, verify-full")]
+    #[error("sslmode: expected one of disable, allow, prefer, require, verify-ca, verify-full")]
     Mode,
-    #[error("sslmode={0} wants sslrootcert=FILE, or sslrootcert=system")]
+    #[error("sslmode={0} requires sslrootcert=FILE or sslrootcert=system")]
     NoRoots(&'static str),
-    #[error("sslcert and sslkey want each other")]
+    #[error("sslcert and sslkey must be set together")]
     HalfIdentity,
     #[error("{0}: not supported")]
     Unsupported(String),
-    #[error("no keyword=value, and no postgresql:// URL")]
+    #[error("expected keyword=value pairs or a postgresql:// URL")]
     Form,
 }
 
@@ -200,11 +200,11 @@ mod tests {
     #[test]
     fn what_cannot_be_done_is_refused_by_name() {
         for (text, why) in [
-            ("sslmode=verify_full", "sslmode: want one of disable, allow, prefer, require, verify-ca, verify-full"),
-            ("sslmode=verify-full", "sslmode=verify-full wants sslrootcert=FILE, or sslrootcert=system"),
-            ("sslcert=a.pem", "sslcert and sslkey want each other"),
+            ("sslmode=verify_full", "sslmode: expected one of disable, allow, prefer, require, verify-ca, verify-full"),
+            ("sslmode=verify-full", "sslmode=verify-full requires sslrootcert=FILE or sslrootcert=system"),
+            ("sslcert=a.pem", "sslcert and sslkey must be set together"),
             ("gssencmode=require", "gssencmode=require: not supported"),
-            ("host", "no keyword=value, and no postgresql:// URL"),
+            ("host", "expected keyword=value pairs or a postgresql:// URL"),
         ] {
             assert_eq!(part(text).unwrap_err().to_string(), why);
         }

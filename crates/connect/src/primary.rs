@@ -88,7 +88,7 @@ impl Newest {
                 _ended = &mut carrying => {}
                 // Not where nobody looks for a newer one any more.
                 Ok(_newer) = &mut deposed => {
-                    tracing::debug!(timeline, "another host is the primary: a connection to the old one ends");
+                    tracing::debug!(timeline, "the primary has changed; closing a connection to the old one");
                     carrying.abort();
                 }
             }

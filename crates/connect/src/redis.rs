@@ -42,7 +42,7 @@ impl RedisClient {
             let client = open(&wanted)?;
             // Open connections stay, so the process would use two servers at once.
             if place(&client) != place(&live.get()) {
-                return Err(Unusable::value("redis.url", "another server or database needs a restart"));
+                return Err(Unusable::value("redis.url", "changing the server or database requires a restart"));
             }
             ping(&client).map_err(|error| Unusable::value("redis.url", error))?;
             live.set(client);
@@ -78,8 +78,8 @@ fn open(config: &RedisConfig) -> Result<Client, Unusable> {
             client_key: read("redis.key_file", key)?,
         }),
         (None, None) => None,
-        (Some(_), None) => return Err(Unusable::value("redis.cert_file", "it wants redis.key_file beside it")),
-        (None, Some(_)) => return Err(Unusable::value("redis.key_file", "it wants redis.cert_file beside it")),
+        (Some(_), None) => return Err(Unusable::value("redis.cert_file", "redis.key_file must also be set")),
+        (None, Some(_)) => return Err(Unusable::value("redis.key_file", "redis.cert_file must also be set")),
     };
     let client = if root_cert.is_none() && client_tls.is_none() {
         Client::open(url.expose())

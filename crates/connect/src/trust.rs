@@ -26,11 +26,11 @@ pub enum Untrusted {
     File { path: PathBuf, source: pem::Error },
     #[error("no certificate in {}", .0.display())]
     Empty(PathBuf),
-    #[error("the system has no authorities that could be read")]
+    #[error("no readable CA certificates in the system trust store")]
     NoSystemRoots,
-    #[error("TLS rejects the certificates or the key")]
+    #[error("invalid TLS certificate or key")]
     Rejected(#[from] Error),
-    #[error("TLS cannot verify certificates")]
+    #[error("failed to set up TLS certificate verification")]
     Verifier(#[from] rustls::server::VerifierBuilderError),
 }
 

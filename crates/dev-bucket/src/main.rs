@@ -19,10 +19,10 @@ use tertulia_bucket::{KEY_ID, NAME, Server};
 #[derive(Debug, Parser)]
 #[command(name = "tertulia-bucket", version)]
 struct Arguments {
-    /// Where it keeps objects and keys, and writes router.env: the settings for routers
+    /// The directory for objects, keys and router.env (the settings for routers)
     #[arg(long)]
     dir: PathBuf,
-    /// The port to listen on; 0: any free one
+    /// The port to listen on; 0 picks a free port
     #[arg(long)]
     port: u16,
     /// How many ports to try, from --port upwards

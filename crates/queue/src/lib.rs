@@ -90,7 +90,7 @@ impl fmt::Display for QueueName {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is no queue: want push or webhook")]
+#[error("unknown queue {0:?}: expected push or webhook")]
 pub struct UnknownQueue(String);
 
 impl FromStr for QueueName {
@@ -119,11 +119,11 @@ const JOB_KEPT: Duration = Duration::from_secs(24 * 3600);
 
 #[derive(Debug, thiserror::Error)]
 pub enum QueueError {
-    #[error("Redis is away")]
+    #[error("Redis is unavailable")]
     Away(#[source] redis::RedisError),
-    #[error("Redis does not answer")]
+    #[error("Redis timed out")]
     Silent,
-    #[error("Redis is full")]
+    #[error("Redis is out of memory")]
     Full,
     #[error("no such job")]
     NoSuchJob,

@@ -31,7 +31,7 @@ const RECORD_WITHIN: Duration = Duration::from_secs(3);
 const FLUSH_WITHIN: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("the audit log cannot be written now")]
+#[error("the audit log is unavailable")]
 pub struct NotStored;
 
 /// Cheap to clone.
@@ -63,10 +63,10 @@ impl Auditor {
         let auditor = Self { queue, dropped: Arc::default() };
         supervisor.spawn(TaskSpec::fatal("audit").abort_last(), carry(waiting, auditor.dropped.clone(), append));
         let (last, stop) = (auditor.clone(), supervisor.token());
-        supervisor.spawn(TaskSpec::fatal("last acts for the audit log"), async move {
+        supervisor.spawn(TaskSpec::fatal("audit log flush"), async move {
             stop.cancelled().await;
             if last.wait_for(None, FLUSH_WITHIN).await.is_err() {
-                tracing::warn!("acts are missing from the audit log: it could not be written before the stop");
+                tracing::warn!("audit log entries were lost: failed to write them before shutdown");
             }
             Ok(())
         });
@@ -109,7 +109,7 @@ async fn carry<F: Future<Output = Result<(), NotStored>>>(
         let mut acts: Vec<Stamped> = batch.iter_mut().filter_map(|it| it.act.take()).collect();
         let count = acts.len() as u64;
         if let lost @ 1.. = dropped.swap(0, Ordering::Relaxed) {
-            tracing::warn!(lost, "acts are missing from the audit log: too many waited for its store");
+            tracing::warn!(lost, "audit log entries were lost: the write queue was full");
             let gap = Act::new(Actor::Cluster, "audit gap", Outcome::Failed);
             acts.push(stamp(Act { detail: Some(format!("dropped={lost}")), ..gap }));
         }

@@ -137,7 +137,7 @@ pub struct Start {
 
 /// The configuration has no such process.
 #[derive(Debug, thiserror::Error)]
-#[error("--id {id}: {file} has no [{section}.{id}]; it has: {present}")]
+#[error("--id {id}: {file} has no [{section}.{id}]; configured ids: {present}")]
 struct UnknownProcess {
     id: u32,
     file: String,
@@ -274,7 +274,7 @@ mod tests {
     #[test]
     fn an_id_that_the_configuration_does_not_have_is_a_usage_error() {
         let error = prepare(&args(9, &[]), Role::Node).unwrap_err();
-        assert!(error.to_string().ends_with("has no [nodes.9]; it has: 1, 2, 3"), "{error}");
+        assert!(error.to_string().ends_with("has no [nodes.9]; configured ids: 1, 2, 3"), "{error}");
         assert_eq!(exit_code(&error), 2);
     }
 

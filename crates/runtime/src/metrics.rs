@@ -38,33 +38,32 @@ pub fn describe() {
     describe_gauge!(PROCESS_RESIDENT_MEMORY_BYTES, Unit::Bytes, "Resident memory of the process");
     describe_counter!(PROCESS_CPU_SECONDS_TOTAL, Unit::Seconds, CPU_DESCRIPTION);
     describe_gauge!(PROCESS_OPEN_FDS, "Open file descriptors of the process");
-    describe_gauge!(PROCESS_MAX_FDS, "How many file descriptors the process may have open");
-    describe_gauge!(PROCESS_START_TIME_SECONDS, Unit::Seconds, "When the process started, since 1970");
+    describe_gauge!(PROCESS_MAX_FDS, "Maximum number of open file descriptors");
+    describe_gauge!(PROCESS_START_TIME_SECONDS, Unit::Seconds, "Start time of the process, as Unix time");
     describe_gauge!(
         MEMORY_LIMIT_BYTES,
         Unit::Bytes,
-        "Memory that the process may take: the limit of its control group, or else all that the machine has"
+        "Memory limit of the process: its cgroup limit, or the machine's total memory"
     );
     describe_gauge!(
         CERTIFICATE_EXPIRY_SECONDS,
         Unit::Seconds,
-        "When the first of the certificates expires that the process shows or trusts among its peers, since 1970"
+        "Earliest expiry of the cluster certificates that the process presents or trusts, as Unix time"
     );
-    describe_gauge!(BUILD_INFO, "Always 1: which {version} runs here");
+    describe_gauge!(BUILD_INFO, "Always 1, labelled with the running {version}");
     describe_counter!(
         RPC_CALLS_TOTAL,
         "Calls between processes, by {side} (client, server), {kind} and {outcome}: answered, refused, or why there was no answer"
     );
     describe_histogram!(RPC_CALL_SECONDS, Unit::Seconds, "Time from a call to its answer, by {side} and {kind}");
     describe_gauge!(RPC_CONNECTIONS, "Open connections between processes, by {side} and {class}");
-    describe_counter!(RPC_CONNECTS_TOTAL, "Attempts to connect processes, by {side}, {class} and {outcome}");
+    describe_counter!(RPC_CONNECTS_TOTAL, "Connection attempts between processes, by {side}, {class} and {outcome}");
     describe_counter!(
         AUDIT_ACTS_TOTAL,
-        "Acts for the audit log, by {outcome}: stored, or dropped because too many waited for the log's store"
+        "Audit log entries, by {outcome}: stored, or dropped because the write queue was full"
     );
     describe_counter!(
         SPANS_TOTAL,
-        "Recorded steps of sampled messages, by {outcome}: sent to the collector, lost because it did not take them, or \
-         dropped because too many waited"
+        "Trace spans, by {outcome}: sent to the collector, lost because the export failed, or dropped because the queue was full"
     );
 }

@@ -19,7 +19,7 @@ pub enum PeerName {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} names no process: want node-N, router-N, worker-N or operator")]
+#[error("invalid process name {0:?}: expected node-N, router-N, worker-N or operator")]
 pub struct InvalidPeerName(String);
 
 /// A DNS label that distinguishes this cluster's certificates from others signed by the same authority.
@@ -28,7 +28,7 @@ pub struct InvalidPeerName(String);
 pub struct ClusterName(String);
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} cannot name a cluster: want at most 63 of a-z, 0-9 and -, with no - at either end")]
+#[error("invalid cluster name {0:?}: expected at most 63 characters of a-z, 0-9 and -, with no - at either end")]
 pub struct InvalidClusterName(String);
 
 impl TryFrom<String> for ClusterName {

@@ -30,9 +30,9 @@ pub const JWT_PUBLIC_KEY_FILE: &str = "jwt.pub.pem";
 pub enum PkiError {
     #[error("cannot read or write {path}")]
     Io { path: PathBuf, source: io::Error },
-    #[error("{path}: not a key that can sign")]
+    #[error("{path}: invalid signing key")]
     Key { path: PathBuf, source: rcgen::Error },
-    #[error("cannot make a certificate for {name}")]
+    #[error("cannot create a certificate for {name}")]
     Certificate { name: String, source: rcgen::Error },
 }
 
@@ -76,7 +76,7 @@ impl DevPki {
         if !path.exists() {
             let certificate = params
                 .self_signed(&key)
-                .map_err(|source| PkiError::Certificate { name: "the authority".to_owned(), source })?;
+                .map_err(|source| PkiError::Certificate { name: "the certificate authority".to_owned(), source })?;
             write_new(path, &certificate.pem())?;
         }
         // The same parameters and key give the same issuer as the certificate on disk.

@@ -28,17 +28,17 @@ use crate::{
 struct ServerArgs {
     #[command(flatten)]
     config: ConfigArgs,
-    /// This process is the node, the router and the worker that the configuration has under this number
+    /// Run the node, router and worker configured with this id
     #[arg(long, value_name = "ID")]
     id: u32,
-    /// Only these of them
+    /// Run only these roles
     #[arg(long, value_name = "ROLE", value_enum, value_delimiter = ',')]
     roles: Vec<Role>,
 }
 
 /// The configuration has nothing for this process to be.
 #[derive(Debug, thiserror::Error)]
-#[error("--id {id}: {file} has no {wanted} of that number")]
+#[error("--id {id}: {file} has no {wanted} with that id")]
 pub(crate) struct NoRole {
     id: u32,
     file: String,
@@ -102,7 +102,7 @@ fn run(args: &ServerArgs, mut parts: Vec<Part>) -> Ended {
             () = one_has_ended.cancelled() => Ok(None),
         }
     })?;
-    tracing::info!(signal, "ending all roles");
+    tracing::info!(signal, "stopping all roles");
     let (nodes, others): (Vec<_>, Vec<_>) =
         running.into_iter().partition(|role| matches!(role.name, PeerName::Node(_)));
     let mut ends = end(others);

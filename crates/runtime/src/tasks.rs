@@ -235,7 +235,7 @@ impl Supervisor {
             match &self.inner.told {
                 Some(told) => {
                     told.cancelled().await;
-                    Ok("a signal for all roles")
+                    Ok("a shutdown signal")
                 }
                 None => signalled().await,
             }
@@ -272,7 +272,7 @@ impl Supervisor {
         self.inner.aborted.close();
         let ended = async { tokio::join!(self.inner.waited.wait(), self.inner.aborted.wait()) };
         if timeout(ABORT_GRACE, ended).await.is_err() {
-            tracing::warn!("leaving tasks behind that block a thread");
+            tracing::warn!("abandoning tasks that are blocking a thread");
         }
     }
 }
@@ -288,7 +288,7 @@ impl Inner {
         };
         match spec.on_error {
             OnError::Fatal => {
-                tracing::error!(task = %spec.name, error = format!("{error:#}"), "a task failed that the process needs");
+                tracing::error!(task = %spec.name, error = format!("{error:#}"), "a critical task failed");
                 self.failed.get_or_init(|| spec.name.clone().into_owned());
                 self.asked.cancel();
             }
@@ -304,7 +304,9 @@ pub(crate) fn panic_text(join: JoinError) -> String {
     };
     match payload.downcast::<String>() {
         Ok(text) => *text,
-        Err(payload) => payload.downcast_ref::<&str>().map_or_else(|| "no text".to_owned(), |text| (*text).to_owned()),
+        Err(payload) => {
+            payload.downcast_ref::<&str>().map_or_else(|| "no panic message".to_owned(), |text| (*text).to_owned())
+        }
     }
 }
 

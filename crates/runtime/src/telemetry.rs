@@ -27,7 +27,7 @@ use crate::{
 
 #[derive(Debug, thiserror::Error)]
 pub enum TelemetryError {
-    #[error("log.level = {level:?} is not allowed; want error, warn, info, debug, trace or tracing directives")]
+    #[error("log.level = {level:?} is not allowed; expected error, warn, info, debug, trace or tracing directives")]
     Level { level: String, source: tracing_subscriber::filter::ParseError },
     #[error("this process already has a logger")]
     Logger(#[source] Box<dyn std::error::Error + Send + Sync>),

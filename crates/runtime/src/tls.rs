@@ -45,9 +45,9 @@ pub struct Identity {
 pub enum IdentityError {
     #[error("[tls] cannot read {path}")]
     Unreadable { path: PathBuf, source: rustls_pki_types::pem::Error },
-    #[error("[tls] {path}: not usable")]
+    #[error("[tls] {path}: invalid certificate or key")]
     Unusable { path: PathBuf, source: rustls::Error },
-    #[error("[tls] {path}: names no process")]
+    #[error("[tls] {path}: cannot determine the process name")]
     Nameless { path: PathBuf, source: PeerNameError },
     #[error("[tls] {path} is the certificate of {found}, not of {expected}")]
     WrongName { path: PathBuf, expected: PeerName, found: PeerName },
@@ -55,11 +55,11 @@ pub enum IdentityError {
 
 #[derive(Debug, thiserror::Error)]
 pub enum PeerNameError {
-    #[error("the peer showed no certificate")]
+    #[error("the peer presented no certificate")]
     NoCertificate,
     #[error("the certificate cannot be parsed")]
     Unparsable(#[source] webpki::Error),
-    #[error("the certificate names no process of this cluster, but {0:?}")]
+    #[error("the certificate is for {0:?}, not for a process of this cluster")]
     Stranger(Vec<String>),
     #[error("the certificate names more than one process: {0:?}")]
     Ambiguous(Vec<String>),
@@ -68,11 +68,11 @@ pub enum PeerNameError {
 /// The TLS configuration cannot be built from an identity.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
-    #[error("TLS rejects the certificate or key")]
+    #[error("invalid TLS certificate or key")]
     Rejected(#[from] rustls::Error),
-    #[error("TLS cannot verify certificates of peers")]
+    #[error("failed to set up TLS verification of peer certificates")]
     Verifier(#[from] rustls::server::VerifierBuilderError),
-    #[error("TLS lacks the cipher suite of QUIC's first packets")]
+    #[error("the TLS provider lacks the initial cipher suite that QUIC requires")]
     Suite(#[from] quinn::crypto::rustls::NoInitialCipherSuite),
 }
 
@@ -201,7 +201,7 @@ fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, Identi
     let chain: Vec<_> =
         CertificateDer::pem_file_iter(path).map_err(unreadable)?.collect::<Result<_, _>>().map_err(unreadable)?;
     if chain.is_empty() {
-        let empty = io::Error::new(io::ErrorKind::InvalidData, "no certificate in it");
+        let empty = io::Error::new(io::ErrorKind::InvalidData, "the file contains no certificate");
         return Err(unreadable(rustls_pki_types::pem::Error::Io(empty)));
     }
     Ok(chain)

@@ -305,7 +305,7 @@ fn refusals_survive_the_wire() {
     let refusal = ChangeRefused::EpochMismatch { slot: Slot::new(3), current: Epoch::new(2) };
     let bytes = rmp_serde::to_vec(&refusal).unwrap();
     assert_eq!(rmp_serde::from_slice::<ChangeRefused>(&bytes).unwrap(), refusal);
-    assert_eq!(refusal.to_string(), "slot 3 is at epoch 2");
+    assert_eq!(refusal.to_string(), "epoch mismatch: slot 3 is at epoch 2");
 }
 
 #[test]

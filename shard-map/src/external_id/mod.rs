@@ -28,11 +28,11 @@ const STAND_IN: &str = "tertulia:";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidExternalId {
-    #[error("a user id has 1 to {EXTERNAL_ID_BYTES} bytes")]
+    #[error("a user id must be 1 to {EXTERNAL_ID_BYTES} bytes long")]
     Length,
-    #[error("a user id has no control characters")]
+    #[error("a user id must not contain control characters")]
     ControlCharacter,
-    #[error("a user id of the form `{STAND_IN}` and a ULID is reserved")]
+    #[error("user ids that consist of `{STAND_IN}` followed by a ULID are reserved")]
     Reserved,
 }
 
@@ -155,7 +155,7 @@ impl de::Visitor<'_> for UserVisitor {
     type Value = UserId;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("a user id, as text")
+        f.write_str("a user id string")
     }
 
     fn visit_str<E: de::Error>(self, text: &str) -> Result<UserId, E> {

@@ -204,7 +204,7 @@ fn a_plan_is_printed_for_people() {
     let want = "map version 5: 1 to move between stores, 2 to change owner\n  \
                 slot 3: store 1 → 3, owner node 2 (store 3 is below its bound)\n  \
                 slot 4: owner node 1 → 3 (node 1 is draining)\n  \
-                slot 4: owner node 3 (it has none)";
+                slot 4: owner node 3 (currently unowned)";
     assert_eq!(plan.to_string(), want);
 }
 
@@ -421,7 +421,7 @@ fn a_node_that_does_not_reach_a_store_loses_its_slots_there_and_keeps_the_others
     let planned = take_over(&map, &outages);
     assert_eq!(planned.owner_changes.len(), map.owned_by(NodeId::new(1)).count());
     assert!(planned.owner_changes.iter().all(|it| it.change.to == NodeId::new(3)), "{planned}");
-    assert!(planned.to_string().contains("(node 1 does not reach the slot's store)"), "{planned}");
+    assert!(planned.to_string().contains("(node 1 cannot reach the slot's store)"), "{planned}");
     let map = carried_out(&map, &planned);
     assert_eq!(map.owned_by(NodeId::new(2)).count(), elsewhere);
     assert!(take_over(&map, &outages).is_empty() && plan_around(&map, &outages).is_empty(), "it gets none back");

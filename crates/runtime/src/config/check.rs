@@ -64,16 +64,16 @@ impl Config {
         if level.split(',').map(str::trim).all(|word| is_level(word) || is_part(word)) {
             return Ok(());
         }
-        let want = format!("one of {}, or directives such as info,tertulia_node=debug", LEVELS.join(", "));
-        check.refuse("log.level", &format!("{level:?}"), &want)
+        let expected = format!("one of {}, or directives such as info,tertulia_node=debug", LEVELS.join(", "));
+        check.refuse("log.level", &format!("{level:?}"), &expected)
     }
 
     fn check_topology(&self, check: &Check<'_>) -> Result<(), ConfigError> {
         if self.stores.is_empty() {
-            return check.refuse("stores", "nothing", "at least one section [stores.ID]");
+            return check.refuse_because("stores", "not set", "at least one section [stores.ID]");
         }
         if self.nodes.is_empty() {
-            return check.refuse("nodes", "nothing", "at least one section [nodes.ID]");
+            return check.refuse_because("nodes", "not set", "at least one section [nodes.ID]");
         }
         let mut names = Unique::default();
         for (id, store) in &self.stores {
@@ -127,8 +127,8 @@ impl Config {
             |token: &str| token.len() >= OPERATOR_TOKEN_BYTES_MIN && token.bytes().all(|byte| byte.is_ascii_graphic());
         if node.operator_token.as_ref().is_some_and(|token| !is_token(token.expose())) {
             // Not what was found: it may be a token with a slip.
-            let expected = format!("{OPERATOR_TOKEN_BYTES_MIN} characters of ASCII or more, at random, without spaces");
-            return check.refuse("node.operator_token", "what is there", &expected);
+            let expected = format!("at least {OPERATOR_TOKEN_BYTES_MIN} random ASCII characters, without spaces");
+            return check.refuse_because("node.operator_token", "invalid value", &expected);
         }
         Ok(())
     }
@@ -145,7 +145,7 @@ impl Config {
             return check.refuse("router.trusted_proxies", &found, &format!("at most {TRUSTED_PROXIES_MAX} networks"));
         }
         if let Some(name) = router.min_client_version.keys().find(|name| !is_platform(name)) {
-            return check.refuse("router.min_client_version", &format!("{name:?}"), "a platform in lower case");
+            return check.refuse("router.min_client_version", &format!("{name:?}"), "a lowercase platform name");
         }
         check.range("router.hello_timeout_ms", router.hello_timeout_ms, 100..=MILLISECONDS_MAX)?;
         check.range("router.ping_interval_ms", router.ping_interval_ms, 100..=MILLISECONDS_MAX)?;
@@ -176,17 +176,17 @@ impl Config {
         let is_scheme = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"+-.".contains(&byte);
         if push.link_scheme.is_empty() || !push.link_scheme.bytes().all(is_scheme) {
             let found = format!("{:?}", push.link_scheme);
-            return check.refuse("push.link_scheme", &found, "the scheme of a URL: a-z, 0-9, +, - and .");
+            return check.refuse("push.link_scheme", &found, "a URL scheme of a-z, 0-9, +, - and .");
         }
         if let Some(url) = push.page_url.as_ref().filter(|it| !it.starts_with("https://") || !it.contains(CONVERSATION))
         {
-            return check.refuse("push.page_url", &format!("{url:?}"), "https:// and {conversation} in it");
+            return check.refuse("push.page_url", &format!("{url:?}"), "an https:// URL that contains {conversation}");
         }
         let contact = push.vapid_contact.as_deref().unwrap_or_default();
         if push.vapid_private_key_file.is_some() && !is_contact(contact) {
             // Apple refuses every notification otherwise, and Mozilla warns nobody.
-            let want = "mailto: or https: and an address where the operator can be reached, for push services";
-            return check.refuse("push.vapid_contact", &format!("{contact:?}"), want);
+            let expected = "a mailto: or https: URL where push services can contact the operator";
+            return check.refuse("push.vapid_contact", &format!("{contact:?}"), expected);
         }
         Ok(())
     }
@@ -199,13 +199,13 @@ impl Config {
         check.range("webhooks.request_timeout_ms", webhooks.request_timeout_ms, 100..=longest_ms)?;
         if !["https://", "http://"].iter().any(|scheme| url.strip_prefix(scheme).is_some_and(|rest| !rest.is_empty())) {
             // Not what was found: it may have a password.
-            return check.refuse("webhooks.url", "what is there", "https:// and where the receiver is, or http://");
+            return check.refuse_because("webhooks.url", "invalid value", "an https:// or http:// URL");
         }
         if webhooks.secret.is_none() {
-            return check.refuse(
+            return check.refuse_because(
                 "webhooks.secret",
-                "nothing",
-                "a secret, whsec_ and a key in base64, with webhooks.url",
+                "not set",
+                "whsec_ followed by a base64 key when webhooks.url is set",
             );
         }
         Ok(())
@@ -289,15 +289,15 @@ impl Config {
         }
         for (key, text) in [("attachments.region", &it.region), ("attachments.access_key_id", &it.access_key_id)] {
             if text.is_empty() {
-                return check.refuse(key, "\"\"", "a text that is not empty");
+                return check.refuse(key, "\"\"", "a non-empty string");
             }
         }
         if it.secret_access_key.expose().is_empty() {
-            return check.refuse("attachments.secret_access_key", "nothing", "a text that is not empty");
+            return check.refuse_because("attachments.secret_access_key", "not set", "a non-empty string");
         }
         if it.receipt_key.expose().len() < RECEIPT_KEY_BYTES_MIN {
-            let found = format!("a text of {} bytes", it.receipt_key.expose().len());
-            let expected = format!("{RECEIPT_KEY_BYTES_MIN} bytes or more, at random");
+            let found = format!("a string of {} bytes", it.receipt_key.expose().len());
+            let expected = format!("at least {RECEIPT_KEY_BYTES_MIN} random bytes");
             return check.refuse("attachments.receipt_key", &found, &expected);
         }
         Ok(())
@@ -329,18 +329,22 @@ impl Check<'_> {
     }
 
     fn refuse(&self, key: &str, found: &str, expected: &str) -> Result<(), ConfigError> {
+        let problem =
+            Problem::OutOfRange { key: key.to_owned(), found: found.to_owned(), expected: expected.to_owned() };
+        self.report(key, problem)
+    }
+
+    /// Refuses a key without showing its value, which is missing or may be secret.
+    fn refuse_because(&self, key: &str, reason: &str, expected: &str) -> Result<(), ConfigError> {
+        self.report(key, Problem::Invalid { key: key.to_owned(), reason: format!("{reason}; expected {expected}") })
+    }
+
+    fn report(&self, key: &str, problem: Problem) -> Result<(), ConfigError> {
         // A secret that this process cannot read is not known to be wrong or missing.
         if self.unread.iter().any(|unread| unread.key == key || unread.key == format!("{key}.secret")) {
             return Ok(());
         }
-        Err(ConfigError {
-            place: self.tree.place_of(key).clone(),
-            problem: Problem::OutOfRange {
-                key: key.to_owned(),
-                found: found.to_owned(),
-                expected: expected.to_owned(),
-            },
-        })
+        Err(ConfigError { place: self.tree.place_of(key).clone(), problem })
     }
 }
 
@@ -354,7 +358,7 @@ impl<'a> Unique<'a> {
     fn insert(&mut self, check: &Check<'_>, key: &str, value: &'a str) -> Result<(), ConfigError> {
         match self.seen.insert(value, key.to_owned()) {
             None => Ok(()),
-            Some(first) => check.refuse(key, &format!("{value:?}"), &format!("another value than {first}")),
+            Some(first) => check.refuse(key, &format!("{value:?}"), &format!("a value different from {first}")),
         }
     }
 }

@@ -24,9 +24,9 @@ pub enum Problem {
     Unreadable(String),
     #[error("not valid TOML: {0}")]
     Syntax(String),
-    #[error("want section.key=value")]
+    #[error("expected section.key=value")]
     NotAnAssignment,
-    #[error("want two underscores between the parts: {0}")]
+    #[error("expected two underscores between the parts: {0}")]
     OneUnderscore(String),
     #[error("{0} is a key, not a section")]
     NotASection(String),
@@ -34,9 +34,9 @@ pub enum Problem {
     UnknownKey { key: String, section: String, allowed: &'static [&'static str] },
     #[error("missing key {key:?} in {section}")]
     MissingKey { key: &'static str, section: String },
-    #[error("{key} = {found} has the wrong type; want {expected}")]
+    #[error("{key} = {found} has the wrong type; expected {expected}")]
     WrongType { key: String, found: String, expected: String },
-    #[error("{key} = {found} is not allowed; want {expected}")]
+    #[error("{key} = {found} is not allowed; expected {expected}")]
     OutOfRange { key: String, found: String, expected: String },
     #[error("{key}: {reason}")]
     Invalid { key: String, reason: String },

@@ -33,7 +33,7 @@ pub struct Scope {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is not a scope: want one of {all}", all = Scope::all().map(|it| it.to_string()).collect::<Vec<_>>().join(", "))]
+#[error("unknown scope {0:?}: expected one of {all}", all = Scope::all().map(|it| it.to_string()).collect::<Vec<_>>().join(", "))]
 pub struct InvalidScope(String);
 
 impl Scope {
@@ -87,7 +87,9 @@ impl TryFrom<String> for Scope {
 pub struct Expiry(Timestamp);
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is not a time: want a date, as 2030-06-30, or a time with its offset, as 2030-06-30T12:00:00Z")]
+#[error(
+    "{0:?} is not a time: expected a date such as 2030-06-30, or a time with an offset such as 2030-06-30T12:00:00Z"
+)]
 pub struct InvalidExpiry(String);
 
 impl Expiry {

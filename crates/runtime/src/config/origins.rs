@@ -60,7 +60,7 @@ fn parse(text: &str) -> Result<Pattern, &'static str> {
         "*" => return Ok(Pattern::Any),
         "null" => return Err("any site can make its pages send null; to allow all sites, write \"*\""),
         _ if !text.is_ascii() => return Err("write the host as browsers send it, in Punycode (xn--)"),
-        _ if text.contains([',', ' ']) => return Err("want one origin in each entry of the list"),
+        _ if text.contains([',', ' ']) => return Err("expected one origin in each entry of the list"),
         _ => {}
     }
     let is_scheme = |scheme: &str| {
@@ -69,17 +69,17 @@ fn parse(text: &str) -> Result<Pattern, &'static str> {
     let (scheme, rest) = text
         .split_once("://")
         .filter(|(scheme, _)| is_scheme(scheme))
-        .ok_or("want a scheme before the host, as in https://app.example.org")?;
+        .ok_or("expected a scheme before the host, as in https://app.example.org")?;
     if matches!(scheme, "ws" | "wss") {
-        return Err("want the address of the page that connects, with http:// or https://");
+        return Err("expected the address of the page that connects, with http:// or https://");
     }
     let authority = rest.trim_end_matches('/');
     if authority.contains(['/', '?', '#', '@']) {
-        return Err("want only scheme, host and port, without a path, query or user");
+        return Err("expected only scheme, host and port, without a path, query or user");
     }
     let (host, port) = match authority.rsplit_once(':').filter(|_| !authority.ends_with(']')) {
         Some((host, port)) => {
-            (host, Some(port.parse::<u16>().ok().filter(|port| *port > 0).ok_or("want a port from 1 to 65535")?))
+            (host, Some(port.parse::<u16>().ok().filter(|port| *port > 0).ok_or("expected a port from 1 to 65535")?))
         }
         None => (authority, None),
     };
@@ -95,7 +95,7 @@ fn parse(text: &str) -> Result<Pattern, &'static str> {
         (_, Some(address)) => Ok(Pattern::Exact(format!("{scheme}://[{address}]{port}"))),
         _ if is_name(host) => Ok(Pattern::Exact(format!("{scheme}://{host}{port}"))),
         _ if host.contains('*') => Err("* can only be the first label of the host, as in https://*.example.org"),
-        _ => Err("want a host name or an IP address after the scheme"),
+        _ => Err("expected a host name or an IP address after the scheme"),
     }
 }
 
@@ -147,15 +147,15 @@ mod tests {
     #[test]
     fn a_mistake_is_refused_by_its_cause() {
         for (typed, cause) in [
-            ("app.example.org", "want a scheme"),
-            ("", "want a scheme"),
+            ("app.example.org", "expected a scheme"),
+            ("", "expected a scheme"),
             ("https://app.example.org/chat", "without a path"),
             ("wss://app.example.org", "the page that connects"),
             ("https://app-*.example.org", "first label"),
-            ("http://localhost:*", "want a port"),
+            ("http://localhost:*", "expected a port"),
             ("https://mañana.example", "Punycode"),
             ("https://a.example, https://b.example", "one origin"),
-            ("https://", "want a host"),
+            ("https://", "expected a host"),
             ("null", "any site"),
         ] {
             let error = pattern(typed).unwrap_err().to_string();

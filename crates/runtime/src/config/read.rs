@@ -189,14 +189,10 @@ impl<'de> Deserializer<'de> for KeyReader<'_> {
             Ok(id) if id > 0 => visitor.visit_u32(id),
             _ => {
                 let want = match self.section {
-                    "nodes" => "a number from 1 to 4294967295 as its id; what all nodes have in common is in [node]",
-                    "routers" => {
-                        "a number from 1 to 4294967295 as its id; what all routers have in common is in [router]"
-                    }
-                    "workers" => {
-                        "a number from 1 to 4294967295 as its id; what all workers have in common is in [worker]"
-                    }
-                    _ => "a number from 1 to 4294967295 as its id",
+                    "nodes" => "an id from 1 to 4294967295; settings for all nodes belong in [node]",
+                    "routers" => "an id from 1 to 4294967295; settings for all routers belong in [router]",
+                    "workers" => "an id from 1 to 4294967295; settings for all workers belong in [worker]",
+                    _ => "an id from 1 to 4294967295",
                 };
                 let error: ReadError = de::Error::invalid_value(Unexpected::Str(self.key), &want);
                 Err(error.at(self.place, self.section))

@@ -82,11 +82,11 @@ fn fill_key(
     let file = match text(&value) {
         Some("") => return Ok(None),
         Some(path) => folder.join(path),
-        None => return Err(refuse("want the path of a file".to_owned())),
+        None => return Err(refuse("expected the path of a file".to_owned())),
     };
     if let Some(inline) = table.get(name).filter(|inline| text(&inline.value) != Some("")) {
         if layer(&inline.place) == layer(&place) {
-            return Err(refuse(format!("{key} is set too: want one of the two")));
+            return Err(refuse(format!("{key} is also set; remove one of the two")));
         }
         if layer(&inline.place) > layer(&place) {
             return Ok(None);
@@ -134,7 +134,7 @@ pub fn read_text(file: &Path) -> io::Result<String> {
         [0xef, 0xbb, 0xbf, rest @ ..] | rest => String::from_utf8(rest.to_vec()).ok(),
     };
     match text.as_deref().map(|text| text.trim_end_matches(['\r', '\n'])) {
-        None => Err(invalid("the file is not text")),
+        None => Err(invalid("the file is not UTF-8 text")),
         Some("") => Err(invalid("the file is empty")),
         Some(text) => Ok(text.to_owned()),
     }

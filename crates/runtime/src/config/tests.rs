@@ -153,41 +153,41 @@ fn what_is_wrong_in_the_file_is_refused_with_its_line_and_what_is_allowed() {
             0,
             "unknown key \"clutser\" in the file; allowed: cluster, tls, auth, desk, stores, nodes, routers, workers, redis, node, router, worker, limits, attachments, queue, push, webhooks, moderation, cache, reports, search, retention, log, metrics, traces",
         ),
-        ("[cluster]\nslots = 3", 1, "cluster.slots: slots = 3 is not allowed: want a power of two from 1 to 16384"),
-        ("[node]\n\npool_size = 'four'", 2, "node.pool_size = \"four\" has the wrong type; want a whole number"),
-        ("[node]\npool_size = 4.5", 1, "node.pool_size = 4.5 has the wrong type; want a whole number"),
-        ("[node]\npool_size = -1", 1, "node.pool_size = -1 is not allowed; want a whole number"),
-        ("[node]\npool_size = 0", 1, "node.pool_size = 0 is not allowed; want 1 to 256"),
-        ("[node]\nraft_heartbeat_ms = 100", 1, "node.raft_election_min_ms = 150 is not allowed; want 200 to 60000"),
-        ("[log]\nformat = 'xml'", 1, "log.format = \"xml\" is not allowed; want one of: auto, json, text"),
+        ("[cluster]\nslots = 3", 1, "cluster.slots: slots = 3 is not allowed: expected a power of two from 1 to 16384"),
+        ("[node]\n\npool_size = 'four'", 2, "node.pool_size = \"four\" has the wrong type; expected a whole number"),
+        ("[node]\npool_size = 4.5", 1, "node.pool_size = 4.5 has the wrong type; expected a whole number"),
+        ("[node]\npool_size = -1", 1, "node.pool_size = -1 is not allowed; expected a whole number"),
+        ("[node]\npool_size = 0", 1, "node.pool_size = 0 is not allowed; expected 1 to 256"),
+        ("[node]\nraft_heartbeat_ms = 100", 1, "node.raft_election_min_ms = 150 is not allowed; expected 200 to 60000"),
+        ("[log]\nformat = 'xml'", 1, "log.format = \"xml\" is not allowed; expected one of: auto, json, text"),
         (
             "[log]\nlevel = 'warning'",
             1,
-            "log.level = \"warning\" is not allowed; want one of off, error, warn, info, debug, trace, or directives such as info,tertulia_node=debug",
+            "log.level = \"warning\" is not allowed; expected one of off, error, warn, info, debug, trace, or directives such as info,tertulia_node=debug",
         ),
-        ("[log]\nlevel = 1", 1, "log.level = 1 has the wrong type; want a string"),
+        ("[log]\nlevel = 1", 1, "log.level = 1 has the wrong type; expected a string"),
         ("log = 1", 0, "unknown key \"log\" in [redis]; allowed: url"),
-        ("[stores.x]", 0, "stores = \"x\" is not allowed; want a number from 1 to 4294967295 as its id"),
+        ("[stores.x]", 0, "stores = \"x\" is not allowed; expected an id from 1 to 4294967295"),
         (
             "[stores.2]\nname = 'a'\ndsn = ''",
             1,
-            "stores.2.name = \"a\" is not allowed; want another value than stores.1.name",
+            "stores.2.name = \"a\" is not allowed; expected a value different from stores.1.name",
         ),
         ("[stores.2]\nname = 'b'", 0, "missing key \"dsn\" in [stores.2]"),
         (
             "[stores.2]\nname = 'b'\ndsn = ''\nweight = 0",
             3,
-            "stores.2.weight: 0 is not a weight: want a number from 0.01 to 16",
+            "stores.2.weight: 0 is not a weight: expected a number from 0.01 to 16",
         ),
         (
             "[routers.1]\nclient_address = 'nowhere'",
             1,
-            "routers.1.client_address: \"nowhere\" is not an address: want host:port with a port from 1 to 65535",
+            "routers.1.client_address: \"nowhere\" is not an address: expected host:port with a port from 1 to 65535",
         ),
         (
             "[routers.1]\nclient_address = '127.0.0.1:7201'",
             1,
-            "routers.1.client_address = \"127.0.0.1:7201\" is not allowed; want another value than nodes.1.admin_address",
+            "routers.1.client_address = \"127.0.0.1:7201\" is not allowed; expected a value different from nodes.1.admin_address",
         ),
         ("[node]\npool_size = ", 1, "not valid TOML: "),
         ("[node]\npool_size = 1\npool_size = 2", 2, "not valid TOML: duplicate key"),
@@ -208,7 +208,7 @@ fn a_file_without_a_store_or_a_node_is_refused() {
     assert!(refused(&no_nodes, &[], &[]).contains("unknown key"));
     assert_eq!(
         refused("[stores]\n[nodes]\n[redis]\nurl=''", &[], &[]),
-        "cluster.toml:1: stores = nothing is not allowed; want at least one section [stores.ID]"
+        "cluster.toml:1: stores: not set; expected at least one section [stores.ID]"
     );
 }
 
@@ -217,7 +217,7 @@ fn a_home_store_must_exist() {
     let text = SMALLEST.replace("home_store = 1", "home_store = 2");
     assert_eq!(
         refused(&text, &[], &[]),
-        "cluster.toml:7: nodes.1.home_store = 2 is not allowed; want the id of a store: 1"
+        "cluster.toml:7: nodes.1.home_store = 2 is not allowed; expected the id of a store: 1"
     );
 }
 
@@ -229,15 +229,15 @@ fn a_wrong_override_names_the_variable_or_the_flag() {
         format!("{variable}: unknown key \"slotz\" in [cluster]; allowed: slots, data_dir, level_max")
     );
     let cases = [
-        ("node.pool_size=many", "node.pool_size = \"many\" has the wrong type; want a whole number"),
-        ("node.pool_size=0", "node.pool_size = 0 is not allowed; want 1 to 256"),
-        ("node.pool_size", "want section.key=value"),
+        ("node.pool_size=many", "node.pool_size = \"many\" has the wrong type; expected a whole number"),
+        ("node.pool_size=0", "node.pool_size = 0 is not allowed; expected 1 to 256"),
+        ("node.pool_size", "expected section.key=value"),
         ("redis.url.x=1", "redis.url is a key, not a section"),
-        ("node=1", "node = \"1\" has the wrong type; want a section"),
-        ("traces.sample_percent=101", "traces.sample_percent = 101 is not allowed; want 0 to 100"),
+        ("node=1", "node = \"1\" has the wrong type; expected a section"),
+        ("traces.sample_percent=101", "traces.sample_percent = 101 is not allowed; expected 0 to 100"),
         (
             "traces.endpoint=collector:4318",
-            "traces.endpoint = \"collector:4318\" is not allowed; want an http or https URL without a query",
+            "traces.endpoint = \"collector:4318\" is not allowed; expected an http or https URL without a query",
         ),
     ];
     for (flag, problem) in cases {
@@ -253,7 +253,7 @@ fn a_variable_with_one_underscore_is_refused_where_it_names_a_key() {
         ("TERTULIA_STORES__1__DSN", "TERTULIA__STORES__1__DSN"),
     ];
     for (name, right) in names {
-        let problem = format!("environment variable {name}: want two underscores between the parts: {right}");
+        let problem = format!("environment variable {name}: expected two underscores between the parts: {right}");
         assert_eq!(refused(SMALLEST, &[(name, "8")], &[]), problem);
     }
     for name in
@@ -294,7 +294,7 @@ fn api_keys_are_names_with_hashes() {
         assert!(error.contains("64 hexadecimal digits"), "{error}");
     }
     let error = refused(REPOSITORY_FILE, &[], &[&format!("auth.api_keys.Back End={hash}")]);
-    assert!(error.contains("want a name of"), "{error}");
+    assert!(error.contains("expected a name of"), "{error}");
 }
 
 #[test]
@@ -304,7 +304,7 @@ fn the_oldest_version_of_a_client_is_by_platform() {
     let oldest: Vec<(&str, String)> =
         config.router.min_client_version.iter().map(|(name, version)| (name.as_str(), version.to_string())).collect();
     assert_eq!(oldest, [("android", "3".to_owned()), ("ios", "2.10.1".to_owned())]);
-    for (wrong, want) in [("ios=new", "want numbers with dots"), ("iOS=2", "want a platform in lower case")] {
+    for (wrong, want) in [("ios=new", "expected numbers with dots"), ("iOS=2", "expected a lowercase platform name")] {
         let error = refused(REPOSITORY_FILE, &[], &[&format!("router.min_client_version.{wrong}")]);
         assert!(error.contains(want), "{error}");
     }
@@ -348,13 +348,13 @@ fn attachments_need_a_bucket_and_keys_once_they_are_enabled() {
         assert!(error.contains(key), "{key}: {error}");
     }
     let cases = [
-        ("endpoint=s3.example.org", "want an http or https URL"),
-        ("bucket=My Files", "want a name of 3 to 63"),
-        ("cdn_base_url=ftp://x", "want an http or https URL"),
-        ("content_types=image/*,gif", "\"gif\" is no media type"),
-        ("server_side_encryption=DES", "want one of: none, AES256"),
-        ("url_style=host", "want one of: path, virtual_host"),
-        ("max_bytes=0", "want 1 to"),
+        ("endpoint=s3.example.org", "expected an http or https URL"),
+        ("bucket=My Files", "expected a name of 3 to 63"),
+        ("cdn_base_url=ftp://x", "expected an http or https URL"),
+        ("content_types=image/*,gif", "\"gif\" is not a media type"),
+        ("server_side_encryption=DES", "expected one of: none, AES256"),
+        ("url_style=host", "expected one of: path, virtual_host"),
+        ("max_bytes=0", "expected 1 to"),
     ];
     for (set, want) in cases {
         let set = format!("attachments.{set}");
@@ -378,11 +378,11 @@ fn webhooks_want_an_address_a_secret_and_known_events() {
         assert!(!read(SMALLEST, &[], &sets).unwrap().tells_of(WebhookEvent::MessageCreated), "{sets:?}");
     }
     for (sets, problem) in [
-        (vec![URL], "webhooks.secret = nothing is not allowed"),
-        (vec![URL, "webhooks.secret=hunter2"], "not a secret for webhooks"),
-        (vec!["webhooks.url=ftp://app", SECRET], "webhooks.url = what is there is not allowed"),
-        (vec!["webhooks.events=user.deleted"], "want one of: message.created, user.first_seen, delivery.failed"),
-        (vec![URL, SECRET, "webhooks.request_timeout_ms=25000"], "want 100 to 20000"),
+        (vec![URL], "webhooks.secret: not set"),
+        (vec![URL, "webhooks.secret=hunter2"], "invalid webhook secret"),
+        (vec!["webhooks.url=ftp://app", SECRET], "webhooks.url: invalid value"),
+        (vec!["webhooks.events=user.deleted"], "expected one of: message.created, user.first_seen, delivery.failed"),
+        (vec![URL, SECRET, "webhooks.request_timeout_ms=25000"], "expected 100 to 20000"),
     ] {
         let found = refused(SMALLEST, &[], &sets);
         assert!(found.contains(problem), "{found}");

@@ -15,7 +15,7 @@ use serde::Deserialize;
 pub struct Address(String);
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is not an address: want host:port with a port from 1 to 65535")]
+#[error("{0:?} is not an address: expected host:port with a port from 1 to 65535")]
 pub struct InvalidAddress(String);
 
 impl Address {
@@ -58,7 +58,7 @@ pub struct Network {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is not a network: want an IP address, or one with the length of its prefix, such as 10.0.0.0/8")]
+#[error("{0:?} is not a network: expected an IP address or a CIDR range such as 10.0.0.0/8")]
 pub struct InvalidNetwork(String);
 
 impl Network {
@@ -99,7 +99,7 @@ impl TryFrom<String> for Network {
 pub struct MediaRange(String);
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is no media type: want one as image/png, or all of a kind as image/*")]
+#[error("{0:?} is not a media type: expected a type such as image/png or a wildcard such as image/*")]
 pub struct InvalidMediaRange(String);
 
 impl MediaRange {
@@ -134,7 +134,7 @@ impl TryFrom<String> for MediaRange {
 pub struct Domain(String);
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is no host: want its name alone, such as push.example.org")]
+#[error("{0:?} is not a host name: expected a name without scheme, port or path, such as push.example.org")]
 pub struct InvalidDomain(String);
 
 impl Domain {
@@ -165,7 +165,7 @@ impl TryFrom<String> for Domain {
 pub struct Sha256Hash([u8; 32]);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("not a SHA-256 hash: want 64 hexadecimal digits")]
+#[error("not a SHA-256 hash: expected 64 hexadecimal digits")]
 pub struct InvalidHash;
 
 impl Sha256Hash {
@@ -234,7 +234,7 @@ pub struct WebhookSecret(Vec<u8>);
 
 /// An invalid secret. It omits the text, which may be a mistyped real key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("not a secret for webhooks: want whsec_ and 24 to 64 bytes in base64")]
+#[error("invalid webhook secret: expected whsec_ followed by 24 to 64 bytes in base64")]
 pub struct InvalidWebhookSecret;
 
 impl WebhookSecret {

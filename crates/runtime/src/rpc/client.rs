@@ -54,16 +54,16 @@ pub enum CallError {
     #[error("the peer cannot be reached")]
     Unreachable,
     /// Sent, and not answered in time: the outcome is unknown.
-    #[error("no answer within the deadline")]
+    #[error("timed out waiting for a response")]
     Deadline,
     /// Sent, and then the connection was lost: the outcome is unknown.
-    #[error("the connection was lost before the answer")]
+    #[error("the connection was lost before the response arrived")]
     Closed,
     /// Not sent: too many calls, or too many bytes, are on their way to this peer.
     #[error("too many calls in flight")]
     TooManyInFlight,
     /// Not sent: larger than a frame may be.
-    #[error("the call does not fit into a frame")]
+    #[error("the call exceeds the maximum frame size")]
     TooLarge,
     /// The peer answered that it did not carry the call out.
     #[error("refused: {0}")]
@@ -106,7 +106,7 @@ pub struct NoInbox;
 
 impl Inbox for NoInbox {
     fn notice(&self, from: &PeerName, _generation: u64, _notice: Notice) {
-        tracing::warn!(peer = %from, "dropping a notice that nobody asked for");
+        tracing::warn!(peer = %from, "dropping an unexpected notice");
     }
 }
 

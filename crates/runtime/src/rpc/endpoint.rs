@@ -54,7 +54,7 @@ impl EndpointConfig {
 pub enum BindError {
     #[error("cannot listen on UDP {address}")]
     Socket { address: SocketAddr, source: io::Error },
-    #[error("[tls] this certificate and key are of no use")]
+    #[error("[tls] cannot use the certificate and key")]
     Tls(#[from] TlsError),
 }
 
@@ -171,7 +171,7 @@ impl Endpoint {
         self.stop.cancel();
         self.quic.close(close::ENDED, b"shutting down");
         if timeout(CLOSE_TIMEOUT, self.quic.wait_idle()).await.is_err() {
-            tracing::debug!("left connections to time out");
+            tracing::debug!("timed out waiting for connections to close");
         }
     }
 }
@@ -205,7 +205,7 @@ fn bind_socket(address: SocketAddr) -> io::Result<UdpSocket> {
     let socket = Socket::new(Domain::for_address(address), Type::DGRAM, Some(Protocol::UDP))?;
     for grown in [socket.set_recv_buffer_size(SOCKET_BUFFER_BYTES), socket.set_send_buffer_size(SOCKET_BUFFER_BYTES)] {
         if let Err(error) = grown {
-            tracing::debug!(%error, "the kernel keeps its own size of a UDP buffer");
+            tracing::debug!(%error, "failed to resize a UDP buffer");
         }
     }
     socket.bind(&address.into())?;

@@ -146,7 +146,7 @@ pub(super) struct Visitor {
 
 /// The role has ended, or is about to.
 #[derive(Debug, thiserror::Error)]
-#[error("nobody is there in this process")]
+#[error("the peer is not running in this process")]
 pub(super) struct NobodyThere;
 
 impl Neighbours {

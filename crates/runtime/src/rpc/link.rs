@@ -70,17 +70,17 @@ enum ConnectError {
     Nobody(#[from] NobodyThere),
     #[error("cannot resolve the address")]
     Resolve(#[source] io::Error),
-    #[error("the address resolves to nothing")]
+    #[error("the host name has no IP address")]
     NoAddress,
-    #[error("cannot start to connect")]
+    #[error("cannot initiate the connection")]
     Start(#[from] quinn::ConnectError),
     #[error("cannot connect")]
     Connect(#[from] quinn::ConnectionError),
     #[error("cannot open the stream")]
     Open(#[from] quinn::WriteError),
-    #[error("no connection within {} ms", CONNECT_TIMEOUT.as_millis())]
+    #[error("timed out connecting after {} ms", CONNECT_TIMEOUT.as_millis())]
     Timeout,
-    #[error("the first call was not answered: {0}")]
+    #[error("the first call failed: {0}")]
     Refused(CallError),
 }
 
@@ -290,8 +290,8 @@ impl Session {
             }
             Some(Ok(Err(error))) => anyhow::Error::from(error),
             Some(Err(join)) if join.is_panic() => {
-                tracing::error!(panic = crate::tasks::panic_text(join), "the inbox of a connection panicked");
-                anyhow::anyhow!("a panic")
+                tracing::error!(panic = crate::tasks::panic_text(join), "the notice handler of a connection panicked");
+                anyhow::anyhow!("the notice handler panicked")
             }
             Some(Err(join)) => anyhow::Error::from(join),
         };
@@ -320,7 +320,7 @@ async fn read_answers(shared: Arc<Shared>, link: Arc<Link>, into: In) -> Result<
                 Ok(Some(Frame::Call { .. })) => return Err(ReadFrameError::Unexpected),
                 Ok(None) => break,
                 Err(CodecError::Unknown(unknown @ (UnknownFrame::Answer { .. } | UnknownFrame::Notice))) => {
-                    tracing::debug!(peer = %shared.name, %unknown, "passed a frame over");
+                    tracing::debug!(peer = %shared.name, %unknown, "skipped an unknown frame");
                     if let UnknownFrame::Answer { id } = unknown {
                         link.forget(id);
                     }

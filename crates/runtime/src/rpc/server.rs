@@ -76,11 +76,11 @@ struct Inner {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum NotifyError {
-    #[error("too many bytes wait for the connection")]
+    #[error("the connection's send queue is full")]
     Full,
     #[error("the connection is closed")]
     Closed,
-    #[error("the notice does not fit into a frame")]
+    #[error("the notice exceeds the maximum frame size")]
     TooLarge,
 }
 
@@ -121,7 +121,7 @@ impl Connection {
 
     /// Closes the connection after sending what is queued. The reconnect tells the peer that it missed something.
     pub fn close(&self, reason: &'static str) {
-        tracing::info!(peer = %self.peer(), reason, "hanging up");
+        tracing::info!(peer = %self.peer(), reason, "closing a connection");
         self.inner.outbox.close();
     }
 }
@@ -157,7 +157,7 @@ impl Responder {
             Ok(()) => outcome,
             Err(PushError::Closed | PushError::Full) => CallEnd::Closed,
             Err(PushError::Codec(error)) => {
-                tracing::error!(call = self.kind.as_str(), %error, "cannot encode an answer");
+                tracing::error!(call = self.kind.as_str(), %error, "cannot encode a response");
                 let refusal = Frame::Answer { id: self.id, answer: Answer::Refused(Refusal::Internal) };
                 match self.connection.outbox.push(&refusal, Bound::Unlimited) {
                     Ok(()) => CallEnd::TooLarge,
@@ -174,7 +174,7 @@ impl Responder {
 impl Drop for Responder {
     fn drop(&mut self) {
         if !self.answered {
-            tracing::warn!(call = self.kind.as_str(), peer = %self.connection.peer, "a call was dropped without an answer");
+            tracing::warn!(call = self.kind.as_str(), peer = %self.connection.peer, "a call was dropped without a response");
             self.answer(Answer::Refused(Refusal::Internal));
         }
     }
@@ -214,7 +214,7 @@ pub(super) async fn receive(mut visitors: mpsc::Receiver<Visitor>, acceptor: Arc
             continue;
         }
         let acceptor = acceptor.clone();
-        supervisor.spawn(TaskSpec::log_and_end("connection of a neighbour"), async move {
+        supervisor.spawn(TaskSpec::log_and_end("in-process connection"), async move {
             acceptor.run(visitor).await;
             Ok(())
         });
@@ -234,9 +234,9 @@ pub(super) struct Acceptor {
 enum AcceptError {
     #[error("the handshake failed")]
     Handshake(#[from] quinn::ConnectionError),
-    #[error("no handshake within {} ms", CONNECT_TIMEOUT.as_millis())]
+    #[error("the handshake timed out after {} ms", CONNECT_TIMEOUT.as_millis())]
     Timeout,
-    #[error("the peer has no name")]
+    #[error("cannot identify the peer")]
     Nameless(#[from] PeerNameError),
     #[error("the stream's first byte did not arrive")]
     FirstByte(#[from] quinn::ReadExactError),
@@ -317,11 +317,11 @@ impl Acceptor {
                     }
                     Some(Ok(())) => (close::ENDED, "ended".to_owned()),
                     Some(Err(error @ (ReadFrameError::Codec(_) | ReadFrameError::Unexpected | ReadFrameError::Truncated))) => {
-                        tracing::warn!(peer = %connection.peer(), %error, "closing a connection that breaks the protocol");
+                        tracing::warn!(peer = %connection.peer(), %error, "closing a connection after a protocol error");
                         (close::PROTOCOL_ERROR, format!("bad frame: {error}"))
                     }
                     Some(Err(ReadFrameError::Outdated(outdated))) => {
-                        tracing::warn!(peer = %connection.peer(), %outdated, "turning a process away");
+                        tracing::warn!(peer = %connection.peer(), %outdated, "rejecting a peer that runs an outdated release");
                         (close::OUTDATED, outdated.to_string())
                     }
                     Some(Err(_)) => (close::ENDED, "broken".to_owned()),
@@ -369,8 +369,8 @@ impl Connection {
 
     /// Answers a call of a later release.
     fn refuse_unknown(&self, id: u64) {
-        tracing::debug!(peer = %self.peer(), "a call that this release does not know");
-        let refusal = Refusal::Invalid("a call that this release does not know".to_owned());
+        tracing::debug!(peer = %self.peer(), "received a call that this release does not support");
+        let refusal = Refusal::Invalid("this release does not support the call".to_owned());
         let answer = Frame::Answer { id, answer: Answer::Refused(refusal) };
         // Closed: nobody waits for the answer.
         let _closed = self.inner.outbox.push(&answer, Bound::Unlimited);

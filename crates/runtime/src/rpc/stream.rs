@@ -16,13 +16,13 @@ const KEEP_BYTES: usize = 1024 * 1024;
 
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ReadFrameError {
-    #[error("the stream broke")]
+    #[error("failed to read from the stream")]
     Stream(#[from] std::io::Error),
-    #[error("the stream broke")]
+    #[error("failed to read from the stream")]
     Write(#[from] WriteError),
     #[error(transparent)]
     Codec(#[from] CodecError),
-    #[error("a frame of a kind that this side does not take")]
+    #[error("unexpected frame type")]
     Unexpected,
     #[error("the stream ended inside a frame")]
     Truncated,

@@ -3,7 +3,7 @@
 use super::{Check, NAME_BYTES_MAX};
 use crate::config::{ApiKeyConfig, AuthConfig, ConfigError, IssuerConfig};
 
-const NOT_EMPTY: &str = "a text that is not empty";
+const NOT_EMPTY: &str = "a non-empty string";
 
 pub(super) fn check(auth: &AuthConfig, check: &Check<'_>) -> Result<(), ConfigError> {
     if auth.issuer.is_empty() {
@@ -20,7 +20,11 @@ pub(super) fn check(auth: &AuthConfig, check: &Check<'_>) -> Result<(), ConfigEr
         if let Some((first, _)) = auth.api_keys.iter().find(|(other, it)| *other < name && it.hash == key.hash)
             && auth.api_keys[first] != *key
         {
-            return check.refuse(&section, "this hash", &format!("another key than auth.api_keys.{first}"));
+            return check.refuse_because(
+                &section,
+                "duplicate hash",
+                &format!("a key different from auth.api_keys.{first}"),
+            );
         }
         check_api_key(&section, key, check)?;
     }
@@ -51,11 +55,15 @@ fn check_issuer(section: &str, config: &IssuerConfig, check: &Check<'_>) -> Resu
     }
     if jwks_url.is_none() && secret.is_none() && public_key_file.is_none() && keys.is_empty() {
         let expected = "jwks_url, secret, secret_file, public_key_file, or a section keys.KID";
-        return check.refuse(section, "no key", expected);
+        return check.refuse_because(section, "no key is set", expected);
     }
     for (kid, key) in keys.iter().filter(|(_, key)| key.secret.is_some() == key.public_key_file.is_some()) {
-        let found = if key.secret.is_some() { "two keys" } else { "no key" };
-        check.refuse(&format!("{section}.keys.{kid}"), found, "one of secret, secret_file and public_key_file")?;
+        let found = if key.secret.is_some() { "two keys are set" } else { "no key is set" };
+        check.refuse_because(
+            &format!("{section}.keys.{kid}"),
+            found,
+            "exactly one of secret, secret_file and public_key_file",
+        )?;
     }
     Ok(())
 }
@@ -63,10 +71,18 @@ fn check_issuer(section: &str, config: &IssuerConfig, check: &Check<'_>) -> Resu
 /// An empty list could mean all or none.
 fn check_api_key(section: &str, key: &ApiKeyConfig, check: &Check<'_>) -> Result<(), ConfigError> {
     if key.scopes.as_ref().is_some_and(Vec::is_empty) {
-        return check.refuse(&format!("{section}.scopes"), "[]", "at least one scope; leave it out for all");
+        return check.refuse(
+            &format!("{section}.scopes"),
+            "[]",
+            "at least one scope; omit the setting to allow all scopes",
+        );
     }
     if key.networks.as_ref().is_some_and(Vec::is_empty) {
-        return check.refuse(&format!("{section}.networks"), "[]", "at least one network; leave it out for any");
+        return check.refuse(
+            &format!("{section}.networks"),
+            "[]",
+            "at least one network; omit the setting to allow any network",
+        );
     }
     Ok(())
 }

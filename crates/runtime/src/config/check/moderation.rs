@@ -16,8 +16,8 @@ pub(super) fn check(config: &Config, check: &Check<'_>) -> Result<(), ConfigErro
     }
     for (name, list) in lists {
         if list.reason.as_deref().is_some_and(|reason| check_told_reason(reason).is_err()) {
-            let want = format!("one line of 1 to {REASON_BYTES} bytes");
-            return check.refuse(&format!("moderation.lists.{name}.reason"), "what is there", &want);
+            let expected = format!("one line of 1 to {REASON_BYTES} bytes");
+            return check.refuse_because(&format!("moderation.lists.{name}.reason"), "invalid value", &expected);
         }
     }
     let Some(url) = &hook.url else { return Ok(()) };
@@ -27,12 +27,14 @@ pub(super) fn check(config: &Config, check: &Check<'_>) -> Result<(), ConfigErro
     check.range("moderation.hook.calls_max", hook.calls_max, 1..=16_384)?;
     if !is_web_url(url) {
         // Not what was found: it may have a password.
-        return check.refuse("moderation.hook.url", "what is there", "https:// and where the hook is, or http://");
+        return check.refuse_because("moderation.hook.url", "invalid value", "an https:// or http:// URL");
     }
     match hook.secret {
         Some(_) => Ok(()),
-        None => {
-            check.refuse("moderation.hook.secret", "nothing", "whsec_ and a key in base64, with moderation.hook.url")
-        }
+        None => check.refuse_because(
+            "moderation.hook.secret",
+            "not set",
+            "whsec_ followed by a base64 key when moderation.hook.url is set",
+        ),
     }
 }

@@ -35,18 +35,18 @@ fn the_development_key_is_trusted_only_where_no_other_is_configured() {
 fn a_mistake_in_an_issuer_or_an_api_key_is_named() {
     let key = |more: &str| format!("[auth.api_keys.a]\nhash = '{HASH}'\n{more}");
     for (text, want) in [
-        ("[auth.issuers.app]\nissuer = 'x'".to_owned(), "auth.issuers.app = no key is not allowed; want jwks_url"),
-        ("[auth.issuers.App]\nsecret = 'x'".to_owned(), "want a name of"),
+        ("[auth.issuers.app]\nissuer = 'x'".to_owned(), "auth.issuers.app: no key is set; expected jwks_url"),
+        ("[auth.issuers.App]\nsecret = 'x'".to_owned(), "expected a name of"),
         ("[auth.issuers.app]\nsecret = 'x'\naudience = ''".to_owned(), "auth.issuers.app.audience = \"\""),
-        ("[auth.issuers.app.keys.k]".to_owned(), "auth.issuers.app.keys.k = no key"),
-        ("[auth.issuers.app.keys.k]\nsecret = 'x'\npublic_key_file = 'y'".to_owned(), "keys.k = two keys"),
-        (key("scopes = ['messages']"), "cluster.toml:12: auth.api_keys.a.scopes: \"messages\" is not a scope"),
+        ("[auth.issuers.app.keys.k]".to_owned(), "auth.issuers.app.keys.k: no key is set"),
+        ("[auth.issuers.app.keys.k]\nsecret = 'x'\npublic_key_file = 'y'".to_owned(), "keys.k: two keys are set"),
+        (key("scopes = ['messages']"), "cluster.toml:12: auth.api_keys.a.scopes: unknown scope \"messages\""),
         (key("scopes = []"), "at least one scope"),
         (key("networks = []"), "at least one network"),
         (key("scope = ['users:read']"), "unknown key \"scope\" in [auth.api_keys.a]"),
         (key("expires_at = 2030-06-30T12:00:00"), "is not a time"),
         (key("expires_at = '30.06.2030'"), "is not a time"),
-        (key(&format!("scopes = ['users:read']\n[auth.api_keys.b]\nhash = '{HASH}'")), "another key than"),
+        (key(&format!("scopes = ['users:read']\n[auth.api_keys.b]\nhash = '{HASH}'")), "a key different from"),
     ] {
         let found = refused(&format!("{SMALLEST}{text}"), &[], &[]);
         assert!(found.contains(want), "{found}");
@@ -112,7 +112,7 @@ fn a_secret_that_cannot_be_read_stops_only_those_who_need_it() {
     for (files, reason) in [
         (vec![], "No such file"),
         (vec![("secret", &b"\n"[..])], "empty"),
-        (vec![("secret", &b"\x80\x81"[..])], "not text"),
+        (vec![("secret", &b"\x80\x81"[..])], "not UTF-8 text"),
         (vec![("secret", &large[..])], "larger than"),
     ] {
         let config = load(more, &files, &[]).0.unwrap();
@@ -131,5 +131,5 @@ fn of_a_secret_and_its_file_the_higher_layer_wins() {
     let beside_nothing = token("[node]\noperator_token = ''\noperator_token_file = 'token'", &[]);
     assert_eq!(beside_nothing.unwrap(), "the-token-of-the-file");
     let both = token("[node]\noperator_token = 'the-token-in-the-line'\noperator_token_file = 'token'", &[]);
-    assert!(both.unwrap_err().to_string().contains("node.operator_token is set too"));
+    assert!(both.unwrap_err().to_string().contains("node.operator_token is also set"));
 }

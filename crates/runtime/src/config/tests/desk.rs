@@ -13,10 +13,10 @@ fn a_desk_with_a_provider_needs_its_client_its_address_a_key_and_staff() {
     assert!(!read(SMALLEST, &[], &[]).unwrap().desk.is_on());
     for (wrong, complaint) in [
         ("desk.issuer=id.example.org", "desk.issuer = "),
-        ("desk.client_id=", "desk.client_id = nothing"),
-        ("desk.url=https://chat.example.org/", "the desk's address"),
-        ("desk.session_key=short", "32 bytes or more"),
-        ("desk.session_minutes=0", "want 1 to 1440"),
+        ("desk.client_id=", "desk.client_id: not set"),
+        ("desk.url=https://chat.example.org/", "the desk's URL"),
+        ("desk.session_key=short", "at least 32 bytes"),
+        ("desk.session_minutes=0", "expected 1 to 1440"),
         ("desk.admin.groups=", "no staff"),
     ] {
         let line = refused(SMALLEST, &[], &[&whole[..], &[wrong]].concat());

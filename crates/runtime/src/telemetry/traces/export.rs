@@ -34,7 +34,7 @@ const FINISH_WITHIN: Duration = Duration::from_secs(1);
 const PATH: &str = "/v1/traces";
 
 #[derive(Debug, thiserror::Error)]
-#[error("traces cannot be sent there")]
+#[error("cannot set up the trace exporter")]
 pub struct TracesError(#[from] opentelemetry_otlp::ExporterBuildError);
 
 /// A step that is over.
@@ -157,8 +157,8 @@ impl SpanExporter for Counted {
         count(if outcome.is_ok() { "sent" } else { "lost" }, spans);
         let was_away = self.is_away.swap(outcome.is_err(), Ordering::Relaxed);
         match &outcome {
-            Err(error) if !was_away => tracing::warn!(%error, "the collector of traces does not take them"),
-            Ok(()) if was_away => tracing::info!("the collector of traces takes them again"),
+            Err(error) if !was_away => tracing::warn!(%error, "failed to export traces to the collector"),
+            Ok(()) if was_away => tracing::info!("trace export has recovered"),
             _ => {}
         }
         outcome
