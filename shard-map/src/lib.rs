@@ -9,6 +9,7 @@
 
 mod balance;
 mod change;
+mod description;
 mod dev_user;
 mod device;
 mod direct;
@@ -27,10 +28,10 @@ mod plan;
 mod report;
 mod ring;
 mod slot;
-mod told;
 mod weight;
 
 pub use change::{Change, ChangeRefused, HeldSlot, Inherited, NewNode, NewStore, OwnerChange, apply};
+pub use description::ChangeDescription;
 pub use dev_user::{DevName, InvalidDevName};
 pub use device::device_id;
 pub use direct::DirectPair;
@@ -52,5 +53,4 @@ pub use plan::{
     MoveReason, OwnerReason, Plan, PlannedOwnerChange, STORE_SLACK_PERCENT, StoreMove, plan, plan_around, take_over,
 };
 pub use slot::{InvalidSlotCount, Slot, SlotCount};
-pub use told::Told;
 pub use weight::{InvalidWeight, Weight};

@@ -13,7 +13,7 @@ const WAYS_MAX: usize = 6;
 
 /// The description of a change. Each part is a sentence without its full stop.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Told {
+pub struct ChangeDescription {
     pub what: String,
     /// The reason, if there is more to say.
     pub why: Option<String>,
@@ -21,7 +21,7 @@ pub struct Told {
 
 impl Change {
     /// Describes this change, given the map that it was applied to.
-    pub fn tell(&self, before: Option<&ShardMap>) -> Told {
+    pub fn describe(&self, before: Option<&ShardMap>) -> ChangeDescription {
         let what = match self {
             Self::Genesis { slots, stores, nodes, .. } => {
                 let slots = count(slots.get().into(), "slot");
@@ -72,7 +72,7 @@ impl Change {
             // Nobody else says who takes part, and with how much.
             _ => Some("requested by an operator".to_owned()),
         };
-        Told { what, why }
+        ChangeDescription { what, why }
     }
 }
 
@@ -84,7 +84,7 @@ fn in_store(store: Option<StoreId>) -> String {
     store.map_or_else(|| "in an unknown store".to_owned(), |store| format!("in store {store}"))
 }
 
-fn reassigned(before: Option<&ShardMap>, slots: &[OwnerChange]) -> Told {
+fn reassigned(before: Option<&ShardMap>, slots: &[OwnerChange]) -> ChangeDescription {
     let mut ways: BTreeMap<(Option<NodeId>, NodeId), usize> = BTreeMap::new();
     for change in slots {
         let from = before.and_then(|map| map.get(change.slot)?.owner);
@@ -118,7 +118,7 @@ fn reassigned(before: Option<&ShardMap>, slots: &[OwnerChange]) -> Told {
     }
     reasons.truncate(WAYS_MAX);
     let why = if reasons.is_empty() { "to balance slots across nodes".to_owned() } else { reasons.join(", ") };
-    Told { what, why: Some(why) }
+    ChangeDescription { what, why: Some(why) }
 }
 
 #[cfg(test)]
@@ -129,9 +129,9 @@ mod tests {
         fixtures::{after, all_started, begun, new_move, small_map},
     };
 
-    fn told(map: &ShardMap, change: &Change) -> (String, Option<String>) {
+    fn described(map: &ShardMap, change: &Change) -> (String, Option<String>) {
         apply(Some(map), change).expect("it can be applied");
-        let Told { what, why } = change.tell(Some(map));
+        let ChangeDescription { what, why } = change.describe(Some(map));
         (what, why)
     }
 
@@ -146,18 +146,21 @@ mod tests {
     fn who_loses_everything_was_draining_or_was_taken_for_dead_and_else_it_is_for_the_balance() {
         let map = all_started(&small_map());
         let owned = map.owned_by(NodeId::new(1)).count();
-        let (what, why) = told(&map, &hand_over(&map, 1, 3, owned));
+        let (what, why) = described(&map, &hand_over(&map, 1, 3, owned));
         assert_eq!(what, format!("{owned} slots change owner: node-1 → node-3 ({owned})"));
         assert_eq!(why.as_deref(), Some("node-1 was unresponsive or shutting down"));
 
-        let (what, why) = told(&map, &hand_over(&map, 1, 3, 1));
+        let (what, why) = described(&map, &hand_over(&map, 1, 3, 1));
         assert_eq!(what, "1 slot changes owner: node-1 → node-3 (1)");
         assert_eq!(why.as_deref(), Some("to balance slots across nodes"));
 
         let drain = Change::SetNodeState { node: NodeId::new(1), state: NodeState::Draining };
-        assert_eq!(told(&map, &drain), ("node-1 is draining".to_owned(), Some("requested by an operator".to_owned())));
+        assert_eq!(
+            described(&map, &drain),
+            ("node-1 is draining".to_owned(), Some("requested by an operator".to_owned()))
+        );
         let draining = after(&map, &drain);
-        assert_eq!(told(&draining, &hand_over(&draining, 1, 3, 1)).1.as_deref(), Some("node-1 is draining"));
+        assert_eq!(described(&draining, &hand_over(&draining, 1, 3, 1)).1.as_deref(), Some("node-1 is draining"));
     }
 
     #[test]
@@ -167,25 +170,25 @@ mod tests {
         let begin = new_move(&map, 1, 2, [slot]);
         let (moving, id) = begun(&map, begin.clone());
         assert_eq!(id, MoveId::new(2));
-        let (what, _) = told(&map, &Change::BeginMove(begin));
+        let (what, _) = described(&map, &Change::BeginMove(begin));
         assert_eq!(what, "move 2 begins: 1 slot from store 1 to store 2");
         let abort = Change::AbortMove { id, reason: AbortReason::Stalled };
-        let (what, why) = told(&moving, &abort);
+        let (what, why) = described(&moving, &abort);
         assert_eq!(what, "move 2 is aborted: its slots stay in store 1");
         assert_eq!(why.as_deref(), Some("it took too long"));
         let sealed = after(&moving, &Change::SealMove { id });
-        assert_eq!(told(&sealed, &Change::FlipMove { id }).0, "move 2: its slots are in store 2");
+        assert_eq!(described(&sealed, &Change::FlipMove { id }).0, "move 2: its slots are in store 2");
     }
 
     #[test]
-    fn what_is_told_of_many_nodes_is_short() {
+    fn a_description_of_many_nodes_is_short() {
         let map = small_map();
         let slots = map.slots().map(|(slot, entry)| OwnerChange {
             slot,
             expected_epoch: entry.epoch,
             to: NodeId::new(100 + u32::from(slot.get())),
         });
-        let Told { what, .. } = Change::Reassign { slots: slots.collect() }.tell(Some(&map));
+        let ChangeDescription { what, .. } = Change::Reassign { slots: slots.collect() }.describe(Some(&map));
         assert!(what.ends_with(" and 10 more transfers") && what.len() < 250, "{what}");
     }
 }
