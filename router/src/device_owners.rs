@@ -68,9 +68,9 @@ impl DeviceOwners {
         let failure = match timeout(PATIENCE, asking).await {
             Ok(Ok(answer)) => return answer,
             Ok(Err(error)) => error.to_string(),
-            Err(_) => "no answer in time".to_owned(),
+            Err(_) => "timed out".to_owned(),
         };
-        tracing::debug!(failure, "who has a device cannot be asked or told");
+        tracing::debug!(failure, "failed to read or update a device's owner in Redis");
         *self.link.lock().await = Link { connection: None, rests_until: Some(Instant::now() + REST) };
         None
     }

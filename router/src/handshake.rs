@@ -96,7 +96,11 @@ pub(crate) fn upgrade(request: &mut Request, draining: &CancellationToken) -> Re
 /// Refuses where the router is stopping.
 pub(crate) fn goes_on(draining: &CancellationToken) -> Result<(), Refused> {
     if draining.is_cancelled() {
-        return Err(refused(StatusCode::SERVICE_UNAVAILABLE, "draining", "this router stops; use another"));
+        return Err(refused(
+            StatusCode::SERVICE_UNAVAILABLE,
+            "draining",
+            "this router is shutting down; connect to another router",
+        ));
     }
     Ok(())
 }
@@ -184,7 +188,7 @@ impl IntoResponse for Refused {
 
 fn check(method: &Method, headers: &HeaderMap) -> Result<Accepted, Refused> {
     const NOT_WEBSOCKET: Refused =
-        refused(StatusCode::UPGRADE_REQUIRED, "not_websocket", "this is a WebSocket endpoint: want an upgrade");
+        refused(StatusCode::UPGRADE_REQUIRED, "not_websocket", "expected a WebSocket upgrade request");
     if method != Method::GET || !has_token(headers, header::CONNECTION, "upgrade") {
         return Err(NOT_WEBSOCKET);
     }
@@ -192,7 +196,7 @@ fn check(method: &Method, headers: &HeaderMap) -> Result<Accepted, Refused> {
         return Err(NOT_WEBSOCKET);
     }
     if headers.get(header::SEC_WEBSOCKET_VERSION).is_none_or(|version| version != "13") {
-        return Err(refused(StatusCode::UPGRADE_REQUIRED, "version", "want Sec-WebSocket-Version: 13"));
+        return Err(refused(StatusCode::UPGRADE_REQUIRED, "version", "expected Sec-WebSocket-Version: 13"));
     }
     let Some(key) = headers.get(header::SEC_WEBSOCKET_KEY) else {
         return Err(refused(StatusCode::BAD_REQUEST, "no_key", "Sec-WebSocket-Key is missing"));
@@ -210,7 +214,7 @@ const NO_SUBPROTOCOL: Refused = refused(
 /// The token of `Authorization: Bearer`, if there is one. Whether it is any good is seen at `hello`.
 pub(crate) fn bearer(headers: &HeaderMap) -> Result<Option<Box<str>>, Refused> {
     const BAD: Refused =
-        refused(StatusCode::BAD_REQUEST, "authorization", "want Authorization: Bearer and a token, or none");
+        refused(StatusCode::BAD_REQUEST, "authorization", "expected `Authorization: Bearer TOKEN` or no such header");
     let Some(value) = headers.get(header::AUTHORIZATION) else { return Ok(None) };
     let (scheme, token) = value.to_str().ok().and_then(|value| value.split_once(' ')).ok_or(BAD)?;
     let token = token.trim();

@@ -53,50 +53,50 @@ pub const UPLOADS_SWEPT: &str = "tertulia_router_uploads_swept_total";
 /// Registers the descriptions. Call once, after the recorder is installed.
 pub fn describe() {
     tertulia_cluster_client::metrics::describe();
-    describe_counter!(MESSAGES_SENT, "Sends answered, by {status}: ok or the error code");
-    describe_histogram!(DELIVERY_LATENCY, Unit::Seconds, "From the commit of a message to the hand-over to a session");
+    describe_counter!(MESSAGES_SENT, "Completed message sends, by {status}: ok or the error code");
+    describe_histogram!(DELIVERY_LATENCY, Unit::Seconds, "Time from committing a message to queueing it for a session");
     describe_gauge!(ACTIVE_CONNECTIONS, "Open sessions, by WebSocket or long polling");
     describe_counter!(
         CONNECTIONS_REFUSED,
-        "Connections closed at once, by {reason}: full, or address (too many are from one)"
+        "Connections refused on accept, by {reason}: full, or address (per-address limit)"
     );
-    describe_counter!(ACCEPT_ERRORS, "Errors of accept, such as too many open files");
+    describe_counter!(ACCEPT_ERRORS, "Failures to accept a connection, such as too many open files");
     describe_counter!(
         HANDSHAKES,
-        "Handshakes of new sessions, by {outcome}: ok, full, address (too many from one), pace (too many at once), draining, or what is \
-         wrong with them"
+        "Session handshakes, by {outcome}: ok, full, address (per-address limit), pace (rate limit), draining, or why \
+         the request was invalid"
     );
-    describe_counter!(JWKS_FETCHES, "Fetches of the keys of an {issuer} of tokens, by {outcome}: ok or failed");
+    describe_counter!(JWKS_FETCHES, "Fetches of token signing keys, by {issuer} and {outcome}: ok or failed");
     describe_gauge!(POLLING_SESSIONS, "Sessions that use long polling");
     describe_counter!(
         PASSED_ON,
-        "Requests passed on to the router that has their polling session, by {outcome}: ok, unreachable or interrupted"
+        "Requests forwarded to the router that has their polling session, by {outcome}: ok, unreachable or interrupted"
     );
     describe_counter!(ORIGINS_REFUSED, "Handshakes, polls and preflights from origins outside router.allowed_origins");
     describe_counter!(SESSIONS_CLOSED, "Sessions that ended, by {reason}");
-    describe_counter!(COMMANDS, "Answers to commands, by the command's {type} and the {status}: ok or the error code");
+    describe_counter!(COMMANDS, "Command replies, by command {type} and {status}: ok or the error code");
     describe_histogram!(
         COMMAND_LATENCY,
         Unit::Seconds,
-        "From the receipt of a command to its answer, by the command's {type}: of those that were carried out"
+        "Time from receiving a command to replying, by command {type}; executed commands only"
     );
-    describe_counter!(LIMITED, "Commands refused because a user did too much in a while, by {action}");
-    describe_counter!(LIMITS_ALONE, "Commands that this router counted alone, because Redis was away or slow");
+    describe_counter!(LIMITED, "Commands rejected by a user rate limit, by {action}");
+    describe_counter!(LIMITS_ALONE, "Commands checked against local rate limits because Redis was unavailable or slow");
     describe_counter!(ERRORS, "Error replies to clients, by {code}");
     describe_counter!(REST_REQUESTS, "REST requests answered, by {method}, {path} and {status}");
     describe_histogram!(
         REST_LATENCY,
         Unit::Seconds,
-        "From the head of a REST request to its answer, by {method} and {path}"
+        "Time from receiving a REST request's headers to responding, by {method} and {path}"
     );
-    describe_gauge!(HELD_BYTES, Unit::Bytes, "Bytes of commands without an answer yet");
-    describe_counter!(PUSHES, "Pushes handed over to sessions");
-    describe_counter!(PUSHES_DROPPED, "Pushes dropped because a session's queue was full; the client is told to sync");
-    describe_counter!(EPHEMERAL_DROPPED, "Typing and presence dropped because a client reads slowly, by {what}");
+    describe_gauge!(HELD_BYTES, Unit::Bytes, "Total size of commands awaiting a reply");
+    describe_counter!(PUSHES, "Pushes queued for sessions");
+    describe_counter!(PUSHES_DROPPED, "Pushes dropped because a session's queue was full; the client must resync");
+    describe_counter!(EPHEMERAL_DROPPED, "Typing and presence updates dropped for slow clients, by {what}");
     describe_counter!(PUSHES_UNREADABLE, "Events whose body this version cannot read");
     describe_counter!(
         RESYNCS,
-        "Times that a session was told to sync again, by {reason}: overflow (it read too slowly), or owner_changed"
+        "Resync requests sent to sessions, by {reason}: overflow (slow client) or owner_changed"
     );
     describe_counter!(SANCTIONS, "Sanctions, by {kind} and {change}: imposed or lifted");
     describe_counter!(
@@ -105,32 +105,35 @@ pub fn describe() {
     );
     describe_counter!(
         HOOK_CALLS,
-        "Questions to the moderation hook, by {outcome}: answered, timeout, busy (too many in flight), failed or invalid"
+        "Moderation hook calls, by {outcome}: answered, timeout, busy (too many in flight), failed or invalid"
     );
-    describe_histogram!(HOOK_LATENCY, Unit::Seconds, "Until the moderation hook answered, or was given up");
+    describe_histogram!(HOOK_LATENCY, Unit::Seconds, "Duration of moderation hook calls, including timeouts");
     describe_counter!(
         MODERATION_WEBHOOKS_DROPPED,
-        "Webhooks of sanctions and screening that found no room to wait for Redis"
+        "Sanction and screening webhooks dropped because the buffer for Redis was full"
     );
-    describe_counter!(REATTACHED, "Sessions attached again after a change of owner or of link");
-    describe_counter!(WATCHES_RENEWED, "Users whose presence was watched again after a change of owner or of link");
-    describe_counter!(DETACHES_DROPPED, "Detaches that were not sent; the mailbox forgets the session with the link");
+    describe_counter!(REATTACHED, "Sessions reattached after a slot owner change or a node reconnect");
+    describe_counter!(WATCHES_RENEWED, "Presence subscriptions renewed after a slot owner change or a node reconnect");
+    describe_counter!(
+        DETACHES_DROPPED,
+        "Detach requests dropped; the node removes the session when the router disconnects"
+    );
     describe_counter!(
         STORAGE_REQUESTS,
-        "Requests to the store of attachments, by {request} and {outcome}: ok, not_found, refused, failed or unreachable"
+        "Attachment store requests, by {request} and {outcome}: ok, not_found, refused, failed or unreachable"
     );
-    describe_histogram!(STORAGE_LATENCY, Unit::Seconds, "Until the store of attachments answered, by {request}");
+    describe_histogram!(STORAGE_LATENCY, Unit::Seconds, "Duration of attachment store requests, by {request}");
     describe_counter!(
         PERSONAL_JOBS,
         "Attempts at exports, erasures and merges, by {kind} and {outcome}: done, delayed, failed or lost to another router"
     );
     describe_counter!(ERASURES_REPEATED, "Erasures that were started again after a restore or another loss of data");
-    describe_counter!(SWEEPS, "Times that this router looked for uploads that nobody completed, by {outcome}");
+    describe_counter!(SWEEPS, "Sweeps for abandoned uploads, by {outcome}");
     describe_counter!(
         RELEASED_FILES,
-        "Files of expired messages, by {outcome}: deleted, kept (another message has it), failed"
+        "Files of expired messages, by {outcome}: deleted, kept (used by another message) or failed"
     );
-    describe_counter!(UPLOADS_SWEPT, "Uploads that nobody completed, deleted after a day");
+    describe_counter!(UPLOADS_SWEPT, "Abandoned uploads deleted after one day");
     // What alerts look at is there from the start, so that the first error is a step from 0.
     counter!(ACCEPT_ERRORS).increment(0);
     counter!(PUSHES_DROPPED).increment(0);

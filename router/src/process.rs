@@ -69,7 +69,7 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
     let Start { name, config, metrics, traces, supervisor, neighbours } = start;
     let listening = self::start(name, &config, Some(metrics), traces, (&supervisor, neighbours)).await?;
     personal::start(&config, &listening.sessions, &supervisor)?;
-    tracing::info!(address = %listening.address, "router listens");
+    tracing::info!(address = %listening.address, "router listening");
     let reason = supervisor.run_until_shutdown(listening.drain + DRAIN_MARGIN).await?;
     listening.endpoint.close().await;
     Ok(reason)
@@ -140,7 +140,7 @@ pub async fn start(
     let receipts = attachments.as_ref().map(|attachments| attachments.receipts().clone());
     let (inbox, deferred) = RouterInbox::new(registry.clone(), offers.clone(), traces, receipts);
     let inbox = Arc::new(inbox);
-    spawn(supervisor, "pushes that wait for user ids", deferred.run(routes.clone(), inbox.clone()));
+    spawn(supervisor, "deferred pushes", deferred.run(routes.clone(), inbox.clone()));
     let seeds = config.nodes.iter().map(|(&node, entry)| Seed { node, address: entry.cluster_address.to_string() });
     let follower = Follower::new(routes.clone(), endpoint.clone(), inbox, offers, seeds.collect(), supervisor.clone());
     // These go on while sessions say goodbye.
@@ -149,11 +149,11 @@ pub async fn start(
     let reattach = session::reattach(routes.clone(), registry.clone(), detacher, never.clone());
     spawn(supervisor, "session attachments", reattach);
     spawn(supervisor, "session detaches", session::detach(routes.clone(), ended, never.clone()));
-    spawn(supervisor, "limits in Redis", limits.clone().run(never.clone()));
+    spawn(supervisor, "Redis rate limits", limits.clone().run(never.clone()));
     if let Some(attachments) = attachments {
         attachments.follow(config, supervisor);
         spawn(supervisor, "released files", attachments.clone().delete_released(routes.clone(), never.clone()));
-        spawn(supervisor, "sweep of uploads", attachments.sweep(never));
+        spawn(supervisor, "upload sweep", attachments.sweep(never));
     }
 
     let closing = Closing { draining: supervisor.token(), closed: CancellationToken::new() };
@@ -210,7 +210,7 @@ async fn stop(
     if drain.hurries(sessions, now) {
         tracing::warn!(
             sessions,
-            "too many sessions for router.drain_ms: they leave faster than other routers take them"
+            "sessions are draining faster than other routers can accept them; increase router.drain_ms"
         );
     }
     // A balancer asks for the health only now and then, and sends clients here until it has heard.

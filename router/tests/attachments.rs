@@ -216,7 +216,7 @@ async fn what_came_by_another_way_than_the_url_is_not_completed() {
     bucket.put(&upload, b"bytes");
     let refused = ana.complete(&announced, "a.png").await;
     assert_eq!(refused.problem(422), "bad_request");
-    assert!(refused.json()["detail"].as_str().unwrap().contains("another type"), "{refused:?}");
+    assert!(refused.json()["detail"].as_str().unwrap().contains("wrong content type"), "{refused:?}");
     cluster.stop().await;
 }
 

@@ -126,14 +126,14 @@ async fn polling_sessions_are_admitted_like_sockets() {
     for _ in 0..3 {
         eventually("a session", async || open(&cluster, "").await.starts_with('0').then_some(())).await;
     }
-    assert_eq!(open(&cluster, "").await, "this router is full; use another");
+    assert_eq!(open(&cluster, "").await, "this router is full; connect to another router");
     assert_eq!(raw(cluster.router.address, "POST", "/v1/poll", &[], "").await.status, 503);
     cluster.stop().await;
 
     let cluster = Cluster::start(&["router.handshakes_burst=1", "router.handshakes_per_second=1"]).await;
     // It panics if the upgrade is paced again.
     Poller::open(cluster.router.address, &[]).await.upgrade().await;
-    let is_paced = async || (open(&cluster, "").await == "too many handshakes at the moment").then_some(());
+    let is_paced = async || (open(&cluster, "").await == "too many handshakes; retry later").then_some(());
     eventually("a refusal", is_paced).await;
     cluster.stop().await;
 }

@@ -17,5 +17,5 @@ fn main() -> ExitCode {
         Part::new(Role::Router, tertulia_router::run),
         Part::new(Role::Worker, tertulia_worker::run),
     ];
-    run_parts("tertulia-server", "All of a Tertulia cluster that one machine has, in one process", parts)
+    run_parts("tertulia-server", "Runs all of this machine's Tertulia services in one process", parts)
 }

@@ -16,8 +16,8 @@ pub async fn ask(routes: &Routes, trace: Option<Trace>, key: Key, call: impl Fn(
 /// Describes why a call had no usable answer.
 pub fn why(verdict: &Verdict) -> String {
     match verdict {
-        Verdict::Answered(_) => "an answer of another kind".to_owned(),
-        Verdict::Hold { reason, .. } => format!("the owner is away: {}", reason.as_str()),
-        Verdict::Refused(refusal) => format!("the owner refused: {refusal}"),
+        Verdict::Answered(_) => "unexpected response from a node".to_owned(),
+        Verdict::Hold { reason, .. } => format!("the slot owner is unavailable: {}", reason.as_str()),
+        Verdict::Refused(refusal) => format!("the slot owner refused the request: {refusal}"),
     }
 }

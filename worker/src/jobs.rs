@@ -129,7 +129,7 @@ where
         match source.consumer.take(room).await {
             Ok(taken) => {
                 if !health.0.swap(true, Ordering::Relaxed) {
-                    tracing::info!(%queue, "the queue can be reached");
+                    tracing::info!(%queue, "connected to the queue");
                 }
                 pause = if taken.is_empty() { IDLE_PAUSE } else { Duration::ZERO };
                 for taken in taken {
@@ -170,20 +170,20 @@ impl Attempt {
         let started = Instant::now();
         let mut step = self.source.traces.step(self.source.step, (self.source.trace)(&self.job));
         let done = if self.source.consumer.is_spent(&self.job) {
-            Done::Never { why: "every attempt ended with its worker".to_owned() }
+            Done::Never { why: "no attempts left: the worker stopped before finishing the job".to_owned() }
         } else {
             // What a panic has left half done is this job's alone.
             let attempt = AssertUnwindSafe(timeout(limit, work(self.job.clone(), step.trace()))).catch_unwind();
             tokio::select! {
                 () = cut.cancelled() => {
-                    step.fail("given back");
+                    step.fail("returned to the queue");
                     self.tell(|| self.source.consumer.give_back(&self.job)).await;
                     return self.count("given_back");
                 }
                 ended = attempt => match ended {
                     Ok(Ok(done)) => done,
-                    Ok(Err(_)) => Done::again("it took too long"),
-                    Err(_) => Done::again("it panicked"),
+                    Ok(Err(_)) => Done::again("the job timed out"),
+                    Err(_) => Done::again("the job panicked"),
                 },
             }
         };
@@ -248,7 +248,7 @@ impl Attempt {
         if let Some(why) = why {
             step.fail(why);
         }
-        tracing::debug!(trace_id = step.id(), %queue, job = id, attempts, outcome, why, "a job is tried");
+        tracing::debug!(trace_id = step.id(), %queue, job = id, attempts, outcome, why, "job attempt finished");
     }
 
     async fn bequeath(&self, why: &str) -> Result<(), QueueError> {
@@ -267,7 +267,7 @@ impl Attempt {
                 Ok(told) => return Some(told),
                 Err(error) => {
                     metrics::counter!(names::QUEUE_FAILURES, "queue" => self.source.queue.as_str()).increment(1);
-                    tracing::debug!(queue = %self.source.queue, job = self.job.id, %error, "what became of a job cannot be told");
+                    tracing::debug!(queue = %self.source.queue, job = self.job.id, %error, "failed to record a job's result");
                     if Instant::now() >= until {
                         return None;
                     }
@@ -287,7 +287,7 @@ impl Attempt {
         }
         let (queue, job, attempts) = (self.source.queue, &self.job.id, self.job.attempts);
         let trace_id = trace.map(|trace| tracing::field::display(trace.id));
-        tracing::warn!(trace_id, %queue, job, attempts, why, "a job is a dead letter");
+        tracing::warn!(trace_id, %queue, job, attempts, why, "job moved to the dead-letter queue");
     }
 }
 

@@ -7,7 +7,7 @@ use tertulia_runtime::cli::{Role, run_process};
 fn main() -> ExitCode {
     run_process(
         "tertulia-worker",
-        "Worker of a Tertulia cluster: carries out what is left in its queues",
+        "Worker of a Tertulia cluster: sends queued push notifications and webhooks",
         Role::Worker,
         tertulia_worker::run,
     )

@@ -21,27 +21,26 @@ pub fn describe() {
     tertulia_cluster_client::metrics::describe();
     describe_counter!(
         JOBS,
-        "Attempts at jobs that ended, by {queue} and {outcome}: sent, refused, why not needed, again, busy, \
-         dead, given_back"
+        "Finished job attempts, by {queue} and {outcome}: sent, refused, again, busy, dead, given_back, or the reason \
+         for skipping the job"
     );
-    describe_histogram!(JOB_SECONDS, Unit::Seconds, "From the beginning of an attempt to its end, by {queue}");
-    describe_gauge!(JOBS_UNDER_WAY, "Jobs that this worker has under way, by {queue}");
-    describe_histogram!(ATTEMPTS, "How many attempts a job took that is done, by {queue}");
-    describe_histogram!(AGE_SECONDS, Unit::Seconds, "From the first offer of a job to its end, by {queue}");
-    describe_counter!(DEAD_FORGOTTEN, "Dead letters that were forgotten to make room for newer ones, by {queue}");
-    describe_counter!(QUEUE_FAILURES, "Steps of jobs that Redis did not take, by {queue}");
+    describe_histogram!(JOB_SECONDS, Unit::Seconds, "Duration of job attempts, by {queue}");
+    describe_gauge!(JOBS_UNDER_WAY, "Jobs in progress on this worker, by {queue}");
+    describe_histogram!(ATTEMPTS, "Attempts per completed job, by {queue}");
+    describe_histogram!(AGE_SECONDS, Unit::Seconds, "Time from first enqueueing a job to finishing it, by {queue}");
+    describe_counter!(DEAD_FORGOTTEN, "Dead letters evicted to make room for newer ones, by {queue}");
+    describe_counter!(QUEUE_FAILURES, "Failed Redis queue operations, by {queue}");
     describe_counter!(PUSHES, "Requests to push services, by {platform} and {outcome}");
-    describe_histogram!(PUSH_SECONDS, Unit::Seconds, "From a request to a push service to its answer, by {platform}");
-    describe_histogram!(WEBHOOK_SECONDS, Unit::Seconds, "From a request to the app's receiver to its answer");
-    describe_gauge!(QUEUE_UP, "1 where Redis answers this worker about a {queue}, else 0");
+    describe_histogram!(PUSH_SECONDS, Unit::Seconds, "Duration of push service requests, by {platform}");
+    describe_histogram!(WEBHOOK_SECONDS, Unit::Seconds, "Duration of webhook requests");
+    describe_gauge!(QUEUE_UP, "1 if this worker can reach the {queue} in Redis, otherwise 0");
     describe_gauge!(
         QUEUE_DEPTH,
-        "Jobs of a {queue}, by {state}: waiting, retrying or dead. Each worker shows the same; NaN while Redis is away"
+        "Jobs by {queue} and {state}: waiting, retrying or dead. Same on every worker; NaN while Redis is unavailable"
     );
     describe_gauge!(
         QUEUE_OLDEST_SECONDS,
         Unit::Seconds,
-        "How long ago the oldest job of a {queue} was offered that is still to be done. Each worker shows the same; NaN while \
-         Redis is away"
+        "Age of the oldest pending job, by {queue}. Same on every worker; NaN while Redis is unavailable"
     );
 }

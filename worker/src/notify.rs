@@ -166,7 +166,7 @@ impl Notifier {
             PushOutcome::Sent => count("sent"),
             PushOutcome::InvalidToken => {
                 count("invalid_token");
-                if let Err(Ended(done)) = self.deactivate(user, device, "the push service does not know it").await {
+                if let Err(Ended(done)) = self.deactivate(user, device, "the push token is invalid").await {
                     return Some(done);
                 }
             }
@@ -176,10 +176,10 @@ impl Notifier {
             }
             PushOutcome::Refused { why } => {
                 count("refused");
-                tracing::debug!(%device, why, "a browser's push service refuses a notification");
+                tracing::debug!(%device, why, "a browser's push service refused a notification");
                 ended = Some(Done::Finished("refused"));
             }
-            PushOutcome::Busy => return Some(Done::Busy("too many browsers are being told")),
+            PushOutcome::Busy => return Some(Done::Busy("too many Web Push requests in flight")),
             PushOutcome::Retry { after, why } => {
                 count("again");
                 return Some(Done::Again { why, not_before: after.unwrap_or_default() });
@@ -187,7 +187,7 @@ impl Notifier {
         }
         self.recent.add(&taken.id, &part);
         if let Err(error) = self.consumer.part_is_done(taken, &part).await {
-            tracing::debug!(job = taken.id, %error, "only this worker knows that a device was notified");
+            tracing::debug!(job = taken.id, %error, "failed to record a sent notification in Redis");
         }
         ended
     }
@@ -195,7 +195,7 @@ impl Notifier {
     /// Whether another user has registered the device since this one did. As long as that is not known, nothing is shown there.
     async fn has_changed_hands(&self, user: UserId, device: DeviceId) -> Result<bool, Ended> {
         let others = self.device_owners.in_place_of(user, device).await;
-        let others = others.ok_or_else(|| Ended(Done::again("Redis does not say who has a device")))?;
+        let others = others.ok_or_else(|| Ended(Done::again("failed to read device owners from Redis")))?;
         if others.is_empty() {
             return Ok(false);
         }
@@ -219,7 +219,7 @@ impl Notifier {
         match ask(&self.routes, None, Key::User(user), |_| Call::ChangeDevice(change.clone())).await {
             // Removed meanwhile.
             Verdict::Answered(_) | Verdict::Refused(Refusal::NotFound) => {
-                tracing::info!(%device, reason, "a device is not notified any more");
+                tracing::info!(%device, reason, "deactivated push notifications for a device");
                 Ok(())
             }
             other => Err(Ended(Done::again(why(&other)))),
@@ -241,7 +241,7 @@ fn finished(outcome: &'static str) -> Ended {
 }
 
 fn unexpected() -> Ended {
-    Ended(Done::again("an answer of another kind"))
+    Ended(Done::again("unexpected response from a node"))
 }
 
 /// Whether a device that others may have is not the user's any more, by when each has registered it. Where the user does not have it,

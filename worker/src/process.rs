@@ -52,7 +52,7 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
         tracing::warn!("push.fcm_service_account_file is not set: Android and iOS devices are not notified");
     }
     if let Some(webpush) = &webpush {
-        tracing::info!(public_key = webpush.public_key(), "browsers are notified");
+        tracing::info!(public_key = webpush.public_key(), "Web Push is enabled");
     }
     let listener = TcpListener::bind(own.admin_address.resolve()?)
         .await
@@ -144,12 +144,12 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
     }
     let forgetting = routes.clone();
     let admin = Admin { routes, queue: config.queue.enabled.then_some(health), metrics: rendered };
-    supervisor.spawn(TaskSpec::fatal("ids of erased users").abort_last(), async move {
+    supervisor.spawn(TaskSpec::fatal("erased user id eviction").abort_last(), async move {
         forgetting.forget_erased().await;
         Ok(())
     });
     supervisor.spawn(TaskSpec::fatal("admin"), admin::run(admin, listener, token));
-    tracing::info!(address = %own.admin_address, "worker runs");
+    tracing::info!(address = %own.admin_address, "worker started");
     let reason = supervisor.run_until_shutdown(drain + DRAIN_MARGIN).await?;
     endpoint.close().await;
     Ok(reason)

@@ -207,7 +207,7 @@ impl Webhooks {
         let body = Body { event: job.event(), timestamp, data };
         let encoded = self.routes.with_texts(|| serde_json::to_vec(&body), trace).await;
         let encoded = encoded.map_err(|verdict| Ended(Done::again(why(&verdict))))?;
-        encoded.map_err(|_| Ended(Done::Never { why: "it cannot be encoded".to_owned() }))
+        encoded.map_err(|_| Ended(Done::Never { why: "failed to encode the webhook".to_owned() }))
     }
 
     /// The message as it is now.
@@ -226,11 +226,11 @@ impl Webhooks {
             other => return Err(Ended(Done::again(why(&other)))),
         };
         let found = page.events.into_iter().next().filter(|it| it.id == id && it.kind == EventKind::Message);
-        let record = found.ok_or_else(|| Ended(Done::again("the message is not there")))?;
+        let record = found.ok_or_else(|| Ended(Done::again("message not found")))?;
         if record.since.as_ref().is_some_and(|since| since.deleted_at_ms.is_some()) {
             return Err(Ended(Done::Finished("deleted")));
         }
-        let unreadable = |_| Ended(Done::Never { why: "the message cannot be read".to_owned() });
+        let unreadable = |_| Ended(Done::Never { why: "failed to decode the message".to_owned() });
         Event::from_record(&record).map(Box::new).map_err(unreadable)
     }
 
@@ -288,7 +288,7 @@ impl Webhooks {
 
 /// What the receiver's answer means.
 fn judge(status: StatusCode, retry_after: Option<Duration>) -> Done {
-    let said = format!("the receiver answered {}", status.as_u16());
+    let said = format!("the webhook receiver returned HTTP {}", status.as_u16());
     match status {
         status if status.is_success() => Done::Finished("sent"),
         // It wants no more of them, now or later.
@@ -339,8 +339,8 @@ mod tests {
         }
         for status in [301, 302, 307, 400, 401, 404, 408, 500, 502, 503] {
             let Done::Again { why, not_before } = judged(status, wait) else { panic!("{status}") };
-            assert_eq!((why, Some(not_before)), (format!("the receiver answered {status}"), wait));
-            assert_eq!(judged(status, None), Done::again(format!("the receiver answered {status}")));
+            assert_eq!((why, Some(not_before)), (format!("the webhook receiver returned HTTP {status}"), wait));
+            assert_eq!(judged(status, None), Done::again(format!("the webhook receiver returned HTTP {status}")));
         }
         assert!(matches!(judged(429, None), Done::Again { not_before: TOO_MANY_WAIT, .. }));
         assert!(matches!(judged(410, wait), Done::Never { .. }));

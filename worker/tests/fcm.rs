@@ -143,7 +143,7 @@ async fn access_tokens_that_are_refused_at_once_are_not_asked_for_without_end() 
     fcm.set_access_life(Duration::ZERO);
     // Each is expired when it comes.
     let (_, why) = later(client.send(&phone("token"), &notification()).await);
-    assert_eq!((why.as_str(), fcm.grants()), ("a new access token is refused", 2));
+    assert_eq!((why.as_str(), fcm.grants()), ("FCM rejected a new access token", 2));
     fcm.set_access_life(Duration::from_secs(3600));
     assert_eq!(client.send(&phone("token"), &notification()).await, PushOutcome::Sent);
     assert_eq!((fcm.grants(), fcm.attempts("token")), (3, 3));
@@ -205,9 +205,9 @@ async fn trouble_at_fcm_is_for_later() {
     for (behaviour, expected) in [
         (Behaviour::Unavailable, "503 UNAVAILABLE"),
         (Behaviour::Internal, "500 INTERNAL"),
-        (Behaviour::Garbage, "200 without a message's name"),
-        (Behaviour::Endless, "the answer is longer than 65536 bytes"),
-        (Behaviour::HalfClose, "the connection broke"),
+        (Behaviour::Garbage, "200 without a message name"),
+        (Behaviour::Endless, "the response exceeds 65536 bytes"),
+        (Behaviour::HalfClose, "the connection was lost"),
     ] {
         fcm.behave(behaviour);
         let (after, why) = later(client.send(&phone("token"), &notification()).await);
@@ -234,7 +234,7 @@ async fn nobody_waits_longer_than_the_timeout() {
     fcm.behave(Behaviour::Hang);
     let began_at = Instant::now();
     let (_, why) = later(client.send(&phone("token"), &notification()).await);
-    assert_eq!(why, "no answer in time");
+    assert_eq!(why, "timed out");
     assert!((IMPATIENT..DEADLINE).contains(&began_at.elapsed()), "{:?}", began_at.elapsed());
     fcm.behave(Behaviour::Well);
     sends_again(&client).await;
@@ -272,9 +272,9 @@ async fn without_an_access_token_nothing_is_sent() {
     let (fcm, client) = patient().await;
     for (behaviour, expected) in [
         (Behaviour::Unavailable, "no access token: refused with status 503"),
-        (Behaviour::Garbage, "no access token: the answer is not a token"),
-        (Behaviour::Endless, "no access token: the answer is longer than 65536 bytes"),
-        (Behaviour::HalfClose, "no access token: the connection broke"),
+        (Behaviour::Garbage, "no access token: invalid token response"),
+        (Behaviour::Endless, "no access token: the response exceeds 65536 bytes"),
+        (Behaviour::HalfClose, "no access token: the connection was lost"),
     ] {
         fcm.behave_for_access(behaviour);
         assert_eq!(later(client.send(&phone("token"), &notification()).await), (None, expected.to_owned()));
@@ -319,7 +319,7 @@ async fn a_hanging_grant_holds_nobody_up_for_longer_than_the_timeout() {
     let (target, notification) = (phone("token"), notification());
     let outcomes = join_all((0..20).map(|_| client.send(&target, &notification))).await;
     for outcome in outcomes {
-        assert_eq!(later(outcome).1, "no answer in time");
+        assert_eq!(later(outcome).1, "timed out");
     }
     assert!(began_at.elapsed() < DEADLINE);
     fcm.behave_for_access(Behaviour::Well);

@@ -162,9 +162,9 @@ impl Reason {
     /// The explanation for the client's developer.
     pub const fn text(self) -> &'static str {
         match self {
-            Self::Full => "this router is full; use another",
+            Self::Full => "this router is full; connect to another router",
             Self::Address => "too many connections from this address",
-            Self::Pace => "too many handshakes at the moment",
+            Self::Pace => "too many handshakes; retry later",
         }
     }
 }

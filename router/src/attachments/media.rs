@@ -41,13 +41,13 @@ impl MediaType {
 impl Allowed {
     pub fn check(&self, content_type: &str, size_bytes: u64) -> Result<MediaType, ErrorReply> {
         let Some(media_type) = MediaType::read(content_type) else {
-            return Err(refused("`content_type`: want a media type without parameters, as image/jpeg"));
+            return Err(refused("`content_type`: expected a media type without parameters, such as image/jpeg"));
         };
         if !self.types.iter().any(|range| range.contains(media_type.as_str())) {
-            return Err(refused("`content_type`: files of this type may not be uploaded here"));
+            return Err(refused("`content_type`: this file type is not allowed"));
         }
         if size_bytes == 0 || size_bytes > self.max_bytes {
-            return Err(refused(format!("`size_bytes`: want 1 to {}", self.max_bytes)));
+            return Err(refused(format!("`size_bytes`: expected 1 to {}, got {size_bytes}", self.max_bytes)));
         }
         Ok(media_type)
     }

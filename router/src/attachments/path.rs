@@ -31,8 +31,8 @@ impl FileName {
     /// Parses any text that is valid as an attachment's `name`.
     pub fn read(text: &str) -> Result<Self, ErrorReply> {
         if text.is_empty() || text.len() > ATTACHMENT_NAME_BYTES || text.chars().any(char::is_control) {
-            let want = format!("want 1 to {ATTACHMENT_NAME_BYTES} bytes without control characters");
-            return Err(refused(format!("`filename`: {want}")));
+            let expected = format!("expected 1 to {ATTACHMENT_NAME_BYTES} bytes without control characters");
+            return Err(refused(format!("`filename`: {expected}")));
         }
         let last = text.rsplit(['/', '\\']).next().unwrap_or_default();
         let safe = safe(last);

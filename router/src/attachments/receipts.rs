@@ -61,7 +61,7 @@ impl Receipts {
 
     /// What a ticket was given for, unless it is for another file, was made elsewhere, or is too old.
     pub(super) fn announced(&self, path: &FilePath<'_>, ticket: &str, now_ms: i64) -> Result<Announced, ErrorReply> {
-        let wrong = || refused("`ticket`: this is not the one that was given for this file");
+        let wrong = || refused("`ticket`: invalid for this file; use the ticket returned with the upload URL");
         let mut parts = ticket.splitn(4, '.');
         let mut next = || parts.next().ok_or_else(wrong);
         let (expires_at_ms, size_bytes, signature, content_type) = (next()?, next()?, next()?, next()?);
@@ -73,7 +73,7 @@ impl Receipts {
         let expires_at_ms: i64 = expires_at_ms.parse().map_err(|_| wrong())?;
         let size_bytes = size_bytes.parse().map_err(|_| wrong())?;
         if now_ms >= expires_at_ms {
-            return Err(refused("`ticket`: the upload was to be completed within a day: announce the file again"));
+            return Err(refused("`ticket`: expired after one day; request a new upload URL"));
         }
         Ok(Announced { content_type: MediaType::read(content_type).ok_or_else(wrong)?, size_bytes })
     }
@@ -120,7 +120,8 @@ impl Receipts {
 
     /// Whether a forwarded message may name this file: only those who could read a message with it have its receipt.
     pub fn check_seen(&self, file: &FileAttachment) -> Result<(), ErrorReply> {
-        let uploader = uploader(&file.key).ok_or_else(|| refused("`data.attachments.key`: no file of this cluster"))?;
+        let uploader = uploader(&file.key)
+            .ok_or_else(|| refused("`data.attachments.key`: not a file uploaded to this cluster"))?;
         self.check(uploader, std::slice::from_ref(file))
     }
 
@@ -135,7 +136,7 @@ impl Receipts {
             if is_same(&self.receipt(user, stored), receipt) {
                 return Ok(());
             }
-            Err(refused("`data.attachments.receipt`: not yours for this `key`, `content_type` and `size_bytes`"))
+            Err(refused("`data.attachments.receipt`: invalid for this user, `key`, `content_type` and `size_bytes`"))
         })
     }
 }

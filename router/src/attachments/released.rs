@@ -55,7 +55,7 @@ impl Attachments {
         let (outcome, settled) = if file.is_in_use || uploader(&file.key).is_none() {
             ("kept", Some(file))
         } else if let Err(error) = self.inner.storage.delete(&file.key).await {
-            tracing::debug!(%error, cause = ?error.source(), "a released file could not be deleted");
+            tracing::debug!(%error, cause = ?error.source(), "failed to delete an unreferenced file");
             ("failed", None)
         } else {
             ("deleted", Some(file))

@@ -39,11 +39,11 @@ pub struct Storage {
 /// Why the store did not do as it was asked. Whether it did is unknown, and all that is asked may be asked again.
 #[derive(Debug, thiserror::Error)]
 pub enum StorageError {
-    #[error("the store cannot be reached, or not in time")]
+    #[error("the attachment store is unreachable or timed out")]
     Unreachable(#[source] reqwest::Error),
-    #[error("the store answered {0}")]
+    #[error("the attachment store returned {0}")]
     Refused(StatusCode),
-    #[error("the store's answer cannot be read")]
+    #[error("invalid response from the attachment store")]
     Unreadable,
 }
 

@@ -31,16 +31,16 @@ impl Attachments {
             let outcome = match self.sweep_once(unix_ms()).await {
                 Ok(0) => "ok",
                 Ok(left) => {
-                    tracing::warn!(left, "some uploads could not be deleted; the next time tries again");
+                    tracing::warn!(left, "failed to delete some abandoned uploads; the next sweep will retry");
                     "failed"
                 }
                 Err(error) => {
-                    tracing::warn!(%error, cause = ?error.source(), "uploads could not be swept; the next time begins again");
+                    tracing::warn!(%error, cause = ?error.source(), "failed to sweep abandoned uploads; the next sweep will retry");
                     "failed"
                 }
             };
             if let Err(error) = self.delete_expired_exports(unix_ms()).await {
-                tracing::warn!(%error, cause = ?error.source(), "expired exports could not be deleted; the next time tries again");
+                tracing::warn!(%error, cause = ?error.source(), "failed to delete expired exports; the next sweep will retry");
             }
             metrics::counter!(SWEEPS, "outcome" => outcome).increment(1);
         }
@@ -61,7 +61,7 @@ impl Attachments {
                 match deleted {
                     Ok(()) => metrics::counter!(UPLOADS_SWEPT).increment(1),
                     Err(error) => {
-                        tracing::debug!(%error, cause = ?error.source(), "an upload could not be deleted");
+                        tracing::debug!(%error, cause = ?error.source(), "failed to delete an upload");
                         left += 1;
                     }
                 }

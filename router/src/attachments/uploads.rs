@@ -95,7 +95,7 @@ impl Attachments {
         if let Some(object) = kept().await? {
             return Ok(object);
         }
-        let nothing = || ErrorReply::new(ErrorCode::NotFound, "nothing was uploaded under this id and name");
+        let nothing = || ErrorReply::new(ErrorCode::NotFound, "no upload found with this id and file name");
         let Some(ticket) = ticket else { return Err(nothing()) };
         let announced = self.inner.receipts.announced(path, ticket, now_ms)?;
         let Some(object) = storage.head(&upload).await.map_err(failed)? else {
@@ -116,7 +116,7 @@ impl Attachments {
             Copied::Changed => kept().await?.ok_or_else(unavailable)?,
         };
         if !matches!(timeout(DELETION_PATIENCE, storage.delete(&upload)).await, Ok(Ok(()))) {
-            tracing::debug!("an upload that was completed is left to the sweep");
+            tracing::debug!("failed to delete the temporary copy of a completed upload; a sweep will delete it");
         }
         Ok(object)
     }
@@ -139,10 +139,10 @@ impl Attachments {
 fn check(object: &Object, announced: &Announced) -> Result<(), ErrorReply> {
     let Announced { content_type, size_bytes } = announced;
     if object.size_bytes != *size_bytes {
-        return Err(refused(format!("the upload has {} bytes, not the {size_bytes} announced", object.size_bytes)));
+        return Err(refused(format!("the upload has {} bytes, expected {size_bytes}", object.size_bytes)));
     }
     if !object.content_type.eq_ignore_ascii_case(content_type.as_str()) {
-        return Err(refused("the upload is of another type than the one announced"));
+        return Err(refused(format!("the upload has the wrong content type, expected {}", content_type.as_str())));
     }
     Ok(())
 }
@@ -173,12 +173,12 @@ fn disposition(content_type: &MediaType, name: &FileName) -> String {
 }
 
 fn failed(error: StorageError) -> ErrorReply {
-    tracing::warn!(%error, cause = ?error.source(), "the store of attachments failed");
+    tracing::warn!(%error, cause = ?error.source(), "attachment store request failed");
     unavailable()
 }
 
 fn unavailable() -> ErrorReply {
-    ErrorReply::new(ErrorCode::Unavailable, "the store of attachments does not answer as it should: try again")
+    ErrorReply::new(ErrorCode::Unavailable, "the attachment store is unavailable; retry later")
 }
 
 const fn millis(time: Duration) -> i64 {

@@ -11,7 +11,7 @@ const RESPONSE_BYTES_MAX: usize = 256 * 1024;
 /// Whoever could change a provider's response could sign in as anybody.
 pub(super) fn require_secure(url: &Url) -> anyhow::Result<()> {
     let is_secure = url.scheme() == "https" || url.scheme() == "http" && is_loopback(url);
-    ensure!(is_secure, "want https://, or http:// on loopback");
+    ensure!(is_secure, "expected https://, or http:// on loopback");
     Ok(())
 }
 

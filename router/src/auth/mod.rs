@@ -76,23 +76,23 @@ pub enum TokenError {
     Expired,
     #[error("the token is not a JWT")]
     Malformed,
-    #[error("the token's algorithm is none of HS256, RS256, ES256 and EdDSA")]
+    #[error("the token's algorithm is not supported: expected HS256, RS256, ES256 or EdDSA")]
     Algorithm,
     #[error("the token's header has `crit`, and no extension is supported")]
     Critical,
     #[error("the token's signature or algorithm is wrong")]
     Signature,
-    #[error("the token is of another issuer or for another audience: see its `iss` and `aud`")]
+    #[error("the token's issuer or audience is not accepted; check its `iss` and `aud`")]
     Foreign,
     #[error("the token's key is not known yet: the issuer's keys are being fetched")]
     KeyPending,
-    #[error("this is a refresh token: want an access token")]
+    #[error("expected an access token, got a refresh token")]
     Refresh,
     #[error("the token's claim `{0}` is missing or malformed")]
     Claim(String),
-    #[error("the token's claim `{0}` is not the id of a user: {1}")]
+    #[error("the token's claim `{0}` is not a valid user id: {1}")]
     NoUser(String, InvalidExternalId),
-    #[error("the token names the app itself, which uses API keys")]
+    #[error("the token's user id is reserved for the app; use an API key to act as the app")]
     App,
     #[error("the token is not valid yet")]
     Early,

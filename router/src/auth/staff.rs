@@ -39,9 +39,9 @@ pub struct Staff {
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum StaffRefusal {
-    #[error("this is no staff token of this cluster")]
+    #[error("invalid staff token; sign in again")]
     Unknown,
-    #[error("this sign-in to the desk has expired")]
+    #[error("your desk session has expired; sign in again")]
     Expired,
     #[error("{0} has no role at the desk")]
     NoRole(String),
@@ -122,13 +122,13 @@ impl Roster {
         let (desk, dev_key) = (&config.desk, config.auth.dev_signing_key_file.as_ref());
         let key = match (&desk.session_key, dev_key) {
             (_, None) if desk.dev_sign_in => {
-                return Err(Unusable::value("desk.dev_sign_in", "it needs auth.dev_signing_key_file"));
+                return Err(Unusable::value("desk.dev_sign_in", "requires auth.dev_signing_key_file"));
             }
             (Some(key), _) => key.clone(),
             (None, Some(file)) => {
                 Secret::new(read_text(file).map_err(|error| Unusable::file("auth.dev_signing_key_file", file, error))?)
             }
-            (None, None) => return Err(Unusable::value("desk.session_key", "it is missing")),
+            (None, None) => return Err(Unusable::value("desk.session_key", "required but not set")),
         };
         let provider = desk.issuer.as_ref().zip(desk.client_id.as_ref());
         let provider = provider.map(|(issuer, client_id)| Provider::new(issuer, client_id, supervisor)).transpose();

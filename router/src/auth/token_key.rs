@@ -19,15 +19,15 @@ const RSA_BITS_MAX: usize = 8192;
 pub enum InvalidKey {
     #[error("not an RSA, P-256 or Ed25519 public key")]
     Unknown,
-    #[error("this is a private key: want the public one, as `openssl pkey -pubout` prints it")]
+    #[error("expected a public key, got a private key; extract the public key with `openssl pkey -pubout`")]
     Private,
-    #[error("an RSA key of {0} bits: want {RSA_BITS_MIN} to {RSA_BITS_MAX}")]
+    #[error("the RSA key has {0} bits, expected {RSA_BITS_MIN} to {RSA_BITS_MAX}")]
     RsaSize(usize),
-    #[error("a secret of {0} bytes can be guessed: want {SECRET_BYTES_MIN} or more, as from `openssl rand -hex 32`")]
+    #[error("the secret has {0} bytes, expected at least {SECRET_BYTES_MIN}; generate one with `openssl rand -hex 32`")]
     WeakSecret(usize),
-    #[error("a key in PEM form is no secret for HS256: name a public key in public_key_file")]
+    #[error("a PEM key cannot be used as an HS256 secret; use public_key_file for a public key")]
     PemAsSecret,
-    #[error("not for verifying signatures with RS256, ES256 or EdDSA")]
+    #[error("not a signature verification key for RS256, ES256 or EdDSA")]
     OtherUse,
 }
 

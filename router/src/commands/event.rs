@@ -111,12 +111,12 @@ fn ack(append: Append, body: Option<MessageBody>, appended: Appended) -> Reply {
         (None, Some(record)) => match Event::from_record(record) {
             Ok(event) => event,
             Err(error) => {
-                tracing::warn!(event = %record.id, %error, "a committed event cannot be read");
+                tracing::warn!(event = %record.id, %error, "failed to decode a committed event");
                 return Reply::Error(internal());
             }
         },
         (None, None) => {
-            tracing::warn!(event = %appended.id, "the owner did not say what it committed");
+            tracing::warn!(event = %appended.id, "the slot owner's response lacks the committed event");
             return Reply::Error(internal());
         }
     };

@@ -103,7 +103,9 @@ async fn run(
             (asked.reply(outcome), left)
         }
         // Planned for sessions only.
-        Planned::Watch(_) | Planned::Unwatch(_) => (Reply::Error(not_expected("subscriptions are a session's")), None),
+        Planned::Watch(_) | Planned::Unwatch(_) => {
+            (Reply::Error(not_expected("subscriptions require a session")), None)
+        }
     }
 }
 

@@ -97,7 +97,7 @@ pub fn plan(caller: &Caller, receipts: Option<&Receipts>, command: Command) -> R
         Command::SubscribePresence(it) => query::subscribe(caller, it),
         Command::UnsubscribePresence(it) => query::unsubscribe(caller, it),
         Command::Relayed(it) => query::relay(caller, it),
-        Command::Hello(_) | Command::Ping => Err(not_expected("`hello` and `ping` are a session's")),
+        Command::Hello(_) | Command::Ping => Err(not_expected("`hello` and `ping` require a session")),
     }
 }
 

@@ -132,7 +132,7 @@ pub(super) fn unsubscribe(caller: &Caller, command: PresenceQuery) -> Result<Pla
 }
 
 fn in_session(caller: &Caller) -> Result<(), ErrorReply> {
-    caller.session.map(drop).ok_or_else(|| not_expected("subscriptions are a session's: connect first"))
+    caller.session.map(drop).ok_or_else(|| not_expected("subscriptions require a session; connect first"))
 }
 
 pub(super) fn call(key: Key, call: Call, asked: Asked) -> Planned {

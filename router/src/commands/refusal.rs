@@ -13,7 +13,7 @@ pub fn error_of(failure: Failure) -> ErrorReply {
     match failure {
         Failure::Hold(HoldReason::Level) => {
             let message =
-                format!("a user id that is no ULID needs a cluster of level {APP_USERS}: its upgrade is not complete");
+                format!("user ids other than ULIDs require cluster level {APP_USERS}; complete the cluster upgrade");
             ErrorReply::new(ErrorCode::Unavailable, message)
         }
         Failure::Hold(_) => ErrorReply::new(ErrorCode::Unavailable, "the shard cannot be reached; try again"),
@@ -28,20 +28,23 @@ fn refused(refusal: Refusal) -> ErrorReply {
         Refusal::NotFound => {
             ErrorReply::new(ErrorCode::NotFound, "no such conversation or message, or you are not a member")
         }
-        Refusal::Conflict => {
-            ErrorReply::new(ErrorCode::Conflict, "this id was used before, with another payload or for another group")
-        }
+        Refusal::Conflict => ErrorReply::new(
+            ErrorCode::Conflict,
+            "this id was already used with a different payload or for another group",
+        ),
         Refusal::Blocked => ErrorReply::new(ErrorCode::Blocked, "one of the two users has blocked the other"),
         Refusal::NotAllowed(why) => ErrorReply::new(ErrorCode::Forbidden, why),
         Refusal::NoChange(what) => ErrorReply::new(ErrorCode::NoChange, what),
         Refusal::LimitReached(limit) => ErrorReply::new(ErrorCode::LimitReached, limit),
         Refusal::Invalid(message) => ErrorReply::new(ErrorCode::BadRequest, message),
-        Refusal::Overloaded { retry_after_ms } => overloaded("a queue is full", retry_after_ms),
+        Refusal::Overloaded { retry_after_ms } => overloaded("a server queue is full; retry later", retry_after_ms),
         Refusal::NotOwner { .. }
         | Refusal::NotServing
         | Refusal::StoreUnavailable
         | Refusal::NotLeader { .. }
-        | Refusal::NotInitialised => ErrorReply::new(ErrorCode::Unavailable, "the shard is not served now; try again"),
+        | Refusal::NotInitialised => {
+            ErrorReply::new(ErrorCode::Unavailable, "the shard is temporarily unavailable; try again")
+        }
         Refusal::Forbidden | Refusal::Internal | Refusal::Withheld => internal(),
     }
 }
@@ -51,7 +54,7 @@ pub fn overloaded(message: &str, retry_after_ms: u64) -> ErrorReply {
 }
 
 pub fn internal() -> ErrorReply {
-    ErrorReply::new(ErrorCode::Internal, "a fault of the server's")
+    ErrorReply::new(ErrorCode::Internal, "internal server error")
 }
 
 /// The reply where the outcome is not the answer that the work has. An answer of another kind is a fault.
@@ -63,6 +66,6 @@ pub(super) fn unexpected(outcome: Outcome) -> Reply {
 }
 
 fn strange(answer: &Answer) -> ErrorReply {
-    tracing::warn!(answer = ?std::mem::discriminant(answer), "a node gave an answer of another kind");
+    tracing::warn!(answer = ?std::mem::discriminant(answer), "unexpected response from a node");
     internal()
 }

@@ -176,7 +176,7 @@ pub fn conversation_row(row: InboxRow) -> ConversationRow {
 fn shown(record: &EventRecord) -> Event {
     let (event, unreadable) = Event::of_record(record);
     if let Some(error) = unreadable {
-        tracing::warn!(conversation_id = %record.conversation, event = %event.id, %error, "a stored event cannot be read");
+        tracing::warn!(conversation_id = %record.conversation, event = %event.id, %error, "failed to decode a stored event");
     }
     event
 }

@@ -216,7 +216,7 @@ async fn hold(steps: &Steps<'_>, append: Append, rule: &str) -> Result<Moderatio
 }
 
 fn cannot_check() -> ErrorReply {
-    ErrorReply::new(ErrorCode::Unavailable, "the message cannot be checked now; try again")
+    ErrorReply::new(ErrorCode::Unavailable, "moderation is temporarily unavailable; try again")
 }
 
 fn count(action: &'static str, rule: &str) {

@@ -181,7 +181,7 @@ impl Edge {
 async fn answer_in_time(app: Router, request: Request) -> Response {
     match timeout(REQUEST, app.oneshot(request)).await {
         Ok(Ok(response)) => response,
-        Err(_) => Problem::new(ErrorCode::Unavailable, "there was no answer in time").into_response(),
+        Err(_) => Problem::new(ErrorCode::Unavailable, "the request timed out; retry later").into_response(),
     }
 }
 

@@ -65,7 +65,12 @@ pub struct Limited {
 impl Limited {
     pub fn error(&self) -> ErrorReply {
         let Allowance { action, limit, resets_in, .. } = self.allowance;
-        let message = format!("at most {} of {} in {} ms", limit.count, action.as_str(), limit.window.as_millis());
+        let message = format!(
+            "rate limit for {} exceeded: at most {} in {} ms",
+            action.as_str(),
+            limit.count,
+            limit.window.as_millis()
+        );
         // Whoever waits for so long is not refused again: never a part of a millisecond too short.
         let wait = resets_in.as_nanos().div_ceil(1_000_000).max(1);
         ErrorReply::new(ErrorCode::RateLimited, message).with_retry_after_ms(u64::try_from(wait).unwrap_or(u64::MAX))

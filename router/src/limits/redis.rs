@@ -72,8 +72,8 @@ impl SharedWindows {
                         self.ready.send_replace(Some(ready));
                         self.broken.notified().await;
                     }
-                    Ok(Err(error)) => tracing::debug!(%error, "limits are this router's alone: Redis is away"),
-                    Err(_) => tracing::debug!("limits are this router's alone: Redis does not answer"),
+                    Ok(Err(error)) => tracing::debug!(%error, "Redis is unavailable; applying rate limits locally"),
+                    Err(_) => tracing::debug!("Redis timed out; applying rate limits locally"),
                 }
                 sleep(RETRY_PAUSE).await;
             }
@@ -121,9 +121,11 @@ impl SharedWindows {
                 if is_newest {
                     match error.kind() {
                         redis::ErrorKind::Server(ServerErrorKind::NoScript) => {
-                            tracing::info!("Redis has begun anew: it is given the script of the limits again");
+                            tracing::info!("the rate limit script is missing from Redis; reloading it");
                         }
-                        _ => tracing::warn!(%error, "limits are this router's alone until Redis is back"),
+                        _ => {
+                            tracing::warn!(%error, "Redis request failed; applying rate limits locally until it recovers")
+                        }
                     }
                     self.broken.notify_one();
                 }

@@ -39,11 +39,11 @@ impl Announcer {
         }
         let (waiting, mut jobs) = mpsc::channel(WAITING_MAX);
         let producer = Producer::new(redis, QueueName::Webhook);
-        supervisor.spawn(TaskSpec::log_and_end("webhooks of moderation").abort_last(), async move {
+        supervisor.spawn(TaskSpec::log_and_end("moderation webhooks").abort_last(), async move {
             let mut some = Vec::new();
             while jobs.recv_many(&mut some, OFFER_MAX).await > 0 {
                 while let Err(error) = producer.offer(&some).await {
-                    tracing::debug!(%error, "webhooks of moderation wait");
+                    tracing::debug!(%error, "failed to enqueue moderation webhooks; retrying");
                     sleep(PAUSE).await;
                 }
                 some.clear();

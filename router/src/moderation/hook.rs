@@ -125,13 +125,13 @@ impl Hook {
         match answer {
             Ok(verdict) => {
                 if let Some(Trouble { failures, seconds }) = self.trouble.worked(began.into_std()) {
-                    tracing::info!(failures, seconds, "the moderation hook answers again");
+                    tracing::info!(failures, seconds, "the moderation hook has recovered");
                 }
                 verdict
             }
             Err(why) => {
                 if let Some(Trouble { failures, .. }) = self.trouble.failed(began.into_std()) {
-                    tracing::warn!(why, failures, "the moderation hook gives no valid answer");
+                    tracing::warn!(why, failures, "moderation hook calls are failing");
                 }
                 match self.unanswered {
                     Unanswered::Allow => HookVerdict::Allow,

@@ -19,11 +19,11 @@ const PATTERN_MATCHES_MAX: usize = 32;
 pub enum ListError {
     #[error("word {0} is empty, or has more than {WORD_BYTES} bytes")]
     Word(usize),
-    #[error("pattern {0} is no regular expression without look-around and back-references, or is too large")]
+    #[error("pattern {0} is invalid or too large; look-around and back-references are not supported")]
     Pattern(usize),
-    #[error("pattern {0} matches an empty text, and so every message")]
+    #[error("pattern {0} matches the empty string, so it would match every message")]
     MatchesAll(usize),
-    #[error("the entries are too large together")]
+    #[error("the list is too large to compile; remove some entries")]
     TooLarge,
 }
 

@@ -104,7 +104,11 @@ fn with_files(mut config: ModerationConfig) -> Result<ModerationConfig, Unusable
 fn lines(file: &Path) -> io::Result<Vec<String>> {
     let mut text = String::new();
     match File::open(file)?.take(FILE_BYTES_MAX + 1).read_to_string(&mut text)? as u64 {
-        0 => return Err(io::Error::other("the file is empty; one without entries needs a comment")),
+        0 => {
+            return Err(io::Error::other(
+                "the file is empty; add a comment line if the list is meant to have no entries",
+            ));
+        }
         1..=FILE_BYTES_MAX => {}
         _ => return Err(io::Error::other("the file is larger than 1 MiB")),
     }

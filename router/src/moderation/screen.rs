@@ -117,7 +117,8 @@ impl Screen<'_> {
             (Action::React { emoji, .. }, _) => finding.stop = refuse_any(&rules, [emoji]),
             // A change of a group is the same for all members, so it cannot be hidden.
             (_, Writing::Shadowed) => {
-                finding.stop = Some(Stop::Barred(ErrorReply::new(ErrorCode::Forbidden, "this is not possible now")));
+                finding.stop =
+                    Some(Stop::Barred(ErrorReply::new(ErrorCode::Forbidden, "this action is currently not allowed")));
             }
             (Action::Create { .. } | Action::Add { .. }, _) if new_until_ms.is_some() && !rules.new_users.groups => {
                 finding.stop = Some(refuse_new_user(new_until_ms));

@@ -45,7 +45,7 @@ impl Calls {
                     sleep(Duration::from_millis(retry_after_ms)).await;
                 }
                 Verdict::Refused(refusal) => return Err(refusal.into()),
-                Verdict::Hold { reason, .. } => bail!("a slot is not served: {}", reason.as_str()),
+                Verdict::Hold { reason, .. } => bail!("a slot is unavailable: {}", reason.as_str()),
             }
         }
     }
@@ -118,5 +118,5 @@ impl Calls {
 }
 
 pub(super) fn unexpected() -> anyhow::Error {
-    anyhow!("a node gave an answer of another kind")
+    anyhow!("unexpected response from a node")
 }

@@ -66,20 +66,29 @@ impl Attempt {
                 (Folder::Files, removed::FILES),
                 (Folder::Exports, removed::EXPORT_PARTS),
             ] {
-                self.count(place, bucket.empty(folder, user).await.context("files")?);
+                self.count(place, bucket.empty(folder, user).await.context("failed to delete files")?);
             }
             // The export of an account has the data of those that were merged into it.
             let mut account = user;
             while let Some(heir) = means.calls.profile_fields(account).await?.merged_into {
-                self.count(removed::EXPORT_PARTS, bucket.empty(Folder::Exports, heir).await.context("files")?);
+                self.count(
+                    removed::EXPORT_PARTS,
+                    bucket.empty(Folder::Exports, heir).await.context("failed to delete files")?,
+                );
                 account = heir;
             }
         }
-        self.count(removed::DEAD_LETTERS, redis::drop_dead_letters(&means.redis, user).await.context("dead letters")?);
-        self.count(removed::REDIS_KEYS, redis::erase_keys(&means.redis, user, &conversations).await.context("Redis")?);
-        listed.context("the list of erasures")?;
+        self.count(
+            removed::DEAD_LETTERS,
+            redis::drop_dead_letters(&means.redis, user).await.context("failed to delete dead letters")?,
+        );
+        self.count(
+            removed::REDIS_KEYS,
+            redis::erase_keys(&means.redis, user, &conversations).await.context("failed to delete Redis keys")?,
+        );
+        listed.context("failed to update the list of erasures")?;
         self.await_former(former_ids).await?;
-        ensure!(means.calls.map()?.revs_from() == map.revs_from(), "a store has lost data meanwhile");
+        ensure!(means.calls.map()?.revs_from() == map.revs_from(), "a store lost data while the job was running");
         self.record().await
     }
 
@@ -100,7 +109,7 @@ impl Attempt {
             detail: Some(counts.join(" ")),
             ..Act::new(Actor::Cluster, "erasure", Outcome::Ok)
         };
-        self.means.auditor.record(act).await.ok().context("the audit log does not take the report")
+        self.means.auditor.record(act).await.ok().context("failed to write the result to the audit log")
     }
 
     fn count(&self, place: &str, removed: u64) {

@@ -56,7 +56,7 @@ impl Attempt {
         let (means, user) = (&self.means, self.user);
         let bucket = means.bucket.as_ref().ok_or(Impossible("an export needs a bucket: see [attachments]"))?;
         let _turn = means.exports.acquire().await?;
-        bucket.empty(Folder::Exports, user).await.context("the previous export")?;
+        bucket.empty(Folder::Exports, user).await.context("failed to delete the previous export")?;
         let expires_at_ms = unix_ms() + means.export_ttl.as_millis() as i64;
         let mut export =
             Export { attempt: self, bucket, user, expires_at_ms, archive: Archive::new(), parts: Vec::new() };
@@ -97,7 +97,7 @@ impl Export<'_> {
     ) -> anyhow::Result<()> {
         let encode = || serde_json::to_vec(&Line { kind, data: data() });
         let json = self.attempt.means.calls.0.with_texts(encode, None).await;
-        self.archive.line(&json.map_err(|_| anyhow!("the texts of user ids cannot be fetched"))??)?;
+        self.archive.line(&json.map_err(|_| anyhow!("failed to fetch external user ids"))??)?;
         self.pack_if_full().await
     }
 
@@ -110,10 +110,14 @@ impl Export<'_> {
             return Ok(());
         }
         // An erasure removes the job, and must not be followed by another part.
-        ensure!(self.attempt.save(AfterSave::DueInMs(LEASE_MS)).await?, "the job is gone");
+        ensure!(self.attempt.save(AfterSave::DueInMs(LEASE_MS)).await?, "this router no longer holds the job's lease");
         let Packed { name, zip } = self.archive.pack()?;
         let size_bytes = zip.len() as u64;
-        let key = self.bucket.put_export(self.attempt.user, &name, zip, self.expires_at_ms).await.context("a part")?;
+        let key = self
+            .bucket
+            .put_export(self.attempt.user, &name, zip, self.expires_at_ms)
+            .await
+            .context("failed to upload an export part")?;
         self.add_part(name, key, size_bytes)
     }
 
@@ -249,9 +253,10 @@ impl Export<'_> {
     async fn files(&mut self) -> anyhow::Result<()> {
         let mut from = None;
         loop {
-            let (keys, next) = self.bucket.files_of(self.user, from).await.context("the list of files")?;
+            let (keys, next) =
+                self.bucket.files_of(self.user, from).await.context("failed to list the user's files")?;
             for key in keys {
-                match self.bucket.read_file(&key, PART_BYTES as u64).await.context("a file")? {
+                match self.bucket.read_file(&key, PART_BYTES as u64).await.context("failed to read a file")? {
                     // Under its key, by which messages name it.
                     FileContent::Bytes(bytes) => self.archive.file(&key, &bytes)?,
                     FileContent::TooLarge { size_bytes } => self.add_part(key.replace('/', "-"), key, size_bytes)?,

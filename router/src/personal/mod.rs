@@ -99,9 +99,9 @@ pub fn start(config: &Config, sessions: &Sessions, supervisor: &Supervisor) -> a
         exports: Semaphore::new(EXPORTS_MAX),
     });
     let routes = sessions.routes.clone();
-    spawn(supervisor, "ids of erased users", async move { routes.forget_erased().await });
+    spawn(supervisor, "erased user id eviction", async move { routes.forget_erased().await });
     if let Some(bucket) = means.bucket.clone() {
-        spawn(supervisor, "erasures after a loss", repeat::run(means.calls.clone(), bucket));
+        spawn(supervisor, "erasure replay", repeat::run(means.calls.clone(), bucket));
     }
     spawn(supervisor, "exports and erasures", claim_jobs(means));
     Ok(())
@@ -113,7 +113,7 @@ async fn claim_jobs(means: Arc<Means>) {
         sleep(LOOK_EVERY).await;
         while let Some(ended) = attempts.try_join_next() {
             if let Err(error) = ended {
-                tracing::error!(%error, "a job for a user's data ended in a panic");
+                tracing::error!(%error, "an export, erasure or merge job panicked");
             }
         }
         let mut due: Vec<Slot> = Vec::new();
@@ -176,7 +176,9 @@ impl Attempt {
         };
         let problem = worked.err().map(|error| format!("{error:#}"));
         match &problem {
-            Some(problem) => tracing::warn!(%user, kind, outcome, %problem, "a job for a user's data did not finish"),
+            Some(problem) => {
+                tracing::warn!(%user, kind, outcome, %problem, "an export, erasure or merge job did not finish")
+            }
             None => self.progress.send_modify(|it| it.percent = 100),
         }
         self.progress.send_modify(|it| it.problem = problem);
@@ -210,7 +212,7 @@ impl Attempt {
             }
             sleep(SAVE_EVERY).await;
         }
-        tracing::warn!(%user, kind = self.kind.as_str(), "a webhook is lost: Redis does not take it");
+        tracing::warn!(%user, kind = self.kind.as_str(), "failed to enqueue a webhook in Redis; the webhook is lost");
     }
 
     /// Ends when the job is another router's, or was removed. While its slot is away, nobody else can claim it either.

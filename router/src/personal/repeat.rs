@@ -30,7 +30,7 @@ pub(super) async fn run(calls: Calls, bucket: Attachments) {
             Err(error) => {
                 tracing::warn!(
                     error = format!("{error:#}"),
-                    "the list of erasures cannot be compared with the stores yet"
+                    "failed to check the list of erasures against the stores; will retry"
                 );
                 sleep(RETRY_AFTER).await;
             }
@@ -48,7 +48,7 @@ async fn compare(calls: &Calls, bucket: &Attachments, map: &ShardMap) -> anyhow:
             for erasures in erasures.chunks(ERASURES_PAGE_MAX) {
                 let repeat = PersonalCall::Repeat { slot, erasures: erasures.to_vec(), lost_at_ms };
                 for job in calls.jobs(Key::Slot(slot), repeat).await? {
-                    tracing::info!(user = %job.user, "an erasure is repeated, because the stores have lost data");
+                    tracing::info!(user = %job.user, "repeating an erasure because the stores lost data");
                     metrics::counter!(ERASURES_REPEATED).increment(1);
                 }
             }

@@ -28,11 +28,12 @@ const ABNORMAL_CLOSE: u16 = 1006;
 type Refusal = (StatusCode, &'static str);
 
 const UNKNOWN_SESSION: Refusal = (StatusCode::NOT_FOUND, "unknown session; open a new one");
-const TRY_AGAIN: Refusal = (StatusCode::SERVICE_UNAVAILABLE, "there was no answer in time; repeat the request");
-const OUT_OF_ORDER: Refusal = (StatusCode::CONFLICT, "ack or seq is neither the last number nor the next");
-const NO_NUMBER: Refusal = (StatusCode::BAD_REQUEST, "want a number as ack with GET, and as seq with POST");
+const TRY_AGAIN: Refusal = (StatusCode::SERVICE_UNAVAILABLE, "the request timed out; retry it");
+const OUT_OF_ORDER: Refusal =
+    (StatusCode::CONFLICT, "ack or seq is out of order: expected the last number or the next");
+const NO_NUMBER: Refusal = (StatusCode::BAD_REQUEST, "expected a numeric ack with GET, or a numeric seq with POST");
 const WRONG_METHOD: Refusal =
-    (StatusCode::METHOD_NOT_ALLOWED, "want POST to open a session, and GET, POST or DELETE with its sid");
+    (StatusCode::METHOD_NOT_ALLOWED, "expected POST to open a session, or GET, POST or DELETE with its sid");
 
 pub(super) async fn answer(polling: &Polling, request: Request) -> Response {
     let (method, uri) = (request.method().clone(), request.uri());

@@ -99,16 +99,19 @@ impl Admission {
 
     pub fn admit(&self) -> Result<Admitted, Problem> {
         let permit = self.room.clone().try_acquire_owned();
-        permit
-            .map(|permit| Admitted { _permit: permit })
-            .map_err(|_| full("this router has too many requests under way"))
+        permit.map(|permit| Admitted { _permit: permit }).map_err(|_| {
+            full(&format!("this router has too many requests in flight (limit {REQUESTS_MAX}); retry later"))
+        })
     }
 
     pub fn place(&self, admitted: Admitted, account: Account) -> Result<Place, Problem> {
         let mut under_way = self.under_way();
         let of_caller = under_way.entry(account).or_default();
         if of_caller.requests >= account.requests_max() {
-            return Err(full("you have too many requests under way"));
+            return Err(full(&format!(
+                "you have too many requests in flight (limit {}); retry later",
+                account.requests_max()
+            )));
         }
         of_caller.requests += 1;
         Ok(Place { account, admission: self.clone(), admitted: Some(admitted), unread: None })
@@ -151,11 +154,13 @@ impl Place {
 
     fn hold(&mut self, bytes: usize) -> Result<(), Problem> {
         let permit = self.admission.answers.try_hold(bytes);
-        let permit = permit.ok_or_else(|| full("this router has too many answers that nobody reads"))?;
+        let permit = permit.ok_or_else(|| full("this router's response buffer is full; retry later"))?;
         let mut under_way = self.admission.under_way();
         let of_caller = under_way.entry(self.account).or_default();
         if of_caller.answer_bytes + bytes > ANSWER_BYTES_PER_CALLER_MAX {
-            return Err(full("you have too many answers that you do not read"));
+            return Err(full(&format!(
+                "your unread responses would exceed {ANSWER_BYTES_PER_CALLER_MAX} bytes; read them, then retry"
+            )));
         }
         of_caller.answer_bytes += bytes;
         drop(under_way);

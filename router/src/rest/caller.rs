@@ -139,7 +139,7 @@ impl FromRequestParts<Api> for AsApp {
             let account = Account::Staff(Sha256::digest(&staff.id).into());
             (desk::authorise(&staff, parts).await?, account, Some(staff.role))
         } else {
-            return Err(Problem::new(ErrorCode::Unauthorized, "this is no API key of this cluster"));
+            return Err(Problem::new(ErrorCode::Unauthorized, "invalid API key"));
         };
         placed(parts)?.put(api.admission.place(admitted, account)?);
         let (trace, left) = (parts.extensions.get::<Trace>().copied(), parts.extensions.get::<Left>().cloned());
@@ -191,7 +191,7 @@ fn placed(parts: &Parts) -> Result<&Placed, Problem> {
 fn bearer(headers: &HeaderMap) -> Result<&str, Problem> {
     let mut values = headers.get_all(header::AUTHORIZATION).into_iter();
     let (Some(value), None) = (values.next(), values.next()) else {
-        return Err(Problem::new(ErrorCode::Unauthorized, "want one header Authorization: Bearer and a token"));
+        return Err(Problem::new(ErrorCode::Unauthorized, "expected exactly one `Authorization: Bearer TOKEN` header"));
     };
     let token = value
         .to_str()
@@ -199,7 +199,7 @@ fn bearer(headers: &HeaderMap) -> Result<&str, Problem> {
         .and_then(|value| value.split_once(' '))
         .filter(|(scheme, token)| scheme.eq_ignore_ascii_case("bearer") && !token.trim().is_empty());
     let Some((_, token)) = token else {
-        return Err(Problem::new(ErrorCode::Unauthorized, "want Authorization: Bearer and a token"));
+        return Err(Problem::new(ErrorCode::Unauthorized, "expected `Authorization: Bearer TOKEN`"));
     };
     Ok(token.trim())
 }

@@ -62,7 +62,7 @@ impl Ask<'_> {
         match reply {
             Reply::Error(error) => Err(error.into()),
             reply => T::of(reply).ok_or_else(|| {
-                tracing::error!(what, "a command got a reply of another kind");
+                tracing::error!(what, "unexpected reply type for a command");
                 Problem::internal()
             }),
         }
@@ -189,6 +189,6 @@ impl Ask<'_> {
 }
 
 pub fn unexpected() -> Problem {
-    tracing::error!("a node gave an answer of another kind");
+    tracing::error!("unexpected response from a node");
     Problem::internal()
 }

@@ -18,7 +18,7 @@ const BYTES: usize = 1 + 8 + 16;
 pub struct Cursor(pub InboxPosition);
 
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
-#[error("not a cursor: want `next_cursor` of an earlier page")]
+#[error("invalid cursor: expected `next_cursor` from an earlier page")]
 pub struct InvalidCursor;
 
 impl fmt::Display for Cursor {
@@ -59,7 +59,7 @@ pub fn schema() -> ObjectBuilder {
     ObjectBuilder::new()
         .schema_type(Type::String)
         .pattern(Some("^01[0-9a-f]{48}$"))
-        .description(Some("`next_cursor` of the page before; its form may change."))
+        .description(Some("`next_cursor` from the previous page. Treat it as opaque."))
 }
 
 #[cfg(test)]

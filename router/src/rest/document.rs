@@ -39,9 +39,9 @@ const API_KEY: &str = "api_key";
 const TAGS: &[(&str, &str)] = &[
     ("Conversations", "The conversation list; creating and changing groups."),
     ("Messages", "The log of a conversation: messages, edits, deletions, reactions."),
-    ("Attachments", "Files of messages. They need a bucket."),
+    ("Attachments", "Files attached to messages. Requires a bucket."),
     ("Members", "The members of a conversation, and their roles."),
-    ("Receipts", "How far a user has received and read."),
+    ("Receipts", "Delivery and read receipts."),
     ("Sync", "The changes since the last sync."),
     ("Users", "Profiles, sessions and signing out."),
     ("Blocks", "The users that a user has blocked."),
@@ -50,7 +50,7 @@ const TAGS: &[(&str, &str)] = &[
     ("Keys", "For end-to-end encryption: devices' public keys, messages from device to device, a backup of keys."),
     ("App: conversations", "For the app's back end, with an API key: any group and its members."),
     ("App: messages", "For the app's back end, with an API key: any conversation's messages."),
-    ("App: attachments", "For the app's back end, with an API key: upload files, and read any message's."),
+    ("App: attachments", "For the app's back end, with an API key: upload and download attachments."),
     ("App: reports", "For moderators and the app's back end: reports, held messages, and removing a user's messages."),
     ("App: users", "For the app's back end, with an API key: names, pictures, who may sign in."),
     ("App: audit", "For the app's back end, with an API key: what operators, staff and API keys did."),
@@ -61,18 +61,21 @@ const FORMER_NAMES: [(&str, &str); 3] = [("Once", "IdempotencyKey"), ("Reached",
 
 /// The error responses, by status.
 const PROBLEMS: [(&str, &str); 12] = [
-    ("400", "A part of the request cannot be read"),
-    ("401", "No valid token or key"),
-    ("403", "Not allowed, blocked, the user is disabled, or the API key lacks the scope or the network"),
-    ("404", "Not found, or closed to this user"),
-    ("408", "The body did not arrive in time"),
-    ("409", "A conflict, no change, or a limit is reached"),
+    ("400", "Malformed request"),
+    ("401", "Missing or invalid credentials"),
+    (
+        "403",
+        "Not allowed, blocked, the user is disabled, or the API key lacks the scope or is not allowed from this address",
+    ),
+    ("404", "Not found, or not visible to this user"),
+    ("408", "Timed out reading the request body"),
+    ("409", "Conflict, no change, or limit reached"),
     ("413", "The body is too large"),
     ("415", "The body is not JSON"),
-    ("422", "A part of the request is not allowed"),
-    ("429", "Too much at once: try again"),
-    ("500", "A fault of the server's: try again"),
-    ("503", "Not available now: try again"),
+    ("422", "Invalid value in the request"),
+    ("429", "Rate limit exceeded or server overloaded; retry later"),
+    ("500", "Internal server error; retry later"),
+    ("503", "Service unavailable; retry later"),
 ];
 
 #[derive(OpenApi)]
@@ -80,8 +83,8 @@ const PROBLEMS: [(&str, &str); 12] = [
     info(
         title = "Tertulia",
         description = "Tertulia's commands over HTTP. Live events come over the WebSocket protocol. \
-                       Every change is named by a `temp_id`, so that a retry of it is harmless. Errors are problems as in \
-                       RFC 9457; those that are `retryable` may work later.",
+                       Every change has a `temp_id` as its idempotency key, so it is safe to retry. Errors follow \
+                       RFC 9457; a request that fails with a `retryable` error may succeed later.",
         license(name = "Apache-2.0", identifier = "Apache-2.0")
     ),
     components(schemas(ProblemBody))

@@ -36,7 +36,7 @@ impl<S: Send + Sync, T: DeserializeOwned + Send> FromRequestParts<S> for Path<T>
         match axum::extract::Path::<T>::from_request_parts(parts, state).await {
             Ok(axum::extract::Path(ids)) => Ok(Self(ids)),
             Err(error) if error.status().is_server_error() => Err(Problem::internal()),
-            Err(error) => Err(wrong_value(format!("the path: {}", error.body_text()))),
+            Err(error) => Err(wrong_value(format!("invalid path: {}", error.body_text()))),
         }
     }
 }
@@ -47,7 +47,7 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for Query<T> {
     async fn from_request_parts(parts: &mut Parts, _: &S) -> Result<Self, Problem> {
         match axum::extract::Query::<T>::try_from_uri(&parts.uri) {
             Ok(axum::extract::Query(query)) => Ok(Self(query)),
-            Err(error) => Err(wrong_value(format!("the query: {}", error.body_text()))),
+            Err(error) => Err(wrong_value(format!("invalid query: {}", error.body_text()))),
         }
     }
 }
@@ -58,7 +58,7 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for Body<T> {
     async fn from_request(request: Request, state: &S) -> Result<Self, Problem> {
         let is_json = is_json(request.headers());
         let Ok(body) = timeout(BODY_READ, Bytes::from_request(request, state)).await else {
-            let detail = "the body did not arrive in time";
+            let detail = format!("timed out reading the request body after {} s", BODY_READ.as_secs());
             return Err(Problem::of_http(StatusCode::REQUEST_TIMEOUT, ErrorCode::Unavailable, detail));
         };
         let body = body.map_err(unread)?;
@@ -66,7 +66,7 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for Body<T> {
             return Err(Problem::malformed("the body is missing"));
         }
         if !is_json {
-            let detail = "want a body of Content-Type: application/json";
+            let detail = "expected Content-Type: application/json";
             return Err(Problem::of_http(StatusCode::UNSUPPORTED_MEDIA_TYPE, ErrorCode::BadRequest, detail));
         }
         // serde would take a list for a struct too.
@@ -90,7 +90,7 @@ pub fn wrong_value(detail: String) -> Problem {
 fn unread(rejection: BytesRejection) -> Problem {
     match rejection.status() {
         StatusCode::PAYLOAD_TOO_LARGE => {
-            let detail = format!("the body has more than {BODY_BYTES} bytes");
+            let detail = format!("the body exceeds the limit of {BODY_BYTES} bytes");
             Problem::of_http(StatusCode::PAYLOAD_TOO_LARGE, ErrorCode::BadRequest, detail)
         }
         _ => Problem::malformed("the body cannot be read"),
@@ -106,7 +106,7 @@ fn is_json(headers: &HeaderMap) -> bool {
 fn read<T: DeserializeOwned>(body: &[u8]) -> Result<T, Problem> {
     let mut json = serde_json::Deserializer::from_slice(body);
     match decode(&mut json) {
-        Ok(value) => json.end().map(|()| value).map_err(|error| Problem::malformed(format!("the body: {error}"))),
+        Ok(value) => json.end().map(|()| value).map_err(|error| Problem::malformed(format!("invalid body: {error}"))),
         Err(problem) => {
             let mut value: Value = serde_json::from_slice(body).unwrap_or_default();
             if settle(&mut value) { decode(value) } else { Err(problem) }
@@ -119,7 +119,7 @@ fn decode<'de, T: DeserializeOwned>(json: impl Deserializer<'de, Error = serde_j
         let (path, inner) = (error.path().to_string(), error.inner());
         // A syntax error is of the body, wherever it is met.
         if path == "." || inner.is_syntax() || inner.is_eof() {
-            Problem::malformed(format!("the body: {inner}"))
+            Problem::malformed(format!("invalid body: {inner}"))
         } else {
             wrong_value(format!("`{path}`: {inner}"))
         }
@@ -171,7 +171,7 @@ mod tests {
     #[test]
     fn what_is_no_json_is_refused_as_a_whole() {
         for body in ["{", r#"{"items": [}"#, r#"{"items": []} x"#, "{\"items\": [\"\u{1}\"]}"] {
-            assert!(refusal(body).contains("the body") || refusal(body).contains("items"), "{body}");
+            assert!(refusal(body).contains("invalid body") || refusal(body).contains("items"), "{body}");
         }
     }
 

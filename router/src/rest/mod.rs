@@ -115,7 +115,7 @@ pub fn router<S: Clone + Send + Sync + 'static>(api: Api) -> Router<S> {
     router
         .route("/v1/openapi.json", get(serve))
         .method_not_allowed_fallback(|| async {
-            let detail = "this resource has no such method: see `Allow`";
+            let detail = "method not allowed for this resource; see the `Allow` header";
             Problem::of_http(StatusCode::METHOD_NOT_ALLOWED, ErrorCode::UnknownType, detail)
         })
         .layer(DefaultBodyLimit::max(extract::BODY_BYTES))
@@ -177,7 +177,7 @@ async fn accompany(State(api): State<Api>, mut request: Request, next: Next) -> 
         if response.status() == StatusCode::METHOD_NOT_ALLOWED { "other".to_owned() } else { method.to_string() };
     step.note("route", format_args!("{method} {path}"));
     step.note("status", &status);
-    tracing::debug!(trace_id = step.id(), method, path, status, "a request is answered");
+    tracing::debug!(trace_id = step.id(), method, path, status, "request completed");
     let after = started.elapsed().as_secs_f64();
     metrics::histogram!(REST_LATENCY, "method" => method.clone(), "path" => path.clone()).record(after);
     metrics::counter!(REST_REQUESTS, "method" => method, "path" => path, "status" => status).increment(1);

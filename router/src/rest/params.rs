@@ -174,17 +174,17 @@ macro_rules! described {
 described! {
     ListParams:
         optional("limit", schemas::sync_limit()),
-        optional("cursor", cursor::schema()).description(Some("`next_cursor` of the page before."));
+        optional("cursor", cursor::schema()).description(Some("`next_cursor` from the previous page."));
     MembersParams: after(), optional("limit", schemas::members_limit());
     BlocksParams: after(), optional("limit", schemas::blocks_limit());
     HistoryParams:
         optional("after_seq", schemas::seq())
-            .description(Some("The page that follows this event: the oldest above it. Not with `before_seq`.")),
+            .description(Some("Returns the events right after this one. Cannot be combined with `before_seq`.")),
         optional("before_seq", schemas::seq())
-            .description(Some("The page that ends before this event: the newest below it. With neither, the newest page.")),
+            .description(Some("Returns the events right before this one. The default is the newest page.")),
         optional("limit", schemas::history_limit());
     SyncParams:
-        optional("rev", schemas::rev()).description(Some("`rev` of the page before; 0, or left out, for all.")),
+        optional("rev", schemas::rev()).description(Some("`rev` from the previous page. Omit it or use 0 for a full sync.")),
         optional("limit", schemas::sync_limit());
     UsersParams:
         required("user_ids", schemas::profile_users())
@@ -192,11 +192,11 @@ described! {
             .style(Some(ParameterStyle::Form))
             .explode(Some(false));
     QueueParams:
-        optional("after", schemas::queue_position()).description(Some("Positions above this one; 0, or left out, for all that waits.")),
+        optional("after", schemas::queue_position()).description(Some("Returns messages after this position. Omit it or use 0 for all.")),
         optional("limit", schemas::queue_limit());
     AcknowledgeParams: required("up_to", schemas::queue_position());
     BackupParams:
-        optional("after", schemas::backup_entry_id()).description(Some("Ids above this one: the last of the page before.")),
+        optional("after", schemas::backup_entry_id()).description(Some("The last id of the previous page.")),
         optional("limit", schemas::backup_limit());
     OnceParams: once();
     ActingParams: acting();
@@ -212,7 +212,7 @@ fn required(name: &str, schema: impl Into<RefOr<Schema>>) -> ParameterBuilder {
 }
 
 fn after() -> ParameterBuilder {
-    optional("after", schemas::user_id()).description(Some("Ids above this one: the last of the page before."))
+    optional("after", schemas::user_id()).description(Some("The last id of the previous page."))
 }
 
 fn once() -> ParameterBuilder {
@@ -220,7 +220,7 @@ fn once() -> ParameterBuilder {
 }
 
 fn acting() -> ParameterBuilder {
-    let description = "The user or bot in whose name it is done; left out, the app itself (`sender_id` of 26 zeros).";
+    let description = "The user or bot to act as. The default is the app itself (`sender_id` of 26 zeros).";
     optional("as_user", schemas::user_id()).description(Some(description))
 }
 
@@ -229,7 +229,7 @@ pub fn page_limit(limit: Option<u32>, default: u32, max: u32) -> Result<u32, Pro
     match limit {
         None => Ok(default),
         Some(limit) if (1..=max).contains(&limit) => Ok(limit),
-        Some(limit) => Err(Problem::new(ErrorCode::BadRequest, format!("`limit`: {limit} is not from 1 to {max}"))),
+        Some(limit) => Err(Problem::new(ErrorCode::BadRequest, format!("`limit`: expected 1 to {max}, got {limit}"))),
     }
 }
 
@@ -237,7 +237,7 @@ pub fn page_limit(limit: Option<u32>, default: u32, max: u32) -> Result<u32, Pro
 fn users<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<UserId>, D::Error> {
     let list = String::deserialize(deserializer)?;
     if list.is_empty() {
-        return Err(de::Error::custom("want at least one id"));
+        return Err(de::Error::custom("expected at least one id"));
     }
     split_list(&list).iter().map(|id| UserId::named(id).map_err(de::Error::custom)).collect()
 }

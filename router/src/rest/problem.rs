@@ -65,7 +65,7 @@ impl Problem {
 
     /// An error that only a bug in the server can cause.
     pub fn internal() -> Self {
-        Self::new(ErrorCode::Internal, "a fault of the server's")
+        Self::new(ErrorCode::Internal, "internal server error")
     }
 
     pub fn code(&self) -> ErrorCode {
@@ -101,23 +101,23 @@ pub const fn status(code: ErrorCode) -> StatusCode {
 
 const fn title(code: ErrorCode) -> &'static str {
     match code {
-        ErrorCode::BadFrame => "The body cannot be read",
-        ErrorCode::BadRequest => "The request is not valid",
+        ErrorCode::BadFrame => "Malformed request body",
+        ErrorCode::BadRequest => "Invalid request",
         ErrorCode::UnknownType => "No such resource or method",
-        ErrorCode::NotExpected => "Not expected now",
-        ErrorCode::Unauthorized => "No valid token or key",
+        ErrorCode::NotExpected => "Unexpected command",
+        ErrorCode::Unauthorized => "Missing or invalid credentials",
         ErrorCode::TokenExpired => "The token has expired",
-        ErrorCode::ClientOutdated => "This version is too old",
+        ErrorCode::ClientOutdated => "Client version too old",
         ErrorCode::NotFound => "Not found",
-        ErrorCode::Conflict => "Used before with another payload",
+        ErrorCode::Conflict => "Conflict",
         ErrorCode::Blocked => "Blocked",
         ErrorCode::Forbidden => "Not allowed",
-        ErrorCode::NoChange => "It is so already",
-        ErrorCode::LimitReached => "A limit is reached",
-        ErrorCode::RateLimited => "Too much in a while",
-        ErrorCode::Overloaded => "Too much at once",
-        ErrorCode::Unavailable => "Not available now",
-        ErrorCode::Internal => "A fault of the server's",
+        ErrorCode::NoChange => "No change",
+        ErrorCode::LimitReached => "Limit reached",
+        ErrorCode::RateLimited => "Rate limit exceeded",
+        ErrorCode::Overloaded => "Too many concurrent requests",
+        ErrorCode::Unavailable => "Service unavailable",
+        ErrorCode::Internal => "Internal server error",
     }
 }
 

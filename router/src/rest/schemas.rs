@@ -66,7 +66,7 @@ pub fn until() -> OneOfBuilder {
 }
 
 pub fn sanction_reason() -> ObjectBuilder {
-    line(tertulia_wire::sanctions::REASON_BYTES).description(Some("What the user is told, unless shadowed."))
+    line(tertulia_wire::sanctions::REASON_BYTES).description(Some("Shown to the user, except for a shadow sanction."))
 }
 
 pub fn temp_id() -> ObjectBuilder {
@@ -250,8 +250,8 @@ pub fn attachment_limits() -> [(&'static str, ObjectBuilder); 8] {
         ("width", pixels()),
         ("height", pixels()),
         ("duration_ms", or_null(number(i64::MAX), Type::Integer).description(Some("For a video or a recording."))),
-        ("key", line(limits::ATTACHMENT_KEY_BYTES).description(Some("Where the app finds the file."))),
-        ("name", line(limits::ATTACHMENT_NAME_BYTES).description(Some("The file's name, as people know it."))),
+        ("key", line(limits::ATTACHMENT_KEY_BYTES).description(Some("The file's storage key."))),
+        ("name", line(limits::ATTACHMENT_NAME_BYTES).description(Some("The file's display name."))),
         ("content_type", line(limits::CONTENT_TYPE_BYTES).description(Some("A media type: `image/jpeg`."))),
         (
             "receipt",
@@ -265,14 +265,14 @@ pub fn attachment_limits() -> [(&'static str, ObjectBuilder); 8] {
 pub fn filename() -> ObjectBuilder {
     line(limits::ATTACHMENT_NAME_BYTES)
         .examples(["the cat.jpg"])
-        .description(Some("The file's name, as people know it. Made safe for the file's key."))
+        .description(Some("The file's display name. A sanitized form is used in the file's key."))
 }
 
 pub fn media_type() -> ObjectBuilder {
     text(limits::CONTENT_TYPE_BYTES)
         .pattern(Some(r"^[A-Za-z0-9!#$&^_.+\-]+/[A-Za-z0-9!#$&^_.+\-]+$"))
         .examples(["image/jpeg"])
-        .description(Some("A media type, without parameters, that may be uploaded here."))
+        .description(Some("An allowed media type, without parameters."))
 }
 
 pub fn file_bytes() -> ObjectBuilder {
@@ -281,7 +281,7 @@ pub fn file_bytes() -> ObjectBuilder {
         .format(Some(SchemaFormat::KnownFormat(KnownFormat::Int64)))
         .minimum(Some(1))
         .maximum(Some(i64::MAX))
-        .description(Some("The file's size, to the byte."))
+        .description(Some("The file's exact size in bytes."))
 }
 
 pub fn attachment_index() -> ObjectBuilder {
@@ -291,7 +291,7 @@ pub fn attachment_index() -> ObjectBuilder {
 
 pub fn ticket() -> ObjectBuilder {
     or_null(line(limits::ATTACHMENT_RECEIPT_BYTES), Type::String)
-        .description(Some("From the response to the announcement. Not needed for a completed file."))
+        .description(Some("Returned with the upload URL. Not needed for a completed file."))
 }
 
 pub fn attachments() -> ArrayBuilder {

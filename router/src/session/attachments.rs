@@ -133,7 +133,7 @@ impl Reattachment {
             failed += usize::from(outcome.is_err());
         }
         if failed < sessions {
-            tracing::info!(%node, sessions = sessions - failed, failed, "attached sessions again");
+            tracing::info!(%node, sessions = sessions - failed, failed, "reattached sessions");
         }
         failed += self.renew(node, misplaced.watchers).await;
         if failed == 0 {

@@ -295,7 +295,7 @@ impl Core {
                 self.answer(id, kind, Reply::Error(error), effects);
             }
             (_, Command::Hello(_)) => {
-                let error = ErrorReply::new(ErrorCode::NotExpected, "`hello` came before");
+                let error = ErrorReply::new(ErrorCode::NotExpected, "`hello` was already sent");
                 self.answer(id, kind, Reply::Error(error), effects);
             }
             (_, Command::Ping) => self.answer(id, kind, Reply::Pong, effects),
@@ -365,10 +365,15 @@ impl Core {
         let waiting = if let Phase::Attaching { waiting, .. } = &self.phase { waiting.as_slice() } else { &[] };
         let of_waiting: usize = waiting.iter().map(|it| it.held.bytes()).sum();
         if self.lanes.held_bytes() + of_waiting + bytes > SESSION_HELD_BYTES_MAX {
-            return Err(overloaded("the commands without a reply are too large together", OVERLOADED_RETRY_AFTER_MS));
+            return Err(overloaded(
+                &format!("pending commands would exceed {SESSION_HELD_BYTES_MAX} bytes; wait for replies, then retry"),
+                OVERLOADED_RETRY_AFTER_MS,
+            ));
         }
         let permit = self.shared.held.try_hold(bytes);
-        permit.ok_or_else(|| overloaded("the router holds too many commands", OVERLOADED_RETRY_AFTER_MS))
+        permit.ok_or_else(|| {
+            overloaded("the router has too many pending commands; retry later", OVERLOADED_RETRY_AFTER_MS)
+        })
     }
 
     fn ticket(&mut self) -> Ticket {

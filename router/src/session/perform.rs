@@ -25,7 +25,7 @@ pub fn begin(traces: &Traces, trace: Trace, session: SessionId, job: &Job) -> (S
     let is_again = matches!(job, Job::Attempt { attempt: 1.., .. });
     let mut step = if is_again { traces.begin_again(name(job), trace) } else { traces.begin(name(job), trace) };
     step.note("session", session);
-    tracing::debug!(trace_id = step.id(), %session, command = name(job), "a command has come in");
+    tracing::debug!(trace_id = step.id(), %session, command = name(job), "command received");
     let decided = step.decided(trace);
     (step, decided)
 }
@@ -72,7 +72,7 @@ fn end(mut step: Step, outcome: &Outcome) {
         Outcome::Answered(_) => {}
         Outcome::Failed(_) => step.fail(outcome.as_str()),
     }
-    tracing::debug!(trace_id = step.id(), outcome = outcome.as_str(), "the cluster has answered a command");
+    tracing::debug!(trace_id = step.id(), outcome = outcome.as_str(), "command completed");
 }
 
 /// As clients know it, where it writes; else as the cluster does.

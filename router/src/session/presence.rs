@@ -31,7 +31,7 @@ pub async fn watch(
     let new = match push_queue.watch(users) {
         Ok(new) => new,
         Err(TooManyWatched) => {
-            let limit = format!("a session can subscribe to {PRESENCE_USERS_MAX} users");
+            let limit = format!("a session can subscribe to at most {PRESENCE_USERS_MAX} users");
             return Outcome::Failed(Failure::Refused(Refusal::LimitReached(limit)));
         }
     };

@@ -128,7 +128,7 @@ impl RouterInbox {
         let mut step = self.traces.step("push", Some(trace));
         step.count("sessions", sessions as u64);
         if let PushItem::Event(event) = item {
-            tracing::debug!(trace_id = step.id(), event = %event.id, sessions, "an event goes to sessions");
+            tracing::debug!(trace_id = step.id(), event = %event.id, sessions, "delivering an event to sessions");
         }
         step
     }
@@ -242,7 +242,7 @@ fn event_push(record: &EventRecord, receipts: Option<&Receipts>) -> Push {
     let (mut event, unreadable) = Event::of_record(record);
     if let Some(error) = unreadable {
         metrics::counter!(PUSHES_UNREADABLE).increment(1);
-        tracing::warn!(event = %record.id, %error, "an event cannot be read");
+        tracing::warn!(event = %record.id, %error, "failed to decode an event");
     }
     if let Some(receipts) = receipts {
         receipts.add_to(&mut event);

@@ -66,7 +66,7 @@ impl Sessions {
         let push_queue = Arc::new(PushQueue::new(id, format, self.shared.policy.queue_bytes));
         let attendance = self.detacher.attend(self.registry.register(push_queue.clone()));
         metrics::gauge!(ACTIVE_CONNECTIONS).increment(1.0);
-        tracing::debug!(trace_id = %trace.id(), session = %id, "session begins");
+        tracing::debug!(trace_id = %trace.id(), session = %id, "session started");
         Open { push_queue, attendance, trace }
     }
 }

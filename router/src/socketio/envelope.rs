@@ -23,8 +23,8 @@ pub(super) fn command(arguments: &Value) -> Result<Command, ErrorReply> {
     let Value::Str(text, None) = arguments else {
         return Err(bad("binary attachments are not part of the protocol"));
     };
-    let Arguments(kind, data) = serde_json::from_str(text.as_str())
-        .map_err(|_| bad("an event has a name and one argument at most, its data"))?;
+    let Arguments(kind, data) =
+        serde_json::from_str(text.as_str()).map_err(|_| bad("expected an event name and at most one data argument"))?;
     let mut envelope = Vec::with_capacity(ENVELOPE_OVERHEAD_BYTES + text.len());
     envelope.extend_from_slice(b"{\"type\":");
     envelope.extend_from_slice(kind.get().as_bytes());
@@ -35,7 +35,7 @@ pub(super) fn command(arguments: &Value) -> Result<Command, ErrorReply> {
     envelope.push(b'}');
     // What may still be wrong with the envelope as a whole is its size.
     let mut commands = decode_commands(Format::Json, &envelope).map_err(|error| bad(&error.to_string()))?;
-    commands.pop().map_or_else(|| Err(bad("an event is one command")), |decoded| decoded.command)
+    commands.pop().map_or_else(|| Err(bad("expected one command per event")), |decoded| decoded.command)
 }
 
 /// The names around an event's arguments.

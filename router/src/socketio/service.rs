@@ -99,7 +99,7 @@ fn admit(sessions: &Sessions, socket: &SocketRef, auth: Option<&Value>) -> Resul
     };
     let link = link_of(socket).ok_or_else(|| complain(internal()))?;
     if !link.claim() {
-        return Err(complain(ErrorReply::new(ErrorCode::NotExpected, "a connection has one session")));
+        return Err(complain(ErrorReply::new(ErrorCode::NotExpected, "this connection already has a session")));
     }
     let admitted = envelope::hello(auth)
         .map_err(complain)

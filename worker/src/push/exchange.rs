@@ -26,14 +26,14 @@ pub(super) struct Answer {
 pub(crate) enum Broken {
     #[error("cannot connect")]
     Connect,
-    #[error("no answer in time")]
+    #[error("timed out")]
     TimedOut,
-    #[error("the connection broke")]
+    #[error("the connection was lost")]
     Reset,
     /// Only where the resolver looks at addresses.
     #[error("the host has only private addresses")]
     Forbidden,
-    #[error("the answer is longer than {ANSWER_BYTES_MAX} bytes")]
+    #[error("the response exceeds {ANSWER_BYTES_MAX} bytes")]
     TooLong,
 }
 

@@ -85,7 +85,7 @@ impl Fetcher {
                             issuer,
                             error,
                             failures,
-                            "cannot fetch an issuer's keys: the known ones stay in use"
+                            "failed to fetch an issuer's keys; using the cached keys"
                         );
                     }
                     logged = None;
@@ -106,18 +106,19 @@ impl Fetcher {
         let mut response = request.send().await.map_err(reqwest::Error::without_url)?;
         match response.status() {
             StatusCode::OK => {}
-            status if status.is_redirection() => bail!("the status is {status}, and redirects are not followed"),
-            status => bail!("the status is {status}"),
+            status if status.is_redirection() => bail!("unexpected HTTP status {status}; redirects are not followed"),
+            status => bail!("unexpected HTTP status {status}"),
         }
         let body = http::body(&mut response).await?;
         let json = body.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&body);
-        let document = serde_json::from_slice(json).context("not a key set: want the provider's `jwks_uri`")?;
+        let document =
+            serde_json::from_slice(json).context("the response is not a key set; use the provider's `jwks_uri`")?;
         Ok((document, freshness(response.headers())))
     }
 
     fn log(&self, kids: &[String], skipped: &[String]) {
         if kids.is_empty() {
-            tracing::warn!(issuer = self.name, ?skipped, "an issuer publishes no key that can be used");
+            tracing::warn!(issuer = self.name, ?skipped, "an issuer publishes no usable key");
         } else {
             tracing::info!(issuer = self.name, ?kids, ?skipped, "fetched an issuer's keys");
         }
@@ -208,7 +209,10 @@ mod tests {
         keys.extend(["rsa-short", "p384", "rsa", "p256", "ed25519"].map(jwk));
         let (keys, skipped) = usable(Document { keys });
         assert_eq!(keys.iter().map(|key| key.kid.as_deref().unwrap()).collect::<Vec<_>>(), ["rsa", "p256", "ed25519"]);
-        assert!(skipped.contains(&"rsa-short: an RSA key of 1024 bits: want 2048 to 8192".to_owned()), "{skipped:?}");
+        assert!(
+            skipped.contains(&"rsa-short: the RSA key has 1024 bits, expected 2048 to 8192".to_owned()),
+            "{skipped:?}"
+        );
         assert_eq!(usable(Document { keys: vec![jwk("p256"); 100] }).0.len(), KEYS_MAX);
     }
 }

@@ -60,7 +60,7 @@ impl Jwks {
     pub fn start(fetcher: Fetcher, ended: watch::Sender<()>, supervisor: &Supervisor) -> Self {
         let (cache, dropped) = (Arc::<Cache>::default(), CancellationToken::new());
         let fetching = dropped.clone().run_until_cancelled_owned(fetcher.run(cache.clone(), ended));
-        supervisor.spawn(TaskSpec::fatal("keys of an issuer").abort_last(), async move {
+        supervisor.spawn(TaskSpec::fatal("JWKS refresh").abort_last(), async move {
             fetching.await;
             Ok(())
         });

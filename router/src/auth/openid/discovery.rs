@@ -83,19 +83,23 @@ impl Provider {
                 Err(error) => tracing::warn!(error = format!("{error:#}"), "cannot read the metadata of desk.issuer"),
             }
         }
-        known.endpoints.clone().context("its metadata cannot be read")
+        known.endpoints.clone().context("failed to read the provider's metadata")
     }
 
     async fn fetch(&self) -> anyhow::Result<Endpoints> {
         let mut response = self.http.get(self.document.clone()).send().await.map_err(reqwest::Error::without_url)?;
         if !response.status().is_success() {
-            bail!("the status is {}", response.status());
+            bail!("unexpected HTTP status {}", response.status());
         }
         let document: Document = serde_json::from_slice(&http::body(&mut response).await?)?;
-        ensure!(document.issuer == self.issuer, "the provider calls itself {:.200}", document.issuer);
+        ensure!(
+            document.issuer == self.issuer,
+            "the provider reports the issuer {:.200}, which does not match desk.issuer",
+            document.issuer
+        );
         let endpoint = |text: &str| -> anyhow::Result<Url> {
             let url = Url::parse(text)?;
-            http::require_secure(&url).with_context(|| format!("the endpoint {text:.200}"))?;
+            http::require_secure(&url).with_context(|| format!("invalid endpoint {text:.200}"))?;
             Ok(url)
         };
         let methods = document.token_endpoint_auth_methods_supported;

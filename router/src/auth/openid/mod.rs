@@ -114,11 +114,11 @@ async fn ask(request: RequestBuilder) -> Result<Map<String, Value>, SignInError>
     let mut response = sent.map_err(reqwest::Error::without_url).context("no response")?;
     let object = serde_json::from_slice::<Map<String, Value>>(&http::body(&mut response).await?);
     match (response.status(), object) {
-        (StatusCode::OK, object) => Ok(object.context("the response is no JSON object")?),
+        (StatusCode::OK, object) => Ok(object.context("the response is not a JSON object")?),
         (StatusCode::BAD_REQUEST | StatusCode::UNAUTHORIZED, Ok(object)) => {
             let error = object.get("error").and_then(Value::as_str).unwrap_or_default();
             Err(SignInError::Refused(format!("{error:.64}")))
         }
-        (status, _) => Err(anyhow::anyhow!("the status is {status}").into()),
+        (status, _) => Err(anyhow::anyhow!("unexpected HTTP status {status}").into()),
     }
 }

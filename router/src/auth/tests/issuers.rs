@@ -92,11 +92,11 @@ fn each_kind_of_key_in_each_form_verifies_its_own_tokens_and_no_others() {
 fn a_weak_or_mistaken_key_is_refused_with_the_reason() {
     let pem = |kid: &str| recorded()[kid]["pems"][0].as_str().unwrap().to_owned();
     for (loaded, reason) in [
-        (with_pem(&pem("rsa-short")), "an RSA key of 1024 bits"),
+        (with_pem(&pem("rsa-short")), "the RSA key has 1024 bits"),
         (with_pem(&pem("p384")), "not an RSA, P-256 or Ed25519 public key"),
-        (with_pem(&ISSUER_KEY.serialize_pem()), "this is a private key"),
-        (verifier([with_secret(&SECRET[..31])]), "auth.issuers.a.secret cannot be used: a secret of 31 bytes"),
-        (verifier([with_secret(&pem("rsa"))]), "no secret for HS256"),
+        (with_pem(&ISSUER_KEY.serialize_pem()), "got a private key"),
+        (verifier([with_secret(&SECRET[..31])]), "auth.issuers.a.secret cannot be used: the secret has 31 bytes"),
+        (verifier([with_secret(&pem("rsa"))]), "cannot be used as an HS256 secret"),
     ] {
         let error = loaded.err().unwrap();
         assert!(error.contains(reason), "{error}");

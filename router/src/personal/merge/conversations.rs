@@ -68,7 +68,7 @@ impl Merge<'_> {
                 self.lift_blocks(conversation, &parties).await?;
             }
             Err(error) if matches!(error.downcast_ref(), Some(Refusal::Conflict)) => {
-                return Err(error.context("a user was blocked meanwhile"));
+                return Err(error.context("a user was blocked during the merge"));
             }
             Err(error) => return Err(error),
         }

@@ -37,7 +37,7 @@ impl Attempt {
     }
 
     pub(super) async fn commit_merge(&self) -> anyhow::Result<()> {
-        let merge = self.progress.borrow().merge.clone().ok_or(Impossible("the job names no second user"))?;
+        let merge = self.progress.borrow().merge.clone().ok_or(Impossible("the merge job has no target user"))?;
         if merge.is_committed {
             return Ok(());
         }
@@ -47,7 +47,7 @@ impl Attempt {
         }
         // If the outcome of this save is unknown, every later save of this attempt commits too.
         self.progress.send_modify(|it| it.merge.iter_mut().for_each(|merge| merge.is_committed = true));
-        ensure!(self.save(AfterSave::DueInMs(LEASE_MS)).await?, "the job is another router's");
+        ensure!(self.save(AfterSave::DueInMs(LEASE_MS)).await?, "this router no longer holds the job's lease");
         Ok(())
     }
 
@@ -73,10 +73,10 @@ impl Attempt {
         };
         // And so may its erasure.
         if heir.is_erased_since(self.started_at_ms) {
-            ensure!(heir.erasure.is_some_and(|it| it.ended_at_ms.is_some()), "the other user is being erased");
+            ensure!(heir.erasure.is_some_and(|it| it.ended_at_ms.is_some()), "the target user is being erased");
             calls.start_erasure(merge.into).await?;
         }
-        ensure!(calls.map()?.revs_from() == map.revs_from(), "a store has lost data meanwhile");
+        ensure!(calls.map()?.revs_from() == map.revs_from(), "a store lost data while the job was running");
         self.record_merge(into).await
     }
 
@@ -88,7 +88,7 @@ impl Attempt {
             detail: Some(format!("into={into}{counts}")),
             ..Act::new(Actor::Cluster, "merge", Outcome::Ok)
         };
-        self.means.auditor.record(act).await.ok().context("the audit log does not take the report")
+        self.means.auditor.record(act).await.ok().context("failed to write the result to the audit log")
     }
 }
 
@@ -150,7 +150,10 @@ impl Merge<'_> {
         let own = calls.profile_fields(self.into).await?.sanctions;
         for sanction in theirs.all().iter().filter(|it| own.get(it.sanction_id).is_none()) {
             if !sanction.conversation_id.is_some_and(|id| id.is_direct()) {
-                ensure!(self.impose(self.into, sanction.clone()).await?, "the other user has no room for a sanction");
+                ensure!(
+                    self.impose(self.into, sanction.clone()).await?,
+                    "the target user has reached the sanction limit"
+                );
                 self.count("sanctions");
             }
         }

@@ -47,16 +47,16 @@ pub(super) fn obstacle(from: &Account, into: &Account, now_ms: i64) -> Option<&'
     let obstacles = [
         (from.profile.is_none(), "the user has no profile"),
         (into.profile.is_none(), "`into` has no profile"),
-        (both[0].merged_into.is_some(), "the user is merged already"),
+        (both[0].merged_into.is_some(), "the user is already merged"),
         (both[1].merged_into.is_some() || is_into_merging, "`into` is merged, or being merged, into another user"),
         (from.is_erased(), "the user is erased, or being erased"),
         (into.is_erased(), "`into` is erased, or being erased"),
         (into.is_disabled(), "`into` is disabled"),
         (former_ids >= FORMER_IDS_MAX, "too many accounts would be merged into one"),
-        (sanctions > SANCTIONS_MAX, "together the users have too many sanctions"),
+        (sanctions > SANCTIONS_MAX, "the merged user would have too many sanctions; lift some first"),
         (
             scheduled.count() > SCHEDULED_MAX as usize || bytes > SCHEDULED_BYTES as usize,
-            "together the users have too many scheduled messages",
+            "the merged user would have too many scheduled messages; cancel some first",
         ),
     ];
     obstacles.into_iter().find_map(|(holds, why)| holds.then_some(why))

@@ -163,7 +163,7 @@ impl Hops {
                         router = %to,
                         error,
                         failures,
-                        "cannot pass requests on to another router; if it is running, check its peer_address"
+                        "failed to forward requests to another router; if it is running, check its peer_address"
                     );
                 }
                 ("unreachable", Err(HopError::Gone))

@@ -120,7 +120,7 @@ impl Resolve for AddressBook {
     fn resolve(&self, name: Name) -> Resolving {
         let address = self.0.get(name.as_str()).cloned();
         Box::pin(async move {
-            let found = lookup_host(address.ok_or("not a router of the configuration")?).await?;
+            let found = lookup_host(address.ok_or("the router is not in the configuration")?).await?;
             Ok(Box::new(found.collect::<Vec<_>>().into_iter()) as Addrs)
         })
     }

@@ -33,7 +33,7 @@ pub async fn announce_attachment_as_app(
 /// Use the same `as_user` as in the announcement.
 #[utoipa::path(post, path = "/v1/app/attachments/{attachment_id}/complete", tag = "App: attachments",
     params(AttachmentPath, ActingParams), request_body = UploadedAttachment,
-    responses((status = 200, description = "The attachment, for a message", body = FileAttachment)))]
+    responses((status = 200, description = "The attachment to include in a message", body = FileAttachment)))]
 pub async fn complete_attachment_as_app(
     app: AsApp,
     Path(path): Path<AttachmentPath>,

@@ -94,7 +94,7 @@ pub async fn list_audit_as_app(app: AsApp, Query(params): Query<AuditParams>) ->
     let AuditParams { before_seq, limit, actor, action, user_id: user, conversation_id: conversation } = params;
     let limit = page_limit(limit, LIMIT, PAGE_MAX)?;
     if before_seq.is_some_and(|seq| seq >= 1 << 53) {
-        return Err(wrong_value("the query: want a before_seq of the log".to_owned()));
+        return Err(wrong_value("invalid query: `before_seq` must be less than 2^53".to_owned()));
     }
     let filter = Filter { actor, action, user, conversation, ..Filter::default() };
     let call = Call::Audit(Box::new(AuditCall::Read(AuditRead { start: Start::Before(before_seq), filter, limit })));

@@ -72,7 +72,7 @@ pub async fn update_conversation_as_app(
 
 /// List members
 #[utoipa::path(get, path = "/v1/app/conversations/{conversation_id}/members", tag = "App: conversations",
-    params(ConversationPath, MembersParams), responses((status = 200, description = "A page", body = MemberPage)))]
+    params(ConversationPath, MembersParams), responses((status = 200, description = "A page of results", body = MemberPage)))]
 pub async fn list_members_as_app(
     app: AsApp,
     Path(path): Path<ConversationPath>,

@@ -40,7 +40,7 @@ pub async fn list_devices_as_app(app: AsApp, Path(path): Path<UserPath>) -> Resu
 ///
 /// Returns the user's conversation list, newest first, without `kept`, which holds the user's drafts.
 #[utoipa::path(get, path = "/v1/app/users/{user_id}/conversations", tag = "App: conversations",
-    params(UserPath, ListParams), responses((status = 200, description = "A page", body = ConversationList)))]
+    params(UserPath, ListParams), responses((status = 200, description = "A page of results", body = ConversationList)))]
 pub async fn list_conversations_as_app(
     app: AsApp,
     Path(path): Path<UserPath>,

@@ -17,7 +17,7 @@ use crate::rest::{
 ///
 /// Works for any conversation, from its first event on.
 #[utoipa::path(get, path = "/v1/app/conversations/{conversation_id}/messages", tag = "App: messages",
-    params(ConversationPath, HistoryParams), responses((status = 200, description = "A page", body = HistoryPage)))]
+    params(ConversationPath, HistoryParams), responses((status = 200, description = "A page of results", body = HistoryPage)))]
 pub async fn list_messages_as_app(
     app: AsApp,
     Path(path): Path<ConversationPath>,

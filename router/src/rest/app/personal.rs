@@ -144,7 +144,7 @@ impl UserExport {
 async fn job(app: &AsApp, user: UserId, call: PersonalCall) -> Result<PersonalJob, Problem> {
     match app.ask().call(Key::User(user), |_| call.clone().into()).await? {
         Answer::Personal(PersonalAnswer::Jobs(mut jobs)) => {
-            jobs.pop().ok_or_else(|| Problem::new(ErrorCode::NotFound, "none was started for this user"))
+            jobs.pop().ok_or_else(|| Problem::new(ErrorCode::NotFound, "no such job has been started for this user"))
         }
         _ => Err(unexpected()),
     }

@@ -32,7 +32,7 @@ use crate::{
 ///
 /// Returns reports and held messages without their text, the oldest first.
 #[utoipa::path(get, path = "/v1/app/reports", tag = "App: reports", params(ReportsParams),
-    responses((status = 200, description = "A page", body = ReportPage)))]
+    responses((status = 200, description = "A page of results", body = ReportPage)))]
 pub async fn list_reports_as_app(app: AsApp, Query(params): Query<ReportsParams>) -> Result<Json<ReportPage>, Problem> {
     let read = ReportsRead {
         state: params.state.unwrap_or_default(),

@@ -91,19 +91,28 @@ pub async fn impose_sanction(
     let NewSanction { temp_id, kind, conversation_id, reason, until_ms } = body;
     check_sanction_texts(&temp_id, &reason)?;
     if kind == SanctionKind::SignIn && conversation_id.is_some() {
-        return Err(Problem::new(ErrorCode::BadRequest, "`conversation_id`: `sign_in` holds everywhere"));
+        return Err(Problem::new(
+            ErrorCode::BadRequest,
+            "`conversation_id`: omit it for a `sign_in` sanction, which is global",
+        ));
     }
     let (sanction_id, imposed_at_ms) = (derived_id(user, &temp_id), unix_ms());
     let asked = Sanction { sanction_id, kind, conversation_id, reason, imposed_at_ms, until_ms, lifted_at_ms: None };
     // A retry may come after the end.
     if !asked.is_in_force(imposed_at_ms) && !is_known(&app, user, sanction_id).await? {
-        return Err(Problem::new(ErrorCode::BadRequest, "`until_ms`: want a time in the future, in milliseconds"));
+        return Err(Problem::new(ErrorCode::BadRequest, "`until_ms`: expected a future Unix time in milliseconds"));
     }
     if app.ask().profile(user).await?.is_some_and(|it| it.fields.value().merged_into.is_some()) {
-        return Err(Problem::new(ErrorCode::Conflict, "the user is merged: impose it on the user in `merged_into`"));
+        return Err(Problem::new(
+            ErrorCode::Conflict,
+            "the user was merged; sanction the user in `merged_into` instead",
+        ));
     }
     let Some(imposed) = change(&app, user, sanction_id, SanctionStep::Impose(asked.clone())).await? else {
-        return Err(Problem::new(ErrorCode::LimitReached, format!("the user has {SANCTIONS_MAX} sanctions in force")));
+        return Err(Problem::new(
+            ErrorCode::LimitReached,
+            format!("a user can have at most {SANCTIONS_MAX} active sanctions; lift one first"),
+        ));
     };
     if !imposed.has_terms_of(&asked) {
         return Err(Problem::new(ErrorCode::Conflict, "this `temp_id` was used for another sanction"));

@@ -76,7 +76,7 @@ impl From<ProfileRecord> for AppUser {
 pub async fn get_user_as_app(app: AsApp, Path(path): Path<UserPath>) -> Result<Json<AppUser>, Problem> {
     let known = app.ask().profile(path.user_id).await?;
     let Some(record) = known else {
-        return Err(Problem::new(ErrorCode::NotFound, "nobody of this id is known"));
+        return Err(Problem::new(ErrorCode::NotFound, "user not found"));
     };
     Ok(Json(record.into()))
 }

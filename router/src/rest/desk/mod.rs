@@ -42,7 +42,7 @@ pub async fn authorise(staff: &Staff, parts: &mut Parts) -> Result<Presented, Pr
     if right.shows == Shows::Writing {
         let is_reason = |reason: &String| reason.contains(char::is_alphanumeric);
         if !presented.act().as_ref().is_some_and(|act| act.reason.as_ref().is_some_and(is_reason)) {
-            return refuse("looking at what people wrote needs a reason, in the header `Tertulia-Reason`");
+            return refuse("viewing user content requires a reason in the `Tertulia-Reason` header");
         }
         presented.store_before_answering();
     }

@@ -95,7 +95,9 @@ impl Door {
     }
 
     fn enter(&self) -> Result<SemaphorePermit<'_>, Problem> {
-        self.room.try_acquire().map_err(|_| Problem::new(ErrorCode::Overloaded, "too many sign-ins are under way"))
+        self.room
+            .try_acquire()
+            .map_err(|_| Problem::new(ErrorCode::Overloaded, "too many sign-ins in progress; retry later"))
     }
 }
 
@@ -134,7 +136,7 @@ async fn development(
 }
 
 fn closed() -> Problem {
-    Problem::new(ErrorCode::NotFound, "this way to sign in to the desk is not configured")
+    Problem::new(ErrorCode::NotFound, "this desk sign-in method is not configured")
 }
 
 impl From<SignInError> for Problem {

@@ -88,7 +88,7 @@ pub async fn announce_attachment(
 /// with its `receipt`. Repeating the request with the same id and name returns the same attachment at any time.
 #[utoipa::path(post, path = "/v1/attachments/{attachment_id}/complete", tag = "Attachments", params(AttachmentPath),
     request_body = UploadedAttachment,
-    responses((status = 200, description = "The attachment, for a message", body = FileAttachment)))]
+    responses((status = 200, description = "The attachment to include in a message", body = FileAttachment)))]
 pub async fn complete_attachment(
     user: AsUser,
     Path(path): Path<AttachmentPath>,
@@ -155,7 +155,7 @@ pub fn link(attachments: &Attachments, path: &FilePath, page: &HistoryPage) -> R
 }
 
 pub fn available<'a>(ask: &Ask<'a>) -> Result<&'a Attachments, Problem> {
-    ask.attachments.ok_or_else(|| Problem::new(ErrorCode::UnknownType, "this cluster takes no files"))
+    ask.attachments.ok_or_else(|| Problem::new(ErrorCode::UnknownType, "attachments are not enabled on this cluster"))
 }
 
 fn no_file() -> Problem {

@@ -15,7 +15,7 @@ use crate::rest::{
 ///
 /// The list is ordered by user id.
 #[utoipa::path(get, path = "/v1/blocks", tag = "Blocks", params(BlocksParams),
-    responses((status = 200, description = "A page", body = BlockList)))]
+    responses((status = 200, description = "A page of results", body = BlockList)))]
 pub async fn list_blocks(user: AsUser, Query(params): Query<BlocksParams>) -> Result<Json<BlockList>, Problem> {
     let BlocksParams { after, limit } = params;
     user.command(Command::Blocks(ListBlocks { after, limit })).await.map(Json)

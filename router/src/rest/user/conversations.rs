@@ -47,7 +47,7 @@ pub struct Pagination {
 /// Returns the user's conversations, ordered by their newest event, newest first. A conversation that gets a new event
 /// while you page moves to a page that you have already read. Use `sync` to follow changes.
 #[utoipa::path(get, path = "/v1/conversations", tag = "Conversations", params(ListParams),
-    responses((status = 200, description = "A page", body = ConversationList)))]
+    responses((status = 200, description = "A page of results", body = ConversationList)))]
 pub async fn list_conversations(
     user: AsUser,
     Query(params): Query<ListParams>,
@@ -61,7 +61,7 @@ pub async fn list_conversations(
 pub fn read_of(user: UserId, params: ListParams) -> Result<InboxRead, Problem> {
     let limit = params.limit.unwrap_or(SYNC_PAGE_DEFAULT);
     if !(1..=SYNC_PAGE_MAX).contains(&limit) {
-        let detail = format!("`limit`: {limit} is not from 1 to {SYNC_PAGE_MAX}");
+        let detail = format!("`limit`: expected 1 to {SYNC_PAGE_MAX}, got {limit}");
         return Err(Problem::new(ErrorCode::BadRequest, detail));
     }
     Ok(InboxRead { user, before: params.cursor.map(|cursor| cursor.0), limit })

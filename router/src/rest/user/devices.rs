@@ -188,7 +188,10 @@ pub async fn mute(
     Body(body): Body<MuteUntil>,
 ) -> Result<StatusCode, Problem> {
     if body.until != 0 && body.until < MILLISECONDS_MIN {
-        let detail = format!("`until`: want milliseconds since 1970, and {} are long ago", body.until);
+        let detail = format!(
+            "`until`: expected 0 or a Unix time in milliseconds (at least {MILLISECONDS_MIN}), got {}",
+            body.until
+        );
         return Err(Problem::new(ErrorCode::BadRequest, detail));
     }
     let mute = Mute { conversation: path.conversation_id, until_ms: body.until };

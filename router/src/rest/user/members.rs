@@ -14,7 +14,7 @@ use crate::rest::{
 ///
 /// The list is ordered by user id.
 #[utoipa::path(get, path = "/v1/conversations/{conversation_id}/members", tag = "Members",
-    params(ConversationPath, MembersParams), responses((status = 200, description = "A page", body = MemberPage)))]
+    params(ConversationPath, MembersParams), responses((status = 200, description = "A page of results", body = MemberPage)))]
 pub async fn list_members(
     user: AsUser,
     Path(path): Path<ConversationPath>,

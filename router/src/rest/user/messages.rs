@@ -16,7 +16,7 @@ use crate::rest::{
 /// Returns events in `seq` order, without gaps. Messages have their current content. A page ends at about 512 KiB of
 /// content.
 #[utoipa::path(get, path = "/v1/conversations/{conversation_id}/messages", tag = "Messages",
-    params(ConversationPath, HistoryParams), responses((status = 200, description = "A page", body = HistoryPage)))]
+    params(ConversationPath, HistoryParams), responses((status = 200, description = "A page of results", body = HistoryPage)))]
 pub async fn list_messages(
     user: AsUser,
     Path(path): Path<ConversationPath>,

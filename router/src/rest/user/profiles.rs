@@ -45,7 +45,9 @@ pub async fn get_users(user: AsUser, Query(params): Query<UsersParams>) -> Resul
     responses((status = 200, description = "The user", body = Profile)))]
 pub async fn get_user(user: AsUser, Path(path): Path<UserPath>) -> Result<Json<Profile>, Problem> {
     let profile = one(&user, path.user_id).await?;
-    profile.map(Json).ok_or_else(|| Problem::new(ErrorCode::NotFound, "nobody of this id has signed in yet"))
+    profile
+        .map(Json)
+        .ok_or_else(|| Problem::new(ErrorCode::NotFound, "user not found; they may not have signed in yet"))
 }
 
 /// Get your own profile

@@ -9,7 +9,7 @@ use crate::rest::{Json, Problem, caller::AsUser, extract::Query, params::SyncPar
 /// Returns the rows of the conversation list that changed after `rev`, least recently changed first. This is the
 /// protocol's `sync`.
 #[utoipa::path(get, path = "/v1/sync", tag = "Sync", params(SyncParams),
-    responses((status = 200, description = "A page", body = SyncPage)))]
+    responses((status = 200, description = "A page of results", body = SyncPage)))]
 pub async fn sync(user: AsUser, Query(params): Query<SyncParams>) -> Result<Json<SyncPage>, Problem> {
     let query = SyncQuery { rev: params.rev.unwrap_or_default(), limit: params.limit };
     user.command(Command::Sync(query)).await.map(Json)

@@ -13,7 +13,7 @@ use crate::rest::{
 ///
 /// Returns a message and its replies, paged like the history.
 #[utoipa::path(get, path = "/v1/conversations/{conversation_id}/threads/{message_id}", tag = "Messages",
-    params(MessagePath, HistoryParams), responses((status = 200, description = "A page", body = ThreadPage)))]
+    params(MessagePath, HistoryParams), responses((status = 200, description = "A page of results", body = ThreadPage)))]
 pub async fn get_thread(
     user: AsUser,
     Path(MessagePath { conversation_id, message_id }): Path<MessagePath>,

@@ -49,8 +49,12 @@ impl Core {
         effects: &mut Vec<Effect>,
     ) {
         let kind = command.type_name();
-        if self.in_flight() >= self.shared.policy.commands_in_flight {
-            let error = overloaded("too many commands without a reply", OVERLOADED_RETRY_AFTER_MS);
+        let limit = self.shared.policy.commands_in_flight;
+        if self.in_flight() >= limit {
+            let error = overloaded(
+                &format!("too many commands in flight (limit {limit}); wait for replies, then retry"),
+                OVERLOADED_RETRY_AFTER_MS,
+            );
             // One client's doing: no answer to a command, or it would look like a fault of the cluster.
             return self.complain(id, error, effects);
         }

@@ -41,7 +41,8 @@ impl Core {
         if let Phase::AwaitHello { user: Some(first), .. } = self.phase
             && first != user
         {
-            let error = ErrorReply::new(ErrorCode::Unauthorized, "this session is another user's: connect anew");
+            let error =
+                ErrorReply::new(ErrorCode::Unauthorized, "this session belongs to another user; open a new connection");
             return self.turn_away(id, error, effects);
         }
         let ClientInfo { platform, version } = hello.client.clone();
@@ -62,7 +63,7 @@ impl Core {
         match client.version.parse::<ClientVersion>() {
             Ok(version) if version >= *oldest => Ok(()),
             _ => {
-                let message = format!("{} clients need version {oldest} or a newer one", client.platform);
+                let message = format!("{} clients need version {oldest} or later", client.platform);
                 Err(ErrorReply::new(ErrorCode::ClientOutdated, message))
             }
         }
@@ -70,7 +71,7 @@ impl Core {
 
     fn identify(&self, hello: &Hello, now: Now) -> Result<Identity, ErrorReply> {
         let token = hello.token.as_deref().or(self.bearer.as_deref());
-        let token = token.ok_or_else(|| ErrorReply::new(ErrorCode::Unauthorized, "a token is needed"))?;
+        let token = token.ok_or_else(|| ErrorReply::new(ErrorCode::Unauthorized, "a token is required"))?;
         Ok(self.shared.verifier.verify(token, now.unix_ms)?)
     }
 
@@ -83,7 +84,10 @@ impl Core {
                 waiting.push(Waiting { id, command, trace: self.trace, held });
                 Ok(())
             }
-            _ => Err(overloaded("too many commands before `welcome`", OVERLOADED_RETRY_AFTER_MS)),
+            _ => Err(overloaded(
+                &format!("too many commands before `welcome` (limit {ATTACHING_COMMANDS_MAX})"),
+                OVERLOADED_RETRY_AFTER_MS,
+            )),
         }
     }
 

@@ -18,7 +18,7 @@ const SIGNED_AGO: Duration = Duration::from_secs(10);
 /// An invalid service account. The error never quotes the file, which is secret.
 #[derive(Debug, thiserror::Error)]
 pub enum AccountError {
-    #[error("not the JSON of a service account: wrong at line {line}, column {column}")]
+    #[error("invalid service account JSON at line {line}, column {column}")]
     Json { line: usize, column: usize },
     #[error("the service account has no \"{0}\"")]
     Missing(&'static str),

@@ -102,11 +102,11 @@ pub(super) fn judge(answer: &Answer) -> Verdict {
         200 => {
             return match serde_json::from_slice(&answer.body) {
                 Ok(Accepted { name }) if !name.is_empty() => Verdict::Final(PushOutcome::Sent),
-                _ => later(None, "without a message's name"),
+                _ => later(None, "without a message name"),
             };
         }
         400..=599 => {}
-        _ => return later(answer.retry_after, "is no answer of FCM's"),
+        _ => return later(answer.retry_after, "is an unexpected status from FCM"),
     }
     let refused = serde_json::from_slice(&answer.body).map(|Refused { error }| error);
     let code = refused.as_ref().map_or("in an unknown format", Error::code);
@@ -174,7 +174,7 @@ mod tests {
     fn a_message_with_a_name_is_sent() {
         assert_eq!(judged(200, r#"{"name": "projects/p/messages/1"}"#), Verdict::Final(PushOutcome::Sent));
         for body in ["", "{}", "<html>sign in</html>", r#"{"name": ""}"#] {
-            assert_eq!(judged(200, body), later(None, "200 without a message's name"));
+            assert_eq!(judged(200, body), later(None, "200 without a message name"));
         }
     }
 
@@ -213,8 +213,8 @@ mod tests {
             let verdict = judged(status, "<html>not found</html>");
             assert_eq!(verdict, later(None, &format!("{status} in an unknown format")));
         }
-        assert_eq!(judged(302, ""), later(None, "302 is no answer of FCM's"));
-        assert_eq!(judged(204, ""), later(None, "204 is no answer of FCM's"));
+        assert_eq!(judged(302, ""), later(None, "302 is an unexpected status from FCM"));
+        assert_eq!(judged(204, ""), later(None, "204 is an unexpected status from FCM"));
     }
 
     #[test]

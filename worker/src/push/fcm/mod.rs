@@ -73,7 +73,7 @@ impl fmt::Debug for FcmSettings {
 pub enum FcmError {
     #[error("the endpoint is not an http(s) address")]
     Endpoint,
-    #[error("the app's scheme is not one: want a letter, then letters, digits, \"+\", \"-\" or \".\"")]
+    #[error("invalid app scheme: expected a letter, then letters, digits, \"+\", \"-\" or \".\"")]
     Scheme,
     #[error(transparent)]
     Account(#[from] AccountError),
@@ -144,7 +144,7 @@ enum Failure {
     Token(TokenError),
     #[error("{0}")]
     Message(Broken),
-    #[error("a new access token is refused")]
+    #[error("FCM rejected a new access token")]
     AccessRefused,
     #[error("the message cannot be encoded")]
     Encode,

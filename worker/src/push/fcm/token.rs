@@ -43,7 +43,7 @@ pub(super) enum TokenError {
     Broken(#[from] Broken),
     #[error("refused with status {}", .status.as_u16())]
     Refused { status: StatusCode, retry_after: Option<Duration> },
-    #[error("the answer is not a token")]
+    #[error("invalid token response")]
     Garbage,
 }
 

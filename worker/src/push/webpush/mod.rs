@@ -83,11 +83,11 @@ impl fmt::Debug for WebPushSettings {
 /// Unusable settings.
 #[derive(Debug, thiserror::Error)]
 pub enum WebPushError {
-    #[error("the VAPID key is not a private key on P-256 in PKCS#8 and PEM")]
+    #[error("invalid VAPID key: expected a P-256 private key in PKCS#8 PEM format")]
     Key,
     #[error("the contact is neither a mailto: nor an https: address")]
     Contact,
-    #[error("the app's scheme is not one: want a letter, then letters, digits, \"+\", \"-\" or \".\"")]
+    #[error("invalid app scheme: expected a letter, then letters, digits, \"+\", \"-\" or \".\"")]
     Scheme,
     #[error("the HTTP client cannot be built")]
     Http(#[source] reqwest::Error),
@@ -179,7 +179,7 @@ impl Inner {
         // New ones for each message: that is what makes key and nonce of its encryption its own.
         let mut salt = [0; SALT_BYTES];
         let (Ok(()), Ok(own_key)) = (rand::fill(&mut salt), PrivateKey::generate(&ECDH_P256)) else {
-            return PushOutcome::Retry { after: None, why: "no randomness".to_owned() };
+            return PushOutcome::Retry { after: None, why: "the random number generator failed".to_owned() };
         };
         let Ok(record) = encrypt(&text, &subscription.public_key, &subscription.auth, &own_key, salt) else {
             return PushOutcome::InvalidToken;

@@ -58,7 +58,7 @@ impl IntoParams for ReportsParams {
             optional("state", ReportState::schema()).description(Some("The default is `open`.")),
             optional("user_id", schemas::user_id()).description(Some("Only reports about this user.")),
             optional("order", ReportOrder::schema()).description(Some("The default is `oldest`.")),
-            optional("cursor", cursor::schema()).description(Some("`next_cursor` of the page before.")),
+            optional("cursor", cursor::schema()).description(Some("`next_cursor` from the previous page.")),
             optional("limit", schemas::page_limit(PAGE_MAX, PAGE_DEFAULT)),
         ];
         all.into_iter().map(|it| it.build()).collect()
@@ -181,7 +181,10 @@ pub struct NewResolution {
 impl NewResolution {
     pub fn validate(&self) -> Result<(), Problem> {
         let note = self.note.as_deref().unwrap_or_default();
-        require(note.len() <= REPORT_COMMENT_BYTES && !note.contains('\0'), "`note`: too long, or it holds a NUL")
+        require(
+            note.len() <= REPORT_COMMENT_BYTES && !note.contains('\0'),
+            "`note`: expected at most 2,000 bytes without NUL characters",
+        )
     }
 }
 
@@ -200,7 +203,7 @@ pub struct NewRemoval {
 impl NewRemoval {
     pub fn validate(&self) -> Result<(), Problem> {
         let is_key = (1..=TEMP_ID_BYTES).contains(&self.temp_id.len()) && !self.temp_id.chars().any(char::is_control);
-        require(is_key, "`temp_id`: want 1 to 64 bytes without control characters")?;
+        require(is_key, "`temp_id`: expected 1 to 64 bytes without control characters")?;
         require(self.since_ms.is_none_or(|ms| ms >= 0), "`since_ms`: must not be negative")
     }
 }

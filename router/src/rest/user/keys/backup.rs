@@ -53,7 +53,7 @@ pub struct BackupEntry {
 
 /// Get the backup's header
 #[utoipa::path(get, path = "/v1/keys/backup", tag = "Keys",
-    responses((status = 200, description = "The header", body = BackupHeader), (status = 404, description = "It does not exist now")))]
+    responses((status = 200, description = "The header", body = BackupHeader), (status = 404, description = "No backup exists")))]
 pub async fn get_backup(user: AsUser) -> Result<Json<BackupHeader>, Problem> {
     let found = user.ask().read_keys(user.id(), KeysRead::BackupHeader { user: user.id() }).await?;
     let KeysFound::BackupHeader(body) = found else { return Err(unexpected()) };
@@ -108,7 +108,7 @@ pub async fn put_backup_entries(user: AsUser, Body(body): Body<NewBackupEntries>
 ///
 /// The entries are ordered by id.
 #[utoipa::path(get, path = "/v1/keys/backup/entries", tag = "Keys", params(BackupParams),
-    responses((status = 200, description = "A page", body = BackupEntries)))]
+    responses((status = 200, description = "A page of results", body = BackupEntries)))]
 pub async fn list_backup_entries(
     user: AsUser,
     Query(params): Query<BackupParams>,

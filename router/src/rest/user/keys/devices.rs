@@ -160,7 +160,7 @@ pub async fn put_key_device(
     let ask = user.ask();
     ask.count_keys(user.id()).await?;
     let put = KeysWrite::PutDevice(body.of(DeviceAddress { user: user.id(), device: path.device_id }));
-    let detail = "the device has other keys, or was removed: a new device takes a new id";
+    let detail = "this device id has different keys or was removed; use a new device id";
     match ask.write_keys(user.id(), put).await.map_err(|it| reworded(it, ErrorCode::Conflict, detail))? {
         KeysWritten::PutDevice { one_time_keys } => Ok(Json(KeysLeft { one_time_keys })),
         _ => Err(unexpected()),
@@ -204,7 +204,7 @@ pub async fn remove_key_device(user: AsUser, Path(path): Path<KeyDevicePath>) ->
 pub async fn query_keys(user: AsUser, Body(body): Body<KeysQuery>) -> Result<Json<KeyDevices>, Problem> {
     let users: Vec<UserId> = BTreeSet::from_iter(body.user_ids).into_iter().collect();
     if !(1..=KEYS_QUERY_USERS_MAX).contains(&users.len()) {
-        let detail = format!("`user_ids`: want 1 to {KEYS_QUERY_USERS_MAX} users");
+        let detail = format!("`user_ids`: expected 1 to {KEYS_QUERY_USERS_MAX} users, got {}", users.len());
         return Err(Problem::new(ErrorCode::BadRequest, detail));
     }
     let ask = user.ask();

@@ -90,7 +90,7 @@ pub struct WaitingMessage {
 /// Each message is queued until its device acknowledges it. Messages to a user who has blocked the sender are silently
 /// dropped.
 #[utoipa::path(post, path = "/v1/keys/messages", tag = "Keys", request_body = DeviceMessages,
-    responses((status = 200, description = "The result for each", body = SentMessages)))]
+    responses((status = 200, description = "The result for each message", body = SentMessages)))]
 pub async fn send_device_messages(
     user: AsUser,
     Body(body): Body<DeviceMessages>,
@@ -122,7 +122,7 @@ pub async fn send_device_messages(
 ///
 /// Works only for your own devices. Acknowledged messages are not returned.
 #[utoipa::path(get, path = "/v1/keys/messages/{device_id}", tag = "Keys", params(KeyDevicePath, QueueParams),
-    responses((status = 200, description = "A page", body = WaitingMessages)))]
+    responses((status = 200, description = "A page of results", body = WaitingMessages)))]
 pub async fn get_device_messages(
     user: AsUser,
     Path(path): Path<KeyDevicePath>,

@@ -15,5 +15,5 @@ fn reworded(problem: Problem, code: ErrorCode, detail: &str) -> Problem {
 }
 
 fn no_device(problem: Problem) -> Problem {
-    reworded(problem, ErrorCode::NotFound, "you have no such device with keys")
+    reworded(problem, ErrorCode::NotFound, "device not found, or it has no published keys")
 }
