@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize, Serializer, ser::SerializeStruct};
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 
 pub use self::body::*;
-use crate::client::{Replies, Timer};
+use crate::timer::Timer;
 
 /// What an event is. Its number is stored and sent, and never changes its meaning.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -94,38 +94,6 @@ impl From<u8> for EventKind {
     }
 }
 
-/// What a member of a group may do. The number is stored and sent.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[serde(try_from = "u8", into = "u8")]
-#[repr(u8)]
-pub enum Role {
-    /// Reads and writes.
-    Member = 0,
-    /// Also renames, adds and removes members, and deletes others' messages.
-    Admin = 1,
-    /// Also gives and takes roles. At least one as long as the group has members.
-    Owner = 2,
-}
-
-impl From<Role> for u8 {
-    fn from(role: Role) -> u8 {
-        role as u8
-    }
-}
-
-impl TryFrom<u8> for Role {
-    type Error = BodyError;
-
-    fn try_from(value: u8) -> Result<Self, BodyError> {
-        match value {
-            0 => Ok(Self::Member),
-            1 => Ok(Self::Admin),
-            2 => Ok(Self::Owner),
-            other => Err(BodyError::UnknownRole(other)),
-        }
-    }
-}
-
 /// One committed event of a conversation's log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EventRecord {
@@ -207,14 +175,26 @@ pub struct ReactionCount {
     pub mine: bool,
 }
 
+/// A summary of a thread's replies, carried by its first message. Deleted replies are counted too.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Replies {
+    pub count: u64,
+    pub last_id: EventId,
+    pub last_seq: Seq,
+    pub last_sender_id: UserId,
+    pub last_at_ms: i64,
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::Role;
 
     #[test]
     fn a_timer_is_sent_with_and_without_replies_and_takes_no_place_where_there_is_none() {
         assert_eq!(rmp_serde::to_vec(&Since::default()).unwrap(), b"\x93\xc0\xc0\x90");
-        let timer = Some(Timer { after_s: 5, from: crate::client::TimerStart::Reading });
+        let timer = Some(Timer { after_s: 5, from: crate::timer::TimerStart::Reading });
         let since = Since { timer, ..Since::default() };
         let sent = rmp_serde::to_vec(&since).unwrap();
         assert_eq!(sent, b"\x95\xc0\xc0\x90\xc0\x92\x05\xa7reading");

@@ -3,32 +3,43 @@
 //!
 //! Pure: bytes in, values out. No socket, no clock. Every decoder has a hard size limit and refuses trailing bytes.
 
+mod append;
 pub mod audit;
+mod checks;
 pub mod client;
 pub mod cluster;
 mod custom;
 pub mod device_owners;
+mod encoding;
+mod errors;
 mod event;
+mod fields;
 pub mod franking;
 mod invariant;
 mod jobs;
+mod level;
 pub mod limits;
 mod open;
 pub mod reports;
+mod role;
 pub mod sanctions;
+mod settings;
 mod shadow;
 mod sign_outs;
+mod timer;
 mod trace;
 pub mod words;
 
 pub use custom::Custom;
+pub use encoding::BodyError;
 pub use event::{
-    Attachment, BodyError, Encrypted, EventKind, EventRecord, GroupBody, GroupMember, LaterKind, MessageBody,
-    ReactionBody, ReactionChange, ReactionCount, Role, Since, Succession, Target, decode_group, decode_message,
-    decode_reaction, encode_group, encode_message, encode_reaction,
+    Attachment, Encrypted, EventKind, EventRecord, GroupBody, GroupMember, LaterKind, MessageBody, ReactionBody,
+    ReactionChange, ReactionCount, Since, Succession, Target, decode_group, decode_message, decode_reaction,
+    encode_group, encode_message, encode_reaction,
 };
 pub use invariant::Invariant;
 pub use jobs::{JobError, PushJob, ScreenedMessage, WebhookEvent, WebhookJob, decode_job, encode_job};
 pub use open::Open;
+pub use role::Role;
 pub use sign_outs::{Renewal, SignIn, SignOuts};
 pub use trace::{InvalidTrace, SpanId, Trace, TraceId};

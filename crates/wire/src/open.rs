@@ -8,7 +8,7 @@ use serde::{
     de::{DeserializeOwned, Error as _},
 };
 
-use crate::event::{BodyError, decode, encode};
+use crate::encoding::{BodyError, decode, encode};
 
 /// A struct that is stored and sent like an event's body: a version, then a map. While all fields have their defaults
 /// it takes no space: it is `NULL` in a store and omitted at the end of a frame, so an older release can read the
@@ -72,27 +72,5 @@ impl<T> Serialize for Open<T> {
 impl<'de, T: DeserializeOwned> Deserialize<'de> for Open<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         Self::from_bytes(Option::<Bytes>::deserialize(deserializer)?.as_deref()).map_err(D::Error::custom)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::client::{ProfileFields, WhoAddsMe};
-
-    #[test]
-    fn open_fields_are_stored_like_this_and_defaults_not_at_all() {
-        let mut fields = Open::new(ProfileFields { who_adds_me: WhoAddsMe::Nobody, ..ProfileFields::default() });
-        assert_eq!(fields.bytes().unwrap(), b"\x01\x82\xabwho_adds_me\xa6nobody\xa6custom\xa2{}");
-        fields.change(|it| it.who_adds_me = WhoAddsMe::Everybody);
-        assert_eq!(fields.bytes(), None);
-    }
-
-    #[test]
-    fn fields_of_a_later_release_are_passed_on() {
-        let stored = &b"\x01\x82\xabwho_adds_me\xa6nobody\xa5later\x07"[..];
-        let read = Open::<ProfileFields>::from_bytes(Some(stored)).unwrap();
-        let sent: Open<ProfileFields> = rmp_serde::from_slice(&rmp_serde::to_vec(&read).unwrap()).unwrap();
-        assert_eq!((sent.value().who_adds_me, sent.bytes()), (WhoAddsMe::Nobody, Some(stored)));
     }
 }

@@ -8,9 +8,9 @@ use tertulia_shard_map::{ConversationId, EventId, ReportId, UserId};
 
 use crate::{
     BodyError, EventRecord, Open,
+    append::Append,
     client::{ErrorCode, ReportReason},
-    cluster::Append,
-    event::{decode, encode},
+    encoding::{decode, encode},
     franking::{Disclosure, Franking},
 };
 

@@ -6,7 +6,7 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, SanctionId, UserId};
 
-use crate::client::{ErrorReply, Moderation, ModerationKind};
+use crate::errors::{ErrorReply, Moderation, ModerationKind};
 
 /// The sanctions that a profile keeps. At the limit the one that ended first makes room; if all are in force, a new one is refused.
 pub const SANCTIONS_MAX: usize = 32;
@@ -169,7 +169,7 @@ mod named {
     use serde::{Deserialize, Deserializer, Serialize, Serializer, de::Error as _};
 
     use super::Sanction;
-    use crate::event::{decode, encode};
+    use crate::encoding::{decode, encode};
 
     pub fn serialize<S: Serializer>(sanction: &Sanction, serializer: S) -> Result<S::Ok, S::Error> {
         encode(sanction, 128).serialize(serializer)
@@ -183,7 +183,6 @@ mod named {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Open, client::ProfileFields};
 
     const HERE: ConversationId = ConversationId::from_u128(1);
     const THERE: ConversationId = ConversationId::from_u128(2);
@@ -228,16 +227,5 @@ mod tests {
         let sanctions = of(lasting);
         let has = |id: usize| sanctions.get(SanctionId::from_u128(id as u128)).is_some();
         assert_eq!([0, 7, SANCTIONS_MAX, SANCTIONS_MAX + 1].map(has), [true, false, true, false]);
-    }
-
-    #[test]
-    fn a_sanction_is_stored_like_this_and_survives_a_frame() {
-        let ban = sanction(1, SanctionKind::SignIn, Some(20));
-        let fields = Open::new(ProfileFields { sanctions: of([ban.clone()]), ..ProfileFields::default() });
-        let golden = b"\x01\x83\xa9sanctions\x91\x85\xabsanction_id\xc4\x10\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\x01\xa4kind\xa7sign_in\
-            \xa6reason\xa4spam\xadimposed_at_ms\x0a\xa8until_ms\x14\xabwho_adds_me\xa9everybody\xa6custom\xa2{}";
-        assert_eq!(fields.bytes().unwrap().escape_ascii().to_string(), golden.escape_ascii().to_string());
-        let step = SanctionStep::Impose(ban);
-        assert_eq!(rmp_serde::from_slice::<SanctionStep>(&rmp_serde::to_vec(&step).unwrap()).unwrap(), step);
     }
 }

@@ -132,7 +132,6 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::{Open, client::ProfileFields};
 
     fn sign_in(id: u128, began_at_ms: i64, renewal: Renewal) -> SignIn {
         SignIn { id: SignInId::from_u128(id), began_at_ms: Some(began_at_ms), renewal }
@@ -203,23 +202,6 @@ mod tests {
         let before = outs.clone();
         outs.cut_off(5_000, None, &known);
         assert_eq!(outs, before);
-    }
-
-    #[test]
-    fn sign_outs_are_stored_like_this() {
-        let mut sign_outs = SignOuts::default();
-        sign_outs.cut_off(5, Some(lasting(1, 2)), &[sign_in(3, 6, Renewal::KeepsNothing { expires_at_ms: 7 })]);
-        let fields = Open::new(ProfileFields { sign_outs, ..ProfileFields::default() });
-        let id = |last: u8| [&b"\xa2id\xc4\x10"[..], &[0; 15], &[last]].concat();
-        let stored = [
-            &b"\x01\x83\xa9sign_outs\x83\xa9cutoff_ms\x05\xa6spared\x83"[..],
-            &id(1),
-            b"\xabbegan_at_ms\x02\xa7renewal\xa9KeepsTime\xa7revoked\x91\x83",
-            &id(3),
-            b"\xa8cover_ms\x06\xa7ends_ms\x07\xabwho_adds_me\xa9everybody\xa6custom\xa2{}",
-        ];
-        assert_eq!(fields.bytes().unwrap(), stored.concat());
-        assert_eq!(Open::from_bytes(fields.bytes()).unwrap(), fields);
     }
 
     proptest! {

@@ -3,8 +3,12 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, Seq, UserId};
 
-use super::ConversationSettings;
-use crate::Role;
+use crate::{
+    checks::check_temp_id,
+    errors::ErrorReply,
+    role::RoleName,
+    settings::{ConversationChange, ConversationSettings, check_code},
+};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
@@ -15,36 +19,6 @@ pub enum ConversationKind {
     /// A group with more members than the cluster's `fanout_limit`. It has no receipts from others and no typing
     /// indicators, and its messages do not change `rev`.
     LargeGroup,
-}
-
-/// A member's role.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(rename_all = "snake_case")]
-pub enum RoleName {
-    Member,
-    Admin,
-    Owner,
-}
-
-impl From<Role> for RoleName {
-    fn from(role: Role) -> Self {
-        match role {
-            Role::Member => Self::Member,
-            Role::Admin => Self::Admin,
-            Role::Owner => Self::Owner,
-        }
-    }
-}
-
-impl From<RoleName> for Role {
-    fn from(role: RoleName) -> Self {
-        match role {
-            RoleName::Member => Self::Member,
-            RoleName::Admin => Self::Admin,
-            RoleName::Owner => Self::Owner,
-        }
-    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -166,4 +140,37 @@ pub struct Member {
     pub joined_seq: Seq,
     pub delivered_seq: Seq,
     pub read_seq: Seq,
+}
+
+/// `conversation:update`: changes a conversation's name, settings, pins or invitations.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct UpdateConversation {
+    pub conversation_id: ConversationId,
+    pub temp_id: String,
+    pub change: ConversationChange,
+}
+
+impl UpdateConversation {
+    pub fn validate(&self) -> Result<(), ErrorReply> {
+        check_temp_id(&self.temp_id)?;
+        self.change.validate()
+    }
+}
+
+/// `conversation:join`: joins an open group, or any group with an invitation's code.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct JoinConversation {
+    pub conversation_id: ConversationId,
+    pub temp_id: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub code: Option<String>,
+}
+
+impl JoinConversation {
+    pub fn validate(&self) -> Result<(), ErrorReply> {
+        check_temp_id(&self.temp_id)?;
+        self.code.iter().try_for_each(|code| check_code("code", code))
+    }
 }

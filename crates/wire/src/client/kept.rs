@@ -3,14 +3,12 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, Seq};
 
-use super::{
-    ErrorReply,
-    fields::fields,
-    validate::{bad, check_custom, check_lines, in_range},
-};
+use super::{ErrorReply, validate::in_range};
 use crate::{
     Custom,
-    cluster::OPEN_FIELDS,
+    checks::{bad, check_custom, check_lines},
+    fields::fields,
+    level::OPEN_FIELDS,
     limits::{DRAFT_BYTES, THREADS_MAX},
 };
 

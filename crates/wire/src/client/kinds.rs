@@ -6,7 +6,7 @@
 use serde::{Serialize, de::DeserializeOwned};
 
 use super::{relayed::relayed, *};
-use crate::cluster::{APP_USERS, SAFETY, SEARCH};
+use crate::level::{APP_USERS, SAFETY, SEARCH};
 
 /// Reads the payload that an envelope's `type` asks for.
 pub(super) trait ReadPayload {

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, EventId, UserId};
 
 use super::Event;
-use crate::{Attachment, Custom, MessageBody, ReactionChange};
+use crate::{Attachment, Custom, MessageBody, ReactionChange, event::ForwardedFrom};
 
 /// `dm:send`: sends a message. Give exactly one of `conversation_id` and `to`. Give either `content` or the five
 /// encryption fields; a message with attachments may have neither.
@@ -188,15 +188,6 @@ impl EditMessage {
             thread,
         }
     }
-}
-
-/// The original sender and time of a forwarded message, as claimed by the user who forwards it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(deny_unknown_fields)]
-pub struct ForwardedFrom {
-    pub sender_id: UserId,
-    pub created_at_ms: i64,
 }
 
 /// `dm:delete`: permanently removes a message's content for everyone. Users can delete their own messages; group admins

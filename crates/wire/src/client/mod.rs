@@ -7,29 +7,23 @@
 mod codec;
 mod conversation;
 mod envelope;
-mod errors;
 mod event;
-mod fields;
 mod frame;
 mod kept;
 mod kinds;
 mod lenient;
 mod mailbox;
 mod message;
-mod moderation;
 mod people;
 mod relayed;
 mod report;
 mod schedule;
 mod search;
 mod session;
-mod settings;
-mod shown;
 mod sign_ins;
 #[cfg(test)]
 mod tests;
 mod threads;
-mod timer;
 mod validate;
 mod version;
 
@@ -38,7 +32,6 @@ pub use codec::{
     encode_push, encode_reply,
 };
 pub use conversation::*;
-pub use errors::*;
 pub use event::*;
 pub use frame::FrameBuilder;
 pub use kept::*;
@@ -46,17 +39,24 @@ pub use kinds::{Command, Push, Relayed, Reply, ReplyData};
 pub use lenient::settle;
 pub use mailbox::*;
 pub use message::*;
-pub use moderation::*;
 pub use people::*;
 pub use relayed::*;
 pub use report::*;
 pub use schedule::*;
 pub use search::*;
 pub use session::*;
-pub use settings::*;
-pub use shown::is_blank;
 pub use sign_ins::*;
 pub use threads::*;
-pub use timer::{Timer, TimerStart};
-pub use validate::{HistoryPosition, Page, SendTarget, ValidHistory, ValidSend, ValidSync};
+pub use validate::{
+    HistoryPosition, Page, SendTarget, ValidHistory, ValidSend, ValidSync, check_sanction_texts, check_told_reason,
+};
 pub use version::{ClientVersion, InvalidVersion};
+
+pub use crate::{
+    checks::is_blank,
+    errors::*,
+    event::{ForwardedFrom, Replies},
+    role::RoleName,
+    settings::*,
+    timer::{Timer, TimerStart},
+};

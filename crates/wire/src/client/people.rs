@@ -3,8 +3,7 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, KeyDeviceId, UserId};
 
-use super::{fields::fields, validate::check_custom};
-use crate::{Custom, SignOuts, cluster::OPEN_FIELDS, sanctions::Sanctions};
+use crate::{Custom, SignOuts, checks::check_custom, fields::fields, level::OPEN_FIELDS, sanctions::Sanctions};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]

@@ -3,11 +3,12 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, EventId, ReportId, UserId};
 
-use super::{
-    ErrorReply,
-    validate::{bad, check_lines, check_temp_id},
+use super::ErrorReply;
+use crate::{
+    checks::{bad, check_lines, check_temp_id},
+    franking::Disclosure,
+    limits::REPORT_COMMENT_BYTES,
 };
-use crate::{franking::Disclosure, limits::REPORT_COMMENT_BYTES};
 
 /// Reports a message (`conversation_id` and `message_id`), a user (`user_id`) or a conversation (`conversation_id` alone).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

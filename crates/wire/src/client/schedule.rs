@@ -3,10 +3,8 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, UserId};
 
-use super::{
-    ErrorCode, ErrorReply, MILLISECONDS_MIN, SendMessage,
-    validate::{bad, check_temp_id},
-};
+use super::{ErrorCode, ErrorReply, MILLISECONDS_MIN, SendMessage};
+use crate::checks::{bad, check_temp_id};
 
 /// A message to send later. It replaces a scheduled message with the same conversation and `temp_id`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -3,11 +3,11 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, EventId, Seq, UserId};
 
-use super::{
-    ErrorReply,
-    validate::{bad, check_limit, check_lines},
+use super::ErrorReply;
+use crate::{
+    checks::{bad, check_limit, check_lines},
+    limits::{SEARCH_PAGE_DEFAULT, SEARCH_PAGE_MAX, SEARCH_TEXT_BYTES},
 };
-use crate::limits::{SEARCH_PAGE_DEFAULT, SEARCH_PAGE_MAX, SEARCH_TEXT_BYTES};
 
 /// Finds unencrypted messages in the user's conversations.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

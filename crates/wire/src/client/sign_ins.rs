@@ -3,7 +3,8 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::SignInId;
 
-use super::{ErrorReply, validate::bad};
+use super::ErrorReply;
+use crate::checks::bad;
 
 /// Lists the user's sessions.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]

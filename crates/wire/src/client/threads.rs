@@ -1,20 +1,9 @@
 //! Threads: messages in a conversation's log that are grouped under an earlier message.
 
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{ConversationId, EventId, Seq, UserId};
+use tertulia_shard_map::{ConversationId, EventId, Seq};
 
 use super::{ErrorReply, Event, HistoryQuery, ValidHistory};
-
-/// A summary of a thread's replies, carried by its first message. Deleted replies are counted too.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct Replies {
-    pub count: u64,
-    pub last_id: EventId,
-    pub last_seq: Seq,
-    pub last_sender_id: UserId,
-    pub last_at_ms: i64,
-}
 
 /// `thread:get`: returns a message and its replies, paged like `history`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

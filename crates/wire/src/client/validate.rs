@@ -5,19 +5,23 @@
 use tertulia_shard_map::{ConversationId, EventId, Rev, Seq, UserId};
 
 use super::{
-    CreateConversation, DeleteMessage, EditMessage, ErrorCode, ErrorReply, FileAttachment, Hello, HistoryBatch,
-    HistoryQuery, LeaveConversation, ListBlocks, Mark, MembersChange, MembersQuery, PresenceQuery, ProfileChange,
-    ProfileQuery, ReactToMessage, RenameConversation, RoleChange, SendMessage, SyncQuery, is_blank,
+    CreateConversation, DeleteMessage, EditMessage, ErrorReply, FileAttachment, Hello, HistoryBatch, HistoryQuery,
+    LeaveConversation, ListBlocks, Mark, MembersChange, MembersQuery, PresenceQuery, ProfileChange, ProfileQuery,
+    ReactToMessage, RenameConversation, RoleChange, SendMessage, SyncQuery,
 };
 use crate::{
-    Attachment, Custom, Encrypted, MessageBody,
-    limits::{
-        ATTACHMENT_KEY_BYTES, ATTACHMENT_NAME_BYTES, ATTACHMENT_RECEIPT_BYTES, ATTACHMENTS_MAX, AVATAR_URL_BYTES,
-        BLOCKS_PAGE_DEFAULT, BLOCKS_PAGE_MAX, CIPHERTEXT_BYTES, CLIENT_INFO_BYTES, CONTENT_BYTES, CONTENT_TYPE_BYTES,
-        CRYPTO_FIELD_BYTES, CUSTOM_BYTES, CUSTOM_DEPTH_MAX, EMOJI_BYTES, GROUP_CHANGE_USERS_MAX, HISTORY_BATCH_MAX,
-        HISTORY_PAGE_DEFAULT, HISTORY_PAGE_MAX, MEMBERS_PAGE_DEFAULT, MEMBERS_PAGE_MAX, MENTIONS_MAX, NAME_BYTES,
-        PRESENCE_USERS_MAX, PROFILES_MAX, SYNC_PAGE_DEFAULT, SYNC_PAGE_MAX, TEMP_ID_BYTES, TOKEN_BYTES,
+    Attachment, Encrypted, MessageBody,
+    checks::{
+        bad, check_bytes, check_custom, check_limit, check_name, check_shown, check_temp_id, check_text, check_url,
     },
+    limits::{
+        ATTACHMENT_KEY_BYTES, ATTACHMENT_NAME_BYTES, ATTACHMENT_RECEIPT_BYTES, ATTACHMENTS_MAX, BLOCKS_PAGE_DEFAULT,
+        BLOCKS_PAGE_MAX, CIPHERTEXT_BYTES, CLIENT_INFO_BYTES, CONTENT_BYTES, CONTENT_TYPE_BYTES, CRYPTO_FIELD_BYTES,
+        EMOJI_BYTES, GROUP_CHANGE_USERS_MAX, HISTORY_BATCH_MAX, HISTORY_PAGE_DEFAULT, HISTORY_PAGE_MAX,
+        MEMBERS_PAGE_DEFAULT, MEMBERS_PAGE_MAX, MENTIONS_MAX, PRESENCE_USERS_MAX, PROFILES_MAX, SYNC_PAGE_DEFAULT,
+        SYNC_PAGE_MAX, TOKEN_BYTES,
+    },
+    sanctions::REASON_BYTES,
 };
 
 /// A validated `dm:send`.
@@ -56,33 +60,6 @@ pub enum HistoryPosition {
 pub struct ValidSync {
     pub rev: Rev,
     pub limit: u32,
-}
-
-pub(super) fn bad(message: impl Into<String>) -> ErrorReply {
-    ErrorReply::new(ErrorCode::BadRequest, message)
-}
-
-/// Rejects text without a visible character.
-fn check_shown(field: &str, text: &str) -> Result<(), ErrorReply> {
-    if is_blank(text) { Err(bad(format!("`data.{field}`: must not be empty, and this shows nothing"))) } else { Ok(()) }
-}
-
-fn check_bytes(field: &str, text: &str, max_bytes: usize) -> Result<(), ErrorReply> {
-    match text.len() {
-        0 => Err(bad(format!("`data.{field}`: must not be empty"))),
-        bytes if bytes > max_bytes => {
-            Err(bad(format!("`data.{field}`: {bytes} bytes, at most {max_bytes} are allowed")))
-        }
-        _ => Ok(()),
-    }
-}
-
-pub(super) fn check_limit(limit: Option<u32>, default: u32, max: u32) -> Result<u32, ErrorReply> {
-    match limit {
-        None => Ok(default),
-        Some(limit) if (1..=max).contains(&limit) => Ok(limit),
-        Some(limit) => Err(bad(format!("`data.limit`: {limit} is not from 1 to {max}"))),
-    }
 }
 
 impl SendMessage {
@@ -201,50 +178,6 @@ impl ProfileChange {
         self.avatar_url.iter().try_for_each(|url| check_url("avatar_url", url))?;
         self.fields().validate()
     }
-}
-
-/// Checks a URL. An empty string means none.
-pub(super) fn check_url(field: &str, url: &str) -> Result<(), ErrorReply> {
-    if url.is_empty() {
-        return Ok(());
-    }
-    check_text(field, url, AVATAR_URL_BYTES)?;
-    if url.starts_with("https://") || url.starts_with("http://") {
-        Ok(())
-    } else {
-        Err(bad(format!("`data.{field}`: want an http or https URL")))
-    }
-}
-
-/// Checks a text that may be empty or have several lines.
-pub(super) fn check_lines(field: &str, text: &str, max_bytes: usize) -> Result<(), ErrorReply> {
-    if text.is_empty() { Ok(()) } else { check_text(field, &text.replace(['\n', '\r', '\t'], " "), max_bytes) }
-}
-
-pub(super) fn check_custom(field: &str, custom: &Custom) -> Result<(), ErrorReply> {
-    check_bytes(field, custom.as_json(), CUSTOM_BYTES)?;
-    if custom.depth() > CUSTOM_DEPTH_MAX {
-        return Err(bad(format!("`data.{field}`: nested deeper than {CUSTOM_DEPTH_MAX}")));
-    }
-    Ok(())
-}
-
-pub(super) fn check_name(field: &str, name: &str) -> Result<(), ErrorReply> {
-    check_text(field, name, NAME_BYTES)?;
-    check_shown(field, name)
-}
-
-pub(super) fn check_temp_id(temp_id: &str) -> Result<(), ErrorReply> {
-    check_text("temp_id", temp_id, TEMP_ID_BYTES)
-}
-
-/// Checks a single-line text.
-pub(super) fn check_text(field: &str, text: &str, max_bytes: usize) -> Result<(), ErrorReply> {
-    check_bytes(field, text, max_bytes)?;
-    if text.chars().any(char::is_control) {
-        return Err(bad(format!("`data.{field}`: must not hold control characters")));
-    }
-    Ok(())
 }
 
 fn check_users(users: &[UserId], max: usize) -> Result<(), ErrorReply> {
@@ -384,4 +317,14 @@ impl ProfileQuery {
             _ => Ok(()),
         }
     }
+}
+
+/// Checks a reason that a user will be told.
+pub fn check_told_reason(reason: &str) -> Result<(), ErrorReply> {
+    check_text("reason", reason, REASON_BYTES)
+}
+
+pub fn check_sanction_texts(temp_id: &str, reason: &str) -> Result<(), ErrorReply> {
+    check_temp_id(temp_id)?;
+    check_told_reason(reason)
 }

@@ -1,21 +1,10 @@
 //! The steps of a merge of two accounts that owners carry out (ADR 36). Since level 6.
 
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{Seq, UserId};
+use tertulia_shard_map::UserId;
 
 /// The accounts that can be merged into one, directly or through others. Each edit and deletion of that user lists them.
 pub const FORMER_IDS_MAX: usize = 64;
-
-/// Gives the place of `from` in a conversation to `into`. It changes nothing once `from` is no member.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HandOver {
-    pub from: UserId,
-    pub into: UserId,
-    /// The higher read position in the two users' inbox rows. The owner knows only what they have marked.
-    pub read: Seq,
-    /// Those whose blocks the continuing conversation has. If another member blocks, the answer is `Conflict`.
-    pub blocks_carried: Vec<UserId>,
-}
 
 /// What a merge changes in a profile.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

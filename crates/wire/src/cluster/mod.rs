@@ -4,7 +4,6 @@
 //! it is empty or the cluster's [level](LEVEL) lacks it. [`Frame::for_version`] converts a frame for a process of
 //! another release.
 
-mod action;
 mod codec;
 mod conversation;
 mod delivery;
@@ -23,7 +22,6 @@ mod rpc;
 mod schedule;
 mod version;
 
-pub use action::Action;
 pub use codec::{CodecError, UnknownFrame, decode_frame, encode_frame};
 pub use conversation::*;
 pub use delivery::*;
@@ -40,4 +38,9 @@ pub use reports::*;
 pub use retention::*;
 pub use rpc::*;
 pub use schedule::*;
-pub use version::{ALPN, APP_USERS, Introduction, LEVEL, MERGES, OPEN_FIELDS, Outdated, SAFETY, SEARCH, Version};
+pub use version::{ALPN, Introduction, Outdated, Version};
+
+pub use crate::{
+    append::{Action, Append, Authority, HandOver, Terms, Treatment},
+    level::*,
+};

@@ -2,7 +2,7 @@
 //!
 //! A connection's [`Version`] is the newest that both ends support, and determines the framing. The cluster's level, in
 //! the shard map, determines what frames may contain. A new field, kind or call belongs to the level that its release
-//! adds here. It goes at the end, and is omitted while the cluster is below that level.
+//! adds to `level.rs`. It goes at the end, and is omitted while the cluster is below that level.
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::Level;
@@ -10,31 +10,7 @@ use tertulia_shard_map::Level;
 use super::{
     Announcement, Answer, Call, Deliver, DeliverEntry, DeliverEvent, Frame, Notice, PushBatch, ScheduleChange,
 };
-
-/// The level that this release supports. A process that announces none, like the first release, has level 0.
-///
-/// - 1: unknown event kinds and body fields are passed on, and an unreadable frame does not close the connection.
-/// - 2: [`OPEN_FIELDS`].
-/// - 3: [`SEARCH`].
-/// - 4: [`APP_USERS`].
-/// - 5: [`SAFETY`].
-/// - 6: [`MERGES`].
-pub const LEVEL: Level = MERGES;
-
-/// The level of settings, kept state, threads, forwarding, mentions of all, scheduled messages, and `custom`.
-pub const OPEN_FIELDS: Level = Level::new(2);
-
-/// The level of relayed commands, and of search.
-pub const SEARCH: Level = Level::new(3);
-
-/// The level of user ids that are no ULIDs, of signing out, and of imports.
-pub const APP_USERS: Level = Level::new(4);
-
-/// The level of moderation, the audit log, retention, and of exporting and erasing a person's data.
-pub const SAFETY: Level = Level::new(5);
-
-/// The level of merging accounts.
-pub const MERGES: Level = Level::new(6);
+use crate::level::{APP_USERS, OPEN_FIELDS, SAFETY};
 
 impl Call {
     /// The lowest cluster level at which a router makes this call for a client.

@@ -1,14 +1,14 @@
 //! The bodies of events, and their stored form.
 
 use bytes::Bytes;
-use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{EventId, Level, MessageNo, Seq, UserId};
 
-use super::Role;
 use crate::{
-    Custom, Open,
-    client::{ConversationSettings, ForwardedFrom},
-    cluster::OPEN_FIELDS,
+    Custom, Open, Role,
+    encoding::{BodyError, decode, encode},
+    level::OPEN_FIELDS,
+    settings::ConversationSettings,
 };
 
 /// The content of a message: plain text, or bytes that only the recipients can read, or attachments alone.
@@ -48,6 +48,15 @@ impl MessageBody {
         } = self;
         if *mentions_all || forwarded_from.is_some() || custom.is_some() { OPEN_FIELDS } else { Level::ZERO }
     }
+}
+
+/// The original sender and time of a forwarded message, as claimed by the user who forwards it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+pub struct ForwardedFrom {
+    pub sender_id: UserId,
+    pub created_at_ms: i64,
 }
 
 /// The description of an attached file. The file itself is stored elsewhere.
@@ -149,36 +158,6 @@ pub struct Encrypted {
     pub key_version: String,
     #[serde(rename = "a")]
     pub algorithm: String,
-}
-
-#[derive(Debug, thiserror::Error)]
-pub enum BodyError {
-    #[error("role {0} is unknown to this version")]
-    UnknownRole(u8),
-    #[error("body format {0} is unknown to this version")]
-    UnknownFormat(u8),
-    #[error("the body is empty")]
-    Empty,
-    #[error("the body is malformed")]
-    Malformed(#[from] rmp_serde::decode::Error),
-}
-
-/// First byte of a stored body; the rest is a MessagePack map with the one-letter keys of the body's type.
-const FORMAT: u8 = 1;
-
-pub(crate) fn encode<T: Serialize>(body: &T, bytes_expected: usize) -> Bytes {
-    let mut bytes = Vec::with_capacity(bytes_expected);
-    bytes.push(FORMAT);
-    rmp_serde::encode::write_named(&mut bytes, body).expect("plain fields always encode into memory");
-    bytes.into()
-}
-
-pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, BodyError> {
-    match bytes.split_first() {
-        None => Err(BodyError::Empty),
-        Some((&FORMAT, rest)) => Ok(rmp_serde::from_slice(rest)?),
-        Some((&other, _)) => Err(BodyError::UnknownFormat(other)),
-    }
 }
 
 pub fn encode_message(body: &MessageBody) -> Bytes {

@@ -4,6 +4,7 @@ mod frames;
 mod fuzz;
 mod golden;
 mod hostile;
+mod profile_fields;
 mod round_trips;
 mod samples;
 mod validation;

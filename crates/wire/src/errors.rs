@@ -1,8 +1,10 @@
 //! The closed sets of error codes and close codes.
 
+mod moderation;
+
 use serde::{Deserialize, Serialize};
 
-use super::Moderation;
+pub use self::moderation::{Moderation, ModerationKind};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ErrorReply {

@@ -4,16 +4,15 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, Seq, UserId};
 
-use super::{
-    ErrorReply, RoleName, TimerStart,
-    fields::fields,
-    timer::{check_after_s, check_days},
-    validate::{bad, check_custom, check_lines, check_name, check_temp_id, check_text, check_url},
-};
 use crate::{
     Custom,
-    cluster::{OPEN_FIELDS, SAFETY},
+    checks::{bad, check_custom, check_lines, check_name, check_text, check_url},
+    errors::ErrorReply,
+    fields::fields,
+    level::{OPEN_FIELDS, SAFETY},
     limits::{DESCRIPTION_BYTES, INVITATION_CODE_BYTES, INVITATION_CODE_BYTES_MIN},
+    role::RoleName,
+    timer::{Timer, TimerStart, check_after_s, check_days},
 };
 
 fields! {
@@ -57,6 +56,16 @@ fields! {
     retention_days: u32 = 0, since SAFETY, checked by check_days;
     /// The server keeps this many of the newest messages. 0: as many as the cluster does.
     retention_messages: u32 = 0, since SAFETY;
+}
+
+impl ConversationSettings {
+    /// The timer of new messages, if they disappear.
+    pub const fn timer(&self) -> Option<Timer> {
+        match self.disappear_after_s {
+            0 => None,
+            after_s => Some(Timer { after_s, from: self.disappear_from }),
+        }
+    }
 }
 
 impl SettingsChange {
@@ -189,40 +198,7 @@ impl ConversationChange {
     }
 }
 
-/// `conversation:update`: changes a conversation's name, settings, pins or invitations.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct UpdateConversation {
-    pub conversation_id: ConversationId,
-    pub temp_id: String,
-    pub change: ConversationChange,
-}
-
-impl UpdateConversation {
-    pub fn validate(&self) -> Result<(), ErrorReply> {
-        check_temp_id(&self.temp_id)?;
-        self.change.validate()
-    }
-}
-
-/// `conversation:join`: joins an open group, or any group with an invitation's code.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct JoinConversation {
-    pub conversation_id: ConversationId,
-    pub temp_id: String,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub code: Option<String>,
-}
-
-impl JoinConversation {
-    pub fn validate(&self) -> Result<(), ErrorReply> {
-        check_temp_id(&self.temp_id)?;
-        self.code.iter().try_for_each(|code| check_code("code", code))
-    }
-}
-
-fn check_code(field: &str, code: &str) -> Result<(), ErrorReply> {
+pub(crate) fn check_code(field: &str, code: &str) -> Result<(), ErrorReply> {
     if code.len() < INVITATION_CODE_BYTES_MIN {
         return Err(bad(format!("`data.{field}`: want at least {INVITATION_CODE_BYTES_MIN} bytes")));
     }

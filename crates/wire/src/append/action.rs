@@ -2,10 +2,13 @@
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{EventId, Level, UserId};
+use tertulia_shard_map::{EventId, Level, Seq, UserId};
 
-use super::{HandOver, MERGES, OPEN_FIELDS};
-use crate::{EventKind, Open, ReactionChange, Role, client::ConversationChange};
+use crate::{
+    EventKind, Open, ReactionChange, Role,
+    level::{MERGES, OPEN_FIELDS},
+    settings::ConversationChange,
+};
 
 /// What an append does. Bodies of messages are as [`crate::encode_message`] makes them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -137,6 +140,17 @@ impl Action {
         self.payload(|piece| bytes += piece.len());
         bytes
     }
+}
+
+/// Gives the place of `from` in a conversation to `into`. It changes nothing once `from` is no member.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HandOver {
+    pub from: UserId,
+    pub into: UserId,
+    /// The higher read position in the two users' inbox rows. The owner knows only what they have marked.
+    pub read: Seq,
+    /// Those whose blocks the continuing conversation has. If another member blocks, the answer is `Conflict`.
+    pub blocks_carried: Vec<UserId>,
 }
 
 #[cfg(test)]

@@ -47,7 +47,7 @@ macro_rules! fields {
                 [$( self.$name.is_some().then_some($level), )*].into_iter().flatten().max().unwrap_or_default()
             }
 
-            pub fn validate(&self) -> Result<(), $crate::client::ErrorReply> {
+            pub fn validate(&self) -> Result<(), $crate::errors::ErrorReply> {
                 $($( if let Some(value) = &self.$name {
                     $check(concat!($path, stringify!($name)), value)?;
                 } )?)*
@@ -72,4 +72,4 @@ macro_rules! fields {
         }
     };
 }
-pub(super) use fields;
+pub(crate) use fields;

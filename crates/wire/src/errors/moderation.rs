@@ -3,11 +3,7 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::ConversationId;
 
-use super::{
-    ErrorCode, ErrorReply,
-    validate::{check_temp_id, check_text},
-};
-use crate::sanctions::REASON_BYTES;
+use super::{ErrorCode, ErrorReply};
 
 /// Why moderation stopped a command.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -91,16 +87,6 @@ fn utc_minute(unix_ms: i64) -> String {
     let month = (5 * day + 2) / 153;
     let (year, month, day) = (year + month / 10, (month + 2) % 12 + 1, day - (153 * month + 2) / 5 + 1);
     format!("{year}-{month:02}-{day:02} {:02}:{:02} UTC", minutes.rem_euclid(1_440) / 60, minutes.rem_euclid(60))
-}
-
-/// Checks a reason that a user will be told.
-pub fn check_told_reason(reason: &str) -> Result<(), ErrorReply> {
-    check_text("reason", reason, REASON_BYTES)
-}
-
-pub fn check_sanction_texts(temp_id: &str, reason: &str) -> Result<(), ErrorReply> {
-    check_temp_id(temp_id)?;
-    check_told_reason(reason)
 }
 
 #[cfg(test)]

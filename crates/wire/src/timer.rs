@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{ConversationSettings, ErrorReply, validate::bad};
+use crate::{checks::bad, errors::ErrorReply};
 
 /// The longest timer: a year.
 const AFTER_S_MAX: u32 = 365 * 86_400;
@@ -37,21 +37,11 @@ impl Timer {
     }
 }
 
-impl ConversationSettings {
-    /// The timer of new messages, if they disappear.
-    pub const fn timer(&self) -> Option<Timer> {
-        match self.disappear_after_s {
-            0 => None,
-            after_s => Some(Timer { after_s, from: self.disappear_from }),
-        }
-    }
-}
-
-pub(super) fn check_after_s(field: &str, seconds: &u32) -> Result<(), ErrorReply> {
+pub(crate) fn check_after_s(field: &str, seconds: &u32) -> Result<(), ErrorReply> {
     at_most(field, *seconds, AFTER_S_MAX)
 }
 
-pub(super) fn check_days(field: &str, days: &u32) -> Result<(), ErrorReply> {
+pub(crate) fn check_days(field: &str, days: &u32) -> Result<(), ErrorReply> {
     at_most(field, *days, RETENTION_DAYS_MAX)
 }
 

@@ -1,0 +1,106 @@
+//! A request to add an event to a conversation. Routers send it; scheduled and held messages store it.
+
+mod action;
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+use tertulia_shard_map::{ConversationId, EventId, Level, SessionId, UserId};
+
+pub use self::action::{Action, HandOver};
+use crate::{Open, level::SAFETY};
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Append {
+    pub conversation: ConversationId,
+    /// Set where the client named the other user: the owner verifies the derivation and creates the conversation.
+    pub direct_peer: Option<UserId>,
+    pub sender: UserId,
+    pub authority: Authority,
+    /// The sending session, which gets no push of its own event.
+    pub origin: Option<SessionId>,
+    pub temp_id: String,
+    pub action: Action,
+    #[serde(default, skip_serializing_if = "Open::is_empty")]
+    pub terms: Open<Terms>,
+}
+
+impl Append {
+    pub fn thread(&self) -> Option<EventId> {
+        self.terms.get()?.thread
+    }
+
+    pub fn mentions_all(&self) -> bool {
+        self.terms.get().is_some_and(|terms| terms.mentions_all)
+    }
+
+    /// Sets what moderation has decided, which needs the cluster's level for it.
+    pub fn moderate(&mut self, treatment: Treatment) {
+        self.terms.change(|terms| (terms.treatment, terms.level) = (Some(treatment), terms.level.max(SAFETY)));
+    }
+
+    /// Whether the sender is this user, now or since a merge.
+    pub fn is_by(&self, user: UserId) -> bool {
+        self.sender == user || self.terms.get().is_some_and(|terms| terms.former_ids.contains(&user))
+    }
+
+    pub fn is(&self, treatment: Treatment) -> bool {
+        self.terms.get().is_some_and(|terms| terms.treatment == Some(treatment))
+    }
+
+    /// Replaces the body of a message or an edit. Retries are still recognised by what the sender wrote.
+    pub fn mask(&mut self, masked: Bytes) {
+        if let Action::Message { body } | Action::Edit { body, .. } = &mut self.action {
+            let written = std::mem::replace(body, masked);
+            self.terms.change(|terms| {
+                terms.written.get_or_insert(written);
+                terms.level = terms.level.max(SAFETY);
+            });
+        }
+    }
+
+    /// What the sender wrote, if the body is masked.
+    pub fn written(&self) -> Option<&Bytes> {
+        self.terms.get()?.written.as_ref()
+    }
+}
+
+/// Facts that a router has established about an append, so that the owner need not decode its body or ask other owners.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Terms {
+    /// The lowest level that supports the body and these terms.
+    pub level: Level,
+    /// The first message of the thread that this one replies in.
+    pub thread: Option<EventId>,
+    pub mentions_all: bool,
+    /// Users who do not allow the sender to add them. This may differ between attempts, and is not part of the payload.
+    pub unwilling: Vec<UserId>,
+    /// Since level 5, as the next. Both may differ between attempts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub treatment: Option<Treatment>,
+    /// The body as the sender wrote it, if the action has a masked one. It is hashed, and not stored.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub written: Option<Bytes>,
+    /// For an edit or a deletion: the accounts that were merged into the sender's. Since level 6.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub former_ids: Vec<UserId>,
+}
+
+/// What moderation has decided about an append.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Treatment {
+    /// It is not committed. The retry of a committed one gets its first answer, and what the sender's rights do not allow gets its usual
+    /// refusal; the rest is `Refusal::Withheld`.
+    Withheld,
+    /// Only its sender sees what it says.
+    Shadowed,
+}
+
+/// Whose rights an action uses.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Authority {
+    /// The sender's, who must be a member and have the role for it.
+    Member,
+    /// The app's back end's: membership, roles and blocks of the sender do not matter.
+    App,
+}
