@@ -15,7 +15,11 @@ pub(crate) fn bad(message: impl Into<String>) -> ErrorReply {
 
 /// Rejects text without a visible character.
 pub(crate) fn check_shown(field: &str, text: &str) -> Result<(), ErrorReply> {
-    if is_blank(text) { Err(bad(format!("`data.{field}`: must not be empty, and this shows nothing"))) } else { Ok(()) }
+    if is_blank(text) {
+        Err(bad(format!("`data.{field}`: must not be empty or contain only invisible characters")))
+    } else {
+        Ok(())
+    }
 }
 
 pub(crate) fn check_bytes(field: &str, text: &str, max_bytes: usize) -> Result<(), ErrorReply> {
@@ -32,7 +36,7 @@ pub(crate) fn check_limit(limit: Option<u32>, default: u32, max: u32) -> Result<
     match limit {
         None => Ok(default),
         Some(limit) if (1..=max).contains(&limit) => Ok(limit),
-        Some(limit) => Err(bad(format!("`data.limit`: {limit} is not from 1 to {max}"))),
+        Some(limit) => Err(bad(format!("`data.limit`: expected 1 to {max}, got {limit}"))),
     }
 }
 
@@ -45,7 +49,7 @@ pub(crate) fn check_url(field: &str, url: &str) -> Result<(), ErrorReply> {
     if url.starts_with("https://") || url.starts_with("http://") {
         Ok(())
     } else {
-        Err(bad(format!("`data.{field}`: want an http or https URL")))
+        Err(bad(format!("`data.{field}`: expected an http or https URL")))
     }
 }
 
@@ -57,7 +61,10 @@ pub(crate) fn check_lines(field: &str, text: &str, max_bytes: usize) -> Result<(
 pub(crate) fn check_custom(field: &str, custom: &Custom) -> Result<(), ErrorReply> {
     check_bytes(field, custom.as_json(), CUSTOM_BYTES)?;
     if custom.depth() > CUSTOM_DEPTH_MAX {
-        return Err(bad(format!("`data.{field}`: nested deeper than {CUSTOM_DEPTH_MAX}")));
+        return Err(bad(format!(
+            "`data.{field}`: nested {} levels deep, at most {CUSTOM_DEPTH_MAX} are allowed",
+            custom.depth()
+        )));
     }
     Ok(())
 }
@@ -75,7 +82,7 @@ pub(crate) fn check_temp_id(temp_id: &str) -> Result<(), ErrorReply> {
 pub(crate) fn check_text(field: &str, text: &str, max_bytes: usize) -> Result<(), ErrorReply> {
     check_bytes(field, text, max_bytes)?;
     if text.chars().any(char::is_control) {
-        return Err(bad(format!("`data.{field}`: must not hold control characters")));
+        return Err(bad(format!("`data.{field}`: must not contain control characters")));
     }
     Ok(())
 }

@@ -69,7 +69,7 @@ impl<'de> Deserialize<'de> for Custom {
         serde_transcode::transcode(deserializer, &mut serde_json::Serializer::new(&mut json))
             .map_err(D::Error::custom)?;
         if !json.starts_with(b"{") {
-            return Err(D::Error::custom("want an object"));
+            return Err(D::Error::custom("expected an object"));
         }
         String::from_utf8(json).map(Self).map_err(D::Error::custom)
     }

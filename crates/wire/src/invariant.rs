@@ -32,13 +32,13 @@ impl Invariant {
 
     pub const fn statement(self) -> &'static str {
         match self {
-            Self::AckedIsDurable => "what was acked is durable and readable",
+            Self::AckedIsDurable => "acknowledged events are durable and readable",
             Self::OneEventPerTempId => "there is at most one event per conversation, sender and temp_id",
             Self::SeqIsContiguous => "seq is contiguous from 1, immutable, and the same for every reader",
-            Self::NothingIsInvented => "there is no event that nobody sent",
+            Self::NothingIsInvented => "every stored event was sent by somebody",
             Self::OneOwnerPerEpoch => "one owner commits per slot and epoch",
             Self::OwnWritesAreRead => "a sender reads its own acked writes",
-            Self::InboxIsTheFold => "an inbox row is the fold of the log and of the members' standings",
+            Self::InboxIsTheFold => "an inbox row matches the log and the members' state",
             Self::PushJobsEnd => "each push job ends sent, unneeded or dead-lettered",
             Self::ServesAfterFaults => "after faults heal, everything serves again within 10 s",
         }

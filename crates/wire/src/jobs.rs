@@ -189,9 +189,9 @@ impl WebhookJob {
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum JobError {
-    #[error("a job of version {0}, which this build does not know")]
+    #[error("unsupported job version {0}: upgrade this process")]
     Version(u8),
-    #[error("not a job")]
+    #[error("malformed job")]
     Malformed,
 }
 

@@ -200,7 +200,10 @@ impl ConversationChange {
 
 pub(crate) fn check_code(field: &str, code: &str) -> Result<(), ErrorReply> {
     if code.len() < INVITATION_CODE_BYTES_MIN {
-        return Err(bad(format!("`data.{field}`: want at least {INVITATION_CODE_BYTES_MIN} bytes")));
+        return Err(bad(format!(
+            "`data.{field}`: expected at least {INVITATION_CODE_BYTES_MIN} bytes, got {}",
+            code.len()
+        )));
     }
     check_text(field, code, INVITATION_CODE_BYTES)
 }

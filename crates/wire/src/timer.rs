@@ -46,5 +46,5 @@ pub(crate) fn check_days(field: &str, days: &u32) -> Result<(), ErrorReply> {
 }
 
 fn at_most(field: &str, value: u32, max: u32) -> Result<(), ErrorReply> {
-    if value <= max { Ok(()) } else { Err(bad(format!("`data.{field}`: want 0 to {max}"))) }
+    if value <= max { Ok(()) } else { Err(bad(format!("`data.{field}`: expected 0 to {max}, got {value}"))) }
 }

@@ -27,7 +27,7 @@ pub struct Trace {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("not a trace: want 32 hex digits, not all zero, or a W3C traceparent")]
+#[error("invalid trace: expected 32 hex digits, not all zero, or a W3C traceparent")]
 pub struct InvalidTrace;
 
 impl TraceId {

@@ -34,21 +34,21 @@ impl FromStr for Head {
         let is_hash = |hash: &str| hash.len() == HASH_DIGITS && hash.bytes().all(|it| it.is_ascii_hexdigit());
         let parts = text.trim().split_once(':').filter(|(_, hash)| is_hash(hash));
         let head = parts.and_then(|(seq, hash)| Some(Self { seq: seq.parse().ok()?, hash: hash.to_ascii_lowercase() }));
-        head.ok_or("want a head as `audit verify` prints it: a number, a colon and 64 hexadecimal digits")
+        head.ok_or("expected a head as printed by `audit verify`: a number, a colon and 64 hexadecimal digits")
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Break {
-    #[error("what follows entry {after} is no entry")]
+    #[error("failed to parse the entry after entry {after}")]
     Unreadable { after: u64 },
-    #[error("entry {after} is followed by entry {next}")]
+    #[error("entries are missing or out of order: entry {after} is followed by entry {next}")]
     Gap { after: u64, next: u64 },
     #[error("entry {seq} or the one after it was changed")]
     Changed { seq: u64 },
     #[error("the entries before {first} are missing, and no trim is recorded for them")]
     Beginning { first: u64 },
-    #[error("entry {seq} is not the expected one: the log was rewritten")]
+    #[error("entry {seq} does not match the expected hash: the log was rewritten")]
     Rewritten { seq: u64 },
     #[error("the expected entry {seq} is not in the log")]
     Lacking { seq: u64 },

@@ -16,7 +16,7 @@ use super::{
 };
 use crate::{
     Trace,
-    limits::{CLIENT_FRAME_BYTES, ERROR_MESSAGE_BYTES, SERVER_FRAME_BYTES},
+    limits::{CLIENT_FRAME_BYTES, CLIENT_FRAME_ENVELOPES, ERROR_MESSAGE_BYTES, SERVER_FRAME_BYTES},
 };
 
 /// The encoding of frames, chosen by the WebSocket subprotocol.
@@ -48,13 +48,13 @@ impl Format {
 pub enum FrameError {
     #[error("the frame is larger than {max_bytes} bytes")]
     TooBig { max_bytes: usize },
-    #[error("the frame holds too many envelopes")]
+    #[error("the frame contains too many envelopes: at most {CLIENT_FRAME_ENVELOPES} are allowed")]
     TooManyEnvelopes,
     #[error("the frame ends in the middle of a value")]
     Truncated,
-    #[error("the frame goes on after its value")]
+    #[error("the frame has trailing bytes")]
     TrailingBytes,
-    #[error("not an envelope: {0}")]
+    #[error("invalid envelope: {0}")]
     NotAnEnvelope(&'static str),
     #[error("the frame is malformed: {0}")]
     Malformed(String),
@@ -100,7 +100,7 @@ pub fn decode_commands(format: Format, frame: &[u8]) -> Result<Vec<DecodedComman
 fn command(format: Format, envelope: &Envelope<'_>) -> Result<Command, ErrorReply> {
     let kind = envelope.kind.as_ref();
     Command::read(kind, &mut FromClient { format, envelope })
-        .unwrap_or_else(|| Err(ErrorReply::new(ErrorCode::UnknownType, cut(format!("there is no command `{kind}`")))))
+        .unwrap_or_else(|| Err(ErrorReply::new(ErrorCode::UnknownType, cut(format!("unknown command `{kind}`")))))
 }
 
 struct FromClient<'a, 'e> {

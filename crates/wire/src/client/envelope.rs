@@ -64,7 +64,7 @@ fn split_json(frame: &[u8]) -> Result<Vec<Envelope<'_>>, FrameError> {
 
 fn json_envelope(text: &str) -> Result<Envelope<'_>, FrameError> {
     if !is_map(Format::Json, text.trim_ascii_start().as_bytes()) {
-        return Err(FrameError::NotAnEnvelope("want a map"));
+        return Err(FrameError::NotAnEnvelope("expected a map"));
     }
     let envelope: JsonEnvelope<'_> = serde_json::from_str(text).map_err(FrameError::malformed)?;
     let (data, error) = (envelope.data.map(RawValue::get), envelope.error.map(RawValue::get));
@@ -90,7 +90,7 @@ fn split_message_pack(frame: &[u8]) -> Result<Vec<Envelope<'_>>, FrameError> {
             rest = frame;
             1
         }
-        Head::Scalar(_) => return Err(FrameError::NotAnEnvelope("want a map or a list of maps")),
+        Head::Scalar(_) => return Err(FrameError::NotAnEnvelope("expected a map or a list of maps")),
     };
     let envelopes = (0..count).map(|_| message_pack_envelope(&mut rest)).collect::<Result<_, _>>()?;
     if rest.is_empty() { Ok(envelopes) } else { Err(FrameError::TrailingBytes) }
@@ -98,7 +98,7 @@ fn split_message_pack(frame: &[u8]) -> Result<Vec<Envelope<'_>>, FrameError> {
 
 fn message_pack_envelope<'a>(rest: &mut &'a [u8]) -> Result<Envelope<'a>, FrameError> {
     let Head::Map(entries) = read_head(rest)? else {
-        return Err(FrameError::NotAnEnvelope("want a map"));
+        return Err(FrameError::NotAnEnvelope("expected a map"));
     };
     let (mut id, mut trace, mut kind, mut data, mut error) = (None, None, None, None, None);
     for _ in 0..entries {
@@ -111,7 +111,7 @@ fn message_pack_envelope<'a>(rest: &mut &'a [u8]) -> Result<Envelope<'a>, FrameE
             Some("data") => &mut data,
             Some("error") => &mut error,
             Some(_) => continue,
-            None => return Err(FrameError::NotAnEnvelope("every key must be text")),
+            None => return Err(FrameError::NotAnEnvelope("every key must be a string")),
         };
         if part.replace(value).is_some() {
             return Err(FrameError::NotAnEnvelope("a field occurs twice"));
@@ -124,7 +124,7 @@ fn message_pack_envelope<'a>(rest: &mut &'a [u8]) -> Result<Envelope<'a>, FrameE
             Some(number.map_err(|_| FrameError::NotAnEnvelope("`id` must be an unsigned integer"))?)
         }
     };
-    let kind = kind.and_then(text_of).ok_or(FrameError::NotAnEnvelope("`type` must be there, and text"))?;
+    let kind = kind.and_then(text_of).ok_or(FrameError::NotAnEnvelope("`type` is required and must be a string"))?;
     let present = |value: Option<&'a [u8]>| value.filter(|value| !is_nil(value));
     let trace = trace.and_then(text_of).and_then(|text| text.parse().ok());
     Ok(Envelope { id, trace, kind: kind.into(), data: present(data), error: present(error) })
@@ -184,7 +184,7 @@ fn read_head(rest: &mut &[u8]) -> Result<Head, FrameError> {
         0x80..=0x8f => Head::Map(u64::from(marker & 0x0f)),
         0x90..=0x9f => Head::Array(u64::from(marker & 0x0f)),
         0xa0..=0xbf => Head::Scalar(u64::from(marker & 0x1f)),
-        0xc1 => return Err(FrameError::Malformed("0xc1 is no MessagePack marker".into())),
+        0xc1 => return Err(FrameError::Malformed("invalid MessagePack marker 0xc1".into())),
         0xc4 | 0xd9 => Head::Scalar(take_length(rest, 1)?),
         0xc5 | 0xda => Head::Scalar(take_length(rest, 2)?),
         0xc6 | 0xdb => Head::Scalar(take_length(rest, 4)?),

@@ -46,7 +46,7 @@ fn check_until(field: &str, ms: &i64) -> Result<(), ErrorReply> {
     if *ms == 0 || *ms >= MILLISECONDS_MIN {
         return Ok(());
     }
-    Err(bad(format!("`data.{field}`: want milliseconds since 1970, and {ms} are long ago")))
+    Err(bad(format!("`data.{field}`: expected milliseconds since 1970 (at least {MILLISECONDS_MIN}), got {ms}")))
 }
 
 fn check_draft(field: &str, text: &str) -> Result<(), ErrorReply> {
@@ -97,7 +97,10 @@ impl KeepConversation {
 
     pub fn validate(&self) -> Result<(), ErrorReply> {
         if self.threads_read.len() > THREADS_MAX {
-            return Err(bad(format!("`data.threads_read`: at most {THREADS_MAX} are allowed")));
+            return Err(bad(format!(
+                "`data.threads_read`: {} threads, at most {THREADS_MAX} are allowed",
+                self.threads_read.len()
+            )));
         }
         self.threads_read.iter().try_for_each(|mark| check_seq("threads_read", &mark.thread_seq.max(mark.read_seq)))?;
         self.change.validate()

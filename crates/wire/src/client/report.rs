@@ -56,7 +56,9 @@ impl CreateReport {
             (Some(conversation), Some(message), None) => Ok(ReportTarget::Message { conversation, message }),
             (conversation, None, Some(user)) => Ok(ReportTarget::User { user, conversation }),
             (Some(conversation), None, None) => Ok(ReportTarget::Conversation(conversation)),
-            _ => Err(bad("`data`: want `conversation_id` with `message_id`, or `user_id`, or `conversation_id` alone")),
+            _ => Err(bad(
+                "`data`: expected `conversation_id` with `message_id`, or `user_id`, or `conversation_id` alone",
+            )),
         }
     }
 
@@ -64,7 +66,7 @@ impl CreateReport {
         check_temp_id(&self.temp_id)?;
         check_lines("comment", self.comment.as_deref().unwrap_or_default(), REPORT_COMMENT_BYTES)?;
         if let Some(disclosure) = &self.disclosure {
-            self.message_id.ok_or_else(|| bad("`data.disclosure`: only for a report of a message"))?;
+            self.message_id.ok_or_else(|| bad("`data.disclosure`: allowed only when reporting a message"))?;
             disclosure.validate().map_err(|error| bad(format!("`data.disclosure`: {error}")))?;
         }
         self.target().map(drop)

@@ -21,7 +21,9 @@ impl SetSchedule {
     pub fn validate(&self) -> Result<(), ErrorReply> {
         match self.send_at_ms {
             MILLISECONDS_MIN.. => Ok(()),
-            ms => Err(bad(format!("`data.send_at_ms`: want milliseconds since 1970, and {ms} are long ago"))),
+            ms => Err(bad(format!(
+                "`data.send_at_ms`: expected milliseconds since 1970 (at least {MILLISECONDS_MIN}), got {ms}"
+            ))),
         }
     }
 }

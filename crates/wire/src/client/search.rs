@@ -33,7 +33,7 @@ pub struct SearchMessages {
 impl SearchMessages {
     pub fn validate(&self) -> Result<(), ErrorReply> {
         if self.cursor.is_some() && self.below().is_none() {
-            return Err(bad("`data.cursor`: want the `next` of a page"));
+            return Err(bad("`data.cursor`: invalid cursor; use the `next` value of the previous page"));
         }
         check_search(&self.text, self.limit)
     }

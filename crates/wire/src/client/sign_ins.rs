@@ -58,7 +58,7 @@ pub struct SignOut {
 impl SignOut {
     pub fn validate(&self) -> Result<(), ErrorReply> {
         if self.scope.is_some() == self.sign_in_id.is_some() {
-            return Err(bad("`data`: want exactly one of `scope` and `sign_in_id`"));
+            return Err(bad("`data`: expected exactly one of `scope` and `sign_in_id`"));
         }
         Ok(())
     }

@@ -67,7 +67,7 @@ impl SendMessage {
         let target = match (self.conversation_id, self.to) {
             (Some(conversation), None) => SendTarget::Conversation(conversation),
             (None, Some(user)) => SendTarget::User(user),
-            _ => return Err(bad("`data`: want exactly one of `conversation_id` and `to`")),
+            _ => return Err(bad("`data`: expected exactly one of `conversation_id` and `to`")),
         };
         check_temp_id(&self.temp_id)?;
         let encrypted = encrypted(self.ciphertext, self.nonce, self.tag, self.key_version, self.algorithm)?;
@@ -107,7 +107,9 @@ impl CreateConversation {
         check_temp_id(&self.temp_id)?;
         check_name("name", &self.name)?;
         if self.conversation_id.is_some_and(ConversationId::is_direct) {
-            return Err(bad("`data.conversation_id`: the id of a direct conversation cannot be a group's"));
+            return Err(bad(
+                "`data.conversation_id`: this id is reserved for direct conversations; choose another for a group",
+            ));
         }
         if self.user_ids.is_empty() { Ok(()) } else { check_users(&self.user_ids, GROUP_CHANGE_USERS_MAX) }
     }
@@ -200,15 +202,18 @@ fn message_body(
     }
     match (content.is_some(), encrypted.is_some()) {
         (true, true) => {
-            return Err(bad("`data`: want either `content` or the five fields of an encrypted message"));
+            return Err(bad("`data`: expected either `content` or the five fields of an encrypted message, not both"));
         }
         (false, false) if attachments.is_empty() => {
-            return Err(bad("`data`: want `content`, the five fields of an encrypted message, or `attachments`"));
+            return Err(bad("`data`: expected `content`, the five fields of an encrypted message, or `attachments`"));
         }
         _ => {}
     }
     if attachments.len() > ATTACHMENTS_MAX {
-        return Err(bad(format!("`data.attachments`: at most {ATTACHMENTS_MAX} are allowed")));
+        return Err(bad(format!(
+            "`data.attachments`: {} attachments, at most {ATTACHMENTS_MAX} are allowed",
+            attachments.len()
+        )));
     }
     attachments.iter().try_for_each(check_attachment)?;
     if mentions.len() > MENTIONS_MAX {
@@ -227,7 +232,7 @@ fn check_attachment(attachment: &FileAttachment) -> Result<(), ErrorReply> {
         check_text("attachments.receipt", receipt, ATTACHMENT_RECEIPT_BYTES)?;
     }
     if attachment.size_bytes > COUNTER_MAX || attachment.duration_ms.is_some_and(|ms| ms > COUNTER_MAX) {
-        return Err(bad(format!("`data.attachments`: numbers are at most {COUNTER_MAX}")));
+        return Err(bad(format!("`data.attachments`: `size_bytes` and `duration_ms` must be at most {COUNTER_MAX}")));
     }
     Ok(())
 }
@@ -245,7 +250,9 @@ fn encrypted(
             Encrypted { ciphertext, nonce, tag, key_version, algorithm }
         }
         _ => {
-            return Err(bad("`data`: `ciphertext`, `nonce`, `tag`, `key_version` and `algorithm` need each other"));
+            return Err(bad(
+                "`data`: `ciphertext`, `nonce`, `tag`, `key_version` and `algorithm` must be given together",
+            ));
         }
     };
     check_bytes("ciphertext", &encrypted.ciphertext, CIPHERTEXT_BYTES)?;
@@ -270,7 +277,7 @@ impl HistoryQuery {
             (None, None) => HistoryPosition::Latest,
             (Some(seq), None) => HistoryPosition::After(in_range("after_seq", seq)?),
             (None, Some(seq)) => HistoryPosition::Before(in_range("before_seq", seq)?),
-            (Some(_), Some(_)) => return Err(bad("`data`: want at most one of `after_seq` and `before_seq`")),
+            (Some(_), Some(_)) => return Err(bad("`data`: expected at most one of `after_seq` and `before_seq`")),
         };
         let limit = check_limit(self.limit, HISTORY_PAGE_DEFAULT, HISTORY_PAGE_MAX)?;
         Ok(ValidHistory { conversation_id: self.conversation_id, position, limit })
@@ -281,7 +288,10 @@ impl HistoryBatch {
     /// Validates the batch and returns the event limit per conversation.
     pub fn validate(&self) -> Result<u32, ErrorReply> {
         if !(1..=HISTORY_BATCH_MAX).contains(&self.conversations.len()) {
-            return Err(bad(format!("`data.conversations`: want 1 to {HISTORY_BATCH_MAX}")));
+            return Err(bad(format!(
+                "`data.conversations`: expected 1 to {HISTORY_BATCH_MAX} items, got {}",
+                self.conversations.len()
+            )));
         }
         for seq in self.conversations.iter().filter_map(|it| it.after_seq) {
             in_range("after_seq", seq)?;
@@ -293,7 +303,7 @@ impl HistoryBatch {
 impl SyncQuery {
     pub fn validate(&self) -> Result<ValidSync, ErrorReply> {
         if self.rev.get() > COUNTER_MAX {
-            return Err(bad(format!("`data.rev`: at most {COUNTER_MAX}")));
+            return Err(bad(format!("`data.rev`: expected at most {COUNTER_MAX}, got {}", self.rev.get())));
         }
         let limit = check_limit(self.limit, SYNC_PAGE_DEFAULT, SYNC_PAGE_MAX)?;
         Ok(ValidSync { rev: self.rev, limit })
@@ -304,7 +314,11 @@ impl SyncQuery {
 const COUNTER_MAX: u64 = i64::MAX as u64;
 
 pub(super) fn in_range(field: &str, seq: Seq) -> Result<Seq, ErrorReply> {
-    if seq.get() > COUNTER_MAX { Err(bad(format!("`data.{field}`: at most {COUNTER_MAX}"))) } else { Ok(seq) }
+    if seq.get() > COUNTER_MAX {
+        Err(bad(format!("`data.{field}`: expected at most {COUNTER_MAX}, got {}", seq.get())))
+    } else {
+        Ok(seq)
+    }
 }
 
 impl ProfileQuery {

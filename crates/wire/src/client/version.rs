@@ -14,7 +14,7 @@ pub struct ClientVersion {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is not a version: want numbers with dots between them, such as 2.10.3")]
+#[error("{0:?} is not a version: expected numbers separated by dots, such as 2.10.3")]
 pub struct InvalidVersion(String);
 
 impl FromStr for ClientVersion {

@@ -14,15 +14,15 @@ const LENGTH_BYTES: usize = size_of::<u32>();
 #[derive(Debug, thiserror::Error)]
 pub enum CodecError {
     /// A whole frame with something in it that this release does not know. The stream goes on behind it.
-    #[error("{0} that this release does not know")]
+    #[error("received {0} that this release does not support")]
     Unknown(UnknownFrame),
-    #[error("a frame of {bytes} bytes: at most {CLUSTER_FRAME_BYTES} are allowed")]
+    #[error("frame too large: {bytes} bytes, at most {CLUSTER_FRAME_BYTES} are allowed")]
     TooLarge { bytes: usize },
-    #[error("a frame with {bytes} bytes after its end")]
+    #[error("the frame has {bytes} trailing bytes")]
     TrailingBytes { bytes: usize },
-    #[error("a malformed frame")]
+    #[error("malformed frame")]
     Malformed(#[from] rmp_serde::decode::Error),
-    #[error("a frame that cannot be encoded")]
+    #[error("failed to encode a frame")]
     Unencodable(#[from] rmp_serde::encode::Error),
 }
 

@@ -235,17 +235,17 @@ pub enum KeysWritten {
 /// Key data that exceeds a limit or is not storable text.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidKeys {
-    #[error("`{field}`: want 1 to {max_bytes} printable ASCII characters")]
+    #[error("`{field}`: expected 1 to {max_bytes} printable ASCII characters")]
     Text { field: &'static str, max_bytes: usize },
-    #[error("`{field}`: want {bytes} bytes in base64, as the identity key is one of Curve25519")]
+    #[error("`{field}`: expected {bytes} bytes in base64, because the identity key is a Curve25519 key")]
     Length { field: &'static str, bytes: usize },
-    #[error("`name`: want something to be read, of {NAME_BYTES} bytes at most and without control characters")]
+    #[error("`name`: expected visible text of at most {NAME_BYTES} bytes, without control characters")]
     Name,
-    #[error("`{field}`: want {least} to {most} of them")]
+    #[error("`{field}`: expected {least} to {most} items")]
     Count { field: &'static str, least: usize, most: usize },
-    #[error("`{field}`: an id is there twice")]
+    #[error("`{field}`: duplicate id; ids must be unique")]
     Twice { field: &'static str },
-    #[error("`{field}`: beyond what there can be")]
+    #[error("`{field}`: expected at most {max}", max = i64::MAX)]
     OutOfRange { field: &'static str },
 }
 

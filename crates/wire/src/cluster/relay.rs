@@ -39,7 +39,7 @@ impl TryFrom<Bytes> for FramedCommand {
     fn try_from(frame: Bytes) -> Result<Self, Self::Error> {
         match decode_commands(Format::MessagePack, &frame).unwrap_or_default().pop().map(|it| it.command) {
             Some(Ok(Command::Relayed(command))) => Ok(Self(Box::new(command))),
-            _ => Err("no relayed command of this release"),
+            _ => Err("the relayed command is malformed or unknown to this release"),
         }
     }
 }
@@ -58,7 +58,7 @@ impl TryFrom<Bytes> for FramedReply {
     fn try_from(frame: Bytes) -> Result<Self, Self::Error> {
         match decode_outbound(Format::MessagePack, &frame).unwrap_or_default().pop() {
             Some(Outbound::Reply { reply, .. }) => Ok(Self(Box::new(reply))),
-            _ => Err("no reply of this release"),
+            _ => Err("the relayed reply is malformed or unknown to this release"),
         }
     }
 }

@@ -281,7 +281,7 @@ pub enum Refusal {
     /// The owner, but still loading or re-fencing; retry shortly.
     #[error("the owner is not serving the slot yet")]
     NotServing,
-    #[error("a queue is full")]
+    #[error("overloaded: a queue is full")]
     Overloaded { retry_after_ms: u64 },
     #[error("the store cannot be reached")]
     StoreUnavailable,
@@ -297,9 +297,9 @@ pub enum Refusal {
     NotAllowed(String),
     #[error("no change: {0}")]
     NoChange(String),
-    #[error("a limit is reached: {0}")]
+    #[error("limit reached: {0}")]
     LimitReached(String),
-    #[error("invalid: {0}")]
+    #[error("invalid request: {0}")]
     Invalid(String),
     #[error("not the Raft leader")]
     NotLeader { leader: Option<NodeId> },
@@ -307,7 +307,7 @@ pub enum Refusal {
     NotInitialised,
     #[error("this peer may not make this call")]
     Forbidden,
-    #[error("an internal fault")]
+    #[error("internal error")]
     Internal,
     /// The answer to [`Treatment::Withheld`]. Since level 5.
     #[error("withheld by moderation")]

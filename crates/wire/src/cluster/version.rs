@@ -50,7 +50,7 @@ pub struct Introduction {
 
 /// A process that is too old for its cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("the cluster is at level {cluster}, and this process speaks level {process}: start a newer release")]
+#[error("the cluster is at level {cluster}, but this process supports only level {process}: start a newer release")]
 pub struct Outdated {
     pub cluster: Level,
     pub process: Level,

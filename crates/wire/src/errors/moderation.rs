@@ -51,7 +51,7 @@ impl ModerationKind {
         match self {
             Self::Sanctioned => "a moderator has barred you from writing",
             Self::Banned => "a moderator has barred you from signing in",
-            Self::Held => "the message waits for a moderator's review",
+            Self::Held => "the message is awaiting a moderator's review",
             Self::NewUser => "as a new user you may not do this",
             Self::Refused => "this content is not allowed",
         }
@@ -116,7 +116,7 @@ mod tests {
         let held = ErrorReply::from(Moderation::new(ModerationKind::Held, Some("links".into())));
         let expected = json!({
             "code": "forbidden",
-            "message": "the message waits for a moderator's review: links",
+            "message": "the message is awaiting a moderator's review: links",
             "retryable": false,
             "moderation": { "kind": "held", "reason": "links" },
         });

@@ -18,7 +18,10 @@ fn bad_data_is_a_bad_request_that_names_the_field() {
             r#"{"id":1,"type":"dm:send","data":{"temp_id":3}}"#,
             "`data.temp_id`: invalid type: integer `3`, expected a string",
         ),
-        (r#"{"id":1,"type":"dm:send","data":{"temp_id":"a","to":""}}"#, "`data.to`: a user id has 1 to 128 bytes"),
+        (
+            r#"{"id":1,"type":"dm:send","data":{"temp_id":"a","to":""}}"#,
+            "`data.to`: a user id must be 1 to 128 bytes long",
+        ),
         (r#"{"id":1,"type":"dm:send","data":{"temp_id":"a","text":"x"}}"#, "unknown field `text`"),
         (r#"{"id":1,"type":"dm:send","data":{"temp_id":"a","temp_id":"b"}}"#, "duplicate field `temp_id`"),
         (r#"{"id":1,"type":"dm:send","data":{"temp_id":"\ud800"}}"#, "`data.temp_id`"),
