@@ -24,8 +24,21 @@ const MIGRATIONS: &[(&str, &str)] = &migrations!(
     "V17__merges"
 );
 
-const FUNCTIONS: &str = include_str!("../../../migrations/functions.sql");
-/// The store's newest migration, and the hash of the file that its functions are from.
+macro_rules! functions {
+    ($($name:literal)+) => {
+        concat!(
+            include_str!("../../../migrations/functions/preamble.sql"),
+            $("\n", include_str!(concat!("../../../migrations/functions/", $name, ".sql"))),+
+        )
+    };
+}
+/// The files of `migrations/functions/` as one script. A function in the language `sql` must follow those that it calls.
+const FUNCTIONS: &str = functions!(
+    "partitions" "fences" "commits" "moves" "comparison" "keys" "external_ids" "personal"
+    "audit" "schedule" "reports" "emptying" "retention" "search"
+);
+
+/// The store's newest migration, and the hash of the script that its functions are from.
 const APPLIED: &str =
     "SELECT max(version), obj_description('slot_parents'::regproc, 'pg_proc') FROM tertulia_schema_history";
 
@@ -134,5 +147,20 @@ mod tests {
             .collect();
         files.sort_by_key(|name| (name.find('_'), name.clone()));
         assert!(files.iter().eq(MIGRATIONS.iter().map(|(name, _)| name)), "{files:?}");
+    }
+
+    #[test]
+    fn every_file_of_functions_is_applied() {
+        for file in std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../migrations/functions")).unwrap() {
+            let path = file.unwrap().path();
+            assert!(FUNCTIONS.contains(&std::fs::read_to_string(&path).unwrap()), "{}", path.display());
+        }
+    }
+
+    /// Only a migration that it does not know keeps an older node from putting its own functions back.
+    #[test]
+    fn other_functions_come_with_a_new_migration() {
+        let hash = format!("{:016x}", xxh3_64(FUNCTIONS.as_bytes()));
+        assert_eq!((MIGRATIONS.len(), &*hash), (17, "4bd6a95f3683d739"), "the hash may change only with the number");
     }
 }

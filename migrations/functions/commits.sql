@@ -1,0 +1,203 @@
+-- === Commits ===
+
+-- One group commit of the append path: conversations and members that are new or changed, events with what they do to
+-- earlier messages, members' standings, and cursors that moved. At most one row of each conversation, member and standing.
+-- The caller assigned ids and seqs from its memory; where that was stale, or an event is a duplicate, a unique index
+-- stops it and the whole batch is refused with TT002: the caller then looks closer. Call it in autocommit only.
+CREATE OR REPLACE FUNCTION commit_events(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
+    c_slot integer[], c_id uuid[], c_kind smallint[], c_lo uuid[], c_hi uuid[], c_name text[], c_members bigint[],
+    c_large boolean[], c_by uuid[], c_at bigint[],
+    m_slot integer[], m_conversation uuid[], m_user uuid[], m_role smallint[], m_joined bigint[], m_left bigint[],
+    e_slot integer[], e_conversation uuid[], e_seq bigint[], e_id uuid[], e_message_no bigint[], e_kind smallint[],
+    e_sender uuid[], e_at bigint[], e_temp_id text[], e_hash bigint[], e_target_seq bigint[], e_target uuid[], e_body bytea[],
+    r_slot integer[], r_conversation uuid[], r_message_seq bigint[], r_user uuid[], r_emoji text[], r_add boolean[],
+    s_slot integer[], s_conversation uuid[], s_user uuid[], s_id uuid[], s_delivered bigint[], s_read bigint[],
+    s_read_message_no bigint[], s_blocks boolean[],
+    k_slot integer[], k_consumer text[], k_event uuid[],
+    c_settings bytea[]
+) RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+    inserted bigint;
+    x        record;
+    was      record;
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
+    IF cardinality(c_slot) > 0 OR ARRAY[2, 3, 4, 130, 131]::smallint[] && e_kind THEN
+        PERFORM pg_advisory_xact_lock_shared(content_lock(), s) FROM unnest(p_slots) AS s;
+    END IF;
+    IF cardinality(c_slot) > 0 THEN
+        INSERT INTO conversation (slot, id, kind, direct_lo, direct_hi, name, members, large, created_by, created_at_ms, settings)
+            SELECT * FROM unnest(c_slot, c_id, c_kind, c_lo, c_hi, c_name, c_members, c_large, c_by, c_at, c_settings)
+            ON CONFLICT (slot, id) DO UPDATE SET
+                name = excluded.name, members = excluded.members, large = excluded.large,
+                created_by = excluded.created_by, created_at_ms = excluded.created_at_ms, settings = excluded.settings;
+    END IF;
+    IF cardinality(m_slot) > 0 THEN
+        INSERT INTO member (slot, conversation_id, user_id, role, joined_seq, left_seq)
+            SELECT * FROM unnest(m_slot, m_conversation, m_user, m_role, m_joined, m_left)
+            ON CONFLICT (slot, conversation_id, user_id) DO UPDATE SET
+                role = excluded.role, joined_seq = excluded.joined_seq, left_seq = excluded.left_seq;
+    END IF;
+    IF cardinality(e_slot) > 0 THEN
+        INSERT INTO event (slot, conversation_id, seq, id, message_no, kind, sender_id, created_at_ms, temp_id, payload_hash,
+                           target_seq, target_id, body)
+            SELECT * FROM unnest(e_slot, e_conversation, e_seq, e_id, e_message_no, e_kind, e_sender, e_at, e_temp_id, e_hash,
+                                 e_target_seq, e_target, e_body)
+            ON CONFLICT DO NOTHING;
+        GET DIAGNOSTICS inserted = ROW_COUNT;
+        IF inserted <> cardinality(e_slot) THEN
+            RAISE EXCEPTION USING ERRCODE = 'TT002', MESSAGE = 'a duplicate or a stale seq';
+        END IF;
+        -- Edits and deletions. On the leaf: an UPDATE through the parent would plan, and lock, every partition.
+        -- 130 and 131 are their shadowed kinds. A shadowed edit changes only a shadowed message, which is 129.
+        IF ARRAY[2, 3, 130, 131]::smallint[] && e_kind THEN
+            FOR x IN SELECT * FROM unnest(e_slot, e_conversation, e_kind, e_at, e_target_seq, e_body)
+                         AS e (slot, conversation, kind, at, target, body) WHERE e.kind IN (2, 3, 130, 131)
+            LOOP
+                EXECUTE format('SELECT deleted_at_ms IS NULL AS is_there, timer_s, EXISTS (SELECT files_named(body)) AS has_files '
+                               'FROM event_s%s WHERE conversation_id = $1 AND seq = $2', x.slot) INTO was USING x.conversation, x.target;
+                -- Only where retention applies: elsewhere files are kept.
+                IF was.has_files THEN
+                    IF was.timer_s IS NOT NULL
+                        OR EXISTS (SELECT 1 FROM expiry y WHERE y.slot = x.slot AND y.conversation_id = x.conversation AND y.kind = 1) THEN
+                        PERFORM release_files(x.slot, x.conversation, ARRAY[x.target], x.at);
+                    END IF;
+                END IF;
+                IF x.kind IN (2, 130) AND was.is_there IS NOT true THEN
+                    -- It was emptied after the edit had been decided.
+                    EXECUTE format('UPDATE event_s%s SET body = %L '
+                                   'WHERE conversation_id = $1 AND target_seq = $2 AND kind IN (2, 130)', x.slot, ''::bytea)
+                        USING x.conversation, x.target;
+                ELSIF x.kind IN (2, 130) THEN
+                    EXECUTE format('UPDATE event_s%s SET body = $3, edited_at_ms = $4 '
+                                   'WHERE conversation_id = $1 AND seq = $2 AND deleted_at_ms IS NULL AND kind = $5', x.slot)
+                        USING x.conversation, x.target, x.body, x.at, x.kind - 1;
+                ELSE
+                    EXECUTE format('UPDATE event_s%s SET body = %L, deleted_at_ms = $3 '
+                                   'WHERE conversation_id = $1 AND seq = $2', x.slot, ''::bytea)
+                        USING x.conversation, x.target, x.at;
+                    EXECUTE format('UPDATE event_s%s SET body = %L '
+                                   'WHERE conversation_id = $1 AND target_seq = $2 AND kind IN (2, 130)', x.slot, ''::bytea)
+                        USING x.conversation, x.target;
+                    EXECUTE format('DELETE FROM reaction_s%s WHERE conversation_id = $1 AND message_seq = $2', x.slot)
+                        USING x.conversation, x.target;
+                END IF;
+            END LOOP;
+        END IF;
+    END IF;
+    IF cardinality(r_slot) > 0 THEN
+        FOR x IN SELECT * FROM unnest(r_slot, r_conversation, r_message_seq, r_user, r_emoji, r_add)
+                     AS r (slot, conversation, message_seq, user_id, emoji, added)
+        LOOP
+            IF x.added THEN
+                -- Not to a message that was emptied after the reaction had been decided.
+                EXECUTE format('INSERT INTO reaction_s%1$s (slot, conversation_id, message_seq, user_id, emoji) SELECT slot, $1, $2, $3, $4 '
+                               'FROM event_s%1$s WHERE conversation_id = $1 AND seq = $2 AND deleted_at_ms IS NULL ON CONFLICT DO NOTHING', x.slot)
+                    USING x.conversation, x.message_seq, x.user_id, x.emoji;
+            ELSE
+                EXECUTE format('DELETE FROM reaction_s%s '
+                               'WHERE conversation_id = $1 AND message_seq = $2 AND user_id = $3 AND emoji = $4', x.slot)
+                    USING x.conversation, x.message_seq, x.user_id, x.emoji;
+            END IF;
+        END LOOP;
+    END IF;
+    IF cardinality(s_slot) > 0 THEN
+        -- Never inserts: who has a standing is a member. Were it not so, the row would be one of a member long gone.
+        INSERT INTO member AS m (slot, conversation_id, user_id, role, joined_seq, left_seq, standing_id, delivered_seq,
+                                 read_seq, read_message_no, blocks_peer)
+            SELECT s.slot, s.conversation, s.user_id, 0, 1, 0, s.id, s.delivered, s.read, s.read_message_no, s.blocks
+            FROM unnest(s_slot, s_conversation, s_user, s_id, s_delivered, s_read, s_read_message_no, s_blocks)
+                AS s (slot, conversation, user_id, id, delivered, read, read_message_no, blocks)
+            ON CONFLICT (slot, conversation_id, user_id) DO UPDATE SET
+                standing_id = excluded.standing_id,
+                delivered_seq = greatest(m.delivered_seq, excluded.delivered_seq),
+                read_seq = greatest(m.read_seq, excluded.read_seq),
+                read_message_no = greatest(m.read_message_no, excluded.read_message_no),
+                blocks_peer = excluded.blocks_peer;
+    END IF;
+    IF cardinality(k_slot) > 0 THEN
+        INSERT INTO slot_cursor AS k (slot, consumer, event_id)
+            SELECT * FROM unnest(k_slot, k_consumer, k_event)
+            ON CONFLICT (slot, consumer) DO UPDATE SET event_id = excluded.event_id WHERE k.event_id < excluded.event_id;
+    END IF;
+END $$;
+
+-- One commit of the mailbox path: folded inbox rows, mirrored blocks, and profiles.
+CREATE OR REPLACE FUNCTION commit_mailboxes(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
+    i_slot integer[], i_user uuid[], i_conversation uuid[], i_peer uuid[], i_name text[], i_large boolean[],
+    i_joined bigint[], i_left bigint[], i_last_event uuid[], i_last_seq bigint[], i_last_message_no bigint[],
+    i_last_at bigint[], i_read_seq bigint[], i_read_message_no bigint[], i_others_delivered bigint[], i_others_read bigint[],
+    i_rev bigint[],
+    b_slot integer[], b_user uuid[], b_other uuid[], b_by_user boolean[], b_by_other boolean[],
+    u_slot integer[], u_id uuid[], u_name text[], u_own_name boolean[], u_avatar text[], u_shares boolean[],
+    u_disabled boolean[],
+    i_fields bytea[], u_fields bytea[]
+) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
+    IF cardinality(i_slot) > 0 THEN
+        INSERT INTO inbox (slot, user_id, conversation_id, peer_id, name, large, joined_seq, left_seq, last_event_id, last_seq,
+                           last_message_no, last_at_ms, read_seq, read_message_no, others_delivered_seq, others_read_seq, rev,
+                           fields)
+            SELECT * FROM unnest(i_slot, i_user, i_conversation, i_peer, i_name, i_large, i_joined, i_left, i_last_event,
+                                 i_last_seq, i_last_message_no, i_last_at, i_read_seq, i_read_message_no,
+                                 i_others_delivered, i_others_read, i_rev, i_fields)
+            ON CONFLICT (slot, user_id, conversation_id) DO UPDATE SET
+                peer_id = excluded.peer_id, name = excluded.name, large = excluded.large, joined_seq = excluded.joined_seq,
+                left_seq = excluded.left_seq, last_event_id = excluded.last_event_id, last_seq = excluded.last_seq,
+                last_message_no = excluded.last_message_no, last_at_ms = excluded.last_at_ms,
+                read_seq = excluded.read_seq, read_message_no = excluded.read_message_no,
+                others_delivered_seq = excluded.others_delivered_seq, others_read_seq = excluded.others_read_seq,
+                rev = excluded.rev, fields = excluded.fields;
+    END IF;
+    IF cardinality(b_slot) > 0 THEN
+        INSERT INTO block (slot, user_id, other_id, by_user, by_other)
+            SELECT * FROM unnest(b_slot, b_user, b_other, b_by_user, b_by_other)
+            ON CONFLICT (slot, user_id, other_id) DO UPDATE SET by_user = excluded.by_user, by_other = excluded.by_other;
+    END IF;
+    IF cardinality(u_slot) > 0 THEN
+        INSERT INTO profile (slot, user_id, name, own_name, avatar_url, shares_presence, disabled, fields)
+            SELECT * FROM unnest(u_slot, u_id, u_name, u_own_name, u_avatar, u_shares, u_disabled, u_fields)
+            ON CONFLICT (slot, user_id) DO UPDATE SET
+                name = excluded.name, own_name = excluded.own_name, avatar_url = excluded.avatar_url,
+                shares_presence = excluded.shares_presence, disabled = excluded.disabled, fields = excluded.fields;
+        INSERT INTO search_name_due (slot, user_id) SELECT * FROM unnest(u_slot, u_id);
+    END IF;
+END $$;
+
+-- One commit of notifications: devices as they are from now on, and notices, merged: the mark only grows, and what is NULL
+-- stays as it is.
+CREATE OR REPLACE FUNCTION commit_notices(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
+    d_slot integer[], d_user uuid[], d_id uuid[], d_platform smallint[], d_state smallint[], d_token text[],
+    d_app_version text[], d_at bigint[],
+    n_slot integer[], n_user uuid[], n_conversation uuid[], n_handled bigint[], n_muted bigint[],
+    n_quiet_from smallint[], n_quiet_to smallint[], n_utc_offset smallint[],
+    d_sign_in bytea[]
+) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
+    IF cardinality(d_slot) > 0 THEN
+        INSERT INTO device AS d (slot, user_id, device_id, platform, state, token, app_version, registered_at_ms,
+                                 sign_in, active_since_ms)
+            SELECT x.*, x.at FROM unnest(d_slot, d_user, d_id, d_platform, d_state, d_token, d_app_version, d_at, d_sign_in)
+                AS x (slot, user_id, device_id, platform, state, token, app_version, at, sign_in)
+            ON CONFLICT (slot, user_id, device_id) DO UPDATE SET
+                state = excluded.state, token = excluded.token, app_version = excluded.app_version,
+                registered_at_ms = excluded.registered_at_ms, sign_in = excluded.sign_in,
+                active_since_ms = CASE WHEN d.state = 1 THEN d.active_since_ms ELSE excluded.active_since_ms END;
+    END IF;
+    IF cardinality(n_slot) > 0 THEN
+        INSERT INTO notice AS n (slot, user_id, conversation_id, handled_seq, muted_until_ms, quiet_from, quiet_to,
+                                 utc_offset)
+            SELECT * FROM unnest(n_slot, n_user, n_conversation, n_handled, n_muted, n_quiet_from, n_quiet_to, n_utc_offset)
+            ON CONFLICT (slot, user_id, conversation_id) DO UPDATE SET
+                handled_seq = greatest(n.handled_seq, excluded.handled_seq),
+                muted_until_ms = coalesce(excluded.muted_until_ms, n.muted_until_ms),
+                quiet_from = coalesce(excluded.quiet_from, n.quiet_from),
+                quiet_to = coalesce(excluded.quiet_to, n.quiet_to),
+                utc_offset = coalesce(excluded.utc_offset, n.utc_offset);
+    END IF;
+END $$;

@@ -1,0 +1,84 @@
+-- === Emptying events ===
+-- The one way in which content goes without an event. The caller has checked the fence, and empties one slot in a transaction. Custom
+-- plans: with the slot as a constant, a statement locks the partitions of that slot alone.
+
+-- The advisory lock of a slot's content, with the slot's number: "gone" in ASCII. Who empties has it alone. A commit shares it if it changes
+-- rows that exist, so that it neither gives content to what was just emptied nor waits for rows in another order.
+CREATE OR REPLACE FUNCTION content_lock() RETURNS integer LANGUAGE sql IMMUTABLE AS $$ SELECT x'676f6e65'::integer $$;
+
+-- Also keeps out whoever indexes for search (lock_search), who may have read what is about to go.
+CREATE OR REPLACE FUNCTION lock_content(p_slot integer) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM pg_advisory_xact_lock_shared(x'736561726368'::bigint);
+    PERFORM pg_advisory_xact_lock(content_lock(), p_slot);
+END $$;
+
+-- The keys of the bucket's files in a message's body: the values of "k" before "n", as `Attachment` in wire/src/event.rs is stored.
+CREATE OR REPLACE FUNCTION files_named(p_body bytea) RETURNS SETOF text LANGUAGE sql IMMUTABLE AS $$
+    SELECT found[1] FROM regexp_matches(
+        CASE WHEN position('\xa16bd9'::bytea IN p_body) > 0 THEN encode(p_body, 'escape') END,
+        '\\241k\\331.{1,4}(attachments/[0-9A-Z]{26}/[0-9A-Z]{26}/[A-Za-z0-9_-][A-Za-z0-9_.-]{0,95})\\241n', 'g') AS found
+$$;
+
+-- These messages and their edits are about to lose their content. A file of theirs goes unless another message names it.
+CREATE OR REPLACE FUNCTION release_files(p_slot integer, p_conversation uuid, p_messages bigint[], p_now bigint) RETURNS void
+LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
+BEGIN
+    INSERT INTO expiry (slot, conversation_id, kind, seq, file, due_at_ms)
+        SELECT DISTINCT p_slot, p_conversation, 4, e.seq, file, p_now FROM (
+            SELECT m.seq, m.body FROM event m WHERE m.slot = p_slot AND m.conversation_id = p_conversation AND m.seq = ANY (p_messages)
+            UNION ALL SELECT x.target_seq, x.body FROM event x
+                WHERE x.slot = p_slot AND x.conversation_id = p_conversation AND x.target_seq = ANY (p_messages) AND x.kind IN (2, 130)
+        ) e, files_named(e.body) AS file
+        ON CONFLICT (slot, conversation_id, kind, seq, file) DO UPDATE SET due_at_ms = greatest(excluded.due_at_ms, expiry.due_at_ms + 1);
+END $$;
+
+-- Has a move of the slot, if there is one, compare these events and their reactions again.
+CREATE OR REPLACE FUNCTION note_emptied(p_slot integer, p_conversation uuid, p_seqs bigint[]) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    IF EXISTS (SELECT 1 FROM pg_publication_rel r WHERE r.prrelid = to_regclass('event_s' || p_slot)) THEN
+        INSERT INTO emptied_block SELECT DISTINCT p_slot, p_conversation, seq / 256 FROM unnest(p_seqs) AS seq
+            ON CONFLICT (slot, conversation_id, block) DO UPDATE SET block = excluded.block;
+    ELSE
+        DELETE FROM emptied_block WHERE slot = p_slot;
+    END IF;
+END $$;
+
+-- Empties those of the events that are messages, also shadowed ones (129), or reactions,
+-- and returns how many rows of the log lost their content. It may be repeated.
+-- A message then reads as deleted at p_now. Its edits, its reactions, its text in the search index and the conversation's cached pages go
+-- with it, and its files are released. A reaction takes its sender's other reactions to that message along. Rows up to p_removed_seq
+-- are not rewritten: the caller deletes them.
+CREATE OR REPLACE FUNCTION empty_events(p_slot integer, p_conversation uuid, p_seqs bigint[], p_now bigint, p_removed_seq bigint DEFAULT 0)
+RETURNS bigint LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
+DECLARE
+    messages bigint[];
+    targets  bigint[];
+    users    uuid[];
+    emptied  bigint[];
+BEGIN
+    PERFORM lock_content(p_slot);
+    SELECT array_agg(e.seq) FILTER (WHERE e.kind IN (1, 129)),
+           array_agg(e.target_seq) FILTER (WHERE e.kind = 4 AND e.body <> ''), array_agg(e.sender_id) FILTER (WHERE e.kind = 4 AND e.body <> '')
+        INTO messages, targets, users
+        FROM event e WHERE e.slot = p_slot AND e.conversation_id = p_conversation AND e.seq = ANY (p_seqs);
+    emptied := ARRAY(
+        SELECT m.seq FROM event m WHERE m.slot = p_slot AND m.conversation_id = p_conversation AND m.seq = ANY (messages) AND m.body <> ''
+        UNION SELECT x.seq FROM event x
+            WHERE x.slot = p_slot AND x.conversation_id = p_conversation AND x.target_seq = ANY (messages || targets) AND x.body <> ''
+              AND (x.kind IN (2, 4, 130, 132) AND x.target_seq = ANY (messages)
+                   OR x.kind = 4 AND (x.target_seq, x.sender_id) IN (SELECT * FROM unnest(targets, users))));
+    IF cardinality(emptied) = 0 THEN
+        RETURN 0;
+    END IF;
+    PERFORM release_files(p_slot, p_conversation, messages, p_now);
+    UPDATE event e SET body = '', deleted_at_ms = CASE WHEN e.kind IN (1, 129) THEN p_now END
+        WHERE e.slot = p_slot AND e.conversation_id = p_conversation
+          AND e.seq = ANY (ARRAY(SELECT seq FROM unnest(emptied) AS seq WHERE seq > p_removed_seq));
+    DELETE FROM reaction r WHERE r.slot = p_slot AND r.conversation_id = p_conversation AND r.message_seq = ANY (messages || targets)
+        AND (r.message_seq = ANY (messages) OR (r.message_seq, r.user_id) IN (SELECT * FROM unnest(targets, users)));
+    DELETE FROM search_message s WHERE s.conversation_id = p_conversation AND s.seq = ANY (messages);
+    UPDATE conversation c SET emptyings = c.emptyings + 1 WHERE c.slot = p_slot AND c.id = p_conversation;
+    PERFORM note_emptied(p_slot, p_conversation, emptied || targets);
+    RETURN cardinality(emptied);
+END $$;

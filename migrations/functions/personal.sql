@@ -1,0 +1,175 @@
+-- === Exports, erasures and merges ===
+-- One lane writes their jobs, so what a function has read stays as it is. Each may be repeated.
+
+-- Whether the user was erased, and the app has not enabled them again. A slot of an earlier release's node has no jobs.
+CREATE OR REPLACE FUNCTION is_erased(p_slot integer, p_user uuid) RETURNS boolean LANGUAGE plpgsql STABLE AS $$
+DECLARE
+    answer boolean := false;
+BEGIN
+    IF to_regclass('personal_job_s' || p_slot) IS NOT NULL THEN
+        EXECUTE format('SELECT EXISTS (SELECT 1 FROM personal_job_s%1$s j JOIN profile_s%1$s p USING (slot, user_id) '
+                       'WHERE j.slot = %1$s AND j.user_id = $1 AND j.kind = 1 AND p.disabled)', p_slot) INTO answer USING p_user;
+    END IF;
+    RETURN answer;
+END $$;
+
+-- Replaces the user's job of this kind by one that is due.
+CREATE OR REPLACE FUNCTION renew_personal_job(p_slot integer, p_user uuid, p_kind smallint, p_started bigint) RETURNS personal_job
+LANGUAGE sql AS $$
+    INSERT INTO personal_job AS j VALUES (p_slot, p_user, p_kind, p_started, NULL, 0, NULL, NULL)
+        ON CONFLICT (slot, user_id, kind) DO UPDATE SET
+            started_at_ms = p_started, ended_at_ms = NULL, due_at_ms = 0, lease = NULL, progress = NULL
+        RETURNING j.*
+$$;
+
+-- Returns the running job of this kind, new or not; nothing for the export of a user who is being erased.
+CREATE OR REPLACE FUNCTION start_personal_job(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slot integer, p_epoch bigint, p_now bigint,
+    p_user uuid, p_kind smallint
+) RETURNS SETOF personal_job LANGUAGE plpgsql AS $$
+DECLARE
+    running personal_job;
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
+    EXECUTE format('SELECT * FROM personal_job_s%1$s WHERE slot = %1$s AND user_id = $1 AND kind <= $2 AND ended_at_ms IS NULL '
+                   'ORDER BY kind LIMIT 1', p_slot) INTO running USING p_user, p_kind;
+    IF running.kind IS NULL THEN
+        RETURN NEXT renew_personal_job(p_slot, p_user, p_kind, p_now);
+    ELSIF running.kind = p_kind THEN
+        RETURN NEXT running;
+    END IF;
+END $$;
+
+-- Returns the user's merge. A new one begins if there is none, or if p_replaces.
+CREATE OR REPLACE FUNCTION start_merge(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slot integer, p_epoch bigint, p_now bigint,
+    p_user uuid, p_progress bytea, p_replaces boolean
+) RETURNS SETOF personal_job LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
+    INSERT INTO personal_job VALUES (p_slot, p_user, 3, p_now, NULL, 0, NULL, p_progress)
+        ON CONFLICT (slot, user_id, kind) DO UPDATE SET
+            started_at_ms = p_now, ended_at_ms = NULL, due_at_ms = 0, lease = NULL, progress = p_progress WHERE p_replaces;
+    RETURN QUERY EXECUTE format('SELECT * FROM personal_job_s%1$s WHERE slot = %1$s AND user_id = $1 AND kind = 3', p_slot) USING p_user;
+END $$;
+
+-- Leases the job that has been due longest, or returns the one that has this lease.
+CREATE OR REPLACE FUNCTION claim_personal_job(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slot integer, p_epoch bigint, p_now bigint,
+    p_lease bigint, p_due bigint
+) RETURNS SETOF personal_job LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
+    RETURN QUERY EXECUTE format($q$
+        UPDATE personal_job_s%1$s SET lease = $2, due_at_ms = $3 WHERE slot = %1$s AND (user_id, kind) = (
+            SELECT user_id, kind FROM personal_job_s%1$s WHERE due_at_ms IS NOT NULL AND (due_at_ms <= $1 OR lease = $2)
+            ORDER BY lease IS DISTINCT FROM $2, due_at_ms, started_at_ms LIMIT 1)
+        RETURNING *
+    $q$, p_slot) USING p_now, p_lease, p_due;
+END $$;
+
+-- Returns the job, if it has this lease. Without p_due it ends; a save that comes late does not bring it back.
+CREATE OR REPLACE FUNCTION save_personal_job(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slot integer, p_epoch bigint, p_now bigint,
+    p_user uuid, p_kind smallint, p_lease bigint, p_progress bytea, p_due bigint
+) RETURNS SETOF personal_job LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
+    RETURN QUERY EXECUTE format($q$
+        UPDATE personal_job_s%1$s SET progress = $5, due_at_ms = $6, ended_at_ms = CASE WHEN $6 IS NULL THEN coalesce(ended_at_ms, $1) END
+        WHERE slot = %1$s AND user_id = $2 AND kind = $3 AND lease = $4 AND (ended_at_ms IS NULL OR $6 IS NULL) RETURNING *
+    $q$, p_slot) USING p_now, p_user, p_kind, p_lease, p_progress, p_due;
+END $$;
+
+-- Starts, and returns, the listed erasures that this store does not have. Also those that ran in the hour before p_lost_at: another
+-- store may have lost its part of them.
+CREATE OR REPLACE FUNCTION repeat_erasures(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slot integer, p_epoch bigint, p_now bigint,
+    e_user uuid[], e_started bigint[], p_lost_at bigint
+) RETURNS SETOF personal_job LANGUAGE plpgsql AS $$
+DECLARE
+    x record;
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
+    FOR x IN EXECUTE format($q$
+        SELECT e.user_id, greatest(e.started, j.started_at_ms) AS started
+        FROM (SELECT user_id, max(started) AS started FROM unnest($1, $2) AS u (user_id, started) GROUP BY user_id) e
+        LEFT JOIN personal_job_s%1$s j ON j.slot = %1$s AND j.user_id = e.user_id AND j.kind = 1
+        WHERE j.user_id IS NULL OR j.started_at_ms < e.started
+            OR CASE WHEN j.ended_at_ms BETWEEN $3 - 3600000 AND $3 THEN is_erased(%1$s, e.user_id) END
+    $q$, p_slot) USING e_user, e_started, p_lost_at
+    LOOP
+        RETURN NEXT renew_personal_job(p_slot, x.user_id, 1::smallint, x.started);
+    END LOOP;
+END $$;
+
+-- When each slot has a job due next, in their order; NULL for never.
+CREATE OR REPLACE FUNCTION next_personal_jobs(p_slots integer[]) RETURNS SETOF bigint LANGUAGE plpgsql STABLE AS $$
+DECLARE
+    s integer;
+BEGIN
+    FOREACH s IN ARRAY p_slots LOOP
+        RETURN QUERY EXECUTE format('SELECT min(due_at_ms) FROM personal_job_s%s', s);
+    END LOOP;
+END $$;
+
+-- Deletes rows of a user's own slot, and returns how many of each table. A move replicates these deletions like any write, but its last
+-- comparison does not look for them.
+CREATE OR REPLACE FUNCTION erase_own_rows(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slot integer, p_epoch bigint, p_now bigint, p_user uuid
+) RETURNS TABLE (place text, removed bigint) LANGUAGE plpgsql AS $$
+BEGIN
+    -- Before the fence: a take-over must not wait for the indexer.
+    PERFORM lock_search();
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
+    FOREACH place IN ARRAY ARRAY['device', 'notice', 'key_device', 'key_message', 'key_backup', 'schedule', 'user_text'] LOOP
+        EXECUTE format('DELETE FROM %1$s_s%2$s WHERE slot = %2$s AND user_id = $1', place, p_slot) USING p_user;
+        GET DIAGNOSTICS removed = ROW_COUNT;
+        RETURN NEXT;
+    END LOOP;
+    EXECUTE format('DELETE FROM personal_job_s%1$s WHERE slot = %1$s AND user_id = $1 AND kind = 2', p_slot) USING p_user;
+    place := 'search_name';
+    DELETE FROM search_name n WHERE n.slot = p_slot AND n.user_id = p_user;
+    GET DIAGNOSTICS removed = ROW_COUNT;
+    RETURN NEXT;
+END $$;
+
+-- Erases what others have of a user in a slot. A message for a device is emptied, because its queue must have no hole.
+CREATE OR REPLACE FUNCTION erase_rows_of_others(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slot integer, p_epoch bigint, p_now bigint, p_user uuid
+) RETURNS TABLE (place text, removed bigint) LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
+    place := 'key_message';
+    EXECUTE format('UPDATE key_message_s%1$s SET body = %2$L WHERE sender_id = $1 AND body <> %2$L', p_slot, '') USING p_user;
+    GET DIAGNOSTICS removed = ROW_COUNT;
+    RETURN NEXT;
+    RETURN QUERY SELECT 'report'::text, erase_from_reports(p_slot, p_user);
+END $$;
+
+-- Empties what deletions have left of a user's events in a stretch of a log: reactions, shadowed events (kinds 129 to 132), words in the
+-- search index, and the hashes of payloads, with which a guess at a short message could be confirmed.
+CREATE OR REPLACE FUNCTION erase_derived_rows(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slot integer, p_epoch bigint, p_now bigint, p_user uuid,
+    p_conversation uuid, p_after bigint, p_up_to bigint
+) RETURNS TABLE (place text, removed bigint) LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
+DECLARE
+    seqs     bigint[];
+    shadowed bigint;
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
+    PERFORM lock_content(p_slot);
+    seqs := ARRAY(SELECT e.seq FROM event e WHERE e.slot = p_slot AND e.conversation_id = p_conversation AND e.seq > p_after
+                      AND e.seq <= p_up_to AND e.sender_id = p_user AND e.kind IN (1, 2, 4, 129, 130, 132));
+    UPDATE event e SET body = '', deleted_at_ms = CASE WHEN e.kind = 129 THEN p_now END
+        WHERE e.slot = p_slot AND e.conversation_id = p_conversation AND e.seq = ANY (seqs) AND e.kind > 128 AND e.body <> '';
+    GET DIAGNOSTICS shadowed = ROW_COUNT;
+    RETURN QUERY SELECT 'event'::text, shadowed + empty_events(p_slot, p_conversation, seqs, p_now);
+    UPDATE event e SET payload_hash = 0
+        WHERE e.slot = p_slot AND e.conversation_id = p_conversation AND e.seq = ANY (seqs) AND e.payload_hash <> 0;
+    PERFORM note_emptied(p_slot, p_conversation, seqs);
+    place := 'search_message';
+    DELETE FROM search_message m WHERE m.conversation_id = p_conversation AND m.seq = ANY (seqs);
+    GET DIAGNOSTICS removed = ROW_COUNT;
+    RETURN NEXT;
+END $$;
