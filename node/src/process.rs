@@ -18,33 +18,43 @@ use tertulia_wire::{WebhookEvent, cluster::LEVEL};
 use tokio::{net::TcpListener, sync::mpsc};
 
 use crate::{
-    admin::{self, Admin},
-    append::{self, LaneHandle, LaneSettings, Outlets},
-    attendance::Attendance,
-    audit, cache,
-    console::{Console, ConsoleParts},
-    controller::{Controller, Levels},
-    disk_usage, external_ids,
+    admin::{
+        console::{Console, ConsoleParts},
+        disk_usage,
+        gauges::Gauges,
+        port::{self, Admin},
+    },
+    cluster::{
+        controller::{Controller, Levels},
+        losses::{self, Losses},
+        moves::{Mover, Progresses},
+        peer_versions::PeerVersions,
+        peers::Peers,
+        raft::{self, Raft, RaftConfig},
+        slots::SlotTable,
+        store_probe::StoreProbe,
+    },
     fanout::{self, Backlog, COMMITTED_CHANNEL, Fanout, FanoutHandle, TYPING_CHANNEL},
-    gauges::Gauges,
-    keys,
-    load::Meter,
-    lookout::Lookout,
-    losses::{self, Losses},
-    mailbox::{self, FolderSettings, MailboxParts},
+    features::{
+        audit, external_ids, keys, personal, reports,
+        retention::{self, RetentionParts},
+        schedule, search,
+    },
+    jobs::{
+        notify::{self, NotifyParts, PendingSettings},
+        webhooks::{self, LedgerSettings, Wanted, WebhookParts},
+    },
+    log::{
+        append::{self, LaneHandle, LaneSettings, Outlets},
+        expiring::Expiring,
+        lanes::Lanes,
+        load::Meter,
+    },
+    mailbox::{self, InboxWriterSettings, MailboxParts},
     metrics,
-    moves::{Mover, Progresses},
-    notify::{self, DeskSettings, NotifyParts},
-    peers::Peers,
-    personal,
-    raft::{self, Raft, RaftConfig},
-    reports,
-    retention::{self, Expiring, RetentionParts},
-    schedule, search,
+    ownership::{self, Ownership},
     service::{self, Load, NodeService, Parts},
-    slots::{self, Keeper, Lanes, SlotTable},
-    store::{Lane, LaneId, Store, Writer},
-    webhooks::{self, LedgerSettings, Wanted, WebhookParts},
+    store::{Lane, LaneId, Store, Writer, cache},
 };
 
 /// The most pending notifications on one node. Further ones are read from the stores later.
@@ -167,14 +177,14 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
     let backlog = Backlog::default();
     let load = Load { meter, lanes: lanes.clone(), backlog: backlog.clone() };
     let lanes = Lanes::new(lanes);
-    let settings = FolderSettings { interval: Duration::from_millis(tuning.fold_interval_ms) };
+    let settings = InboxWriterSettings { interval: Duration::from_millis(tuning.fold_interval_ms) };
     let is_notifying = config.queue.enabled && config.push.enabled;
     let notify = notify::start(
         NotifyParts {
             stores: stores.clone(),
             peers: peers.clone(),
             redis: redis.clone(),
-            desk: is_notifying.then(|| desk_settings(&config)),
+            tracker: is_notifying.then(|| pending_settings(&config)),
         },
         &supervisor,
     );
@@ -225,7 +235,7 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
     supervisor.spawn(TaskSpec::fatal("fan-out"), task);
 
     let table = SlotTable::default();
-    let keeper = Keeper {
+    let ownership = Ownership {
         writer,
         stores: stores.clone(),
         lanes: lanes.clone(),
@@ -234,13 +244,13 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
         webhooks,
         table: table.clone(),
     };
-    supervisor.spawn(TaskSpec::fatal("slots"), slots::run(keeper, raft.map(), token.clone()));
+    supervisor.spawn(TaskSpec::fatal("slots"), ownership::run(ownership, raft.map(), token.clone()));
 
-    let attendance = Attendance::default();
-    let levels = Levels { attendance: attendance.clone(), max: config.cluster.level_max.unwrap_or(LEVEL) };
-    let lookout = Lookout::start(&stores, &config.stores, &raft.map(), &supervisor);
+    let peer_versions = PeerVersions::default();
+    let levels = Levels { peer_versions: peer_versions.clone(), max: config.cluster.level_max.unwrap_or(LEVEL) };
+    let store_probe = StoreProbe::start(&stores, &config.stores, &raft.map(), &supervisor);
     let node_timeout = Duration::from_millis(tuning.node_timeout_ms);
-    let controller = Controller::new(node, raft.clone(), node_timeout, levels, lookout.clone());
+    let controller = Controller::new(node, raft.clone(), node_timeout, levels, store_probe.clone());
     let pulses = controller.pulses();
     supervisor.spawn(TaskSpec::fatal("heartbeats"), controller.clone().beat(token.clone()));
     supervisor.spawn(TaskSpec::fatal("controller"), controller.clone().run(token.clone()));
@@ -286,9 +296,9 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
         cache,
         peers: peers.clone(),
         stores,
-        lookout,
+        store_probe,
         pulses,
-        attendance,
+        peer_versions,
         load,
         moves: progresses,
         traces,
@@ -321,7 +331,7 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
 
     let is_stopping = controller.is_stopping();
     let admin = Admin { writer, raft: raft.clone(), table, is_stopping, metrics: rendered };
-    supervisor.spawn(TaskSpec::fatal("admin"), admin::run(admin, console, admin_listener, token));
+    supervisor.spawn(TaskSpec::fatal("admin"), port::run(admin, console, admin_listener, token));
 
     let reason = supervisor.wait_for_end().await?;
     if matches!(reason, ExitReason::Signal(_)) {
@@ -334,9 +344,9 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
     Ok(reason)
 }
 
-fn desk_settings(config: &Config) -> DeskSettings {
+fn pending_settings(config: &Config) -> PendingSettings {
     let ms = |value: u64| i64::try_from(value).unwrap_or(i64::MAX);
-    DeskSettings {
+    PendingSettings {
         push_after_ms: ms(config.push.push_after_ms),
         // Sessions attach again well within that time.
         grace_ms: ms(config.push.push_after_ms),

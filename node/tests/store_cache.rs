@@ -6,12 +6,10 @@ use bytes::Bytes;
 use futures_util::future::join_all;
 use rand::{Rng as _, SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};
 use redis::{AsyncCommands as _, AsyncConnectionConfig, aio::MultiplexedConnection};
-use tertulia_node::{
+use tertulia_node::store::{
+    AppendBatch, FoldBatch, Lane, LaneId, NameFrom, NewEvent, Stamp, Store, StoreError, StoredProfile, Writer,
+    WrittenConversation, WrittenKind, WrittenMember, WrittenReaction,
     cache::{self, At, Cache},
-    store::{
-        AppendBatch, FoldBatch, Lane, LaneId, NameFrom, NewEvent, Stamp, Store, StoreError, StoredProfile, Writer,
-        WrittenConversation, WrittenKind, WrittenMember, WrittenReaction,
-    },
 };
 use tertulia_runtime::{config::CacheConfig, tasks::Supervisor};
 use tertulia_shard_map::{

@@ -13,9 +13,9 @@ use tertulia_wire::cluster::{Announcement, Call, DeliverEntry, DeliverTyping, Me
 
 use super::interest::Interest;
 use crate::{
-    entry::{LogEntry, Reach},
+    cluster::peers::Peers,
     mailbox::MailboxHandle,
-    peers::Peers,
+    store::entry::{LogEntry, Reach},
 };
 
 /// Calls of a kind under way to one node; beyond, nothing more of it is told there until some are through.
@@ -32,12 +32,12 @@ pub struct Announcer {
     mailboxes: MailboxHandle,
     peers: Peers,
     interest: Interest,
-    under_way: HashMap<Told, usize>,
+    under_way: HashMap<AnnounceCall, usize>,
 }
 
 /// A call that is under way, or over.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub struct Told {
+pub struct AnnounceCall {
     node: NodeId,
     what: What,
 }
@@ -57,8 +57,11 @@ impl Announcer {
         self.interest.declare(node, conversations, Instant::now());
     }
 
-    /// The calls to make; each ends with [`told`](Self::told).
-    pub fn announce<'a>(&mut self, entries: impl Iterator<Item = &'a LogEntry>) -> Vec<BoxFuture<'static, Told>> {
+    /// The calls to make; each ends with [`finished`](Self::finished).
+    pub fn announce<'a>(
+        &mut self,
+        entries: impl Iterator<Item = &'a LogEntry>,
+    ) -> Vec<BoxFuture<'static, AnnounceCall>> {
         let now = Instant::now();
         let mut by_node: BTreeMap<NodeId, Vec<Announcement>> = BTreeMap::new();
         for entry in entries.filter(|entry| entry.reach == Reach::Interested) {
@@ -83,7 +86,7 @@ impl Announcer {
         calls
     }
 
-    pub fn typing(&mut self, typing: &DeliverTyping, map: &ShardMap) -> Vec<BoxFuture<'static, Told>> {
+    pub fn typing(&mut self, typing: &DeliverTyping, map: &ShardMap) -> Vec<BoxFuture<'static, AnnounceCall>> {
         let mut by_node: BTreeMap<NodeId, Vec<UserId>> = BTreeMap::new();
         for user in &typing.recipients {
             if let Some(owner) = map.owner(map.slot_of_user(*user)) {
@@ -100,24 +103,24 @@ impl Announcer {
         calls.collect()
     }
 
-    pub fn told(&mut self, told: Told) {
-        if let Some(under_way) = self.under_way.get_mut(&told) {
+    pub fn finished(&mut self, sent: AnnounceCall) {
+        if let Some(under_way) = self.under_way.get_mut(&sent) {
             *under_way = under_way.saturating_sub(1);
         }
     }
 
     /// Only over a connection that is up.
-    fn call(&mut self, node: NodeId, what: What, call: Call) -> Option<BoxFuture<'static, Told>> {
-        let told = Told { node, what };
-        if self.under_way.get(&told).is_some_and(|under_way| *under_way >= CALLS_MAX) {
+    fn call(&mut self, node: NodeId, what: What, call: Call) -> Option<BoxFuture<'static, AnnounceCall>> {
+        let sent = AnnounceCall { node, what };
+        if self.under_way.get(&sent).is_some_and(|under_way| *under_way >= CALLS_MAX) {
             return None;
         }
         let client = self.peers.data(node).filter(|client| client.generation().is_some())?;
-        *self.under_way.entry(told).or_default() += 1;
+        *self.under_way.entry(sent).or_default() += 1;
         let calling = async move {
             // What becomes of it is nobody's concern.
             drop(client.call(call, CallOptions::within(DEADLINE)).await);
-            told
+            sent
         };
         Some(calling.boxed())
     }

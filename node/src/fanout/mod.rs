@@ -30,16 +30,14 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use crate::{
-    append::Committed,
     clock,
-    entry::LogEntry,
+    cluster::peers::Peers,
+    jobs::webhooks::WebhooksHandle,
+    log::{append::Committed, lanes::Lanes},
     mailbox::MailboxHandle,
-    peers::Peers,
-    slots::Lanes,
-    store::{Consumer, Store, StoreError, TakenSlot},
-    webhooks::WebhooksHandle,
+    store::{Consumer, Store, StoreError, TakenSlot, entry::LogEntry},
 };
-use announce::{Announcer, Told};
+use announce::{AnnounceCall, Announcer};
 pub use backlog::Backlog;
 use outgoing::Outgoing;
 use tail::{Effect, PAGE_ENTRIES, Purpose, SEND_BYTES_MAX, SendId, SendOutcome, Tail};
@@ -92,13 +90,13 @@ pub struct FanoutInputs {
 
 impl FanoutHandle {
     pub fn new() -> (Self, FanoutInputs) {
-        let (control, told) = mpsc::unbounded_channel();
+        let (control, sent) = mpsc::unbounded_channel();
         let (interest, declared) = mpsc::channel(INTERESTS_WAITING_MAX);
-        (Self { control, interest }, FanoutInputs { control: told, interest: declared })
+        (Self { control, interest }, FanoutInputs { control: sent, interest: declared })
     }
 
     pub fn open(&self, taken: TakenSlot, store: StoreId) {
-        // Fan-out that has ended takes its process down with it: nobody is left to be told.
+        // Fan-out that has ended takes its process down with it: nobody is left to notify.
         let _ = self.control.send(Control::Open { taken, store });
     }
 
@@ -141,7 +139,7 @@ enum Done {
         number: u32,
     },
     /// An announcement, or typing, is off.
-    Told(Told),
+    Announced(AnnounceCall),
 }
 
 struct Driver {
@@ -253,14 +251,14 @@ impl Driver {
     /// To whoever wants to hear of large groups at once.
     fn announce(&mut self, groups: &[Committed]) {
         let entries = groups.iter().flat_map(|group| &group.entries);
-        let told = self.announcer.announce(entries);
-        self.under_way.extend(told.into_iter().map(|told| told.map(Done::Told).boxed()));
+        let sent = self.announcer.announce(entries);
+        self.under_way.extend(sent.into_iter().map(|sent| sent.map(Done::Announced).boxed()));
     }
 
     fn tell_typing(&mut self, typing: &DeliverTyping) {
         let Some(map) = &self.current_map else { return };
-        let told = self.announcer.typing(typing, map);
-        self.under_way.extend(told.into_iter().map(|told| told.map(Done::Told).boxed()));
+        let sent = self.announcer.typing(typing, map);
+        self.under_way.extend(sent.into_iter().map(|sent| sent.map(Done::Announced).boxed()));
     }
 
     fn done(&mut self, done: Done, effects: &mut Vec<Effect>) {
@@ -286,7 +284,7 @@ impl Driver {
                     }
                 }
             }
-            Done::Told(told) => self.announcer.told(told),
+            Done::Announced(sent) => self.announcer.finished(sent),
             Done::Paused { slot, epoch, purpose, number } => {
                 if let Some((_, tail)) = self.tails.get_mut(&slot).filter(|(_, tail)| tail.epoch() == epoch) {
                     tail.resume(purpose, number, effects);

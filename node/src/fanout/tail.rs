@@ -16,7 +16,11 @@ use std::{
 use tertulia_shard_map::{Epoch, EventId, Slot, SlotCount};
 use tertulia_wire::cluster::Recipient;
 
-use crate::{append::Committed, entry::LogEntry, known_faults::KnownFault, store::TakenSlot};
+use crate::{
+    known_faults::KnownFault,
+    log::append::Committed,
+    store::{TakenSlot, entry::LogEntry},
+};
 
 /// Entries on their way on one stream; one more and it falls behind.
 const STREAM_ENTRIES_MAX: usize = 2048;

@@ -13,9 +13,11 @@ use tertulia_wire::{
 
 use super::tail::{Effect, PAGE_ENTRIES, Purpose, SendId, SendOutcome, Tail};
 use crate::{
-    append::Committed,
-    entry::{LogEntry, Reach},
-    store::{TakenSlot, both},
+    log::append::Committed,
+    store::{
+        TakenSlot, both,
+        entry::{LogEntry, Reach},
+    },
 };
 
 const SLOT: Slot = Slot::new(3);
@@ -61,13 +63,13 @@ fn entry(number: u64, receiver: u64) -> LogEntry {
 /// What happens to the next thing that is under way.
 #[derive(Debug, Clone, Copy)]
 enum Step {
-    Commit { count: u8, receiver: u8, told: Told },
+    Commit { count: u8, receiver: u8, notified: Notified },
     Settle { place: u8, outcome: Fate },
 }
 
-/// Whether fan-out is told of a commit.
+/// Whether fan-out is notified of a commit.
 #[derive(Debug, Clone, Copy)]
-enum Told {
+enum Notified {
     Yes,
     /// As after a commit whose reply was lost.
     No,
@@ -138,12 +140,12 @@ impl World {
         }
     }
 
-    fn commit(&mut self, count: u8, receiver: u8, told: Told) {
+    fn commit(&mut self, count: u8, receiver: u8, notified: Notified) {
         let previous = self.last_id();
         let first = self.log.len() as u64 + 1;
         let entries: Vec<LogEntry> = (first..first + u64::from(count)).map(|n| entry(n, receiver.into())).collect();
         self.log.extend(entries.iter().cloned());
-        if matches!(told, Told::No) {
+        if matches!(notified, Notified::No) {
             return;
         }
         self.told_up_to = self.last_id();
@@ -207,8 +209,8 @@ impl World {
 
     /// Everything works from now on.
     fn heal(&mut self) {
-        // The next commit that is told of reveals what was not.
-        self.commit(1, 0, Told::Yes);
+        // The next commit that is notified of reveals what was not.
+        self.commit(1, 0, Notified::Yes);
         for _ in 0..100_000 {
             if self.under_way.is_empty() {
                 break;
@@ -224,10 +226,10 @@ impl World {
 }
 
 fn step() -> impl Strategy<Value = Step> {
-    let told = prop_oneof![6 => Just(Told::Yes), 1 => Just(Told::No)];
+    let notified = prop_oneof![6 => Just(Notified::Yes), 1 => Just(Notified::No)];
     let fate = prop_oneof![4 => Just(Fate::Good), 1 => Just(Fate::Bad)];
     prop_oneof![
-        1 => (1..4_u8, 0..6_u8, told).prop_map(|(count, receiver, told)| Step::Commit { count, receiver, told }),
+        1 => (1..4_u8, 0..6_u8, notified).prop_map(|(count, receiver, notified)| Step::Commit { count, receiver, notified }),
         2 => (any::<u8>(), fate).prop_map(|(place, outcome)| Step::Settle { place, outcome }),
     ]
 }
@@ -238,7 +240,7 @@ proptest! {
         let mut world = World::new();
         for step in steps {
             match step {
-                Step::Commit { count, receiver, told } => world.commit(count, receiver, told),
+                Step::Commit { count, receiver, notified } => world.commit(count, receiver, notified),
                 Step::Settle { place, outcome } => world.settle(place, outcome),
             }
         }
@@ -251,7 +253,7 @@ fn a_stream_that_does_not_keep_up_is_fed_from_the_log_and_the_others_do_not_wait
     let mut world = World::new();
     let slow = slots().of_user(UserId::from_u128(100));
     for _ in 0..20 {
-        world.commit(200, 0, Told::Yes);
+        world.commit(200, 0, Notified::Yes);
         // Everybody but the slow one answers.
         while let Some(place) =
             world.under_way.iter().position(|e| !matches!(e, Effect::Send { id, .. } if id.to == slow))
@@ -273,7 +275,7 @@ fn a_stream_that_does_not_keep_up_is_fed_from_the_log_and_the_others_do_not_wait
 fn all_streams_behind(entries_of_each: u8) -> World {
     let mut world = World::new();
     for receiver in 0..60 {
-        world.commit(entries_of_each, receiver, Told::Yes);
+        world.commit(entries_of_each, receiver, Notified::Yes);
     }
     while matches!(world.under_way.front(), Some(Effect::Send { .. })) {
         world.settle(0, Fate::Bad);

@@ -75,7 +75,7 @@ impl DeliverReply {
     }
 }
 
-/// Collects the results of a delivery's streams, which several folders may hold, and answers when the last of them lets
+/// Collects the results of a delivery's streams, which several inbox writers may hold, and answers when the last of them lets
 /// go. A stream that nobody marked as committed is to be sent again.
 pub(super) struct Ticket {
     committed: Box<[AtomicBool]>,

@@ -2,7 +2,7 @@
 //!
 //! Each of these tasks owns its state:
 //! - [`sessions`] receives every delivery, pushes it to the attached sessions and passes it on. It never waits.
-//! - A [`folder`] per store folds deliveries into inbox rows, mirrors blocks and stores profiles. A delivery is
+//! - A [`inbox_writer`] per store folds deliveries into inbox rows, mirrors blocks and stores profiles. A delivery is
 //!   acknowledged after its commit. So a push never waits for a commit, and an acknowledgement always does.
 //! - [`interest`] tells the owners of large groups that members are attached here, and fetches missed events.
 //! - [`presence`] tracks who is online, and publishes it to permitted watchers and to Redis.
@@ -14,7 +14,7 @@ mod delivery;
 pub mod fold;
 #[cfg(test)]
 mod fold_tests;
-mod folder;
+mod inbox_writer;
 mod interest;
 mod news;
 mod presence;
@@ -36,32 +36,31 @@ use tertulia_runtime::{
     telemetry::traces::Traces,
 };
 use tertulia_shard_map::{Epoch, KeyDeviceId, SessionId, ShardMap, Slot, StoreId, UserId};
-use tertulia_wire::cluster::{
-    Announcement, Answer, Attach, Deliver, DeliverTyping, ImportProfile, Keep, MergedProfile, Notice, Refusal,
-    SessionDetails, SetProfile, StreamResult, UnwatchPresence, WatchPresence,
+use tertulia_wire::{
+    cluster::{
+        Announcement, Answer, Attach, Deliver, DeliverTyping, ImportProfile, Keep, MergedProfile, Notice, Refusal,
+        SessionDetails, SetProfile, StreamResult, UnwatchPresence, WatchPresence,
+    },
+    sanctions::SanctionChange,
 };
-use tertulia_wire::sanctions::SanctionChange;
 use tokio::sync::{mpsc, oneshot, watch};
 
 use self::{
     delivery::{Budget, DeliverReply, announcement_bytes, delivery_bytes},
-    folder::{FolderParts, PersonJob, PersonReply, PersonWork},
+    inbox_writer::{InboxWriterParts, PersonJob, PersonReply, PersonWork},
     interest::InterestHandle,
     presence::{PresenceHandle, PresenceParts, RedisHandle},
     pushes::Batch,
     sessions::{Control, Input, Passing, SessionsParts},
 };
 use crate::{
-    cache::Cache,
-    losses::Losses,
+    cluster::{losses::Losses, peers::Peers},
+    jobs::{notify::NotifyHandle, webhooks::WebhooksHandle},
     metrics as names,
-    notify::NotifyHandle,
-    peers::Peers,
-    store::{Lane, LaneId, Store},
-    webhooks::WebhooksHandle,
+    store::{Lane, LaneId, Store, cache::Cache},
 };
 
-pub use folder::{FolderHandle, FolderSettings, SignOutJob, SignOutTarget};
+pub use inbox_writer::{InboxWriterHandle, InboxWriterSettings, SignOutJob, SignOutTarget};
 
 /// Deliveries and attachments that wait; beyond, deliveries are to be sent again and sessions are told `Overloaded`.
 const CHANNEL: usize = 8192;
@@ -82,7 +81,7 @@ pub struct MailboxParts {
     pub cache: Cache,
     pub losses: Losses,
     pub traces: Traces,
-    pub settings: FolderSettings,
+    pub settings: InboxWriterSettings,
 }
 
 /// The mailboxes of this node. Cheap to clone.
@@ -92,7 +91,7 @@ pub struct MailboxHandle {
     control: mpsc::UnboundedSender<Control>,
     passing: mpsc::Sender<Passing>,
     arrivals: Budget,
-    folders: Arc<BTreeMap<StoreId, FolderHandle>>,
+    inbox_writers: Arc<BTreeMap<StoreId, InboxWriterHandle>>,
     presence: PresenceHandle,
     attached: Arc<AtomicU64>,
 }
@@ -103,11 +102,11 @@ pub fn start(parts: MailboxParts, supervisor: &Supervisor) -> MailboxHandle {
     let token = supervisor.token();
     let (news, told) = mpsc::channel(NEWS);
     let (presence, presence_inputs) = PresenceHandle::new();
-    let mut folders = BTreeMap::new();
+    let mut inbox_writers = BTreeMap::new();
     for (&id, store) in stores.iter() {
-        let (handle, inputs) = FolderHandle::new();
+        let (handle, inputs) = InboxWriterHandle::new();
         let lane = Lane::new(store.clone(), LaneId::FOLD);
-        let parts = FolderParts {
+        let parts = InboxWriterParts {
             lane,
             peers: peers.clone(),
             map: map.clone(),
@@ -119,10 +118,13 @@ pub fn start(parts: MailboxParts, supervisor: &Supervisor) -> MailboxHandle {
             losses: losses.clone(),
             news: news.clone(),
         };
-        supervisor.spawn(TaskSpec::fatal(format!("folder of store {id}")), folder::run(parts, inputs, token.clone()));
-        folders.insert(id, handle);
+        supervisor.spawn(
+            TaskSpec::fatal(format!("inbox writer of store {id}")),
+            inbox_writer::run(parts, inputs, token.clone()),
+        );
+        inbox_writers.insert(id, handle);
     }
-    let folders = Arc::new(folders);
+    let inbox_writers = Arc::new(inbox_writers);
 
     let (redis_handle, redis_inputs) = RedisHandle::new();
     supervisor.spawn(TaskSpec::fatal("presence in Redis"), presence::run_redis(redis, redis_inputs, token.clone()));
@@ -140,7 +142,7 @@ pub fn start(parts: MailboxParts, supervisor: &Supervisor) -> MailboxHandle {
         control: controlled,
         news: told,
         passing: passed,
-        folders: folders.clone(),
+        inbox_writers: inbox_writers.clone(),
         presence: presence.clone(),
         notify,
         interest,
@@ -148,7 +150,7 @@ pub fn start(parts: MailboxParts, supervisor: &Supervisor) -> MailboxHandle {
         attached: attached.clone(),
     };
     supervisor.spawn(TaskSpec::fatal("sessions"), sessions::run(parts, token));
-    MailboxHandle { inputs, control, passing, arrivals: Budget::new(), folders, presence, attached }
+    MailboxHandle { inputs, control, passing, arrivals: Budget::new(), inbox_writers, presence, attached }
 }
 
 impl MailboxHandle {
@@ -157,9 +159,9 @@ impl MailboxHandle {
         self.attached.load(Ordering::Relaxed)
     }
 
-    /// The folder of a store, for reads that must see what was delivered before.
-    pub fn folder(&self, store: StoreId) -> Option<&FolderHandle> {
-        self.folders.get(&store)
+    /// The inbox writer of a store, for reads that must see what was delivered before.
+    pub fn inbox_writer(&self, store: StoreId) -> Option<&InboxWriterHandle> {
+        self.inbox_writers.get(&store)
     }
 
     pub fn deliver(&self, deliver: Deliver, reply: Responder) {
@@ -227,9 +229,9 @@ impl MailboxHandle {
 
     /// Answered once committed. The fields are within the limits of the wire.
     pub fn set_profile(&self, slot: Slot, epoch: Epoch, store: StoreId, change: SetProfile, reply: Responder) {
-        let Some(folder) = self.folders.get(&store) else { return reply.refuse(Refusal::Internal) };
+        let Some(inbox_writer) = self.inbox_writers.get(&store) else { return reply.refuse(Refusal::Internal) };
         let (user, reply) = (change.user, PersonReply::Router(reply));
-        folder.person(PersonJob { slot, epoch, user, what: PersonWork::SetProfile(change), reply });
+        inbox_writer.person(PersonJob { slot, epoch, user, what: PersonWork::SetProfile(change), reply });
     }
 
     /// Answered once committed, with the profile.
@@ -239,9 +241,9 @@ impl MailboxHandle {
         change: Box<SanctionChange>,
         reply: Responder,
     ) {
-        let Some(folder) = self.folders.get(&store) else { return reply.refuse(Refusal::Internal) };
+        let Some(inbox_writer) = self.inbox_writers.get(&store) else { return reply.refuse(Refusal::Internal) };
         let (user, reply) = (change.user, PersonReply::Router(reply));
-        folder.person(PersonJob { slot, epoch, user, what: PersonWork::Sanction(change), reply });
+        inbox_writer.person(PersonJob { slot, epoch, user, what: PersonWork::Sanction(change), reply });
     }
 
     /// As [`set_profile`](Self::set_profile).
@@ -253,9 +255,9 @@ impl MailboxHandle {
         profile: Box<ImportProfile>,
         reply: Responder,
     ) {
-        let Some(folder) = self.folders.get(&store) else { return reply.refuse(Refusal::Internal) };
+        let Some(inbox_writer) = self.inbox_writers.get(&store) else { return reply.refuse(Refusal::Internal) };
         let user = profile.change.user;
-        folder.person(PersonJob {
+        inbox_writer.person(PersonJob {
             slot,
             epoch,
             user,
@@ -266,9 +268,9 @@ impl MailboxHandle {
 
     /// Answered like [`set_profile`](Self::set_profile).
     pub fn erase_profile(&self, (slot, epoch, store): (Slot, Epoch, StoreId), user: UserId, reply: Responder) {
-        let Some(folder) = self.folders.get(&store) else { return reply.refuse(Refusal::Internal) };
+        let Some(inbox_writer) = self.inbox_writers.get(&store) else { return reply.refuse(Refusal::Internal) };
         let what = PersonWork::Erase { at_ms: crate::clock::unix_ms() };
-        folder.person(PersonJob { slot, epoch, user, what, reply: PersonReply::Router(reply) });
+        inbox_writer.person(PersonJob { slot, epoch, user, what, reply: PersonReply::Router(reply) });
     }
 
     pub fn merge_profile(
@@ -278,14 +280,14 @@ impl MailboxHandle {
         change: MergedProfile,
         reply: Responder,
     ) {
-        let Some(folder) = self.folders.get(&store) else { return reply.refuse(Refusal::Internal) };
+        let Some(inbox_writer) = self.inbox_writers.get(&store) else { return reply.refuse(Refusal::Internal) };
         let what = PersonWork::Merge { change: Box::new(change), at_ms: crate::clock::unix_ms() };
-        folder.person(PersonJob { slot, epoch, user, what, reply: PersonReply::Router(reply) });
+        inbox_writer.person(PersonJob { slot, epoch, user, what, reply: PersonReply::Router(reply) });
     }
 
     pub fn keep(&self, slot: Slot, epoch: Epoch, store: StoreId, keep: Box<Keep>, reply: Responder) {
-        let Some(folder) = self.folders.get(&store) else { return reply.refuse(Refusal::Internal) };
-        folder.person(PersonJob {
+        let Some(inbox_writer) = self.inbox_writers.get(&store) else { return reply.refuse(Refusal::Internal) };
+        inbox_writer.person(PersonJob {
             slot,
             epoch,
             user: keep.user,
@@ -301,10 +303,10 @@ impl MailboxHandle {
         user: UserId,
         job: SignOutJob,
     ) -> Answer {
-        let Some(folder) = self.folders.get(&store) else { return Answer::Refused(Refusal::Internal) };
+        let Some(inbox_writer) = self.inbox_writers.get(&store) else { return Answer::Refused(Refusal::Internal) };
         let (reply, answer) = oneshot::channel();
         let (what, reply) = (PersonWork::SignOut(Box::new(job)), PersonReply::Local(reply));
-        folder.person(PersonJob { slot, epoch, user, what, reply });
+        inbox_writer.person(PersonJob { slot, epoch, user, what, reply });
         answer.await.unwrap_or(Answer::Refused(Refusal::NotServing))
     }
 

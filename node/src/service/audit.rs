@@ -8,7 +8,7 @@ use tertulia_wire::{
 };
 
 use super::NodeService;
-use crate::audit::AuditWrite;
+use crate::features::audit::AuditWrite;
 
 impl NodeService {
     pub(super) fn audit_call(&self, peer: PeerName, trace: Option<Trace>, call: Call, reply: Responder) {

@@ -15,7 +15,11 @@ use tertulia_wire::{
 };
 
 use super::{NodeService, Shared};
-use crate::{append::Request, cache::At, slots::Serving, store::Store};
+use crate::{
+    cluster::slots::Serving,
+    log::append::Request,
+    store::{Store, cache::At},
+};
 
 /// Groups in one question for heads, or one declaration of interest.
 const HEADS_MAX: usize = 16 * 1024;

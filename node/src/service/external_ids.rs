@@ -8,7 +8,7 @@ use tertulia_wire::{
 };
 
 use super::NodeService;
-use crate::{external_ids::ExternalIds, slots::Serving};
+use crate::{cluster::slots::Serving, features::external_ids::ExternalIds};
 
 impl NodeService {
     pub(super) fn external_ids_call(&self, trace: Option<Trace>, call: Call, reply: Responder) {

@@ -11,7 +11,8 @@ use tokio::time::timeout;
 
 use super::Shared;
 use crate::{
-    clock, losses,
+    clock,
+    cluster::losses,
     store::{Former, Stamp, Store, StoreError},
 };
 

@@ -10,7 +10,7 @@ use tertulia_wire::{
 };
 
 use super::{NodeService, mailboxes::check_profile};
-use crate::append::Request;
+use crate::log::append::Request;
 
 /// Live messages reach mailboxes behind the imported ones of their slot. Above this lag, imports wait.
 const DELIVERY_LAG_MAX: Duration = Duration::from_millis(250);

@@ -11,7 +11,7 @@ use tertulia_wire::{
 };
 
 use super::{NodeService, Shared};
-use crate::slots::Serving;
+use crate::cluster::slots::Serving;
 
 impl NodeService {
     pub(super) fn keys_call(&self, trace: Option<Trace>, call: Call, reply: Responder) {

@@ -15,7 +15,10 @@ use tertulia_wire::{
 use tokio::time::timeout;
 
 use super::{NodeService, Shared};
-use crate::{cache::At, slots::Serving, store::InboxPage};
+use crate::{
+    cluster::slots::Serving,
+    store::{InboxPage, cache::At},
+};
 
 /// How long a read waits for what is being folded.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
@@ -116,8 +119,8 @@ pub(super) fn check_profile(change: &SetProfile) -> Result<(), Refusal> {
 
 /// What was delivered before this call is part of its answer.
 pub(super) async fn flush(shared: &Shared, store: StoreId) -> Result<(), Refusal> {
-    let folder = shared.mailboxes.folder(store).ok_or(Refusal::Internal)?;
-    match timeout(FLUSH_TIMEOUT, folder.flush()).await {
+    let inbox_writer = shared.mailboxes.inbox_writer(store).ok_or(Refusal::Internal)?;
+    match timeout(FLUSH_TIMEOUT, inbox_writer.flush()).await {
         Ok(true) => Ok(()),
         Ok(false) | Err(_) => Err(Refusal::StoreUnavailable),
     }

@@ -45,33 +45,28 @@ use tokio::{
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use tracing::Instrument;
 
-use self::calls::Part;
 pub use self::own::Own;
-use self::reads::Reads;
+use self::{calls::Part, reads::Reads};
 use crate::{
-    append::LaneHandle,
-    attendance::Attendance,
-    audit::Audit,
-    cache::Cache,
     clock,
-    controller::{Pulse, Pulses},
-    external_ids::ExternalIdsHandle,
+    cluster::{
+        controller::{Pulse, Pulses},
+        moves::Progresses,
+        peer_versions::PeerVersions,
+        peers::Peers,
+        raft::{Leadership, Raft},
+        slots::{Serving, SlotTable},
+        store_probe::StoreProbe,
+    },
     fanout::{Backlog, FanoutHandle},
-    keys::KeysHandle,
-    load::Meter,
-    lookout::Lookout,
+    features::{
+        audit::Audit, external_ids::ExternalIdsHandle, keys::KeysHandle, personal::PersonalHandle,
+        reports::ReportsHandle, retention::RetentionHandle, schedule::ScheduleHandle, search::Search,
+    },
+    jobs::notify::NotifyHandle,
+    log::{append::LaneHandle, lanes::Lanes, load::Meter},
     mailbox::MailboxHandle,
-    moves::Progresses,
-    notify::NotifyHandle,
-    peers::Peers,
-    personal::PersonalHandle,
-    raft::{Leadership, Raft},
-    reports::ReportsHandle,
-    retention::RetentionHandle,
-    schedule::ScheduleHandle,
-    search::Search,
-    slots::{Lanes, Serving, SlotTable},
-    store::{Store, StoreError},
+    store::{Store, StoreError, cache::Cache},
 };
 
 /// The limit for reads of conversations' heads, over all stores.
@@ -107,9 +102,9 @@ struct Shared {
     cache: Cache,
     peers: Peers,
     stores: Arc<BTreeMap<StoreId, Store>>,
-    lookout: Lookout,
+    store_probe: StoreProbe,
     pulses: Pulses,
-    attendance: Attendance,
+    peer_versions: PeerVersions,
     load: Load,
     moves: Progresses,
     traces: Traces,
@@ -140,9 +135,9 @@ pub struct Parts {
     pub cache: Cache,
     pub peers: Peers,
     pub stores: Arc<BTreeMap<StoreId, Store>>,
-    pub lookout: Lookout,
+    pub store_probe: StoreProbe,
     pub pulses: Pulses,
-    pub attendance: Attendance,
+    pub peer_versions: PeerVersions,
     pub load: Load,
     pub moves: Progresses,
     pub traces: Traces,
@@ -178,9 +173,9 @@ impl NodeService {
             cache,
             peers,
             stores,
-            lookout,
+            store_probe,
             pulses,
-            attendance,
+            peer_versions,
             load,
             moves,
             traces,
@@ -207,9 +202,9 @@ impl NodeService {
             cache,
             peers,
             stores,
-            lookout,
+            store_probe,
             pulses,
-            attendance,
+            peer_versions,
             load,
             moves,
             traces,
@@ -225,11 +220,11 @@ impl NodeService {
     /// Tells watchers of each new map, until the Raft module ends.
     pub fn push_maps(&self) -> impl Future<Output = anyhow::Result<()>> + Send + 'static {
         let (mut map, watchers) = (self.shared.map.clone(), self.watchers.clone());
-        let attendance = self.shared.attendance.clone();
+        let peer_versions = self.shared.peer_versions.clone();
         async move {
             while map.changed().await.is_ok() {
                 let Some(current) = map.borrow_and_update().clone() else { continue };
-                attendance.dismiss_below(current.level());
+                peer_versions.dismiss_below(current.level());
                 let watchers: Vec<Connection> =
                     watchers.lock().unwrap_or_else(PoisonError::into_inner).values().cloned().collect();
                 for watcher in watchers {
@@ -291,18 +286,18 @@ impl Service for NodeService {
     }
 
     fn introduced(&self, from: &Connection, introduction: Option<&Introduction>) -> Result<(), Outdated> {
-        self.shared.attendance.came(from, introduction);
+        self.shared.peer_versions.came(from, introduction);
         let process = introduction.map_or(Level::ZERO, |it| it.level);
         let cluster = self.shared.map.borrow().as_ref().map_or(Level::ZERO, |map| map.level());
         if process >= cluster || from.peer() == PeerName::Operator {
             return Ok(());
         }
-        self.shared.attendance.forget(from);
+        self.shared.peer_versions.forget(from);
         Err(Outdated { cluster, process })
     }
 
     fn closed(&self, from: &Connection) {
-        self.shared.attendance.went(from, Instant::now());
+        self.shared.peer_versions.went(from, Instant::now());
         self.watchers.lock().unwrap_or_else(PoisonError::into_inner).remove(&from.id());
         if let PeerName::Router(_) = from.peer() {
             let (mailboxes, id) = (self.shared.mailboxes.clone(), from.id());
@@ -401,14 +396,14 @@ impl Shared {
             slots_serving: self.table.len() as u32,
             sessions: self.mailboxes.sessions(),
             levels: Some(self.levels(map.as_ref().map_or(Level::ZERO, |map| map.level()))),
-            stores: self.lookout.seen(map.as_deref()),
+            stores: self.store_probe.seen(map.as_deref()),
         }
     }
 
     fn levels(&self, cluster: Level) -> Levels {
         let version = Some(env!("CARGO_PKG_VERSION").to_owned());
         let own = ProcessLevel { name: PeerName::Node(self.node).to_string(), version, level: LEVEL };
-        let processes = std::iter::once(own).chain(self.attendance.processes());
+        let processes = std::iter::once(own).chain(self.peer_versions.processes());
         Levels { level: cluster, processes: processes.collect() }
     }
 
@@ -431,7 +426,9 @@ impl Shared {
         let slots = served.into_iter().zip(rates).map(|(slot, events_per_s)| SlotLoad { slot, events_per_s });
         let Load { meter, lanes, backlog } = &self.load;
         let delivery_lag_ms = backlog.lag().map(|lag| lag.as_millis() as u64);
-        NodeLoad { slots: slots.collect(), stores: meter.stores(lanes, now), delivery_lag_ms }
+        let queued = |lanes: &[LaneHandle]| lanes.iter().map(|lane| lane.queued_bytes() as u64).sum();
+        let stores = lanes.iter().map(|(&store, lanes)| meter.store(store, queued(lanes), now));
+        NodeLoad { slots: slots.collect(), stores: stores.collect(), delivery_lag_ms }
     }
 }
 

@@ -22,8 +22,8 @@ use super::{
 };
 use crate::{
     clock,
-    notify::{Item, Wish},
-    slots::Serving,
+    cluster::slots::Serving,
+    jobs::notify::{Item, Wish},
     store::{NoticeFacts, StoredDevice},
 };
 

@@ -10,7 +10,7 @@ use tertulia_wire::{
 };
 
 use super::{NodeService, Shared};
-use crate::slots::Serving;
+use crate::cluster::slots::Serving;
 
 impl NodeService {
     pub(super) fn personal_call(&self, from: PeerName, trace: Option<Trace>, call: Call, reply: Responder) {

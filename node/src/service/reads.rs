@@ -10,7 +10,7 @@ use tertulia_wire::{
 use tokio::sync::Semaphore;
 
 use super::{NodeService, RETRY_AFTER_MS, Shared};
-use crate::slots::Serving;
+use crate::cluster::slots::Serving;
 
 /// Reads of one store under way; the next is refused as `Overloaded`. A store that hangs takes no room from the others.
 const READS_MAX: usize = 1024;

@@ -11,7 +11,7 @@ use tertulia_wire::{
 };
 
 use super::{NodeService, Shared};
-use crate::slots::Serving;
+use crate::cluster::slots::Serving;
 
 /// The user of a command, in a slot that this node serves.
 pub(super) struct Asker {

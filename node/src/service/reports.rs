@@ -18,10 +18,11 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::{NodeService, Shared, relayed::Asker};
 use crate::{
-    append::{check, payload_hash},
-    clock, metrics as names,
-    reports::{ReportWrite, evidence},
-    slots::Serving,
+    clock,
+    cluster::slots::Serving,
+    features::reports::{ReportWrite, evidence},
+    log::append::{check, payload_hash},
+    metrics as names,
     store::{Case, Filed, Filing, StoreError},
 };
 
@@ -31,7 +32,7 @@ const PAGE_MAX: u32 = 200;
 const SLOTS_LISTED_AT_ONCE: usize = 128;
 
 /// The rows of a slot that this node serves.
-struct Desk {
+struct SlotReports {
     shared: Arc<Shared>,
     slot: Slot,
     serving: Serving,
@@ -42,7 +43,7 @@ impl NodeService {
         let Call::Reports(call) = call else { return reply.refuse(Refusal::Internal) };
         match self.slot(|map| call.slot(map.slot_count())) {
             Ok((slot, serving)) => self.read_for(from, serving, trace, reply, |shared| async move {
-                Ok(Answer::Reports(Box::new(Desk { shared, slot, serving }.answer(*call).await?)))
+                Ok(Answer::Reports(Box::new(SlotReports { shared, slot, serving }.answer(*call).await?)))
             }),
             Err(refusal) => reply.refuse(refusal),
         }
@@ -52,13 +53,13 @@ impl NodeService {
 impl Asker {
     pub(super) async fn create_report(&self, command: CreateReport) -> Result<Reply, Refusal> {
         let target = command.target().map_err(|error| Refusal::Invalid(error.message))?;
-        let desk = Desk { shared: self.shared.clone(), slot: self.slot, serving: self.serving };
+        let reports = SlotReports { shared: self.shared.clone(), slot: self.slot, serving: self.serving };
         let (user, id) = (self.user, ReportId::derived(self.user, &[b"report ", command.temp_id.as_bytes()].concat()));
         // Without the disclosure: a retry may come when the client can no longer make it.
         let payload_hash = hash(&(target, command.reason, &command.comment));
-        if desk.earlier(id, payload_hash).await?.is_none() {
+        if reports.earlier(id, payload_hash).await?.is_none() {
             let (report, conversation) = evidence::of_report(&self.shared.peers, user, target, command).await?;
-            desk.file(Filing { id, user, conversation, payload_hash, what: Filed::Report(report) }).await?;
+            reports.file(Filing { id, user, conversation, payload_hash, what: Filed::Report(report) }).await?;
         }
         Ok(Reply::Reported(Reported { report_id: id }))
     }
@@ -68,7 +69,7 @@ fn hash(payload: &impl serde::Serialize) -> i64 {
     xxh3_64(&rmp_serde::to_vec(payload).expect("plain fields always encode into memory")) as i64
 }
 
-impl Desk {
+impl SlotReports {
     async fn answer(&self, call: ReportCall) -> Result<ReportAnswer, Refusal> {
         let (store, slot, epoch) = (self.shared.store(self.serving)?, self.slot, self.serving.epoch);
         let refusal = |error| self.shared.refusal(&error);

@@ -90,7 +90,10 @@ macro_rules! history {
         )
     };
 }
-pub(super) use {history, owner, responses, sight};
+pub(super) use history;
+pub(super) use owner;
+pub(super) use responses;
+pub(super) use sight;
 
 const HISTORY_AFTER: &str = history!("event", "e.seq > $8 ORDER BY e.seq");
 const HISTORY_BEFORE: &str = history!("event", "e.seq < $8 ORDER BY e.seq DESC");

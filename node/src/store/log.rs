@@ -25,7 +25,7 @@ use super::{
     record::{RECORD_COLUMNS, record, record_columns},
     slot_column, user_column, user_from,
 };
-use crate::entry::{LogEntry, Mentions, Reach, mentions, staying};
+use crate::store::entry::{LogEntry, Mentions, Reach, mentions, staying};
 
 /// One snapshot of both, so that neither hides an entry of the other: by the leaves' (id) and (standing_id); conversations
 /// and blocks by primary key. Only a merge makes a user leave a direct conversation, which then counts as blocked.

@@ -1,5 +1,5 @@
 //! All SQL of the node, one file per family of tables. A [`Store`] is one Postgres database; a [`Lane`] one of its
-//! connections that writes, always through a function that checks the fence first (`migrations/functions.sql`).
+//! connections that writes, always through a function that checks the fence first (`migrations/functions/fences.sql`).
 //!
 //! A slot's data is written through lanes only. Reads that decide something carry the epoch and check it in their own snapshot; the
 //! other reads here are made by an owner about to write, whose write is fenced.
@@ -7,12 +7,14 @@
 mod adopt;
 mod audit;
 mod blocks;
+pub mod cache;
 mod claim;
 mod consent;
 mod conversations;
 mod cursors;
 mod details;
 mod duplicates;
+pub mod entry;
 mod external_ids;
 mod fence;
 mod history;
@@ -72,11 +74,10 @@ pub use imported::{FoundEvent, SoughtEvent, SoughtReaction};
 pub use inbox::{HOT_INBOX_STATEMENTS, HOT_LOAD_STATEMENTS, InboxKey, InboxPage, MailboxHead, StoredInboxRow};
 pub use keys::HOT_KEY_STATEMENTS;
 pub use lane::{
-    AppendBatch, DIRECT, FoldBatch, GROUP, KeyWriteRefused, KeysKept, Lane, LaneId, NewEvent, NoticeBatch, Recovery,
-    Superseded, WrittenConversation, WrittenKind, WrittenMember, WrittenReaction, WrittenStanding,
+    AppendBatch, Claimed, DIRECT, ExpiryStep, Filed, Filing, FoldBatch, GROUP, KeyWriteRefused, KeysKept, Lane, LaneId,
+    Milestones, NewEvent, NewReport, NoticeBatch, Recovery, RetentionRules, Settled, Superseded, WorkEnd,
+    WrittenConversation, WrittenExpiry, WrittenKind, WrittenMember, WrittenReaction, WrittenStanding,
 };
-pub use lane::{Claimed, Filed, Filing, Milestones, NewReport, Settled, WorkEnd};
-pub use lane::{ExpiryStep, RetentionRules, WrittenExpiry};
 pub use log::both;
 pub use meter::{PoolUse, StoreMeter};
 pub use moves::{Copied, Differing, Drained, Filling, Mark, MoveEnd, Position, ReplicationLag};
@@ -105,7 +106,7 @@ const LOG_READ_TIMEOUT: Duration = Duration::from_secs(10);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 /// A host that is gone is noticed after three of these.
 const KEEPALIVE: Duration = Duration::from_secs(5);
-/// Connections for what lanes, folders and fan-out read.
+/// Connections for what lanes, inbox writers and fan-out read.
 const LOADS_POOL_SIZE: usize = 4;
 /// How long a read waits for a free connection of the pool.
 const POOL_TIMEOUT: Duration = Duration::from_secs(2);

@@ -5,7 +5,7 @@ use std::hint::black_box;
 
 use bytes::BytesMut;
 use tertulia_node::{
-    append::{Details, Log, Moment, Request},
+    log::append::{Details, Log, Moment, Request},
     mailbox::fold::{EventFacts, Folded, fold},
     store::TakenSlot,
 };

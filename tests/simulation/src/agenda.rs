@@ -2,7 +2,11 @@
 
 use std::{collections::BTreeMap, rc::Rc};
 
-use tertulia_node::{append::Request, entry::LogEntry, fanout::tail, store::TakenSlot};
+use tertulia_node::{
+    fanout::tail,
+    log::append::Request,
+    store::{TakenSlot, entry::LogEntry},
+};
 use tertulia_shard_map::{Epoch, EventId, MapVersion, MoveId, NodeId, Slot, StoreId};
 
 use crate::{

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use tertulia_node::{append::Request, store::NewEvent};
+use tertulia_node::{log::append::Request, store::NewEvent};
 use tertulia_shard_map::{MessageNo, ShardMap, Slot, UserId};
 use tertulia_test_invariants::{
     ConversationCheck, ExpectedRow, InboxRow, Invariant, MailboxCheck, Mirror, SenderKnows, Sent, StoredEvent,

@@ -6,7 +6,7 @@
 use std::{collections::BTreeMap, rc::Rc};
 
 use bytes::Bytes;
-use tertulia_node::append::Request;
+use tertulia_node::log::append::Request;
 use tertulia_shard_map::{ConversationId, DirectPair, Seq, ShardMap, Slot, SlotCount, UserId};
 use tertulia_test_invariants::{Invariant, SenderKnows, Sent};
 use tertulia_wire::cluster::{Action, Answer, Append, Appended, Authority, Mark, Marked, Refusal};

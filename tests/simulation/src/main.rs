@@ -29,11 +29,11 @@ struct Arguments {
 }
 
 fn parse_range(text: &str) -> Result<Range<u64>, String> {
-    let (first, end) = text.split_once("..").ok_or("want A..B")?;
-    let number = |text: &str| text.parse::<u64>().map_err(|_| "want two whole numbers");
+    let (first, end) = text.split_once("..").ok_or("expected A..B")?;
+    let number = |text: &str| text.parse::<u64>().map_err(|_| "expected two whole numbers");
     let range = number(first)?..number(end)?;
     // No seed fails where there is none.
-    if range.is_empty() { Err("want A below B".to_owned()) } else { Ok(range) }
+    if range.is_empty() { Err("expected A below B".to_owned()) } else { Ok(range) }
 }
 
 fn main() -> ExitCode {

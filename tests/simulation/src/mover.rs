@@ -18,7 +18,7 @@ use tertulia_shard_map::{AbortReason, Change, MoveEntry, MoveId, MoveStep, Slot,
 use crate::{
     agenda::{Answer, Ask, Event, Message, Ticket},
     known_fault::KnownFault,
-    node::keeper::wanted_of,
+    node::ownership::wanted_of,
     raft::Proposer,
     store::{Compared, Fill, Mark, MarkState, Seal, Store, Wanted},
     time::{Span, Time},

@@ -50,16 +50,25 @@ fn first_that_fails(seeds: Range<u64>, known_fault: Option<KnownFault>) -> (Opti
     ((failed < u64::MAX).then_some(failed), figures)
 }
 
-#[test]
-fn a_thousand_seeds_hold() {
-    let (failed, figures) = first_that_fails(0..SEEDS, None);
+fn assert_seeds_hold(seeds: u64) {
+    let (failed, figures) = first_that_fails(0..seeds, None);
     if let Some(seed) = failed {
         let report = run(options(seed, None, Keep::Everything));
         panic!("{}seed {seed}: {}\n{}", report.course, report.figures, report.violations);
     }
     println!("{figures}");
-    assert!(figures.flipped > SEEDS && figures.aborted > SEEDS / 10, "moves go both ways: {figures}");
-    assert!(figures.killed > SEEDS / 2, "devices die: {figures}");
+    assert!(figures.flipped > seeds && figures.aborted > seeds / 10, "moves go both ways: {figures}");
+    assert!(figures.killed > seeds / 2, "devices die: {figures}");
+}
+
+#[test]
+fn a_hundred_seeds_hold() {
+    assert_seeds_hold(100);
+}
+
+#[test]
+fn a_thousand_seeds_hold() {
+    assert_seeds_hold(SEEDS);
 }
 
 #[test]

@@ -15,7 +15,7 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use super::super::news::News;
-use crate::peers::Peers;
+use crate::cluster::peers::Peers;
 
 /// An interest survives two refreshes that fail.
 const REFRESH: Duration = Duration::from_millis(INTEREST_MS / 3);

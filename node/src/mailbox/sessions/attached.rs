@@ -12,7 +12,7 @@ use tertulia_wire::{
 use super::{
     super::{
         RETRY_AFTER_MS,
-        folder::{PersonJob, PersonReply, PersonWork},
+        inbox_writer::{PersonJob, PersonReply, PersonWork},
     },
     AttachedSession, MailboxSlot, Sessions,
 };
@@ -33,10 +33,10 @@ impl Sessions {
         let fresh = MailboxSlot { epoch, store, users: HashMap::new(), streams: HashMap::new() };
         self.slots.insert(slot, fresh);
         self.presence.open(slot, epoch, store);
-        // Before the folder, whose facts are of this epoch.
+        // Before the inbox writer, whose facts are of this epoch.
         self.notify.open(slot, epoch, store);
-        if let Some(folder) = self.folders.get(&store) {
-            folder.open(slot, epoch);
+        if let Some(inbox_writer) = self.inbox_writers.get(&store) {
+            inbox_writer.open(slot, epoch);
         }
     }
 
@@ -54,8 +54,8 @@ impl Sessions {
         self.count();
         self.presence.close(slot);
         self.notify.close(slot);
-        if let Some(folder) = self.folders.get(&closed.store) {
-            folder.close(slot);
+        if let Some(inbox_writer) = self.inbox_writers.get(&closed.store) {
+            inbox_writer.close(slot);
         }
     }
 
@@ -66,7 +66,9 @@ impl Sessions {
     /// Registers the session before its mailbox is read: what arrives in between is seen twice, never missed.
     pub(super) fn attach(&mut self, slot: Slot, attach: Attach, connection: Connection, reply: Responder) {
         let Some(mailboxes) = self.slots.get_mut(&slot) else { return reply.refuse(Refusal::NotServing) };
-        let Some(folder) = self.folders.get(&mailboxes.store) else { return reply.refuse(Refusal::Internal) };
+        let Some(inbox_writer) = self.inbox_writers.get(&mailboxes.store) else {
+            return reply.refuse(Refusal::Internal);
+        };
         if connection.is_closed() {
             return reply.refuse(Refusal::NotServing);
         }
@@ -91,7 +93,7 @@ impl Sessions {
             self.routers.entry(connection.id()).or_insert_with(|| Router { connection, sessions: HashMap::new() });
         router.sessions.insert(session, (slot, user));
         let what = PersonWork::Attach { session, name, sign_in };
-        folder.person(PersonJob { slot, epoch: mailboxes.epoch, user, what, reply: PersonReply::Router(reply) });
+        inbox_writer.person(PersonJob { slot, epoch: mailboxes.epoch, user, what, reply: PersonReply::Router(reply) });
         self.count();
     }
 

@@ -15,7 +15,7 @@ use super::{
     super::{
         delivery::{DeliverReply, Ticket},
         fold::{EventFacts, is_pushed, size_of},
-        folder::{FoldEntry, FoldItem, FoldJob, Start},
+        inbox_writer::{FoldEntry, FoldItem, FoldJob, Start},
         pushes::Pushes,
     },
     Sessions,
@@ -27,8 +27,10 @@ impl Sessions {
         let Deliver { mut entries, streams } = deliver;
         // Fan-out sends what is for one store.
         let mailboxes = streams.iter().find_map(|stream| self.slots.get(&stream.to));
-        let folder = mailboxes.and_then(|mailboxes| self.folders.get(&mailboxes.store));
-        let Some(bytes) = folder.and_then(|folder| folder.reserve(bytes)) else { return reply.retry(streams.len()) };
+        let inbox_writer = mailboxes.and_then(|mailboxes| self.inbox_writers.get(&mailboxes.store));
+        let Some(bytes) = inbox_writer.and_then(|inbox_writer| inbox_writer.reserve(bytes)) else {
+            return reply.retry(streams.len());
+        };
         let steps = self.follow(&mut entries);
         let ticket = Ticket::new(streams.len(), reply, bytes, steps);
         let shared: Vec<Arc<FoldEntry>> = entries.iter().map(|entry| Arc::new(fold_entry(entry))).collect();
@@ -39,12 +41,12 @@ impl Sessions {
                 continue;
             }
             let epoch = mailboxes.epoch;
-            let Some(folder) = self.folders.get(&mailboxes.store).cloned() else { continue };
+            let Some(inbox_writer) = self.inbox_writers.get(&mailboxes.store).cloned() else { continue };
             let items = self.take(stream, &entries, &shared, pushes);
             let start = if stream.previous.is_none() { Start::Afresh } else { Start::Following };
             let (from, slot) = (stream.from, stream.to);
             let job = FoldJob { from, slot, epoch, start, items, ticket: ticket.clone(), stream: place };
-            if !folder.fold(job)
+            if !inbox_writer.fold(job)
                 && let Some(mailboxes) = self.slots.get_mut(&slot)
             {
                 // Nothing is promised for this stream, so what follows on it must not be taken either.

@@ -28,13 +28,13 @@ use tokio_util::sync::CancellationToken;
 use self::attached::Router;
 use super::{
     delivery::DeliverReply,
-    folder::FolderHandle,
+    inbox_writer::InboxWriterHandle,
     interest::{Interest, InterestHandle},
     news::News,
     presence::PresenceHandle,
     pushes::Pushes,
 };
-use crate::{metrics as names, notify::NotifyHandle};
+use crate::{jobs::notify::NotifyHandle, metrics as names};
 
 const INPUTS_AT_ONCE: usize = 256;
 
@@ -65,7 +65,7 @@ pub struct SessionsParts {
     pub(super) control: mpsc::UnboundedReceiver<Control>,
     pub(super) news: mpsc::Receiver<News>,
     pub(super) passing: mpsc::Receiver<Passing>,
-    pub(super) folders: Arc<BTreeMap<StoreId, FolderHandle>>,
+    pub(super) inbox_writers: Arc<BTreeMap<StoreId, InboxWriterHandle>>,
     pub(super) presence: PresenceHandle,
     pub(super) notify: NotifyHandle,
     pub(super) interest: InterestHandle,
@@ -88,7 +88,7 @@ struct AttachedSession {
 }
 
 struct Sessions {
-    folders: Arc<BTreeMap<StoreId, FolderHandle>>,
+    inbox_writers: Arc<BTreeMap<StoreId, InboxWriterHandle>>,
     slots: HashMap<Slot, MailboxSlot>,
     routers: HashMap<ConnectionId, Router>,
     /// The slot of each attached user, for inputs that name only users.
@@ -104,9 +104,9 @@ struct Sessions {
 /// Runs until `stop`.
 pub async fn run(parts: SessionsParts, stop: CancellationToken) -> anyhow::Result<()> {
     let SessionsParts { mut inputs, mut control, mut news, mut passing, .. } = parts;
-    let SessionsParts { folders, presence, notify, interest, traces, attached, .. } = parts;
+    let SessionsParts { inbox_writers, presence, notify, interest, traces, attached, .. } = parts;
     let mut sessions = Sessions {
-        folders,
+        inbox_writers,
         slots: HashMap::new(),
         routers: HashMap::new(),
         slot_of: HashMap::new(),

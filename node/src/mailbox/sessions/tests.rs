@@ -1,16 +1,16 @@
 use tertulia_wire::cluster::{DeliverStream, StreamResult};
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
-use super::{super::folder::FolderInputs, *};
+use super::{super::inbox_writer::InboxWriterInputs, *};
 
 const AWAY: StoreId = StoreId::new(1);
 const HERE: StoreId = StoreId::new(2);
 
 /// One slot of each store, and what waits to be folded.
-fn sessions() -> (Sessions, [FolderInputs; 2]) {
-    let [(away, of_away), (here, of_here)] = [FolderHandle::new(), FolderHandle::new()];
+fn sessions() -> (Sessions, [InboxWriterInputs; 2]) {
+    let [(away, of_away), (here, of_here)] = [InboxWriterHandle::new(), InboxWriterHandle::new()];
     let mut sessions = Sessions {
-        folders: Arc::new([(AWAY, away), (HERE, here)].into()),
+        inbox_writers: Arc::new([(AWAY, away), (HERE, here)].into()),
         slots: HashMap::new(),
         routers: HashMap::new(),
         slot_of: HashMap::new(),

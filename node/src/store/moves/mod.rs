@@ -1,5 +1,5 @@
-//! A store as the source or target of a live move. `node/src/moves` calls these operations, which use the functions of
-//! `migrations/functions.sql`.
+//! A store as the source or target of a live move. `node/src/cluster/moves` calls these operations, which use the functions of
+//! `migrations/functions/moves.sql`.
 //!
 //! Postgres's logical replication copies the rows, from a publication in the source to a subscription in the target.
 //! Both outlive this process, so they are named after the move and its filling, and the next driver finds them by name.

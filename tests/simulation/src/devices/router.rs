@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use bytes::Bytes;
 use tertulia_client_engine::Input;
-use tertulia_node::append::Request;
+use tertulia_node::log::append::Request;
 use tertulia_shard_map::{ConversationId, DirectPair, Rev, Seq, SessionId, Slot, SlotCount, UserId};
 use tertulia_wire::{
     EventRecord,

@@ -1,8 +1,8 @@
 //! Fan-out: `tertulia_node::fanout::tail::Tail` decides, this sends, reads and waits.
 
 use tertulia_node::{
-    append::Committed,
     fanout::tail::{Effect, Purpose, SendId, SendOutcome, Tail},
+    log::append::Committed,
 };
 use tertulia_shard_map::{Epoch, EventId, Slot};
 

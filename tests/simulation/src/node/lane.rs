@@ -1,4 +1,4 @@
-//! The append path: `tertulia_node::append::Log` decides, this commits in the store and answers.
+//! The append path: `tertulia_node::log::append::Log` decides, this commits in the store and answers.
 
 use std::{
     collections::{BTreeMap, VecDeque},
@@ -7,12 +7,13 @@ use std::{
 };
 
 use tertulia_node::{
-    append::{Committed, Cursors, Decision, Details, Draft, Due, Log, Moment, Request, answer_duplicate, appended},
-    entry::LogEntry,
-    store::{AppendBatch, Consumer, TakenSlot},
+    log::append::{
+        Committed, Cursors, Decision, Details, Draft, Due, Log, Moment, Request, answer_duplicate, appended,
+    },
+    store::{AppendBatch, Consumer, TakenSlot, entry::LogEntry},
 };
 use tertulia_shard_map::{Epoch, EventId, Slot, StoreId};
-use tertulia_wire::cluster::{Answer as Told, Refusal};
+use tertulia_wire::cluster::{Answer as NodeAnswer, Refusal};
 
 use super::link::{Link, Next};
 use crate::{
@@ -74,7 +75,7 @@ enum CommitAttempt {
 
 enum Verdict {
     Due(Due),
-    Known(Told),
+    Known(NodeAnswer),
     Refused(Refusal),
 }
 

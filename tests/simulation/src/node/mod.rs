@@ -1,13 +1,13 @@
 //! A node: the pure parts of `tertulia-node`, with drivers beside them that ask the stores of this world.
 //!
-//! The drivers follow those of the node module by module: [`keeper`] is `slots`, [`lane`] `append::driver`, [`fanout`]
-//! `fanout`, [`folder`] `mailbox::sessions` and `mailbox::folder`.
+//! The drivers follow those of the node module by module: [`ownership`] is `slots`, [`lane`] `append::driver`, [`fanout`]
+//! `fanout`, [`inbox_writer`] `mailbox::sessions` and `mailbox::inbox_writer`.
 
 mod fanout;
-mod folder;
-pub mod keeper;
+mod inbox_writer;
 mod lane;
 mod link;
+pub mod ownership;
 
 use std::{collections::BTreeMap, rc::Rc};
 
@@ -15,7 +15,7 @@ use tertulia_node::fanout::tail::Tail;
 use tertulia_shard_map::{Incarnation, MapVersion, MoveId, NodeId, ShardMap, Slot, StoreId};
 
 use self::{
-    folder::{Folder, Mailbox},
+    inbox_writer::{InboxWriter, Mailbox},
     lane::Lane,
 };
 use crate::{
@@ -53,7 +53,7 @@ pub struct Node {
     /// By store: the map whose slots are being taken over there.
     taking: BTreeMap<StoreId, MapVersion>,
     lanes: BTreeMap<StoreId, Lane>,
-    folders: BTreeMap<StoreId, Folder>,
+    inbox_writers: BTreeMap<StoreId, InboxWriter>,
     tails: BTreeMap<Slot, (StoreId, Tail)>,
     mailboxes: BTreeMap<Slot, Mailbox>,
 }
@@ -80,7 +80,7 @@ impl Node {
             held: BTreeMap::new(),
             taking: BTreeMap::new(),
             lanes: BTreeMap::new(),
-            folders: BTreeMap::new(),
+            inbox_writers: BTreeMap::new(),
             tails: BTreeMap::new(),
             mailboxes: BTreeMap::new(),
         }
@@ -101,7 +101,7 @@ impl Node {
         if self.lanes.values().any(|lane| !lane.is_idle()) {
             unrest.push(format!("node {} has commands to commit", self.id));
         }
-        if self.folders.values().any(|folder| !folder.is_idle()) {
+        if self.inbox_writers.values().any(|inbox_writer| !inbox_writer.is_idle()) {
             unrest.push(format!("node {} has rows to commit", self.id));
         }
         unrest
@@ -116,8 +116,8 @@ impl World {
             Message::Delivered { id, outcome } => self.delivered(at, id, outcome),
             Message::Resume { slot, epoch, purpose, number } => self.resume(at, slot, epoch, purpose, number),
             Message::Answer(Ticket::Lane(store, LaneKind::Append), answer) => self.lane_hears(at, store, answer),
-            Message::Answer(Ticket::Lane(store, LaneKind::Fold), answer) => self.folder_hears(at, store, answer),
-            Message::Answer(Ticket::Take(store), answer) => self.keeper_hears(at, store, answer),
+            Message::Answer(Ticket::Lane(store, LaneKind::Fold), answer) => self.inbox_writer_hears(at, store, answer),
+            Message::Answer(Ticket::Take(store), answer) => self.ownership_hears(at, store, answer),
             Message::Answer(Ticket::Page { slot, epoch, purpose }, answer) => {
                 self.page_read(at, slot, epoch, purpose, answer);
             }

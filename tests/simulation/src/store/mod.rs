@@ -1,7 +1,7 @@
 //! A store: what of Postgres the cluster's promises stand on, in memory.
 //!
 //! - A *batch* passes the fence when it begins, and is committed, or not, when it ends. In between it holds its lane's row,
-//!   as `check_fence` of `migrations/functions.sql` does: whoever takes a slot from the lane's node, or opens the lane anew, waits.
+//!   as `check_fence` of `migrations/functions/fences.sql` does: whoever takes a slot from the lane's node, or opens the lane anew, waits.
 //! - Whatever else is asked of it happens at one instant.
 //! - It knows nothing of the map: that it is only told what the map said is for others to see to.
 

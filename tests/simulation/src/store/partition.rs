@@ -6,11 +6,11 @@ use std::{
 };
 
 use tertulia_node::{
-    append::Details,
-    entry::{LogEntry, Reach, staying},
+    log::append::Details,
     store::{
         AppendBatch, NEWEST_EVENTS, NewEvent, PositionKey, StoredConversation, StoredEvent, StoredMember,
         StoredPosition, WrittenConversation, WrittenKind, WrittenMember, WrittenStanding, both,
+        entry::{LogEntry, Reach, staying},
     },
 };
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, Slot, UserId};

@@ -1,0 +1,93 @@
+//! Asks the nodes, the driver of the moves and Redis for their status, all at once. A late answer counts as none.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use tertulia_queue::{Depth, Operator, QueueName};
+use tertulia_runtime::{PeerName, rpc::CallOptions};
+use tertulia_shard_map::{NodeId, ShardMap};
+use tertulia_wire::cluster::{Answer, Call, MoveProgress, NodeLoad, NodeStatus, ProcessLevel};
+use tokio::time::timeout;
+
+use crate::{clock, cluster::peers::Peers, service::Own};
+
+/// A node answers from memory. Below the second after which it is asked again.
+const NODES_WITHIN: Duration = Duration::from_millis(700);
+const REDIS_WITHIN: Duration = Duration::from_millis(500);
+
+/// What a node said of itself.
+pub struct Heard {
+    pub node: NodeId,
+    pub status: Option<NodeStatus>,
+    pub load: Option<NodeLoad>,
+}
+
+pub struct QueueSeen {
+    pub queue: QueueName,
+    pub depth: Depth,
+    /// When the oldest dead letter failed last, in milliseconds since 1970.
+    pub oldest_dead_ms: Option<i64>,
+}
+
+/// Whom there is to ask.
+pub struct Sources {
+    pub node: NodeId,
+    pub own: Own,
+    pub peers: Peers,
+    /// Empty where nothing is left for workers.
+    pub queues: Vec<(QueueName, Operator)>,
+}
+
+impl Sources {
+    /// Of every node of the map, in order of id.
+    pub async fn nodes(&self, map: &ShardMap) -> Vec<Heard> {
+        join_all(map.nodes().map(|(node, _)| self.node(node))).await
+    }
+
+    async fn node(&self, node: NodeId) -> Heard {
+        if node == self.node {
+            return Heard { node, status: Some(self.own.status()), load: Some(self.own.load()) };
+        }
+        let (status, load) = tokio::join!(self.ask(node, Call::Status), self.ask(node, Call::Load));
+        Heard {
+            node,
+            status: if let Some(Answer::Status(status)) = status { Some(*status) } else { None },
+            load: if let Some(Answer::Load(load)) = load { Some(*load) } else { None },
+        }
+    }
+
+    /// How far the moves are. Empty where nobody leads, or the leader does not answer.
+    pub async fn moves(&self, leader: Option<NodeId>) -> Vec<MoveProgress> {
+        if let Some(moves) = self.own.moves() {
+            return moves;
+        }
+        let Some(leader) = leader.filter(|leader| *leader != self.node) else { return Vec::new() };
+        match self.ask(leader, Call::Moves).await {
+            Some(Answer::Moves(moves)) => moves,
+            _ => Vec::new(),
+        }
+    }
+
+    async fn ask(&self, node: NodeId, call: Call) -> Option<Answer> {
+        self.peers.data(node)?.call(call, CallOptions::within(NODES_WITHIN)).await.ok()
+    }
+
+    /// `None` where Redis does not answer.
+    pub async fn queues(&self) -> Option<Vec<QueueSeen>> {
+        let all = join_all(self.queues.iter().map(|(queue, operator)| look_into(*queue, operator)));
+        timeout(REDIS_WITHIN, all).await.ok()?.into_iter().collect()
+    }
+}
+
+/// The node itself and the processes that are connected to it. Empty for a node of the first release.
+pub fn connected(status: &NodeStatus) -> impl Iterator<Item = (PeerName, &ProcessLevel)> {
+    let processes = status.levels.iter().flat_map(|levels| &levels.processes);
+    processes.filter_map(|process| Some((process.name.parse().ok()?, process)))
+}
+
+async fn look_into(queue: QueueName, operator: &Operator) -> Option<QueueSeen> {
+    let depth = operator.depth().await.ok()?;
+    let oldest = if depth.dead > 0 { operator.dead(1).await.ok()? } else { Vec::new() };
+    let oldest_dead_ms = oldest.first().map(|letter| letter.last_ms.min(clock::unix_ms()));
+    Some(QueueSeen { queue, depth, oldest_dead_ms })
+}

@@ -1,0 +1,72 @@
+use tertulia_shard_map::{Change, take_over};
+
+use super::*;
+use crate::cluster::fixtures::{after, started};
+
+fn why(map: &ShardMap, outages: &Outages, node: u32) -> String {
+    let node = NodeId::new(node);
+    Shares::new(map, outages).explain(node, map.node(node).unwrap())
+}
+
+fn balanced(map: &ShardMap, outages: &Outages) -> ShardMap {
+    after(map, &plan_around(map, outages).reassign().unwrap())
+}
+
+#[test]
+fn a_node_shares_its_home_store_or_has_it_to_itself() {
+    let (map, calm) = (started(), Outages::default());
+    assert_eq!(
+        why(&map, &calm, 1),
+        "Owns 3 of the 5 slots of its home store store-1, shared with node-3 at equal weights."
+    );
+    assert_eq!(
+        why(&map, &calm, 2),
+        "Owns all 3 slots of its home store store-2, because no other node has that home store."
+    );
+}
+
+#[test]
+fn a_new_weight_is_named_with_the_number_that_it_leads_to() {
+    let weight = Weight::try_from(4.0).unwrap();
+    let (map, calm) = (after(&started(), &Change::SetNodeWeight { node: NodeId::new(1), weight }), Outages::default());
+    assert!(why(&map, &calm, 1).ends_with("by weight (4 out of 5). Rebalancing will bring it to 4 slots."));
+    assert_eq!(
+        why(&balanced(&map, &calm), &calm, 3),
+        "Owns 1 of the 5 slots of its home store store-1, shared with node-1 by weight (1 out of 5)."
+    );
+}
+
+#[test]
+fn a_drain_explains_both_nodes() {
+    let drain = Change::SetNodeState { node: NodeId::new(3), state: NodeState::Draining };
+    let (map, calm) = (after(&started(), &drain), Outages::default());
+    assert_eq!(why(&map, &calm, 3), "Still owns 2 slots, although it is draining.");
+    let map = balanced(&map, &calm);
+    assert_eq!(why(&map, &calm, 3), "Owns no slots because it is draining.");
+    assert_eq!(why(&map, &calm, 1), "Owns all 5 slots of its home store store-1, because node-3 is draining.");
+}
+
+#[test]
+fn slots_of_an_absent_node_are_explained_until_they_are_back() {
+    let outages = Outages { absent: [NodeId::new(2)].into(), ..Outages::default() };
+    let map = after(&started(), &take_over(&started(), &outages).reassign().unwrap());
+    assert_eq!(why(&map, &outages, 2), "Owns no slots because it does not answer.");
+    assert!(why(&map, &outages, 1).ends_with(" of the 3 slots of store store-2, because node-2 does not answer."));
+    let back = why(&map, &Outages::default(), 1);
+    assert!(back.ends_with("which is the home store of node-2. Rebalancing will bring it to 3 slots."), "{back}");
+}
+
+#[test]
+fn a_node_that_cannot_reach_its_store_says_so() {
+    let outages = Outages { cut_off: [(NodeId::new(1), StoreId::new(1))].into(), ..Outages::default() };
+    let map = balanced(&started(), &outages);
+    assert_eq!(why(&map, &outages, 1), "Owns no slots of its home store store-1, which it cannot reach.");
+    assert!(why(&map, &outages, 3).ends_with("because node-1 cannot reach that store."));
+}
+
+#[test]
+fn stores_of_unequal_weight_are_named_and_so_is_the_move_that_they_wait_for() {
+    let weigh = Change::SetStoreWeight { store: StoreId::new(2), weight: Weight::MAX };
+    let text = why(&after(&started(), &weigh), &Outages::default(), 2);
+    assert!(text.contains("store-2 (store weight 16)") && text.ends_with("run tertuliactl rebalance."), "{text}");
+}

@@ -1,0 +1,354 @@
+//! The cluster at one moment, as the page and programs get it. `docs/operate/console.md` describes the fields.
+
+mod point;
+mod processes;
+
+use std::collections::BTreeMap;
+
+use serde::Serialize;
+use tertulia_runtime::PeerName;
+use tertulia_shard_map::{
+    ClusterId, Epoch, Level, MoveId, MoveStep, NodeEntry, NodeId, NodeState, Outages, ShardMap, Slot, StoreId,
+    StoreState,
+};
+use tertulia_wire::cluster::{MoveProgress, StoreLoad};
+
+use self::processes::{Latency, ProcessLine, Processes};
+use super::{
+    look::{Heard, QueueSeen},
+    measure::{Measured, Percentiles, Targets},
+    share::Shares,
+    timeline::TimelineEntry,
+};
+use crate::cluster::raft::{AppliedChange, Member, RaftStatus, Voting};
+
+/// Slots that are told with their rates.
+const BUSY_SLOTS_MAX: usize = 256;
+
+/// What the state is made of.
+pub struct Seen<'a> {
+    pub at_ms: i64,
+    pub node: NodeId,
+    pub can_change: bool,
+    pub raft: &'a RaftStatus,
+    /// `None` until the cluster is initialised.
+    pub map: Option<&'a ShardMap>,
+    pub nodes: &'a [Heard],
+    pub moves: &'a [MoveProgress],
+    pub queues: Option<&'a [QueueSeen]>,
+    pub changes: Vec<AppliedChange>,
+    pub targets: &'a Targets,
+    pub measured: &'a BTreeMap<PeerName, Option<Measured>>,
+    pub timeline: Vec<TimelineEntry>,
+}
+
+#[derive(Debug, Serialize)]
+pub struct State {
+    at_ms: i64,
+    /// Who answers.
+    node: NodeId,
+    can_change: bool,
+    cluster: Option<ClusterId>,
+    leader: Option<NodeId>,
+    term: u64,
+    map_version: u64,
+    slots: SlotColumns,
+    /// Those in which anything goes on, the busiest first.
+    busy_slots: Vec<BusySlot>,
+    nodes: Vec<NodeLine>,
+    stores: Vec<StoreLine>,
+    moves: Vec<MoveLine>,
+    /// `None` where Redis does not answer.
+    queues: Option<Vec<QueueLine>>,
+    /// The newest first.
+    changes: Vec<ChangeLine>,
+    level: Option<Level>,
+    processes: Vec<ProcessLine>,
+    latency: Latency,
+    /// The newest first.
+    timeline: Vec<TimelineEntry>,
+}
+
+/// By slot. Columns, because there may be 16,384 of them each second.
+#[derive(Debug, Default, Serialize)]
+struct SlotColumns {
+    owner: Vec<Option<NodeId>>,
+    store: Vec<StoreId>,
+    epoch: Vec<Epoch>,
+}
+
+#[derive(Debug, Serialize)]
+struct BusySlot {
+    slot: Slot,
+    events_per_s: f64,
+}
+
+/// What only the node knows is `None` where it does not answer.
+#[derive(Debug, Serialize)]
+struct NodeLine {
+    node: NodeId,
+    address: String,
+    answers: bool,
+    has_started: bool,
+    draining: bool,
+    votes: bool,
+    weight: f64,
+    home_store: StoreId,
+    slots_owned: usize,
+    slots_serving: Option<u32>,
+    sessions: Option<u64>,
+    events_per_s: Option<f64>,
+    queued_bytes: Option<u64>,
+    /// Of the oldest event that a mailbox does not have yet; 0 where there is none.
+    delivery_lag_ms: Option<u64>,
+    /// Why it owns as many slots as it does.
+    share: String,
+}
+
+/// As all nodes that answer see it together.
+#[derive(Debug, Serialize)]
+struct StoreLine {
+    store: StoreId,
+    name: String,
+    draining: bool,
+    weight: f64,
+    slots: usize,
+    events_per_s: f64,
+    commits_per_s: f64,
+    /// Mean time of a commit; `None` where there was none.
+    commit_ms: Option<f64>,
+    queued_bytes: u64,
+    commit: Option<Percentiles>,
+    size_bytes: Option<u64>,
+    /// Nodes that answer, and get no answer from the store.
+    unreachable_from: Vec<NodeId>,
+}
+
+#[derive(Debug, Serialize)]
+struct MoveLine {
+    #[serde(rename = "move")]
+    id: MoveId,
+    source: StoreId,
+    target: StoreId,
+    slots: Vec<Slot>,
+    step: String,
+    sealed: bool,
+    can_abort: bool,
+    /// `None` where whoever drives it does not tell.
+    progress: Option<MoveProgress>,
+}
+
+#[derive(Debug, Serialize)]
+struct QueueLine {
+    queue: &'static str,
+    waiting: u64,
+    retrying: u64,
+    dead: u64,
+    oldest_waiting_s: Option<u64>,
+    oldest_dead_s: Option<i64>,
+}
+
+#[derive(Debug, Serialize)]
+struct ChangeLine {
+    version: u64,
+    at_ms: Option<i64>,
+    what: String,
+    why: Option<String>,
+}
+
+impl State {
+    pub fn new(seen: Seen<'_>) -> Self {
+        let Seen { at_ms, node, can_change, raft, map, nodes, moves, queues, changes, targets, measured, timeline } =
+            seen;
+        let processes = Processes::new(map, nodes, targets, measured);
+        let rates = rates(nodes);
+        Self {
+            at_ms,
+            node,
+            can_change,
+            cluster: map.map(ShardMap::cluster),
+            leader: raft.leader,
+            term: raft.term,
+            map_version: map.map_or(0, |map| map.version().get()),
+            slots: map.map(SlotColumns::new).unwrap_or_default(),
+            busy_slots: busy_slots(&rates),
+            nodes: map.map_or_else(Vec::new, |map| node_lines(map, raft, nodes)),
+            stores: map.map_or_else(Vec::new, |map| store_lines(map, nodes, &rates, &processes)),
+            moves: map.map_or_else(Vec::new, |map| move_lines(map, moves)),
+            queues: queues.map(|queues| queues.iter().map(|queue| QueueLine::new(queue, at_ms)).collect()),
+            changes: changes.into_iter().map(ChangeLine::new).collect(),
+            level: map.map(ShardMap::level),
+            processes: processes.lines(),
+            latency: processes.latency(),
+            timeline,
+        }
+    }
+}
+
+/// Events a second, by slot. One that changes hands may be told by both nodes: the one that writes says more.
+fn rates(nodes: &[Heard]) -> BTreeMap<Slot, f64> {
+    let mut rates = BTreeMap::new();
+    for told in nodes.iter().filter_map(|heard| heard.load.as_ref()).flat_map(|load| &load.slots) {
+        let rate: &mut f64 = rates.entry(told.slot).or_default();
+        *rate = rate.max(told.events_per_s);
+    }
+    rates
+}
+
+fn busy_slots(rates: &BTreeMap<Slot, f64>) -> Vec<BusySlot> {
+    let busy = rates.iter().map(|(&slot, &rate)| BusySlot { slot, events_per_s: rounded(rate) });
+    let mut busy: Vec<BusySlot> = busy.filter(|slot| slot.events_per_s > 0.0).collect();
+    busy.sort_by(|a, b| b.events_per_s.total_cmp(&a.events_per_s).then(a.slot.cmp(&b.slot)));
+    busy.truncate(BUSY_SLOTS_MAX);
+    busy
+}
+
+fn unreachable_from(store: StoreId, nodes: &[Heard]) -> Vec<NodeId> {
+    let statuses = nodes.iter().filter_map(|heard| heard.status.as_ref());
+    statuses.filter(|status| status.stores_away().any(|away| away == store)).map(|status| status.node).collect()
+}
+
+/// As the controller counts them: a node that never started is not absent, and a store that nobody reaches cuts nobody off.
+fn outages(map: &ShardMap, nodes: &[Heard]) -> Outages {
+    let has_started = |node: &NodeId| map.node(*node).is_some_and(|entry| entry.incarnation.get() > 0);
+    let silent = || nodes.iter().filter(|heard| heard.status.is_none()).map(|heard| heard.node);
+    let mut outages = Outages { absent: silent().filter(has_started).collect(), ..Outages::default() };
+    for (store, _) in map.stores() {
+        let cut_off = unreachable_from(store, nodes);
+        if cut_off.len() + silent().count() < nodes.len() {
+            outages.cut_off.extend(cut_off.into_iter().map(|node| (node, store)));
+        }
+    }
+    outages
+}
+
+fn node_lines(map: &ShardMap, raft: &RaftStatus, nodes: &[Heard]) -> Vec<NodeLine> {
+    let outages = outages(map, nodes);
+    let shares = Shares::new(map, &outages);
+    let line = |(node, entry): (NodeId, &NodeEntry)| {
+        let heard = nodes.iter().find(|heard| heard.node == node);
+        let status = heard.and_then(|heard| heard.status.as_ref());
+        let load = heard.and_then(|heard| heard.load.as_ref());
+        NodeLine {
+            node,
+            address: entry.address.clone(),
+            answers: status.is_some(),
+            has_started: entry.incarnation.get() > 0,
+            draining: entry.state == NodeState::Draining,
+            votes: raft.members.get(&node).is_some_and(|Member { voting, .. }| *voting == Voting::Voter),
+            weight: entry.weight.as_f64(),
+            home_store: entry.home_store,
+            slots_owned: map.owned_by(node).count(),
+            slots_serving: status.map(|status| status.slots_serving),
+            sessions: status.map(|status| status.sessions),
+            events_per_s: load.map(|load| total(load.slots.iter().map(|slot| slot.events_per_s))),
+            queued_bytes: load.map(|load| load.stores.iter().map(|store| store.queued_bytes).sum()),
+            delivery_lag_ms: load.map(|load| load.delivery_lag_ms.unwrap_or_default()),
+            share: shares.explain(node, entry),
+        }
+    };
+    map.nodes().map(line).collect()
+}
+
+fn store_lines(
+    map: &ShardMap,
+    nodes: &[Heard],
+    rates: &BTreeMap<Slot, f64>,
+    processes: &Processes<'_>,
+) -> Vec<StoreLine> {
+    let mut loads: BTreeMap<StoreId, Vec<StoreLoad>> = BTreeMap::new();
+    for load in nodes.iter().filter_map(|heard| heard.load.as_ref()).flat_map(|load| &load.stores) {
+        loads.entry(load.store).or_default().push(*load);
+    }
+    let lines = map.stores().map(|(store, entry)| {
+        let loads = loads.remove(&store).unwrap_or_default();
+        let (mut slots, mut events_per_s) = (0, 0.0);
+        for (slot, _) in map.held_by(store) {
+            slots += 1;
+            events_per_s += rates.get(&slot).copied().unwrap_or_default();
+        }
+        // Each node's mean counts as often as it commits.
+        let commits_per_s = total(loads.iter().map(|load| load.commits_per_s));
+        let busy_ms: f64 = loads.iter().filter_map(|load| Some(load.commit_ms? * load.commits_per_s)).sum();
+        StoreLine {
+            store,
+            name: entry.name.clone(),
+            draining: entry.state == StoreState::Draining,
+            weight: entry.weight.as_f64(),
+            slots,
+            events_per_s: rounded(events_per_s),
+            commits_per_s,
+            commit_ms: (commits_per_s > 0.0).then(|| rounded(busy_ms / commits_per_s)),
+            queued_bytes: loads.iter().map(|load| load.queued_bytes).sum(),
+            commit: processes.commits_to(store),
+            size_bytes: processes.size_of(store),
+            unreachable_from: unreachable_from(store, nodes),
+        }
+    });
+    lines.collect()
+}
+
+fn move_lines(map: &ShardMap, progress: &[MoveProgress]) -> Vec<MoveLine> {
+    let lines = map.moves().map(|(id, entry)| MoveLine {
+        id,
+        source: entry.source,
+        target: entry.target,
+        slots: entry.slots.iter().copied().collect(),
+        step: entry.step.to_string(),
+        sealed: entry.step == MoveStep::Sealed,
+        can_abort: !entry.step.is_last(),
+        progress: progress.iter().find(|progress| progress.id == id).cloned().map(without_details),
+    });
+    lines.collect()
+}
+
+/// Everybody who reaches this port may look, and an error of Postgres names hosts and users.
+fn without_details(progress: MoveProgress) -> MoveProgress {
+    let error = progress.error.map(|_| "a store returned an error, which tertuliactl moves shows".to_owned());
+    MoveProgress { error, ..progress }
+}
+
+impl SlotColumns {
+    fn new(map: &ShardMap) -> Self {
+        let entries = || map.slots().map(|(_, entry)| entry);
+        Self {
+            owner: entries().map(|entry| entry.owner).collect(),
+            store: entries().map(|entry| entry.store).collect(),
+            epoch: entries().map(|entry| entry.epoch).collect(),
+        }
+    }
+}
+
+impl QueueLine {
+    fn new(seen: &QueueSeen, now_ms: i64) -> Self {
+        let depth = seen.depth;
+        Self {
+            queue: seen.queue.as_str(),
+            waiting: depth.waiting,
+            retrying: depth.retrying,
+            dead: depth.dead,
+            oldest_waiting_s: depth.oldest.map(|age| age.as_secs()),
+            oldest_dead_s: seen.oldest_dead_ms.map(|at_ms| (now_ms - at_ms).max(0) / 1_000),
+        }
+    }
+}
+
+impl ChangeLine {
+    fn new(change: AppliedChange) -> Self {
+        let AppliedChange { version, at_ms, told, .. } = change;
+        Self { version: version.get(), at_ms, what: told.what, why: told.why }
+    }
+}
+
+/// An empty sum of floats is -0.
+fn total(rates: impl Iterator<Item = f64>) -> f64 {
+    rounded(rates.sum::<f64>() + 0.0)
+}
+
+/// With one digit behind the point.
+fn rounded(number: f64) -> f64 {
+    (number * 10.0).round() / 10.0
+}
+
+#[cfg(test)]
+mod tests;

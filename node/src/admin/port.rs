@@ -1,0 +1,75 @@
+//! The admin listener: health, metrics and the console over plain HTTP. It exposes no user data.
+
+use tertulia_runtime::{health::Findings, telemetry::Metrics};
+use tokio::{net::TcpListener, sync::watch};
+use tokio_util::sync::CancellationToken;
+
+use crate::{
+    admin::console::Console,
+    cluster::{raft::Raft, slots::SlotTable},
+    store::Writer,
+};
+
+/// What the pages show.
+#[derive(Clone)]
+pub struct Admin {
+    pub writer: Writer,
+    pub raft: Raft,
+    pub table: SlotTable,
+    pub is_stopping: watch::Receiver<bool>,
+    pub metrics: Metrics,
+}
+
+pub async fn run(admin: Admin, console: Console, listener: TcpListener, stop: CancellationToken) -> anyhow::Result<()> {
+    let metrics = tertulia_http::metrics(admin.metrics.clone());
+    let app = tertulia_http::health(move || admin.findings()).merge(metrics).merge(console.routes());
+    tertulia_http::serve(listener, app, stop).await;
+    Ok(())
+}
+
+impl Admin {
+    /// Why this node does not serve all that it should, or will not for long. Kubernetes drains nodes by it: one that cannot be
+    /// reached by a majority must not count as one of them.
+    fn findings(&self) -> Findings {
+        let starting =
+            |reason: &str| Findings { has_started: false, reasons: vec![reason.to_owned()], warnings: Vec::new() };
+        let Some(map) = self.raft.map().borrow().clone() else { return starting("the cluster is not initialised") };
+        let Some(entry) = map.node(self.writer.node) else { return starting("the map does not have this node") };
+        if entry.incarnation != self.writer.incarnation {
+            return starting("the map does not have this incarnation yet");
+        }
+        let owned = map.owned_by(self.writer.node).count();
+        let missing = owned.saturating_sub(self.table.len());
+        let reasons = reasons(*self.is_stopping.borrow(), self.raft.is_led(), owned, missing);
+        Findings { has_started: true, reasons, warnings: Vec::new() }
+    }
+}
+
+/// Why a node that has started is not ready. `missing` of the `owned` slots are not served.
+fn reasons(is_stopping: bool, is_led: bool, owned: usize, missing: usize) -> Vec<String> {
+    let mut reasons = Vec::new();
+    if is_stopping {
+        reasons.push("the node is stopping".to_owned());
+    }
+    if !is_led {
+        reasons.push("no Raft leader with a majority is known".to_owned());
+    }
+    if missing > 0 {
+        reasons.push(format!("{missing} of {owned} slots are not taken over yet"));
+    }
+    reasons
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_that_is_not_ready_says_why() {
+        assert!(reasons(false, true, 21, 0).is_empty());
+        assert_eq!(reasons(true, true, 21, 0), ["the node is stopping"]);
+        let all =
+            ["the node is stopping", "no Raft leader with a majority is known", "2 of 21 slots are not taken over yet"];
+        assert_eq!(reasons(true, false, 21, 2), all);
+    }
+}

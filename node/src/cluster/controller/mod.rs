@@ -1,0 +1,223 @@
+//! The controller: observes which nodes are alive and which stores they reach, plans, and proposes changes of the map.
+//!
+//! It also raises the cluster's level once all processes support a higher one.
+//!
+//! It runs on every node and receives all heartbeats, so a new Raft leader starts with current knowledge. Only the
+//! leader proposes. Wrongly declaring a node dead is safe because of the fence ([`crate::store`]), so `node_timeout`
+//! only decides when to try. A proposal names each slot's epoch, which is checked again when it is applied.
+
+mod pulse;
+mod reach;
+
+use std::{sync::Arc, time::Duration};
+
+use futures_util::{FutureExt, future::BoxFuture};
+use tertulia_shard_map::{Change, Level, NodeId, Outages, Plan, ShardMap, plan_around, take_over};
+use tertulia_wire::cluster::Call;
+use tokio::{
+    sync::watch,
+    time::{Instant, MissedTickBehavior, interval, sleep, timeout},
+};
+use tokio_util::sync::CancellationToken;
+
+pub use self::pulse::{Pulse, Pulses};
+use crate::{
+    clock,
+    cluster::{
+        peer_versions::PeerVersions,
+        raft::{Leadership, ProposeError, Raft},
+        store_probe::StoreProbe,
+    },
+    metrics as names,
+};
+
+/// Parts of `node_timeout`: so many heartbeats may be lost before a node counts as dead.
+const BEATS_PER_TIMEOUT: u32 = 4;
+/// And so often the controller looks at who was heard.
+const LOOKS_PER_TIMEOUT: u32 = 12;
+/// Slots go back to a node that returns once nobody has been absent for this long, so that one that keeps dying costs
+/// take-overs only.
+const BALANCE_AFTER: Duration = Duration::from_secs(5);
+/// Slots that change hands at once to restore the balance, and the pause before the next of them.
+const BALANCE_SLOTS: usize = 16;
+const BALANCE_PAUSE: Duration = Duration::from_millis(250);
+/// How long a node that stops waits for others to take its slots. Without a quorum nobody will.
+const HAND_OVER_WITHIN: Duration = Duration::from_secs(2);
+const HAND_OVER_POLL: Duration = Duration::from_millis(50);
+
+/// The inputs for raising the cluster's level.
+#[derive(Clone)]
+pub struct Levels {
+    pub peer_versions: PeerVersions,
+    /// The configured cap, which keeps a rollback possible.
+    pub max: Level,
+}
+
+/// Cheap to clone; all clones are one.
+#[derive(Clone)]
+pub struct Controller {
+    node: NodeId,
+    raft: Raft,
+    levels: Levels,
+    node_timeout: Duration,
+    store_probe: StoreProbe,
+    pulses: Pulses,
+    is_stopping: Arc<watch::Sender<bool>>,
+}
+
+impl Controller {
+    pub fn new(node: NodeId, raft: Raft, node_timeout: Duration, levels: Levels, store_probe: StoreProbe) -> Self {
+        let is_stopping = Arc::new(watch::Sender::new(false));
+        Self { node, raft, levels, node_timeout, store_probe, pulses: Pulses::default(), is_stopping }
+    }
+
+    pub fn pulses(&self) -> Pulses {
+        self.pulses.clone()
+    }
+
+    /// Whether this node is about to stop.
+    pub fn is_stopping(&self) -> watch::Receiver<bool> {
+        self.is_stopping.subscribe()
+    }
+
+    /// Tells the voters, and itself, that this node is alive, until `stop`.
+    pub async fn beat(self, stop: CancellationToken) -> anyhow::Result<()> {
+        let mut ticks = interval(self.node_timeout / BEATS_PER_TIMEOUT);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut is_stopping = self.is_stopping.subscribe();
+        loop {
+            tokio::select! {
+                () = stop.cancelled() => return Ok(()),
+                _ = ticks.tick() => {}
+                changed = is_stopping.changed() => changed?,
+            }
+            let stores_away = self.store_probe.away(self.raft.map().borrow().as_deref());
+            let pulse = Pulse { is_stopping: *is_stopping.borrow_and_update(), stores_away };
+            self.pulses.heard(self.node, &pulse, Instant::now());
+            let Pulse { is_stopping, stores_away } = pulse;
+            self.raft.beat(&Call::Heartbeat { is_stopping, stores_away }, self.node_timeout);
+        }
+    }
+
+    /// Observes, plans and proposes, until `stop`.
+    pub async fn run(self, stop: CancellationToken) -> anyhow::Result<()> {
+        let mut ticks = interval(self.node_timeout / LOOKS_PER_TIMEOUT);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut known = Outages::default();
+        let mut calm_since = Instant::now();
+        let mut proposal: Option<BoxFuture<'static, ()>> = None;
+        metrics::gauge!(names::NODES_ABSENT).set(0.0);
+        loop {
+            tokio::select! {
+                () = stop.cancelled() => return Ok(()),
+                () = async { proposal.as_mut().expect("checked").await }, if proposal.is_some() => proposal = None,
+                _ = ticks.tick() => {
+                    let Some(map) = self.raft.map().borrow().clone() else { continue };
+                    let outages = self.outages(&map);
+                    if outages != known {
+                        tell(&outages, &known);
+                        known = outages;
+                        calm_since = Instant::now();
+                    }
+                    if proposal.is_none() && matches!(*self.raft.leadership().borrow(), Leadership::Leading { .. }) {
+                        proposal = self.next(&map, &known, calm_since);
+                    }
+                }
+            }
+        }
+    }
+
+    /// Says that this node is about to stop, and waits until others own its slots, as long as somebody may.
+    pub async fn hand_over(&self) {
+        self.pulses.heard(self.node, &Pulse { is_stopping: true, ..Pulse::default() }, Instant::now());
+        self.is_stopping.send_replace(true);
+        let is_done = async {
+            let mut map = self.raft.map();
+            loop {
+                let current = map.borrow_and_update().clone();
+                let Some(current) = current else { return };
+                let mut outages = self.outages(&current);
+                outages.absent.insert(self.node);
+                if take_over(&current, &outages).owner_changes.is_empty() {
+                    return;
+                }
+                // Whoever is to take over may stop as well.
+                let _changed_or_not = timeout(HAND_OVER_POLL, map.changed()).await;
+            }
+        };
+        match timeout(HAND_OVER_WITHIN, is_done).await {
+            Ok(()) => tracing::info!("others own the slots of this node, or nobody is left to"),
+            Err(_) => tracing::warn!("nobody took the slots of this node over"),
+        }
+    }
+
+    fn outages(&self, map: &ShardMap) -> Outages {
+        self.pulses.outages(map, self.node, self.node_timeout, Instant::now())
+    }
+
+    /// What to do next, if anything.
+    fn next(&self, map: &ShardMap, outages: &Outages, calm_since: Instant) -> Option<BoxFuture<'static, ()>> {
+        let (raft, outages) = (self.raft.clone(), outages.clone());
+        if !take_over(map, &outages).owner_changes.is_empty() {
+            return Some(async move { propose(&raft, "take-over", |map| take_over(map, &outages)).await }.boxed());
+        }
+        let is_calm = outages.absent.is_empty() && calm_since.elapsed() >= BALANCE_AFTER;
+        if is_calm && !plan_around(map, &outages).owner_changes.is_empty() {
+            let balancing = async move {
+                let balance = |map: &ShardMap| {
+                    let mut plan = plan_around(map, &outages);
+                    plan.owner_changes.truncate(BALANCE_SLOTS);
+                    plan
+                };
+                propose(&raft, "balance", balance).await;
+                sleep(BALANCE_PAUSE).await;
+            };
+            return Some(balancing.boxed());
+        }
+        let spoken = self.levels.peer_versions.spoken_by_all(map, self.node, Instant::now());
+        let to = spoken.map(|level| level.min(self.levels.max)).filter(|level| is_calm && *level > map.level())?;
+        Some(async move { raise_level(&raft, to).await }.boxed())
+    }
+}
+
+fn tell(now: &Outages, before: &Outages) {
+    let Outages { absent, cut_off } = now;
+    if *absent != before.absent {
+        tracing::info!(?absent, "nodes that are not heard of, or stop");
+        metrics::gauge!(names::NODES_ABSENT).set(absent.len() as f64);
+    }
+    for (node, store) in cut_off.difference(&before.cut_off) {
+        tracing::warn!(%node, %store, "a node does not reach a store that others reach: its slots there go to others");
+    }
+    for (node, store) in before.cut_off.difference(cut_off) {
+        tracing::info!(%node, %store, "the node may have slots of that store again");
+    }
+}
+
+async fn raise_level(raft: &Raft, to: Level) {
+    match raft.propose(Change::RaiseLevel { to }).await {
+        Ok(version) => tracing::info!(level = %to, %version, "all processes speak a new level: the cluster is at it"),
+        // The next look finds it again.
+        Err(error) => tracing::info!(level = %to, error = %clock::chain(&error), "the level could not be raised"),
+    }
+}
+
+/// Plans once more, on the map that every change before this led to, and proposes that.
+async fn propose(raft: &Raft, what: &'static str, plan: impl Fn(&ShardMap) -> Plan) {
+    let proposed = async {
+        let map: Option<Arc<ShardMap>> = raft.read_linearizable().await?;
+        let planned = map.map(|map| plan(&map));
+        let Some((planned, change)) = planned.and_then(|plan| plan.reassign().map(|change| (plan, change))) else {
+            return Ok(());
+        };
+        tracing::info!(what, %planned, "proposing");
+        let version = raft.propose(change).await?;
+        metrics::counter!(names::SLOTS_REASSIGNED_TOTAL, "why" => what).increment(planned.owner_changes.len() as u64);
+        tracing::info!(what, %version, slots = planned.owner_changes.len(), "slots have new owners");
+        Ok::<_, ProposeError>(())
+    };
+    // Whatever it was: the next look plans again, on the map as it is then.
+    if let Err(error) = proposed.await {
+        tracing::info!(what, error = %clock::chain(&error), "a proposal of the controller was not carried out");
+    }
+}

@@ -1,0 +1,82 @@
+//! Detects a store that lost its newest commits, because a lagging standby was promoted or a backup was restored under
+//! running nodes.
+//!
+//! The node that detects the loss records it in the map, once. Each slot then gets a new epoch: its owner drops its
+//! caches and reloads, and clients are told to do the same.
+
+use std::time::Duration;
+
+use anyhow::ensure;
+use tertulia_shard_map::{Change, Epoch, Level, Rev, Slot};
+use tokio::{
+    sync::mpsc,
+    time::{Instant, sleep},
+};
+use tokio_util::sync::CancellationToken;
+
+use crate::{clock, cluster::raft::Raft};
+
+/// Each lane reports one loss at a time, and one report stands for all.
+const WAITING: usize = 8;
+const PROPOSE_WITHIN: Duration = Duration::from_secs(5);
+const PAUSE: Duration = Duration::from_millis(250);
+const SINCE_LEVEL: Level = Level::new(1);
+/// Where all processes speak it.
+const LEVEL_RISES_WITHIN: Duration = Duration::from_secs(15);
+
+/// Tells of losses. Cheap to clone.
+#[derive(Clone)]
+pub struct Losses(mpsc::Sender<(Slot, Epoch)>);
+
+/// Receives reports of losses.
+pub struct Found(mpsc::Receiver<(Slot, Epoch)>);
+
+impl Losses {
+    pub fn new() -> (Self, Found) {
+        let (sender, receiver) = mpsc::channel(WAITING);
+        (Self(sender), Found(receiver))
+    }
+
+    /// Reports a loss that the slot's owner found at this epoch.
+    pub fn found(&self, slot: Slot, epoch: Epoch) {
+        // Where it is full, another one is being told of; where it is closed, the process ends.
+        let _ = self.0.try_send((slot, epoch));
+    }
+}
+
+/// The new base of clients' revs. No mailbox changes a million times a second, so all earlier revs are below it.
+pub fn new_revs() -> Rev {
+    Rev::new(clock::unix_ms().unsigned_abs() * 1_000)
+}
+
+/// Records losses in the map until `stop`. An earlier release cannot read that change. While one is in the cluster,
+/// this process instead exits after a while and retakes its slots on restart; clients then learn of the loss only when
+/// they ask.
+pub async fn run(raft: Raft, mut found: Found, stop: CancellationToken) -> anyhow::Result<()> {
+    loop {
+        let (slot, epoch) = tokio::select! {
+            () = stop.cancelled() => return Ok(()),
+            Some(found) = found.0.recv() => found,
+        };
+        let deadline = Instant::now() + LEVEL_RISES_WITHIN;
+        // By the time that it is told, the cluster may know.
+        let unknown_to = || raft.map().borrow().clone().filter(|map| map.slot(slot).epoch <= epoch);
+        while let Some(map) = unknown_to() {
+            if map.level() >= SINCE_LEVEL {
+                let change = Change::GoBack { known: map.revs_from(), revs_from: new_revs() };
+                if let Err(error) = raft.propose_anywhere(change, PROPOSE_WITHIN).await {
+                    tracing::info!(error = %clock::chain(&error), "the others cannot be told yet of what a store has lost");
+                }
+            } else {
+                ensure!(
+                    Instant::now() < deadline,
+                    "a store has lost messages: this process begins anew with what is there"
+                );
+            }
+            tokio::select! {
+                () = stop.cancelled() => return Ok(()),
+                () = sleep(PAUSE) => {}
+            }
+        }
+    }
+}

@@ -1,0 +1,16 @@
+//! This node's part in the cluster: the shard map, its peers, and the slots that it serves.
+//!
+//! [`raft`] replicates the map. On the leader, [`controller`] reassigns the slots of dead nodes, and [`moves`] moves slots
+//! between stores.
+
+pub mod controller;
+#[cfg(test)]
+pub(crate) mod fixtures;
+pub(crate) mod losses;
+pub(crate) mod map_event;
+pub(crate) mod moves;
+pub(crate) mod peer_versions;
+pub mod peers;
+pub mod raft;
+pub mod slots;
+pub(crate) mod store_probe;

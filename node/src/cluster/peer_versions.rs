@@ -1,0 +1,135 @@
+//! Tracks the connected processes and the levels that they support. The leader uses this to raise the cluster's level.
+//!
+//! Every node, router and worker connects to every node and announces its level, so any leader knows all of them. A
+//! disconnected process still counts for [`AWAY_COUNTS`], because it may come back at the same level.
+
+use std::{
+    collections::{BTreeMap, HashMap},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use tertulia_runtime::{
+    PeerName,
+    rpc::{Connection, ConnectionId},
+};
+use tertulia_shard_map::{Level, NodeId, ShardMap};
+use tertulia_wire::cluster::{Introduction, LEVEL, ProcessLevel};
+use tokio::time::Instant;
+
+/// How long a process that has gone still counts: long enough for a restart by a service manager.
+const AWAY_COUNTS: Duration = Duration::from_secs(10);
+
+/// Cheap to clone; all clones are one.
+#[derive(Clone, Default)]
+pub struct PeerVersions {
+    inner: Arc<Mutex<Seen>>,
+}
+
+#[derive(Default)]
+struct Seen {
+    here: HashMap<ConnectionId, Guest>,
+    /// Since when who has no connection any more is away.
+    away: BTreeMap<PeerName, (Level, Instant)>,
+}
+
+struct Guest {
+    connection: Connection,
+    /// `None` of the first release, which does not introduce itself.
+    introduction: Option<Introduction>,
+}
+
+impl Guest {
+    fn level(&self) -> Level {
+        self.introduction.as_ref().map_or(Level::ZERO, |it| it.level)
+    }
+}
+
+impl PeerVersions {
+    /// An operator's command is none of the cluster's processes, and may be of any release.
+    pub fn came(&self, connection: &Connection, introduction: Option<&Introduction>) {
+        if connection.peer() == PeerName::Operator {
+            return;
+        }
+        let guest = Guest { connection: connection.clone(), introduction: introduction.cloned() };
+        self.seen().here.insert(connection.id(), guest);
+    }
+
+    pub fn went(&self, connection: &Connection, now: Instant) {
+        let mut seen = self.seen();
+        if let Some(guest) = seen.here.remove(&connection.id()) {
+            seen.away.insert(connection.peer(), (guest.level(), now));
+        }
+    }
+
+    /// Forgets a rejected process, so that it does not count for the level.
+    pub fn forget(&self, connection: &Connection) {
+        self.seen().here.remove(&connection.id());
+    }
+
+    /// Hangs up on those that a cluster of this level has no use for; they learn why as they connect again.
+    pub fn dismiss_below(&self, level: Level) {
+        for guest in self.seen().here.values().filter(|guest| guest.level() < level) {
+            guest.connection.close("it is too old for the cluster");
+        }
+    }
+
+    /// The connected processes, ordered by name.
+    pub fn processes(&self) -> Vec<ProcessLevel> {
+        let seen = self.seen();
+        let mut by_name = BTreeMap::new();
+        for guest in seen.here.values() {
+            let version = guest.introduction.as_ref().map(|it| it.version.clone());
+            let name = guest.connection.peer();
+            by_name.insert(name, ProcessLevel { name: name.to_string(), version, level: guest.level() });
+        }
+        by_name.into_values().collect()
+    }
+
+    /// The level that all processes of the cluster speak; `None` where one of its nodes is not there to say.
+    pub fn spoken_by_all(&self, map: &ShardMap, own: NodeId, now: Instant) -> Option<Level> {
+        let mut seen = self.seen();
+        seen.away.retain(|_, (_, since)| now.saturating_duration_since(*since) < AWAY_COUNTS);
+        let mut levels: BTreeMap<PeerName, Level> = BTreeMap::new();
+        for guest in seen.here.values() {
+            let level = levels.entry(guest.connection.peer()).or_insert(guest.level());
+            *level = guest.level().min(*level);
+        }
+        for (name, (level, _)) in &seen.away {
+            levels.entry(*name).or_insert(*level);
+        }
+        drop(seen);
+        levels.insert(PeerName::Node(own), LEVEL);
+        lowest(map, &levels)
+    }
+
+    fn seen(&self) -> MutexGuard<'_, Seen> {
+        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+fn lowest(map: &ShardMap, levels: &BTreeMap<PeerName, Level>) -> Option<Level> {
+    let is_there = |node| levels.contains_key(&PeerName::Node(node));
+    let everybody = map.nodes().all(|(node, _)| is_there(node));
+    levels.values().min().copied().filter(|_| everybody)
+}
+
+#[cfg(test)]
+mod tests {
+    use tertulia_shard_map::{RouterId, apply};
+
+    use super::*;
+    use crate::cluster::raft::fixtures::genesis;
+
+    #[test]
+    fn the_level_is_the_lowest_and_nobody_knows_it_while_a_node_is_missing() {
+        let map = apply(None, &genesis(7)).unwrap();
+        let node = |id| PeerName::Node(NodeId::new(id));
+        let mut levels = BTreeMap::from([(node(1), Level::new(3)), (node(2), Level::new(2))]);
+        assert_eq!(lowest(&map, &levels), None);
+        levels.insert(node(3), Level::new(2));
+        assert_eq!(lowest(&map, &levels), Some(Level::new(2)));
+        levels.insert(PeerName::Router(RouterId::new(1)), Level::ZERO);
+        assert_eq!(lowest(&map, &levels), Some(Level::ZERO));
+    }
+}

@@ -1,0 +1,68 @@
+//! Recent changes of the map and their reasons, for the operator's console.
+//!
+//! Each node keeps the last [`CHANGES_KEPT`] changes that it applied, in memory. After a start it applies its log since
+//! the last snapshot, then what it missed; those changes have no timestamp, because the log stores none. Changes that
+//! arrived within another node's snapshot are not listed.
+
+use std::{
+    collections::VecDeque,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
+
+use tertulia_shard_map::{MapVersion, Told};
+
+use crate::cluster::map_event::MapEvent;
+
+const CHANGES_KEPT: usize = 200;
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct AppliedChange {
+    /// The map's after the change.
+    pub version: MapVersion,
+    /// When this node applied it, in milliseconds since 1970; `None` where it happened before its last start.
+    pub at_ms: Option<i64>,
+    pub told: Told,
+    /// `None` if the timeline does not show it.
+    pub event: Option<MapEvent>,
+}
+
+/// Cheap to clone; all clones are one.
+#[derive(Debug, Clone, Default)]
+pub struct History {
+    changes: Arc<Mutex<VecDeque<AppliedChange>>>,
+}
+
+impl History {
+    pub(super) fn add(&self, change: AppliedChange) {
+        let mut changes = self.lock();
+        if changes.len() == CHANGES_KEPT {
+            changes.pop_front();
+        }
+        changes.push_back(change);
+    }
+
+    /// The newest first.
+    pub fn newest_first(&self) -> Vec<AppliedChange> {
+        self.lock().iter().rev().cloned().collect()
+    }
+
+    fn lock(&self) -> MutexGuard<'_, VecDeque<AppliedChange>> {
+        self.changes.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_oldest_make_room() {
+        let history = History::default();
+        for version in 1..=CHANGES_KEPT as u64 + 5 {
+            let told = Told { what: String::new(), why: None };
+            history.add(AppliedChange { version: MapVersion::new(version), at_ms: None, told, event: None });
+        }
+        let versions: Vec<u64> = history.newest_first().iter().map(|change| change.version.get()).collect();
+        assert_eq!((versions.len(), versions[0], versions[CHANGES_KEPT - 1]), (CHANGES_KEPT, 205, 6));
+    }
+}

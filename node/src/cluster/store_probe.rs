@@ -1,0 +1,120 @@
+//! Probes every store continuously. Heartbeats carry the result, so that the controller can give slots to nodes that
+//! reach their store.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use metrics::gauge;
+use tertulia_runtime::{
+    config::StoreConfig,
+    tasks::{Supervisor, TaskSpec},
+    telemetry::{Recurring, Trouble},
+};
+use tertulia_shard_map::{ShardMap, StoreId};
+use tertulia_wire::cluster::StoreSeen;
+use tokio::{sync::watch, time::sleep};
+use tokio_util::sync::CancellationToken;
+
+use crate::{
+    clock,
+    metrics::STORE_COPIES_MISSING,
+    store::{SignOfLife, Store},
+};
+
+const PAUSE: Duration = Duration::from_millis(500);
+const ANSWER_WITHIN: Duration = Duration::from_secs(2);
+
+/// Cheap to clone; all clones are one.
+#[derive(Clone)]
+pub struct StoreProbe {
+    /// `None` before the first answer, or its absence.
+    answers: Arc<Mutex<BTreeMap<StoreId, Option<StoreSeen>>>>,
+}
+
+impl StoreProbe {
+    pub fn start(
+        stores: &BTreeMap<StoreId, Store>,
+        config: &BTreeMap<StoreId, StoreConfig>,
+        map: &watch::Receiver<Option<Arc<ShardMap>>>,
+        supervisor: &Supervisor,
+    ) -> Self {
+        let answers = stores.keys().map(|store| (*store, None)).collect();
+        let store_probe = Self { answers: Arc::new(Mutex::new(answers)) };
+        for (id, store) in stores {
+            let wanted = config.get(id).map_or(1, |store| store.copies.get());
+            let watching = store_probe.clone().watch(store.clone(), wanted, map.clone(), supervisor.token());
+            supervisor.spawn(TaskSpec::fatal(format!("probe of store {id}")), watching);
+            let store = store.clone();
+            supervisor.spawn(TaskSpec::log_and_end(format!("hosts of store {id}")).abort_last(), async move {
+                store.follow_hosts().await;
+                Ok(())
+            });
+        }
+        store_probe
+    }
+
+    /// The result of each store's last probe. Stores that were not probed yet, or are in the map but not configured,
+    /// count as unreachable.
+    pub fn seen(&self, map: Option<&ShardMap>) -> Vec<StoreSeen> {
+        let answers = self.lock();
+        let silent = |store| StoreSeen { store, copies: None };
+        let asked = answers.iter().map(|(store, seen)| seen.unwrap_or(silent(*store)));
+        let unknown = map.into_iter().flat_map(ShardMap::stores).map(|(store, _)| store);
+        asked.chain(unknown.filter(|store| !answers.contains_key(store)).map(silent)).collect()
+    }
+
+    /// Stores that do not answer, once all have been asked.
+    pub fn away(&self, map: Option<&ShardMap>) -> Option<Vec<StoreId>> {
+        let knows_all = self.lock().values().all(Option::is_some);
+        let silent = || self.seen(map).into_iter().filter(|seen| seen.copies.is_none());
+        knows_all.then(|| silent().map(|seen| seen.store).collect())
+    }
+
+    async fn watch(
+        self,
+        store: Store,
+        copies_wanted: u32,
+        map: watch::Receiver<Option<Arc<ShardMap>>>,
+        stop: CancellationToken,
+    ) -> anyhow::Result<()> {
+        let (mut sign, trouble) = (SignOfLife::new(store.clone()), Recurring::default());
+        let missing = gauge!(STORE_COPIES_MISSING, "store" => store.id().to_string());
+        loop {
+            let asked = tokio::select! {
+                () = stop.cancelled() => return Ok(()),
+                asked = sign.ask(ANSWER_WITHIN) => asked,
+            };
+            let copies = asked.as_ref().ok().copied();
+            self.lock().insert(store.id(), Some(StoreSeen { store: store.id(), copies }));
+            // One that is yet to join may not be there yet.
+            let takes_part = map.borrow().as_ref().is_some_and(|map| map.store(store.id()).is_some());
+            let now = std::time::Instant::now();
+            match asked {
+                Ok(copies) => {
+                    missing.set(copies_wanted.saturating_sub(copies));
+                    if let Some(Trouble { failures, seconds }) = trouble.worked(now) {
+                        tracing::info!(store = %store.id(), failures, seconds, "the store answers again");
+                    }
+                }
+                Err(error) if takes_part => {
+                    store.meter().could_not_reach();
+                    if let Some(Trouble { failures, .. }) = trouble.failed(now) {
+                        tracing::warn!(store = %store.id(), error = %clock::chain(&error), failures, "the store does not answer");
+                    }
+                }
+                Err(_) => {}
+            }
+            tokio::select! {
+                () = stop.cancelled() => return Ok(()),
+                () = sleep(PAUSE) => {}
+            }
+        }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<StoreId, Option<StoreSeen>>> {
+        self.answers.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

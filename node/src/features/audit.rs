@@ -1,0 +1,71 @@
+//! Writes the [audit log](tertulia_wire::audit) while this node owns its slot, and takes the node's own acts there.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use tertulia_runtime::{
+    audit::{Auditor, NotStored},
+    rpc::CallOptions,
+    tasks::Supervisor,
+};
+use tertulia_shard_map::{Epoch, Slot, StoreId};
+use tertulia_wire::{
+    audit::{AuditAnswer, AuditCall, SLOT, Stamped},
+    cluster::{Answer, Call, SAFETY},
+};
+
+use crate::{
+    cluster::peers::Peers,
+    jobs::batch_writer::{self, BatchWriterHandle, Writer},
+    store::{Lane, LaneId, Store, StoreError},
+};
+
+const APPEND_WITHIN: Duration = Duration::from_secs(2);
+
+pub struct AuditWrite {
+    /// Ids, each with the JSON of its fields.
+    pub acts: Vec<(u128, String)>,
+    pub trim_before: Option<u64>,
+}
+
+pub struct Audit {
+    pub log: BatchWriterHandle<AuditWrite>,
+    pub auditor: Auditor,
+}
+
+/// Starts the tasks.
+pub fn start(stores: &BTreeMap<StoreId, Store>, peers: &Peers, supervisor: &Supervisor) -> Audit {
+    let peers = peers.clone();
+    let auditor = Auditor::start(supervisor, move |acts| append(peers.clone(), acts));
+    Audit { log: batch_writer::start(stores, supervisor, || LogWriter), auditor }
+}
+
+async fn append(peers: Peers, acts: Vec<Stamped>) -> Result<(), NotStored> {
+    let map = peers.map().borrow().clone().filter(|map| map.level() >= SAFETY);
+    let owner = map.and_then(|map| peers.data(map.owner(SLOT)?.node)).ok_or(NotStored)?;
+    let call = Call::Audit(Box::new(AuditCall::Append(acts)));
+    owner.call(call, CallOptions::within(APPEND_WITHIN)).await.map(drop).map_err(|_| NotStored)
+}
+
+struct LogWriter;
+
+impl Writer for LogWriter {
+    type Write = AuditWrite;
+    const LANE: LaneId = LaneId::AUDIT;
+    const WHAT: &str = "audit entries";
+
+    fn go_together(a: &AuditWrite, b: &AuditWrite) -> bool {
+        a.trim_before.or(b.trim_before).is_none()
+    }
+
+    async fn commit(
+        &mut self,
+        lane: &mut Lane,
+        slots: &[(Slot, Epoch)],
+        writes: &[(Slot, &AuditWrite)],
+    ) -> Result<Vec<Answer>, StoreError> {
+        let acts: Vec<_> = writes.iter().flat_map(|(_, write)| &write.acts).collect();
+        let trim_before = writes.iter().find_map(|(_, write)| write.trim_before);
+        let has_more = lane.append_audit(slots, &acts, trim_before).await?;
+        Ok(vec![Answer::Audit(if has_more { AuditAnswer::MoreToTrim } else { AuditAnswer::Done }); writes.len()])
+    }
+}

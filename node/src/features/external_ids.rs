@@ -1,0 +1,43 @@
+//! Stores the texts of user ids that are no ULIDs, each in its user's slot. A text never changes.
+
+use std::collections::BTreeMap;
+
+use tertulia_runtime::tasks::Supervisor;
+use tertulia_shard_map::{Epoch, Slot, StoreId, UserId};
+use tertulia_wire::cluster::Answer;
+
+use crate::{
+    jobs::batch_writer::{self, BatchWriterHandle, Writer},
+    store::{Lane, LaneId, Store, StoreError},
+};
+
+/// Users of one slot, each with the text that its id is the hash of.
+pub type ExternalIds = Vec<(UserId, String)>;
+pub type ExternalIdsHandle = BatchWriterHandle<ExternalIds>;
+
+/// Starts the tasks.
+pub fn start(stores: &BTreeMap<StoreId, Store>, supervisor: &Supervisor) -> ExternalIdsHandle {
+    batch_writer::start(stores, supervisor, || TextWriter)
+}
+
+struct TextWriter;
+
+impl Writer for TextWriter {
+    type Write = ExternalIds;
+    const LANE: LaneId = LaneId::EXTERNAL_IDS;
+    const WHAT: &str = "user ids";
+
+    async fn commit(
+        &mut self,
+        lane: &mut Lane,
+        slots: &[(Slot, Epoch)],
+        writes: &[(Slot, &ExternalIds)],
+    ) -> Result<Vec<Answer>, StoreError> {
+        let of_write = |&(slot, texts): &(Slot, &ExternalIds)| -> Vec<_> {
+            texts.iter().map(|(user, text)| (slot, *user, text.clone())).collect()
+        };
+        let rows: Vec<_> = writes.iter().flat_map(of_write).collect();
+        lane.store_external_ids(slots, &rows).await?;
+        Ok(vec![Answer::StoreUserTexts; writes.len()])
+    }
+}

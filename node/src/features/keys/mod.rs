@@ -1,0 +1,30 @@
+//! The server side of end-to-end encryption: devices' public keys, messages queued for devices, and key backups.
+//! `docs/concepts/threat-model.md` says what the server can see.
+//!
+//! One [`writer`] per store writes in its own fenced lane. It keeps no state between commits: each decision is made in
+//! the store, by the statement that also applies it.
+//!
+//! The node never interprets the stored data.
+
+mod claims;
+mod writer;
+
+use std::collections::BTreeMap;
+
+use tertulia_runtime::tasks::Supervisor;
+use tertulia_shard_map::StoreId;
+use tertulia_wire::cluster::KeysWrite;
+
+use self::writer::KeyWriter;
+use crate::{
+    jobs::batch_writer::{self, BatchWriterHandle},
+    mailbox::MailboxHandle,
+    store::Store,
+};
+
+pub type KeysHandle = BatchWriterHandle<KeysWrite>;
+
+/// Starts the tasks.
+pub fn start(stores: &BTreeMap<StoreId, Store>, mailboxes: &MailboxHandle, supervisor: &Supervisor) -> KeysHandle {
+    batch_writer::start(stores, supervisor, || KeyWriter::new(mailboxes.clone()))
+}

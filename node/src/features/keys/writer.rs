@@ -1,0 +1,62 @@
+//! The writer of key data. Each kind of request is committed in a round of its own.
+
+use std::{mem::discriminant, time::Instant};
+
+use tertulia_shard_map::{Epoch, Slot};
+use tertulia_wire::cluster::{Answer, KeysWrite, Refusal};
+
+use super::claims::Claims;
+use crate::{
+    clock,
+    jobs::batch_writer::Writer,
+    mailbox::MailboxHandle,
+    store::{KeyWriteRefused, KeysKept, Lane, LaneId, StoreError},
+};
+
+pub(super) struct KeyWriter {
+    claims: Claims,
+    mailboxes: MailboxHandle,
+}
+
+impl KeyWriter {
+    pub fn new(mailboxes: MailboxHandle) -> Self {
+        Self { claims: Claims::default(), mailboxes }
+    }
+
+    fn answer(&self, slot: Slot, kept: KeysKept) -> Answer {
+        for device in kept.waiting {
+            self.mailboxes.keys_waiting(slot, device.user, device.device);
+        }
+        match kept.outcome {
+            Ok(written) => Answer::WriteKeys(written),
+            Err(KeyWriteRefused::Conflict) => Answer::Refused(Refusal::Conflict),
+            Err(KeyWriteRefused::NotFound) => Answer::Refused(Refusal::NotFound),
+            Err(KeyWriteRefused::LimitReached(what)) => Answer::Refused(Refusal::LimitReached(what.to_owned())),
+        }
+    }
+}
+
+impl Writer for KeyWriter {
+    type Write = KeysWrite;
+    const LANE: LaneId = LaneId::KEYS;
+    const WHAT: &str = "keys";
+
+    fn receive(&mut self, write: &mut KeysWrite) {
+        self.claims.judge(write, Instant::now());
+    }
+
+    fn go_together(a: &KeysWrite, b: &KeysWrite) -> bool {
+        discriminant(a) == discriminant(b)
+    }
+
+    /// A claim that is committed twice takes other keys the second time, and those of the first are given to nobody.
+    async fn commit(
+        &mut self,
+        lane: &mut Lane,
+        slots: &[(Slot, Epoch)],
+        writes: &[(Slot, &KeysWrite)],
+    ) -> Result<Vec<Answer>, StoreError> {
+        let kept = lane.write_keys(slots, writes, clock::unix_ms()).await?;
+        Ok(writes.iter().zip(kept).map(|((slot, _), kept)| self.answer(*slot, kept)).collect())
+    }
+}

@@ -1,0 +1,156 @@
+//! The node's part of exports, erasures and merges: it commits their jobs, and tells routers which slots have one that is due.
+//!
+//! Routers ask every second. The answer comes from memory; a store is read again after a write of a job, after a change
+//! of the served slots, and once a minute.
+//!
+//! Not here: the work itself, which routers do.
+
+use std::{
+    collections::{BTreeMap, HashSet, VecDeque},
+    sync::{
+        Arc, Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::{Duration, Instant},
+};
+
+use futures_util::future::join_all;
+use tertulia_runtime::{rpc::Responder, tasks::Supervisor};
+use tertulia_shard_map::{Epoch, Slot, StoreId};
+use tertulia_wire::cluster::{Answer, ErasedRows, ListedErasure, PersonalCall};
+use tokio::time::timeout;
+
+use crate::{
+    clock,
+    cluster::slots::{Serving, SlotTable},
+    jobs::batch_writer::{self, BatchWriterHandle, Writer},
+    store::{Lane, LaneId, Store, StoreError},
+};
+
+/// Covers a write that was committed after its failure was reported.
+const READ_AGAIN_AFTER: Duration = Duration::from_secs(60);
+/// A store that hangs delays the jobs of the others by so much.
+const READ_WITHIN: Duration = Duration::from_secs(4);
+/// Routers and workers are told of an erased id for so long, and of so many at most.
+const ERASED_KEPT_MS: i64 = 60_000;
+const ERASED_MAX: usize = 1024;
+
+pub struct PersonalHandle {
+    writes: BatchWriterHandle<PersonalCall>,
+    written: Arc<Written>,
+    agendas: Vec<(Store, tokio::sync::Mutex<Option<Agenda>>)>,
+}
+
+/// What the writers tell those who read.
+#[derive(Default)]
+struct Written {
+    /// Counts the writes of jobs.
+    jobs: AtomicU64,
+    erased: Mutex<VecDeque<ListedErasure>>,
+}
+
+/// When the served slots of one store have a job due next.
+struct Agenda {
+    served: HashSet<(Slot, Epoch)>,
+    writes: u64,
+    read_at: Instant,
+    due_at_ms: Vec<(Slot, i64)>,
+}
+
+/// Starts the tasks.
+pub fn start(stores: &BTreeMap<StoreId, Store>, supervisor: &Supervisor) -> PersonalHandle {
+    let written = Arc::<Written>::default();
+    let writes = batch_writer::start(stores, supervisor, || PersonalWriter(written.clone()));
+    let agendas = stores.values().map(|store| (store.clone(), tokio::sync::Mutex::default())).collect();
+    PersonalHandle { writes, written, agendas }
+}
+
+impl PersonalHandle {
+    /// Answered once committed.
+    pub fn write(&self, slot: Slot, serving: Serving, call: PersonalCall, reply: Responder) {
+        self.writes.write(slot, serving, call, reply);
+    }
+
+    /// The served slots that have a job to claim, in the stores that answer.
+    pub async fn due(&self, table: &SlotTable) -> Vec<Slot> {
+        let mut reads = Vec::new();
+        for (store, agenda) in &self.agendas {
+            reads.push(self.due_in(store, agenda, table.of_store(store.id())));
+        }
+        join_all(reads).await.into_iter().flatten().flatten().collect()
+    }
+
+    async fn due_in(
+        &self,
+        store: &Store,
+        agenda: &tokio::sync::Mutex<Option<Agenda>>,
+        served: HashSet<(Slot, Epoch)>,
+    ) -> Option<Vec<Slot>> {
+        // If it is locked, another router is about to be told.
+        let mut agenda = agenda.try_lock().ok().filter(|_| !served.is_empty())?;
+        let writes = self.written.jobs.load(Ordering::SeqCst);
+        agenda.take_if(|it| it.served != served || it.writes != writes || it.read_at.elapsed() > READ_AGAIN_AFTER);
+        if agenda.is_none() {
+            let slots: Vec<Slot> = served.iter().map(|(slot, _)| *slot).collect();
+            let times = match timeout(READ_WITHIN, store.next_personal_jobs(&slots)).await.ok()? {
+                Ok(times) => times,
+                Err(error) => {
+                    tracing::debug!(error = %clock::chain(&error), "exports and erasures are not read yet");
+                    return None;
+                }
+            };
+            let due_at_ms = slots.into_iter().zip(times).filter_map(|(slot, ms)| Some((slot, ms?))).collect();
+            *agenda = Some(Agenda { served, writes, read_at: Instant::now(), due_at_ms });
+        }
+        let now_ms = clock::unix_ms();
+        Some(agenda.as_ref()?.due_at_ms.iter().filter(|(_, ms)| *ms <= now_ms).map(|(slot, _)| *slot).collect())
+    }
+
+    /// The users whose own rows this node has erased lately, and when.
+    pub fn erased(&self) -> Vec<ListedErasure> {
+        self.written.erased().iter().copied().collect()
+    }
+}
+
+impl Written {
+    /// Without the entries that are too old or too many.
+    fn erased(&self) -> MutexGuard<'_, VecDeque<ListedErasure>> {
+        let mut erased = self.erased.lock().unwrap_or_else(PoisonError::into_inner);
+        let oldest_ms = clock::unix_ms() - ERASED_KEPT_MS;
+        while erased.len() > ERASED_MAX || erased.front().is_some_and(|it| it.started_at_ms < oldest_ms) {
+            erased.pop_front();
+        }
+        erased
+    }
+}
+
+struct PersonalWriter(Arc<Written>);
+
+impl Writer for PersonalWriter {
+    type Write = PersonalCall;
+    const LANE: LaneId = LaneId::PERSONAL;
+    const WHAT: &str = "exports and erasures";
+
+    fn go_together(_: &PersonalCall, _: &PersonalCall) -> bool {
+        false
+    }
+
+    async fn commit(
+        &mut self,
+        lane: &mut Lane,
+        slots: &[(Slot, Epoch)],
+        writes: &[(Slot, &PersonalCall)],
+    ) -> Result<Vec<Answer>, StoreError> {
+        let (owned, call, now_ms) = (slots[0], writes[0].1, clock::unix_ms());
+        let answer = lane.write_personal(owned, now_ms, call).await;
+        match *call {
+            PersonalCall::EraseRows { user, rows: ErasedRows::Own } => {
+                user.forget_text();
+                self.0.erased().push_back(ListedErasure { user, started_at_ms: now_ms });
+            }
+            PersonalCall::EraseRows { .. } => {}
+            _ => drop(self.0.jobs.fetch_add(1, Ordering::SeqCst)),
+        }
+        Ok(vec![answer?])
+    }
+}

@@ -1,0 +1,146 @@
+//! Does the work of claimed rows: sends released messages, continues removals and offers webhooks.
+
+use std::sync::Arc;
+
+use futures_util::future::join_all;
+use tertulia_queue::{Job, JobStatus, Producer};
+use tertulia_runtime::config::Config;
+use tertulia_shard_map::{Epoch, Slot};
+use tertulia_wire::{
+    WebhookJob,
+    client::ErrorCode,
+    cluster::{Answer, Call, Refusal},
+    encode_job,
+    reports::{ReportKind, ReportRecord, ReportState, ReportSummary},
+};
+
+use super::removal::{self, Step};
+use crate::{
+    clock,
+    cluster::peers::Peers,
+    features::sanctions,
+    metrics as names,
+    store::{Case, Claimed, Milestones, Settled, Store, WorkEnd},
+};
+
+/// The least time before unfinished work is looked at again.
+const PAUSE_MS: i64 = 1_000;
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub(super) struct Clerk {
+    pub config: Arc<Config>,
+    pub store: Store,
+    pub peers: Peers,
+    pub webhooks: Arc<Producer>,
+}
+
+impl Clerk {
+    pub async fn work(&self, owned: (Slot, Epoch), claimed: Vec<Claimed>) -> Vec<Settled> {
+        join_all(claimed.into_iter().map(|claimed| self.settle(owned, claimed))).await
+    }
+
+    async fn settle(&self, owned: (Slot, Epoch), claimed: Claimed) -> Settled {
+        let Claimed { id, case, is_pending, untold } = claimed;
+        let mut settled = Settled { id, told: Milestones::default(), end: None, progress: None, next_ms: 0 };
+        if !is_pending {
+            // After the pending work, so that the webhook can say how it ended.
+            for (is_untold, job, is_told) in [
+                (untold.filed, filed(&case), &mut settled.told.filed),
+                (untold.ended, Some(ended(&case)), &mut settled.told.ended),
+            ] {
+                if let Some(job) = job.filter(|_| is_untold) {
+                    *is_told = self.offer(&job).await;
+                }
+            }
+            // The longer a webhook has failed, the less often it is asked about.
+            let (now_ms, longest) = (clock::unix_ms(), i64::try_from(self.config.queue.resweep_ms).unwrap_or(i64::MAX));
+            settled.next_ms = now_ms + (now_ms - changed_at_ms(&case)).min(longest).max(PAUSE_MS);
+            return settled;
+        }
+        let has_moved = match case {
+            Case::Report(report) => {
+                settled.end = self.release(owned, &report).await;
+                settled.end.is_some()
+            }
+            Case::Removal(mut removal, mut cursor) => {
+                let step = removal::step(self, owned, &mut removal, &mut cursor).await;
+                settled.end = (step == Step::Finished).then_some(WorkEnd::Removed);
+                settled.progress = Some((removal.removed, cursor));
+                step != Step::Stuck
+            }
+        };
+        settled.next_ms = clock::unix_ms() + if has_moved { 0 } else { PAUSE_MS };
+        settled
+    }
+
+    /// Appends a held message under its `temp_id`, which the log accepts once. `None` while the outcome is unknown.
+    async fn release(&self, owned: (Slot, Epoch), report: &ReportRecord) -> Option<WorkEnd> {
+        if let Some(code) = report.summary.resolution.as_ref()?.failed {
+            return Some(WorkEnd::Refused(code));
+        }
+        // Its sender was erased.
+        let Some(mut append) = report.evidence.as_ref().and_then(|it| it.particulars.value().held) else {
+            return Some(WorkEnd::Refused(ErrorCode::NotFound));
+        };
+        sanctions::apply(&self.store, owned, vec![&mut append]).await.ok()?;
+        let conversation = append.conversation;
+        let code = match self
+            .peers
+            .ask_owner(|map| map.slot_of_conversation(conversation), Call::Append(Box::new(append)))
+            .await
+        {
+            Ok(Answer::Append(appended)) => return Some(WorkEnd::Sent(appended.id)),
+            Err(Refusal::NotFound) => ErrorCode::NotFound,
+            Err(Refusal::Conflict) => ErrorCode::Conflict,
+            Err(Refusal::Blocked) => ErrorCode::Blocked,
+            Err(Refusal::NoChange(_)) => ErrorCode::NoChange,
+            Err(Refusal::LimitReached(_)) => ErrorCode::LimitReached,
+            Err(Refusal::Invalid(_)) => ErrorCode::BadRequest,
+            Ok(_) | Err(Refusal::NotServing | Refusal::Internal | Refusal::Forbidden) => return None,
+            Err(_) => ErrorCode::Forbidden,
+        };
+        Some(WorkEnd::Refused(code))
+    }
+
+    /// Returns whether the webhook is final, or not wanted.
+    async fn offer(&self, job: &WebhookJob) -> bool {
+        if !self.config.tells_of(job.event()) {
+            return true;
+        }
+        match self.webhooks.offer(&[Job { id: job.id(), payload: encode_job(job) }]).await {
+            Ok(statuses) => {
+                metrics::counter!(names::WEBHOOKS_OFFERED_TOTAL).increment(1);
+                statuses == [JobStatus::Final]
+            }
+            Err(error) => {
+                metrics::counter!(names::WEBHOOK_OFFER_FAILURES_TOTAL).increment(1);
+                tracing::debug!(error = %clock::chain(&error), "a report's webhook waits");
+                false
+            }
+        }
+    }
+}
+
+/// The report as it was filed, whatever has become of it since.
+fn filed(case: &Case) -> Option<WebhookJob> {
+    let Case::Report(report) = case else { return None };
+    let summary = report.summary.clone();
+    let message_id = summary.message_id.filter(|_| summary.kind != ReportKind::Held);
+    let open = ReportSummary { state: ReportState::Open, resolution: None, message_id, ..summary };
+    Some(WebhookJob::ReportFiled(Box::new(open)))
+}
+
+fn ended(case: &Case) -> WebhookJob {
+    match case {
+        Case::Report(report) => WebhookJob::ReportResolved(Box::new(report.summary.clone())),
+        Case::Removal(removal, _) => WebhookJob::MessagesRemoved(Box::new(*removal)),
+    }
+}
+
+fn changed_at_ms(case: &Case) -> i64 {
+    match case {
+        Case::Report(it) => it.summary.resolution.as_ref().map_or(it.summary.created_at_ms, |it| it.resolved_at_ms),
+        Case::Removal(removal, _) => removal.finished_at_ms.unwrap_or(removal.created_at_ms),
+    }
+}

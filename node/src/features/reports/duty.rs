@@ -1,0 +1,63 @@
+//! Reports on a store's [scheduler](crate::jobs::scheduler).
+
+use tertulia_wire::cluster::Refusal;
+use tokio::sync::oneshot;
+
+use super::{ReportWrite, clerk::Clerk};
+use crate::{
+    clock,
+    jobs::scheduler::{Claim, Duty, Owned},
+    store::{Claimed, Lane, LaneId, Settled, Store, StoreError},
+};
+
+#[derive(Clone)]
+pub(super) struct Reports(pub Clerk);
+
+impl Duty for Reports {
+    type Write = ReportWrite;
+    type Reply = oneshot::Sender<Result<(), Refusal>>;
+    type Claimed = Claimed;
+    type Settled = Settled;
+    const LANE: LaneId = LaneId::REPORTS;
+    const WHAT: &str = "reports";
+    const SLOTS_WORKING_MAX: usize = 4;
+
+    /// Every write leaves work, at least its webhook.
+    fn due_ms(_: &ReportWrite) -> Option<i64> {
+        Some(0)
+    }
+
+    async fn write(lane: &mut Lane, owned: Owned, write: &ReportWrite) -> Result<Result<(), Refusal>, StoreError> {
+        let now_ms = clock::unix_ms();
+        match write {
+            ReportWrite::File(filing) => lane.file_report(owned, now_ms, filing).await,
+            ReportWrite::Resolve { resolve, evidence_until_ms } => {
+                lane.resolve_report(owned, now_ms, resolve, *evidence_until_ms).await.map(Ok)
+            }
+        }
+    }
+
+    fn answer(reply: Self::Reply, outcome: Result<(), Refusal>) {
+        // A caller that has stopped waiting retries.
+        let _ = reply.send(outcome);
+    }
+
+    async fn next_due(store: &Store, slots: &[Owned]) -> Result<Vec<Option<i64>>, StoreError> {
+        store.next_reports_due(slots).await
+    }
+
+    async fn claim(lane: &mut Lane, claim: Claim) -> Result<Vec<Claimed>, StoreError> {
+        lane.claim_reports(claim.owned, claim.now_ms, claim.again_ms).await
+    }
+
+    async fn work(&self, owned: Owned, claimed: Vec<Claimed>) -> Vec<Settled> {
+        self.0.work(owned, claimed).await
+    }
+
+    async fn settle(lane: &mut Lane, claim: Claim, settled: &[Settled]) -> Result<(), StoreError> {
+        for settled in settled {
+            lane.settle_report(claim.owned, clock::unix_ms(), claim.again_ms, settled).await?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,87 @@
+//! The moderators' queue: reports, held messages, and removals of a user's messages (ADR 31).
+//!
+//! Each is a row in the slot of the user who caused it. [`evidence`] gathers what a new row holds, and each store's
+//! [scheduler](crate::jobs::scheduler) writes the rows. A row that has work is *due*: a [`clerk`] sends its released message, continues its
+//! [`removal`] and offers its webhooks. All of that work is harmless to repeat.
+//!
+//! No state exists only in memory. Not here: who may moderate (the routers' scopes), and what holds a message.
+
+mod clerk;
+mod duty;
+pub mod evidence;
+mod removal;
+
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+
+use tertulia_connect::RedisClient;
+use tertulia_queue::{Producer, QueueName};
+use tertulia_runtime::{
+    config::Config,
+    tasks::{Supervisor, TaskSpec},
+};
+use tertulia_shard_map::{Slot, StoreId};
+use tertulia_wire::cluster::{Refusal, Resolve};
+use tokio::{
+    sync::{mpsc, oneshot},
+    time::timeout,
+};
+
+use self::{clerk::Clerk, duty::Reports};
+use crate::{
+    cluster::{
+        peers::Peers,
+        slots::{Serving, SlotTable},
+    },
+    jobs::scheduler::{Scheduler, Work},
+    store::{Filing, Store},
+};
+
+/// Writes that wait for the commit of one store; beyond, callers are told `Overloaded`. Each has about 256 KiB at most.
+const CHANNEL: usize = 128;
+const RETRY_AFTER_MS: u64 = 250;
+/// How long a call waits for its commit. The router then retries it.
+const COMMIT_TIMEOUT: Duration = Duration::from_secs(5);
+
+#[derive(Debug)]
+pub enum ReportWrite {
+    File(Box<Filing>),
+    Resolve { resolve: Resolve, evidence_until_ms: i64 },
+}
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub struct ReportsHandle {
+    schedulers: Arc<BTreeMap<StoreId, mpsc::Sender<Work<Reports>>>>,
+}
+
+/// Starts the tasks.
+pub fn start(
+    config: &Arc<Config>,
+    stores: &BTreeMap<StoreId, Store>,
+    table: &SlotTable,
+    peers: &Peers,
+    redis: RedisClient,
+    supervisor: &Supervisor,
+) -> ReportsHandle {
+    let webhooks = Arc::new(Producer::new(redis, QueueName::Webhook));
+    let start = |(&id, store): (&StoreId, &Store)| {
+        let (sender, inputs) = mpsc::channel(CHANNEL);
+        let clerk =
+            Clerk { config: config.clone(), store: store.clone(), peers: peers.clone(), webhooks: webhooks.clone() };
+        let scheduler = Scheduler::new(Reports(clerk), store.clone(), table.clone(), inputs);
+        supervisor.spawn(TaskSpec::fatal(format!("reports of store {id}")).abort_last(), scheduler.run());
+        (id, sender)
+    };
+    ReportsHandle { schedulers: Arc::new(stores.iter().map(start).collect()) }
+}
+
+impl ReportsHandle {
+    /// Returns once the write is committed.
+    pub async fn write(&self, slot: Slot, serving: Serving, write: ReportWrite) -> Result<(), Refusal> {
+        let scheduler = self.schedulers.get(&serving.store).ok_or(Refusal::Internal)?;
+        let (reply, outcome) = oneshot::channel();
+        let queued = scheduler.try_send(Work { owned: (slot, serving.epoch), write, reply });
+        queued.map_err(|_| Refusal::Overloaded { retry_after_ms: RETRY_AFTER_MS })?;
+        timeout(COMMIT_TIMEOUT, outcome).await.ok().and_then(Result::ok).unwrap_or(Err(Refusal::StoreUnavailable))
+    }
+}

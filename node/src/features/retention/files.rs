@@ -1,0 +1,116 @@
+//! Finds the files that have lost their last message.
+//!
+//! A file can be forwarded to any conversation, so every store is asked about it. Unless each slot of the map has
+//! answered, no file counts as unused.
+
+use std::{
+    collections::{BTreeMap, HashSet},
+    time::Duration,
+};
+
+use tertulia_shard_map::{ShardMap, Slot, StoreId};
+use tertulia_wire::cluster::{RELEASED_FILES_MAX, Refusal, ReleasedFile, RetentionAnswer};
+use tokio::{
+    sync::oneshot,
+    time::{Instant, sleep},
+};
+
+use super::{RetentionHandle, sweeper::Settlement};
+use crate::{
+    clock,
+    store::{EXPIRY_SLOTS_AT_ONCE, StoreError},
+};
+
+/// How long one call reads logs that are not yet looked through for files. The next goes on from there.
+const CATCHES_UP_FOR: Duration = Duration::from_secs(5);
+const CATCH_UP_PAUSE: Duration = Duration::from_millis(100);
+const RETRY_AFTER_MS: u64 = 1_000;
+
+impl RetentionHandle {
+    /// Some released files of the slots that this node serves, each with whether it is in use.
+    pub async fn released_files(&self) -> Result<RetentionAnswer, Refusal> {
+        let _turn = self.looking.try_acquire().map_err(|_| Refusal::Overloaded { retry_after_ms: RETRY_AFTER_MS })?;
+        let map = self.parts.map.borrow().clone().ok_or(Refusal::NotInitialised)?;
+        self.look(&map).await.map_err(|error| {
+            tracing::warn!(error = %clock::chain(&error), "released files cannot be looked at");
+            Refusal::StoreUnavailable
+        })
+    }
+
+    async fn look(&self, map: &ShardMap) -> Result<RetentionAnswer, StoreError> {
+        let mut files = self.released().await?;
+        if !files.is_empty() {
+            let keys: Vec<&str> = files.iter().map(|file| file.key.as_str()).collect();
+            let mut used = HashSet::new();
+            // A waiting message may go from a slot that is read later to one that was read before. A second look finds it there.
+            for _ in 0..2 {
+                let Some(found) = self.in_use(map, &keys).await? else { return Ok(RetentionAnswer::StillLooking) };
+                used.extend(found);
+            }
+            files.iter_mut().for_each(|file| file.is_in_use = used.contains(&file.key));
+        }
+        Ok(RetentionAnswer::ReleasedFiles(files))
+    }
+
+    async fn released(&self) -> Result<Vec<ReleasedFile>, StoreError> {
+        let before_ms = clock::unix_ms().saturating_sub(self.file_grace_ms);
+        let mut files = Vec::new();
+        for (id, store) in self.parts.stores.iter() {
+            let slots: Vec<Slot> = self.parts.table.of_store(*id).into_iter().map(|(slot, _)| slot).collect();
+            if slots.is_empty() {
+                continue;
+            }
+            let lookup = store.file_lookup().await?;
+            for slots in slots.chunks(EXPIRY_SLOTS_AT_ONCE) {
+                files.extend(lookup.released(slots, before_ms, RELEASED_FILES_MAX - files.len()).await?);
+                if files.len() >= RELEASED_FILES_MAX {
+                    return Ok(files);
+                }
+            }
+        }
+        Ok(files)
+    }
+
+    /// `None` where that is not known in time.
+    async fn in_use(&self, map: &ShardMap, keys: &[&str]) -> Result<Option<HashSet<String>>, StoreError> {
+        let mut by_store: BTreeMap<StoreId, Vec<Slot>> = BTreeMap::new();
+        for slot in map.slot_count().slots() {
+            by_store.entry(map.slot(slot).store).or_default().push(slot);
+        }
+        let (mut used, deadline) = (HashSet::new(), Instant::now() + CATCHES_UP_FOR);
+        for (id, slots) in by_store {
+            let Some(store) = self.parts.stores.get(&id) else { return Ok(None) };
+            let lookup = store.file_lookup().await?;
+            for slots in slots.chunks(EXPIRY_SLOTS_AT_ONCE) {
+                loop {
+                    match lookup.in_use(slots, keys).await? {
+                        Some(found) => break used.extend(found),
+                        None if Instant::now() >= deadline => return Ok(None),
+                        None => sleep(CATCH_UP_PAUSE).await,
+                    }
+                }
+            }
+        }
+        Ok(Some(used))
+    }
+
+    /// Answered once committed.
+    pub async fn settle_files(&self, mut files: Vec<ReleasedFile>) -> Result<RetentionAnswer, Refusal> {
+        if files.len() > RELEASED_FILES_MAX {
+            return Err(Refusal::Invalid(format!("more than {RELEASED_FILES_MAX} files")));
+        }
+        files.sort_unstable_by_key(|file| file.slot);
+        for files in files.chunk_by(|a, b| a.slot == b.slot) {
+            let slot = files[0].slot;
+            // Its new owner releases them again.
+            let Some(serving) = self.parts.table.get(slot) else { continue };
+            let sweeper = self.sweepers.get(&serving.store).ok_or(Refusal::Internal)?;
+            let (done, settled) = oneshot::channel();
+            sweeper
+                .try_send(Settlement { owned: (slot, serving.epoch), files: files.to_vec(), done })
+                .map_err(|_| Refusal::Overloaded { retry_after_ms: RETRY_AFTER_MS })?;
+            settled.await.map_err(|_| Refusal::NotServing)??;
+        }
+        Ok(RetentionAnswer::SettleFiles)
+    }
+}

@@ -1,0 +1,72 @@
+//! Retention and disappearing messages. See `docs/adr/0034-history-has-a-floor.md`.
+//!
+//! A slot's `expiry` table says what is due and when. The append path adds to it in its own commit, for conversations
+//! with a timer or with rules of their own; a cursor over the log does for the configured rules. One [`sweeper`] per
+//! store carries out what is due, in fenced steps of a bounded size. [`files`] tells routers which files have no
+//! message left.
+//!
+//! No state exists only in memory. While nothing applies, a slot costs one read after its take-over.
+
+mod files;
+mod sweeper;
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use tertulia_runtime::{
+    config::Config,
+    tasks::{Supervisor, TaskSpec},
+};
+use tertulia_shard_map::{ShardMap, StoreId};
+use tertulia_wire::WebhookEvent;
+use tokio::sync::{Semaphore, mpsc, watch};
+
+use self::sweeper::{Settlement, Sweeper};
+use crate::{
+    cluster::slots::SlotTable,
+    log::expiring::Expiring,
+    store::{Consumer, Lane, LaneId, RetentionRules, Store},
+};
+
+/// Settlements of files that wait for the sweeper of one store; beyond, routers are told `Overloaded`.
+const CHANNEL: usize = 16;
+
+/// What retention works with.
+#[derive(Clone)]
+pub struct RetentionParts {
+    pub stores: Arc<BTreeMap<StoreId, Store>>,
+    pub table: SlotTable,
+    pub map: watch::Receiver<Option<Arc<ShardMap>>>,
+    pub expiring: Expiring,
+}
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub struct RetentionHandle {
+    parts: RetentionParts,
+    sweepers: Arc<BTreeMap<StoreId, mpsc::Sender<Settlement>>>,
+    file_grace_ms: i64,
+    /// One router at a time asks for files.
+    looking: Arc<Semaphore>,
+}
+
+/// Starts the tasks.
+pub fn start(config: &Config, parts: RetentionParts, supervisor: &Supervisor) -> RetentionHandle {
+    let ms = |value: u64| i64::try_from(value).unwrap_or(i64::MAX);
+    let webhooks = config.tells_of(WebhookEvent::MessageCreated).then_some(Consumer::Webhook);
+    let rules = RetentionRules {
+        keep_ms: config.retention.keep_ms(),
+        keep_messages: config.retention.keep_messages(),
+        retry_window_ms: ms(config.retention.retry_window_ms),
+        interval_ms: ms(config.retention.interval_ms),
+        consumers: [Consumer::Mailbox].into_iter().chain(webhooks).collect(),
+    };
+    let start = |(&id, store): (&StoreId, &Store)| {
+        let (sender, settlements) = mpsc::channel(CHANNEL);
+        let sweeper = Sweeper::new(Lane::new(store.clone(), LaneId::RETENTION), rules.clone(), parts.clone());
+        supervisor.spawn(TaskSpec::fatal(format!("retention of store {id}")).abort_last(), sweeper.run(settlements));
+        (id, sender)
+    };
+    let sweepers = Arc::new(parts.stores.iter().map(start).collect());
+    let file_grace_ms = ms(config.retention.file_grace_ms);
+    RetentionHandle { parts, sweepers, file_grace_ms, looking: Arc::new(Semaphore::new(1)) }
+}

@@ -1,0 +1,152 @@
+//! A node's only writer for retention in one store. It makes no queries while nothing is due.
+
+use std::{collections::HashMap, time::Duration};
+
+use tertulia_shard_map::{Epoch, Slot};
+use tertulia_wire::cluster::{Refusal, ReleasedFile, SAFETY};
+use tokio::{
+    sync::{mpsc, oneshot},
+    time::{Instant, sleep_until},
+};
+
+use super::RetentionParts;
+use crate::{
+    clock, metrics as names,
+    store::{EXPIRY_SLOTS_AT_ONCE, ExpiryStep, Lane, Recovery, RetentionRules, StoreError, Superseded},
+};
+
+/// How late a message may disappear for no other reason.
+const TICK: Duration = Duration::from_millis(250);
+/// After a step that failed.
+const AGAIN_AFTER_MS: i64 = 1_000;
+
+type Owned = (Slot, Epoch);
+
+/// Released files of one slot that may be forgotten.
+pub(super) struct Settlement {
+    pub owned: Owned,
+    pub files: Vec<ReleasedFile>,
+    pub done: oneshot::Sender<Result<(), Refusal>>,
+}
+
+pub(super) struct Sweeper {
+    lane: Lane,
+    rules: RetentionRules,
+    parts: RetentionParts,
+    /// When each served slot needs a step.
+    next: HashMap<Owned, i64>,
+    /// Slots whose time in the store may be earlier than that.
+    unread: Vec<Owned>,
+    looked_at: Instant,
+}
+
+impl Sweeper {
+    pub fn new(lane: Lane, rules: RetentionRules, parts: RetentionParts) -> Self {
+        Self { lane, rules, parts, next: HashMap::new(), unread: Vec::new(), looked_at: Instant::now() }
+    }
+
+    /// May be dropped at any moment.
+    pub async fn run(mut self, mut settlements: mpsc::Receiver<Settlement>) -> anyhow::Result<()> {
+        let mut resume = Instant::now();
+        loop {
+            tokio::select! {
+                Some(Settlement { owned, files, done }) = settlements.recv() => {
+                    let _ = done.send(self.settle(owned, &files).await?);
+                }
+                () = sleep_until(resume) => resume = self.work().await?,
+            }
+        }
+    }
+
+    /// Takes a step in the slot that has waited longest. Returns when to go on: it rests as long as it has worked.
+    async fn work(&mut self) -> Result<Instant, Superseded> {
+        if self.parts.map.borrow().as_ref().is_none_or(|map| map.level() < SAFETY) {
+            return Ok(Instant::now() + TICK);
+        }
+        if self.looked_at.elapsed() >= TICK {
+            self.follow_slots().await;
+        }
+        let now_ms = clock::unix_ms();
+        let due = self.next.iter().map(|(owned, ms)| (*ms, *owned)).min().filter(|(ms, _)| *ms <= now_ms);
+        let late_ms = due.map_or(0, |(ms, _)| now_ms - ms);
+        metrics::gauge!(names::RETENTION_LAG_SECONDS, "store" => self.lane.store_id().to_string())
+            .set(late_ms as f64 / 1000.0);
+        let Some((_, owned)) = due else { return Ok(Instant::now() + TICK) };
+        let started = Instant::now();
+        match self.lane.expire(owned, now_ms, &self.rules).await {
+            Ok(step) => {
+                count(&step);
+                // New events are found by looking, if the configuration has rules.
+                let looks_again = self.rules.are_on().then_some(now_ms + self.rules.interval_ms);
+                let next_ms = step.next_ms.into_iter().chain(looks_again).min().unwrap_or(i64::MAX);
+                // Behind the slots that wait.
+                self.next.insert(owned, next_ms.max(now_ms));
+            }
+            Err(failure) => {
+                if self.recover(failure).await?.is_some() {
+                    self.next.insert(owned, now_ms + AGAIN_AFTER_MS);
+                    return Ok(Instant::now() + TICK);
+                }
+            }
+        }
+        Ok(Instant::now() + started.elapsed().min(TICK))
+    }
+
+    async fn follow_slots(&mut self) {
+        self.looked_at = Instant::now();
+        let (store, table) = (self.lane.store_id(), &self.parts.table);
+        let served = table.of_store(store);
+        let noted = self.parts.expiring.take(|slot| table.get(*slot).is_some_and(|it| it.store == store));
+        self.next.retain(|owned, _| served.contains(owned));
+        self.unread.retain(|owned| served.contains(owned) && !noted.contains(&owned.0));
+        let first_ms = if self.rules.are_on() { clock::unix_ms() } else { i64::MAX };
+        for owned in served {
+            if noted.contains(&owned.0) || !self.next.contains_key(&owned) {
+                self.next.entry(owned).or_insert(first_ms);
+                self.unread.push(owned);
+            }
+        }
+        while !self.unread.is_empty() {
+            let first = self.unread.len().saturating_sub(EXPIRY_SLOTS_AT_ONCE);
+            let slots: Vec<Slot> = self.unread[first..].iter().map(|(slot, _)| *slot).collect();
+            let times = match self.lane.store().next_expiry(&slots).await {
+                Ok(times) => times,
+                Err(error) => {
+                    return tracing::debug!(error = %clock::chain(&error), "what is to expire is not read yet");
+                }
+            };
+            let now_ms = clock::unix_ms();
+            for (owned, ms) in self.unread.drain(first..).zip(times) {
+                self.next.entry(owned).and_modify(|next| *next = ms.unwrap_or(i64::MAX).max(now_ms).min(*next));
+            }
+        }
+    }
+
+    async fn settle(&mut self, owned: Owned, files: &[ReleasedFile]) -> Result<Result<(), Refusal>, Superseded> {
+        loop {
+            let Err(failure) = self.lane.settle_files(owned, files).await else { return Ok(Ok(())) };
+            if let Some(refusal) = self.recover(failure).await? {
+                return Ok(Err(refusal));
+            }
+        }
+    }
+
+    /// `None` where the write can be repeated at once.
+    async fn recover(&mut self, failure: StoreError) -> Result<Option<Refusal>, Superseded> {
+        Ok(match self.lane.recover(failure).await? {
+            Recovery::Repeat => None,
+            Recovery::Deposed(_) => Some(Refusal::NotServing),
+            Recovery::Unreachable => Some(Refusal::StoreUnavailable),
+            Recovery::Refused(error) => {
+                tracing::warn!(store = %self.lane.store_id(), error = %clock::chain(&error), "a step of retention is put off");
+                Some(Refusal::StoreUnavailable)
+            }
+        })
+    }
+}
+
+fn count(step: &ExpiryStep) {
+    for (what, events) in [("disappeared", step.disappeared), ("expired", step.expired), ("removed", step.removed)] {
+        metrics::counter!(names::RETENTION_EVENTS_TOTAL, "what" => what).increment(events);
+    }
+}

@@ -1,0 +1,77 @@
+//! Scheduled messages. They are stored in the sender's slot, and its owner sends them as a client would.
+//!
+//! Each store's [scheduler](crate::jobs::scheduler) *claims* due messages, which can then no longer be changed. The [`courier`] appends
+//! each under its `temp_id`, and then it is *settled*. A claimed message that is not settled becomes due again, for
+//! whichever node owns the slot by then. The log accepts a `temp_id` once, so a message is sent once, whatever crashes.
+//!
+//! No state exists only in memory.
+
+mod courier;
+mod duty;
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use tertulia_runtime::{
+    rpc::Responder,
+    tasks::{Supervisor, TaskSpec},
+};
+use tertulia_shard_map::{Slot, StoreId};
+use tertulia_wire::{
+    cluster::{Refusal, ScheduleChange},
+    limits::SCHEDULED_DAYS_MAX,
+};
+use tokio::sync::mpsc;
+
+use self::duty::Schedule;
+use crate::{
+    clock,
+    cluster::{
+        peers::Peers,
+        slots::{Serving, SlotTable},
+    },
+    jobs::scheduler::{Scheduler, Work},
+    store::Store,
+};
+
+/// Changes that wait for the commit of one store; beyond, clients are told `Overloaded`. Each has 64 KiB at most.
+const CHANNEL: usize = 256;
+const RETRY_AFTER_MS: u64 = 250;
+const DAY_MS: i64 = 86_400_000;
+
+/// Cheap to clone.
+#[derive(Clone)]
+pub struct ScheduleHandle {
+    schedulers: Arc<BTreeMap<StoreId, mpsc::Sender<Work<Schedule>>>>,
+}
+
+/// Starts the tasks.
+pub fn start(
+    stores: &BTreeMap<StoreId, Store>,
+    table: &SlotTable,
+    peers: &Peers,
+    supervisor: &Supervisor,
+) -> ScheduleHandle {
+    let start = |(&id, store): (&StoreId, &Store)| {
+        let (sender, inputs) = mpsc::channel(CHANNEL);
+        let duty = Schedule { peers: peers.clone(), store: store.clone() };
+        let scheduler = Scheduler::new(duty, store.clone(), table.clone(), inputs);
+        supervisor.spawn(TaskSpec::fatal(format!("schedule of store {id}")).abort_last(), scheduler.run());
+        (id, sender)
+    };
+    ScheduleHandle { schedulers: Arc::new(stores.iter().map(start).collect()) }
+}
+
+impl ScheduleHandle {
+    /// Answered once committed.
+    pub fn change(&self, slot: Slot, serving: Serving, change: ScheduleChange, reply: Responder) {
+        let latest_ms = clock::unix_ms() + i64::from(SCHEDULED_DAYS_MAX) * DAY_MS;
+        if matches!(change, ScheduleChange::Set { send_at_ms, .. } if send_at_ms > latest_ms) {
+            return reply
+                .refuse(Refusal::Invalid(format!("`send_at_ms` is more than {SCHEDULED_DAYS_MAX} days ahead")));
+        }
+        let Some(scheduler) = self.schedulers.get(&serving.store) else { return reply.refuse(Refusal::Internal) };
+        if let Err(error) = scheduler.try_send(Work { owned: (slot, serving.epoch), write: change, reply }) {
+            error.into_inner().reply.refuse(Refusal::Overloaded { retry_after_ms: RETRY_AFTER_MS });
+        }
+    }
+}

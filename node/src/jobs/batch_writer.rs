@@ -1,0 +1,181 @@
+//! Small writes that are answered once committed. One task per store takes what has queued and commits it in one round trip.
+//!
+//! A [`Writer`] says what a round is made of. This module has the queue, the fence and the recovery from a failed write.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use tertulia_runtime::{
+    rpc::Responder,
+    tasks::{Supervisor, TaskSpec},
+};
+use tertulia_shard_map::{Epoch, Slot, StoreId};
+use tertulia_wire::cluster::{Answer, Refusal};
+use tokio::sync::mpsc;
+use tokio_util::sync::CancellationToken;
+
+use crate::{
+    clock,
+    cluster::slots::Serving,
+    store::{Lane, LaneId, Recovery, Store, StoreError},
+};
+
+/// Writes that wait for the commit of one store; beyond, callers are told `Overloaded`. Each has about 128 KiB at most.
+const CHANNEL: usize = 256;
+const AT_ONCE: usize = 64;
+const RETRY_AFTER_MS: u64 = 250;
+
+/// One kind of data that is written in rounds, on a lane of its own.
+pub trait Writer: Send + 'static {
+    type Write: Send + Sync + 'static;
+    const LANE: LaneId;
+    /// For the names of tasks, and for logs.
+    const WHAT: &str;
+
+    /// Called once for each write, in the order of their arrival.
+    fn receive(&mut self, _write: &mut Self::Write) {}
+
+    /// Whether two writes can be in one round.
+    fn go_together(_a: &Self::Write, _b: &Self::Write) -> bool {
+        true
+    }
+
+    /// Commits a round and returns an answer for each write. It is called again after an unknown outcome.
+    fn commit(
+        &mut self,
+        lane: &mut Lane,
+        slots: &[(Slot, Epoch)],
+        writes: &[(Slot, &Self::Write)],
+    ) -> impl Future<Output = Result<Vec<Answer>, StoreError>> + Send;
+}
+
+/// Cheap to clone.
+pub struct BatchWriterHandle<T> {
+    queues: Arc<BTreeMap<StoreId, mpsc::Sender<Work<T>>>>,
+}
+
+struct Work<T> {
+    slot: Slot,
+    epoch: Epoch,
+    write: T,
+    reply: Responder,
+}
+
+/// Starts a task for each store.
+pub fn start<W: Writer>(
+    stores: &BTreeMap<StoreId, Store>,
+    supervisor: &Supervisor,
+    writer: impl Fn() -> W,
+) -> BatchWriterHandle<W::Write> {
+    let start = |(&id, store): (&StoreId, &Store)| {
+        let (sender, inputs) = mpsc::channel(CHANNEL);
+        let task = run(writer(), Lane::new(store.clone(), W::LANE), inputs, supervisor.token());
+        supervisor.spawn(TaskSpec::fatal(format!("{} of store {id}", W::WHAT)), task);
+        (id, sender)
+    };
+    BatchWriterHandle { queues: Arc::new(stores.iter().map(start).collect()) }
+}
+
+impl<T> BatchWriterHandle<T> {
+    /// Answered once committed. The write is valid, and of this slot.
+    pub fn write(&self, slot: Slot, serving: Serving, write: T, reply: Responder) {
+        let Some(queue) = self.queues.get(&serving.store) else { return reply.refuse(Refusal::Internal) };
+        if let Err(error) = queue.try_send(Work { slot, epoch: serving.epoch, write, reply }) {
+            error.into_inner().reply.refuse(Refusal::Overloaded { retry_after_ms: RETRY_AFTER_MS });
+        }
+    }
+}
+
+/// Runs until `stop`, or until this process is found deposed, which is an error: another incarnation of the node runs.
+async fn run<W: Writer>(
+    mut writer: W,
+    mut lane: Lane,
+    mut inputs: mpsc::Receiver<Work<W::Write>>,
+    stop: CancellationToken,
+) -> anyhow::Result<()> {
+    let mut received: Vec<Work<W::Write>> = Vec::new();
+    'running: loop {
+        tokio::select! {
+            biased;
+            () = stop.cancelled() => break,
+            count = inputs.recv_many(&mut received, AT_ONCE) => if count == 0 { break },
+        }
+        received.iter_mut().for_each(|work| writer.receive(&mut work.write));
+        while !received.is_empty() {
+            let first = received.remove(0);
+            let alike: Vec<_> = received.extract_if(.., |it| W::go_together(&first.write, &it.write)).collect();
+            let mut round = Round::of([first].into_iter().chain(alike));
+            tokio::select! {
+                () = stop.cancelled() => {
+                    round.refuse_all(&Refusal::NotServing);
+                    break 'running;
+                }
+                kept = round.commit(&mut writer, &mut lane) => kept?,
+            }
+        }
+    }
+    inputs.close();
+    while let Some(work) = inputs.recv().await {
+        received.push(work);
+    }
+    Round { slots: BTreeMap::new(), works: received }.refuse_all(&Refusal::NotServing);
+    Ok(())
+}
+
+/// What is committed together.
+struct Round<T> {
+    slots: BTreeMap<Slot, Epoch>,
+    works: Vec<Work<T>>,
+}
+
+impl<T> Round<T> {
+    fn of(works: impl Iterator<Item = Work<T>>) -> Self {
+        let mut round = Self { slots: BTreeMap::new(), works: Vec::new() };
+        for work in works {
+            // Of two epochs only the newer can be ours.
+            if *round.slots.entry(work.slot).or_insert(work.epoch) == work.epoch {
+                round.works.push(work);
+            } else {
+                work.reply.refuse(Refusal::NotServing);
+            }
+        }
+        round
+    }
+
+    async fn commit<W: Writer<Write = T>>(&mut self, writer: &mut W, lane: &mut Lane) -> anyhow::Result<()> {
+        while !self.works.is_empty() {
+            let slots: Vec<(Slot, Epoch)> = self.slots.iter().map(|(&slot, &epoch)| (slot, epoch)).collect();
+            let writes: Vec<(Slot, &T)> = self.works.iter().map(|it| (it.slot, &it.write)).collect();
+            let failure = match writer.commit(lane, &slots, &writes).await {
+                Ok(answers) => {
+                    self.works.drain(..).zip(answers).for_each(|(work, answer)| work.reply.send(answer));
+                    break;
+                }
+                Err(failure) => failure,
+            };
+            match lane.recover(failure).await? {
+                Recovery::Repeat => {}
+                Recovery::Unreachable => {
+                    self.refuse_all(&Refusal::StoreUnavailable);
+                    lane.pause().await;
+                }
+                Recovery::Deposed(fenced) => {
+                    self.slots.retain(|slot, _| !fenced.contains(slot));
+                    for work in self.works.extract_if(.., |it| fenced.contains(&it.slot)) {
+                        work.reply.refuse(Refusal::NotServing);
+                    }
+                }
+                Recovery::Refused(error) => {
+                    tracing::warn!(store = %lane.store_id(), error = %clock::chain(&error), "{} refused", W::WHAT);
+                    self.refuse_all(&Refusal::StoreUnavailable);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn refuse_all(&mut self, refusal: &Refusal) {
+        for work in self.works.drain(..) {
+            work.reply.refuse(refusal.clone());
+        }
+    }
+}

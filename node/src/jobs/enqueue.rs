@@ -1,0 +1,112 @@
+//! Offers due jobs to a queue, one request at a time. A Redis that is down or slow blocks only this task.
+
+use tertulia_connect::RedisClient;
+use tertulia_queue::{Job, JobStatus, OFFER_MAX, Producer, QueueError, QueueName};
+use tertulia_runtime::tasks::{Supervisor, TaskSpec};
+use tokio::sync::mpsc;
+
+use crate::clock;
+
+pub const AT_ONCE: usize = OFFER_MAX;
+
+/// What is offered, and how it is counted.
+pub struct Offered<T> {
+    pub name: &'static str,
+    pub queue: QueueName,
+    pub job: fn(&T) -> Job,
+    pub offered_total: &'static str,
+    pub failures_total: &'static str,
+}
+
+/// What became of an offer.
+pub struct OfferOutcome<T> {
+    pub offered: Vec<T>,
+    /// The jobs' statuses in order, or `None` if the queue did not accept them.
+    pub statuses: Option<Vec<JobStatus>>,
+}
+
+/// What an offer came to.
+pub enum Ended<T> {
+    /// Where each stands.
+    Queued(Vec<(T, JobStatus)>),
+    /// All are to be offered again, not before then.
+    NotTaken { offered: Vec<T>, again_ms: i64 },
+}
+
+/// After an offer that was not taken.
+const PAUSE_MS: i64 = 1_000;
+
+/// The way to a queue.
+pub struct Enqueuer<T> {
+    due: mpsc::Sender<Vec<T>>,
+    is_offering: bool,
+    /// Not before then.
+    from_ms: i64,
+}
+
+impl<T: Send + Sync + 'static> Enqueuer<T> {
+    pub fn start(
+        what: Offered<T>,
+        redis: RedisClient,
+        supervisor: &Supervisor,
+    ) -> (Self, mpsc::Receiver<OfferOutcome<T>>) {
+        let (sender, mut due) = mpsc::channel::<Vec<T>>(1);
+        let (outcomes, told) = mpsc::channel(1);
+        let (producer, stop) = (Producer::new(redis, what.queue), supervisor.token());
+        supervisor.spawn(TaskSpec::fatal(format!("offers of {}", what.name)), async move {
+            loop {
+                let offered = tokio::select! {
+                    () = stop.cancelled() => return Ok(()),
+                    Some(due) = due.recv() => due,
+                };
+                let jobs: Vec<Job> = offered.iter().map(what.job).collect();
+                // What is under way at the stop is found again by the next owner.
+                let outcome = tokio::select! {
+                    () = stop.cancelled() => return Ok(()),
+                    outcome = producer.offer(&jobs) => outcome,
+                };
+                let statuses = match outcome {
+                    Ok(statuses) => {
+                        metrics::counter!(what.offered_total).increment(jobs.len() as u64);
+                        Some(statuses)
+                    }
+                    Err(error) => {
+                        metrics::counter!(what.failures_total).increment(1);
+                        match error {
+                            QueueError::Full => tracing::warn!("{} wait: Redis is full", what.name),
+                            error => tracing::debug!(error = %clock::chain(&error), "{} wait", what.name),
+                        }
+                        None
+                    }
+                };
+                if outcomes.send(OfferOutcome { offered, statuses }).await.is_err() {
+                    return Ok(());
+                }
+            }
+        });
+        (Self { due: sender, is_offering: false, from_ms: 0 }, told)
+    }
+
+    /// Offers what `due` finds, unless an offer is under way, or Redis was away a moment ago.
+    pub fn offer(&mut self, now_ms: i64, due: impl FnOnce() -> Vec<T>) {
+        if self.is_offering || now_ms < self.from_ms {
+            return;
+        }
+        let due = due();
+        // There is room for one, and none is there.
+        self.is_offering = !due.is_empty() && self.due.try_send(due).is_ok();
+    }
+
+    /// What the last offer came to.
+    pub fn ended(&mut self, outcome: OfferOutcome<T>, now_ms: i64) -> Ended<T> {
+        self.is_offering = false;
+        let OfferOutcome { offered, statuses } = outcome;
+        match statuses {
+            Some(statuses) => Ended::Queued(offered.into_iter().zip(statuses).collect()),
+            None => {
+                self.from_ms = now_ms + PAUSE_MS;
+                Ended::NotTaken { offered, again_ms: self.from_ms }
+            }
+        }
+    }
+}

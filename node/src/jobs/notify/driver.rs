@@ -1,0 +1,207 @@
+//! Feeds the [pending notifications](super::pending) and performs the work that is due.
+
+use std::{
+    collections::{BTreeMap, HashMap},
+    sync::Arc,
+    time::Duration,
+};
+
+use tertulia_queue::JobStatus;
+use tertulia_shard_map::{Epoch, Slot, StoreId, UserId};
+use tokio::{
+    sync::{mpsc, oneshot},
+    task::JoinSet,
+    time::sleep,
+};
+use tokio_util::sync::CancellationToken;
+
+use super::{
+    load::{Loaded, load},
+    pending::{Due, Fact, Item, PendingNotifications, PendingSettings, Wish},
+    writer::{NoticeWriterHandle, Work},
+};
+use crate::{
+    clock,
+    cluster::peers::Peers,
+    jobs::enqueue::{AT_ONCE, Ended, Enqueuer, OfferOutcome},
+    metrics as names,
+    store::Store,
+};
+
+/// Lots of facts that are taken together.
+const LOTS_AT_ONCE: usize = 64;
+/// Slots that are loaded at the same time.
+const LOADS_AT_ONCE: usize = 2;
+/// After a load that failed.
+const PAUSE_MS: i64 = 1_000;
+/// Marks that a store is given together, and how often.
+const MARKS_AT_ONCE: usize = 512;
+const TICK: Duration = Duration::from_millis(200);
+
+pub(super) enum NotifyInput {
+    Open {
+        slot: Slot,
+        epoch: Epoch,
+        store: StoreId,
+    },
+    Close(Slot),
+    Attached {
+        slot: Slot,
+        user: UserId,
+    },
+    Left {
+        slot: Slot,
+        user: UserId,
+    },
+    /// Committed: the user has a device.
+    Registered {
+        slot: Slot,
+        user: UserId,
+    },
+    /// There was no room for these.
+    Missed(Vec<Fact>),
+    Wants {
+        item: Item,
+        reply: oneshot::Sender<Option<Wish>>,
+    },
+}
+
+pub(super) struct DriverParts {
+    pub settings: PendingSettings,
+    pub facts: mpsc::Receiver<Vec<Fact>>,
+    pub told: mpsc::UnboundedReceiver<NotifyInput>,
+    pub enqueuer: Enqueuer<Due>,
+    pub outcomes: mpsc::Receiver<OfferOutcome<Due>>,
+    pub stores: Arc<BTreeMap<StoreId, Store>>,
+    pub peers: Peers,
+    pub writers: Arc<BTreeMap<StoreId, NoticeWriterHandle>>,
+}
+
+struct Driver {
+    tracker: PendingNotifications,
+    settings: PendingSettings,
+    enqueuer: Enqueuer<Due>,
+    stores: Arc<BTreeMap<StoreId, Store>>,
+    peers: Peers,
+    writers: Arc<BTreeMap<StoreId, NoticeWriterHandle>>,
+    loads: JoinSet<(Slot, Epoch, Option<Loaded>)>,
+    /// Slots that are being loaded, or not to be loaded before then.
+    loading: HashMap<Slot, (Epoch, i64)>,
+}
+
+/// Runs until `stop`.
+pub(super) async fn run(parts: DriverParts, stop: CancellationToken) -> anyhow::Result<()> {
+    let DriverParts { settings, mut facts, mut told, enqueuer, mut outcomes, stores, peers, writers } = parts;
+    let mut driver = Driver {
+        tracker: PendingNotifications::new(settings),
+        settings,
+        enqueuer,
+        stores,
+        peers,
+        writers,
+        loads: JoinSet::new(),
+        loading: HashMap::new(),
+    };
+    let mut lots = Vec::new();
+    loop {
+        tokio::select! {
+            biased;
+            () = stop.cancelled() => return Ok(()),
+            Some(told) = told.recv() => driver.told(told),
+            Some(outcome) = outcomes.recv() => driver.outcome(outcome),
+            Some(loaded) = driver.loads.join_next() => driver.loaded(loaded?),
+            _ = facts.recv_many(&mut lots, LOTS_AT_ONCE) => {
+                let now_ms = clock::unix_ms();
+                for fact in lots.drain(..).flatten() {
+                    driver.tracker.fact(fact, now_ms);
+                }
+            }
+            () = sleep(TICK) => {}
+        }
+        driver.proceed();
+    }
+}
+
+impl Driver {
+    fn told(&mut self, told: NotifyInput) {
+        let now_ms = clock::unix_ms();
+        match told {
+            NotifyInput::Open { slot, epoch, store } => {
+                self.loading.remove(&slot);
+                self.tracker.open(slot, epoch, store, now_ms);
+            }
+            NotifyInput::Close(slot) => self.tracker.close(slot),
+            NotifyInput::Attached { slot, user } => self.tracker.attached(slot, user),
+            NotifyInput::Left { slot, user } => self.tracker.left(slot, user),
+            NotifyInput::Registered { slot, user } => self.tracker.registered(slot, user),
+            NotifyInput::Missed(facts) => self.tracker.missed(&facts),
+            NotifyInput::Wants { item, reply } => {
+                // Who asked may have gone.
+                let _ = reply.send(self.tracker.wants(&item));
+            }
+        }
+    }
+
+    fn outcome(&mut self, outcome: OfferOutcome<Due>) {
+        match self.enqueuer.ended(outcome, clock::unix_ms()) {
+            Ended::Queued(statuses) => {
+                for (due, _) in statuses.iter().filter(|(_, status)| *status == JobStatus::Final) {
+                    self.tracker.is_final(&due.item);
+                }
+            }
+            Ended::NotTaken { offered, again_ms } => self.tracker.not_taken(&offered, again_ms),
+        }
+    }
+
+    fn loaded(&mut self, (slot, epoch, loaded): (Slot, Epoch, Option<Loaded>)) {
+        let now_ms = clock::unix_ms();
+        match loaded {
+            Some(Loaded { users, untold, is_whole }) => {
+                self.loading.remove(&slot);
+                if !is_whole {
+                    self.tracker.not_loaded(slot, epoch);
+                }
+                self.tracker.loaded(slot, epoch, users, untold, now_ms);
+            }
+            None => {
+                self.loading.insert(slot, (epoch, now_ms + PAUSE_MS));
+                self.tracker.not_loaded(slot, epoch);
+            }
+        }
+    }
+
+    /// Whatever may be done now.
+    fn proceed(&mut self) {
+        let now_ms = clock::unix_ms();
+        self.enqueuer.offer(now_ms, || self.tracker.due(now_ms, AT_ONCE));
+        for handled in self.tracker.take_handled(MARKS_AT_ONCE) {
+            if let Some(writer) = self.writers.get(&handled.store)
+                && writer.try_send(Work::Handled(handled)).is_some()
+            {
+                self.tracker.not_noted(handled);
+            }
+        }
+        self.loading.retain(|_, (_, from_ms)| *from_ms > now_ms);
+        for (slot, epoch, store) in self.tracker.to_load() {
+            if self.loads.len() >= LOADS_AT_ONCE {
+                break;
+            }
+            if self.loading.contains_key(&slot) {
+                continue;
+            }
+            let Some(store) = self.stores.get(&store).cloned() else { continue };
+            self.loading.insert(slot, (epoch, i64::MAX));
+            self.tracker.loads(slot);
+            let PendingSettings { expires_ms, items_max, .. } = self.settings;
+            let (peers, since_ms) = (self.peers.clone(), now_ms - expires_ms);
+            self.loads.spawn(async move {
+                let loaded = load(&store, &peers, slot, since_ms, items_max).await;
+                if let Err(error) = &loaded {
+                    tracing::debug!(%slot, error = %clock::chain(&**error), "what is to be told of is not known yet");
+                }
+                (slot, epoch, loaded.ok())
+            });
+        }
+        metrics::gauge!(names::NOTIFICATIONS_WAITING).set(self.tracker.len() as f64);
+    }
+}

@@ -1,0 +1,112 @@
+//! Rebuilds a slot's pending notifications from the stores and the conversations' owners.
+
+use std::time::Duration;
+
+use futures_util::{StreamExt, TryStreamExt, stream};
+use tertulia_shard_map::{Slot, UserId};
+use tertulia_wire::{EventKind, cluster::Reader};
+use tokio::time::sleep;
+
+use super::pending::{Due, Item};
+use crate::{
+    cluster::peers::Peers,
+    store::{Store, Untold, UntoldEvent},
+};
+
+/// Conversations that a store is asked for at a time.
+const PAGE: usize = 5_000;
+/// Messages of one conversation: the newest.
+const MESSAGES_MAX: u32 = 50;
+/// Conversations that are asked about at the same time.
+const ASKED_AT_ONCE: usize = 8;
+/// How often each is asked about before all begins anew: while nodes are restarted one after the other, some owner is always away.
+const ATTEMPTS: u32 = 10;
+const PAUSE: Duration = Duration::from_millis(500);
+
+pub(super) struct Loaded {
+    /// The users who have a device.
+    pub users: Vec<UserId>,
+    /// Each with the time when it was sent.
+    pub untold: Vec<(Due, i64)>,
+    /// Whether that is all.
+    pub is_whole: bool,
+}
+
+/// What was sent after `since_ms`: all of it, or as much as makes `enough` items.
+pub(super) async fn load(
+    store: &Store,
+    peers: &Peers,
+    slot: Slot,
+    since_ms: i64,
+    enough: usize,
+) -> anyhow::Result<Loaded> {
+    let users = store.device_users(slot).await?;
+    let (mut untold, mut after, mut is_whole) = (Vec::new(), None, users.is_empty());
+    while !is_whole && untold.len() < enough {
+        let page = store.untold(slot, since_ms, after, PAGE).await?;
+        (after, is_whole) = (page.last().copied(), page.len() < PAGE);
+        let asked = page.into_iter().map(|untold| ask(peers, slot, untold));
+        let found: Vec<Vec<(Due, i64)>> = stream::iter(asked).buffer_unordered(ASKED_AT_ONCE).try_collect().await?;
+        untold.extend(found.into_iter().flatten().filter(|(_, created_at_ms)| *created_at_ms > since_ms));
+    }
+    Ok(Loaded { users, untold, is_whole })
+}
+
+/// The first success, or the last failure.
+async fn insist<T, F: Future<Output = anyhow::Result<T>>>(attempt: impl Fn() -> F) -> anyhow::Result<T> {
+    for _ in 1..ATTEMPTS {
+        if let Ok(found) = attempt().await {
+            return Ok(found);
+        }
+        sleep(PAUSE).await;
+    }
+    attempt().await
+}
+
+/// Fetches the messages that the user has neither acknowledged nor been notified of.
+async fn ask(peers: &Peers, slot: Slot, untold: Untold) -> anyhow::Result<Vec<(Due, i64)>> {
+    insist(|| ask_once(peers, slot, untold)).await
+}
+
+async fn ask_once(peers: &Peers, slot: Slot, untold: Untold) -> anyhow::Result<Vec<(Due, i64)>> {
+    let Untold { user, conversation, after, last, only } = untold;
+    let Some(marks) = peers.marks(conversation, user).await? else { return Ok(Vec::new()) };
+    let after = after.max(marks.delivered_seq).max(marks.read_seq);
+    if last <= after {
+        return Ok(Vec::new());
+    }
+    // Where that is no message, or an imported one, the worker finds so.
+    if let Some(UntoldEvent { seq, id, created_at_ms }) = only {
+        let due = Due { item: Item { slot, user, conversation, seq }, event: id, trace: None };
+        return Ok(vec![(due, created_at_ms)]);
+    }
+    let events = peers.latest_events(conversation, Reader::Mailbox(user), MESSAGES_MAX).await;
+    let events = events.ok_or_else(|| anyhow::anyhow!("the owner of {conversation} does not answer"))?;
+    let told = events.into_iter().filter(|event| {
+        let is_news = event.kind == EventKind::Message && !event.is_imported();
+        is_news && event.sender != user && event.seq > after && !event.body.is_empty()
+    });
+    Ok(told
+        .map(|event| {
+            let item = Item { slot, user, conversation, seq: event.seq };
+            (Due { item, event: event.id, trace: None }, event.created_at_ms)
+        })
+        .collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn an_owner_that_is_away_for_a_moment_is_asked_again() {
+        let attempts = Cell::new(0);
+        let attempt = async || {
+            attempts.set(attempts.get() + 1);
+            if attempts.get() < 3 { Err(anyhow::anyhow!("away")) } else { Ok(attempts.get()) }
+        };
+        assert_eq!(insist(attempt).await.ok(), Some(3));
+    }
+}

@@ -1,0 +1,209 @@
+//! Push notifications: users' devices, their preferences, and pending notifications.
+//!
+//! - [`pending`] (pure) receives what mailboxes commit and decides what is due. Due items are offered to the queue. Before
+//!   a worker pushes, it asks here whether the notification is still needed.
+//! - One [`writer`] per store writes devices and notices in its own fenced lane.
+//! - [`load`] rebuilds pending notifications from the store after a take-over. The store is the only durable record, so
+//!   Redis may lose everything and workers may die.
+//!
+//! Nothing here delays a message's acknowledgement or its delivery to sessions.
+
+mod driver;
+mod load;
+mod pending;
+mod writer;
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use tertulia_connect::RedisClient;
+use tertulia_queue::{Job, QueueName};
+use tertulia_runtime::{
+    rpc::Responder,
+    tasks::{Supervisor, TaskSpec},
+};
+use tertulia_shard_map::{Epoch, Slot, StoreId, UserId};
+use tertulia_wire::{
+    PushJob,
+    cluster::{DeviceWork, Refusal, SetNotifications},
+    encode_job,
+};
+use tokio::sync::{mpsc, oneshot};
+
+pub use self::pending::{Fact, Item, PendingSettings, Wish};
+use self::{
+    driver::{NotifyInput, run},
+    pending::Due,
+    writer::{NoticeWriterHandle, Work},
+};
+use crate::{
+    cluster::peers::Peers,
+    jobs::enqueue::{Enqueuer, Offered},
+    metrics as names,
+    store::{Lane, LaneId, Store},
+};
+
+/// The most queued batches of facts. Further ones are read from the store later.
+const LOTS: usize = 1024;
+const RETRY_AFTER_MS: u64 = 250;
+
+const OFFERED: Offered<Due> = Offered {
+    name: "notifications",
+    queue: QueueName::Push,
+    job,
+    offered_total: names::NOTIFICATIONS_OFFERED_TOTAL,
+    failures_total: names::NOTIFICATION_OFFER_FAILURES_TOTAL,
+};
+
+fn job(due: &Due) -> Job {
+    let Due { item: Item { user, conversation, seq, .. }, event, trace } = *due;
+    tracing::debug!(trace_id = trace.map(tracing::field::display), %user, %event, "a notification is offered");
+    let job = PushJob { user, conversation, seq, event, trace };
+    Job { id: job.id(), payload: encode_job(&job) }
+}
+
+/// What notifications work with.
+pub struct NotifyParts {
+    pub stores: Arc<BTreeMap<StoreId, Store>>,
+    pub peers: Peers,
+    pub redis: RedisClient,
+    /// `None` if notifications are off. Devices can still be registered.
+    pub tracker: Option<PendingSettings>,
+}
+
+/// The handle of the notification service. Cheap to clone. Reports are consumed at once.
+#[derive(Clone)]
+pub struct NotifyHandle {
+    told: Option<Tell>,
+    writers: Arc<BTreeMap<StoreId, NoticeWriterHandle>>,
+}
+
+#[derive(Clone)]
+struct Tell {
+    facts: mpsc::Sender<Vec<Fact>>,
+    /// Bounded by the changes of the map, by attachments and by what waits for an answer.
+    control: mpsc::UnboundedSender<NotifyInput>,
+}
+
+/// Starts the tasks.
+pub fn start(parts: NotifyParts, supervisor: &Supervisor) -> NotifyHandle {
+    let NotifyParts { stores, peers, redis, tracker } = parts;
+    let token = supervisor.token();
+    let (facts, received) = mpsc::channel(LOTS);
+    let (control, told) = mpsc::unbounded_channel();
+    let mut writers = BTreeMap::new();
+    for (&id, store) in stores.iter() {
+        let (handle, inputs) = NoticeWriterHandle::new();
+        let lane = Lane::new(store.clone(), LaneId::NOTICES);
+        let registered = tracker.map(|_| control.clone());
+        supervisor.spawn(
+            TaskSpec::fatal(format!("notices of store {id}")),
+            writer::run(lane, inputs, registered, token.clone()),
+        );
+        writers.insert(id, handle);
+    }
+    let writers = Arc::new(writers);
+    let told = tracker.map(|settings| {
+        let (enqueuer, outcomes) = Enqueuer::start(OFFERED, redis, supervisor);
+        let parts = driver::DriverParts {
+            settings,
+            facts: received,
+            told,
+            enqueuer,
+            outcomes,
+            stores,
+            peers,
+            writers: writers.clone(),
+        };
+        supervisor.spawn(TaskSpec::fatal("notifications"), run(parts, token));
+        Tell { facts, control }
+    });
+    NotifyHandle { told, writers }
+}
+
+impl NotifyHandle {
+    /// A handle that sends no notifications.
+    #[cfg(test)]
+    pub fn off() -> Self {
+        Self { told: None, writers: Arc::default() }
+    }
+
+    pub fn is_on(&self) -> bool {
+        self.told.is_some()
+    }
+
+    pub fn open(&self, slot: Slot, epoch: Epoch, store: StoreId) {
+        self.tell(NotifyInput::Open { slot, epoch, store });
+    }
+
+    pub fn close(&self, slot: Slot) {
+        self.tell(NotifyInput::Close(slot));
+    }
+
+    /// The user has a session.
+    pub fn attached(&self, slot: Slot, user: UserId) {
+        self.tell(NotifyInput::Attached { slot, user });
+    }
+
+    /// The last one ended.
+    pub fn left(&self, slot: Slot, user: UserId) {
+        self.tell(NotifyInput::Left { slot, user });
+    }
+
+    /// Committed, in this order.
+    pub fn facts(&self, facts: Vec<Fact>) {
+        let Some(told) = &self.told else { return };
+        if facts.is_empty() {
+            return;
+        }
+        if let Err(error) = told.facts.try_send(facts) {
+            self.tell(NotifyInput::Missed(error.into_inner()));
+        }
+    }
+
+    /// Whether the notification is still needed; `None` if that is not known yet. It is never needed if notifications
+    /// are off.
+    pub async fn wants(&self, item: Item) -> Option<Wish> {
+        if !self.is_on() {
+            return Some(Wish::Unneeded);
+        }
+        let (reply, answer) = oneshot::channel();
+        self.tell(NotifyInput::Wants { item, reply });
+        answer.await.ok().flatten()
+    }
+
+    /// Answered once committed. The fields are within the limits of the wire.
+    pub fn change_device(
+        &self,
+        (slot, epoch, store): (Slot, Epoch, StoreId),
+        user: UserId,
+        change: DeviceWork,
+        reply: Responder,
+    ) {
+        self.keep(store, Work::Device { slot, epoch, user, change, reply });
+    }
+
+    /// Answered once committed.
+    pub fn set(&self, (slot, epoch, store): (Slot, Epoch, StoreId), change: SetNotifications, reply: Responder) {
+        self.keep(store, Work::Settings { slot, epoch, change, reply });
+    }
+
+    /// Erases the push tokens of the user's signed-out devices, which are already not notified. Dropped under load: the
+    /// next change of the user's devices does the same.
+    pub fn erase_signed_out(&self, (slot, epoch, store): (Slot, Epoch, StoreId), user: UserId) {
+        self.keep(store, Work::Erase { slot, epoch, user });
+    }
+
+    fn keep(&self, store: StoreId, work: Work) {
+        let Some(writer) = self.writers.get(&store) else { return work.refuse(&Refusal::Internal) };
+        if let Some(work) = writer.try_send(work) {
+            work.refuse(&Refusal::Overloaded { retry_after_ms: RETRY_AFTER_MS });
+        }
+    }
+
+    fn tell(&self, told: NotifyInput) {
+        if let Some(tell) = &self.told {
+            // At the stop of the process nobody is left to be told.
+            let _ = tell.control.send(told);
+        }
+    }
+}

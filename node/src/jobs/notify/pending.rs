@@ -1,0 +1,415 @@
+//! Tracks pending notifications. Pure: it takes the time and events, and returns what is due.
+//!
+//! An item is a message that a user with devices has not acknowledged. It is removed when a session acknowledges it,
+//! the user reads it, or its job is final. Until then it is offered to the queue repeatedly, and the queue returns its
+//! state. Handled items are recorded in the store, so that a take-over does not notify them again.
+//!
+//! Invariant: an item is pending here or handled, or its slot is marked as behind and will be loaded from the store.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+
+use tertulia_shard_map::{ConversationId, Epoch, EventId, Seq, Slot, StoreId, UserId};
+use tertulia_wire::Trace;
+
+/// Times in milliseconds.
+#[derive(Debug, Clone, Copy)]
+pub struct PendingSettings {
+    /// How long a session of the user may take to acknowledge.
+    pub push_after_ms: i64,
+    /// How long sessions may take to re-attach after a take-over.
+    pub grace_ms: i64,
+    /// Between two offers of an item.
+    pub offer_every_ms: i64,
+    /// Older messages cause no notification.
+    pub expires_ms: i64,
+    /// The limit over all slots.
+    pub items_max: usize,
+}
+
+/// A pending notification of one message to one user.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Item {
+    pub slot: Slot,
+    pub user: UserId,
+    pub conversation: ConversationId,
+    pub seq: Seq,
+}
+
+/// What a mailbox has committed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Fact {
+    /// A message by somebody else.
+    Message { item: Item, event: EventId, created_at_ms: i64, trace: Option<Trace> },
+    /// A session has it, or the user has read it: this and all before.
+    Seen(Item),
+}
+
+impl Fact {
+    pub const fn slot(&self) -> Slot {
+        let (Self::Message { item, .. } | Self::Seen(item)) = self;
+        item.slot
+    }
+}
+
+/// An item to offer to the queue.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Due {
+    pub item: Item,
+    pub event: EventId,
+    pub trace: Option<Trace>,
+}
+
+/// Whether a notification is still needed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Wish {
+    Wanted,
+    Unneeded,
+    /// Not everything is here: whoever knows the user's marks can tell.
+    Unsure,
+}
+
+/// Everything up to this seq is handled: for the store.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Handled {
+    pub slot: Slot,
+    pub epoch: Epoch,
+    pub store: StoreId,
+    pub user: UserId,
+    pub conversation: ConversationId,
+    pub seq: Seq,
+}
+
+struct Slate {
+    epoch: Epoch,
+    store: StoreId,
+    opened_ms: i64,
+    /// Whether what the store had was here once.
+    is_loaded: bool,
+    /// Whether the store is being asked.
+    is_loading: bool,
+    /// Something was left out since the store was asked last.
+    is_behind: bool,
+    /// Who has a device; before it is loaded, who has registered one since.
+    users: HashSet<UserId>,
+    attached: HashSet<UserId>,
+    /// While not everything is here: what was seen meanwhile, of which the store's answer may not know.
+    seen: HashMap<(UserId, ConversationId), Seq>,
+    conversations: HashMap<(UserId, ConversationId), Untold>,
+}
+
+impl Slate {
+    /// Whether all pending notifications are loaded.
+    const fn is_whole(&self) -> bool {
+        self.is_loaded && !self.is_loading && !self.is_behind
+    }
+
+    fn fall_behind(&mut self, slot: Slot, to_load: &mut BTreeSet<Slot>) {
+        self.is_behind = true;
+        to_load.insert(slot);
+    }
+}
+
+#[derive(Default)]
+struct Untold {
+    items: BTreeMap<Seq, Waiting>,
+    /// The newest of which the job was final.
+    newest_final: Seq,
+}
+
+struct Waiting {
+    event: EventId,
+    trace: Option<Trace>,
+    due_ms: i64,
+}
+
+pub struct PendingNotifications {
+    settings: PendingSettings,
+    slots: HashMap<Slot, Slate>,
+    timers: BTreeSet<(i64, Item)>,
+    unsaved: HashMap<(Slot, UserId, ConversationId), Seq>,
+    /// Slots of which something is not here that the store has.
+    to_load: BTreeSet<Slot>,
+}
+
+impl PendingNotifications {
+    pub fn new(settings: PendingSettings) -> Self {
+        Self {
+            settings,
+            slots: HashMap::new(),
+            timers: BTreeSet::new(),
+            unsaved: HashMap::new(),
+            to_load: BTreeSet::new(),
+        }
+    }
+
+    /// How many items there are.
+    pub fn len(&self) -> usize {
+        self.timers.len()
+    }
+
+    pub fn open(&mut self, slot: Slot, epoch: Epoch, store: StoreId, now_ms: i64) {
+        self.close(slot);
+        let slate = Slate {
+            epoch,
+            store,
+            opened_ms: now_ms,
+            is_loaded: false,
+            is_loading: false,
+            is_behind: false,
+            users: HashSet::new(),
+            attached: HashSet::new(),
+            seen: HashMap::new(),
+            conversations: HashMap::new(),
+        };
+        self.slots.insert(slot, slate);
+        self.to_load.insert(slot);
+    }
+
+    pub fn close(&mut self, slot: Slot) {
+        let Some(slate) = self.slots.remove(&slot) else { return };
+        for ((user, conversation), untold) in slate.conversations {
+            for (seq, waiting) in untold.items {
+                self.timers.remove(&(waiting.due_ms, Item { slot, user, conversation, seq }));
+            }
+        }
+        self.unsaved.retain(|(of, ..), _| *of != slot);
+        self.to_load.remove(&slot);
+    }
+
+    fn is_open(&self, slot: Slot, epoch: Epoch) -> bool {
+        self.slots.get(&slot).is_some_and(|slate| slate.epoch == epoch)
+    }
+
+    /// The store is asked now: what is left out from now on may not be in its answer, which is to come by [`PendingNotifications::loaded`] or
+    /// [`PendingNotifications::not_loaded`].
+    pub fn loads(&mut self, slot: Slot) {
+        self.to_load.remove(&slot);
+        if let Some(slate) = self.slots.get_mut(&slot) {
+            (slate.is_loading, slate.is_behind) = (true, false);
+        }
+    }
+
+    /// Marks the slot for another load, because the store did not answer or has more.
+    pub fn not_loaded(&mut self, slot: Slot, epoch: Epoch) {
+        if let Some(slate) = self.slots.get_mut(&slot).filter(|slate| slate.epoch == epoch) {
+            slate.is_loading = false;
+            slate.fall_behind(slot, &mut self.to_load);
+        }
+    }
+
+    /// Records a slot's users with devices and pending notifications from the store, if the slot is open at that epoch.
+    pub fn loaded(&mut self, slot: Slot, epoch: Epoch, users: Vec<UserId>, untold: Vec<(Due, i64)>, now_ms: i64) {
+        let Some(slate) = self.slots.get_mut(&slot).filter(|slate| slate.epoch == epoch) else { return };
+        slate.users.extend(users);
+        (slate.is_loaded, slate.is_loading) = (true, false);
+        let seen = if slate.is_behind { slate.seen.clone() } else { std::mem::take(&mut slate.seen) };
+        let strangers: Vec<Item> = slate
+            .conversations
+            .iter()
+            .filter(|((user, _), _)| !slate.users.contains(user))
+            .flat_map(|(&(user, conversation), it)| {
+                it.items.keys().map(move |&seq| Item { slot, user, conversation, seq })
+            })
+            .collect();
+        for item in strangers {
+            self.remove(&item);
+        }
+        let is_seen = |item: &Item| seen.get(&(item.user, item.conversation)).is_some_and(|seq| *seq >= item.seq);
+        for (due, created_at_ms) in untold.into_iter().filter(|(due, _)| !is_seen(&due.item)) {
+            let Due { item, event, trace } = due;
+            self.fact(Fact::Message { item, event, created_at_ms, trace }, now_ms);
+        }
+    }
+
+    /// Slots of which something is not here that the store has.
+    pub fn to_load(&self) -> Vec<(Slot, Epoch, StoreId)> {
+        let has_room = self.len() < self.settings.items_max / 2;
+        let slates = self.to_load.iter().filter_map(|slot| Some((*slot, self.slots.get(slot)?)));
+        slates.filter(|(_, it)| !it.is_loaded || has_room).map(|(slot, it)| (slot, it.epoch, it.store)).collect()
+    }
+
+    pub fn registered(&mut self, slot: Slot, user: UserId) {
+        if let Some(slate) = self.slots.get_mut(&slot) {
+            slate.users.insert(user);
+        }
+    }
+
+    pub fn attached(&mut self, slot: Slot, user: UserId) {
+        if let Some(slate) = self.slots.get_mut(&slot) {
+            slate.attached.insert(user);
+        }
+    }
+
+    pub fn left(&mut self, slot: Slot, user: UserId) {
+        if let Some(slate) = self.slots.get_mut(&slot) {
+            slate.attached.remove(&user);
+        }
+    }
+
+    pub fn fact(&mut self, fact: Fact, now_ms: i64) {
+        match fact {
+            Fact::Message { item, event, created_at_ms, trace } => {
+                self.message(Due { item, event, trace }, created_at_ms, now_ms);
+            }
+            Fact::Seen(item) => self.seen(&item),
+        }
+    }
+
+    /// Records facts that did not fit. They are read from the store later.
+    pub fn missed(&mut self, facts: &[Fact]) {
+        for fact in facts {
+            let (Fact::Message { item, .. } | Fact::Seen(item)) = fact;
+            if let Some(slate) = self.slots.get_mut(&item.slot) {
+                slate.fall_behind(item.slot, &mut self.to_load);
+            }
+        }
+    }
+
+    /// The store did not take it.
+    pub fn not_noted(&mut self, handled: Handled) {
+        if self.is_open(handled.slot, handled.epoch) {
+            let unsaved = self.unsaved.entry((handled.slot, handled.user, handled.conversation)).or_default();
+            *unsaved = (*unsaved).max(handled.seq);
+        }
+    }
+
+    fn message(&mut self, due: Due, created_at_ms: i64, now_ms: i64) {
+        let Due { item, event, trace } = due;
+        let PendingSettings { push_after_ms, grace_ms, expires_ms, items_max, .. } = self.settings;
+        let Some(slate) = self.slots.get_mut(&item.slot) else { return };
+        if (slate.is_loaded && !slate.users.contains(&item.user)) || created_at_ms + expires_ms < now_ms {
+            return;
+        }
+        if self.timers.len() >= items_max {
+            return slate.fall_behind(item.slot, &mut self.to_load);
+        }
+        let is_known_to_be_away = !slate.attached.contains(&item.user) && now_ms - slate.opened_ms > grace_ms;
+        let due_ms = if is_known_to_be_away { now_ms } else { now_ms + push_after_ms };
+        let untold = slate.conversations.entry((item.user, item.conversation)).or_default();
+        untold.items.entry(item.seq).or_insert_with(|| {
+            self.timers.insert((due_ms, item));
+            Waiting { event, trace, due_ms }
+        });
+    }
+
+    fn seen(&mut self, up_to: &Item) {
+        let Some(slate) = self.slots.get_mut(&up_to.slot) else { return };
+        let key = (up_to.user, up_to.conversation);
+        if !slate.is_whole() {
+            let seen = slate.seen.entry(key).or_default();
+            *seen = (*seen).max(up_to.seq);
+        }
+        let Some(untold) = slate.conversations.get_mut(&key) else { return };
+        let rest = untold.items.split_off(&up_to.seq.next());
+        for (&seq, waiting) in &untold.items {
+            self.timers.remove(&(waiting.due_ms, Item { seq, ..*up_to }));
+        }
+        untold.items = rest;
+        self.tidy(up_to);
+    }
+
+    /// What is to be offered now, at most `limit`; each again after a while.
+    pub fn due(&mut self, now_ms: i64, limit: usize) -> Vec<Due> {
+        let mut due = Vec::new();
+        while due.len() < limit && self.timers.first().is_some_and(|(at, _)| *at <= now_ms) {
+            let Some((_, item)) = self.timers.pop_first() else { break };
+            let again_ms = now_ms + self.settings.offer_every_ms;
+            if let Some(waiting) = self.waiting(&item) {
+                waiting.due_ms = again_ms;
+                due.push(Due { item, event: waiting.event, trace: waiting.trace });
+                self.timers.insert((again_ms, item));
+            }
+        }
+        due
+    }
+
+    /// The offer was not taken: once more, a little later.
+    pub fn not_taken(&mut self, due: &[Due], at_ms: i64) {
+        for Due { item, .. } in due {
+            let Some(waiting) = self.waiting(item) else { continue };
+            let before = std::mem::replace(&mut waiting.due_ms, at_ms);
+            self.timers.remove(&(before, *item));
+            self.timers.insert((at_ms, *item));
+        }
+    }
+
+    /// The queue says that the item's job is final.
+    pub fn is_final(&mut self, item: &Item) {
+        if !self.remove(item) {
+            return;
+        }
+        let Some(slate) = self.slots.get_mut(&item.slot) else { return };
+        let key = (item.user, item.conversation);
+        let Some(untold) = slate.conversations.get_mut(&key) else { return };
+        untold.newest_final = untold.newest_final.max(item.seq);
+        let mark = match untold.items.first_key_value() {
+            Some((first, _)) => untold.newest_final.min(Seq::new(first.get().saturating_sub(1))),
+            None => untold.newest_final,
+        };
+        self.note(item, mark);
+        self.tidy(item);
+    }
+
+    /// What the store is to note now, at most `limit`.
+    pub fn take_handled(&mut self, limit: usize) -> Vec<Handled> {
+        let keys: Vec<_> = self.unsaved.keys().take(limit).copied().collect();
+        keys.into_iter()
+            .filter_map(|key| {
+                let seq = self.unsaved.remove(&key)?;
+                let (slot, user, conversation) = key;
+                let slate = self.slots.get(&slot)?;
+                Some(Handled { slot, epoch: slate.epoch, store: slate.store, user, conversation, seq })
+            })
+            .collect()
+    }
+
+    /// Whether the notification is still needed; `None` if the slot is not loaded yet.
+    pub fn wants(&self, item: &Item) -> Option<Wish> {
+        let slate = self.slots.get(&item.slot)?;
+        let key = (item.user, item.conversation);
+        let is_seen = slate.seen.get(&key).is_some_and(|seq| *seq >= item.seq);
+        if slate.conversations.get(&key).is_some_and(|untold| untold.items.contains_key(&item.seq)) {
+            Some(Wish::Wanted)
+        } else if !slate.is_loaded {
+            None
+        } else if slate.is_whole() || is_seen {
+            Some(Wish::Unneeded)
+        } else {
+            Some(Wish::Unsure)
+        }
+    }
+
+    fn waiting(&mut self, item: &Item) -> Option<&mut Waiting> {
+        let slate = self.slots.get_mut(&item.slot)?;
+        slate.conversations.get_mut(&(item.user, item.conversation))?.items.get_mut(&item.seq)
+    }
+
+    fn remove(&mut self, item: &Item) -> bool {
+        let Some(slate) = self.slots.get_mut(&item.slot) else { return false };
+        let untold = slate.conversations.get_mut(&(item.user, item.conversation));
+        let Some(waiting) = untold.and_then(|untold| untold.items.remove(&item.seq)) else { return false };
+        self.timers.remove(&(waiting.due_ms, *item));
+        true
+    }
+
+    fn note(&mut self, item: &Item, mark: Seq) {
+        if mark > Seq::ZERO {
+            let unsaved = self.unsaved.entry((item.slot, item.user, item.conversation)).or_default();
+            *unsaved = (*unsaved).max(mark);
+        }
+    }
+
+    /// Forgets a conversation that has no pending notifications.
+    fn tidy(&mut self, item: &Item) {
+        let Some(slate) = self.slots.get_mut(&item.slot) else { return };
+        let key = (item.user, item.conversation);
+        if slate.conversations.get(&key).is_some_and(|untold| untold.items.is_empty())
+            && let Some(Untold { newest_final, .. }) = slate.conversations.remove(&key)
+        {
+            self.note(item, newest_final);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,167 @@
+use super::*;
+
+const SETTINGS: PendingSettings = PendingSettings {
+    push_after_ms: 5_000,
+    grace_ms: 10_000,
+    offer_every_ms: 30_000,
+    expires_ms: 1_000_000,
+    items_max: 6,
+};
+const SLOT: Slot = Slot::new(3);
+const EPOCH: Epoch = Epoch::new(7);
+const STORE: StoreId = StoreId::new(1);
+const ANA: UserId = UserId::from_u128(1);
+const BEA: UserId = UserId::from_u128(2);
+const TALK: ConversationId = ConversationId::from_u128(9);
+/// The grace after the take-over is over.
+const LATER: i64 = 20_000;
+
+fn item(user: UserId, seq: u64) -> Item {
+    Item { slot: SLOT, user, conversation: TALK, seq: Seq::new(seq) }
+}
+
+fn message(user: UserId, seq: u64) -> Fact {
+    let (item, event) = (item(user, seq), EventId::from_u128(seq.into()));
+    Fact::Message { item, event, created_at_ms: LATER, trace: None }
+}
+
+fn tracker() -> PendingNotifications {
+    let mut tracker = PendingNotifications::new(SETTINGS);
+    tracker.open(SLOT, EPOCH, STORE, 0);
+    tracker.loads(SLOT);
+    tracker.loaded(SLOT, EPOCH, vec![ANA], vec![], 0);
+    tracker
+}
+
+fn seqs(due: &[Due]) -> Vec<u64> {
+    due.iter().map(|due| due.item.seq.get()).collect()
+}
+
+fn handled(tracker: &mut PendingNotifications) -> Option<u64> {
+    let all = tracker.take_handled(10);
+    assert!(all.len() < 2);
+    all.first().map(|handled| handled.seq.get())
+}
+
+#[test]
+fn who_is_away_is_told_at_once_and_who_is_here_when_nobody_acknowledges() {
+    let mut tracker = tracker();
+    tracker.fact(message(ANA, 1), LATER);
+    assert_eq!(seqs(&tracker.due(LATER, 10)), [1]);
+    tracker.attached(SLOT, ANA);
+    tracker.fact(message(ANA, 2), LATER);
+    assert!(tracker.due(LATER + 4_999, 10).is_empty());
+    assert_eq!(seqs(&tracker.due(LATER + 5_000, 10)), [2]);
+    tracker.fact(message(ANA, 3), LATER);
+    tracker.fact(Fact::Seen(item(ANA, 3)), LATER);
+    assert!(tracker.due(LATER + 100_000, 10).is_empty(), "a session has acknowledged all of them");
+    assert_eq!((tracker.len(), tracker.wants(&item(ANA, 3))), (0, Some(Wish::Unneeded)));
+    tracker.left(SLOT, ANA);
+    tracker.fact(message(ANA, 4), LATER);
+    assert_eq!(seqs(&tracker.due(LATER, 10)), [4]);
+}
+
+#[test]
+fn who_has_no_device_and_what_is_old_is_nothing_to_tell_of() {
+    let mut tracker = tracker();
+    tracker.fact(message(BEA, 1), LATER);
+    tracker.fact(message(ANA, 1), LATER + SETTINGS.expires_ms + 1);
+    assert_eq!(tracker.len(), 0);
+    tracker.registered(SLOT, BEA);
+    tracker.fact(message(BEA, 2), LATER);
+    assert_eq!(tracker.wants(&item(BEA, 2)), Some(Wish::Wanted));
+}
+
+#[test]
+fn an_item_is_offered_until_it_is_final_and_the_mark_never_passes_one_that_is_not() {
+    let mut tracker = tracker();
+    for seq in 1..=3 {
+        tracker.fact(message(ANA, seq), LATER);
+    }
+    assert_eq!(seqs(&tracker.due(LATER, 2)), [1, 2]);
+    let third = tracker.due(LATER, 10);
+    assert_eq!(seqs(&third), [3]);
+    tracker.not_taken(&third, LATER + 1_000);
+    assert_eq!(seqs(&tracker.due(LATER + 1_000, 10)), [3]);
+    assert_eq!(seqs(&tracker.due(LATER + 30_000, 10)), [1, 2], "again");
+    tracker.is_final(&item(ANA, 3));
+    assert_eq!(handled(&mut tracker), None);
+    tracker.is_final(&item(ANA, 1));
+    assert_eq!(handled(&mut tracker), Some(1));
+    tracker.is_final(&item(ANA, 2));
+    assert_eq!((handled(&mut tracker), tracker.len()), (Some(3), 0));
+    tracker.is_final(&item(ANA, 2));
+    assert_eq!(handled(&mut tracker), None);
+}
+
+#[test]
+fn after_a_take_over_nothing_is_unneeded_before_the_store_has_been_asked_and_sessions_have_time() {
+    let mut tracker = PendingNotifications::new(SETTINGS);
+    tracker.open(SLOT, EPOCH, STORE, LATER);
+    assert_eq!(tracker.to_load(), [(SLOT, EPOCH, STORE)]);
+    tracker.fact(message(ANA, 2), LATER);
+    tracker.fact(message(BEA, 1), LATER);
+    assert_eq!(tracker.wants(&item(ANA, 1)), None);
+    let untold = Due { item: item(ANA, 1), event: EventId::from_u128(1), trace: None };
+    tracker.loaded(SLOT, Epoch::new(6), vec![BEA], vec![], LATER);
+    tracker.loaded(SLOT, EPOCH, vec![ANA], vec![(untold, LATER)], LATER);
+    assert_eq!(
+        (tracker.len(), tracker.wants(&item(ANA, 1)), tracker.wants(&item(BEA, 1))),
+        (2, Some(Wish::Wanted), Some(Wish::Unneeded))
+    );
+    assert!(tracker.due(LATER + 4_999, 10).is_empty(), "sessions attach again");
+    assert_eq!(seqs(&tracker.due(LATER + 5_000, 10)), [1, 2]);
+    tracker.close(SLOT);
+    assert_eq!((tracker.len(), tracker.wants(&item(ANA, 1))), (0, None));
+}
+
+#[test]
+fn what_is_seen_while_the_store_is_asked_is_not_told() {
+    let mut tracker = PendingNotifications::new(SETTINGS);
+    tracker.open(SLOT, EPOCH, STORE, LATER);
+    tracker.fact(Fact::Seen(item(ANA, 2)), LATER);
+    let untold = |seq| (Due { item: item(ANA, seq), event: EventId::from_u128(seq.into()), trace: None }, LATER);
+    tracker.loaded(SLOT, EPOCH, vec![ANA], vec![untold(2), untold(3)], LATER);
+    assert_eq!(
+        (tracker.wants(&item(ANA, 2)), tracker.wants(&item(ANA, 3))),
+        (Some(Wish::Unneeded), Some(Wish::Wanted))
+    );
+}
+
+#[test]
+fn what_finds_no_room_is_loaded_again_once_there_is_some() {
+    let mut tracker = tracker();
+    for seq in 1..=7 {
+        tracker.fact(message(ANA, seq), LATER);
+    }
+    assert_eq!((tracker.len(), tracker.to_load().len()), (SETTINGS.items_max, 0));
+    tracker.fact(Fact::Seen(item(ANA, 4)), LATER);
+    assert_eq!(tracker.to_load(), [(SLOT, EPOCH, STORE)]);
+    let has_room = (tracker.wants(&item(ANA, 4)), tracker.wants(&item(ANA, 7)));
+    assert_eq!(has_room, (Some(Wish::Unneeded), Some(Wish::Unsure)), "nobody may take the last one for told");
+    let untold = Due { item: item(ANA, 7), event: EventId::from_u128(7), trace: None };
+    tracker.loads(SLOT);
+    assert_eq!((tracker.wants(&item(ANA, 7)), tracker.to_load().len()), (Some(Wish::Unsure), 0));
+    tracker.loaded(SLOT, EPOCH, vec![], vec![(untold, LATER)], LATER);
+    assert_eq!((tracker.wants(&item(ANA, 7)), tracker.to_load().len()), (Some(Wish::Wanted), 0));
+}
+
+#[test]
+fn what_is_left_out_while_the_store_is_asked_is_asked_again() {
+    let mut tracker = tracker();
+    tracker.missed(&[message(ANA, 1)]);
+    tracker.loads(SLOT);
+    tracker.missed(&[message(ANA, 2)]);
+    tracker.loaded(SLOT, EPOCH, vec![], vec![], LATER);
+    assert_eq!((tracker.to_load(), tracker.wants(&item(ANA, 2))), (vec![(SLOT, EPOCH, STORE)], Some(Wish::Unsure)));
+    tracker.loads(SLOT);
+    tracker.not_loaded(SLOT, EPOCH);
+    assert_eq!(tracker.to_load().len(), 1);
+    tracker.loads(SLOT);
+    tracker.not_loaded(SLOT, EPOCH);
+    tracker.loaded(SLOT, EPOCH, vec![], vec![], LATER);
+    assert_eq!((tracker.to_load().len(), tracker.wants(&item(ANA, 2))), (1, Some(Wish::Unsure)), "that was not all");
+    tracker.loads(SLOT);
+    tracker.loaded(SLOT, EPOCH, vec![], vec![], LATER);
+    assert_eq!((tracker.to_load().len(), tracker.wants(&item(ANA, 2))), (0, Some(Wish::Unneeded)));
+}

@@ -1,0 +1,222 @@
+//! Rows that come due at a time. One task per store writes them and has their work done. It makes no queries while nothing is due.
+//!
+//! The task *claims* a slot's due rows, has them worked on, and *settles* them. A claimed row that is not settled becomes due again, for
+//! whichever node owns the slot by then. A [`Duty`] says what the rows and the work are. This module has the times, the fence and the
+//! recovery from a failed write.
+
+use std::{collections::HashMap, time::Duration};
+
+use tertulia_shard_map::{Epoch, Slot};
+use tertulia_wire::cluster::Refusal;
+use tokio::{
+    sync::mpsc,
+    task::JoinSet,
+    time::{MissedTickBehavior, interval},
+};
+
+use crate::{
+    clock,
+    cluster::slots::SlotTable,
+    store::{Lane, LaneId, Recovery, Store, StoreError, Superseded},
+};
+
+/// How late work may be for no other reason.
+const TICK: Duration = Duration::from_millis(250);
+/// After an attempt whose outcome is unknown.
+const AGAIN_AFTER_MS: i64 = 3_000;
+const SLOTS_READ_AT_ONCE: usize = 128;
+
+pub type Owned = (Slot, Epoch);
+
+/// One kind of rows that come due, written on a lane of its own.
+pub trait Duty: Clone + Send + Sync + 'static {
+    type Write: Send + Sync;
+    type Reply: Send;
+    type Claimed: Send;
+    type Settled: Send + Sync;
+    const LANE: LaneId;
+    /// For logs.
+    const WHAT: &str;
+    const SLOTS_WORKING_MAX: usize;
+
+    /// The earliest time at which this write can make a row due.
+    fn due_ms(write: &Self::Write) -> Option<i64>;
+
+    /// Called again after an unknown outcome.
+    fn write(
+        lane: &mut Lane,
+        owned: Owned,
+        write: &Self::Write,
+    ) -> impl Future<Output = Result<Result<(), Refusal>, StoreError>> + Send;
+
+    fn answer(reply: Self::Reply, outcome: Result<(), Refusal>);
+
+    /// For each slot, when its first row is due.
+    fn next_due(store: &Store, slots: &[Owned]) -> impl Future<Output = Result<Vec<Option<i64>>, StoreError>> + Send;
+
+    fn claim(lane: &mut Lane, claim: Claim) -> impl Future<Output = Result<Vec<Self::Claimed>, StoreError>> + Send;
+
+    /// Runs beside the writes, and must be harmless to repeat.
+    fn work(&self, owned: Owned, claimed: Vec<Self::Claimed>) -> impl Future<Output = Vec<Self::Settled>> + Send;
+
+    fn settle(
+        lane: &mut Lane,
+        claim: Claim,
+        settled: &[Self::Settled],
+    ) -> impl Future<Output = Result<(), StoreError>> + Send;
+}
+
+/// The rows of a slot that are due at `now_ms`. Unless they are settled, they are due again at `again_ms`.
+#[derive(Debug, Clone, Copy)]
+pub struct Claim {
+    pub owned: Owned,
+    pub now_ms: i64,
+    pub again_ms: i64,
+}
+
+pub struct Work<D: Duty> {
+    pub owned: Owned,
+    pub write: D::Write,
+    pub reply: D::Reply,
+}
+
+/// When a slot needs attention next.
+#[derive(Debug, Clone, Copy)]
+enum Next {
+    /// Never later than the store has it.
+    At(i64),
+    /// When its work is back. Then the store is read.
+    Working,
+}
+
+pub struct Scheduler<D: Duty> {
+    duty: D,
+    lane: Lane,
+    table: SlotTable,
+    inputs: mpsc::Receiver<Work<D>>,
+    /// A slot that is served and missing here is read from the store.
+    next: HashMap<Owned, Next>,
+    working: JoinSet<(Claim, Vec<D::Settled>)>,
+}
+
+impl<D: Duty> Scheduler<D> {
+    pub fn new(duty: D, store: Store, table: SlotTable, inputs: mpsc::Receiver<Work<D>>) -> Self {
+        Self { duty, lane: Lane::new(store, D::LANE), table, inputs, next: HashMap::new(), working: JoinSet::new() }
+    }
+
+    /// May be dropped at any moment.
+    pub async fn run(mut self) -> anyhow::Result<()> {
+        let mut ticks = interval(TICK);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        loop {
+            tokio::select! {
+                Some(work) = self.inputs.recv() => {
+                    D::answer(work.reply, self.write(work.owned, &work.write).await?);
+                    if D::due_ms(&work.write).is_some_and(|ms| ms <= clock::unix_ms()) {
+                        ticks.reset_immediately();
+                    }
+                }
+                Some(back) = self.working.join_next() => {
+                    let (claim, settled) = back?;
+                    self.settle(claim, &settled).await?;
+                    ticks.reset_immediately();
+                }
+                _ = ticks.tick() => {
+                    self.follow_slots().await;
+                    self.start_what_is_due().await?;
+                }
+            }
+        }
+    }
+
+    async fn write(&mut self, owned: Owned, write: &D::Write) -> Result<Result<(), Refusal>, Superseded> {
+        // Before the write, which may be committed without an answer.
+        if let Some(due_ms) = D::due_ms(write)
+            && let Next::At(ms) = self.next.entry(owned).or_insert(Next::At(0))
+        {
+            *ms = (*ms).min(due_ms);
+        }
+        loop {
+            let failure = match D::write(&mut self.lane, owned, write).await {
+                Ok(written) => return Ok(written),
+                Err(failure) => failure,
+            };
+            if let Some(refusal) = self.recover(failure).await? {
+                return Ok(Err(refusal));
+            }
+        }
+    }
+
+    async fn follow_slots(&mut self) {
+        let served = self.table.of_store(self.lane.store_id());
+        self.next.retain(|owned, _| served.contains(owned));
+        let unread: Vec<Owned> =
+            served.into_iter().filter(|it| !self.next.contains_key(it)).take(SLOTS_READ_AT_ONCE).collect();
+        if unread.is_empty() {
+            return;
+        }
+        match D::next_due(self.lane.store(), &unread).await {
+            Ok(times) => {
+                self.next.extend(unread.into_iter().zip(times.into_iter().map(|ms| Next::At(ms.unwrap_or(i64::MAX)))));
+            }
+            Err(error) => tracing::debug!(error = %clock::chain(&error), "{} are not read yet", D::WHAT),
+        }
+    }
+
+    async fn start_what_is_due(&mut self) -> Result<(), Superseded> {
+        let now_ms = clock::unix_ms();
+        let again_ms = now_ms + AGAIN_AFTER_MS;
+        let is_due = |(owned, next): (&Owned, &Next)| match *next {
+            Next::At(ms) if ms <= now_ms => Some((ms, *owned)),
+            _ => None,
+        };
+        let mut due: Vec<_> = self.next.iter().filter_map(is_due).collect();
+        due.sort_unstable();
+        for (_, owned) in due.into_iter().take(D::SLOTS_WORKING_MAX - self.working.len()) {
+            let claim = Claim { owned, now_ms, again_ms };
+            match D::claim(&mut self.lane, claim).await {
+                Ok(claimed) => {
+                    let duty = self.duty.clone();
+                    self.next.insert(owned, Next::Working);
+                    self.working.spawn(async move { (claim, duty.work(owned, claimed).await) });
+                }
+                Err(failure) => {
+                    if self.recover(failure).await?.is_some() {
+                        self.next.insert(owned, Next::At(again_ms));
+                        break;
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// The store is read again only after a write that worked: then no earlier one can still commit.
+    async fn settle(&mut self, claim: Claim, settled: &[D::Settled]) -> Result<(), Superseded> {
+        self.next.remove(&claim.owned);
+        if let Err(failure) = D::settle(&mut self.lane, claim, settled).await {
+            self.next.insert(claim.owned, Next::At(0));
+            self.recover(failure).await?;
+        }
+        Ok(())
+    }
+
+    /// `None` where the write can be repeated at once.
+    async fn recover(&mut self, failure: StoreError) -> Result<Option<Refusal>, Superseded> {
+        Ok(match self.lane.recover(failure).await? {
+            Recovery::Repeat => None,
+            Recovery::Deposed(_) => Some(Refusal::NotServing),
+            Recovery::Unreachable => {
+                while let Ok(work) = self.inputs.try_recv() {
+                    D::answer(work.reply, Err(Refusal::StoreUnavailable));
+                }
+                Some(Refusal::StoreUnavailable)
+            }
+            Recovery::Refused(error) => {
+                let store = self.lane.store_id();
+                tracing::warn!(%store, error = %clock::chain(&error), "{} are not written", D::WHAT);
+                Some(Refusal::StoreUnavailable)
+            }
+        })
+    }
+}

@@ -1,0 +1,147 @@
+//! Decides the entries of an import, in order. Pure.
+
+use std::mem;
+
+use tertulia_shard_map::Slot;
+use tertulia_wire::{
+    EventKind,
+    cluster::{Action, Answer, Import, ImportEntry, ImportKey, ImportOutcome, Imported, Refusal},
+};
+
+use super::{Past, requests::Names};
+use crate::{
+    log::append::{Decision, Details, Draft, Due, Log, Moment, Request, hash::payload_hash},
+    store::{FoundEvent, NewEvent, PositionKey, StoredTarget, TargetKey},
+};
+
+struct Importer<'a, 'm> {
+    log: &'a mut Log,
+    slot: Slot,
+    past: Past,
+    draft: &'a mut Draft,
+    details: &'a mut Details,
+    moment: &'a mut Moment<'m>,
+    /// Set by a mention of all, which lists every member of its group: many of them would hold up live senders.
+    is_full: bool,
+}
+
+impl Log {
+    /// Stops before an entry that needs another look-up. The first never does.
+    pub(in crate::log::append) fn import(
+        &mut self,
+        import: &Import,
+        draft: &mut Draft,
+        details: &mut Details,
+        moment: &mut Moment<'_>,
+    ) -> Result<Decision, Refusal> {
+        // Refusals are decided from memory, and hold only if this is still the owner: the commit says so.
+        draft.touch(import.slot, self.epoch(import.slot).ok_or(Refusal::NotServing)?);
+        let past = mem::take(&mut details.past);
+        let mut importer = Importer { log: self, slot: import.slot, past, draft, details, moment, is_full: false };
+        let outcomes = import.entries.iter().enumerate().map_while(|(place, entry)| importer.entry(place, entry));
+        Ok(Decision::Commit(Due::Answer(Answer::Import(outcomes.collect()))))
+    }
+}
+
+impl Importer<'_, '_> {
+    fn entry(&mut self, place: usize, entry: &ImportEntry) -> Option<ImportOutcome> {
+        if self.is_full {
+            return None;
+        }
+        let mut names = Names::new(&self.past, entry.conversation);
+        let mut request = names.request(entry);
+        let Names { missing, is_unlinked, .. } = names;
+        let mut at_ms = self.moment.now_ms;
+        if let (Imported::Event { key, at_ms: then_ms, .. }, Request::Append(append)) = (&entry.what, &mut request) {
+            at_ms = *then_ms;
+            if let Some(found) = self.past.event(entry.conversation, key) {
+                // A link that could not be made then may be possible now, and is part of the hash.
+                let is_comparable = found.kind == EventKind::Message && entry.names().next().is_none();
+                let differs = is_comparable && found.payload_hash.is_some_and(|hash| hash != payload_hash(append));
+                return Some(repeated(found.created_at_ms == at_ms && !differs));
+            }
+            match &mut append.action {
+                Action::Create { .. } => {
+                    if let Some(created_at_ms) = self.log.created_at_ms(entry.conversation) {
+                        return Some(repeated(created_at_ms == at_ms));
+                    }
+                }
+                Action::Add { users } | Action::Remove { users } => {
+                    users.retain(|user| !self.past.has_later_membership(entry.conversation, *user, at_ms));
+                    if users.is_empty() {
+                        return Some(ImportOutcome::Superseded);
+                    }
+                }
+                Action::React { .. } if self.past.has_later_reaction(place) => return Some(ImportOutcome::Superseded),
+                _ => {}
+            }
+        }
+        if let Some(id) = missing {
+            let why = format!("the conversation has no message {id:?}: a message must come before the lines about it");
+            return Some(ImportOutcome::Refused(why));
+        }
+        let entries_before = self.log.last_entry(self.slot);
+        match self.log.decide(self.slot, &request, at_ms, self.draft, self.details, self.moment) {
+            Ok(Decision::Later) => None,
+            Ok(Decision::Refuse(refusal) | Decision::Reject(refusal)) | Err(refusal) => {
+                Some(self.refused(entry, refusal))
+            }
+            Ok(_) if self.log.last_entry(self.slot) == entries_before => Some(ImportOutcome::Known),
+            Ok(decision) => {
+                if let (Decision::Commit(Due::Event(event)), Imported::Event { key, .. }) = (decision, &entry.what) {
+                    self.drafted(key, event);
+                    self.is_full = matches!(&request, Request::Append(append) if append.mentions_all());
+                }
+                Some(if is_unlinked { ImportOutcome::TakenUnlinked } else { ImportOutcome::Taken })
+            }
+        }
+    }
+
+    /// Lets the entries that follow find the event at this place of the batch.
+    fn drafted(&mut self, key: &ImportKey, event: usize) {
+        let NewEvent { record, payload_hash, .. } = &self.draft.batch.events[event];
+        let (slot, conversation, seq, kind) = (self.slot, record.conversation, record.seq, record.kind);
+        let found = FoundEvent {
+            id: record.id,
+            seq,
+            message_no: record.message_no,
+            kind,
+            target: record.target.map(|target| target.id),
+            created_at_ms: record.created_at_ms,
+            payload_hash: Some(*payload_hash),
+        };
+        self.past.add(conversation, key.clone(), found);
+        if kind == EventKind::Message {
+            let (sender, is_reply, own_emojis, emojis) =
+                (record.sender, found.target.is_some(), Vec::new(), Vec::new());
+            let timer = record.timer();
+            let target = StoredTarget { seq, kind, sender, deleted: false, is_reply, own_emojis, emojis, timer };
+            self.details.add_target(TargetKey { slot, conversation, message: record.id, user: sender }, target);
+            self.details.add_position(PositionKey { slot, conversation, seq }, record.message_no);
+        }
+    }
+
+    fn refused(&self, entry: &ImportEntry, refusal: Refusal) -> ImportOutcome {
+        let exists = self.log.created_at_ms(entry.conversation).is_some();
+        let why = match (refusal, &entry.what) {
+            (Refusal::NoChange(_), _) => return ImportOutcome::Known,
+            (Refusal::NotFound, _) if !exists && entry.conversation.is_direct() => {
+                "a direct conversation begins with a message by one of its two users"
+            }
+            (Refusal::NotFound, _) if !exists => {
+                "no such conversation: its line must come first, and that of a direct one in every import that names it"
+            }
+            (Refusal::NotFound, Imported::Mark { .. }) => "the user is not a member",
+            (Refusal::NotFound, _) => "the message is deleted",
+            (refusal, _) => return ImportOutcome::Refused(refusal.to_string()),
+        };
+        ImportOutcome::Refused(why.to_owned())
+    }
+}
+
+fn repeated(is_the_same: bool) -> ImportOutcome {
+    match is_the_same {
+        true => ImportOutcome::Known,
+        false => ImportOutcome::Refused("this id is there already, with another time or content".to_owned()),
+    }
+}

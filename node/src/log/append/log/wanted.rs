@@ -1,0 +1,118 @@
+//! What must be looked up in the store before a batch's commands can be decided, once their conversations are loaded.
+
+use std::collections::HashSet;
+
+use tertulia_shard_map::{Slot, UserId};
+use tertulia_wire::{
+    EventKind, Role,
+    cluster::{Action, Append},
+};
+
+use super::Log;
+use crate::{
+    log::append::{Request, conversation::Conversation, details::Wanted, rights::Right},
+    store::{ConversationKey, MemberKey, PositionKey, StoredMember, TargetKey, entry::mentions},
+};
+
+impl Log {
+    /// What else must be looked up before these commands can be decided; their conversations are loaded.
+    pub fn wanted<'a>(&mut self, commands: impl Iterator<Item = (Slot, &'a Request)> + Clone) -> Wanted {
+        let mut wanted = Wanted::default();
+        for (_, request) in commands.clone() {
+            if let Some(conversation) = self.conversations.get_mut(&request.conversation()) {
+                conversation.make_room();
+            }
+        }
+        for (slot, request) in commands {
+            let id = request.conversation();
+            let Some(conversation) = self.conversations.peek(&id) else { continue };
+            let mut member = |user| {
+                if !conversation.knows(user) {
+                    wanted.members.push(MemberKey { slot, conversation: id, user });
+                }
+            };
+            member(request.user());
+            let mut position = |seq| {
+                if seq <= conversation.last_seq && conversation.message_no_at(seq).is_none() {
+                    wanted.positions.push(PositionKey { slot, conversation: id, seq });
+                }
+            };
+            match request {
+                Request::Append(append) => {
+                    if let Action::HandOver(it) = &append.action {
+                        position(it.read);
+                    }
+                    if !conversation.is_complete() {
+                        concerned(conversation, append).into_iter().for_each(member);
+                    }
+                    if let Some(message) = append.action.message().or(append.thread()) {
+                        wanted.targets.push(TargetKey { slot, conversation: id, message, user: append.sender });
+                    }
+                }
+                Request::Mark(mark) => position(mark.read),
+                Request::Block(_) | Request::Typing(_) | Request::Import(_) => {}
+            }
+        }
+        wanted.dedup();
+        wanted
+    }
+
+    /// Caches the store's answer about a user of a large group.
+    pub fn learn(&mut self, key: &MemberKey, found: Option<StoredMember>) {
+        if let Some(conversation) = self.conversations.get_mut(&key.conversation) {
+            conversation.learn(key.user, found);
+            self.conversations.reweigh(&key.conversation, Conversation::weight);
+        }
+    }
+
+    /// The groups of which it must be known who is senior, because an owner may go; the members whom the commands are about
+    /// are known. Each once.
+    pub fn wanted_seniority<'a>(&self, commands: impl Iterator<Item = (Slot, &'a Request)>) -> Vec<ConversationKey> {
+        let mut wanted = Vec::new();
+        for (slot, request) in commands {
+            let Request::Append(append) = request else { continue };
+            let (id, own) = (append.conversation, [append.sender]);
+            let going = match &append.action {
+                Action::Remove { users } => &users[..],
+                Action::Leave => &own[..],
+                Action::SetRole { user, .. } => std::slice::from_ref(user),
+                _ => continue,
+            };
+            let Some(conversation) = self.conversations.peek(&id).filter(|it| !it.is_complete()) else { continue };
+            let is_owner = |user: &UserId| conversation.member(*user).is_some_and(|it| it.role == Role::Owner);
+            let key = ConversationKey { slot, id };
+            if going.iter().any(is_owner) && !wanted.contains(&key) {
+                wanted.push(key);
+            }
+        }
+        wanted
+    }
+
+    /// The large groups of which all members must be known, because all are mentioned; the senders are known. Each once.
+    pub fn wanted_everybody<'a>(
+        &self,
+        commands: impl Iterator<Item = (Slot, &'a Request)>,
+    ) -> HashSet<ConversationKey> {
+        let wanted = |(slot, request): (Slot, &Request)| match request {
+            Request::Append(append) if append.mentions_all() && append.action.kind() == EventKind::Message => {
+                let conversation = self.conversations.peek(&append.conversation).filter(|it| !it.is_complete())?;
+                conversation.allow(append, Right::MentionAll).ok()?;
+                Some(ConversationKey { slot, id: append.conversation })
+            }
+            _ => None,
+        };
+        commands.filter_map(wanted).collect()
+    }
+}
+
+/// The users of whom it must be known whether they are members, beside the sender.
+fn concerned(conversation: &Conversation, append: &Append) -> Vec<UserId> {
+    match &append.action {
+        Action::Message { body } => mentions(EventKind::Message, body).users,
+        Action::Join { code } => {
+            Vec::from_iter(conversation.invitation(append.conversation, code.as_deref()).map(|it| it.created_by))
+        }
+        Action::HandOver(it) => vec![it.from, it.into],
+        action => action.users().to_vec(),
+    }
+}

@@ -1,0 +1,64 @@
+//! The append path. A store's slots are divided among lanes. Each lane has one committer, so within a slot commit order
+//! is log order.
+//!
+//! Commands wait in a [`backlog`]. [`log`] (pure) decides each from memory and from what [`details`] looked up, and
+//! collects the writes in a [`draft`]. The [`driver`] reads and writes the store, answers, and passes the batch to
+//! fan-out. Fan-out's progress ([`cursors`]) is written with later batches.
+
+mod backlog;
+mod conversation;
+mod cursors;
+mod details;
+mod draft;
+mod driver;
+mod event;
+mod expiry;
+mod group;
+mod hand_over;
+mod handle;
+mod hash;
+mod import;
+mod log;
+mod rights;
+mod settle;
+mod standing;
+#[cfg(test)]
+mod tests;
+mod update;
+
+use tertulia_shard_map::{Epoch, EventId, Slot};
+use tertulia_wire::cluster::DeliverTyping;
+
+pub use cursors::Cursors;
+pub use details::{Details, Wanted};
+pub use draft::Draft;
+pub use driver::{LaneSettings, run};
+pub use handle::{LaneHandle, LaneInputs, Request};
+pub use hash::{check, payload_hash};
+pub use log::{Decision, Due, Log, Moment, answer_duplicate, appended};
+
+use crate::{
+    cluster::losses::Losses,
+    log::{expiring::Expiring, load::Meter},
+    store::entry::LogEntry,
+};
+
+/// The destinations of committed entries and of ephemeral notices.
+pub struct Outlets {
+    pub committed: tokio::sync::mpsc::Sender<Committed>,
+    /// Ephemeral: dropped where it is full.
+    pub typing: tokio::sync::mpsc::Sender<DeliverTyping>,
+    pub meter: Meter,
+    pub losses: Losses,
+    pub expiring: Expiring,
+}
+
+/// Entries of one slot that were committed together, in order.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Committed {
+    pub slot: Slot,
+    pub epoch: Epoch,
+    /// The slot's last entry before these. A receiver that has not seen it has missed something.
+    pub previous: EventId,
+    pub entries: Vec<LogEntry>,
+}

@@ -1,0 +1,33 @@
+//! A user's own state of a conversation (pinned, archived, draft and so on), which is committed as part of the inbox
+//! row.
+
+use tertulia_shard_map::Slot;
+use tertulia_wire::{
+    Open,
+    cluster::{Answer, Keep, Refusal},
+};
+
+use super::{InboxWriter, changes::Changes, memory::Memory};
+use crate::mailbox::{fold, news::News};
+
+pub(super) fn decide(memory: &mut Memory, changes: &mut Changes, slot: Slot, keep: &Keep) {
+    let key = (keep.user, keep.conversation);
+    let row = changes.rows.get(&key).map(|(_, row)| row).or_else(|| memory.row(&key).flatten());
+    if let Some(changed) = row.and_then(|row| fold::keep(row, keep)) {
+        changes.rows.insert(key, (slot, changed));
+        changes.kept.insert(key);
+    }
+}
+
+impl InboxWriter {
+    /// After the commit: tells the user's other sessions, and makes the answer.
+    pub(super) async fn kept(&mut self, changes: &Changes, slot: Slot, keep: &Keep) -> Result<Answer, Refusal> {
+        let Keep { user, conversation, origin, .. } = *keep;
+        let row = self.memory.row(&(user, conversation)).ok_or(Refusal::StoreUnavailable)?.ok_or(Refusal::NotFound)?;
+        let kept = Open::new(row.fields.value().kept.unwrap_or_default());
+        if changes.kept.contains(&(user, conversation)) {
+            self.send(News::Kept { slot, user, conversation, kept: kept.clone(), origin }).await;
+        }
+        Ok(Answer::Keep(kept))
+    }
+}

@@ -1,0 +1,259 @@
+//! Requests that a user waits for: attaching a session, changing a profile, and signing out.
+
+use std::collections::HashSet;
+
+use tertulia_shard_map::{Slot, UserId};
+use tertulia_wire::{
+    client::ProfileFields,
+    cluster::{Answer, Attached, ImportProfile, MergedProfile, ProfileRecord, Refusal, SetProfile},
+};
+
+use super::{
+    InboxWriter,
+    changes::{ChangedProfile, Changes, ProfileStanding},
+    kept,
+    memory::Memory,
+    queue::{PersonJob, PersonWork},
+};
+use crate::{
+    mailbox::news::News,
+    store::{NameFrom, StoredProfile},
+};
+
+/// Adds to the changes what the job asks for. False where the user may not sign in.
+///
+/// A new profile records `first_seen_ms`, unless it is imported.
+pub(super) fn decide(memory: &mut Memory, changes: &mut Changes, job: &PersonJob, first_seen_ms: Option<i64>) -> bool {
+    let committed = match memory.profile(job.user) {
+        Some(committed) => committed.cloned(),
+        // Not known any more: its answer will be that the store is not available.
+        None => return true,
+    };
+    let changed = changes.profiles.get(&job.user).map(|(_, changed)| &changed.profile);
+    let known = changed.cloned().or_else(|| committed.clone());
+    let before_shared = committed.as_ref().is_none_or(|profile| profile.record.shares_presence);
+    let (mut next, origin) = match &job.what {
+        PersonWork::Attach { .. } if known.as_ref().is_some_and(|profile| profile.record.disabled) => return false,
+        // Its token no longer names the user.
+        PersonWork::Attach { sign_in: Some(sign_in), .. }
+            if known.as_ref().is_some_and(|profile| profile.record.has_signed_out(sign_in)) =>
+        {
+            return true;
+        }
+        PersonWork::Attach { session, name, .. } => (named(known.clone(), job.user, name.as_deref()), Some(*session)),
+        PersonWork::SetProfile(change) => (set(known.clone(), change), change.origin),
+        PersonWork::SignOut(sign_out) => {
+            let mut profile = known.clone().unwrap_or_else(|| new_profile(job.user));
+            profile.record.fields.change(|fields| sign_out.decide(&mut fields.sign_outs));
+            (profile, None)
+        }
+        PersonWork::Sanction(change) => {
+            let mut profile = known.clone().unwrap_or_else(|| new_profile(job.user));
+            profile.record.fields.change(|fields| fields.sanctions.apply(&change.step));
+            (profile, None)
+        }
+        PersonWork::ImportProfile(profile) => (imported(known.clone(), profile), None),
+        PersonWork::Erase { at_ms } => (erased(known.as_ref(), job.user, *at_ms), None),
+        PersonWork::Merge { change, at_ms } => (merged(known.clone(), job.user, change, *at_ms), None),
+        PersonWork::Keep(keep) => {
+            kept::decide(memory, changes, job.slot, keep);
+            return true;
+        }
+    };
+    if known.is_none() && !matches!(job.what, PersonWork::ImportProfile(_)) {
+        next.record.fields.change(|fields| fields.first_seen_ms = first_seen_ms);
+    }
+    if known.as_ref() != Some(&next) {
+        let origin = match changes.profiles.get(&job.user) {
+            Some((_, earlier)) if earlier.origin != origin => None,
+            _ => origin,
+        };
+        let is_new =
+            committed.is_none() && !matches!(job.what, PersonWork::ImportProfile(_) | PersonWork::Erase { .. });
+        let standing = if is_new { ProfileStanding::New } else { ProfileStanding::Known };
+        let changed = ChangedProfile { profile: next, standing, before_shared, origin };
+        changes.profiles.insert(job.user, (job.slot, changed));
+    }
+    true
+}
+
+/// The profile of a new user.
+fn new_profile(user: UserId) -> StoredProfile {
+    let record = ProfileRecord {
+        user,
+        name: None,
+        avatar_url: None,
+        shares_presence: true,
+        disabled: false,
+        fields: Default::default(),
+    };
+    StoredProfile { record, name_from: NameFrom::Token }
+}
+
+/// Keeps the sign-outs, so that no old token works if the app enables the user again; and the ids of merges, which the erasure follows.
+fn erased(known: Option<&StoredProfile>, user: UserId, at_ms: i64) -> StoredProfile {
+    let ProfileFields { mut sign_outs, merged_into, former_ids, .. } =
+        known.map(|it| it.record.fields.value()).unwrap_or_default();
+    sign_outs.cut_off(at_ms, None, &[]);
+    let mut profile = new_profile(user);
+    (profile.record.disabled, profile.record.shares_presence) = (true, false);
+    profile
+        .record
+        .fields
+        .change(|fields| *fields = ProfileFields { sign_outs, merged_into, former_ids, ..ProfileFields::default() });
+    profile
+}
+
+fn merged(known: Option<StoredProfile>, user: UserId, change: &MergedProfile, at_ms: i64) -> StoredProfile {
+    let mut profile = known.unwrap_or_else(|| new_profile(user));
+    let record = &mut profile.record;
+    match change {
+        MergedProfile::Retired { into, name, avatar_url } => {
+            (record.disabled, record.shares_presence) = (true, false);
+            record.name = name.clone().or(record.name.take());
+            record.avatar_url = avatar_url.clone().or(record.avatar_url.take());
+            record.fields.change(|fields| {
+                fields.merged_into.get_or_insert(*into);
+                fields.sign_outs.cut_off(at_ms, None, &[]);
+            });
+        }
+        MergedProfile::Adopts { former_ids } => record.fields.change(|fields| {
+            fields.former_ids.extend(former_ids);
+            fields.former_ids.sort_unstable();
+            fields.former_ids.dedup();
+        }),
+    }
+    profile
+}
+
+fn named(known: Option<StoredProfile>, user: UserId, token_name: Option<&str>) -> StoredProfile {
+    let mut profile = known.unwrap_or_else(|| new_profile(user));
+    if profile.name_from == NameFrom::Token
+        && let Some(name) = token_name
+        && profile.record.name.as_deref() != Some(name)
+    {
+        profile.record.name = Some(name.to_owned());
+    }
+    profile
+}
+
+fn set(known: Option<StoredProfile>, change: &SetProfile) -> StoredProfile {
+    let mut profile = known.unwrap_or_else(|| new_profile(change.user));
+    if let Some(name) = &change.name {
+        profile.record.name = Some(name.clone());
+        profile.name_from = NameFrom::Own;
+    }
+    if let Some(url) = &change.avatar_url {
+        profile.record.avatar_url = (!url.is_empty()).then(|| url.clone());
+    }
+    profile.record.shares_presence = change.shares_presence.unwrap_or(profile.record.shares_presence);
+    let is_merged = profile.record.fields.get().is_some_and(|fields| fields.merged_into.is_some());
+    profile.record.disabled = is_merged || change.disabled.unwrap_or(profile.record.disabled);
+    profile.record.fields.change(|fields| change.fields.value().apply(fields));
+    profile
+}
+
+fn imported(known: Option<StoredProfile>, ImportProfile { change, name_from_token }: &ImportProfile) -> StoredProfile {
+    if !name_from_token {
+        return set(known, change);
+    }
+    set(Some(named(known, change.user, change.name.as_deref())), &SetProfile { name: None, ..change.clone() })
+}
+
+impl InboxWriter {
+    pub(super) async fn refuse(&self, job: PersonJob) {
+        if let PersonWork::Attach { session, .. } = job.what {
+            self.send(News::Refused { slot: job.slot, user: job.user, session }).await;
+        }
+        job.reply.refuse(Refusal::NotAllowed("this user is disabled".to_owned()));
+    }
+
+    pub(super) async fn answer(&mut self, job: PersonJob, changes: &Changes, failed: &HashSet<Slot>) {
+        let PersonJob { slot, epoch, user, what, reply } = job;
+        let profile = match self.memory.profile(user) {
+            Some(Some(profile)) if !failed.contains(&slot) => profile.record.clone(),
+            // A user who has only ever used REST has no profile.
+            Some(None) if !failed.contains(&slot) && matches!(what, PersonWork::Keep(_)) => new_profile(user).record,
+            _ => return reply.refuse(Refusal::StoreUnavailable),
+        };
+        match what {
+            PersonWork::SetProfile(_) | PersonWork::ImportProfile(_) | PersonWork::Erase { .. } => {
+                reply.send(Answer::SetProfile(profile))
+            }
+            PersonWork::Sanction(_) | PersonWork::Merge { .. } => reply.send(Answer::SetProfile(profile)),
+            PersonWork::Keep(keep) => reply.send(self.kept(changes, slot, &keep).await.unwrap_or_else(Answer::Refused)),
+            PersonWork::SignOut(sign_out) => reply.send(sign_out.answer(&profile.fields.value().sign_outs)),
+            PersonWork::Attach { session, sign_in, .. } => {
+                let Some(head) = self.memory.head(user) else { return reply.refuse(Refusal::StoreUnavailable) };
+                let rev = self.map.borrow().as_ref().map_or(head.rev, |map| map.told_rev(head.rev));
+                let large = head.large.clone();
+                // The router reads the same from the profile, and closes the session.
+                let is_signed_out = sign_in.is_some_and(|sign_in| profile.has_signed_out(&sign_in));
+                let attached = Attached { rev, in_large_group: !large.is_empty(), profile, epoch };
+                let news = if is_signed_out {
+                    News::Refused { slot, user, session }
+                } else {
+                    News::Attached { slot, epoch, user, session, large }
+                };
+                // Before the answer: whoever is told of being attached is pushed what happens in large groups.
+                self.send(news).await;
+                reply.send(Answer::Attach(attached));
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const ANA: UserId = UserId::from_u128(1);
+
+    fn change() -> SetProfile {
+        SetProfile {
+            user: ANA,
+            origin: None,
+            name: None,
+            avatar_url: None,
+            shares_presence: None,
+            disabled: None,
+            fields: Default::default(),
+        }
+    }
+
+    #[test]
+    fn the_name_of_the_token_counts_until_the_user_has_one_of_its_own() {
+        let first = named(None, ANA, Some("ana"));
+        assert_eq!((first.record.name.as_deref(), first.record.shares_presence), (Some("ana"), true));
+        let other = named(Some(first), ANA, Some("anna"));
+        assert_eq!(other.record.name.as_deref(), Some("anna"));
+        assert_eq!(named(Some(other.clone()), ANA, None), other);
+        let own = set(Some(other), &SetProfile { name: Some("Ana María".into()), ..change() });
+        assert_eq!(named(Some(own.clone()), ANA, Some("ana")), own);
+    }
+
+    #[test]
+    fn a_merged_user_stays_disabled_and_an_erasure_keeps_the_ids_that_it_follows() {
+        let (guest, into) = (UserId::from_u128(2), UserId::from_u128(3));
+        let adopts = MergedProfile::Adopts { former_ids: vec![guest] };
+        let twice = merged(Some(merged(Some(named(None, ANA, Some("ana"))), ANA, &adopts, 5)), ANA, &adopts, 5);
+        let retires = MergedProfile::Retired { into, name: Some("Ana".into()), avatar_url: None };
+        let enabled =
+            set(Some(merged(Some(twice), ANA, &retires, 6)), &SetProfile { disabled: Some(false), ..change() });
+        assert_eq!((enabled.record.disabled, enabled.record.name.as_deref()), (true, Some("Ana")));
+        let fields = erased(Some(&enabled), ANA, 7).record.fields.value();
+        assert_eq!((fields.merged_into, fields.former_ids), (Some(into), vec![guest]));
+    }
+
+    #[test]
+    fn what_is_left_out_of_a_change_stays_and_an_empty_avatar_is_none() {
+        let url = Some("https://example.org/a.png".to_owned());
+        let first = set(None, &SetProfile { avatar_url: url.clone(), shares_presence: Some(false), ..change() });
+        assert_eq!((&first.record.avatar_url, first.record.shares_presence), (&url, false));
+        let disabled = set(Some(first.clone()), &SetProfile { disabled: Some(true), ..change() });
+        assert_eq!((&disabled.record.avatar_url, disabled.record.shares_presence), (&url, false));
+        assert!(disabled.record.disabled);
+        let none = set(Some(first), &SetProfile { avatar_url: Some(String::new()), ..change() });
+        assert_eq!(none.record.avatar_url, None);
+    }
+}

@@ -1,0 +1,201 @@
+//! Tracks the slots that this node serves. It follows the map, takes newly assigned slots over in the stores, opens
+//! them in every part of the node, and closes lost ones.
+
+use std::{
+    collections::{BTreeMap, HashMap, HashSet},
+    future::pending,
+    sync::Arc,
+    time::Duration,
+};
+
+use futures_util::{StreamExt, stream::FuturesUnordered};
+use tertulia_shard_map::{Epoch, ShardMap, Slot, StoreId};
+use tokio::{
+    sync::watch,
+    time::{Instant, sleep, timeout},
+};
+use tokio_util::sync::CancellationToken;
+
+use crate::{
+    clock,
+    cluster::slots::{Serving, SlotTable},
+    fanout::FanoutHandle,
+    jobs::webhooks::WebhooksHandle,
+    log::lanes::Lanes,
+    mailbox::MailboxHandle,
+    metrics as names,
+    store::{Consumer, Stamp, Store, StoreError, TakenSlot, Writer},
+};
+
+/// Slots of a store that are taken over together. They serve while the next ones are taken, and however many there are, each step fits into
+/// its time.
+const TAKEN_AT_ONCE: usize = 128;
+/// Migrations, partitions and the fence of so many slots.
+const TAKE_TIMEOUT: Duration = Duration::from_secs(60);
+/// The timeout for preparing a store when no slot waits for it.
+const PREPARE_AHEAD_TIMEOUT: Duration = Duration::from_secs(2);
+/// After a take-over that a store did not answer.
+const RETRY_PAUSE: Duration = Duration::from_millis(250);
+
+/// The parts of the node in which slots are opened.
+pub struct Ownership {
+    pub writer: Writer,
+    pub stores: Arc<BTreeMap<StoreId, Store>>,
+    pub lanes: Lanes,
+    pub fanout: FanoutHandle,
+    pub mailboxes: MailboxHandle,
+    pub webhooks: WebhooksHandle,
+    pub table: SlotTable,
+}
+
+/// Runs until `stop`, or until a store turns out to belong to another cluster.
+pub async fn run(
+    ownership: Ownership,
+    mut map: watch::Receiver<Option<Arc<ShardMap>>>,
+    stop: CancellationToken,
+) -> anyhow::Result<()> {
+    let mut held = HashMap::new();
+    let mut prepared = HashSet::new();
+    loop {
+        let current = map.borrow_and_update().clone();
+        let complete = match current {
+            Some(ref current) => ownership.follow(current, &mut held, &mut prepared).await?,
+            None => true,
+        };
+        let prepare_ahead = async {
+            if let Some(current) = current.as_ref().filter(|_| complete) {
+                ownership.prepare_ahead(current, &mut prepared).await;
+            }
+            pending::<()>().await;
+        };
+        tokio::select! {
+            () = stop.cancelled() => return Ok(()),
+            changed = map.changed() => changed?,
+            () = sleep(RETRY_PAUSE), if !complete => {}
+            // Ends with the next map, which goes first.
+            () = prepare_ahead => {}
+        }
+    }
+}
+
+impl Ownership {
+    /// The other stores of the map as well, so that a take-over there need not. What fails is tried again when it is needed.
+    async fn prepare_ahead(&self, map: &ShardMap, prepared: &mut HashSet<StoreId>) {
+        let stamp = Stamp { cluster: map.cluster(), slots: map.slot_count() };
+        for (&id, store) in self.stores.iter().filter(|(id, _)| map.store(**id).is_some()) {
+            if prepared.contains(&id) {
+                continue;
+            }
+            match timeout(PREPARE_AHEAD_TIMEOUT, store.prepare(stamp)).await {
+                Ok(Ok(())) => drop(prepared.insert(id)),
+                Ok(Err(error)) => tracing::debug!(store = %id, error = %clock::chain(&error), "not prepared ahead"),
+                Err(_) => tracing::debug!(store = %id, "not prepared ahead: the store does not answer"),
+            }
+        }
+    }
+
+    /// Whether everything that the map says could be done.
+    async fn follow(
+        &self,
+        map: &ShardMap,
+        held: &mut HashMap<Slot, Serving>,
+        prepared: &mut HashSet<StoreId>,
+    ) -> anyhow::Result<bool> {
+        let mut wanted = HashMap::new();
+        // Sealed ones take no writes, in neither store, and the move's driver has the fence.
+        for (slot, _) in map.owned_by(self.writer.node).filter(|(_, entry)| entry.sealed_by.is_none()) {
+            if let Some(owner) = map.owner(slot)
+                && owner.incarnation == self.writer.incarnation
+            {
+                wanted.insert(slot, Serving { store: owner.store, epoch: owner.epoch });
+            }
+        }
+        metrics::gauge!(names::SLOTS_OWNED).set(wanted.len() as f64);
+
+        let lost: Vec<(Slot, Serving)> = held.extract_if(|slot, serving| wanted.get(slot) != Some(serving)).collect();
+        self.table.set(held);
+        for (slot, serving) in &lost {
+            if let Some(lane) = self.lanes.of(serving.store, *slot) {
+                lane.close(*slot);
+            }
+            self.fanout.close(*slot);
+            self.mailboxes.close(*slot);
+            self.webhooks.close(*slot);
+        }
+
+        let mut missing: BTreeMap<StoreId, Vec<(Slot, Epoch)>> = BTreeMap::new();
+        for (slot, serving) in &wanted {
+            if !held.contains_key(slot) {
+                missing.entry(serving.store).or_default().push((*slot, serving.epoch));
+            }
+        }
+        let started = Instant::now();
+        let stamp = Stamp { cluster: map.cluster(), slots: map.slot_count() };
+        missing.values_mut().for_each(|slots| slots.sort_unstable());
+        // Each store's are opened as soon as they are taken over, whatever the others do.
+        let mut takes: FuturesUnordered<_> = missing
+            .iter()
+            .map(|(&store, slots)| self.take_some(store, slots, (!prepared.contains(&store)).then_some(stamp)))
+            .collect();
+        let mut complete = true;
+        while let Some(Portion { store, wanted, taken, rest }) = takes.next().await {
+            let taken = match taken {
+                Ok(taken) => taken,
+                Err(error @ (StoreError::Foreign(_) | StoreError::Migration(_))) => {
+                    return Err(anyhow::Error::new(error).context(format!("store {store} cannot be used")));
+                }
+                Err(error) => {
+                    tracing::warn!(%store, error = %clock::chain(&error), "slots cannot be taken over yet");
+                    if let Some(store) = self.stores.get(&store) {
+                        store.meter().could_not_reach();
+                    }
+                    complete = false;
+                    continue;
+                }
+            };
+            prepared.insert(store);
+            tracing::info!(%store, slots = taken.len(), wanted, left = rest.len(), took = ?started.elapsed(), "took slots over");
+            for taken in taken {
+                self.mailboxes.open(taken.slot, taken.epoch, store);
+                self.fanout.open(taken, store);
+                let begin = self.webhooks.open(&taken, store);
+                if let Some(lane) = self.lanes.of(store, taken.slot) {
+                    lane.open(taken);
+                    if let Some(begin) = begin {
+                        lane.begin_cursor(taken.slot, taken.epoch, Consumer::Webhook, begin);
+                    }
+                }
+                held.insert(taken.slot, Serving { store, epoch: taken.epoch });
+            }
+            self.table.set(held);
+            if !rest.is_empty() {
+                takes.push(self.take_some(store, rest, None));
+            }
+        }
+        Ok(complete)
+    }
+
+    /// Takes the first of these slots over. With a stamp, the store is prepared before.
+    async fn take_some<'a>(&self, id: StoreId, slots: &'a [(Slot, Epoch)], stamp: Option<Stamp>) -> Portion<'a> {
+        let (now, rest) = slots.split_at(slots.len().min(TAKEN_AT_ONCE));
+        let taking = async {
+            let store =
+                self.stores.get(&id).ok_or(StoreError::Unreadable("no [stores] entry for a store of the map"))?;
+            if let Some(stamp) = stamp {
+                store.prepare(stamp).await?;
+            }
+            store.take_slots(now).await
+        };
+        // A store that hangs must not keep the others' slots closed for ever.
+        let taken = timeout(TAKE_TIMEOUT, taking).await.unwrap_or(Err(StoreError::Unavailable(None)));
+        Portion { store: id, wanted: now.len(), taken, rest }
+    }
+}
+
+/// One step of a take-over in a store.
+struct Portion<'a> {
+    store: StoreId,
+    wanted: usize,
+    taken: Result<Vec<TakenSlot>, StoreError>,
+    rest: &'a [(Slot, Epoch)],
+}
