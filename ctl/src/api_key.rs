@@ -13,10 +13,10 @@ pub struct ApiKeyArgs {
     /// The key's name in the configuration: 1 to 64 characters of a-z, 0-9, _ and -
     #[arg(value_parser = name)]
     name: String,
-    /// Allow only this: conversations, messages, attachments or users, with :read or :write; can be repeated. Default: all
+    /// Limit the key to a scope: conversations, messages, attachments or users, with :read or :write; can be repeated. Default: all
     #[arg(long = "scope", value_name = "SCOPE", value_delimiter = ',')]
     scopes: Vec<Scope>,
-    /// Refuse the key from then on: 2030-06-30 (00:00 UTC) or 2030-06-30T12:00:00+02:00. Default: never
+    /// When the key expires: 2030-06-30 (00:00 UTC) or 2030-06-30T12:00:00+02:00. Default: never
     #[arg(long, value_name = "TIME", value_parser = future)]
     expires_at: Option<Expiry>,
     /// Allow requests only from this address or network, as 10.0.0.0/8; can be repeated. Default: from anywhere
@@ -31,14 +31,17 @@ const NAME_BYTES_MAX: usize = 64;
 fn name(text: &str) -> Result<String, &'static str> {
     let is_plain = |byte: u8| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'_' | b'-');
     if text.is_empty() || text.len() > NAME_BYTES_MAX || !text.bytes().all(is_plain) {
-        return Err("want 1 to 64 characters of a-z, 0-9, _ and -");
+        return Err("expected 1 to 64 characters of a-z, 0-9, _ and -");
     }
     Ok(text.to_owned())
 }
 
 fn future(text: &str) -> anyhow::Result<Expiry> {
     let expiry: Expiry = text.parse()?;
-    ensure!(expiry.unix_ms() > SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as i64, "it is in the past");
+    ensure!(
+        expiry.unix_ms() > SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as i64,
+        "the expiry time is in the past"
+    );
     Ok(expiry)
 }
 

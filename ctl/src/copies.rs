@@ -18,7 +18,7 @@ pub struct Short {
 impl fmt::Display for Short {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { store, copies, wanted } = self;
-        write!(f, "store {store}: a message is on {copies} of {wanted} machines when it is acknowledged")
+        write!(f, "store {store}: messages are acknowledged with {copies} of {wanted} configured copies")
     }
 }
 
@@ -70,6 +70,6 @@ mod tests {
         assert_eq!(short(&config, &[status(Some(2)), status(None)]), []);
         let found = short(&config, &[status(Some(2)), status(Some(1))]);
         assert_eq!(found, [Short { store: StoreId::new(1), copies: 1, wanted: 2 }]);
-        assert_eq!(found[0].to_string(), "store 1: a message is on 1 of 2 machines when it is acknowledged");
+        assert_eq!(found[0].to_string(), "store 1: messages are acknowledged with 1 of 2 configured copies");
     }
 }

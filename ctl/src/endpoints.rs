@@ -52,10 +52,10 @@ impl Dsn {
                 .find_map(|(name, value)| (name == key).then_some(value))
                 // Where there are several hosts, the first is the one that the configuration began with.
                 .and_then(|value| value.split(',').next().map(str::to_owned))
-                .with_context(|| format!("no {key}="))
+                .with_context(|| format!("missing {key}="))
         };
         if dsn.contains("://") || dsn.contains('\'') {
-            bail!("want host= port= user= dbname=, without quotes");
+            bail!("expected host= port= user= dbname=, without quotes");
         }
         let port = value("port").map_or(Ok(5432), |port| port.parse()).context("port=")?;
         Ok(Self { host: value("host")?, port, user: value("user")?, database: value("dbname")? })
@@ -63,7 +63,7 @@ impl Dsn {
 }
 
 fn redis_address(url: &str) -> anyhow::Result<&str> {
-    let rest = url.strip_prefix("redis://").context("want redis://host:port/database")?;
+    let rest = url.strip_prefix("redis://").context("expected redis://host:port/database")?;
     let authority = rest.split('/').next().unwrap_or(rest);
     Ok(authority.rsplit_once('@').map_or(authority, |(_, address)| address))
 }

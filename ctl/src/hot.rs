@@ -85,7 +85,7 @@ impl fmt::Display for BusySlot {
         write!(f, "{heat}: slot {}, {:.1} events/s, ", self.slot, self.events_per_s)?;
         match self.owner {
             Some(owner) => write!(f, "on node-{owner}, ")?,
-            None => f.write_str("on no node, ")?,
+            None => f.write_str("no owner, ")?,
         }
         write!(f, "in store {}", self.store)
     }

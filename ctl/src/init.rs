@@ -33,7 +33,7 @@ pub async fn run(config: &Config, args: &InitArgs) -> anyhow::Result<()> {
     nodes.close().await;
     let outcome = outcome?;
     output::print(|out| match outcome {
-        Initialisation::Made(cluster) => writeln!(out, "made cluster {cluster}"),
+        Initialisation::Made(cluster) => writeln!(out, "created cluster {cluster}"),
         Initialisation::Existed(cluster) => writeln!(out, "already initialised, as cluster {cluster}: nothing to do"),
     })
 }
@@ -52,7 +52,7 @@ async fn initialise(nodes: &Nodes, adopts: bool, deadline: Instant) -> anyhow::R
             Survey::Initialised(cluster) => return Ok(Initialisation::Existed(cluster)),
             Survey::Away(node, error) => format!("node-{node}: {error}"),
             Survey::Empty { older: Some(node) } if adopts => {
-                bail!("node-{node} is of an earlier release, which cannot adopt stores: upgrade it first")
+                bail!("node-{node} runs an earlier release, which cannot adopt stores: upgrade it first")
             }
             Survey::Empty { .. } => {
                 asked = true;
@@ -61,18 +61,18 @@ async fn initialise(nodes: &Nodes, adopts: bool, deadline: Instant) -> anyhow::R
                     if adopts { (Call::Adopt, ADOPT_LIMIT) } else { (Call::Initialise, INITIALISE_LIMIT) };
                 match nodes.call(first, call, limit).await {
                     Ok(Answer::Initialise { cluster }) => return Ok(Initialisation::Made(cluster)),
-                    Ok(_) => bail!("node-{first} gives an answer that is not one"),
+                    Ok(_) => bail!("unexpected response from node-{first}"),
                     Err(CallError::Refused(refusal)) if !refusal.is_transient() => match survey(nodes).await {
                         // By an earlier try, whose answer was lost.
                         Survey::Initialised(cluster) => return Ok(Initialisation::Made(cluster)),
-                        _ => bail!("node-{first} refuses: {refusal}"),
+                        _ => bail!("node-{first} rejected the request: {refusal}"),
                     },
                     Err(error) => format!("node-{first}: {error}"),
                 }
             }
         };
         if Instant::now() >= deadline {
-            bail!("gave up waiting: {problem}");
+            bail!("timed out: {problem}");
         }
         tokio::time::sleep(RETRY_INTERVAL).await;
     }

@@ -45,7 +45,7 @@ const ABOUT: &str = "Operates a Tertulia cluster";
 struct Arguments {
     #[command(flatten)]
     config: ConfigArgs,
-    /// Why you do this, for the audit log
+    /// The reason to record in the audit log
     #[arg(long, value_name = "TEXT", global = true)]
     reason: Option<String>,
     #[command(subcommand)]

@@ -217,17 +217,15 @@ pub async fn raft(config: &Config, command: &RaftCommand) -> anyhow::Result<Exit
         RaftCommand::Add(RaftNodeArgs { node }) => {
             let entry = config.nodes.get(node).with_context(|| format!("the configuration has no [nodes.{node}]"))?;
             let address = entry.cluster_address.to_string();
-            (MembershipChange::Add { node: *node, address }, format!("node-{node} has a vote"))
+            (MembershipChange::Add { node: *node, address }, format!("node-{node} is a voter"))
         }
         RaftCommand::Remove(RaftRemoveArgs { node, yes }) => {
             if !yes {
-                confirm(&format!(
-                    "node-{node} no longer votes: one node less has to be lost before nothing is agreed on."
-                ))?;
+                confirm(&format!("node-{node} will stop voting, so the cluster may tolerate fewer node failures."))?;
             }
-            (MembershipChange::Remove { node: *node }, format!("node-{node} has no vote"))
+            (MembershipChange::Remove { node: *node }, format!("node-{node} is not a voter"))
         }
-        RaftCommand::Snapshot => (MembershipChange::Snapshot, "the leader writes a snapshot".to_owned()),
+        RaftCommand::Snapshot => (MembershipChange::Snapshot, "the leader is writing a snapshot".to_owned()),
     };
     with_nodes(config, async |nodes| nodes.change_membership(change).await).await?;
     output::print(|out| writeln!(out, "{done}"))?;
@@ -240,7 +238,7 @@ async fn raft_members(config: &Config, args: &OutputArgs) -> anyhow::Result<Exit
     nodes.close().await;
     let answered: Vec<NodeStatus> = statuses.into_iter().filter_map(|(_, status)| status.ok()).collect();
     // Whoever has applied most knows the members best.
-    let best = answered.iter().max_by_key(|status| status.raft_applied).context("no node answers")?;
+    let best = answered.iter().max_by_key(|status| status.raft_applied).context("no node is responding")?;
     let lines: Vec<RaftLine> = best
         .raft_members
         .iter()
@@ -260,7 +258,7 @@ async fn raft_members(config: &Config, args: &OutputArgs) -> anyhow::Result<Exit
                 (false, true) => "voter",
                 (false, false) => "learner",
             };
-            let applied = it.applied.map_or_else(|| "does not answer".to_owned(), |index| index.to_string());
+            let applied = it.applied.map_or_else(|| "not responding".to_owned(), |index| index.to_string());
             writeln!(out, "{:<6} {:<24} {role:<8} {applied}", it.node, it.address)
         })
     })?;

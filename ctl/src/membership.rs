@@ -20,7 +20,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// `node-2` or `2`.
 pub fn parse_node(text: &str) -> Result<NodeId, String> {
     let number = text.strip_prefix("node-").unwrap_or(text);
-    number.parse().map(NodeId::new).map_err(|_| "want a node, as node-2 or 2".to_owned())
+    number.parse().map(NodeId::new).map_err(|_| "expected a node, such as node-2 or 2".to_owned())
 }
 
 pub fn parse_weight(text: &str) -> Result<Weight, String> {
@@ -90,7 +90,7 @@ pub async fn join(config: &Config, args: &JoinArgs) -> anyhow::Result<()> {
         }
         // It starts with the first map that it gets, which is by Raft.
         nodes.change_membership(MembershipChange::Add { node: id, address: address.clone() }).await?;
-        say(&format!("node-{id} takes part in Raft"));
+        say(&format!("node-{id} is a Raft member"));
         until_balanced(nodes, &args.watching, id).await
     })
     .await
@@ -119,13 +119,13 @@ pub async fn remove(config: &Config, args: &RemoveArgs) -> anyhow::Result<()> {
         let map = nodes.newest_map().await?;
         ensure!(map.node(id).is_some(), "the cluster has no node-{id}");
         let owned = map.owned_by(id).count();
-        ensure!(owned == 0, "node-{id} owns {owned} slots: first tertuliactl drain node-{id}");
+        ensure!(owned == 0, "node-{id} still owns {owned} slots: run tertuliactl drain node-{id} first");
         if !args.yes {
-            confirm(&format!("node-{id} leaves the cluster for good: its id is never used again."))?;
+            confirm(&format!("node-{id} will be removed permanently, and its id cannot be reused."))?;
         }
         nodes.change_membership(MembershipChange::Remove { node: id }).await?;
         nodes.propose(Change::RemoveNode { node: id }).await?;
-        output::print(|out| writeln!(out, "node-{id} is removed: stop it, and take it out of the configuration"))
+        output::print(|out| writeln!(out, "node-{id} is removed: stop it, and delete it from the configuration"))
     })
     .await
 }
@@ -155,7 +155,7 @@ async fn until_balanced(nodes: &Nodes, watching: &Watching, node: NodeId) -> any
             return output::print(|out| writeln!(out, "node-{node} owns {owned} slots"));
         }
         if Instant::now() > deadline {
-            bail!("after {} s: {told}; the controller goes on", watching.wait);
+            bail!("timed out after {} s: {told}; the controller continues in the background", watching.wait);
         }
         sleep(POLL_INTERVAL).await;
     }
@@ -163,7 +163,7 @@ async fn until_balanced(nodes: &Nodes, watching: &Watching, node: NodeId) -> any
 
 fn progress(map: &ShardMap, node: NodeId) -> String {
     let (owned, left) = (map.owned_by(node).count(), plan(map).owner_changes.len());
-    format!("node-{node} owns {owned} slots, {left} are still to change hands")
+    format!("node-{node} owns {owned} slots, {left} have yet to change owner")
 }
 
 /// Prints progress to standard error.
@@ -172,7 +172,7 @@ fn say(line: &str) {
 }
 
 pub fn confirm(what: &str) -> anyhow::Result<()> {
-    ensure!(io::stdin().is_terminal(), "{what} Say --yes where nobody can be asked");
+    ensure!(io::stdin().is_terminal(), "{what} Pass --yes to confirm without a terminal");
     eprint!("{what} Type yes: ");
     io::stderr().flush()?;
     let mut answer = String::new();

@@ -99,7 +99,7 @@ pub async fn move_slots(config: &Config, args: &MoveArgs) -> anyhow::Result<Exit
         let map = nodes.newest_map().await?;
         ensure!(map.store(target).is_some(), "the cluster has no store {target}");
         if let Some(slot) = wanted.iter().find(|slot| map.get(**slot).is_none()) {
-            bail!("the cluster has no slot {slot}: they are 0 to {}", map.slots().len() - 1);
+            bail!("the cluster has no slot {slot}: expected 0 to {}", map.slots().len() - 1);
         }
         let mut left = wanted.clone();
         carry_out(nodes, &args.pace, &args.output, |map, slots_max| {
@@ -188,7 +188,7 @@ async fn carry_out(
             status_line(*id, entry, of_move)
         }))?;
         if Instant::now() > deadline {
-            bail!("after {} s moves are under way still: they go on, see tertuliactl moves", pace.wait);
+            bail!("timed out after {} s; the moves continue in the background: see tertuliactl moves", pace.wait);
         }
         sleep(POLL_INTERVAL).await;
     }
@@ -204,7 +204,7 @@ async fn carry_out(
             (0, 0) => writeln!(out, "nothing to move"),
             (_, 0) => writeln!(out, "{slots} slots have moved"),
             (_, aborted) => {
-                writeln!(out, "{slots} slots have moved; {aborted} moves were aborted, and no more were begun")
+                writeln!(out, "{slots} slots have moved; {aborted} moves were aborted, and no more were started")
             }
         })?;
     }
@@ -216,11 +216,13 @@ pub async fn all_know_the_store(nodes: &Nodes, map: &ShardMap, store: StoreId) -
     let loads = nodes.loads().await;
     for (node, _) in map.nodes() {
         let Some((_, load)) = loads.iter().find(|(id, _)| *id == node) else {
-            bail!("node-{node} does not answer, so whether it knows store {store} is open: nothing was begun")
+            bail!(
+                "cannot check that node-{node} has store {store} configured: the node is not responding; nothing was started"
+            )
         };
         ensure!(
             load.stores.iter().any(|it| it.store == store),
-            "node-{node} runs with a configuration that has no [stores.{store}]: restart it with one that has"
+            "node-{node} runs with a configuration that has no [stores.{store}]: add the section and restart the node"
         );
     }
     Ok(())
@@ -323,7 +325,7 @@ pub async fn abort(config: &Config, args: &AbortArgs) -> anyhow::Result<()> {
     let id = MoveId::new(args.id);
     with_nodes(config, async |nodes| {
         nodes.propose(Change::AbortMove { id, reason: AbortReason::Operator }).await?;
-        output::print(|out| writeln!(out, "move {id} is aborted: what was made in its target is removed"))
+        output::print(|out| writeln!(out, "move {id} is aborted: its partial copy in the target store will be removed"))
     })
     .await
 }
@@ -370,7 +372,7 @@ fn seconds(ms: u64) -> String {
 /// `3,17,40-47`
 pub fn parse_slots(text: &str) -> anyhow::Result<BTreeSet<Slot>> {
     let number = |text: &str| -> anyhow::Result<u16> {
-        text.trim().parse().map_err(|_| anyhow::anyhow!("{text:?} is no slot: want them as 3,17,40-47"))
+        text.trim().parse().map_err(|_| anyhow::anyhow!("invalid slot {text:?}: expected a list such as 3,17,40-47"))
     };
     let mut slots = BTreeSet::new();
     for part in text.split(',') {
@@ -378,7 +380,7 @@ pub fn parse_slots(text: &str) -> anyhow::Result<BTreeSet<Slot>> {
             Some((first, last)) => (number(first)?, number(last)?),
             None => (number(part)?, number(part)?),
         };
-        ensure!(first <= last, "{part:?} is no range of slots");
+        ensure!(first <= last, "invalid slot range {part:?}: expected a range such as 40-47");
         slots.extend((first..=last).map(Slot::new));
     }
     Ok(slots)

@@ -37,7 +37,7 @@ pub struct Nodes {
 impl Nodes {
     pub fn connect(config: &Config) -> anyhow::Result<Self> {
         let identity = Identity::load(PeerName::Operator, &config.tls)
-            .context("the operator's certificate (tertuliactl pki makes a development one)")?;
+            .context("cannot load the operator's certificate (tertuliactl pki creates one for development)")?;
         let supervisor = Supervisor::new();
         let endpoint = Endpoint::bind(EndpointConfig::client(Arc::new(identity)), &supervisor)?;
         let clients = config
@@ -146,7 +146,7 @@ impl Nodes {
     pub async fn moves(&self) -> anyhow::Result<Vec<MoveProgress>> {
         match self.ask_the_leader(Call::Moves, CALL_LIMIT).await? {
             Answer::Moves(moves) => Ok(moves),
-            _ => bail!("the leader answers as if it were another call"),
+            _ => bail!("unexpected response from the leader"),
         }
     }
 

@@ -35,11 +35,11 @@ const DOWNLOAD_SILENCE: Duration = Duration::from_secs(60);
 pub enum UserCommand {
     /// Export all of a user's data, and download it; needs a bucket
     Export(ExportArgs),
-    /// Erase users for good, and print what was removed; what others wrote stays
+    /// Erase users permanently, and print what was removed; other users' messages are kept
     Erase(EraseArgs),
     /// List the erased users' pseudonyms, one per line
     Erasures(OutputArgs),
-    /// Merge one account into another for good; if that is refused, nothing has changed
+    /// Merge one account into another permanently; a rejected merge changes nothing
     Merge(MergeArgs),
 }
 
@@ -72,7 +72,7 @@ pub struct EraseArgs {
 /// The audit log gives an argument by its pseudonym if its name has `user` in it.
 #[derive(Debug, Args)]
 pub struct MergeArgs {
-    /// The account that ends
+    /// The account to merge and close
     #[arg(value_name = "FROM", value_parser = UserId::named)]
     user: UserId,
     /// The account that gets its conversations, blocks and sanctions
@@ -186,7 +186,7 @@ async fn download(http: &reqwest::Client, part: &ExportPart, path: &Path) -> any
     while let Some(chunk) = response.chunk().await.map_err(reqwest::Error::without_url)? {
         file.write_all(&chunk)?;
     }
-    ensure!(file.metadata()?.len() == part.size_bytes, "it does not have {} bytes", part.size_bytes);
+    ensure!(file.metadata()?.len() == part.size_bytes, "wrong size: expected {} bytes", part.size_bytes);
     Ok(())
 }
 
@@ -218,7 +218,7 @@ impl Jobs<'_> {
 
     async fn one(&mut self, user: UserId, call: PersonalCall) -> anyhow::Result<PersonalJob> {
         let slot = self.map.slot_of_user(user);
-        self.ask(slot, call).await?.pop().context("the job is gone: the user was erased, or the store has lost data")
+        self.ask(slot, call).await?.pop().context("job not found: the user was erased, or the store has lost data")
     }
 
     /// Follows the slot from owner to owner until one answers.
@@ -231,7 +231,7 @@ impl Jobs<'_> {
             };
             match answer {
                 Ok(Answer::Personal(PersonalAnswer::Jobs(jobs))) => return Ok(jobs),
-                Ok(_) => bail!("the owner of slot {slot} answers as if it were another call"),
+                Ok(_) => bail!("unexpected response from the owner of slot {slot}"),
                 Err(CallError::Refused(refusal)) if !refusal.is_transient() => return Err(refusal.into()),
                 Err(error) if Instant::now() > deadline => return Err(error).with_context(|| format!("slot {slot}")),
                 Err(_) => sleep(POLL).await,

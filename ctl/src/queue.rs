@@ -94,8 +94,10 @@ pub async fn run(config: &Config, command: &QueueCommand) -> anyhow::Result<()> 
     match command {
         QueueCommand::List(args) => list(config, args).await,
         QueueCommand::Show(JobArgs { queue, id, json }) => {
-            let job =
-                operator(config, *queue)?.show(id).await.with_context(|| format!("no job {id} that has not ended"))?;
+            let job = operator(config, *queue)?
+                .show(id)
+                .await
+                .with_context(|| format!("job {id} not found: it may have finished"))?;
             let letter = Letter::new(*queue, job);
             output::print(|out| if *json { print_json(out, &letter) } else { write!(out, "{}", shown(&letter)) })
         }
@@ -131,9 +133,9 @@ async fn list(config: &Config, args: &ListArgs) -> anyhow::Result<()> {
             return print_json(out, &all);
         }
         for listed in &all {
-            let oldest = listed.oldest_waiting_s.map_or(String::new(), |age| format!(", the oldest for {age} s"));
+            let oldest = listed.oldest_waiting_s.map_or(String::new(), |age| format!(", oldest {age} s"));
             let Listed { queue, waiting, retrying, dead, .. } = listed;
-            writeln!(out, "{queue:8} waiting {waiting}{oldest} · to be tried again {retrying} · given up {dead}")?;
+            writeln!(out, "{queue:8} waiting {waiting}{oldest} · retrying {retrying} · given up {dead}")?;
             for letter in listed.to_do.iter().chain(&listed.dead_letters) {
                 let Letter { id, state, attempts, error, .. } = letter;
                 writeln!(out, "  {id}  {state:8}  {attempts} attempts  {error}")?;
@@ -162,7 +164,7 @@ where
         match step(operator.clone(), id.clone()).await {
             Ok(()) => count += 1,
             Err(QueueError::NoSuchJob) => missing.push(id),
-            Err(error) => return Err(anyhow::Error::from(error).context(format!("{count} {done} before"))),
+            Err(error) => return Err(anyhow::Error::from(error).context(format!("{count} {done} before the failure"))),
         }
     }
     output::print(|out| writeln!(out, "{count} {done}"))?;
@@ -203,7 +205,7 @@ fn print_json(out: &mut dyn io::Write, value: &impl Serialize) -> io::Result<()>
 fn shown(letter: &Letter) -> String {
     let Letter { id, state, attempts, first_ms, last_ms, error, job } = letter;
     let mut text = format!("id            {id}\nstate         {state}\nattempts      {attempts}\n");
-    text += &format!("offered       {first_ms} (Unix time in ms)\ntried last    {last_ms}\nerror         {error}\n");
+    text += &format!("enqueued      {first_ms} (Unix time in ms)\nlast attempt  {last_ms}\nerror         {error}\n");
     if let Some(Push { user, conversation, seq, event }) = job {
         // A String takes whatever is written.
         let _ = writeln!(

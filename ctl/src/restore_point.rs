@@ -46,7 +46,7 @@ fn name(text: &str) -> Result<String, String> {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || matches!(byte, b'-' | b'_' | b'.' | b':');
     match (1..=NAME_BYTES_MAX).contains(&text.len()) && text.bytes().all(is_plain) {
         true => Ok(text.to_owned()),
-        false => Err(format!("want 1 to {NAME_BYTES_MAX} letters, digits and -_.:")),
+        false => Err(format!("expected 1 to {NAME_BYTES_MAX} letters, digits and -_.:")),
     }
 }
 
@@ -62,9 +62,9 @@ pub async fn run(config: &Config, args: &RestorePointArgs) -> anyhow::Result<()>
         };
         try_join_all(stores.iter().map(|(id, client)| ask(*id, client, HAND_OVER, &[]))).await?;
         let (stores, waited) = (stores.len(), waited.as_millis());
-        return output::print(|out| writeln!(out, "{name}   {stores} stores, which took no writes for {waited} ms"));
+        return output::print(|out| writeln!(out, "{name}   {stores} stores, writes paused for {waited} ms"));
     }
-    bail!("a store was written to without a pause: try again")
+    bail!("timed out waiting to pause writes to a store: try again")
 }
 
 /// Records the restore point. Returns how long writes were blocked, or `None` if a write held its lock too long.
@@ -80,9 +80,9 @@ async fn note(stores: &[(StoreId, Client)], name: &str) -> anyhow::Result<Option
     match stopped {
         Ok(_) => {}
         Err(error) if error.code() == Some(&SqlState::LOCK_NOT_AVAILABLE) => return Ok(None),
-        Err(error) => return Err(error).context("writes cannot be stopped"),
+        Err(error) => return Err(error).context("failed to pause writes"),
     }
-    ended.context("a store took too long, and may have been written to: try again, with another name")?;
+    ended.context("a store timed out and may have resumed writes: retry with another name")?;
     noted.map(|()| Some(since.elapsed()))
 }
 
@@ -110,7 +110,7 @@ fn dsns(config: &Config) -> Result<BTreeMap<StoreId, Dsn>, Unusable> {
 
 async fn connect((id, dsn): (StoreId, Dsn)) -> anyhow::Result<(StoreId, Client)> {
     let connected = timeout(2 * CONNECT_TIMEOUT, dsn.connect()).await;
-    let connected = connected.with_context(|| format!("store {id} does not answer"))?;
+    let connected = connected.with_context(|| format!("timed out connecting to store {id}"))?;
     Ok((id, connected.with_context(|| format!("store {id} cannot be reached"))?))
 }
 

@@ -126,7 +126,7 @@ fn processes(levels: Vec<Levels>) -> Vec<Process> {
 fn write_text(out: &mut dyn Write, report: &Report) -> io::Result<()> {
     match report.cluster {
         Some(cluster) => writeln!(out, "cluster {cluster}")?,
-        None if report.nodes.iter().all(|line| line.state.is_none()) => writeln!(out, "no node answers")?,
+        None if report.nodes.iter().all(|line| line.state.is_none()) => writeln!(out, "no node is responding")?,
         None => writeln!(out, "not initialised")?,
     }
     writeln!(

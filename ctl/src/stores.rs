@@ -65,11 +65,14 @@ pub async fn run(config: &Config, command: &StoreCommand) -> anyhow::Result<()> 
             all_know_the_store(nodes, &*nodes.newest_map().await?, id).await?;
             for (node, status) in nodes.statuses().await {
                 let is_away = status.is_ok_and(|status| status.stores_away().any(|store| store == id));
-                ensure!(!is_away, "store {id} does not answer node {node}: is its database there, and its DSN right?");
+                ensure!(
+                    !is_away,
+                    "store {id} is unreachable from node {node}: check its DSN and that its database exists"
+                );
             }
             let store = NewStore { id, name: entry.name.clone(), weight: entry.weight };
             nodes.propose(Change::AddStore(store)).await?;
-            done(&format!("store {id} takes part; tertuliactl rebalance gives it its share of the slots"))
+            done(&format!("store {id} is added; run tertuliactl rebalance to give it its share of the slots"))
         }
         StoreCommand::Drain(args) => {
             let id = StoreId::new(args.store);
@@ -91,12 +94,15 @@ pub async fn run(config: &Config, command: &StoreCommand) -> anyhow::Result<()> 
             let map = nodes.newest_map().await?;
             ensure!(map.store(id).is_some(), "the cluster has no store {id}");
             let held = map.held_by(id).count();
-            ensure!(held == 0, "store {id} has {held} slots: first tertuliactl store drain {id}, then rebalance");
+            ensure!(
+                held == 0,
+                "store {id} still has {held} slots: run tertuliactl store drain {id}, then tertuliactl rebalance"
+            );
             if !args.yes {
-                confirm(&format!("Store {id} leaves the cluster for good: its id is never used again."))?;
+                confirm(&format!("Store {id} will be removed permanently, and its id cannot be reused."))?;
             }
             nodes.propose(Change::RemoveStore { store: id }).await?;
-            done(&format!("store {id} is removed: take it out of the configuration, then stop it"))
+            done(&format!("store {id} is removed: delete it from the configuration, then stop it"))
         }
     })
     .await

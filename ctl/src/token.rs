@@ -50,7 +50,11 @@ pub fn mint(config: &Config, args: &TokenArgs) -> anyhow::Result<String> {
     // Whoever can read the key of `tertuliactl pki` needs no development sign-in on the routers.
     let of_pki = Some(config.tls.dir.join(JWT_KEY_FILE)).filter(|file| file.exists());
     let Some(path) = &config.auth.dev_signing_key_file.clone().or(of_pki) else {
-        return Err(Unusable::value(KEY, "it is not set, and tls.dir has no key of `tertuliactl pki`").into());
+        return Err(Unusable::value(
+            KEY,
+            "not set, and tls.dir has no development key: run `tertuliactl pki` to create one",
+        )
+        .into());
     };
     let pem = read_text(path).map_err(|error| Unusable::file(KEY, path, error))?;
     let key = EncodingKey::from_ec_pem(pem.as_bytes()).map_err(|error| Unusable::file(KEY, path, error))?;

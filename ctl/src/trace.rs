@@ -53,7 +53,7 @@ impl FromStr for Wanted {
         if (DIGITS_MIN..32).contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_hexdigit()) {
             return Ok(Self(text.to_lowercase()));
         }
-        Err("want 32 hex digits, the first 8 or more of them, or a traceparent")
+        Err("expected 32 hex digits, the first 8 or more of them, or a traceparent")
     }
 }
 
@@ -83,18 +83,15 @@ pub fn run(config: &Config, args: &TraceArgs) -> anyhow::Result<()> {
         None => config.cluster.data_dir.with_file_name("log"),
     };
     let mut lines = Vec::new();
-    for file in log_files(&folder).with_context(|| format!("cannot look into {}", folder.display()))? {
+    for file in log_files(&folder).with_context(|| format!("cannot list {}", folder.display()))? {
         let opened = File::open(&file).and_then(|opened| gather(opened, &args.wanted, &mut lines));
         opened.with_context(|| format!("cannot read {}", file.display()))?;
     }
     if lines.is_empty() {
-        bail!(
-            "no log in {} has this trace; processes follow messages with log.level = \"debug\" only",
-            folder.display()
-        );
+        bail!("trace not found in the logs in {}; tracing messages requires log.level = \"debug\"", folder.display());
     }
     if lines.len() >= LINES_MAX {
-        eprintln!("there is more: only {LINES_MAX} lines were read, and perhaps not of every process");
+        eprintln!("output truncated at {LINES_MAX} lines; some processes may be missing");
     }
     // All in UTC, and in the same form.
     lines.sort_by(|one, other| one.timestamp.cmp(&other.timestamp));
@@ -186,7 +183,7 @@ mod tests {
     const JSON: &str = r#"{"process":"node-1","timestamp":"2026-12-18T02:51:10.123456Z","level":"DEBUG","message":"an event is committed","trace_id":"4bf92f3577b34da6a3ce929d0000001f","seq":"7","target":"tertulia_node::append"}"#;
     const READ: &str = r#"{"process":"node-2","timestamp":"2026-12-18T02:51:10.2Z","level":"WARN","message":"a read failed","target":"t","span":{"trace_id":"4bf92f3577b34da6a3ce929d0000001f","name":"call"}}"#;
     const TEXT: &str =
-        "2026-12-18T02:51:10.000001Z router-1 DEBUG a command has come in trace_id=4bf92f3577b34da6a3ce929d00000020";
+        "2026-12-18T02:51:10.000001Z router-1 DEBUG command received trace_id=4bf92f3577b34da6a3ce929d00000020";
 
     fn found(wanted: &str) -> Vec<Line> {
         let other = JSON.replace(ID, "00000000000000000000000000000007").replace("\"7\"", &format!("\"{ID}\""));
@@ -217,6 +214,6 @@ mod tests {
         let lines = found(&ID[..24]);
         assert_eq!(shown(&lines[0]), format!("02:51:10.123456 node-1   an event is committed  seq=7  trace_id={ID}\n"));
         assert_eq!(shown(&lines[1]), format!("02:51:10.2 node-2   WARN a read failed  trace_id={ID}\n"));
-        assert!(shown(&lines[2]).starts_with("02:51:10.000001 router-1 a command has come in trace_id="));
+        assert!(shown(&lines[2]).starts_with("02:51:10.000001 router-1 command received trace_id="));
     }
 }

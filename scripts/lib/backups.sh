@@ -101,8 +101,8 @@ folder_settings() {
 bucket_settings() {
     local bucket=${1%%/*} prefix=/ endpoint=${AWS_ENDPOINT_URL:-}
     if [[ $1 == */?* ]]; then prefix=/${1#*/}; fi
-    : "${AWS_ACCESS_KEY_ID:?"a bucket wants AWS_ACCESS_KEY_ID"}" "${AWS_SECRET_ACCESS_KEY:?"a bucket wants AWS_SECRET_ACCESS_KEY"}"
-    : "${AWS_REGION:?"a bucket wants AWS_REGION"}"
+    : "${AWS_ACCESS_KEY_ID:?"a bucket requires AWS_ACCESS_KEY_ID"}" "${AWS_SECRET_ACCESS_KEY:?"a bucket requires AWS_SECRET_ACCESS_KEY"}"
+    : "${AWS_REGION:?"a bucket requires AWS_REGION"}"
     say "repo1-type=s3"
     say "repo1-path=${prefix%/}"
     say "repo1-s3-bucket=$bucket"
@@ -113,7 +113,7 @@ bucket_settings() {
         say "repo1-s3-endpoint=s3.$AWS_REGION.amazonaws.com"
         return
     fi
-    [[ $endpoint == https://* ]] || die "pgBackRest wants https in AWS_ENDPOINT_URL"
+    [[ $endpoint == https://* ]] || die "pgBackRest requires https in AWS_ENDPOINT_URL"
     endpoint=${endpoint#https://}
     say "repo1-s3-endpoint=${endpoint%%[:/]*}"
     if [[ $endpoint =~ :([0-9]+) ]]; then say "repo1-storage-port=${BASH_REMATCH[1]}"; fi

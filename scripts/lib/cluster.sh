@@ -78,7 +78,7 @@ stop_process() {
         kill -s "$signal" "$pid" 2>/dev/null || true
         while pid_of "$name" >/dev/null; do
             if ((SECONDS >= deadline)); then
-                say "$name does not stop: killing it"
+                say "$name did not stop in time: killing it"
                 kill -s KILL "$pid" 2>/dev/null || true
                 deadline=$((SECONDS + STOP_SECONDS))
             fi
@@ -269,7 +269,7 @@ postgres_dir() {
     if [[ ! -e $dir ]]; then
         mkdir -m 700 "$dir"
         if [[ $EUID == 0 ]]; then
-            id postgres >/dev/null 2>&1 || die "no user 'postgres' to run PostgreSQL as (as root it does not run)"
+            id postgres >/dev/null 2>&1 || die "user 'postgres' not found: PostgreSQL cannot run as root"
             chown postgres: "$dir"
             # Other users cannot enter a checkout under /root, for example. Keep the database elsewhere and link to it.
             if ! "${PG_RUN[@]}" test -w "$dir" 2>/dev/null; then
@@ -325,7 +325,7 @@ start_postgres() {
 # Waits while Postgres plays back a backup: it answers long before it takes writes. Fails if Postgres exits.
 wait_for_playback() {
     takes_writes && return
-    say "playing back what was written since the backup"
+    say "replaying the writes made since the backup"
     until takes_writes; do
         pid_of postgres >/dev/null || return 1
         sleep 0.5
@@ -483,7 +483,7 @@ start_prometheus() {
     local folder=$DATA/prometheus
     configure_prometheus
     if http_ok "127.0.0.1:$PROMETHEUS_PORT" /-/ready; then
-        die "another Prometheus has port $PROMETHEUS_PORT: --prometheus-port takes another"
+        die "another Prometheus is using port $PROMETHEUS_PORT: choose a different one with --prometheus-port"
     fi
     printf '127.0.0.1:%s\n' "$PROMETHEUS_PORT" >"$folder/address"
     spawn prometheus prometheus --config.file="$folder/prometheus.yml" --storage.tsdb.path="$folder/data" \
@@ -492,7 +492,7 @@ start_prometheus() {
 
 # Local users can view the dashboards without signing in.
 start_grafana() {
-    if http_ok "$GRAFANA_ADDRESS" /api/health; then die "another Grafana has $GRAFANA_ADDRESS"; fi
+    if http_ok "$GRAFANA_ADDRESS" /api/health; then die "another Grafana is using $GRAFANA_ADDRESS"; fi
     mkdir -p "$DATA/grafana"
     spawn grafana env TERTULIA_PROMETHEUS="http://$(<"$DATA/prometheus/address")" \
         TERTULIA_DASHBOARDS="$ROOT/deploy/grafana/dashboards" GF_PATHS_PROVISIONING="$ROOT/deploy/grafana/provisioning" \

@@ -21,9 +21,10 @@ export class Tertulia {
     const url = String(options.url);
     const key = options.apiKey?.trim() ?? "";
     if (!/^https?:\/\/[^?#@]+$/i.test(url) || !URL.canParse(url)) {
-      throw new RangeError("url is the address of a router or its balancer, such as https://chat.example.org");
+      throw new RangeError("url must be the address of a router or its balancer, such as https://chat.example.org");
     }
-    if (!/^[ -~]+$/.test(key)) throw new RangeError("apiKey is one line of ASCII, as `tertuliactl api-key` prints it");
+    if (!/^[ -~]+$/.test(key))
+      throw new RangeError("apiKey must be one line of ASCII, as `tertuliactl api-key` prints it");
     this.#base = `${url.replace(/\/+$/, "")}/v1/app`;
     this.#headers = { authorization: `Bearer ${key}`, "content-type": "application/json" };
     this.#transport = new Transport(options);
@@ -35,7 +36,7 @@ export class Tertulia {
    */
   async send(message) {
     const { to, conversation_id, as_user, temp_id, mentions, ...content } = message;
-    if ((to == null) === (conversation_id == null)) throw new TypeError("give either to or conversation_id");
+    if ((to == null) === (conversation_id == null)) throw new TypeError("pass either to or conversation_id");
     const path = to == null ? conversationPath(conversation_id) : userPath(to);
     const body = { ...content, mentions: mentions && texts(mentions) };
     return this.#change("POST", `${path}/messages`, body, { as_user, temp_id });
@@ -430,7 +431,7 @@ export class Tertulia {
    */
   async #change(method, path, body, { as_user, temp_id = randomUUID(), ...unknown } = {}) {
     // A misspelt option would act as the app, or send twice.
-    for (const name of Object.keys(unknown)) throw new TypeError(`${name} is no option: there are as_user and temp_id`);
+    for (const name of Object.keys(unknown)) throw new TypeError(`unknown option ${name}: expected as_user or temp_id`);
     try {
       const ack = await (method === "DELETE"
         ? this.#call(method, path, { ...acting(as_user), temp_id })
@@ -470,7 +471,7 @@ function acting(/** @type {UserId | undefined} */ user) {
 }
 
 function texts(/** @type {readonly UserId[]} */ users) {
-  if (!Array.isArray(users)) throw new TypeError("give an array of user ids");
+  if (!Array.isArray(users)) throw new TypeError("expected an array of user ids");
   return users.map(userText);
 }
 

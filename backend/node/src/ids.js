@@ -17,11 +17,11 @@ const NO_SEGMENTS = [".", "..", "remove"];
 /** The id as it is sent. Refuses what `String` would turn into somebody's id by accident, such as `undefined`. */
 export function userText(/** @type {UserId} */ user) {
   if (typeof user !== "string" && typeof user !== "bigint" && !Number.isSafeInteger(user)) {
-    throw new TypeError("a user id is a string, a safe integer or a bigint");
+    throw new TypeError("a user id must be a string, a safe integer or a bigint");
   }
   const text = String(user);
   if (!text || Buffer.byteLength(text) > USER_ID_BYTES || /[\p{Cc}\p{Cs}]/u.test(text)) {
-    throw new RangeError(`a user id has 1 to ${USER_ID_BYTES} bytes and no control characters`);
+    throw new RangeError(`a user id must have 1 to ${USER_ID_BYTES} bytes and no control characters`);
   }
   return text;
 }
@@ -50,7 +50,8 @@ export function userSegment(/** @type {UserId} */ user) {
 
 /** Any other id, or a number, as one segment of a path. */
 export function segment(/** @type {string | number} */ value) {
-  if (value == null || !/^[0-9A-Za-z]+$/.test(String(value))) throw new RangeError(`${value} is not an id of Tertulia`);
+  if (value == null || !/^[0-9A-Za-z]+$/.test(String(value)))
+    throw new RangeError(`${value} is not a valid Tertulia id`);
   return String(value);
 }
 

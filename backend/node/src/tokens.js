@@ -20,7 +20,7 @@ export class TokenSigner {
   constructor({ secret, privateKey, kid, issuer, audience = "tertulia", lifetimeS = 3600 }) {
     const material = secret ?? privateKey;
     if (material == null || (secret != null && privateKey != null))
-      throw new TypeError("give either secret or privateKey");
+      throw new TypeError("pass either secret or privateKey");
     const { alg, key } = (secret == null ? fromPem : fromSecret)(Buffer.from(material));
     this.#key = key;
     this.#header = { alg, typ: "JWT", kid };

@@ -16,7 +16,7 @@ export class WebhookVerifier {
    */
   constructor(secrets, { toleranceS = 300 } = {}) {
     this.#keys = [secrets].flat().map(keyOf);
-    if (!this.#keys.length) throw new RangeError("give at least one webhook secret");
+    if (!this.#keys.length) throw new RangeError("pass at least one webhook secret");
     this.#toleranceS = toleranceS;
   }
 
@@ -63,7 +63,7 @@ export class WebhookVerifier {
 
 function keyOf(/** @type {string} */ secret) {
   const encoded = /^(?:whsec_)?([0-9A-Za-z+/]{2,}={0,2})$/.exec(secret?.trim() ?? "")?.[1];
-  if (!encoded) throw new RangeError("a webhook secret is whsec_ followed by base64");
+  if (!encoded) throw new RangeError("a webhook secret must be whsec_ followed by base64");
   return Buffer.from(encoded, "base64");
 }
 
@@ -88,5 +88,5 @@ function eventIn(/** @type {string} */ text) {
   } catch {
     // The same error as for JSON of another shape.
   }
-  throw new InvalidWebhookError("the body is not an event of Tertulia");
+  throw new InvalidWebhookError("the body is not a Tertulia event");
 }

@@ -112,7 +112,7 @@ test("forged, altered and replayed webhooks are refused", () => {
     [BODY, signed(OLD, BODY, -400), /from now/],
     [BODY, { ...signed(OLD), "Webhook-Timestamp": "NaN" }, /malformed/],
     [BODY, { get: "a header of this name" }, /missing/],
-    ["null", signed(OLD, "null"), /not an event/],
+    ["null", signed(OLD, "null"), /not a Tertulia event/],
   ]) {
     assert.throws(() => verifier.verify(body, headers), { name: "InvalidWebhookError", message });
   }

@@ -79,10 +79,10 @@ test("other errors are thrown at once", async (t) => {
 
 test("mistakes are refused before any request", async (t) => {
   const { chat, url, requests } = await scripted(t, []);
-  await assert.rejects(chat.getConversation("../users/42"), /not an id/);
+  await assert.rejects(chat.getConversation("../users/42"), /not a valid Tertulia id/);
   await assert.rejects(chat.send({ content: "hello" }), /either/);
   await assert.rejects(chat.createGroup("we", "ana"), /array/);
-  await assert.rejects(chat.createGroup("we", ["ana"], { asUser: 1 }), /asUser is no option/);
+  await assert.rejects(chat.createGroup("we", ["ana"], { asUser: 1 }), /unknown option asUser/);
   assert.throws(() => new Tertulia({ url: url.replace("http", "ws"), apiKey: "key" }), /url/);
   assert.throws(() => new Tertulia({ url, apiKey: undefined }), /apiKey/);
   assert.deepEqual(requests, []);

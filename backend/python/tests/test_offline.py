@@ -129,7 +129,7 @@ def test_forged_altered_and_replayed_webhooks_are_refused() -> None:
         (BODY, signed(OLD, age_s=-400), "from now"),
         (BODY, signed(OLD) | {"Webhook-Timestamp": "9" * 5000}, "malformed"),
         (BODY, {}, "missing"),
-        ("[]", signed(OLD, "[]"), "not an event"),
+        ("[]", signed(OLD, "[]"), "not a Tertulia event"),
     ]
     for body, headers, reason in cases:
         with pytest.raises(InvalidWebhookError, match=reason):

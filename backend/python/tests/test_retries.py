@@ -96,7 +96,7 @@ def test_mistakes_are_refused_before_any_request(serve: Serve) -> None:
     script = Script()
     url = serve(script)
     chat = Tertulia(url, "key")
-    with pytest.raises(ValueError, match="not an id"):
+    with pytest.raises(ValueError, match="not a valid Tertulia id"):
         chat.get_conversation("../users/42")
     with pytest.raises(ValueError, match="either"):
         chat.send("hello")

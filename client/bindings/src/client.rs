@@ -70,7 +70,7 @@ impl TertuliaClient {
         let pickle_key = pickle_key
             .map(|key| key.try_into().map(PickleKey::new))
             .transpose()
-            .map_err(|_| TertuliaError::NotHere { reason: "the pickle key has not 32 bytes".to_owned() })?;
+            .map_err(|_| TertuliaError::NotHere { reason: "the pickle key must be 32 bytes long".to_owned() })?;
         let trust = trusted_pem.map_or(Trust::WebPki, |pem| Trust::Only(pem.into_bytes()));
         let options = Options {
             platform,

@@ -54,19 +54,19 @@ pub enum TertuliaError {
     #[error("not connected")]
     Offline,
     /// The outbox is full. Nothing was stored.
-    #[error("too much waits to be sent")]
+    #[error("the outbox is full: retry after pending messages are sent")]
     OutboxFull,
     /// The message or conversation is not on this device, or an id, key, address or certificate is malformed.
     #[error("{reason}")]
     NotHere { reason: String },
     /// The database cannot be read or written.
-    #[error("the database: {reason}")]
+    #[error("database error: {reason}")]
     Storage { reason: String },
     /// The client was closed.
     #[error("the client is closed")]
     Closed,
     /// The `pickle_key` or its file is missing or wrong. See `forget_keys`.
-    #[error("the keys on this device cannot be opened")]
+    #[error("the keys on this device cannot be decrypted")]
     KeysLost,
 }
 
@@ -81,7 +81,7 @@ impl From<ClientError> for TertuliaError {
             ClientError::NotHere(reason) => Self::NotHere { reason: reason.to_owned() },
             ClientError::Closed => Self::Closed,
             ClientError::Tampered(error) => Self::Refused { code: "tampered".to_owned(), reason: error.to_string() },
-            ClientError::Tls(error) => Self::NotHere { reason: format!("the certificates to be trusted: {error}") },
+            ClientError::Tls(error) => Self::NotHere { reason: format!("invalid trusted certificates: {error}") },
             ClientError::Encryption(EncryptionError::WrongKey) => Self::KeysLost,
             ClientError::KeyFile(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::UnexpectedEof) => {
                 Self::KeysLost

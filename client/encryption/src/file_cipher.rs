@@ -52,7 +52,7 @@ pub enum FilePart {
 
 /// The downloaded bytes are not those that the sender encrypted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("the file was changed or cut short")]
+#[error("the file was modified or truncated")]
 pub struct Tampered;
 
 impl FilePart {

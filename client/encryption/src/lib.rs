@@ -69,17 +69,17 @@ pub use safety::{NotTheSame, SafetyNumber, Verification};
 
 #[derive(Debug, thiserror::Error)]
 pub enum EncryptionError {
-    #[error("the database")]
+    #[error("database error")]
     Sqlite(#[from] rusqlite::Error),
-    #[error("the store")]
+    #[error("local store error")]
     Store(#[from] StoreError),
-    #[error("the keys are of version {found}, and this library knows {known}: update the app")]
+    #[error("the keys have version {found}, but this library supports up to {known}: update the app")]
     TooNew { found: i64, known: i64 },
     /// The key that the app gives is not the one that the keys here are encrypted with.
-    #[error("the keys on this device cannot be opened with this key")]
+    #[error("the keys on this device cannot be decrypted with this key")]
     WrongKey,
     /// Nothing that this library writes.
-    #[error("the database holds {0}")]
+    #[error("invalid data in the database: {0}")]
     Unreadable(&'static str),
 }
 

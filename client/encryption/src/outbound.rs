@@ -196,7 +196,7 @@ impl Encryption {
             return Ok(());
         }
         let Some(mut own) = self.inbound(transaction, session_id, self.address())? else {
-            return Err(EncryptionError::Unreadable("a session without its own copy"));
+            return Err(EncryptionError::Unreadable("an outbound session without its inbound copy"));
         };
         for (device, from_index) in owed {
             if !self.readers(transaction, device.user)?.contains(&device.device) {

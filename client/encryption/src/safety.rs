@@ -22,7 +22,7 @@ pub struct SafetyNumber(String);
 
 /// The numbers differ: a device is forged, or one user has not seen it yet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-#[error("the numbers are not the same")]
+#[error("the safety numbers do not match")]
 pub struct NotTheSame;
 
 /// What is known of a user's identity.

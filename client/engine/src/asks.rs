@@ -13,7 +13,7 @@ impl Engine {
         let failure = if !self.link.is_online() {
             AskFailure::Offline
         } else if !self.has_room() {
-            AskFailure::Refused(ErrorReply::new(ErrorCode::Overloaded, "too much is asked at once"))
+            AskFailure::Refused(ErrorReply::new(ErrorCode::Overloaded, "too many concurrent requests: retry later"))
         } else {
             return self.ask(command, Asked::App(ticket), step);
         };

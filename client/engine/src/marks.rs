@@ -123,7 +123,7 @@ impl Engine {
             }
             Reply::Error(error) => self.marks_wait(&error, step),
             other => {
-                let message = format!("answered with {}", other.type_name());
+                let message = format!("unexpected response: {}", other.type_name());
                 self.marks_wait(&ErrorReply::new(ErrorCode::Internal, message), step);
             }
         }

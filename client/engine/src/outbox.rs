@@ -288,7 +288,7 @@ impl Engine {
                 step.changes.push(Change::Failed { order, error });
             }
             other => {
-                let message = format!("answered with {}", other.type_name());
+                let message = format!("unexpected response: {}", other.type_name());
                 self.say_again(order, ErrorReply::new(ErrorCode::Internal, message), step);
             }
         }

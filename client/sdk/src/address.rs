@@ -18,7 +18,7 @@ const PATH: &str = "/v1/ws";
 /// # Errors
 /// If the text is not such a URL.
 pub fn router(text: &str) -> Result<String, ClientError> {
-    const WANTED: ClientError = ClientError::NotHere("the address of a router: want wss://HOST");
+    const WANTED: ClientError = ClientError::NotHere("invalid router address: expected wss://HOST");
     let (scheme, rest) = text.trim().split_once("://").ok_or(WANTED)?;
     let scheme = match scheme.to_ascii_lowercase().as_str() {
         "wss" | "https" => "wss",

@@ -15,5 +15,5 @@ pub fn passed_on<T>(ended: Result<T, JoinError>) -> Option<T> {
 
 pub fn text_of(panic: &(dyn Any + Send)) -> String {
     let text = panic.downcast_ref::<&str>().copied().or_else(|| panic.downcast_ref::<String>().map(String::as_str));
-    format!("a fault in the client: {}", text.unwrap_or("a panic without a text"))
+    format!("internal client error: {}", text.unwrap_or("a panic without a message"))
 }

@@ -71,7 +71,7 @@ pub async fn serve(url: String, tls: Arc<ClientConfig>, generation: Generation, 
             listener.tell(SocketEvent::NotOpened { retry_after_ms, why }).await;
         }
         Err(_) => {
-            let why = format!("the router does not answer within {} s", OPEN_LIMIT.as_secs());
+            let why = format!("connecting to the router timed out after {} s", OPEN_LIMIT.as_secs());
             listener.tell(SocketEvent::NotOpened { retry_after_ms: None, why }).await;
         }
     }
@@ -120,7 +120,7 @@ async fn open(url: &str, tls: Arc<ClientConfig>) -> Result<Socket, tungstenite::
 /// Describes an error for people. For TLS and network errors it gives the root cause.
 fn explain(error: &tungstenite::Error) -> String {
     match error {
-        tungstenite::Error::Http(response) => format!("the router answers {}", response.status()),
+        tungstenite::Error::Http(response) => format!("the router returned HTTP {}", response.status()),
         tungstenite::Error::Io(error) => {
             let mut innermost: &dyn Error = error;
             while let Some(source) = innermost.source() {
@@ -154,7 +154,7 @@ async fn talk(socket: Socket, mut waiting: mpsc::Receiver<Vec<u8>>, listener: &L
                 Some(Ok(Message::Binary(frame))) => match decode_outbound(Format::MessagePack, &frame) {
                     Ok(envelopes) => if !listener.tell(SocketEvent::Heard(envelopes)).await { return None },
                     Err(error) => {
-                        tracing::warn!(%error, "a frame that cannot be read");
+                        tracing::warn!(%error, "received an invalid frame");
                         return None;
                     }
                 },

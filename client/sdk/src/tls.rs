@@ -36,7 +36,7 @@ pub fn config(trust: &Trust) -> Result<Arc<ClientConfig>, rustls::Error> {
                 roots.add(certificate.map_err(|error| rustls::Error::General(error.to_string()))?)?;
             }
             if roots.is_empty() {
-                return Err(rustls::Error::General("there is no certificate in it".into()));
+                return Err(rustls::Error::General("no certificate found".into()));
             }
         }
     }

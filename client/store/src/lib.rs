@@ -46,17 +46,17 @@ const BUSY: Duration = Duration::from_secs(5);
 
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
-    #[error("the database")]
+    #[error("database error")]
     Sqlite(#[from] rusqlite::Error),
-    #[error("the database is of version {found}, and this library knows {known}: update the app")]
+    #[error("the database has version {found}, but this library supports up to {known}: update the app")]
     TooNew { found: i64, known: i64 },
-    #[error("the database is another user's: {found}")]
+    #[error("the database belongs to another user: {found}")]
     OtherUser { found: UserId },
     /// The server has another event in the place of one that is held: it has gone back to an earlier state.
-    #[error("the server has lost what is held here")]
+    #[error("the server has lost events that are stored on this device")]
     Contradicted,
     /// Nothing that this library writes.
-    #[error("the database holds {what}")]
+    #[error("invalid data in the database: {what}")]
     Unreadable { what: String },
 }
 

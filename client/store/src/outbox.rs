@@ -40,9 +40,9 @@ pub enum SaidError {
     #[error("{0:?}")]
     Invalid(ErrorReply),
     /// Nothing that is kept in an outbox: it makes no event.
-    #[error("{0} is not a command that makes an event")]
+    #[error("the command {0} does not create an event")]
     NotAnEvent(&'static str),
-    #[error("{OUTBOX_MAX} commands wait to be sent already")]
+    #[error("the outbox is full: {OUTBOX_MAX} commands are pending")]
     Full,
     #[error(transparent)]
     Store(#[from] StoreError),

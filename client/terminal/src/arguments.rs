@@ -6,9 +6,9 @@ use clap::{Args, Parser, Subcommand};
 use tertulia_client::KeyDeviceId;
 
 const ABOUT: &str = "Chat with a Tertulia cluster, in a terminal and from scripts";
-const AFTER: &str = "Without a command: the chat itself. What is said and read is kept on this device, and works without a network too.\n\n\
-    Exit codes: 0 done; 1 refused for good, or it cannot be done; 2 wrong arguments; 3 kept on this device, and not sent or \
-    fetched within --timeout.";
+const AFTER: &str = "Without a command, opens the interactive chat. Messages are stored on this device and are \
+ available offline.\n\nExit codes: 0 success; 1 rejected or failed; 2 invalid arguments; 3 saved on \
+ this device, but not sent or fetched within --timeout.";
 
 #[derive(Debug, Parser)]
 #[command(name = "tertulia", version, about = ABOUT, after_help = AFTER)]
@@ -145,7 +145,7 @@ pub enum KeysCommand {
     Unverify(KeysUnverifyArgs),
     /// Show the number that this device shares with another of your devices, or sign that device if given the number
     Approve(KeysApproveArgs),
-    /// Remove another of your devices for good
+    /// Remove another of your devices permanently
     Remove(KeysRemoveArgs),
     /// Show or set whether this device encrypts for verified devices only
     VerifiedOnly(KeysVerifiedOnlyArgs),

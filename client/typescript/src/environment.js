@@ -52,7 +52,7 @@ export function fillRandom(bytes) {
 /** 128 bits that nobody can guess, in hex. Throws where there is no source of good randomness. */
 export function newSecret(/** @type {FillRandom} */ random = fillRandom) {
   if (random === fillRandom && !globals.crypto?.getRandomValues) {
-    throw new TypeError("there is no crypto.getRandomValues: give the option `random`");
+    throw new TypeError("crypto.getRandomValues is unavailable: pass the option `random`");
   }
   const bytes = new Uint8Array(16);
   random(bytes);

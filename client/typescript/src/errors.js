@@ -18,13 +18,13 @@ export class CommandError extends Error {
 
 /** The outcome is unknown. */
 export function lost() {
-  return new CommandError({ code: "lost", message: "the connection went before the answer came", retryable: true });
+  return new CommandError({ code: "lost", message: "the connection closed before the response arrived", retryable: true });
 }
 
 /** There is no room in the outbox: nothing was written. */
 export class OutboxFull extends Error {
   constructor() {
-    super("too much is waiting to be sent");
+    super("the outbox is full: retry after pending messages are sent");
     this.name = "OutboxFull";
   }
 }

@@ -56,7 +56,8 @@ export class Devices {
    */
   async verify(userId, number) {
     const user = String(userId);
-    if (isSameUser(user, this.#vault.me.user)) throw new TypeError("a user's own devices are approved, not verified");
+    if (isSameUser(user, this.#vault.me.user))
+      throw new TypeError("cannot verify yourself: approve your other devices instead");
     await this.#ifSame(
       number,
       (tx) => trust.userHalves(tx, user),
@@ -146,7 +147,7 @@ export class Devices {
     const result = await this.#vault.transact(async (tx) => {
       const now = await halvesOf(tx);
       if (!isSame || !now || trust.coveredBy(now) !== trust.coveredBy(halves))
-        throw refused("mismatch", "the numbers differ");
+        throw refused("mismatch", "the safety numbers do not match");
       return act(tx);
     });
     this.#parts().chores.wake();

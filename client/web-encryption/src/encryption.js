@@ -79,7 +79,7 @@ export class Encryption {
    */
   attach(client, host) {
     if (this.#attached || !isSameUser(client.userId, this.#vault.me.user)) {
-      throw new TypeError("an encryption serves one client, of the same user");
+      throw new TypeError("an encryption instance can be used by only one client, of the same user");
     }
     const isEncrypted = (/** @type {Conversation} */ conversation) => this.isEncrypted(conversation);
     const given = { client, host, vault: this.#vault, notices: this.#notices, switches: this.#switches, isEncrypted };
@@ -207,7 +207,7 @@ export class Encryption {
     ) {
       throw refused(
         "bad_request",
-        `a message has 1 to ${FILES_MAX} files, and a text of at most ${CONTENT_BYTES} bytes`,
+        `a message must have 1 to ${FILES_MAX} files, and a text of at most ${CONTENT_BYTES} bytes`,
       );
     }
     const described = [];

@@ -17,7 +17,7 @@ export function unavailable(/** @type {string} */ message) {
 }
 
 export function offline() {
-  return new CommandError({ code: "lost", message: "there is no connection", retryable: true });
+  return new CommandError({ code: "lost", message: "not connected to the store", retryable: true });
 }
 
 export function codeOf(/** @type {unknown} */ thrown) {

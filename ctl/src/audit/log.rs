@@ -52,7 +52,7 @@ impl Log {
         while let Some(start) = next {
             let read = AuditCall::Read(AuditRead { start, filter: filter.clone(), limit });
             let Answer::Audit(AuditAnswer::Page(page)) = self.ask(SLOT, Call::Audit(Box::new(read))).await? else {
-                bail!("the log's owner answers as if it were another call");
+                bail!("unexpected response from the node that owns the audit log");
             };
             next = take(page.lines)?.continue_value().and(page.next);
         }
@@ -78,7 +78,7 @@ impl Log {
         let slot = self.map.slot_of_user(user);
         match self.ask(slot, Call::UserTexts { slot, users: vec![user] }).await? {
             Answer::UserTexts(mut texts) => Ok(texts.pop()),
-            _ => bail!("the owner of slot {slot} answers as if it were another call"),
+            _ => bail!("unexpected response from the owner of slot {slot}"),
         }
     }
 

@@ -39,7 +39,7 @@ pub enum AuditCommand {
 pub struct ListArgs {
     #[command(flatten)]
     filter: FilterArgs,
-    /// The most entries to show
+    /// The maximum number of entries to show
     #[arg(long, value_name = "COUNT", default_value_t = 50, value_parser = clap::value_parser!(u32).range(1..=100_000))]
     limit: u32,
     /// Print the entries as they are stored
@@ -52,19 +52,19 @@ pub struct FilterArgs {
     /// An actor, as api_key:billing, or a kind: operator, console, api_key, staff, cluster
     #[arg(long)]
     actor: Option<String>,
-    /// The beginning of an action, as "DELETE /v1/app" or drain
+    /// An action prefix, such as "DELETE /v1/app" or drain
     #[arg(long)]
     action: Option<String>,
-    /// Acts on this user, or on their behalf
+    /// Only actions on this user, or on their behalf
     #[arg(long, value_name = "ID", value_parser = UserId::named)]
     user: Option<UserId>,
-    /// Acts on this conversation
+    /// Only actions on this conversation
     #[arg(long, value_name = "ID")]
     conversation: Option<ConversationId>,
     /// A date or a time, in UTC unless it has an offset; or how long ago, as 2h or 30d
     #[arg(long, value_name = "TIME", value_parser = moment_ms)]
     since: Option<i64>,
-    /// As --since; entries of this moment are left out
+    /// Only entries before this time; same format as --since
     #[arg(long, value_name = "TIME", value_parser = moment_ms)]
     until: Option<i64>,
 }
@@ -175,7 +175,9 @@ fn moment_ms(text: &str) -> Result<i64, &'static str> {
     let in_utc = || text.parse::<DateTime>().ok()?.to_zoned(TimeZone::UTC).ok();
     let ago = || Timestamp::now().to_zoned(TimeZone::UTC).checked_sub(text.parse::<Span>().ok()?.abs()).ok();
     let moment = text.parse().ok().or_else(|| in_utc().or_else(ago).as_ref().map(Zoned::timestamp));
-    moment.map(Timestamp::as_millisecond).ok_or("want 2026-05-01, 2026-05-01 10:00, 2026-05-01T10:00+02:00, 2h or 30d")
+    moment
+        .map(Timestamp::as_millisecond)
+        .ok_or("expected 2026-05-01, 2026-05-01 10:00, 2026-05-01T10:00+02:00, 2h or 30d")
 }
 
 #[cfg(test)]

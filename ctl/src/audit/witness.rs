@@ -64,7 +64,7 @@ impl Witness {
     /// Warns if a command took effect without an entry. One that failed has said enough.
     pub async fn end(self, outcome: Outcome) {
         if !self.tell(outcome).await && outcome == Outcome::Ok {
-            eprintln!("tertuliactl: no node took this command for the audit log");
+            eprintln!("tertuliactl: failed to record this command in the audit log: no node accepted the entry");
         }
         if let Some(nodes) = self.nodes {
             nodes.close().await;

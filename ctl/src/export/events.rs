@@ -112,7 +112,7 @@ fn line(
         EventKind::Updated => return update(event, names, pins),
         // An import would show it to everybody.
         EventKind::Later(_) if kind.behind_shadow().is_some() => return Ok(None),
-        EventKind::Later(_) => bail!("it is of a later release: export with that release"),
+        EventKind::Later(_) => bail!("written by a newer release: export with that release"),
     }))
 }
 
@@ -205,7 +205,9 @@ fn update(event: Event<'_>, names: &mut Names, pins: &mut PinsBefore) -> anyhow:
         (None, None) if now != before => (now.last().copied(), now.last().copied()),
         change => change,
     };
-    let Value::Object(mut fields) = serde_json::to_value(&settings)? else { bail!("settings are no object") };
+    let Value::Object(mut fields) = serde_json::to_value(&settings)? else {
+        bail!("the settings are not a JSON object")
+    };
     fields.retain(|field, _| changed.contains(field) && !LEFT_OUT.contains(&field.as_str()));
     let mut change: SettingsChange = serde_json::from_value(Value::Object(fields))?;
     // As it was written, with its keys in their order.

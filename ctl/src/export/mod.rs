@@ -133,7 +133,7 @@ impl Exporter {
             sleep(PAUSE).await;
             cluster.refresh().await;
         }
-        bail!("it is not in the store that the map names")
+        bail!("not found in the store that the shard map assigns it to")
     }
 
     async fn snapshot(&mut self, cluster: &Cluster<'_>, snapshot: &Snapshot<'_>) -> anyhow::Result<ControlFlow<()>> {
@@ -151,7 +151,7 @@ impl Exporter {
                 part.lines(&rows, &mut self.names, &mut pins.clone())?;
                 self.names.look_up(cluster, snapshot).await?;
                 let lines = part.lines(&rows, &mut self.names, &mut pins)?;
-                ensure!(self.names.is_complete(), "a name was not looked up");
+                ensure!(self.names.is_complete(), "internal error: a name was not resolved");
                 if self.write(&lines)?.is_break() {
                     return Ok(ControlFlow::Break(()));
                 }

@@ -23,7 +23,11 @@ impl Translator {
             let pair = match members[..] {
                 [user] => DirectPair::new(user, user),
                 [user, other] => DirectPair::new(user, other),
-                _ => return Err("`members`: a direct conversation has two, or one for notes to oneself".to_owned()),
+                _ => {
+                    return Err(
+                        "`members`: a direct conversation needs two members, or one for notes to self".to_owned()
+                    );
+                }
             };
             return self.note(&line.id, Declared::Direct(pair.conversation_id(), pair)).map(|()| Vec::new());
         }
@@ -47,7 +51,7 @@ impl Translator {
         if *known != declared {
             // Otherwise the second one's messages would go to the first one's members.
             *known = Declared::Twice;
-            return Err("`id`: an earlier conversation has this id, and other members or another kind".to_owned());
+            return Err("`id`: already used by a conversation with different members or of a different kind".to_owned());
         }
         Ok(())
     }
@@ -59,7 +63,7 @@ impl Translator {
             (None, Some(users)) if (1..=GROUP_MEMBERS_MAX).contains(&(users.len() as u64)) => {
                 self.users("users", users)?
             }
-            _ => return Err(format!("want either `user`, or a list of 1 to {GROUP_MEMBERS_MAX} `users`")),
+            _ => return Err(format!("expected either `user`, or a list of 1 to {GROUP_MEMBERS_MAX} `users`")),
         };
         // One user comes and goes by themselves.
         let sender = line.sender.as_ref().or(line.user.as_ref().filter(|_| change != MemberChange::Role));
@@ -90,7 +94,7 @@ impl Translator {
         if change != ConversationChange::default() {
             change.validate().map_err(reason)?;
         } else if pin.is_none() && unpin.is_none() {
-            return Err("want `name`, `settings`, `pin` or `unpin`".to_owned());
+            return Err("expected `name`, `settings`, `pin` or `unpin`".to_owned());
         }
         Ok(header.entry(EventKind::Updated, &[&what], ImportAction::Update { change: Open::new(change), pin, unpin }))
     }

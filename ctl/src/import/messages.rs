@@ -18,7 +18,7 @@ impl Translator {
     pub(super) fn message(&mut self, mut line: MessageLine) -> Result<ImportEntry, String> {
         let id = line.id.take().ok_or("missing field `id`")?;
         if line.message.is_some() {
-            return Err("`message`: only an edit has it; the text is `content`".to_owned());
+            return Err("`message`: allowed only in an edit; put the text in `content`".to_owned());
         }
         let header = self.header(&line.conversation, &line.at, Some(&line.sender), Some(&id))?;
         let direct_peer = match self.conversations.get(line.conversation.0.as_str()) {

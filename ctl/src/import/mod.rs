@@ -52,7 +52,7 @@ pub struct ImportArgs {
     /// Files of JSON Lines, read in this order; - is standard input
     #[arg(value_name = "FILE", required = true)]
     files: Vec<PathBuf>,
-    /// Only check the lines, without the cluster; messages that they name are not looked up
+    /// Only validate the lines, without the cluster; references to messages are not checked
     #[arg(long)]
     check: bool,
     #[command(flatten)]
@@ -60,7 +60,7 @@ pub struct ImportArgs {
     /// Write each conversation's id in the file and in the cluster to this new file, as JSON Lines
     #[arg(long, value_name = "FILE")]
     ids: Option<PathBuf>,
-    /// How long to wait for a slot that takes no writes
+    /// How long to wait for a slot that is not accepting writes
     #[arg(long, value_name = "SECONDS", default_value_t = 120)]
     wait: u32,
     #[command(flatten)]
@@ -82,7 +82,7 @@ pub async fn run(config: &Config, args: &ImportArgs) -> anyhow::Result<ExitCode>
         }
         with_nodes(config, async |nodes| {
             let sender = Sender::new(nodes, Duration::from_secs(args.wait.into()), &tally).await?;
-            import(args, Some(&sender), ids, &tally).await.context("the import stopped, and can be repeated")
+            import(args, Some(&sender), ids, &tally).await.context("the import stopped; it is safe to run it again")
         })
         .await
     };
@@ -104,7 +104,7 @@ fn prepare(args: &ImportArgs) -> anyhow::Result<(Option<u64>, Option<BufWriter<F
     for path in &args.files {
         let cannot = || format!("cannot read {}", path.display());
         let file = (path.as_os_str() != "-").then(|| path.metadata()).transpose().with_context(cannot)?;
-        ensure!(file.as_ref().is_none_or(|file| !file.is_dir()), "{}: it is a folder", cannot());
+        ensure!(file.as_ref().is_none_or(|file| !file.is_dir()), "{}: expected a file, found a folder", cannot());
         total_bytes = total_bytes.zip(file.filter(|file| file.is_file())).map(|(bytes, file)| bytes + file.len());
     }
     let create = |path: &PathBuf| File::create_new(path).with_context(|| format!("cannot create {}", path.display()));

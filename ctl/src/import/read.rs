@@ -79,7 +79,7 @@ impl Reading {
     pub async fn next(&mut self) -> anyhow::Result<Option<Portion>> {
         let next = self.portions.recv().await;
         if next.is_none() && self.thread.take().is_some_and(|thread| thread.join().is_err()) {
-            anyhow::bail!("the files were not read to their end");
+            anyhow::bail!("reading stopped before the end of the input");
         }
         next.transpose()
     }
@@ -105,9 +105,8 @@ impl Reader {
             if let Ok(Line::Format { version }) = line
                 && version != VERSION
             {
-                let why = format!(
-                    "the format has version {version}, and this release reads {VERSION}: the rest of the file is skipped"
-                );
+                let why =
+                    format!("unsupported format version {version} (expected {VERSION}): skipping the rest of the file");
                 self.add(place, Err(why));
                 break;
             }

@@ -101,7 +101,7 @@ impl<'a> Sender<'a> {
             let entries = left.iter().take(IMPORT_ENTRIES_MAX).take_while(has_room).map(|it| it.1.clone()).collect();
             let outcomes = match self.ask(slot, Call::Import(Box::new(Import { slot, entries }))).await? {
                 Answer::Import(outcomes) if (1..=left.len()).contains(&outcomes.len()) => outcomes,
-                _ => bail!("the owner of slot {slot} answers as if it were another call"),
+                _ => bail!("unexpected response from the owner of slot {slot}"),
             };
             let (answered, rest) = left.split_at(outcomes.len());
             for ((place, entry), outcome) in answered.iter().zip(outcomes) {

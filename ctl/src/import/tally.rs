@@ -67,8 +67,10 @@ impl Tally {
             ImportOutcome::Taken => return,
             ImportOutcome::Known => return self.counts.known += 1,
             ImportOutcome::Refused(why) => return drop(self.remarks.insert(place, Remark::Refused(why))),
-            ImportOutcome::TakenUnlinked => "taken as no reply: `reply_to` or `thread` names no earlier message",
-            ImportOutcome::Superseded => "left out: the same membership or reaction has changed since",
+            ImportOutcome::TakenUnlinked => {
+                "imported as an ordinary message: `reply_to` or `thread` matches no earlier message"
+            }
+            ImportOutcome::Superseded => "skipped: the membership or reaction has a newer change",
         };
         self.remarks.entry(place).or_insert(Remark::Warning(warning));
     }

@@ -79,21 +79,24 @@ fn a_line_that_means_nothing_is_refused_by_its_field() {
     entries(&mut translator, r#"{"type":"message",AT,"id":"m","sender":1,"content":"a"}"#).unwrap();
     let long = format!(r#"{{"type":"message",AT,"id":"n","sender":1,"content":"{}"}}"#, "x".repeat(20_000));
     for (line, cause) in [
-        (r#"{"type":"conversation","id":"d","kind":"direct","members":[1,3]}"#, "`id`: an earlier conversation"),
+        (r#"{"type":"conversation","id":"d","kind":"direct","members":[1,3]}"#, "`id`: already used by a conversation"),
         (r#"{"type":"conversation","id":"e","kind":"direct","members":[1,2,3]}"#, "`members`: a direct"),
         (r#"{"type":"conversation","id":"e","kind":"group","members":[1],"at":1714557600}"#, "a group needs a `name`"),
-        (r#"{"type":"message",AT,"id":"m","sender":2,"content":"a"}"#, "`id`: an earlier message"),
-        (r#"{"type":"message",AT,"id":"n","sender":1,"content":""}"#, "want `content`"),
-        (r#"{"type":"message",AT,"id":"n","sender":"a\u0000","content":"a"}"#, "`sender`: a user id has no control"),
+        (r#"{"type":"message",AT,"id":"m","sender":2,"content":"a"}"#, "`id`: already used in this conversation"),
+        (r#"{"type":"message",AT,"id":"n","sender":1,"content":""}"#, "expected `content`"),
+        (
+            r#"{"type":"message",AT,"id":"n","sender":"a\u0000","content":"a"}"#,
+            "`sender`: a user id must not contain control",
+        ),
         (&long, "`content`: 20000 bytes"),
         (r#"{"type":"user","id":1,"name":"a\u0000"}"#, "`name`: must not hold control"),
         (
             r#"{"type":"rename","conversation":"g","name":"a","at":1714557600000000}"#,
             "`at` is \"1714557600000000\": it is in the future",
         ),
-        (r#"{"type":"update",AT,"settings":{"picture_url":"ftp://a"}}"#, "`settings.picture_url`: want an http"),
+        (r#"{"type":"update",AT,"settings":{"picture_url":"ftp://a"}}"#, "`settings.picture_url`: expected an http"),
         (r#"{"type":"member",AT,"user":1,"change":"role"}"#, "missing field `role`"),
-        (r#"{"type":"mark","conversation":"g","user":1}"#, "want `read`"),
+        (r#"{"type":"mark","conversation":"g","user":1}"#, "expected `read`"),
     ] {
         let error = entries(&mut translator, line).unwrap_err();
         assert!(error.starts_with(cause), "{cause}: {error}");

@@ -130,7 +130,7 @@ impl Translator {
         let conversation = self.conversation(&line.conversation)?;
         let [delivered, read] = [line.delivered, line.read].map(|id| id.map(|id| self.name(conversation, &id)));
         if delivered.is_none() && read.is_none() {
-            return Err("want `read` or `delivered`, the id of a message".to_owned());
+            return Err("expected `read` or `delivered`, the id of a message".to_owned());
         }
         Ok(ImportEntry { conversation, user: self.user("user", &line.user)?, what: Imported::Mark { delivered, read } })
     }
@@ -138,7 +138,7 @@ impl Translator {
     fn block(&mut self, line: &BlockLine) -> Result<ImportEntry, String> {
         let (user, peer) = (self.user("user", &line.user)?, self.user("blocked", &line.blocked)?);
         if user == peer {
-            return Err("`blocked`: want another user".to_owned());
+            return Err("`blocked`: users cannot block themselves".to_owned());
         }
         let conversation = DirectPair::new(user, peer).conversation_id();
         Ok(ImportEntry { conversation, user, what: Imported::Block { peer } })
@@ -200,7 +200,7 @@ impl Translator {
     pub(super) fn remember(&mut self, conversation: ConversationId, id: &Id, sender: UserId) -> Result<(), String> {
         let hashes = self.hashes(conversation, &ImportKey::new(EventKind::Message, &id.0));
         if self.senders.peek(&hashes).is_some_and(|earlier| *earlier != sender) {
-            return Err("`id`: an earlier message of the conversation has this id, and another sender".to_owned());
+            return Err("`id`: already used in this conversation by a message from another sender".to_owned());
         }
         self.senders.insert(hashes, sender);
         Ok(())

@@ -135,8 +135,10 @@ impl Line {
     pub fn parse(text: &str) -> Result<Self, String> {
         match text.as_bytes().first() {
             Some(b'{') => serde_json::from_str(text).map_err(|_| explain(text)),
-            Some(b'[') => Err("a JSON array: want one object on each line, as `jq -c '.[]'` writes them".to_owned()),
-            _ => Err("not a JSON object: want one on each line".to_owned()),
+            Some(b'[') => {
+                Err("a JSON array: expected one object on each line, as `jq -c '.[]'` writes them".to_owned())
+            }
+            _ => Err("not a JSON object: expected one on each line".to_owned()),
         }
     }
 }
@@ -145,11 +147,11 @@ impl Line {
 fn explain(text: &str) -> String {
     let fields: Map<String, Value> = match serde_json::from_str(text) {
         Ok(fields) => fields,
-        Err(error) if error.is_eof() => return "the JSON ends early: want a whole object on each line".to_owned(),
+        Err(error) if error.is_eof() => return "incomplete JSON: expected a whole object on each line".to_owned(),
         Err(error) => return format!("not valid JSON: {}", error.to_string().replace(" line 1 ", " ")),
     };
     let error_of = |fields| serde_json::from_value::<Line>(Value::Object(fields)).err().map(|error| error.to_string());
-    let Some(error) = error_of(fields.clone()) else { return "a field is there twice".to_owned() };
+    let Some(error) = error_of(fields.clone()) else { return "duplicate field".to_owned() };
     let alone = |name: &str| fields.clone().into_iter().filter(|(it, _)| it == name || it == "type").collect();
     let has_it = |name: &str| error_of(alone(name)).as_ref() == Some(&error);
     // An unknown field is named already, and a line may have very many.
@@ -182,7 +184,7 @@ mod tests {
         for (line, cause) in [
             (r#"[{"type":"user","id":"1"}]"#, "a JSON array"),
             ("type,id", "not a JSON object"),
-            (r#"{"type":"user","#, "the JSON ends early"),
+            (r#"{"type":"user","#, "incomplete JSON"),
             (r#"{"type":"user","id":"1"},"#, "not valid JSON: trailing characters at column 25"),
             (r#"{"type":"user","id":"\ud800"}"#, "not valid JSON"),
             (r#"{"type":"usr","id":"1"}"#, "`type`: unknown variant `usr`"),
@@ -190,7 +192,7 @@ mod tests {
             (r#"{"type":"user","id":"1","nmae":"Ana"}"#, "unknown field `nmae`"),
             (r#"{"type":"user","id":1.5}"#, "`id`: invalid type"),
             (r#"{"type":"user","id":""}"#, "`id`: invalid value"),
-            (r#"{"type":"user","id":"1","id":"2"}"#, "a field is there twice"),
+            (r#"{"type":"user","id":"1","id":"2"}"#, "duplicate field"),
             (r#"{"type":"user","id":"1","disabled":"yes"}"#, "`disabled`: invalid type"),
             (r#"{"type":"block","user":"1"}"#, "missing field `blocked`"),
         ] {

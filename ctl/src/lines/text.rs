@@ -29,7 +29,7 @@ impl TextLines {
         let mut start = Vec::new();
         source.by_ref().take(4).read_to_end(&mut start)?;
         let unit: Option<fn([u8; 2]) -> u16> = match start[..] {
-            [0xff, 0xfe, 0, 0] | [_, 0, 0, 0] | [0, 0, ..] => return Ok(Err("UTF-32 or no text: save it as UTF-8")),
+            [0xff, 0xfe, 0, 0] | [_, 0, 0, 0] | [0, 0, ..] => return Ok(Err("UTF-32 or binary: save it as UTF-8")),
             [0x1f, 0x8b, ..] | [0x28, 0xb5, 0x2f, 0xfd] | [0xfd, b'7', b'z', b'X'] | [b'P', b'K', 3, 4] => {
                 return Ok(Err(
                     "a compressed file: unpack it, or pipe it in, as in `zcat FILE | tertuliactl import -`",

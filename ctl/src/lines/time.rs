@@ -13,7 +13,7 @@ use tertulia_wire::client::MILLISECONDS_MIN;
 
 /// 1980. A number below it is a date without separators, or no time at all.
 const NUMBERS_FROM_MS: i64 = 315_532_800_000;
-const SPELLINGS: &str = "want a time such as 2024-05-01T10:00:00Z, or seconds or milliseconds since 1970";
+const SPELLINGS: &str = "expected a time such as 2024-05-01T10:00:00Z, or seconds or milliseconds since 1970";
 
 /// A time as the file has it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
@@ -45,7 +45,7 @@ impl fmt::Display for Time {
 /// How local times are read.
 #[derive(Debug, Clone, Default, Args)]
 pub struct Locale {
-    /// The zone of times that name none: UTC, Europe/Madrid or +02:00
+    /// The time zone for times without an offset: UTC, Europe/Madrid or +02:00
     #[arg(long, value_name = "ZONE", value_parser = zone_named, allow_hyphen_values = true)]
     time_zone: Option<TimeZone>,
     /// How to read a date such as 01/02/2024
@@ -69,7 +69,7 @@ fn zone_named(name: &str) -> Result<TimeZone, String> {
     let is_name = name.starts_with(char::is_alphabetic) && !name.contains('.');
     let rules = is_name.then(|| std::fs::read(folder.join(name)).ok()).flatten();
     rules.and_then(|rules| TimeZone::tzif(name, &rules).ok()).ok_or_else(|| {
-        format!("{} has no such zone: want UTC, a name such as Europe/Madrid, or +02:00", folder.display())
+        format!("{} has no such zone: expected UTC, a name such as Europe/Madrid, or +02:00", folder.display())
     })
 }
 
@@ -92,19 +92,22 @@ impl Locale {
         let (date, rest) = text.split_once([' ', 'T', ',']).unwrap_or((&text, ""));
         let (year, month, day) = self.date(date)?;
         let (time, zone) = time_of_day(rest.trim()).ok_or(SPELLINGS)?;
-        let date = jiff::civil::Date::new(year, month, day).map_err(|_| "there is no such day")?;
+        let date = jiff::civil::Date::new(year, month, day).map_err(|_| "invalid date: no such day")?;
         let local = DateTime::from_parts(date, time);
         let offset = if zone.is_empty() {
-            let zone = self.time_zone.as_ref().ok_or("it has no time zone: give --time-zone")?;
+            let zone = self.time_zone.as_ref().ok_or("missing time zone: pass --time-zone")?;
             match zone.to_ambiguous_timestamp(local).offset() {
                 AmbiguousOffset::Unambiguous { offset } => offset,
-                AmbiguousOffset::Gap { .. } => return Err("the clocks of that zone skipped this time".to_owned()),
+                AmbiguousOffset::Gap { .. } => {
+                    return Err("this time does not exist in that zone (skipped by a clock change)".to_owned());
+                }
                 AmbiguousOffset::Fold { .. } => {
-                    return Err("the clocks of that zone showed this time twice: add its offset".to_owned());
+                    return Err("this time occurs twice in that zone: add its offset".to_owned());
                 }
             }
         } else {
-            offset(zone).ok_or_else(|| format!("{zone:?} is no offset: want Z, UTC or one such as +02:00"))?
+            offset(zone)
+                .ok_or_else(|| format!("invalid offset {zone:?}: expected Z, UTC or an offset such as +02:00"))?
         };
         offset.to_timestamp(local).map_err(|_| SPELLINGS.to_owned())
     }
@@ -115,8 +118,8 @@ impl Locale {
         if !parts.iter().all(|part| is_digits(part)) {
             return Err(SPELLINGS.to_owned());
         }
-        let small = |part: &str| part.parse::<i8>().map_err(|_| "there is no such day");
-        let year = |part: &str| part.parse().ok().filter(|_| part.len() == 4).ok_or("want a year of four digits");
+        let small = |part: &str| part.parse::<i8>().map_err(|_| "invalid date: no such day");
+        let year = |part: &str| part.parse().ok().filter(|_| part.len() == 4).ok_or("expected a year of four digits");
         if first.len() == 4 {
             return Ok((year(first)?, small(second)?, small(third)?));
         }
@@ -125,7 +128,7 @@ impl Locale {
             Some(order) => order,
             None if text.contains('.') || first > 12 || first == second => DateOrder::Dmy,
             None if second > 12 => DateOrder::Mdy,
-            None => return Err("the day or the month may be first: give --date-order".to_owned()),
+            None => return Err("ambiguous order of day and month: pass --date-order".to_owned()),
         };
         Ok(if order == DateOrder::Dmy { (year, second, first) } else { (year, first, second) })
     }
@@ -142,7 +145,7 @@ fn since_1970(whole: &str, fraction: &str) -> Result<i64, String> {
         }
         ms => ms,
     };
-    if ms < NUMBERS_FROM_MS { Err(format!("as a number it is before 1980: {SPELLINGS}")) } else { Ok(ms) }
+    if ms < NUMBERS_FROM_MS { Err(format!("the timestamp is before 1980: {SPELLINGS}")) } else { Ok(ms) }
 }
 
 /// `10:00`, `10:00:05.5` or `1:00 PM`, and what follows it. Nothing is midnight.
@@ -220,7 +223,7 @@ mod tests {
             ["2024-12-31 23:30", "2024/12/31T23:30:00", "31.12.2024, 23:30", "12/31/2024 11:30 pm", "31/12/2024 23:30"]
         {
             assert_eq!(read(&madrid(None), text).as_deref(), Ok("2024-12-31T22:30:00Z"), "{text}");
-            assert_eq!(read(&Locale::default(), text).unwrap_err(), "it has no time zone: give --time-zone");
+            assert_eq!(read(&Locale::default(), text).unwrap_err(), "missing time zone: pass --time-zone");
         }
         assert_eq!(read(&madrid(None), "1.7.2024").unwrap(), "2024-06-30T22:00:00Z");
         assert_eq!(read(&madrid(Some(DateOrder::Dmy)), "01/02/2024 12:05 AM").unwrap(), "2024-01-31T23:05:00Z");
@@ -234,15 +237,15 @@ mod tests {
             ("01/02/2024 10:00", "--date-order"),
             ("2024-10-27 02:30", "twice"),
             ("2024-03-31 02:30", "skipped"),
-            ("2024-05-01 10:00 CST", "no offset"),
+            ("2024-05-01 10:00 CST", "invalid offset"),
             ("31.12.24 10:00", "four digits"),
             ("30.02.2024", "no such day"),
             ("20240501", "before 1980"),
             ("45413.5", "before 1980"),
             ("0001-01-01T00:00:00Z", "before 1970"),
-            ("2024-05-01 13:00 PM", "want a time"),
-            ("yesterday", "want a time"),
-            ("", "want a time"),
+            ("2024-05-01 13:00 PM", "expected a time"),
+            ("yesterday", "expected a time"),
+            ("", "expected a time"),
         ] {
             let error = read(&madrid(None), text).unwrap_err();
             assert!(error.contains(cause), "{text}: {error}");

@@ -147,7 +147,7 @@ fn moves(view: &View, page: &mut Page) {
 fn busy_slots(view: &View, page: &mut Page) {
     page.heading(format!("{:<9} {:>10}  {:<12} {:<9}", "slot", "events/s", "node", "store").trim_end().to_owned());
     if view.busy_slots.is_empty() {
-        return page.line(Mark::None, "nothing goes on in any of them".to_owned());
+        return page.line(Mark::None, "all slots are idle".to_owned());
     }
     for it in view.busy_slots.iter().take(page.room().max(1)) {
         let (owner, heat) = (it.owner.map_or_else(unknown, node_name), if it.hot { "hot" } else { "" });

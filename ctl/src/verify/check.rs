@@ -69,15 +69,15 @@ impl Check {
     pub const fn statement(self) -> &'static str {
         match self {
             Self::TempIds => "one event per sender and temp_id",
-            Self::Seqs => "seq from 1 without a hole",
+            Self::Seqs => "seqs are contiguous from 1",
             Self::Origins => "each event has its conversation",
-            Self::Contents => "messages as last said of them",
+            Self::Contents => "messages match their last change",
             Self::Fences => "no fence is ahead of the map",
-            Self::Places => "keys and slots where they belong",
+            Self::Places => "rows are in their slot and store",
             Self::Cursors => "cursors are within the log",
-            Self::Inboxes => "inbox rows as the log says",
+            Self::Inboxes => "inbox rows match the log",
             Self::Strangers => "inbox rows of members only",
-            Self::Members => "members counted, marks in the log",
+            Self::Members => "member counts and marks are valid",
         }
     }
 }

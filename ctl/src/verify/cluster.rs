@@ -73,7 +73,7 @@ impl<'a> Cluster<'a> {
     }
 
     pub fn store(&self, id: StoreId) -> anyhow::Result<&Store> {
-        self.stores.get(&id).context("there is no connection")
+        self.stores.get(&id).context("not connected to the store")
     }
 
     /// The store that holds a slot.

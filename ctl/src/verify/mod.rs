@@ -100,7 +100,7 @@ pub async fn run(config: &Config, args: &VerifyArgs) -> anyhow::Result<ExitCode>
         let mut report = Report { stores_short, ..Verification::new(map, nodes, &ways, args).run(&selected).await? };
         if let Some(why) = &args.accept {
             let found = report.findings.described();
-            ensure!(found.len() as u64 == report.findings.violations(), "there are too many violations to accept each");
+            ensure!(found.len() as u64 == report.findings.violations(), "too many violations to accept");
             let has_some = !found.is_empty();
             accepted::accept(&ways, found, why).await?;
             report.has_accepted = has_some;
@@ -128,7 +128,7 @@ fn complain(error: &anyhow::Error, code: u8) -> ExitCode {
 fn selected(map: &ShardMap, wanted: Option<&BTreeSet<Slot>>) -> anyhow::Result<BTreeSet<Slot>> {
     let Some(wanted) = wanted else { return Ok(map.slot_count().slots().collect()) };
     if let Some(slot) = wanted.iter().find(|slot| map.get(**slot).is_none()) {
-        bail!("the cluster has no slot {slot}: they are 0 to {}", map.slots().len() - 1);
+        bail!("the cluster has no slot {slot}: expected 0 to {}", map.slots().len() - 1);
     }
     Ok(wanted.clone())
 }
@@ -188,7 +188,7 @@ impl<'a> Verification<'a> {
                 self.slot(slot).await;
             }
         }
-        self.say("inbox rows that differed, and what is between the stores")?;
+        self.say("rechecking inbox rows and comparing stores")?;
         let failed = stray::check(&mut self.cluster, selected, &mut self.findings).await;
         self.report.lagging = self.mailboxes.settle(&mut self.cluster, &mut self.findings).await;
         self.told.clear()?;

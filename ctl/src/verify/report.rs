@@ -122,13 +122,15 @@ impl Report {
             InvariantStatus::Holds if self.has_accepted => {
                 writeln!(
                     out,
-                    "{} violations are accepted: from now on they do not count",
+                    "{} violations are accepted: later runs will not count them",
                     grouped(self.findings.violations())
                 )
             }
             InvariantStatus::Holds => writeln!(out, "everything holds"),
             InvariantStatus::Violated => writeln!(out, "{} violations", grouped(self.findings.violations())),
-            InvariantStatus::Incomplete => writeln!(out, "everything that could be read holds; not everything could"),
+            InvariantStatus::Incomplete => {
+                writeln!(out, "incomplete: no violations found, but some data could not be read")
+            }
         }
     }
 
@@ -162,18 +164,14 @@ impl Report {
             writeln!(out, "{} of the slots were read from standbys", self.slots_by_standbys)?;
         }
         if self.findings.accepted() > 0 {
-            writeln!(out, "accepted before: {} violations, which are there still", grouped(self.findings.accepted()))?;
+            writeln!(out, "previously accepted: {} violations are still present", grouped(self.findings.accepted()))?;
         }
         let Lagging { rows, not_checked } = self.lagging;
         if rows > 0 {
-            writeln!(
-                out,
-                "lagging: {} inbox rows were on their way at first, and were looked at again",
-                grouped(rows)
-            )?;
+            writeln!(out, "lagging: {} inbox rows were behind the log and were rechecked", grouped(rows))?;
         }
         if not_checked > 0 {
-            writeln!(out, "not checked: {} inbox rows that could not be looked at again", grouped(not_checked))?;
+            writeln!(out, "not checked: {} inbox rows that could not be read again", grouped(not_checked))?;
         }
         let moved = self.skipped.iter().filter(|it| it.why == Why::MovedAway);
         for slot in moved.filter_map(|it| it.slot) {

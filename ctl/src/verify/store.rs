@@ -95,7 +95,7 @@ impl Store {
                 let cluster = ClusterId::from_bytes(row.try_get::<_, Uuid>(0)?.into_bytes());
                 let (store, slots): (i64, i32) = (row.try_get(1)?, row.try_get(2)?);
                 let fits = (cluster, store, slots) == (map.cluster(), id.get().into(), map.slot_count().get().into());
-                ensure!(fits, "it is stamped for cluster {cluster}, store {store}, {slots} slots");
+                ensure!(fits, "the database belongs to cluster {cluster}, store {store}, {slots} slots");
             }
             // No node has been there yet.
             Ok(None) => {}
@@ -151,7 +151,7 @@ impl Store {
 
 async fn connect(dsn: &Dsn) -> anyhow::Result<Client> {
     let connecting = tokio::time::timeout(2 * CONNECT_TIMEOUT, dsn.connect()).await;
-    let client = connecting.context("it does not answer")?.context("it cannot be reached")?;
+    let client = connecting.context("connection timed out")?.context("failed to connect")?;
     client.batch_execute(SESSION).await?;
     Ok(client)
 }
@@ -252,7 +252,7 @@ pub fn event(row: &Row, column: usize) -> anyhow::Result<Option<EventId>> {
 pub fn number(row: &Row, column: usize) -> anyhow::Result<u64> {
     match u64::try_from(row.try_get::<_, i64>(column)?) {
         Ok(number) => Ok(number),
-        Err(_) => bail!("a number below 0 in column {column}"),
+        Err(_) => bail!("unexpected negative number in column {column}"),
     }
 }
 

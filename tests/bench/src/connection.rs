@@ -42,7 +42,8 @@ pub struct SignedInUser {
 
 impl SignIn {
     pub async fn connect(router: SocketAddr) -> anyhow::Result<Self> {
-        let stream = TcpStream::connect(router).await.with_context(|| format!("no router answers at {router}"))?;
+        let stream =
+            TcpStream::connect(router).await.with_context(|| format!("cannot connect to the router at {router}"))?;
         stream.set_nodelay(true)?;
         Ok(Self { stream: BufReader::new(stream), router })
     }
@@ -57,11 +58,11 @@ impl SignIn {
         self.stream.write_all(request.as_bytes()).await?;
         let mut line = String::new();
         self.stream.read_line(&mut line).await?;
-        ensure!(line.contains(" 200 "), "the development sign-in answers: {}", line.trim());
+        ensure!(line.contains(" 200 "), "the development sign-in failed: {}", line.trim());
         let mut length = None;
         loop {
             line.clear();
-            ensure!(self.stream.read_line(&mut line).await? > 0, "the sign-in's answer breaks off");
+            ensure!(self.stream.read_line(&mut line).await? > 0, "the sign-in response is truncated");
             if line.trim().is_empty() {
                 break;
             }
@@ -71,9 +72,9 @@ impl SignIn {
                 length = value.trim().parse().ok().filter(|length| *length <= ANSWER_BYTES_MAX);
             }
         }
-        let mut answer = vec![0; length.context("the sign-in's answer has no usable length")?];
+        let mut answer = vec![0; length.context("the sign-in response has no valid length")?];
         self.stream.read_exact(&mut answer).await?;
-        serde_json::from_slice(&answer).context("the sign-in's answer")
+        serde_json::from_slice(&answer).context("invalid sign-in response")
     }
 }
 
@@ -123,7 +124,8 @@ impl Session {
         if receive == Receive::Little {
             socket.set_recv_buffer_size(LITTLE_BYTES)?;
         }
-        let stream = socket.connect(router).await.with_context(|| format!("no router answers at {router}"))?;
+        let stream =
+            socket.connect(router).await.with_context(|| format!("cannot connect to the router at {router}"))?;
         stream.set_nodelay(true)?;
         let mut request = format!("ws://{router}/v1/ws").into_client_request()?;
         request.headers_mut().insert("Sec-WebSocket-Protocol", HeaderValue::from_static(format.subprotocol()));
@@ -136,7 +138,7 @@ impl Session {
             match this.receive().await?.into_iter().next() {
                 None => {}
                 Some(Outbound::Reply { reply: Reply::Welcome(_), .. }) => return Ok(this),
-                Some(other) => bail!("no welcome, but {other:?}"),
+                Some(other) => bail!("expected a welcome, got {other:?}"),
             }
         }
     }

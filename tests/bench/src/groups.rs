@@ -59,7 +59,9 @@ pub async fn delivered(stores: &[String]) -> anyhow::Result<()> {
         }
         Ok(())
     };
-    timeout(DELIVERED_WITHIN, waiting).await.context("the members' mailboxes do not get their groups")?
+    timeout(DELIVERED_WITHIN, waiting)
+        .await
+        .context("timed out waiting for the groups to reach their members' mailboxes")?
 }
 
 async fn acked(session: &mut Session, command: Command) -> anyhow::Result<Group> {
@@ -71,11 +73,11 @@ async fn acked(session: &mut Session, command: Command) -> anyhow::Result<Group>
                     Outbound::Reply { reply: Reply::Ack(ack), .. } => {
                         return Ok(Group { id: ack.message.conversation_id, last_seq: ack.message.seq });
                     }
-                    Outbound::Reply { reply, .. } => bail!("no ack, but {reply:?}"),
+                    Outbound::Reply { reply, .. } => bail!("expected an ack, got {reply:?}"),
                     Outbound::Push(_) => {}
                 }
             }
         }
     };
-    timeout(MESSAGE_LIMIT, answer).await.context("no answer")?
+    timeout(MESSAGE_LIMIT, answer).await.context("no response")?
 }

@@ -54,7 +54,7 @@ impl Holders {
     /// Signs the users in. No session is open yet.
     pub fn start(options: &Options, routers: &[SocketAddr], sessions: u32) -> anyhow::Result<Self> {
         let each_max = u32::try_from(open_files_limit()?.saturating_sub(FILES_KEPT_FREE)).unwrap_or(u32::MAX);
-        ensure!(each_max > 0, "this process may open no files: raise that with ulimit -n");
+        ensure!(each_max > 0, "the open-file limit is too low: raise it with ulimit -n");
         let mut holders = Vec::new();
         for (router, number) in routers.iter().zip(0..) {
             let count = routers.len() as u32;
@@ -104,9 +104,10 @@ impl Holder {
         if let Some(format) = options.format.to_possible_value() {
             command.args(["--format", format.get_name()]);
         }
-        let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().context("another process")?;
-        let words = child.stdin.take().context("its standard input")?;
-        let answers = BufReader::new(child.stdout.take().context("its standard output")?);
+        let mut child =
+            command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().context("failed to start a child process")?;
+        let words = child.stdin.take().context("the child process has no standard input")?;
+        let answers = BufReader::new(child.stdout.take().context("the child process has no standard output")?);
         Ok(Self { child, words, answers })
     }
 
@@ -125,8 +126,8 @@ impl Drop for Holder {
 }
 
 fn open_files_limit() -> anyhow::Result<u64> {
-    let limits = std::fs::read_to_string("/proc/self/limits").context("cannot read my own limits")?;
-    let line = limits.lines().find(|line| line.starts_with("Max open files")).context("no limit of open files")?;
+    let limits = std::fs::read_to_string("/proc/self/limits").context("cannot read the process limits")?;
+    let line = limits.lines().find(|line| line.starts_with("Max open files")).context("open-file limit not found")?;
     let soft = line.split_whitespace().nth(3).unwrap_or("unlimited");
     Ok(soft.parse().unwrap_or(u64::MAX))
 }
@@ -151,7 +152,7 @@ pub async fn hold(options: &Options, count: u32) -> anyhow::Result<()> {
                 answer(&open(router, format, &users, &connected, &mut sessions).await)?;
             }
             COUNT => answer(&connected.get())?,
-            word => anyhow::bail!("no such word: {word}"),
+            word => anyhow::bail!("unknown command: {word}"),
         }
     }
     Ok(())

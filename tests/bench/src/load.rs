@@ -158,7 +158,7 @@ pub async fn run(options: &Options) -> anyhow::Result<LoadReport> {
     tokio::time::sleep_until(window.end.into()).await;
     let cpu_after = processes.cpu()?;
     for task in tasks {
-        task.await.context("a pair's task")?;
+        task.await.context("a pair's task failed")?;
     }
     let format = match format {
         Format::Json => "json",

@@ -105,7 +105,7 @@ impl Options {
 
 fn parse_rate(text: &str) -> Result<f64, String> {
     let rate = text.parse().map_err(|_| "not a number".to_owned())?;
-    if (0.1..=1_000_000.0).contains(&rate) { Ok(rate) } else { Err("want 0.1 to 1000000".to_owned()) }
+    if (0.1..=1_000_000.0).contains(&rate) { Ok(rate) } else { Err("expected 0.1 to 1000000".to_owned()) }
 }
 
 fn main() -> ExitCode {
@@ -127,7 +127,8 @@ pub enum Verdict {
 }
 
 fn run(options: &Options) -> anyhow::Result<Verdict> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().context("the runtime")?;
+    let runtime =
+        tokio::runtime::Builder::new_current_thread().enable_all().build().context("failed to start the runtime")?;
     let tasks = tokio::task::LocalSet::new();
     if let Some(held) = options.held {
         runtime.block_on(tasks.run_until(holders::hold(options, held)))?;

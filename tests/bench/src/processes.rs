@@ -106,7 +106,7 @@ fn status_kib(pid: u32, field: &str) -> anyhow::Result<u64> {
         fs::read_to_string(format!("/proc/{pid}/status")).with_context(|| format!("process {pid} has gone"))?;
     let line = status.lines().find_map(|line| line.strip_prefix(field));
     let line = line.with_context(|| format!("process {pid} has ended"))?;
-    line.trim().trim_end_matches("kB").trim().parse::<u64>().with_context(|| format!("an odd {field}"))
+    line.trim().trim_end_matches("kB").trim().parse::<u64>().with_context(|| format!("invalid {field}"))
 }
 
 struct Stat {

@@ -116,7 +116,7 @@ pub async fn run(options: &Options, messages: u32) -> anyhow::Result<ReadReport>
     tokio::time::sleep_until(end.into()).await;
     let cpu_after = processes.cpu()?;
     for task in tasks {
-        task.await.context("a reader's task")?;
+        task.await.context("a reader's task failed")?;
     }
     let tally = tally.borrow();
     Ok(ReadReport::new(&tally, options, messages, &cpu_before, &cpu_after))
@@ -144,7 +144,7 @@ async fn fill(
             sent += 1;
         }
         for reply in answers(&mut session).await? {
-            let Reply::Ack(ack) = reply else { bail!("no ack, but {reply:?}") };
+            let Reply::Ack(ack) = reply else { bail!("expected an ack, got {reply:?}") };
             conversation = Some(ack.message.conversation_id);
             acked += 1;
         }
@@ -191,7 +191,7 @@ impl Reader {
         self.session.send(&Command::History(query)).await?;
         let answers = answers(&mut self.session).await?;
         let [Reply::HistoryPage(HistoryPage { events, .. })] = answers.as_slice() else {
-            bail!("no page of the conversation, but {answers:?}");
+            bail!("expected a page of the conversation, got {answers:?}");
         };
         let wanted = before.saturating_sub(PAGE).max(1)..before;
         ensure!(events.len() == wanted.len(), "{} events before {before}", events.len());
@@ -199,7 +199,7 @@ impl Reader {
             // The first message has seq 1.
             let is_so = event.seq == Seq::new(seq.into())
                 && event.content.as_deref() == Some(self.bodies.text(self.index, seq - 1).as_str());
-            ensure!(is_so, "seq {} is not as it was written", event.seq);
+            ensure!(is_so, "seq {} differs from what was written", event.seq);
         }
         Ok(())
     }
@@ -210,7 +210,7 @@ impl Reader {
         self.session.send(&SearchMessages { text, conversation_id, ..SearchMessages::default() }.into()).await?;
         match answers(&mut self.session).await?.as_slice() {
             [Reply::SearchPage(page)] if page.incomplete || !page.hits.is_empty() => Ok(!page.incomplete),
-            others => bail!("no hits, but {others:?}"),
+            others => bail!("expected search hits, got {others:?}"),
         }
     }
 
@@ -218,7 +218,7 @@ impl Reader {
         self.session.send(&Command::Sync(SyncQuery { rev: Rev::ZERO, limit: None })).await?;
         match answers(&mut self.session).await?.as_slice() {
             [Reply::SyncPage(SyncPage { conversations, .. })] if conversations.len() == 1 => Ok(()),
-            others => bail!("not the one conversation, but {others:?}"),
+            others => bail!("expected one conversation, got {others:?}"),
         }
     }
 }
@@ -240,5 +240,5 @@ async fn answers(session: &mut Session) -> anyhow::Result<Vec<Reply>> {
             }
         }
     };
-    timeout(MESSAGE_LIMIT, answered).await.context("no answer")?
+    timeout(MESSAGE_LIMIT, answered).await.context("no response")?
 }

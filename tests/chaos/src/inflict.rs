@@ -92,7 +92,7 @@ impl Run<'_> {
             | Kind::PartRouter
             | Kind::PartStores
             | Kind::LosePackets => {
-                let hosts = cluster.hosts().context("this fault wants each process on a host of its own")?;
+                let hosts = cluster.hosts().context("this fault requires each process on a host of its own")?;
                 spoil(hosts, &cluster.members(), kind, victim, other);
                 sleep(hold).await;
                 hosts.mend();
@@ -116,7 +116,7 @@ impl Run<'_> {
             }
             Kind::Delay | Kind::Reorder | Kind::Duplicate => self.hold_datagrams_back(planned).await?,
             Kind::DiskFull => {
-                let disks = cluster.disks().context("this fault wants a disk for each store")?;
+                let disks = cluster.disks().context("this fault requires a disk for each store")?;
                 disks.fill(planned.store);
                 sleep(hold).await;
                 disks.free(planned.store);
@@ -152,7 +152,7 @@ impl Run<'_> {
 
     /// Until the other machine has taken over.
     async fn depose_primary(&mut self, kind: Kind) -> anyhow::Result<()> {
-        let store = self.machines.as_mut().context("this fault wants a store on two machines")?;
+        let store = self.machines.as_mut().context("this fault requires a store on two machines")?;
         let primary = store.settled().await;
         let start = Instant::now();
         match kind {
@@ -172,7 +172,7 @@ impl Run<'_> {
     }
 
     async fn hold_datagrams_back(&mut self, planned: Planned) -> anyhow::Result<()> {
-        let hosts = self.cluster.hosts().context("this fault wants each process on a host of its own")?;
+        let hosts = self.cluster.hosts().context("this fault requires each process on a host of its own")?;
         let late = between(DELAY_MIN, DELAY_MAX, planned.severity);
         let some = |share| HoldBack { share, least: Duration::ZERO, most: late.min(OVERTAKEN_MAX) };
         let how = match planned.kind {
@@ -182,7 +182,7 @@ impl Run<'_> {
             _ => some(OVERTAKEN),
         };
         self.course.note(format!("{:.0} % of datagrams are up to {} ms late", 100.0 * how.share, how.most.as_millis()));
-        let held = hosts.hold_back(how, planned.seed).context("the datagrams cannot be held back")?;
+        let held = hosts.hold_back(how, planned.seed).context("failed to delay datagrams")?;
         if planned.kind == Kind::Duplicate {
             hosts.double(DOUBLED);
         }

@@ -79,7 +79,7 @@ fn parse_rate(text: &str) -> Result<f64, String> {
 
 fn within(text: &str, least: f64, most: f64) -> Result<f64, String> {
     let number = text.parse().map_err(|_| "not a number".to_owned())?;
-    if (least..=most).contains(&number) { Ok(number) } else { Err(format!("want {least} to {most}")) }
+    if (least..=most).contains(&number) { Ok(number) } else { Err(format!("expected {least} to {most}")) }
 }
 
 impl Options {
@@ -93,13 +93,13 @@ impl Options {
         let with_machines = [Need::Nothing, Need::Machines];
         ensure!(
             !needs.contains(&Need::Machines) || needs.iter().all(|need| with_machines.contains(need)),
-            "faults of a store's machines go with those of processes alone"
+            "store machine faults can be combined only with process faults"
         );
         for (need, why) in needs.into_iter().filter_map(|need| Some((need, need.unavailable()?))) {
             let (without, left): (Vec<Kind>, Vec<Kind>) = kinds.into_iter().partition(|kind| kind.needs() == need);
             let names: Vec<String> = without.into_iter().map(Kind::name).collect();
-            ensure!(!named, "{} cannot be had here: {why}", names.join(", "));
-            eprintln!("without {}: {why}", names.join(", "));
+            ensure!(!named, "{} is unavailable on this machine: {why}", names.join(", "));
+            eprintln!("skipping {}: {why}", names.join(", "));
             kinds = left;
         }
         Ok(kinds)
@@ -122,7 +122,8 @@ fn main() -> ExitCode {
 }
 
 fn run(options: &Options) -> anyhow::Result<Report> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().context("the runtime")?;
+    let runtime =
+        tokio::runtime::Builder::new_current_thread().enable_all().build().context("failed to start the runtime")?;
     let tasks = tokio::task::LocalSet::new();
     let report = runtime.block_on(tasks.run_until(run::chaos(options)))?;
     let json = serde_json::to_string_pretty(&report)? + "\n";

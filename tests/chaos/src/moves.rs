@@ -37,7 +37,7 @@ impl Run<'_> {
         // One that has none has nothing to move.
         let slots = if slots.is_empty() { "0".to_owned() } else { slots.join(",") };
         command.args(["move", &slots, "--to", &to, "--wait", "60"]).stdout(Stdio::null()).stderr(Stdio::null());
-        command.spawn().context("tertuliactl starts")
+        command.spawn().context("failed to start tertuliactl")
     }
 
     /// Waits until the move has ended, however: it may have been aborted, and the command may have found nobody to ask.
@@ -50,7 +50,7 @@ impl Run<'_> {
             let mut asked = self.cluster.binary("tertuliactl");
             asked.args(["moves", "--json"]).stderr(Stdio::null());
             // Not here: the people would wait.
-            let told = spawn_blocking(move || asked.output()).await?.context("tertuliactl starts")?;
+            let told = spawn_blocking(move || asked.output()).await?.context("failed to start tertuliactl")?;
             if told.status.success() && serde_json::from_slice::<Vec<serde_json::Value>>(&told.stdout)?.is_empty() {
                 return Ok(());
             }

@@ -122,7 +122,7 @@ pub async fn chaos(options: &Options) -> anyhow::Result<Report> {
     run.course.note("nobody begins anything any more".into());
     chat.finish().await?;
     absentees.stop();
-    telling.await.context("those who write to absentees")?;
+    telling.await.context("the task that sends to offline users failed")?;
     if let (Some(machines), false) = (&run.machines, run.is_lost) {
         machines.settled().await;
     }
@@ -145,7 +145,7 @@ pub async fn chaos(options: &Options) -> anyhow::Result<Report> {
     if !report.is_faultless() || options.keep.is_some() {
         run.note_waits();
         let folder = keep(options, &cluster, &world, run.course, &report)?;
-        eprintln!("the history, the logs and the course are in {}", folder.display());
+        eprintln!("the history, the logs and the timeline are in {}", folder.display());
     }
     Ok(report)
 }
@@ -267,7 +267,7 @@ impl Run<'_> {
             let rows = self.cluster.sql(store).await;
             let rows = rows.query("SELECT slot FROM slot_fence WHERE node = $1", &[&i64::from(node)]).await?;
             for row in rows {
-                slots.insert(Slot::new(u16::try_from(row.try_get::<_, i32>(0)?).context("a slot")?));
+                slots.insert(Slot::new(u16::try_from(row.try_get::<_, i32>(0)?).context("invalid slot")?));
             }
         }
         Ok(slots)
@@ -276,7 +276,9 @@ impl Run<'_> {
     /// The slots whose tables are there.
     async fn slots_in(&self, store: u32) -> anyhow::Result<BTreeSet<Slot>> {
         let rows = self.cluster.sql(store).await.query("SELECT slot FROM slot_fence WHERE node <> 0", &[]).await?;
-        rows.iter().map(|row| Ok(Slot::new(u16::try_from(row.try_get::<_, i32>(0)?).context("a slot")?))).collect()
+        rows.iter()
+            .map(|row| Ok(Slot::new(u16::try_from(row.try_get::<_, i32>(0)?).context("invalid slot")?)))
+            .collect()
     }
 
     /// A process takes its counters along.
@@ -311,7 +313,7 @@ impl Run<'_> {
 }
 
 fn slot_waits(world: &World) -> anyhow::Result<Vec<SlotWait>> {
-    let slots = SlotCount::try_from(SLOTS).context("the number of slots")?;
+    let slots = SlotCount::try_from(SLOTS).context("invalid number of slots")?;
     let waits = world.waits.borrow();
     let of_slot = |wait: &Wait| {
         let slot = slots.of_conversation(world.conversation(wait.conversation).id);

@@ -136,7 +136,7 @@ impl Crowd {
         loop {
             let query = SyncQuery { rev, limit: Some(SYNC_PAGE_MAX) };
             let Reply::SyncPage(page) = reply_of(&mut session, Command::Sync(query)).await? else {
-                bail!("no page of sync");
+                bail!("expected a sync page");
             };
             for row in &page.conversations {
                 if behind.get(&row.conversation_id).is_some_and(|last| row.last_seq >= *last) {
@@ -166,7 +166,7 @@ async fn all(each: impl Iterator<Item = impl Future<Output = anyhow::Result<()>>
 async fn event_of(session: &mut Session, command: Command) -> anyhow::Result<Event> {
     match reply_of(session, command).await? {
         Reply::Ack(ack) => Ok(ack.message),
-        other => bail!("no ack, but {other:?}"),
+        other => bail!("expected an ack, got {other:?}"),
     }
 }
 

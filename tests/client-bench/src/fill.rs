@@ -111,7 +111,7 @@ pub fn fill(database: &Path, conversations: u64, messages: u64) -> anyhow::Resul
     }
 
     let bodies = Bodies::new(None);
-    let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).context("a clock before 1970")?;
+    let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).context("the system clock is before 1970")?;
     let began_ms = i64::try_from(now.as_millis())? - i64::try_from(messages)? * STEP_MS;
     let (mut written, mut changes) = (0, Vec::new());
     for burst in 0..messages.div_ceil(BURST) {

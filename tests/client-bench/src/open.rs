@@ -48,8 +48,8 @@ pub fn run(options: &OpenOptions) -> anyhow::Result<OpenReport> {
 
 /// One opening by this program, started anew.
 fn show(database: &Path) -> anyhow::Result<Shown> {
-    let mut command = Command::new(std::env::current_exe().context("where this program is")?);
+    let mut command = Command::new(std::env::current_exe().context("cannot find this program's path")?);
     let output = command.arg("show").arg("--database").arg(database).stderr(Stdio::inherit()).output()?;
     ensure!(output.status.success(), "opening the database failed: {}", output.status);
-    serde_json::from_slice(&output.stdout).context("what an opening says")
+    serde_json::from_slice(&output.stdout).context("invalid output from the child process")
 }

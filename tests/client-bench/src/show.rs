@@ -61,7 +61,7 @@ pub fn run(database: &Path) -> anyhow::Result<()> {
     let common = client.search(COMMON_WORD, PAGE)?;
     let search_common_us = lap();
     ensure!(list.len() == PAGE as usize && page.len() == PAGE as usize, "the first screen is not full");
-    ensure!(list.iter().all(|it| it.title.is_some() && it.newest.is_some()), "a line of the list is not whole");
+    ensure!(list.iter().all(|it| it.title.is_some() && it.newest.is_some()), "a row of the list is incomplete");
     ensure!(!rare.is_empty() && !common.is_empty(), "a word was not found");
     client.close();
     let shown = Shown { open_us, list_us, page_us, total_us, cpu_us, search_rare_us, search_common_us };

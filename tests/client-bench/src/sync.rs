@@ -32,7 +32,8 @@ pub fn run(options: &SyncOptions) -> anyhow::Result<SyncReport> {
     let folder = tempfile::Builder::new().prefix("client-bench-").tempdir_in(&options.data);
     let folder = folder.with_context(|| format!("cannot make a folder in {}", options.data.display()))?;
     let database = folder.path().join("chat.db");
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().context("the runtime")?;
+    let runtime =
+        tokio::runtime::Builder::new_current_thread().enable_all().build().context("failed to start the runtime")?;
     let phone = |crowd: &Crowd| Phone::open(&database, crowd, options);
 
     let mut crowd = runtime.block_on(async {
@@ -70,7 +71,7 @@ pub fn run(options: &SyncOptions) -> anyhow::Result<SyncReport> {
 fn listed(runtime: &Runtime, crowd: &Crowd) -> anyhow::Result<()> {
     let deadline = Instant::now() + ROWS_LIMIT;
     while !runtime.block_on(crowd.is_listed())? {
-        ensure!(Instant::now() < deadline, "rows of the list do not follow their events within {ROWS_LIMIT:?}");
+        ensure!(Instant::now() < deadline, "the list did not catch up with its events within {ROWS_LIMIT:?}");
         thread::sleep(LOOK_EVERY);
     }
     Ok(())
@@ -99,7 +100,7 @@ impl Phone {
         self.hear(deadline, |event| *event == ClientEvent::Connection(Connection::Online))?;
         let online_s = began.elapsed().as_secs_f64();
         while !self.holds_all(crowd)? {
-            ensure!(Instant::now() < deadline, "not everything is held after {SYNC_LIMIT:?}");
+            ensure!(Instant::now() < deadline, "the sync is incomplete after {SYNC_LIMIT:?}");
             thread::sleep(LOOK_EVERY);
         }
         let held_s = began.elapsed().as_secs_f64();

@@ -146,7 +146,7 @@ async fn idle_until<S: Session>(due: Instant, one: &mut S, two: &mut S) -> anyho
             heard = one.hear() => heard?,
             heard = two.hear() => heard?,
         };
-        ensure!(heard.is_empty(), "heard without being due: {heard:?}");
+        ensure!(heard.is_empty(), "unexpected message: {heard:?}");
     }
 }
 

@@ -36,7 +36,7 @@ impl Comparison {
         measured.iter().for_each(|it| by_peer.entry(it.peer).or_default().push(it));
         ensure!(!by_peer.is_empty(), "nothing was measured");
         let is_alike = |it: &Measured| (it.rate, it.pairs) == (measured[0].rate, measured[0].pairs);
-        ensure!(measured.iter().all(is_alike), "runs of other rates, or of other numbers of pairs, cannot be compared");
+        ensure!(measured.iter().all(is_alike), "runs with different rates or numbers of pairs cannot be compared");
         let of = |runs: &[&Measured], part: fn(&Measured) -> f64| median(runs.iter().map(|it| part(it)));
         let own = by_peer.get(&Peer::Tertulia).map(|runs| of(runs, |it| it.per_second));
         let rows = by_peer.into_iter().map(|(peer, runs)| {

@@ -16,7 +16,7 @@ pub struct Socket(WebSocketStream<TcpStream>);
 
 impl Socket {
     pub async fn open(address: SocketAddr, path: &str, subprotocol: Option<&'static str>) -> anyhow::Result<Self> {
-        let stream = TcpStream::connect(address).await.with_context(|| format!("nobody answers at {address}"))?;
+        let stream = TcpStream::connect(address).await.with_context(|| format!("cannot connect to {address}"))?;
         stream.set_nodelay(true)?;
         let mut request = format!("ws://{address}{path}").into_client_request()?;
         if let Some(name) = subprotocol {

@@ -17,7 +17,7 @@ pub struct XmlStream {
 
 impl XmlStream {
     pub async fn open(address: SocketAddr) -> anyhow::Result<Self> {
-        let stream = TcpStream::connect(address).await.with_context(|| format!("nobody answers at {address}"))?;
+        let stream = TcpStream::connect(address).await.with_context(|| format!("cannot connect to {address}"))?;
         stream.set_nodelay(true)?;
         Ok(Self { stream, read: Vec::new() })
     }
@@ -32,7 +32,7 @@ impl XmlStream {
             if let Some(end) = end_of_first(&self.read) {
                 return Ok(String::from_utf8(self.read.drain(..end).collect())?);
             }
-            ensure!(self.read.len() < ELEMENT_BYTES_MAX, "the server sends an element that does not end");
+            ensure!(self.read.len() < ELEMENT_BYTES_MAX, "the server sent an unterminated element");
             ensure!(self.stream.read_buf(&mut self.read).await? > 0, "the server has dropped the connection");
         }
     }

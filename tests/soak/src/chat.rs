@@ -43,7 +43,7 @@ fn parse_people(text: &str) -> Result<u32, String> {
     if (2..=10_000).contains(&people) && people.is_multiple_of(2) {
         Ok(people)
     } else {
-        Err("want an even number from 2 to 10000".to_owned())
+        Err("expected an even number from 2 to 10000".to_owned())
     }
 }
 
@@ -82,7 +82,7 @@ impl Chat {
         let _ = tokio::time::timeout(SETTLE_LIMIT, self.world.settled()).await;
         self.world.end();
         for task in self.tasks {
-            task.await.context("a person")?;
+            task.await.context("a user's task failed")?;
         }
         Ok(self.world)
     }

@@ -63,17 +63,17 @@ const RECORDS_BYTES_MAX: usize = 4 * 1024 * 1024 * 1024;
 
 fn parse_minutes(text: &str) -> Result<f64, String> {
     let minutes = text.parse().map_err(|_| "not a number".to_owned())?;
-    if (0.1..=MINUTES_MAX).contains(&minutes) { Ok(minutes) } else { Err(format!("want 0.1 to {MINUTES_MAX}")) }
+    if (0.1..=MINUTES_MAX).contains(&minutes) { Ok(minutes) } else { Err(format!("expected 0.1 to {MINUTES_MAX}")) }
 }
 
 fn parse_rate(text: &str) -> Result<f64, String> {
     let rate = text.parse().map_err(|_| "not a number".to_owned())?;
-    if (0.1..=1_000_000.0).contains(&rate) { Ok(rate) } else { Err("want 0.1 to 1000000".to_owned()) }
+    if (0.1..=1_000_000.0).contains(&rate) { Ok(rate) } else { Err("expected 0.1 to 1000000".to_owned()) }
 }
 
 fn parse_percent(text: &str) -> Result<f64, String> {
     let percent = text.parse().map_err(|_| "not a number".to_owned())?;
-    if (0.0..=100.0).contains(&percent) { Ok(percent) } else { Err("want 0 to 100".to_owned()) }
+    if (0.0..=100.0).contains(&percent) { Ok(percent) } else { Err("expected 0 to 100".to_owned()) }
 }
 
 fn main() -> ExitCode {
@@ -88,7 +88,8 @@ fn main() -> ExitCode {
 }
 
 fn run(options: &Options) -> anyhow::Result<Report> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().context("the runtime")?;
+    let runtime =
+        tokio::runtime::Builder::new_current_thread().enable_all().build().context("failed to start the runtime")?;
     let tasks = tokio::task::LocalSet::new();
     let report = runtime.block_on(tasks.run_until(soak(options)))?;
     let json = serde_json::to_string_pretty(&report)? + "\n";
@@ -106,10 +107,7 @@ fn run(options: &Options) -> anyhow::Result<Report> {
 async fn soak(options: &Options) -> anyhow::Result<Report> {
     let events = options.rate * 60.0 * options.minutes;
     let most = (RECORDS_BYTES_MAX / RECORD_BYTES) as f64;
-    ensure!(
-        events <= most,
-        "{events} events are more than can be remembered ({most}): fewer --minutes, or a lower --rate"
-    );
+    ensure!(events <= most, "{events} events exceed the limit of {most}: lower --minutes or --rate");
     let processes = Processes::find(&options.data)?;
     let time = Duration::from_secs_f64(60.0 * options.minutes);
     let chat = Chat::start(&options.crowd, options.routers.clone(), time).await?;

@@ -393,7 +393,7 @@ impl World {
         let groups = self.conversations.iter().filter(|it| it.is_group()).count() as u64;
         let start = Instant::now();
         while self.tally.acked.get() < groups {
-            ensure!(start.elapsed() < GROUPS_LIMIT, "the groups could not be made");
+            ensure!(start.elapsed() < GROUPS_LIMIT, "failed to create the groups");
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
         Ok(())

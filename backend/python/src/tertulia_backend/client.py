@@ -57,10 +57,10 @@ class Tertulia:
     ) -> None:
         parts = urlsplit(url)
         if parts.scheme not in ("http", "https") or not parts.hostname or parts.query or parts.fragment:
-            raise ValueError("url is the address of a router or its balancer, such as https://chat.example.org")
+            raise ValueError("url must be the address of a router or its balancer, such as https://chat.example.org")
         key = (api_key or "").strip()
         if not (key and key.isascii() and key.isprintable()):
-            raise ValueError("api_key is one line of ASCII, as `tertuliactl api-key` prints it")
+            raise ValueError("api_key must be one line of ASCII, as `tertuliactl api-key` prints it")
         self._base = url.rstrip("/") + "/v1/app"
         self._headers = {"authorization": f"Bearer {key}", "content-type": "application/json"}
         self._transport = Transport(pool, attempts, timeout_s, deadline_s)
@@ -86,7 +86,7 @@ class Tertulia:
         elif conversation_id is not None and to is None:
             path = _conversation(conversation_id)
         else:
-            raise ValueError("give either to or conversation_id")
+            raise ValueError("pass either to or conversation_id")
         body = {"content": content, "mentions": None if mentions is None else _texts(mentions), **fields}
         return self._change("POST", f"{path}/messages", body, as_user, temp_id)
 
@@ -389,7 +389,7 @@ def _acting(user: UserId | None) -> _Fields:
 
 def _texts(users: Iterable[UserId]) -> list[str]:
     if isinstance(users, str | bytes):
-        raise TypeError("give a list of user ids: each character of a text would be a user")
+        raise TypeError("expected a list of user ids, not a string")
     return [user_text(user) for user in users]
 
 

@@ -25,10 +25,10 @@ _NO_SEGMENTS = (".", "..", "remove")
 def user_text(user: UserId) -> str:
     """The id as it is sent. Refuses what `str` would turn into somebody's id by accident, such as `None`."""
     if isinstance(user, bool) or not isinstance(user, str | int | UUID):
-        raise TypeError(f"a user id is a str, an int or a UUID, not {type(user).__name__}")
+        raise TypeError(f"a user id must be a str, an int or a UUID, not {type(user).__name__}")
     text = user if isinstance(user, str) else str(int(user) if isinstance(user, int) else user)
     if not 1 <= len(text.encode()) <= _USER_ID_BYTES or _CONTROL.search(text):
-        raise ValueError(f"a user id has 1 to {_USER_ID_BYTES} bytes and no control characters")
+        raise ValueError(f"a user id must have 1 to {_USER_ID_BYTES} bytes and no control characters")
     return text
 
 
@@ -52,7 +52,7 @@ def user_segment(user: UserId) -> str:
 def segment(value: str | int) -> str:
     """Any other id, or a number, as one segment of a path."""
     if value is None or not _WORD.fullmatch(str(value)):
-        raise ValueError(f"{value!r} is not an id of Tertulia")
+        raise ValueError(f"{value!r} is not a valid Tertulia id")
     return str(value)
 
 

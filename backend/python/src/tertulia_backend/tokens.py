@@ -39,7 +39,7 @@ class TokenSigner:
         elif private_key is not None and secret is None:
             self._algorithm, self._key = _load(_bytes(private_key))
         else:
-            raise ValueError("give either secret or private_key")
+            raise ValueError("pass either secret or private_key")
         self._headers = {} if kid is None else {"kid": kid}
         self._claims = {"iss": issuer, "aud": audience}
         self._lifetime_s = lifetime_s

@@ -34,7 +34,7 @@ class WebhookVerifier:
     def __init__(self, secrets: str | Iterable[str], *, tolerance_s: float = 300) -> None:
         self._keys = [_key(secret) for secret in ([secrets] if isinstance(secrets, str) else secrets)]
         if not self._keys:
-            raise ValueError("give at least one webhook secret")
+            raise ValueError("pass at least one webhook secret")
         self._tolerance_s = tolerance_s
 
     def verify(self, body: bytes | str, headers: Headers) -> Webhook:
@@ -57,7 +57,7 @@ class WebhookVerifier:
             event = json.loads(raw)
             return Webhook(webhook_id, event["type"], event["timestamp"], event["data"])
         except (ValueError, KeyError, TypeError) as cause:
-            raise InvalidWebhookError("the body is not an event of Tertulia") from cause
+            raise InvalidWebhookError("the body is not a Tertulia event") from cause
 
     def verify_check(self, body: bytes | str, headers: Headers) -> dict[str, Any]:
         """The message in a request to the moderation hook, or `InvalidWebhookError`.
@@ -73,5 +73,5 @@ class WebhookVerifier:
 def _key(secret: str) -> bytes:
     encoded = secret.strip().removeprefix("whsec_").rstrip("=")
     if not re.fullmatch("[0-9A-Za-z+/]{2,}", encoded):
-        raise ValueError("a webhook secret is whsec_ followed by base64")
+        raise ValueError("a webhook secret must be whsec_ followed by base64")
     return base64.b64decode(encoded + "==")

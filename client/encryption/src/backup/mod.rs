@@ -91,7 +91,7 @@ impl Encryption {
             connection.query_row("SELECT backup_id, backup_key FROM encryption_account", [], read).optional()?;
         let Some((Some(backup), Some(key))) = backup else { return Ok(None) };
         let key = self.key.for_secrets().open(&key, backup.as_bytes()).ok_or(EncryptionError::WrongKey)?;
-        let key = key.try_into().map_err(|_| EncryptionError::Unreadable("a key of another length"))?;
+        let key = key.try_into().map_err(|_| EncryptionError::Unreadable("a key of the wrong length"))?;
         Ok(Some(EntryKey { backup, key }))
     }
 

@@ -18,9 +18,9 @@ pub struct RecoveryKey([u8; SECRET_BYTES]);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum RecoveryKeyError {
-    #[error("it is not a recovery key: a letter is wrong, or missing")]
+    #[error("invalid recovery key: a character is wrong or missing")]
     NotOne,
-    #[error("it is another backup's recovery key")]
+    #[error("the recovery key belongs to another backup")]
     OfAnother,
     /// It cannot be read, for example because a newer version of this library wrote it.
     #[error("the backup cannot be read")]

@@ -8,12 +8,12 @@ use crate::{changes::Closed, encryption::RestError};
 
 #[derive(Debug, thiserror::Error)]
 pub enum ClientError {
-    #[error("the database")]
+    #[error("database error")]
     Store(#[from] StoreError),
     /// The server refused the request, or would refuse it.
     #[error("{}: {}", .0.code.as_str(), .0.message)]
     Refused(ErrorReply),
-    #[error("too much waits to be sent")]
+    #[error("the outbox is full: retry after pending messages are sent")]
     OutboxFull,
     /// The request needs the server, and there is no connection.
     #[error("not connected")]
@@ -29,9 +29,9 @@ pub enum ClientError {
     NotTheSame(#[from] NotTheSame),
     #[error(transparent)]
     Tampered(#[from] Tampered),
-    #[error("HTTP")]
+    #[error("HTTP request failed")]
     Http(#[from] reqwest::Error),
-    #[error("the key file")]
+    #[error("cannot access the key file")]
     KeyFile(#[source] std::io::Error),
     #[error("TLS")]
     Tls(#[from] rustls::Error),
@@ -45,7 +45,7 @@ impl From<SaidError> for ClientError {
     fn from(error: SaidError) -> Self {
         match error {
             SaidError::Invalid(error) => Self::Refused(error),
-            SaidError::NotAnEvent(_) => Self::NotHere("it makes no event"),
+            SaidError::NotAnEvent(_) => Self::NotHere("the command does not create an event"),
             SaidError::Full => Self::OutboxFull,
             SaidError::Store(error) => Self::Store(error),
         }

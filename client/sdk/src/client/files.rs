@@ -168,7 +168,8 @@ impl Client {
                 || file.bytes.len() + thumbnail_bytes > FILE_BYTES_MAX
                 || file.thumbnail.as_ref().is_some_and(|it| it.content_type.len() > CONTENT_TYPE_BYTES);
             if is_too_large {
-                let message = format!("a file has at most {FILE_BYTES_MAX} bytes, a thumbnail {THUMBNAIL_BYTES_MAX}");
+                let message =
+                    format!("a file can have at most {FILE_BYTES_MAX} bytes, and a thumbnail {THUMBNAIL_BYTES_MAX}");
                 return Err(ClientError::Refused(ErrorReply::new(ErrorCode::BadRequest, message)));
             }
             trial.attachments.push(FileAttachment {

@@ -44,7 +44,7 @@ impl Client {
     /// If the server would refuse the message, the outbox is full, or the database cannot be written.
     pub fn send_message(&self, conversation: ConversationId, message: SendMessage) -> Result<MessageId, ClientError> {
         let (_, message) = self.say(conversation, Command::Send(self.addressed(conversation, message)?))?;
-        message.ok_or(ClientError::NotHere("a message has an id"))
+        message.ok_or(ClientError::NotHere("internal error: the message has no id"))
     }
 
     /// Addresses a message. The first one in a direct conversation must name the other user, to create it.
@@ -80,7 +80,7 @@ impl Client {
     pub fn send_message_to(&self, user: UserId, message: SendMessage) -> Result<MessageId, ClientError> {
         let message = SendMessage { conversation_id: None, to: Some(user), ..message };
         let (_, message) = self.say(self.direct(user), Command::Send(message))?;
-        message.ok_or(ClientError::NotHere("a message has an id"))
+        message.ok_or(ClientError::NotHere("internal error: the message has no id"))
     }
 
     fn sent(&self, id: MessageId) -> Result<(ConversationId, EventId), ClientError> {

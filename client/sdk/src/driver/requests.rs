@@ -72,7 +72,7 @@ impl Requests {
         if self.0.is_closed() {
             return ClientError::Closed;
         }
-        ClientError::Refused(ErrorReply::new(ErrorCode::Internal, "a fault in the client, which goes on"))
+        ClientError::Refused(ErrorReply::new(ErrorCode::Internal, "recovered from an internal client error"))
     }
 
     pub fn close(&self) {

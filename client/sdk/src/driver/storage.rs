@@ -12,7 +12,7 @@ impl Driver {
     /// Recovers as after a crash: drops uncommitted state, and reloads the committed state after a delay.
     pub(super) fn begin_again(&mut self, error: &StoreError) {
         if matches!(error, StoreError::Contradicted) {
-            tracing::warn!("the server has gone back to an earlier state: the list is fetched anew");
+            tracing::warn!("the server was restored to an earlier state: resyncing the conversation list");
         } else {
             tracing::error!(error = explain(error), "the database cannot be written");
             self.announcer.tell(ClientEvent::StorageFailed { reason: explain(error) });

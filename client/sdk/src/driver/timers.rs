@@ -32,7 +32,7 @@ impl Driver {
                 wait
             }
             Err(error) => {
-                tracing::warn!(error = explain(&error), "messages cannot disappear yet");
+                tracing::warn!(error = explain(&error), "failed to delete expired messages");
                 Some(WAIT_MAX)
             }
         };

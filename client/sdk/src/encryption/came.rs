@@ -161,16 +161,14 @@ impl Encrypter {
         self.be_quiet(&error);
         let error = match error {
             RestError::Refused(error) => ErrorReply { retryable: true, ..error },
-            RestError::NoAnswer(_) => {
-                ErrorReply::new(ErrorCode::Unavailable, "the server does not say which keys there are")
-            }
+            RestError::NoAnswer(_) => ErrorReply::new(ErrorCode::Unavailable, "failed to fetch device keys"),
         };
         self.give_up_sealing(&error);
         self.give_up_questions(store);
     }
 
     fn be_quiet(&mut self, error: &RestError) {
-        tracing::debug!(%error, "keys are not to be had");
+        tracing::debug!(%error, "key request failed");
         let pause = match error {
             RestError::Refused(error) => error.retry_after_ms.map(Duration::from_millis),
             RestError::NoAnswer(_) => None,

@@ -30,7 +30,7 @@ const ENTRIES_PAGE: u32 = 200;
 #[derive(Debug, thiserror::Error)]
 pub enum RestError {
     /// The response was missing or unreadable.
-    #[error("the server does not answer")]
+    #[error("the server is not responding")]
     NoAnswer(#[source] Option<reqwest::Error>),
     #[error("{}: {}", .0.code.as_str(), .0.message)]
     Refused(ErrorReply),

@@ -32,7 +32,7 @@ impl Encrypter {
             Ok(Some((conversation, command))) => self.waiting.push(Waiting { order, conversation, command }),
             // Taken back, or sealed already: the engine hears of the first, and loads the second with its next start.
             Ok(None) => {
-                let error = ErrorReply::new(ErrorCode::Internal, "it is not there to be encrypted");
+                let error = ErrorReply::new(ErrorCode::Internal, "the message to encrypt was not found");
                 self.fail(order, SealFailure::Later(error));
             }
             Err(error) => {
@@ -56,7 +56,7 @@ impl Encrypter {
 
     pub(super) fn seal_what_waits(&mut self, store: &mut Store, now_ms: i64) -> Result<(), EncryptionError> {
         if self.is_removed && !self.waiting.is_empty() {
-            let message = "this device was removed from its user's devices: it encrypts nothing any more";
+            let message = "this device was removed from its user's devices and can no longer encrypt";
             self.give_up_sealing(&ErrorReply::new(ErrorCode::Forbidden, message));
         }
         if let Some(error) = self.refused.clone() {
@@ -89,7 +89,7 @@ impl Encrypter {
             (_, Known::Members(members)) => members,
             (Some(peer), Known::Soon) if conversation.is_direct() => vec![self.encryption.user(), peer],
             (_, Known::Soon) if conversation.is_direct() => {
-                let error = ErrorReply::new(ErrorCode::Unavailable, "it is not known yet whom this is for");
+                let error = ErrorReply::new(ErrorCode::Unavailable, "the recipients are not known yet");
                 return Ok(SealAttempt::Failed(*order, SealFailure::Later(error)));
             }
             (_, Known::Soon) => return Ok(SealAttempt::Waits(waiting)),
@@ -116,7 +116,7 @@ impl Encrypter {
             let message = if self.encryption.is_verified_only(store.connection())? {
                 "the other user has no verified device"
             } else {
-                "the other user has no device yet that could read it"
+                "the other user has no device with encryption keys yet"
             };
             let error = ErrorReply::new(ErrorCode::Unavailable, message);
             return Ok(SealAttempt::Failed(*order, SealFailure::Later(error)));

@@ -150,7 +150,7 @@ impl Tasks {
         self.running.spawn(async move {
             // Where it fails they come again, and are known.
             if let Err(error) = server.acknowledge(device, up_to).await {
-                tracing::debug!(%error, "messages to this device are not acknowledged");
+                tracing::debug!(%error, "failed to acknowledge to-device messages");
             }
             Came::Acknowledged
         });

@@ -18,13 +18,13 @@ use sign_in::{SignIn, Tokens};
 /// Why there is no account to work with.
 #[derive(Debug, thiserror::Error)]
 pub enum AccountError {
-    #[error("say who you are: --as NAME in development, --token-command COMMAND elsewhere")]
+    #[error("no user specified: pass --as NAME in development, or --token-command COMMAND")]
     Nobody,
     #[error("--as")]
     Name(#[from] InvalidDevName),
     #[error("--router: {0} is not ws://HOST/v1/ws or wss://HOST/v1/ws")]
     Router(String),
-    #[error("there is no folder for data: say where it is kept with --data")]
+    #[error("no default data folder: pass --data")]
     NoFolder,
     #[error("{}", .path.display())]
     Folder { path: PathBuf, source: std::io::Error },
@@ -32,7 +32,7 @@ pub enum AccountError {
     Authority { path: PathBuf, source: std::io::Error },
     #[error("another tertulia{holder} uses this user's data in {}: close it first", .path.display())]
     InUse { path: PathBuf, holder: String },
-    #[error("{0}; and nobody has signed in here before")]
+    #[error("{0}; no earlier sign-in is saved on this device")]
     NoToken(String),
     #[error(transparent)]
     Client(#[from] ClientError),
@@ -124,10 +124,10 @@ impl Directory {
         let known = self.client.users_named(name).map_err(|error| explain(&error))?;
         match known.as_slice() {
             [user] => Ok(*user),
-            [] => Err(format!("nobody called {name} is known on this device: give the user's id, as id:TEXT")),
+            [] => Err(format!("user {name} not found on this device: use the user's id, as id:TEXT")),
             several => {
                 let ids: Vec<String> = several.iter().map(|user| format!("id:{}", user.text())).collect();
-                Err(format!("several are called {name}: give one of the ids {}", ids.join(", ")))
+                Err(format!("several users are called {name}: use one of the ids {}", ids.join(", ")))
             }
         }
     }
@@ -164,7 +164,7 @@ impl Directory {
             }
             several => {
                 let ids: Vec<String> = several.iter().map(ConversationId::to_string).collect();
-                Err(format!("several groups are called {name}: give one of the ids {}", ids.join(", ")))
+                Err(format!("several groups are called {name}: use one of the ids {}", ids.join(", ")))
             }
         }
     }

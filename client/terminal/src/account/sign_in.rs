@@ -73,13 +73,13 @@ fn log_in(name: &DevName, routers: &[String], trust: &Trust) -> Result<String, S
     let http = http.build().map_err(|error| failed(&error))?;
     let body = format!(r#"{{"name":"{}"}}"#, name.as_str());
     runtime.block_on(async {
-        let mut last = "there is no router".to_owned();
+        let mut last = "no router specified: pass --router".to_owned();
         for router in routers {
             let request = http.post(login_url(router)).header("content-type", "application/json").body(body.clone());
             let answer = match request.send().await {
                 Ok(answer) => answer,
                 Err(_) => {
-                    last = format!("no answer from {}", host(router));
+                    last = format!("no response from {}", host(router));
                     continue;
                 }
             };
@@ -92,7 +92,7 @@ fn log_in(name: &DevName, routers: &[String], trust: &Trust) -> Result<String, S
             last = if status == reqwest::StatusCode::NOT_FOUND {
                 "this cluster has no development sign-in: use --token-command".into()
             } else {
-                format!("{} answered the sign-in with {status}", host(router))
+                format!("sign-in at {} failed with HTTP {status}", host(router))
             };
         }
         Err(last)
@@ -111,10 +111,10 @@ fn login_url(router: &str) -> String {
 
 fn run(command: &str) -> Result<String, String> {
     let run = Command::new("sh").args(["-c", command]).stdin(Stdio::null()).output();
-    let output = run.map_err(|error| format!("the token command does not start: {error}"))?;
+    let output = run.map_err(|error| format!("failed to start the token command: {error}"))?;
     if !output.status.success() {
         let errors = String::from_utf8_lossy(&output.stderr);
-        let last = errors.lines().rev().find(|line| !line.trim().is_empty()).unwrap_or("it said nothing");
+        let last = errors.lines().rev().find(|line| !line.trim().is_empty()).unwrap_or("no error output");
         return Err(format!("the token command failed: {}", last.trim()));
     }
     let token = String::from_utf8_lossy(&output.stdout).trim().to_owned();
@@ -153,7 +153,7 @@ fn user_of(token: &str) -> Result<UserId, String> {
         Value::Number(number) => UserId::of_text(&number.to_string()).ok(),
         _ => None,
     });
-    user.ok_or_else(|| "the token command prints no token with a user's id as `sub`".into())
+    user.ok_or_else(|| "the token command did not print a token with a user id in `sub`".into())
 }
 
 #[cfg(test)]

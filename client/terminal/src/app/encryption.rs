@@ -47,7 +47,7 @@ impl App {
         match (name, self.thread.as_ref().and_then(|thread| thread.peer)) {
             (Some(name), _) => effects.push(Effect::IdentifyNamed(name)),
             (None, Some(user)) => effects.push(Effect::Identify(user)),
-            (None, None) => self.complain("say whom: /verify NAME"),
+            (None, None) => self.complain("usage: /verify NAME"),
         }
     }
 
@@ -118,9 +118,9 @@ impl App {
         match answer {
             Answer::Encrypts { conversation, encrypts } => {
                 self.say(if encrypts {
-                    "what is said here is encrypted from now on; /verify compares keys"
+                    "messages here are encrypted from now on; /verify compares keys"
                 } else {
-                    "what you say here is not encrypted any more, until an encrypted message comes"
+                    "your messages here are not encrypted any more, until an encrypted one arrives"
                 });
                 if let Some(thread) = self.thread.as_ref().filter(|thread| thread.id == conversation) {
                     effects.push(thread.read());
@@ -141,10 +141,10 @@ impl App {
             Answer::BackedUp { recovery_key } => {
                 self.overlay = Some(Overlay::Backup(Backup::Begun { recovery_key }));
             }
-            Answer::Restored(0) => self.say("the backup has no key that is not here; new ones go there from now on"),
-            Answer::Restored(1) => self.say("one key came from the backup; new ones go there from now on"),
+            Answer::Restored(0) => self.say("no keys to restore; new keys will be backed up"),
+            Answer::Restored(1) => self.say("restored one key; new keys will be backed up"),
             Answer::Restored(count) => {
-                self.say(format!("{count} keys came from the backup; new ones go there from now on"));
+                self.say(format!("restored {count} keys; new keys will be backed up"));
             }
             _ => {}
         }

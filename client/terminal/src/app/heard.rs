@@ -33,7 +33,7 @@ impl App {
                 self.say(if block.blocked { format!("{name} is blocked") } else { format!("{name} is not blocked") });
             }
             ClientEvent::StorageFailed { reason } => {
-                self.complain(format!("nothing can be kept on this disk: {reason}"));
+                self.complain(format!("cannot save to disk: {reason}"));
             }
             ClientEvent::Missed => {
                 effects.push(Effect::ReadList);
@@ -42,24 +42,22 @@ impl App {
             }
             ClientEvent::Devices(user) => {
                 let name = self.people.name(user);
-                self.say(format!("{name}: a device is new here, or gone"));
+                self.say(format!("{name}: a device was added or removed"));
                 self.read_standing(user, effects);
             }
             ClientEvent::Unverified(user) => {
                 let name = self.people.name(user);
-                self.complain(format!("{name} is not verified any more: the number is another one"));
+                self.complain(format!("{name} is not verified any more: the safety number has changed"));
                 self.read_standing(user, effects);
             }
             ClientEvent::DeviceRemoved => {
-                self.complain("this device was removed: it cannot read what is encrypted now")
+                self.complain("this device was removed: it cannot read new encrypted messages")
             }
             ClientEvent::BackupReplaced => {
-                self.complain(
-                    "another backup of your keys was begun: /restore with its key, or this device's are in none",
-                );
+                self.complain("your key backup was replaced: /restore with the new recovery key to resume backups");
             }
             ClientEvent::BackupFull => {
-                self.complain("the backup of your keys is full: what is new can be read on this device only");
+                self.complain("your key backup is full: new keys are stored only on this device");
             }
             ClientEvent::Flushed { .. } => {}
         }

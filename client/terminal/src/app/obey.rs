@@ -114,7 +114,7 @@ impl App {
         match (name, peer) {
             (Some(name), _) => effects.push(Effect::BlockNamed { name, blocks }),
             (None, Some(user)) => effects.push(Effect::Block { user, blocks }),
-            (None, None) => self.complain("say whom: /block NAME"),
+            (None, None) => self.complain("usage: /block NAME"),
         }
     }
 
@@ -144,7 +144,7 @@ impl App {
                     effects.push(Effect::Edit { message: message.id, text });
                 }
                 (Some(message), _) => self.begin_edit(&message),
-                (None, _) => self.complain("you have said nothing here yet"),
+                (None, _) => self.complain("you have sent no messages here yet"),
             },
             Command::Delete => match (of(&is_mine), &mut self.thread) {
                 (Some(message), Some(thread)) => {
@@ -152,7 +152,7 @@ impl App {
                     self.focus = Focus::Thread;
                     self.show_selected();
                 }
-                _ => self.complain("you have said nothing here yet"),
+                _ => self.complain("you have sent no messages here yet"),
             },
             Command::React(emoji) => match of(&|message| message.event_id.is_some()) {
                 Some(message) => self.react(&message, &emoji, effects),

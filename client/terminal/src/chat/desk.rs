@@ -71,7 +71,7 @@ impl From<ClientError> for Failure {
                 "one of you has blocked the other".into()
             }
             ClientError::Refused(reply) => reply.message,
-            ClientError::Offline => "that is for when there is a connection".into(),
+            ClientError::Offline => "not connected: try again when online".into(),
             error => explain(&error),
         })
     }
@@ -264,7 +264,7 @@ impl Clerk {
         match what {
             Refused::Command(order) => Ok(order),
             Refused::Message(id) => {
-                self.client.order_of(id)?.ok_or_else(|| Failure("nothing of this message was refused".into()))
+                self.client.order_of(id)?.ok_or_else(|| Failure("this message has no failed changes".into()))
             }
         }
     }

@@ -21,7 +21,7 @@ impl Clerk {
             Effect::IdentifyNamed(name) => return self.identity(self.people.user(&name)?),
             Effect::Verify { user, number } => {
                 client.verify(user, &number).map_err(|error| match error {
-                    ClientError::NotTheSame(_) => Failure("it is another number by now: compare it again".into()),
+                    ClientError::NotTheSame(_) => Failure("the safety number has changed: compare it again".into()),
                     error => error.into(),
                 })?;
                 return self.standings(vec![user]);

@@ -21,7 +21,7 @@ const FOR_EVER_MS: i64 = 32_503_680_000_000;
 impl Clerk {
     pub(super) fn errand(&self, id: ConversationId, message: Option<MessageId>, errand: Errand) -> Done {
         let client = &self.client;
-        let summary = client.conversation(id)?.ok_or_else(|| Failure("say something here first".into()))?;
+        let summary = client.conversation(id)?.ok_or_else(|| Failure("send a message here first".into()))?;
         let message = message.map(|id| client.message(id)).transpose()?.flatten();
         let message = message.ok_or_else(|| Failure("there is no message here".into()));
         let text = |text| SendMessage { content: Some(text), ..SendMessage::default() };
@@ -65,7 +65,7 @@ impl Clerk {
 
     pub(super) fn privacy(&self, who: &str) -> Done {
         let who_adds_me =
-            serde_json::from_value(json!(who)).map_err(|_| "say everybody, contacts or nobody".to_owned())?;
+            serde_json::from_value(json!(who)).map_err(|_| "expected everybody, contacts or nobody".to_owned())?;
         self.client.set_profile(ProfileChange { who_adds_me, ..ProfileChange::default() })?;
         Ok(Some(Answer::Done(format!("{who} may add you to groups"))))
     }
@@ -79,7 +79,7 @@ impl Clerk {
                 .into_iter()
                 .find(|it| it.event_id == first),
         };
-        let first = first.ok_or_else(|| Failure("the thread began long before: select its first message".into()))?;
+        let first = first.ok_or_else(|| Failure("the thread starts too far back: select its first message".into()))?;
         let replies = self.client.replies(first.id, None, READ_MAX)?;
         self.client.see_thread(first.id)?;
         let lines = [first].iter().chain(&replies).map(|it| self.line(it)).collect();
@@ -92,7 +92,7 @@ impl Clerk {
             lines.push(format!("{} unread · {}", thread.unread, self.line_at(id, thread.message.seq)?));
         }
         Ok(Some(if lines.is_empty() {
-            Answer::Done("you have written in no thread here".into())
+            Answer::Done("you have no threads here".into())
         } else {
             Answer::Text { title: "your threads".into(), lines }
         }))
@@ -115,7 +115,7 @@ impl Clerk {
     fn invite(&self, id: ConversationId, hours: Option<String>) -> Done {
         let hours = hours
             .map_or(Ok(INVITATION_HOURS), |hours| hours.parse())
-            .map_err(|_| "say a number of hours".to_owned())?;
+            .map_err(|_| "expected a number of hours".to_owned())?;
         let code = self.client.invite(id, Timestamp::now().as_millisecond() + i64::from(hours) * HOUR_MS)?;
         Ok(Some(Answer::Text { title: format!("invitation for {hours} h"), lines: vec![format!("/join {id}/{code}")] }))
     }
@@ -156,7 +156,7 @@ fn options(settings: &ConversationSettings) -> impl Iterator<Item = (String, Val
 fn option(words: &str) -> Result<SettingsChange, String> {
     let (name, text) = words.split_once(' ').map_or((words, ""), |(name, text)| (name, text.trim()));
     let known = options(&ConversationSettings::default()).find(|(known, _)| known == name);
-    let (_, default) = known.ok_or_else(|| format!("there is no option {name}; /info shows what there is"))?;
+    let (_, default) = known.ok_or_else(|| format!("unknown option {name}; see /info"))?;
     let value = serde_json::from_str(text).ok().filter(|_| !default.is_string()).unwrap_or_else(|| json!(text));
     serde_json::from_value(json!({ name: value })).map_err(|error| format!("{name}: {error}"))
 }
@@ -170,7 +170,7 @@ fn toggled(ConversationSummary { kept, last_seq, .. }: &ConversationSummary, how
         "hidden" => change.hidden_seq = Some(if kept.is_hidden_at(*last_seq) { Seq::ZERO } else { *last_seq }),
         "muted" if kept.muted_until_ms > Timestamp::now().as_millisecond() => change.muted_until_ms = Some(0),
         "muted" => change.muted_until_ms = Some(FOR_EVER_MS),
-        _ => return Err("say pinned, archived, hidden, unread or muted".into()),
+        _ => return Err("expected pinned, archived, hidden, unread or muted".into()),
     }
     Ok(change)
 }

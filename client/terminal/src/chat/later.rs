@@ -10,7 +10,7 @@ use tertulia_client::{ConversationId, ScheduledMessage, SendMessage};
 use super::desk::{Clerk, Done, Failure};
 use crate::{app::Answer, view::time};
 
-const USAGE: &str = "say when and what: 18:30, 2h or 2030-01-31T09:00, then the text";
+const USAGE: &str = "expected a time (18:30, 2h or 2030-01-31T09:00), then the text";
 /// How many trailing characters of a `temp_id` identify a message in the list.
 const ID_CHARACTERS: usize = 4;
 
@@ -45,7 +45,8 @@ impl Clerk {
     fn named(&self, id: ConversationId, name: &str) -> Result<SendMessage, Failure> {
         let mut found = self.client.scheduled(Some(id))?;
         found.retain(|it| short_id(it).eq_ignore_ascii_case(name.trim_start_matches('#')));
-        let [only] = found.try_into().map_err(|_| format!("{name} names no one message: /later lists them"))?;
+        let [only] =
+            found.try_into().map_err(|_| format!("{name} does not match exactly one message: /later lists them"))?;
         Ok(only.message)
     }
 }

@@ -16,7 +16,7 @@ impl Clerk {
                 let page = self.client.request(SearchMessages { text, ..SearchMessages::default() })?;
                 let mut lines = page.hits.iter().map(|hit| self.hit_line(hit)).collect::<Result<Vec<_>, _>>()?;
                 lines.extend(page.next.map(|_| "… and older ones: add a word".into()));
-                lines.extend(page.incomplete.then(|| "not all was searched: try again in a moment".into()));
+                lines.extend(page.incomplete.then(|| "the results are incomplete: try again in a moment".into()));
                 lines
             }
             Lookup::People(text) => {

@@ -39,7 +39,7 @@ const IDLE: Duration = Duration::from_secs(30);
 pub fn run(arguments: &AccountArgs) -> anyhow::Result<ExitCode> {
     if !io::stdin().is_terminal() || !io::stdout().is_terminal() {
         return Err(
-            Misuse("the chat wants a terminal; scripts use send, tail, sync, list, search and keys".into()).into()
+            Misuse("the chat needs a terminal; in scripts, use send, tail, sync, list, search or keys".into()).into()
         );
     }
     let (events, happened) = mpsc::sync_channel(EVENTS_MAX);
@@ -63,7 +63,7 @@ pub fn run(arguments: &AccountArgs) -> anyhow::Result<ExitCode> {
     client.close();
     ended?;
     if waiting > 0 {
-        eprintln!("tertulia: {waiting} waiting to be sent: they are sent the next time");
+        eprintln!("tertulia: {waiting} waiting to be sent on the next connection");
     }
     Ok(ExitCode::SUCCESS)
 }

@@ -70,7 +70,7 @@ fn show(desk: &Desk, arguments: &KeysShowArgs) -> anyhow::Result<ExitCode> {
         }
     }
     if !is_online {
-        eprintln!("tertulia: not connected{}: this is what is known on this device", why(desk));
+        eprintln!("tertulia: not connected{}: showing local data", why(desk));
         return Ok(ExitCode::from(KEPT));
     }
     Ok(ExitCode::SUCCESS)
@@ -116,7 +116,7 @@ fn tell_others(desk: &Desk, wait: WaitArgs) -> ExitCode {
     if desk.flush(wait) {
         return ExitCode::SUCCESS;
     }
-    eprintln!("tertulia: signed, but other devices do not know yet: the next tertulia that is online tells them");
+    eprintln!("tertulia: signed; other devices will be notified on the next connection");
     ExitCode::from(KEPT)
 }
 
@@ -132,7 +132,7 @@ fn back_up(desk: &Desk, arguments: &KeysBackupArgs) -> anyhow::Result<ExitCode> 
     anyhow::ensure!(desk.connect(arguments.wait), "not connected{}", why(desk));
     let client = desk.client();
     if !arguments.replace && client.has_backup()? {
-        anyhow::bail!("there is a backup already: restore it first, then begin another with --replace");
+        anyhow::bail!("a backup already exists: restore it first, then create another with --replace");
     }
     let recovery_key = client.create_backup()?.to_string();
     // Before anything else: nobody can say it again.
@@ -144,7 +144,7 @@ fn back_up(desk: &Desk, arguments: &KeysBackupArgs) -> anyhow::Result<ExitCode> 
     if is_in_backup(client, Duration::from_secs(arguments.wait.timeout))? {
         return Ok(ExitCode::SUCCESS);
     }
-    eprintln!("tertulia: not all keys are in the backup yet: the next tertulia that is online puts them there");
+    eprintln!("tertulia: the backup is incomplete: the remaining keys will be uploaded on the next connection");
     Ok(ExitCode::from(KEPT))
 }
 

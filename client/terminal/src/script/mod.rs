@@ -113,7 +113,7 @@ fn words(words: &[String]) -> anyhow::Result<String> {
         return Ok(words.join(" "));
     }
     let mut input = String::new();
-    io::stdin().take(INPUT_BYTES_MAX).read_to_string(&mut input).context("standard input")?;
+    io::stdin().take(INPUT_BYTES_MAX).read_to_string(&mut input).context("cannot read standard input")?;
     Ok(input.trim_end_matches('\n').to_owned())
 }
 
@@ -149,7 +149,7 @@ fn zone() -> TimeZone {
 }
 
 fn print_json(value: &impl Serialize) -> anyhow::Result<()> {
-    let line = serde_json::to_string(value).context("it cannot be written as JSON")?;
+    let line = serde_json::to_string(value).context("failed to encode JSON")?;
     print_line(&line)
 }
 

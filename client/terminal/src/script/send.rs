@@ -19,7 +19,7 @@ pub fn send(account: &AccountArgs, arguments: &SendArgs) -> anyhow::Result<ExitC
     let text = words(&arguments.text)?;
     let files = arguments.file.iter().map(|path| files::read(path)).collect::<Result<Vec<_>, _>>()?;
     if text.is_empty() && files.is_empty() {
-        return Err(Misuse("there is nothing to say".into()).into());
+        return Err(Misuse("the message is empty".into()).into());
     }
     let mut desk = Desk::open(account)?;
     let client = desk.client().clone();
@@ -30,7 +30,7 @@ pub fn send(account: &AccountArgs, arguments: &SendArgs) -> anyhow::Result<ExitC
             (client.direct(user), Some(user))
         }
         (None, Some(name)) => desk.account.people.conversation(name).map_err(Misuse)?,
-        (None, None) => return Err(Misuse("say to whom: --to USER or --in CONVERSATION".into()).into()),
+        (None, None) => return Err(Misuse("no recipient: pass --to USER or --in CONVERSATION".into()).into()),
     };
     match peer {
         _ if !arguments.encrypt => {}
@@ -40,7 +40,7 @@ pub fn send(account: &AccountArgs, arguments: &SendArgs) -> anyhow::Result<ExitC
     let id = if files.is_empty() {
         peer.map_or_else(|| client.send(conversation, &text), |user| client.send_to(user, &text))
     } else {
-        anyhow::ensure!(desk.connect(arguments.wait), "not connected: files cannot be kept for later");
+        anyhow::ensure!(desk.connect(arguments.wait), "not connected: sending files requires a connection");
         let message = SendMessage { content: Some(text).filter(|text| !text.is_empty()), ..SendMessage::default() };
         client.send_files(peer.map_or(conversation, |user| client.direct(user)), message, files)
     };
@@ -62,7 +62,7 @@ pub fn send(account: &AccountArgs, arguments: &SendArgs) -> anyhow::Result<ExitC
             if let Some(order) = client.order_of(id)? {
                 client.withdraw(order)?;
             }
-            eprintln!("tertulia: refused: {}", message.error.as_deref().unwrap_or("the server does not say why"));
+            eprintln!("tertulia: refused: {}", message.error.as_deref().unwrap_or("the server gave no reason"));
             ExitCode::FAILURE
         }
         (_, Some(seq), Some(event)) => {
@@ -73,7 +73,7 @@ pub fn send(account: &AccountArgs, arguments: &SendArgs) -> anyhow::Result<ExitC
         }
         _ => {
             let problem = desk.problem().or(message.error).map(|problem| format!(" ({problem})")).unwrap_or_default();
-            eprintln!("tertulia: kept, and not sent yet{problem}: it is sent by the next tertulia that is online");
+            eprintln!("tertulia: saved, but not sent yet{problem}: it will be sent on the next connection");
             ExitCode::from(KEPT)
         }
     };

@@ -44,7 +44,7 @@ pub fn tail(account: &AccountArgs, arguments: &TailArgs) -> anyhow::Result<ExitC
     let is_all = desk.flush(arguments.wait);
     if !is_all {
         let problem = desk.problem().map(|problem| format!(": {problem}")).unwrap_or_default();
-        eprintln!("tertulia: this is what is on this device; not everything was fetched{problem}");
+        eprintln!("tertulia: showing local data; not everything was fetched{problem}");
     }
     let only = arguments.conversation.as_deref().map(|name| desk.account.people.conversation(name));
     let only = only.transpose().map_err(Misuse)?.map(|(conversation, _)| conversation);
@@ -68,7 +68,7 @@ pub fn tail(account: &AccountArgs, arguments: &TailArgs) -> anyhow::Result<ExitC
             Some(ClientEvent::List) => tail.desk.names.forget(),
             Some(ClientEvent::Missed) => tail.print_all_new()?,
             Some(ClientEvent::Connection(Connection::Stopped(reason))) => {
-                anyhow::bail!("the server does not take this client: {reason:?}")
+                anyhow::bail!("the server rejected this client: {reason:?}")
             }
             _ => {}
         }
@@ -233,12 +233,12 @@ const fn happened(kind: ClientEventKind) -> &'static str {
         ClientEventKind::Edit => "an edit",
         ClientEventKind::Delete => "a deletion",
         ClientEventKind::Reaction => "a reaction",
-        ClientEventKind::Created => "began the group",
-        ClientEventKind::Renamed => "gave the group another name",
+        ClientEventKind::Created => "created the group",
+        ClientEventKind::Renamed => "renamed the group",
         ClientEventKind::Joined => "members joined",
         ClientEventKind::Left => "members left",
         ClientEventKind::RoleChanged => "a role changed",
         ClientEventKind::Updated => "changed the settings",
-        ClientEventKind::Unknown => "something that a later version shows",
+        ClientEventKind::Unknown => "an event that needs a newer version",
     }
 }

@@ -40,7 +40,7 @@ const fn stopped(reason: StopReason) -> &'static str {
     match reason {
         StopReason::Outdated => "stopped: this program is too old for the cluster",
         StopReason::Disabled => "stopped: this user is disabled",
-        StopReason::WrongUser => "stopped: the token is another user's",
+        StopReason::WrongUser => "stopped: the token belongs to another user",
     }
 }
 

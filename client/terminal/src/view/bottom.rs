@@ -24,7 +24,7 @@ pub fn draw(app: &App, panes: &Panes, frame: &mut Frame<'_>) {
     let is_active = app.focus == Focus::Thread && app.overlay.is_none() && thread.selected.is_none();
     let is_member = thread.summary.as_ref().is_none_or(|summary| summary.is_member);
     let hint = match (is_member, thread.encrypts()) {
-        (false, _) => "nothing can be said here any more",
+        (false, _) => "you can no longer send messages here",
         (true, false) => "write a message, or / for commands",
         (true, true) => "write an encrypted message, or / for commands",
     };
@@ -72,9 +72,9 @@ fn typing(app: &App, thread: &Thread) -> Option<String> {
     let names: Vec<String> = users.iter().take(3).map(|user| text::one_line(&app.people.name(*user))).collect();
     match (names.as_slice(), users.len()) {
         ([], _) => None,
-        ([name], 1) => Some(format!("{name} writes …")),
-        (names, count) if count <= 3 => Some(format!("{} write …", names.join(", "))),
-        (_, count) => Some(format!("{count} people write …")),
+        ([name], 1) => Some(format!("{name} is typing …")),
+        (names, count) if count <= 3 => Some(format!("{} are typing …", names.join(", "))),
+        (_, count) => Some(format!("{count} people are typing …")),
     }
 }
 
@@ -146,15 +146,15 @@ const THREAD: &[Key] = &[
     ("PgUp", "back"),
     ("Alt-↑↓", "next conversation"),
 ];
-const INTENT: &[Key] = &[("⏎", "done"), ("Esc", "never mind"), ("Alt-⏎", "new line")];
+const INTENT: &[Key] = &[("⏎", "done"), ("Esc", "cancel"), ("Alt-⏎", "new line")];
 const SEARCH: &[Key] = &[("↑↓", "choose"), ("⏎", "go there"), ("Esc", "close")];
-const PROMPT: &[Key] = &[("⏎", "do it"), ("Tab", "complete"), ("Esc", "never mind")];
+const PROMPT: &[Key] = &[("⏎", "do it"), ("Tab", "complete"), ("Esc", "cancel")];
 const READ: &[Key] = &[("↑↓", "scroll"), ("Esc", "close")];
 const COMPARE: &[Key] = &[("v", "they are the same"), ("Esc", "close"), ("↑↓", "scroll")];
 const COMPARE_CHANGED: &[Key] =
-    &[("v", "they are the same"), ("w", "forget the comparison"), ("Esc", "close"), ("↑↓", "scroll")];
-const COMPARED: &[Key] = &[("w", "take the comparison back"), ("Esc", "close"), ("↑↓", "scroll")];
-const BACKUP_QUESTION: &[Key] = &[("y", "begin it"), ("n", "never mind")];
+    &[("v", "they are the same"), ("w", "clear verification"), ("Esc", "close"), ("↑↓", "scroll")];
+const COMPARED: &[Key] = &[("w", "undo verification"), ("Esc", "close"), ("↑↓", "scroll")];
+const BACKUP_QUESTION: &[Key] = &[("y", "create it"), ("n", "cancel")];
 const BACKUP_BEGINS: &[Key] = &[("Esc", "do not wait")];
 const BACKUP_BEGUN: &[Key] = &[("Esc", "it is written down")];
 const QUESTION: &[Key] = &[("y", "delete it for everybody"), ("n", "keep it")];

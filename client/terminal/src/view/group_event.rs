@@ -19,9 +19,9 @@ impl Block<'_> {
         let names = || self.names(&others);
         let name = message.name.as_deref().map_or_else(String::new, text::one_line);
         let words = match message.kind {
-            ClientEventKind::Created if others.is_empty() => format!("{by} began “{name}”"),
-            ClientEventKind::Created => format!("{by} began “{name}” with {}", names()),
-            ClientEventKind::Renamed => format!("{by} called the group “{name}”"),
+            ClientEventKind::Created if others.is_empty() => format!("{by} created “{name}”"),
+            ClientEventKind::Created => format!("{by} created “{name}” with {}", names()),
+            ClientEventKind::Renamed => format!("{by} renamed the group to “{name}”"),
             ClientEventKind::Joined if others.is_empty() => format!("{by} joined"),
             ClientEventKind::Joined => format!("{by} added {}", names()),
             ClientEventKind::Updated => format!("{by} changed: {}", message.changed.join(", ").replace('_', " ")),
@@ -30,7 +30,7 @@ impl Block<'_> {
                 let changed = message.members.first();
                 let (who, role) = changed.map_or((by.clone(), RoleName::Member), |it| (self.who(it.user_id), it.role));
                 let verb = if who == "you" { "are" } else { "is" };
-                format!("{by} made it so that {who} {verb} {} now", with_article(role))
+                format!("{by} changed a role: {who} {verb} {} now", with_article(role))
             }
             ClientEventKind::Message
             | ClientEventKind::Edit

@@ -72,7 +72,7 @@ fn rows(app: &App, thread: &Thread, cells: usize) -> Vec<Row> {
     let mut rows = Vec::new();
     let shown: Vec<&Message> = thread.messages.iter().filter(|message| message::is_shown(message)).collect();
     if let Some(first) = shown.first().filter(|_| thread.older != Older::There) {
-        let words = if thread.older == Older::Asked { "what is before is being fetched …" } else { "the beginning" };
+        let words = if thread.older == Older::Asked { "loading older messages …" } else { "the beginning" };
         rows.push(Row { line: centred(words, cells, DIM), message: first.id });
     }
     let mut before: Option<&Message> = None;
@@ -158,6 +158,6 @@ fn draw_nothing(panes: &Panes, frame: &mut Frame<'_>) {
 }
 
 fn draw_empty(area: Rect, frame: &mut Frame<'_>) {
-    let line = centred("nothing is said yet", area.width as usize, DIM);
+    let line = centred("no messages yet", area.width as usize, DIM);
     put(line, Rect { y: area.y + area.height / 2, height: 1, ..area }, frame);
 }

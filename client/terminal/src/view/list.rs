@@ -33,7 +33,7 @@ pub fn draw(app: &App, area: Rect, frame: &mut Frame<'_>) {
 
 fn draw_empty(app: &App, area: Rect, frame: &mut Frame<'_>) {
     let hints: &[&str] = if app.conversations.is_read {
-        &["", " No conversations yet.", "", " n  chat with somebody", " g  begin a group"]
+        &["", " No conversations yet.", "", " n  chat with somebody", " g  create a group"]
     } else {
         &[]
     };
@@ -113,7 +113,7 @@ fn tick(app: &App, item: &ConversationSummary) -> (&'static str, Style) {
 fn last(app: &App, item: &ConversationSummary) -> (String, Style) {
     let typing = app.people.typing_in(item.id);
     if !typing.is_empty() {
-        return ("writes …".into(), GOOD);
+        return ("typing …".into(), GOOD);
     }
     if !item.is_member {
         return ("you are not in this group any more".into(), DIM);

@@ -35,13 +35,11 @@ fn instead(message: &Message) -> Option<&'static str> {
     }
     match (message.decrypt_state, &message.content.text) {
         (_, Some(_)) => None,
-        (DecryptState::Waiting, None) => Some("encrypted, and not read yet"),
+        (DecryptState::Waiting, None) => Some("encrypted, not decrypted yet"),
         (DecryptState::KeyMissing, None) => {
-            Some("encrypted: its key has not come to this device; it is asked for, and what is old is in your backup")
+            Some("encrypted: its key was requested and has not arrived; for old messages, restore your backup")
         }
-        (DecryptState::Failed, None) => {
-            Some("encrypted: it cannot be read on this device, or is not what its sender has encrypted")
-        }
+        (DecryptState::Failed, None) => Some("encrypted: it cannot be read on this device, or was tampered with"),
         // The user has deleted it, and the server does not know yet.
         (_, None) if message.is_changing && message.content.attachments.is_empty() => Some("deleted"),
         (_, None) => None,

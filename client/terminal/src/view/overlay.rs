@@ -60,10 +60,10 @@ const KEYS: &[(&str, &str)] = &[
 
 const SIGNS: &[(&str, &str)] = &[
     ("", ""),
-    ("◌", "kept on this device; sent as soon as that is possible"),
-    ("✓", "the server has it for good"),
-    ("✓✓", "it has arrived; in colour: it was read"),
-    ("✗", "it was refused; below it says why"),
+    ("◌", "saved on this device; waiting to be sent"),
+    ("✓", "stored on the server"),
+    ("✓✓", "delivered; in colour: read"),
+    ("✗", "refused; the reason is shown below it"),
     ("▲ ▽ ⊘", "a conversation that is pinned, archived, muted"),
     (message::ENCRYPTED, "encrypted: only devices of members can read it"),
 ];
@@ -139,8 +139,8 @@ fn draw_search(app: &App, search: &Search, frame: &mut Frame<'_>) {
     }
     if search.hits.is_empty() {
         let words = match (&search.answered, search.words.text().trim().is_empty()) {
-            (Some(_), false) => "nothing is found on this device",
-            (None, true) => "words of a message; the last may be the beginning of one",
+            (Some(_), false) => "no results on this device",
+            (None, true) => "words to search for; the last may be a prefix",
             _ => "",
         };
         if let Some(row) = rows.next() {

@@ -41,15 +41,15 @@ pub fn identity(app: &App, identity: &Identity, screen: usize) -> Vec<Line<'stat
         lines.extend(grouped(number.split(' '), " ", DIGITS_A_ROW));
         lines.push(Line::default());
         let how = format!(
-            "Compare it with what {name} sees, face to face or on a call, not in this chat: /verify shows it there. \
-             A device that comes or goes makes it another one."
+            "Compare it with what {name} sees, face to face or on a call, not in this chat: /verify shows it \
+             there. It changes when a device is added or removed."
         );
         lines.extend(said(&how, DIM, cells));
     }
     if !lines.is_empty() {
         lines.push(Line::default());
     }
-    let whose = if is_own { "Devices of yours besides this one".into() } else { format!("Devices of {name}") };
+    let whose = if is_own { "Your other devices".into() } else { format!("Devices of {name}") };
     lines.push(Line::styled(text::cut(&whose, cells), BOLD));
     if identity.devices.is_empty() {
         lines.push(Line::styled("none", DIM));
@@ -63,8 +63,8 @@ fn standing(identity: &Identity, name: &str) -> (String, Style) {
         (Verification::Verified, _) => ("Verified: you have compared it, and it is still the same.".into(), GOOD),
         (Verification::Changed, _) => (
             format!(
-                "! It has changed since you compared it, or a device has other keys than at first. A new device of {name} or of yours \
-                 does that, and so does somebody who listens in: compare it again."
+                "! It has changed since you compared it, or a device's keys have changed. The cause may be a new \
+                 device of {name} or of yours, or an eavesdropper: compare it again."
             ),
             WARNING,
         ),
@@ -84,7 +84,7 @@ fn one_device(app: &App, identity: &Identity, device: &KnownDevice, cells: usize
         }
         DeviceState::Known => (format!("since {}", time::full(device.seen_at_ms, &app.zone)), DIM),
         DeviceState::Gone => ("removed".into(), DIM),
-        DeviceState::Refused => ("refused: it has other keys than at first, or has not signed them".into(), BAD),
+        DeviceState::Refused => ("refused: its keys have changed or are not signed".into(), BAD),
     };
     let name = text::cut(&name, cells.saturating_sub(2));
     if text::width(&name) + text::width(&state) + 4 <= cells {
@@ -101,30 +101,30 @@ pub fn backup(backup: &Backup, screen: usize) -> Vec<Line<'static>> {
     match backup {
         Backup::Asks { replaces } => {
             let mut lines = said(
-                "The server keeps your keys for you, sealed: on a new device they open what was said before. \
-                 Only a recovery key opens it. You are shown it once.",
+                "Only a recovery key opens the backup, and the key is shown once. The server stores your keys \
+                 encrypted, so that a new device can read earlier messages.",
                 Style::new(),
                 cells,
             );
             if *replaces {
                 lines.push(Line::default());
                 lines.extend(said(
-                    "! There is a backup already. A new one takes its place, its recovery key opens nothing then, and keys \
-                     that are on no device any more are lost. /restore takes them first.",
+                    "! There is a backup already. A new one replaces it: the old recovery key stops working, and keys \
+                     that exist only in the old backup are lost. Run /restore first to keep them.",
                     WARNING,
                     cells,
                 ));
             }
             lines
         }
-        Backup::Begins => vec![Line::styled("It is being begun …", DIM)],
+        Backup::Begins => vec![Line::styled("Creating the backup …", DIM)],
         Backup::Begun { recovery_key } => {
             let mut lines = said("Your recovery key:", Style::new(), cells);
             lines.push(Line::default());
             lines.extend(grouped(recovery_key.split('-'), "-", LETTERS_A_ROW));
             lines.push(Line::default());
-            let what = "Write it down, and keep it where nobody else looks: it is shown this once. On a new device /restore \
-                        and this key bring what you can read here. Your keys go to the backup now, and new ones as they come.";
+            let what = "Write it down and keep it safe: it is shown only once. On a new device, use /restore with \
+                 this key to read your messages. Your current and future keys are backed up automatically.";
             lines.extend(said(what, DIM, cells));
             lines
         }

@@ -343,7 +343,7 @@ export class Client {
    */
   async forward(conversation, message, content, options) {
     if (message.ciphertext !== undefined && content === undefined) {
-      throw new TypeError("an encrypted message is forwarded with new content");
+      throw new TypeError("forwarding an encrypted message requires new content");
     }
     const { attachments, custom, sender_id, created_at_ms, forwarded_from = { sender_id, created_at_ms } } = message;
     const text = contentOf(content ?? { content: message.content });

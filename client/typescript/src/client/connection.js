@@ -340,7 +340,7 @@ export class Connection {
     if (type === undefined) return;
     if (type !== "error") return this.#parts.push(type, data ?? {});
     this.#lastError = error?.code ?? null;
-    if (!TOKEN_REFUSALS.includes(this.#lastError ?? "")) console.warn("the server says:", error?.code, error?.message);
+    if (!TOKEN_REFUSALS.includes(this.#lastError ?? "")) console.warn("server error:", error?.code, error?.message);
   }
 
   /** The router is about to stop: stay until a random moment, so that not everybody moves at once. */

@@ -74,6 +74,6 @@ import { globalWebSocket } from "../environment.js";
  * @param {ClientOptions} options
  */
 export function webSocketOf({ WebSocket = globalWebSocket() }) {
-  if (!WebSocket) throw new TypeError("there is no global WebSocket here: give one as an option");
+  if (!WebSocket) throw new TypeError("no global WebSocket found: pass one as an option");
   return WebSocket;
 }

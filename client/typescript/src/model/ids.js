@@ -17,7 +17,7 @@ export function userText(/** @type {UserId} */ id) {
 /** The same, but throws a `TypeError` for what is no user's id. */
 export function checkedUser(/** @type {UserId} */ id) {
   const text = typeof id === "string" || Number.isSafeInteger(id) ? userText(id) : "";
-  if (!text || /[\p{Cc}\p{Cs}]/u.test(text) || utf8(text).length > 128) throw new TypeError(`not a user's id: ${id}`);
+  if (!text || /[\p{Cc}\p{Cs}]/u.test(text) || utf8(text).length > 128) throw new TypeError(`invalid user id: ${id}`);
   return text;
 }
 

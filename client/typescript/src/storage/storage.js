@@ -77,5 +77,5 @@ export function asyncStorage(storage) {
 export function storageOf(given) {
   if ("getAllKeys" in given) return asyncStorage(given);
   if ("get" in given && "set" in given && "remove" in given && "keys" in given) return given;
-  throw new TypeError("not a storage: wrap localStorage in webStorage(), or give one with get, set, remove and keys");
+  throw new TypeError("invalid storage: wrap localStorage in webStorage(), or pass an object with get, set, remove and keys");
 }

@@ -93,7 +93,7 @@ export class Store {
  */
 function withinTime(operation) {
   return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new Error("the storage does not answer")), OPERATION_TIMEOUT_MS);
+    const timer = setTimeout(() => reject(new Error("the storage timed out")), OPERATION_TIMEOUT_MS);
     Promise.resolve()
       .then(operation)
       .then(resolve, reject)

@@ -118,6 +118,6 @@ export class Exchange {
   async #repeat(round) {
     for (let rounds = 0; rounds < ROUNDS_MAX; rounds++)
       if (!(await this.#vault.store.exclusive("network", round))) return;
-    throw unavailable("the exchange of keys does not come to an end");
+    throw unavailable("the key exchange did not finish");
   }
 }

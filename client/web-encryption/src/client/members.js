@@ -23,7 +23,7 @@ export async function membersOf({ client, host }, id, candidates = []) {
     // The id is derived from its two users, so the server cannot name another one.
     const isPeer = (/** @type {string} */ user) => directConversationId(client.userId, user) === id;
     const peer = [...new Set([...candidates, conversation?.peerId, ...heard])].filter(isUser).find(isPeer);
-    if (peer === undefined) throw unavailable("it is not known yet whom this is for");
+    if (peer === undefined) throw unavailable("the recipients are not known yet");
     return { users: [...new Set([client.userId, peer])], joinedSeq: 0 };
   }
   /** @type {import("tertulia-client").Member[]} */

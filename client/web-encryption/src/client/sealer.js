@@ -141,7 +141,7 @@ export class Sealer {
       if (mayHaveChanged(conversation, readSeq, knownSeq)) return null;
       if (peer !== undefined && (await readers(tx, peer)).length === 0) {
         (await contactOf(tx, peer)).isStale = true;
-        const lack = (await policyOf(tx)).isVerifiedOnly ? "verified device" : "device yet that could read it";
+        const lack = (await policyOf(tx)).isVerifiedOnly ? "verified device" : "device with encryption keys yet";
         return unavailable(`the other user has no ${lack}`);
       }
       const sealed = await seal(tx, draft, members);

@@ -172,7 +172,7 @@ export class Server {
     if (ok) return bytes;
     throw status === 404
       ? refused("not_found", "the bucket has no such file")
-      : unavailable(`the bucket answered ${status}`);
+      : unavailable(`the bucket returned HTTP ${status}`);
   }
 
   /**
@@ -189,7 +189,7 @@ export class Server {
     const answer = parsed(new TextDecoder().decode(bytes)) ?? {};
     if (ok) return answer;
     const { code, detail, retryable, retry_after_ms } = answer;
-    if (typeof code !== "string") throw unavailable(`the server answered ${status}`);
+    if (typeof code !== "string") throw unavailable(`the server returned HTTP ${status}`);
     // The next connection has another token.
     const isPassing = retryable === true || status === 401;
     throw new CommandError({ code, message: String(detail ?? status), retryable: isPassing, retry_after_ms });
@@ -220,7 +220,7 @@ export class Server {
       await reader?.cancel();
       return { status, ok, bytes: concat(chunks).subarray(0, maxBytes) };
     } catch (cause) {
-      throw Object.assign(unavailable("the server does not answer"), { cause });
+      throw Object.assign(unavailable("the server is not responding"), { cause });
     }
   }
 }

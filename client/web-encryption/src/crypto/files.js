@@ -25,7 +25,10 @@ function contextOf(/** @type {FilePart} */ part) {
 export async function encryptFile(/** @type {NewFile} */ file) {
   const thumbnailBytes = file.thumbnail?.bytes.length ?? 0;
   if (thumbnailBytes > BYTES_MAX.thumbnail || file.bytes.length + thumbnailBytes > BYTES_MAX.file) {
-    throw refused("too_large", `a file has at most ${BYTES_MAX.file} bytes, a thumbnail ${BYTES_MAX.thumbnail}`);
+    throw refused(
+      "too_large",
+      `a file can have at most ${BYTES_MAX.file} bytes, and a thumbnail ${BYTES_MAX.thumbnail}`,
+    );
   }
   const secret = randomBytes(32);
   const key = await aesKey(secret);
@@ -72,6 +75,6 @@ export async function decryptFile(described, part, object) {
   const [ciphertext, secret] = [object.subarray(start, end), fromBase64(described.secret)];
   const isSame = object.length >= end && toBase64(await digest("SHA-256", ciphertext)) === described[part]?.sha256;
   const bytes = isSame && secret && (await decrypt(await aesKey(secret), contextOf(part), ciphertext));
-  if (!bytes) throw refused("tampered", "the file was changed or cut short");
+  if (!bytes) throw refused("tampered", "the file was modified or truncated");
   return bytes;
 }

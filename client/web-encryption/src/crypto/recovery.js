@@ -32,7 +32,7 @@ async function secretOf(/** @type {string} */ recoveryKey) {
   const letters = recoveryKey.toUpperCase().replace(/[\s-]/g, "").replace(/O/g, "0").replace(/[IL]/g, "1");
   const secret = bigEndian(fromCrockford(letters.slice(0, LETTERS)), SECRET_BYTES + CHECK_BYTES).slice(0, SECRET_BYTES);
   if ((await written(secret)).replaceAll("-", "") === letters) return secret;
-  throw refused("wrong_recovery_key", "it is not a recovery key: a letter is wrong, or missing");
+  throw refused("wrong_recovery_key", "invalid recovery key: a character is wrong or missing");
 }
 
 /**
@@ -99,6 +99,6 @@ export async function entryKeys({ salt, check, replaced }, recoveryKey) {
       if (await unseal(await aesKey(key), link.check, CHECK)) keys.push({ backup: link.salt, key });
     }
   }
-  if (keys.length === 0) throw refused("wrong_recovery_key", "it is another backup's recovery key");
+  if (keys.length === 0) throw refused("wrong_recovery_key", "the recovery key belongs to another backup");
   return keys;
 }

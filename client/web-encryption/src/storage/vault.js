@@ -103,7 +103,8 @@ export class Vault {
       if ((await store.get("identity")) === undefined) await createDevice(store, module);
       const text = String(await store.get("identity"));
       const identity = /** @type {Identity} */ (JSON.parse(text));
-      if (identity.version !== VERSION) throw refused("too_new", "the keys are of a newer version: update the app");
+      if (identity.version !== VERSION)
+        throw refused("too_new", "the keys were written by a newer version: update the app");
       const hiddenKey = /** @type {CryptoKey} */ (await store.get("hidden-key"));
       const pickleKey = await unseal(hiddenKey, identity.pickleKey, PICKLE_KEY);
       if (!pickleKey) throw refused("keys_lost", "the stored keys cannot be decrypted");

@@ -30,7 +30,7 @@ impl Session for OfCeiling {
         match frame.split_at_checked(1) {
             Some(("+", number)) => Ok(vec![Heard::Acked(number.parse()?)]),
             Some(("=", text)) => Ok(vec![Heard::Arrived(text.to_owned())]),
-            _ => bail!("an odd frame: {frame}"),
+            _ => bail!("unexpected frame: {frame}"),
         }
     }
 }

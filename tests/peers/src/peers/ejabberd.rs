@@ -69,7 +69,7 @@ impl Session for OfEjabberd {
             return Ok(Vec::new());
         }
         if element.starts_with("<a ") {
-            let handled: u32 = between(&element, "h='", "'").context("an odd ack")?.parse()?;
+            let handled: u32 = between(&element, "h='", "'").context("invalid ack")?.parse()?;
             let count = self.open.iter().take_while(|(_, sent)| *sent <= handled).count();
             return Ok(self.open.drain(..count).map(|(number, _)| Heard::Acked(number)).collect());
         }

@@ -42,10 +42,10 @@ impl Session for OfSocketIo {
             return Ok(Vec::new());
         }
         if let Some(ack) = frame.strip_prefix("43") {
-            let (number, _) = ack.split_once('[').context("an odd ack")?;
+            let (number, _) = ack.split_once('[').context("invalid ack")?;
             return Ok(vec![Heard::Acked(number.parse()?)]);
         }
-        let event = frame.strip_prefix("42").with_context(|| format!("an odd frame: {frame}"))?;
+        let event = frame.strip_prefix("42").with_context(|| format!("unexpected frame: {frame}"))?;
         let (_, message): (&str, Message<'_>) = serde_json::from_str(event)?;
         Ok(vec![Heard::Arrived(message.text.into_owned())])
     }

@@ -51,10 +51,10 @@ impl Session for OfTertulia {
         for outbound in self.connection.receive().await? {
             match outbound {
                 Outbound::Reply { reply: Reply::Ack(ack), .. } => {
-                    let (_, number) = ack.message.temp_id.split_once('-').context("an odd key")?;
+                    let (_, number) = ack.message.temp_id.split_once('-').context("invalid key")?;
                     heard.push(Heard::Acked(number.parse()?));
                 }
-                Outbound::Reply { reply, .. } => bail!("no ack, but {reply:?}"),
+                Outbound::Reply { reply, .. } => bail!("expected an ack, got {reply:?}"),
                 Outbound::Push(Push::New(new)) if new.message.seq > self.newest => {
                     self.newest = new.message.seq;
                     heard.extend(new.message.content.map(Heard::Arrived));

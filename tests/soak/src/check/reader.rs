@@ -32,7 +32,7 @@ impl Reader {
             HistoryQuery { conversation_id, after_seq: Some(after), before_seq: None, limit: Some(HISTORY_PAGE_MAX) };
         match self.ask(&Command::History(query)).await? {
             Reply::HistoryPage(page) => Ok(page),
-            other => bail!("no history, but {other:?}"),
+            other => bail!("expected history, got {other:?}"),
         }
     }
 
@@ -42,7 +42,7 @@ impl Reader {
         loop {
             let page = match self.ask(&Command::Sync(SyncQuery { rev, limit: Some(SYNC_PAGE_MAX) })).await? {
                 Reply::SyncPage(page) => page,
-                other => bail!("no rows, but {other:?}"),
+                other => bail!("expected rows, got {other:?}"),
             };
             rows.extend(page.conversations.iter().map(row));
             rev = page.rev;

@@ -50,7 +50,7 @@ impl Stores {
             // Without its settings in the message: there may be a password among them.
             let mut dsn = Dsn::parse(dsn)?;
             dsn.target_session_attrs(TargetSessionAttrs::ReadWrite);
-            let client = dsn.connect().await.context("a store does not answer")?;
+            let client = dsn.connect().await.context("cannot connect to a store")?;
             counts.push(client.query_one(SLOTS, &[]).await?.try_get::<_, i32>(0)? as u32);
             let rows = client.query(OWN_SLOTS, &[]).await?;
             own.push(
@@ -61,7 +61,7 @@ impl Stores {
             clients.push(client);
         }
         let count = *counts.first().context("no stores")?;
-        ensure!(counts.iter().all(|other| *other == count), "the stores are not of one cluster");
+        ensure!(counts.iter().all(|other| *other == count), "the stores belong to different clusters");
         Ok(Self { clients, slots: count.try_into()?, own })
     }
 
@@ -157,7 +157,7 @@ fn inbox_row(row: &Row) -> anyhow::Result<InboxRow> {
 
 fn transaction(row: &Row) -> anyhow::Result<(EventId, Transaction)> {
     let id = EventId::from_bytes(row.try_get::<_, Uuid>(0)?.into_bytes());
-    let number = row.try_get::<_, &str>(1)?.parse().context("an odd xmin")?;
+    let number = row.try_get::<_, &str>(1)?.parse().context("invalid xmin")?;
     Ok((id, Transaction::new(number)))
 }
 

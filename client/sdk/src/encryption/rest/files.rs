@@ -75,5 +75,5 @@ fn accepted(answer: reqwest::Response) -> Result<reqwest::Response, RestError> {
         reqwest::StatusCode::NOT_FOUND => ErrorCode::NotFound,
         _ => ErrorCode::Unavailable,
     };
-    Err(RestError::Refused(ErrorReply::new(code, format!("the bucket answered {}", answer.status()))))
+    Err(RestError::Refused(ErrorReply::new(code, format!("the bucket returned HTTP {}", answer.status()))))
 }

@@ -65,14 +65,14 @@ impl App {
     fn retry(&mut self, message: &Message, effects: &mut Vec<Effect>) {
         match self.refused(message) {
             Some(what) => effects.push(Effect::Retry(what)),
-            None => self.complain("nothing of this message was refused"),
+            None => self.complain("this message has no failed changes"),
         }
     }
 
     fn withdraw(&mut self, message: &Message, effects: &mut Vec<Effect>) {
         match self.refused(message) {
             Some(what) => effects.push(Effect::Withdraw(what)),
-            None => self.complain("nothing of this message was refused"),
+            None => self.complain("this message has no failed changes"),
         }
     }
 }

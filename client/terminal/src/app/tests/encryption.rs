@@ -117,7 +117,7 @@ fn a_number_is_compared_and_the_comparison_taken_back() {
         "00001 00002 00003 00004",
         "00009 00010 00011 00012",
         "bruno's laptop (000001)  since 2026-11-28 14:00",
-        "refused: it has other keys",
+        "refused: its keys have changed",
         " v they are the same  Esc close",
     ] {
         assert!(rig.shows(words), "{words}: {:#?}", rig.screen());
@@ -127,7 +127,7 @@ fn a_number_is_compared_and_the_comparison_taken_back() {
     rig.types("v");
     assert_eq!(rig.done(), [Effect::Verify { user: BRUNO, number: NUMBER.into() }]);
     rig.tell(Event::Answered(Answer::Standings(vec![(BRUNO, Verification::Verified)])));
-    assert!(rig.shows("Verified: you have compared it") && rig.shows("w take the comparison back"));
+    assert!(rig.shows("Verified: you have compared it") && rig.shows("w undo verification"));
     rig.types("vw");
     assert_eq!(rig.done(), [Effect::Unverify(BRUNO)]);
     rig.key(KeyCode::Esc);
@@ -145,7 +145,7 @@ fn other_keys_are_a_warning_until_something_is_done_about_it() {
     assert!(rig.shows("│ ! the safety number has changed: /verify"), "{:#?}", rig.screen());
     rig.enters("/verify");
     rig.tell(Event::Answered(identity(Verification::Changed)));
-    assert!(rig.shows("! It has changed since you compared it") && rig.shows("w forget the comparison"));
+    assert!(rig.shows("! It has changed since you compared it") && rig.shows("w clear verification"));
     // What is compared is what there is now.
     rig.tell(Event::Client(ClientEvent::Devices(BRUNO)));
     assert_eq!(rig.done(), [Effect::ReadStandings(vec![BRUNO]), Effect::Identify(BRUNO)]);
@@ -176,7 +176,7 @@ fn a_group_warns_of_who_writes_there() {
     assert!(rig.shows("! the safety number with carla has changed: /verify carla"), "{:#?}", rig.screen());
     rig.tell(Event::Answered(Answer::Standings(vec![(BRUNO, Verification::Changed)])));
     assert!(rig.shows("! the safety numbers with bruno and 1 more have changed: /verify bruno"), "{:#?}", rig.screen());
-    assert!(rig.enters("/verify").is_empty() && rig.shows("say whom: /verify NAME"));
+    assert!(rig.enters("/verify").is_empty() && rig.shows("usage: /verify NAME"));
 }
 
 #[test]
@@ -184,7 +184,7 @@ fn a_backup_is_asked_about_and_its_key_stays_on_screen_until_it_is_written_down(
     let mut rig = Rig::chatting(80, 24, vec![said(1, BRUNO, "hola")]);
     assert_eq!(rig.enters("/backup"), [Effect::LookForBackup]);
     rig.tell(Event::Answered(Answer::BackupFound { is_there: true }));
-    assert!(rig.shows("! There is a backup already.") && rig.shows(" y begin it  n never mind"));
+    assert!(rig.shows("! There is a backup already.") && rig.shows(" y create it  n cancel"));
     rig.types("n");
     assert!(rig.done().is_empty() && !rig.shows("backup of keys"));
     rig.tell(Event::Answered(Answer::BackupFound { is_there: false }));
@@ -222,7 +222,7 @@ fn a_recovery_key_as_it_is_on_screen_restores_and_can_be_mended() {
     rig.tell(Event::Answered(Answer::Failed { reason: "a letter is wrong".into(), text }));
     assert!(rig.shows("› /restore AAAA-BBBB") && rig.shows("a letter is wrong"));
     rig.tell(Event::Answered(Answer::Restored(3)));
-    assert!(rig.shows("3 keys came from the backup"));
+    assert!(rig.shows("restored 3 keys"));
 }
 
 #[test]

@@ -119,7 +119,7 @@ fn commands_do_what_they_say() {
     assert_eq!(rig.enters("/block"), [Effect::Block { user: BRUNO, blocks: true }]);
     assert_eq!(rig.enters("/unblock carla"), [Effect::BlockNamed { name: "carla".into(), blocks: false }]);
     assert!(rig.enters("/members").is_empty() && rig.shows("open a group first"));
-    assert!(rig.enters("/nonsense").is_empty() && rig.shows("there is no /nonsense"));
+    assert!(rig.enters("/nonsense").is_empty() && rig.shows("unknown command /nonsense"));
     assert!(rig.shows("› /nonsense"), "it can be mended");
     rig.with(KeyModifiers::CONTROL, KeyCode::Char('u'));
     assert!(rig.enters("/retry").is_empty() && rig.shows("nothing was refused here"));

@@ -14,7 +14,7 @@ fn a_first_start_says_what_can_be_done() {
         " No conversations yet.",
         "",
         " n  chat with somebody",
-        " g  begin a group",
+        " g  create a group",
         "",
         " ↑↓ choose  ⏎ open  n chat with  ? help",
     ]);
@@ -119,10 +119,10 @@ fn a_group_says_what_happened_to_it() {
     rig.key(KeyCode::Enter);
     rig.page(group(), messages);
     for row in [
-        "bruno began “The team” with you",
+        "bruno created “The team” with you",
         "bruno added carla",
-        "you called the group “The team”",
-        "bruno made it so that you are an admin now",
+        "you renamed the group to “The team”",
+        "bruno changed a role: you are an admin now",
         "you removed carla",
         "bruno left; you own the group now",
     ] {
@@ -157,23 +157,23 @@ fn typing_shows_until_it_is_over_or_said() {
     let mut rig = Rig::chatting(80, 12, vec![said(1, BRUNO, "hola")]);
     let typing = |is_typing| ClientEvent::Typing { conversation: direct(), user: BRUNO, is_typing, expires_ms: 6_000 };
     rig.tell(Event::Client(typing(true)));
-    assert!(rig.shows("bruno writes …") && rig.shows("▌ writes …"), "{:#?}", rig.screen());
+    assert!(rig.shows("bruno is typing …") && rig.shows("▌ typing …"), "{:#?}", rig.screen());
     assert_eq!(rig.app.wakes_at(), Some(NOW_MS + 6_000));
     rig.wait(6_000);
-    assert!(!rig.shows("writes"));
+    assert!(!rig.shows("typing"));
     rig.tell(Event::Client(typing(true)));
     rig.tell(Event::Client(typing(false)));
-    assert!(!rig.shows("writes"));
+    assert!(!rig.shows("typing"));
 
     // A message ends what came before it, and not what came after.
     rig.tell(Event::Client(typing(true)));
     rig.tell(Event::Client(ClientEvent::Conversation(direct())));
     rig.page(direct(), vec![said(1, BRUNO, "hola"), said(2, BRUNO, "ana")]);
-    assert!(!rig.shows("writes"));
+    assert!(!rig.shows("typing"));
     rig.tell(Event::Client(ClientEvent::Conversation(direct())));
     rig.tell(Event::Client(typing(true)));
     rig.page(direct(), vec![said(1, BRUNO, "hola"), said(2, BRUNO, "ana"), said(3, BRUNO, "!")]);
-    assert!(rig.shows("writes"));
+    assert!(rig.shows("typing"));
 }
 
 #[test]
@@ -219,8 +219,8 @@ fn what_was_refused_says_why_and_what_can_be_done() {
 #[test]
 fn what_cannot_be_read_is_said_to_be_so() {
     let states = [
-        (DecryptState::Waiting, "encrypted, and not read yet"),
-        (DecryptState::KeyMissing, "encrypted: its key has not come"),
+        (DecryptState::Waiting, "encrypted, not decrypted yet"),
+        (DecryptState::KeyMissing, "encrypted: its key was requested"),
         (DecryptState::Failed, "encrypted: it cannot be read"),
     ];
     for (state, words) in states {
@@ -264,7 +264,7 @@ fn the_history_is_scrolled_stays_where_it_is_and_is_continued_at_its_top() {
     rig.key(KeyCode::PageUp);
     let done = rig.done();
     assert_eq!(done.iter().filter(|effect| **effect == Effect::LoadOlder(direct())).count(), 1, "{done:?}");
-    assert!(rig.shows("what is before is being fetched"), "{:#?}", rig.screen());
+    assert!(rig.shows("loading older messages"), "{:#?}", rig.screen());
     let first = rig.screen().into_iter().find(|row| row.contains("line")).unwrap();
     let older: Vec<Message> = (1..10).map(|place| said(place, BRUNO, &format!("line {place}"))).collect();
     newest.first_seq = Seq::new(1);
@@ -283,7 +283,7 @@ fn search_finds_and_goes_there() {
     assert_eq!(rig.done().last(), Some(&Effect::Search("line 7".into())));
     let hits = vec![Hit { message: messages[6].clone(), excerpt: "[line] [7]".into() }];
     rig.tell(Event::Answered(Answer::Found { words: "line".into(), hits: Vec::new(), names: Vec::new() }));
-    assert!(!rig.shows("nothing is found"), "an answer to what is not asked any more");
+    assert!(!rig.shows("no results"), "an answer to what is not asked any more");
     rig.tell(Event::Answered(Answer::Found { words: "line 7".into(), hits, names: Vec::new() }));
     assert!(rig.shows("bruno") && rig.shows("2026-11-28 13:50"), "{:#?}", rig.screen());
     rig.key(KeyCode::Enter);
