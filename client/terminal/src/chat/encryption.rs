@@ -2,7 +2,7 @@
 
 use tertulia_client::{Authorship, ClientError, ClientEventKind, DecryptState, Message, MessageId, UserId};
 
-use super::desk::{Clerk, Done, Failure};
+use super::effect_runner::{Clerk, Done, Failure};
 use crate::app::{Answer, Effect, Identity};
 
 impl Clerk {

@@ -7,7 +7,7 @@ use tertulia_client::{
     ProfileChange, SendMessage, Seq, SettingsChange,
 };
 
-use super::desk::{Clerk, Done, Failure, LIST_MAX, READ_MAX};
+use super::effect_runner::{Clerk, Done, Failure, LIST_MAX, READ_MAX};
 use crate::{
     app::{Answer, Errand, short},
     view::without_text,

@@ -7,7 +7,7 @@ use jiff::{
 };
 use tertulia_client::{ConversationId, ScheduledMessage, SendMessage};
 
-use super::desk::{Clerk, Done, Failure};
+use super::effect_runner::{Clerk, Done, Failure};
 use crate::{app::Answer, view::time};
 
 const USAGE: &str = "expected a time (18:30, 2h or 2030-01-31T09:00), then the text";

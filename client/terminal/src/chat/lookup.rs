@@ -3,7 +3,7 @@
 use jiff::tz::TimeZone;
 use tertulia_client::protocol::{FoundMessage, Profile, SearchMessages, SearchPeople};
 
-use super::desk::{Clerk, Done, Failure};
+use super::effect_runner::{Clerk, Done, Failure};
 use crate::{
     app::{Answer, Lookup, short},
     view::time,

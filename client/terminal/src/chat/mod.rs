@@ -1,6 +1,6 @@
 //! Runs the chat on a real terminal: input threads, a worker, and the event loop between them.
 
-mod desk;
+mod effect_runner;
 mod encryption;
 mod errands;
 mod later;
@@ -26,7 +26,7 @@ use crate::{
     script::Misuse,
     view,
 };
-use desk::Desk;
+use effect_runner::EffectRunner;
 use screen::Screen;
 
 /// Events that wait to be looked at; whoever has another one waits.
@@ -48,17 +48,17 @@ pub fn run(arguments: &AccountArgs) -> anyhow::Result<ExitCode> {
     let account = Account::open(arguments, Arc::new(move |result| drop(told.try_send(Event::SignedIn(result)))))?;
     let client = account.client.clone();
     sources::hear_client(&client, events.clone())?;
-    let desk = Desk::start(client.clone(), account.people.clone(), events.clone())?;
+    let runner = EffectRunner::start(client.clone(), account.people.clone(), events.clone())?;
     let mut screen = Screen::enter()?;
     sources::hear_terminal(events.clone())?;
     sources::hear_signals(events)?;
     let mut app = App::new(client.user(), account.name.clone(), TimeZone::system(), screen.size()?, now_ms());
-    desk.perform(Effect::ReadList);
+    runner.perform(Effect::ReadList);
     client.set_stage(Stage::Foreground);
-    let ended = converse(&mut app, &mut screen, &happened, &desk);
+    let ended = converse(&mut app, &mut screen, &happened, &runner);
     drop(screen);
     // What was said last is kept first.
-    desk.finish();
+    runner.finish();
     let waiting = client.waiting().unwrap_or(0);
     client.close();
     ended?;
@@ -68,7 +68,12 @@ pub fn run(arguments: &AccountArgs) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-fn converse(app: &mut App, screen: &mut Screen, happened: &mpsc::Receiver<Event>, desk: &Desk) -> anyhow::Result<()> {
+fn converse(
+    app: &mut App,
+    screen: &mut Screen,
+    happened: &mpsc::Receiver<Event>,
+    runner: &EffectRunner,
+) -> anyhow::Result<()> {
     let mut effects = Vec::new();
     while !app.is_over {
         screen.draw(|frame| view::draw(app, frame))?;
@@ -99,7 +104,7 @@ fn converse(app: &mut App, screen: &mut Screen, happened: &mpsc::Receiver<Event>
             }
             asked.push(effect);
         }
-        asked.into_iter().for_each(|effect| desk.perform(effect));
+        asked.into_iter().for_each(|effect| runner.perform(effect));
     }
     Ok(())
 }

@@ -2,7 +2,7 @@
 
 use tertulia_client::{ConversationId, Message, ReportReason, ReportTarget};
 
-use super::desk::{Clerk, Done, Failure};
+use super::effect_runner::{Clerk, Done, Failure};
 use crate::app::Answer;
 
 impl Clerk {

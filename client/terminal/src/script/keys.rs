@@ -7,7 +7,7 @@ use std::{
 
 use tertulia_client::{Client, ClientError, DeviceState, UserId};
 
-use super::{Desk, KEPT, LOOK_EVERY, Misuse, next, print_json, print_line, words, zone};
+use super::{KEPT, LOOK_EVERY, Misuse, ScriptSession, next, print_json, print_line, words, zone};
 use crate::{
     arguments::{
         AccountArgs, KeysApproveArgs, KeysBackupArgs, KeysCommand, KeysRemoveArgs, KeysRestoreArgs, KeysShowArgs,
@@ -18,29 +18,29 @@ use crate::{
 };
 
 pub fn keys(account: &AccountArgs, command: &KeysCommand) -> anyhow::Result<ExitCode> {
-    let desk = Desk::open(account)?;
+    let session = ScriptSession::open(account)?;
     let code = match command {
-        KeysCommand::Show(arguments) => show(&desk, arguments),
-        KeysCommand::Verify(arguments) => verify(&desk, arguments),
-        KeysCommand::Unverify(arguments) => unverify(&desk, arguments),
-        KeysCommand::Approve(arguments) => approve(&desk, arguments),
-        KeysCommand::Remove(arguments) => remove(&desk, arguments),
-        KeysCommand::VerifiedOnly(arguments) => verified_only(&desk, arguments),
-        KeysCommand::Backup(arguments) => back_up(&desk, arguments),
-        KeysCommand::Restore(arguments) => restore(&desk, arguments),
+        KeysCommand::Show(arguments) => show(&session, arguments),
+        KeysCommand::Verify(arguments) => verify(&session, arguments),
+        KeysCommand::Unverify(arguments) => unverify(&session, arguments),
+        KeysCommand::Approve(arguments) => approve(&session, arguments),
+        KeysCommand::Remove(arguments) => remove(&session, arguments),
+        KeysCommand::VerifiedOnly(arguments) => verified_only(&session, arguments),
+        KeysCommand::Backup(arguments) => back_up(&session, arguments),
+        KeysCommand::Restore(arguments) => restore(&session, arguments),
     };
-    desk.client().close();
+    session.client().close();
     code
 }
 
-fn user(desk: &Desk, name: &str) -> anyhow::Result<UserId> {
-    Ok(desk.account.people.user(name).map_err(Misuse)?)
+fn user(session: &ScriptSession, name: &str) -> anyhow::Result<UserId> {
+    Ok(session.account.people.user(name).map_err(Misuse)?)
 }
 
-fn show(desk: &Desk, arguments: &KeysShowArgs) -> anyhow::Result<ExitCode> {
-    let user = user(desk, &arguments.user)?;
-    let is_online = desk.connect(arguments.wait);
-    let client = desk.client();
+fn show(session: &ScriptSession, arguments: &KeysShowArgs) -> anyhow::Result<ExitCode> {
+    let user = user(session, &arguments.user)?;
+    let is_online = session.connect(arguments.wait);
+    let client = session.client();
     let number = match client.safety_number(user) {
         _ if user == client.user() => None,
         Ok(number) => Some(number.to_string()),
@@ -50,7 +50,7 @@ fn show(desk: &Desk, arguments: &KeysShowArgs) -> anyhow::Result<ExitCode> {
     let (devices, standing) = (client.devices(user)?, client.verification(user)?);
     let verified = client.verified_devices(user)?;
     if arguments.output.json {
-        let name = desk.account.people.name(user);
+        let name = session.account.people.name(user);
         print_json(&IdentityLine::of(user, name, number.as_deref(), standing, &devices, &verified))?;
     } else {
         match &number {
@@ -70,67 +70,67 @@ fn show(desk: &Desk, arguments: &KeysShowArgs) -> anyhow::Result<ExitCode> {
         }
     }
     if !is_online {
-        eprintln!("tertulia: not connected{}: showing local data", why(desk));
+        eprintln!("tertulia: not connected{}: showing local data", why(session));
         return Ok(ExitCode::from(KEPT));
     }
     Ok(ExitCode::SUCCESS)
 }
 
-fn why(desk: &Desk) -> String {
-    desk.problem().map(|problem| format!(" ({problem})")).unwrap_or_default()
+fn why(session: &ScriptSession) -> String {
+    session.problem().map(|problem| format!(" ({problem})")).unwrap_or_default()
 }
 
-fn verify(desk: &Desk, arguments: &KeysVerifyArgs) -> anyhow::Result<ExitCode> {
-    let user = user(desk, &arguments.user)?;
-    desk.client().verify(user, &arguments.number.concat())?;
+fn verify(session: &ScriptSession, arguments: &KeysVerifyArgs) -> anyhow::Result<ExitCode> {
+    let user = user(session, &arguments.user)?;
+    session.client().verify(user, &arguments.number.concat())?;
     Ok(ExitCode::SUCCESS)
 }
 
-fn unverify(desk: &Desk, arguments: &KeysUnverifyArgs) -> anyhow::Result<ExitCode> {
-    desk.client().unverify(user(desk, &arguments.user)?)?;
+fn unverify(session: &ScriptSession, arguments: &KeysUnverifyArgs) -> anyhow::Result<ExitCode> {
+    session.client().unverify(user(session, &arguments.user)?)?;
     Ok(ExitCode::SUCCESS)
 }
 
-fn approve(desk: &Desk, arguments: &KeysApproveArgs) -> anyhow::Result<ExitCode> {
-    anyhow::ensure!(desk.connect(arguments.wait), "not connected{}", why(desk));
-    let number = desk.client().device_number(arguments.device)?;
+fn approve(session: &ScriptSession, arguments: &KeysApproveArgs) -> anyhow::Result<ExitCode> {
+    anyhow::ensure!(session.connect(arguments.wait), "not connected{}", why(session));
+    let number = session.client().device_number(arguments.device)?;
     if arguments.number.is_empty() {
         print_line(&number.to_string())?;
         return Ok(ExitCode::SUCCESS);
     }
-    desk.client().approve_device(arguments.device, &arguments.number.concat())?;
-    Ok(tell_others(desk, arguments.wait))
+    session.client().approve_device(arguments.device, &arguments.number.concat())?;
+    Ok(tell_others(session, arguments.wait))
 }
 
-fn remove(desk: &Desk, arguments: &KeysRemoveArgs) -> anyhow::Result<ExitCode> {
-    anyhow::ensure!(desk.connect(arguments.wait), "not connected{}", why(desk));
-    let client = desk.client();
+fn remove(session: &ScriptSession, arguments: &KeysRemoveArgs) -> anyhow::Result<ExitCode> {
+    anyhow::ensure!(session.connect(arguments.wait), "not connected{}", why(session));
+    let client = session.client();
     let is_own = client.devices(client.user())?.iter().any(|it| it.address.device == arguments.device);
     anyhow::ensure!(is_own, "you have no other device with this id");
     client.forget_device(arguments.device)?;
-    Ok(tell_others(desk, arguments.wait))
+    Ok(tell_others(session, arguments.wait))
 }
 
 /// Waits until the server has the messages that tell other devices of an approval or a removal.
-fn tell_others(desk: &Desk, wait: WaitArgs) -> ExitCode {
-    if desk.flush(wait) {
+fn tell_others(session: &ScriptSession, wait: WaitArgs) -> ExitCode {
+    if session.flush(wait) {
         return ExitCode::SUCCESS;
     }
     eprintln!("tertulia: signed; other devices will be notified on the next connection");
     ExitCode::from(KEPT)
 }
 
-fn verified_only(desk: &Desk, arguments: &KeysVerifiedOnlyArgs) -> anyhow::Result<ExitCode> {
+fn verified_only(session: &ScriptSession, arguments: &KeysVerifiedOnlyArgs) -> anyhow::Result<ExitCode> {
     match &arguments.setting {
-        Some(setting) => desk.client().set_verified_only(setting == "on")?,
-        None => print_line(if desk.client().is_verified_only()? { "on" } else { "off" })?,
+        Some(setting) => session.client().set_verified_only(setting == "on")?,
+        None => print_line(if session.client().is_verified_only()? { "on" } else { "off" })?,
     }
     Ok(ExitCode::SUCCESS)
 }
 
-fn back_up(desk: &Desk, arguments: &KeysBackupArgs) -> anyhow::Result<ExitCode> {
-    anyhow::ensure!(desk.connect(arguments.wait), "not connected{}", why(desk));
-    let client = desk.client();
+fn back_up(session: &ScriptSession, arguments: &KeysBackupArgs) -> anyhow::Result<ExitCode> {
+    anyhow::ensure!(session.connect(arguments.wait), "not connected{}", why(session));
+    let client = session.client();
     if !arguments.replace && client.has_backup()? {
         anyhow::bail!("a backup already exists: restore it first, then create another with --replace");
     }
@@ -164,10 +164,10 @@ fn is_in_backup(client: &Client, limit: Duration) -> Result<bool, ClientError> {
     }
 }
 
-fn restore(desk: &Desk, arguments: &KeysRestoreArgs) -> anyhow::Result<ExitCode> {
+fn restore(session: &ScriptSession, arguments: &KeysRestoreArgs) -> anyhow::Result<ExitCode> {
     let recovery_key = words(&arguments.recovery_key)?;
-    anyhow::ensure!(desk.connect(arguments.wait), "not connected{}", why(desk));
-    let keys = desk.client().restore_backup(&recovery_key)?;
+    anyhow::ensure!(session.connect(arguments.wait), "not connected{}", why(session));
+    let keys = session.client().restore_backup(&recovery_key)?;
     if arguments.output.json {
         print_json(&RestoredLine { keys })?;
     } else {

@@ -45,13 +45,13 @@ const LOOK_EVERY: Duration = Duration::from_millis(500);
 pub struct Misuse(pub String);
 
 /// An account, and what scripts want to know of it.
-struct Desk {
+struct ScriptSession {
     account: Account,
     problem: Arc<Mutex<Option<String>>>,
     names: Names,
 }
 
-impl Desk {
+impl ScriptSession {
     fn open(arguments: &AccountArgs) -> anyhow::Result<Self> {
         let problem = Arc::new(Mutex::new(None));
         let told = problem.clone();

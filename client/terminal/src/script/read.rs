@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use super::{Desk, print_json, print_line, zone};
+use super::{ScriptSession, print_json, print_line, zone};
 use crate::{
     account::all_conversations,
     app::short,
@@ -12,11 +12,11 @@ use crate::{
 };
 
 pub fn list(account: &AccountArgs, arguments: &ListArgs) -> anyhow::Result<ExitCode> {
-    let desk = Desk::open(account)?;
-    let (client, zone) = (desk.client(), zone());
+    let session = ScriptSession::open(account)?;
+    let (client, zone) = (session.client(), zone());
     for item in all_conversations(client)? {
         if arguments.output.json {
-            print_json(&ConversationLine::of(&item, client.user(), |user| desk.account.people.name(user)))?;
+            print_json(&ConversationLine::of(&item, client.user(), |user| session.account.people.name(user)))?;
             continue;
         }
         let title = item.title.clone().or_else(|| item.peer.map(short)).unwrap_or_else(|| "a conversation".into());
@@ -28,17 +28,17 @@ pub fn list(account: &AccountArgs, arguments: &ListArgs) -> anyhow::Result<ExitC
 }
 
 pub fn search(account: &AccountArgs, arguments: &SearchArgs) -> anyhow::Result<ExitCode> {
-    let mut desk = Desk::open(account)?;
-    let (user, zone) = (desk.client().user(), zone());
-    let hits = desk.client().search(&arguments.words.join(" "), arguments.lines)?;
+    let mut session = ScriptSession::open(account)?;
+    let (user, zone) = (session.client().user(), zone());
+    let hits = session.client().search(&arguments.words.join(" "), arguments.lines)?;
     for hit in &hits {
         let message = &hit.message;
         if arguments.output.json {
-            let mut line = EventLine::of(message, user, desk.names.of(message.sender));
+            let mut line = EventLine::of(message, user, session.names.of(message.sender));
             line.excerpt = Some(&hit.excerpt);
             print_json(&line)?;
         } else {
-            let who = desk.names.shown(message.sender);
+            let who = session.names.shown(message.sender);
             let when = time::full(message.created_at_ms, &zone);
             print_line(&format!("{when}  {}: {}", text::one_line(&who), text::one_line(&hit.excerpt)))?;
         }

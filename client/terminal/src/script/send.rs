@@ -8,7 +8,7 @@ use std::{
 use anyhow::Context as _;
 use tertulia_client::{ClientError, ClientEvent, Connection, Message, MessageId, MessageStatus, SendMessage, Stage};
 
-use super::{Desk, KEPT, LOOK_EVERY, Misuse, files, next, print_json, print_line, words};
+use super::{KEPT, LOOK_EVERY, Misuse, ScriptSession, files, next, print_json, print_line, words};
 use crate::{
     account::explain,
     arguments::{AccountArgs, SendArgs},
@@ -21,15 +21,15 @@ pub fn send(account: &AccountArgs, arguments: &SendArgs) -> anyhow::Result<ExitC
     if text.is_empty() && files.is_empty() {
         return Err(Misuse("the message is empty".into()).into());
     }
-    let mut desk = Desk::open(account)?;
-    let client = desk.client().clone();
+    let mut session = ScriptSession::open(account)?;
+    let client = session.client().clone();
     let changes = client.changes();
     let (conversation, peer) = match (&arguments.to, &arguments.in_conversation) {
         (Some(to), _) => {
-            let user = desk.account.people.user(to).map_err(Misuse)?;
+            let user = session.account.people.user(to).map_err(Misuse)?;
             (client.direct(user), Some(user))
         }
-        (None, Some(name)) => desk.account.people.conversation(name).map_err(Misuse)?,
+        (None, Some(name)) => session.account.people.conversation(name).map_err(Misuse)?,
         (None, None) => return Err(Misuse("no recipient: pass --to USER or --in CONVERSATION".into()).into()),
     };
     match peer {
@@ -40,7 +40,7 @@ pub fn send(account: &AccountArgs, arguments: &SendArgs) -> anyhow::Result<ExitC
     let id = if files.is_empty() {
         peer.map_or_else(|| client.send(conversation, &text), |user| client.send_to(user, &text))
     } else {
-        anyhow::ensure!(desk.connect(arguments.wait), "not connected: sending files requires a connection");
+        anyhow::ensure!(session.connect(arguments.wait), "not connected: sending files requires a connection");
         let message = SendMessage { content: Some(text).filter(|text| !text.is_empty()), ..SendMessage::default() };
         client.send_files(peer.map_or(conversation, |user| client.direct(user)), message, files)
     };
@@ -51,10 +51,10 @@ pub fn send(account: &AccountArgs, arguments: &SendArgs) -> anyhow::Result<ExitC
     };
     client.set_stage(Stage::Foreground);
     let limit = Instant::now() + Duration::from_secs(arguments.wait.timeout);
-    let message = wait(&desk, id, changes, limit)?;
+    let message = wait(&session, id, changes, limit)?;
     let is_json = arguments.output.json;
     if is_json {
-        print_json(&EventLine::of(&message, client.user(), desk.names.of(message.sender)))?;
+        print_json(&EventLine::of(&message, client.user(), session.names.of(message.sender)))?;
     }
     let code = match (message.status, message.seq, message.event_id) {
         (MessageStatus::Failed, ..) => {
@@ -72,7 +72,8 @@ pub fn send(account: &AccountArgs, arguments: &SendArgs) -> anyhow::Result<ExitC
             ExitCode::SUCCESS
         }
         _ => {
-            let problem = desk.problem().or(message.error).map(|problem| format!(" ({problem})")).unwrap_or_default();
+            let problem =
+                session.problem().or(message.error).map(|problem| format!(" ({problem})")).unwrap_or_default();
             eprintln!("tertulia: saved, but not sent yet{problem}: it will be sent on the next connection");
             ExitCode::from(KEPT)
         }
@@ -82,9 +83,14 @@ pub fn send(account: &AccountArgs, arguments: &SendArgs) -> anyhow::Result<ExitC
 }
 
 /// Until the server has it or has refused it, or until then.
-fn wait(desk: &Desk, id: MessageId, mut changes: tertulia_client::Changes, limit: Instant) -> anyhow::Result<Message> {
+fn wait(
+    session: &ScriptSession,
+    id: MessageId,
+    mut changes: tertulia_client::Changes,
+    limit: Instant,
+) -> anyhow::Result<Message> {
     loop {
-        let message = desk.client().message(id).map_err(|error| anyhow::anyhow!(explain(&error)))?;
+        let message = session.client().message(id).map_err(|error| anyhow::anyhow!(explain(&error)))?;
         let message = message.context("the message is gone: another process has withdrawn it")?;
         if message.status != MessageStatus::Pending || Instant::now() >= limit {
             return Ok(message);

@@ -2,7 +2,7 @@
 
 use std::process::ExitCode;
 
-use super::{Desk, KEPT, print_json, print_line};
+use super::{KEPT, ScriptSession, print_json, print_line};
 use crate::{
     account::all_conversations,
     arguments::{AccountArgs, SyncArgs},
@@ -10,14 +10,14 @@ use crate::{
 };
 
 pub fn sync(account: &AccountArgs, arguments: &SyncArgs) -> anyhow::Result<ExitCode> {
-    let desk = Desk::open(account)?;
-    let settled = desk.flush(arguments.wait);
-    let client = desk.client();
-    let problem = (!settled).then(|| desk.problem()).flatten();
+    let session = ScriptSession::open(account)?;
+    let settled = session.flush(arguments.wait);
+    let client = session.client();
+    let problem = (!settled).then(|| session.problem()).flatten();
     let all = all_conversations(client)?;
     let (unread_total, waiting) = (client.unread()?, client.waiting()?);
     if arguments.output.json {
-        let name_of = |user| desk.account.people.name(user);
+        let name_of = |user| session.account.people.name(user);
         let conversations = all.iter().map(|item| ConversationLine::of(item, client.user(), name_of)).collect();
         print_json(&SyncLine { settled, unread_total, waiting, problem, conversations })?;
     } else {

@@ -12,7 +12,7 @@ use tertulia_client::{
     Seq, Stage,
 };
 
-use super::{Desk, KEPT, Misuse, next, print_json, print_line, zone};
+use super::{KEPT, Misuse, ScriptSession, next, print_json, print_line, zone};
 use crate::{
     account::all_conversations,
     arguments::{AccountArgs, TailArgs},
@@ -27,7 +27,7 @@ const WAIT: Duration = Duration::from_secs(3_600);
 const UNREADABLE_MAX: usize = 1_024;
 
 struct Tail {
-    desk: Desk,
+    session: ScriptSession,
     /// Until then what is not on this device may come from the server.
     fetches_until: Option<Instant>,
     only: Option<ConversationId>,
@@ -40,32 +40,32 @@ struct Tail {
 }
 
 pub fn tail(account: &AccountArgs, arguments: &TailArgs) -> anyhow::Result<ExitCode> {
-    let desk = Desk::open(account)?;
-    let is_all = desk.flush(arguments.wait);
+    let session = ScriptSession::open(account)?;
+    let is_all = session.flush(arguments.wait);
     if !is_all {
-        let problem = desk.problem().map(|problem| format!(": {problem}")).unwrap_or_default();
+        let problem = session.problem().map(|problem| format!(": {problem}")).unwrap_or_default();
         eprintln!("tertulia: showing local data; not everything was fetched{problem}");
     }
-    let only = arguments.conversation.as_deref().map(|name| desk.account.people.conversation(name));
+    let only = arguments.conversation.as_deref().map(|name| session.account.people.conversation(name));
     let only = only.transpose().map_err(Misuse)?.map(|(conversation, _)| conversation);
-    let mut changes = desk.client().changes();
+    let mut changes = session.client().changes();
     let (is_json, zone) = (arguments.output.json, zone());
     let fetches_until = is_all.then(|| Instant::now() + Duration::from_secs(arguments.wait.timeout));
     let mut tail =
-        Tail { desk, fetches_until, only, is_json, zone, shown: HashMap::new(), unreadable: VecDeque::new() };
+        Tail { session, fetches_until, only, is_json, zone, shown: HashMap::new(), unreadable: VecDeque::new() };
     tail.print_last(arguments.lines as usize)?;
     if !arguments.follow {
-        tail.desk.client().close();
+        tail.session.client().close();
         return Ok(if is_all { ExitCode::SUCCESS } else { ExitCode::from(KEPT) });
     }
     if let Some(only) = only {
-        tail.desk.client().show(only);
+        tail.session.client().show(only);
     }
-    tail.desk.client().set_stage(Stage::Foreground);
+    tail.session.client().set_stage(Stage::Foreground);
     loop {
         match next(&mut changes, Instant::now() + WAIT) {
             Some(ClientEvent::Conversation(id)) if only.is_none_or(|only| only == id) => tail.print_new(id)?,
-            Some(ClientEvent::List) => tail.desk.names.forget(),
+            Some(ClientEvent::List) => tail.session.names.forget(),
             Some(ClientEvent::Missed) => tail.print_all_new()?,
             Some(ClientEvent::Connection(Connection::Stopped(reason))) => {
                 anyhow::bail!("the server rejected this client: {reason:?}")
@@ -79,7 +79,7 @@ impl Tail {
     fn conversations(&self) -> anyhow::Result<Vec<ConversationId>> {
         match self.only {
             Some(only) => Ok(vec![only]),
-            None => Ok(all_conversations(self.desk.client())?.into_iter().map(|item| item.id).collect()),
+            None => Ok(all_conversations(self.session.client())?.into_iter().map(|item| item.id).collect()),
         }
     }
 
@@ -87,7 +87,7 @@ impl Tail {
     fn print_last(&mut self, lines: usize) -> anyhow::Result<()> {
         let mut last = Vec::new();
         for id in self.conversations()? {
-            let Some(item) = self.desk.client().conversation(id)? else { continue };
+            let Some(item) = self.session.client().conversation(id)? else { continue };
             self.shown.insert(id, item.held_seq);
             last.extend(self.newest(id, lines, item.held_seq)?);
         }
@@ -101,7 +101,7 @@ impl Tail {
         let mut found: Vec<Message> = Vec::new();
         let mut before = held.next();
         while found.len() < lines {
-            let page = self.desk.client().messages(id, Some(before), PAGE)?;
+            let page = self.session.client().messages(id, Some(before), PAGE)?;
             let Some(first) = page.first().and_then(|message| message.seq) else {
                 if self.fetch_older(id)? {
                     continue;
@@ -119,13 +119,13 @@ impl Tail {
     fn fetch_older(&self, id: ConversationId) -> anyhow::Result<bool> {
         let first =
             |item: ConversationSummary| (item.first_seq > item.joined_seq.max(Seq::new(1))).then_some(item.first_seq);
-        let held = self.desk.client().conversation(id)?.and_then(first);
+        let held = self.session.client().conversation(id)?.and_then(first);
         let (Some(held), Some(until)) = (held, self.fetches_until) else { return Ok(false) };
-        let mut changes = self.desk.client().changes();
-        self.desk.client().set_stage(Stage::Foreground);
-        self.desk.client().load_older(id);
+        let mut changes = self.session.client().changes();
+        self.session.client().set_stage(Stage::Foreground);
+        self.session.client().load_older(id);
         while next(&mut changes, until).is_some() {
-            match self.desk.client().conversation(id)? {
+            match self.session.client().conversation(id)? {
                 Some(item) if item.first_seq < held => return Ok(true),
                 // What was before has expired.
                 Some(item) if item.joined_seq >= held => break,
@@ -141,7 +141,7 @@ impl Tail {
 
     fn print_new(&mut self, id: ConversationId) -> anyhow::Result<()> {
         self.print_decrypted(id)?;
-        let Some(item) = self.desk.client().conversation(id)? else { return Ok(()) };
+        let Some(item) = self.session.client().conversation(id)? else { return Ok(()) };
         let shown = self.shown.get(&id).copied().unwrap_or_default();
         if item.held_seq <= shown {
             return Ok(());
@@ -149,7 +149,7 @@ impl Tail {
         let mut new = Vec::new();
         let mut before = item.held_seq.next();
         loop {
-            let page = self.desk.client().messages(id, Some(before), PAGE)?;
+            let page = self.session.client().messages(id, Some(before), PAGE)?;
             let Some(first) = page.first().and_then(|message| message.seq) else { break };
             new.extend(page.into_iter().rev().filter(|message| message.seq.is_some_and(|seq| seq > shown)));
             if first <= shown.next() {
@@ -168,7 +168,7 @@ impl Tail {
             std::mem::take(&mut self.unreadable).into_iter().partition(|(conversation, _)| *conversation == id);
         self.unreadable = elsewhere;
         for (_, message) in here {
-            match self.desk.client().message(message)? {
+            match self.session.client().message(message)? {
                 Some(message) if message.decrypt_state == DecryptState::Decrypted => self.print_quietly(&message)?,
                 Some(message) => self.remember(&message),
                 None => {}
@@ -194,25 +194,25 @@ impl Tail {
     }
 
     fn print(&mut self, message: &Message) -> anyhow::Result<()> {
-        let name = self.desk.names.of(message.sender);
+        let name = self.session.names.of(message.sender);
         self.print_as(message, name)
     }
 
     /// Names are looked up anew: they may have come since.
     fn print_quietly(&mut self, message: &Message) -> anyhow::Result<()> {
-        self.print_as(message, self.desk.account.people.name(message.sender))
+        self.print_as(message, self.session.account.people.name(message.sender))
     }
 
     fn print_as(&mut self, message: &Message, name: Option<String>) -> anyhow::Result<()> {
         self.remember(message);
         if self.is_json {
-            return print_json(&EventLine::of(message, self.desk.client().user(), name));
+            return print_json(&EventLine::of(message, self.session.client().user(), name));
         }
         let who = text::one_line(&name.unwrap_or_else(|| crate::app::short(message.sender)));
         let group = match self.only {
             Some(_) => None,
             None => {
-                self.desk.client().conversation(message.conversation)?.filter(|_| !message.conversation.is_direct())
+                self.session.client().conversation(message.conversation)?.filter(|_| !message.conversation.is_direct())
             }
         };
         let place = group.and_then(|item| item.title).map(|title| format!("[{}] ", text::one_line(&title)));

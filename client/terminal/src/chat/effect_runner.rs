@@ -25,19 +25,19 @@ pub(super) const READ_MAX: u32 = 500;
 /// Where one is wanted that lies far back.
 const DEPTH_MAX: usize = 50_000;
 
-pub struct Desk {
+pub struct EffectRunner {
     effects: Sender<Effect>,
     thread: JoinHandle<()>,
 }
 
-impl Desk {
+impl EffectRunner {
     pub fn start(client: Client, people: Directory, events: SyncSender<Event>) -> io::Result<Self> {
         let (effects, to_do) = mpsc::channel();
         let (questions, asked) = mpsc::channel();
         let clerk = Clerk { client, people, events };
         let other = clerk.clone();
         thread::Builder::new().name("questions".into()).spawn(move || other.answer_all(&asked))?;
-        let thread = thread::Builder::new().name("desk".into()).spawn(move || clerk.work(&to_do, &questions))?;
+        let thread = thread::Builder::new().name("effects".into()).spawn(move || clerk.work(&to_do, &questions))?;
         Ok(Self { effects, thread })
     }
 
