@@ -1,4 +1,4 @@
-//! Prepares the chat page for embedding: every file of `web/chat/src`, plain and compressed. The build needs no npm.
+//! Prepares `web/chat` and `web/desk` for embedding: every file, plain and compressed. The build needs no npm.
 
 use std::{
     env,
@@ -10,19 +10,23 @@ use std::{
 
 use flate2::{Compression, write::GzEncoder};
 
-const PAGE: &str = "../web/chat/src";
+const WEB: &str = "../web";
+const PAGES: [&str; 2] = ["../web/chat", "../web/desk"];
 
 fn main() -> io::Result<()> {
-    // The page has the client as a link.
-    for folder in [PAGE, "../client/typescript/src"] {
-        println!("cargo::rerun-if-changed={folder}");
+    // The chat page has the client as a link.
+    println!("cargo::rerun-if-changed=../client/typescript/src");
+    let mut files = Vec::new();
+    for page in PAGES {
+        println!("cargo::rerun-if-changed={page}");
+        files.extend(files_below(Path::new(page))?);
     }
     let out = PathBuf::from(env::var_os("OUT_DIR").expect("Cargo sets it"));
     let mut list = String::from("&[\n");
-    for (number, file) in files_below(Path::new(PAGE))?.iter().enumerate() {
-        let path = file.strip_prefix(PAGE).expect("it was found there").to_string_lossy();
+    for (number, file) in files.iter().enumerate() {
+        let path = file.strip_prefix(WEB).expect("it was found there").to_string_lossy();
         let mut bytes = fs::read(file)?;
-        if (path.ends_with(".js") || path.ends_with(".css")) && !path.starts_with("vendor/") {
+        if (path.ends_with(".js") || path.ends_with(".css")) && !path.starts_with("chat/vendor/") {
             bytes = stripped(&String::from_utf8_lossy(&bytes)).into_bytes();
         }
         let mut gzip = GzEncoder::new(Vec::new(), Compression::best());
@@ -38,15 +42,18 @@ fn main() -> io::Result<()> {
     fs::write(out.join("page.rs"), list + "]\n")
 }
 
-/// Sorted, so that builds are reproducible. Hidden files and type declarations are not served.
+/// Sorted, so that builds are reproducible. Hidden files, tests and files for the type checker are not served.
 fn files_below(folder: &Path) -> io::Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for entry in folder.read_dir()? {
         let entry = entry?;
         let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
+        if name.starts_with('.') || name.ends_with(".d.ts") || name == "tsconfig.json" || name == "tests" {
+            continue;
+        }
         if path.is_dir() {
             files.extend(files_below(&path)?);
-        } else if !name.starts_with('.') && !name.ends_with(".d.ts") {
+        } else {
             files.push(path);
         }
     }

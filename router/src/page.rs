@@ -1,4 +1,4 @@
-//! Serves the chat page and the desk. `build.rs` embeds every file of `page/src`, which includes the TypeScript client.
+//! Serves the chat page and the desk. `build.rs` embeds `web/chat`, with the TypeScript client, and `web/desk`.
 
 use std::sync::Arc;
 
@@ -15,6 +15,7 @@ const CONTENT_SECURITY_POLICY: &str = "default-src 'self'; img-src 'self' data:;
      object-src 'none'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
 
 struct Embedded {
+    /// Relative to `web/`.
     path: &'static str,
     plain: &'static [u8],
     gzip: &'static [u8],
@@ -35,10 +36,10 @@ pub fn asset(path: &'static str, bytes: &'static [u8]) -> Asset {
 
 /// `file_origins` are where the page may upload files to and show them from.
 pub fn router<S: Clone + Send + Sync + 'static>(file_origins: &[String]) -> Router<S> {
-    serve(FILES.iter().filter(|file| !file.is_of_desk()), &policy(file_origins))
+    serve(FILES.iter().filter(|file| !file.is_of_desk()), "chat/", &policy(file_origins))
 }
 
-/// The desk's own files. It also loads some of the chat page's.
+/// The desk's own files, and the chat page's modules under `/chat/`, from where the desk imports them.
 pub fn desk<S: Clone + Send + Sync + 'static>(file_origins: &[String]) -> Router<S> {
     let files = file_origins.join(" ");
     let policy = format!(
@@ -47,17 +48,19 @@ pub fn desk<S: Clone + Send + Sync + 'static>(file_origins: &[String]) -> Router
          require-trusted-types-for 'script'"
     );
     let policy = HeaderValue::from_str(&policy).expect("origins are written in visible ASCII");
-    serve(FILES.iter().filter(|file| file.is_of_desk()), &policy)
+    serve(FILES.iter().filter(|file| file.is_of_desk() || file.path.ends_with(".js")), "", &policy)
 }
 
+/// Serves each file at its path without the prefix `root`.
 fn serve<S: Clone + Send + Sync + 'static>(
     files: impl Iterator<Item = &'static Embedded>,
+    root: &str,
     policy: &HeaderValue,
 ) -> Router<S> {
     files.fold(Router::new(), |router, file| {
         let served = Arc::new(Served::new(file, policy.clone()));
         let handler = get(move |headers: HeaderMap| async move { served.respond(&headers) });
-        match file.path {
+        match file.path.trim_start_matches(root) {
             "index.html" => router.route("/", handler),
             "desk/index.html" => router.route("/desk", handler.clone()).route("/desk/", handler),
             path => router.route(&format!("/{path}"), handler),
@@ -121,7 +124,7 @@ mod tests {
     #[test]
     fn the_whole_page_is_below_150_kilobytes_compressed() {
         let bytes: usize = FILES.iter().filter(|file| !file.is_of_desk()).map(|file| file.gzip.len()).sum();
-        assert!(FILES.iter().any(|file| file.path == "tertulia-client/index.js"));
+        assert!(FILES.iter().any(|file| file.path == "chat/tertulia-client/index.js"));
         assert!(bytes < 150_000, "{bytes} bytes");
     }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { composes } from "../src/ui/dom.js";
+import { composes } from "../ui/dom.js";
 
 test("an Enter that ends a composition is the input method's, in every browser", () => {
   assert.ok(composes({ isComposing: true, keyCode: 13 }));

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { groupText } from "../src/words/group-text.js";
-import { nameOf as shownName } from "../src/words/names.js";
-import { messageText, typingText } from "../src/words/summaries.js";
+import { groupText } from "../words/group-text.js";
+import { nameOf as shownName } from "../words/names.js";
+import { messageText, typingText } from "../words/summaries.js";
 import { ANA, BRUNO, ME, group } from "../../../client/typescript/tests/support/events.mjs";
 
 const nameOf = (id) => ({ [ANA]: "Ana", [BRUNO]: "Bruno" })[id] ?? "somebody";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { isLoneEmoji, markupOf, plainText } from "../src/model/markup.js";
+import { isLoneEmoji, markupOf, plainText } from "../model/markup.js";
 
 /** `p(a strong(b))`. */
 const outline = (nodes) =>

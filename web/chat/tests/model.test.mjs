@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
-import { loginOf } from "../src/model/accounts.js";
-import { Drafts } from "../src/model/drafts.js";
-import { Excerpt } from "../src/model/excerpts.js";
-import { matches } from "../src/model/people.js";
-import { hashOf, routeOf } from "../src/model/route.js";
-import { foldThreads } from "../src/model/rows.js";
-import { FILES_MAX, Tray } from "../src/model/uploads.js";
-import { vendored } from "../vendor.mjs";
+import { loginOf } from "../model/accounts.js";
+import { Drafts } from "../model/drafts.js";
+import { Excerpt } from "../model/excerpts.js";
+import { matches } from "../model/people.js";
+import { hashOf, routeOf } from "../model/route.js";
+import { foldThreads } from "../model/rows.js";
+import { FILES_MAX, Tray } from "../model/uploads.js";
+import { vendored } from "../../vendor.mjs";
 
 const ID = "01ARZ3NDEKTSV4RRFFQ69G5FAV";
 
@@ -124,10 +124,10 @@ test("an excerpt is fetched again when a message outside the window has changed,
   assert.deepEqual(await after(), ["version 2"]);
 });
 
-test("src/vendor is what the locked packages give", () => {
+test("chat/vendor is what the locked packages give", () => {
   for (const [name, text] of Object.entries(vendored())) {
     assert.ok(
-      readFileSync(new URL(`../src/vendor/${name}`, import.meta.url), "utf8") === text,
+      readFileSync(new URL(`../vendor/${name}`, import.meta.url), "utf8") === text,
       `${name}: run npm run vendor`,
     );
   }

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { paced } from "../src/ui/pace.js";
+import { paced } from "../ui/pace.js";
 
 /** A clock that stands still but for what is drawn, and what is waited for. */
 function stage(costMs) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { refusalText } from "../src/words/refusals.js";
+import { refusalText } from "../words/refusals.js";
 
 const told = (moderation) => refusalText({ code: "forbidden", message: "for developers", moderation });
 

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { createCipheriv, createHash, randomBytes } from "node:crypto";
 import test from "node:test";
 
-import { decrypted } from "../src/desk/model/encrypted-files.js";
-import { hrefOf, placeOf } from "../src/desk/model/places.js";
+import { decrypted } from "../model/encrypted-files.js";
+import { hrefOf, placeOf } from "../model/places.js";
 
 test("any user id survives the desk's address, and a broken address names nobody", () => {
   for (const id of ["42", "a/b?c#d&e", "100%", "ñ 😀"]) {

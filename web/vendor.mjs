@@ -1,4 +1,4 @@
-// Writes src/vendor from the packages of package-lock.json, so that building the router needs no npm: `npm run vendor`.
+// Writes chat/vendor from the packages of package-lock.json, so that building the router needs no npm: `npm run vendor`.
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -26,5 +26,5 @@ export const vendored = () => ({ "emoji.js": emoji(), "marked.js": marked() });
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
   for (const [name, text] of Object.entries(vendored()))
-    writeFileSync(new URL(`src/vendor/${name}`, import.meta.url), text);
+    writeFileSync(new URL(`chat/vendor/${name}`, import.meta.url), text);
 }
