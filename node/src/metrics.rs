@@ -98,19 +98,20 @@ fn describe_stores() {
     describe_histogram!(
         COMMIT_SECONDS,
         Unit::Seconds,
-        "From handing a group of events to the store to its commit, by {store}"
+        "Time from sending a group of events to the store until it is committed, by {store}"
     );
     describe_histogram!(COMMIT_EVENTS, Unit::Count, "Events in one group commit, by {store}");
     describe_counter!(
         FENCED_BATCHES_TOTAL,
         Unit::Count,
-        "Group commits that the fence stopped, because this node was deposed, by {store}"
+        "Group commits rejected by the fence because this node no longer owns a slot, by {store}"
     );
     describe_counter!(
         DUPLICATE_BATCHES_TOTAL,
         Unit::Count,
-        "Group commits that were refused because they held a client's retry of what is committed, by {store}. The others in them \
-         are committed at once after. Each is a line `a duplicate or a stale seq` in Postgres's log, and no fault"
+        "Group commits rejected because they contained a client's retry of a committed event, by {store}. Their other \
+         events are committed immediately afterwards. Each logs a harmless `a duplicate or a stale seq` line in \
+         Postgres"
     );
     describe_counter!(
         LANE_REOPEN_FAILURES_TOTAL,
@@ -120,68 +121,71 @@ fn describe_stores() {
     describe_gauge!(
         STORE_COPIES_MISSING,
         Unit::Count,
-        "Machines that a commit should be on before it is answered (stores.N.copies) and is not, by {store}"
+        "Copies required before a commit is acknowledged (stores.N.copies) that are missing, by {store}"
     );
-    describe_gauge!(LANE_QUEUED_BYTES, Unit::Bytes, "Commands that wait for their commit, by {store}");
+    describe_gauge!(LANE_QUEUED_BYTES, Unit::Bytes, "Size of the commands waiting to be committed, by {store}");
     describe_histogram!(
         QUERY_SECONDS,
         Unit::Seconds,
-        "What clients wait for when they read: from asking for a connection to the rows, by {store} and {query}"
+        "Latency of client reads, including the wait for a connection, by {store} and {query}"
     );
     describe_histogram!(
         SEARCH_SECONDS,
         Unit::Seconds,
-        "Work on the search index, by {store} and {step}: find, index, tidy"
+        "Duration of search index operations, by {store} and {step}: find, index, tidy"
     );
     describe_counter!(
         QUERY_FAILURES_TOTAL,
         Unit::Count,
-        "Reads for clients that failed, by {store} and {query}: no connection was free, or the store refused or did not answer"
+        "Failed client reads, by {store} and {query}: no connection was free, or the store returned an error or timed \
+         out"
     );
     describe_counter!(
         STANDBY_READS_TOTAL,
         Unit::Count,
-        "Reads that a standby could answer, by {store} and {outcome}: answered (by a standby); by the primary, since the standby was behind \
-         (behind), or none answered in time (away)"
+        "Reads eligible for a standby, by {store} and {outcome}: answered (served by a standby), behind (served by \
+         the primary because the standby lagged), away (served by the primary because no standby responded in time)"
     );
     describe_gauge!(
         POOL_CONNECTIONS,
         Unit::Count,
-        "Connections to a {store}, by {pool} (reads: for clients; loads: for owners before they write) and {state}: max, busy, or \
-         waiting, which counts those who want one"
+        "Connections to a {store}, by {pool} (reads: client reads; loads: state that owners load before writing) and \
+         {state}: max, busy, waiting (requests waiting for a connection)"
     );
     describe_histogram!(
         FOLD_SECONDS,
         Unit::Seconds,
-        "From handing folded inbox rows to the store to their commit, by {store}"
+        "Time from sending a batch of inbox rows to the store until it is committed, by {store}"
     );
     describe_histogram!(FOLD_ROWS, Unit::Count, "Inbox rows in one commit, by {store}");
     describe_counter!(
         CACHE_REQUESTS_TOTAL,
         Unit::Count,
-        "What readers asked the cache for, by {kind} (page, profile) and {outcome}: hit, shared (another reader was just loading \
-         it), miss, stale (changed since), invalid (not what was put there), skipped (Redis was not asked, or did not answer)"
+        "Cache lookups, by {kind} (page, profile) and {outcome}: hit, shared (joined another reader's load), miss, \
+         stale (changed since it was cached), invalid (corrupt or altered entry), skipped (Redis was bypassed or did \
+         not respond)"
     );
     describe_counter!(
         CACHE_FAILURES_TOTAL,
         Unit::Count,
-        "Operations of the cache in Redis that failed, by {operation}: read, write, dropped (too many writes waited), full \
-         (cache.bytes_max is reached)"
+        "Failed Redis cache operations, by {operation}: read, write, dropped (too many pending writes), full \
+         (cache.bytes_max was reached)"
     );
 }
 
 fn describe_mailboxes() {
     describe_counter!(REPORTS_FILED_TOTAL, Unit::Count, "Reports filed, by {kind}: message, user, conversation, held");
-    describe_counter!(MESSAGES_REMOVED_TOTAL, Unit::Count, "Messages deleted by removals in bulk");
+    describe_counter!(MESSAGES_REMOVED_TOTAL, Unit::Count, "Messages deleted by bulk removals");
     describe_counter!(
         RETENTION_EVENTS_TOTAL,
         Unit::Count,
-        "Events that retention has handled, by {what}: disappeared (a timer ran out), expired (no longer read), removed (the row is deleted)"
+        "Events processed by retention, by {what}: disappeared (a timer ran out), expired (no longer readable), \
+         removed (the row was deleted)"
     );
     describe_gauge!(
         RETENTION_LAG_SECONDS,
         Unit::Seconds,
-        "How long the slot that has waited longest for a step of retention has waited, by {store}"
+        "Longest time that any slot has been waiting for a retention step, by {store}"
     );
     describe_counter!(
         SCHEDULED_TOTAL,
@@ -191,50 +195,46 @@ fn describe_mailboxes() {
     describe_counter!(
         INBOX_GAPS_TOTAL,
         Unit::Count,
-        "Deliveries that found events missing in a mailbox: a store has lost some"
+        "Deliveries that found events missing from a mailbox, which means that a store lost data"
     );
-    describe_counter!(PUSHES_TOTAL, Unit::Count, "Events pushed to sessions, by way of their routers");
+    describe_counter!(PUSHES_TOTAL, Unit::Count, "Events pushed to sessions through their routers");
     describe_counter!(
         EPHEMERAL_DROPPED_TOTAL,
         Unit::Count,
-        "Notices of who types and who is online that were dropped because something was busy: harmless, but a sign"
+        "Typing and presence updates dropped under load: harmless, but a sign of overload"
     );
     describe_gauge!(ATTACHED_SESSIONS, Unit::Count, "Sessions attached to mailboxes of this node");
-    describe_counter!(PRESENCE_FAILURES_TOTAL, Unit::Count, "Writes of who is online that Redis did not take");
+    describe_counter!(PRESENCE_FAILURES_TOTAL, Unit::Count, "Failed presence writes to Redis");
     describe_gauge!(
         NOTIFICATIONS_WAITING,
         Unit::Count,
-        "Messages that users with devices have not acknowledged, and are still to be told of"
+        "Unacknowledged messages with a pending push notification for users who have devices"
     );
     describe_counter!(
         NOTIFICATIONS_OFFERED_TOTAL,
         Unit::Count,
-        "Notifications offered to the queue, those offered again among them"
+        "Notifications submitted to the queue, including retries"
     );
     describe_counter!(
         NOTIFICATION_OFFER_FAILURES_TOTAL,
         Unit::Count,
-        "Offers of notifications that Redis did not take: they are made again"
+        "Failed attempts to enqueue notifications in Redis; they are retried"
     );
     describe_gauge!(
         WEBHOOKS_WAITING,
         Unit::Count,
-        "Messages and new users that the app's back end is still to be told of, as far as they are in memory"
+        "Messages and new users with a pending webhook, counting only those held in memory"
     );
-    describe_counter!(
-        WEBHOOKS_OFFERED_TOTAL,
-        Unit::Count,
-        "Webhooks offered to the queue, those offered again among them"
-    );
+    describe_counter!(WEBHOOKS_OFFERED_TOTAL, Unit::Count, "Webhooks submitted to the queue, including retries");
     describe_counter!(
         WEBHOOK_OFFER_FAILURES_TOTAL,
         Unit::Count,
-        "Offers of webhooks that Redis did not take: they are made again"
+        "Failed attempts to enqueue webhooks in Redis; they are retried"
     );
     describe_counter!(
         WEBHOOK_USERS_FORGOTTEN_TOTAL,
         Unit::Count,
-        "New users of whom the app's back end is not told, since too many waited"
+        "New-user webhooks dropped because too many were pending"
     );
 }
 
@@ -250,32 +250,32 @@ fn describe_disks() {
 }
 
 fn describe_slots() {
-    describe_gauge!(SLOTS, Unit::Count, "Slots that the cluster has");
-    describe_gauge!(SLOTS_OWNED, Unit::Count, "Slots that the map gives to this incarnation of the node");
-    describe_gauge!(SLOTS_SERVING, Unit::Count, "Slots that this node has taken over in their store, and serves");
+    describe_gauge!(SLOTS, Unit::Count, "Slots in the cluster");
+    describe_gauge!(SLOTS_OWNED, Unit::Count, "Slots that the shard map assigns to this incarnation of the node");
+    describe_gauge!(SLOTS_SERVING, Unit::Count, "Slots that this node has taken over in their store and is serving");
     describe_gauge!(
         SLOT_EVENTS_PER_SECOND,
         Unit::CountPerSecond,
-        "Events that this node appends to its slots in a second, by {rank}: to the busiest (max), and to the mean one"
+        "Events appended per second to a slot of this node, by {rank}: max (the busiest slot), mean"
     );
     describe_gauge!(
         DELIVERY_LAG_SECONDS,
         Unit::Seconds,
-        "Age of the oldest event of this node's slots that a mailbox has not acknowledged; 0 where there is none"
+        "Age of the oldest event in this node's slots that a mailbox has not acknowledged; 0 if there is none"
     );
     describe_gauge!(
         STREAMS_BEHIND,
         Unit::Count,
-        "Ways from a slot to the mailboxes of another that are fed from the log, because those are away or do not keep up"
+        "Slot-to-slot delivery streams that read from the log because the receiving mailboxes are unreachable or slow"
     );
-    describe_gauge!(LEADING, "1 where this node leads the others (Raft), else 0");
-    describe_gauge!(NODES_ABSENT, Unit::Count, "Nodes that this one has not heard for node.node_timeout_ms");
+    describe_gauge!(LEADING, "1 if this node is the Raft leader, otherwise 0");
+    describe_gauge!(NODES_ABSENT, Unit::Count, "Nodes that this node has not heard from for node.node_timeout_ms");
     describe_counter!(
         SLOTS_REASSIGNED_TOTAL,
         Unit::Count,
-        "Slots to which this node, leading, has given another owner, by {why}: take-over or balance"
+        "Slots that this node reassigned as leader, by {why}: take-over or balance"
     );
-    describe_counter!(SLOTS_MOVED_TOTAL, Unit::Count, "Slots that this node, leading, has moved to another store");
-    describe_counter!(MOVES_ABORTED_TOTAL, Unit::Count, "Moves that this node, leading, has given up, by {reason}");
-    describe_histogram!(MOVE_SEALED_SECONDS, Unit::Seconds, "For how long the slots of a move took no writes");
+    describe_counter!(SLOTS_MOVED_TOTAL, Unit::Count, "Slots that this node moved to another store as leader");
+    describe_counter!(MOVES_ABORTED_TOTAL, Unit::Count, "Moves that this node aborted as leader, by {reason}");
+    describe_histogram!(MOVE_SEALED_SECONDS, Unit::Seconds, "Time during which a move blocked writes to its slots");
 }

@@ -88,8 +88,10 @@ impl Ownership {
             }
             match timeout(PREPARE_AHEAD_TIMEOUT, store.prepare(stamp)).await {
                 Ok(Ok(())) => drop(prepared.insert(id)),
-                Ok(Err(error)) => tracing::debug!(store = %id, error = %clock::chain(&error), "not prepared ahead"),
-                Err(_) => tracing::debug!(store = %id, "not prepared ahead: the store does not answer"),
+                Ok(Err(error)) => {
+                    tracing::debug!(store = %id, error = %clock::chain(&error), "failed to prepare the store in advance")
+                }
+                Err(_) => tracing::debug!(store = %id, "timed out preparing the store in advance"),
             }
         }
     }
@@ -179,8 +181,10 @@ impl Ownership {
     async fn take_some<'a>(&self, id: StoreId, slots: &'a [(Slot, Epoch)], stamp: Option<Stamp>) -> Portion<'a> {
         let (now, rest) = slots.split_at(slots.len().min(TAKEN_AT_ONCE));
         let taking = async {
-            let store =
-                self.stores.get(&id).ok_or(StoreError::Unreadable("no [stores] entry for a store of the map"))?;
+            let store = self
+                .stores
+                .get(&id)
+                .ok_or(StoreError::Unreadable("a store in the shard map has no [stores] entry in the configuration"))?;
             if let Some(stamp) = stamp {
                 store.prepare(stamp).await?;
             }

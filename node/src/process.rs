@@ -91,7 +91,7 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
     let Start { name, config, metrics: rendered, traces, supervisor, neighbours } = start;
     let PeerName::Node(node) = name else { anyhow::bail!("{name} is not a node") };
     let config = Arc::new(config);
-    let own = config.nodes.get(&node).context("the configuration has no such node")?.clone();
+    let own = config.nodes.get(&node).context("this node has no [nodes] entry in the configuration")?.clone();
     let tuning = &config.node;
     metrics::describe();
 
@@ -315,7 +315,7 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
         config: config.clone(),
         metrics: rendered.clone(),
     })
-    .context("cannot make the console's HTTP client")?;
+    .context("cannot create the console's HTTP client")?;
     let guarded = console.clone();
     reload::follow(&config, "node", &supervisor, move |config| {
         Ok(guarded.renew_token(config.node.operator_token.clone()))

@@ -34,9 +34,9 @@ impl Admin {
         let starting =
             |reason: &str| Findings { has_started: false, reasons: vec![reason.to_owned()], warnings: Vec::new() };
         let Some(map) = self.raft.map().borrow().clone() else { return starting("the cluster is not initialised") };
-        let Some(entry) = map.node(self.writer.node) else { return starting("the map does not have this node") };
+        let Some(entry) = map.node(self.writer.node) else { return starting("this node is not in the shard map") };
         if entry.incarnation != self.writer.incarnation {
-            return starting("the map does not have this incarnation yet");
+            return starting("this incarnation of the node is not in the shard map yet");
         }
         let owned = map.owned_by(self.writer.node).count();
         let missing = owned.saturating_sub(self.table.len());

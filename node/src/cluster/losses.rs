@@ -65,12 +65,12 @@ pub async fn run(raft: Raft, mut found: Found, stop: CancellationToken) -> anyho
             if map.level() >= SINCE_LEVEL {
                 let change = Change::GoBack { known: map.revs_from(), revs_from: new_revs() };
                 if let Err(error) = raft.propose_anywhere(change, PROPOSE_WITHIN).await {
-                    tracing::info!(error = %clock::chain(&error), "the others cannot be told yet of what a store has lost");
+                    tracing::info!(error = %clock::chain(&error), "failed to record a store's data loss in the shard map; retrying");
                 }
             } else {
                 ensure!(
                     Instant::now() < deadline,
-                    "a store has lost messages: this process begins anew with what is there"
+                    "a store has lost messages: exiting to reload the remaining data on restart"
                 );
             }
             tokio::select! {

@@ -70,7 +70,7 @@ impl PeerVersions {
     /// Hangs up on those that a cluster of this level has no use for; they learn why as they connect again.
     pub fn dismiss_below(&self, level: Level) {
         for guest in self.seen().here.values().filter(|guest| guest.level() < level) {
-            guest.connection.close("it is too old for the cluster");
+            guest.connection.close("the process is too old for the cluster: upgrade it");
         }
     }
 

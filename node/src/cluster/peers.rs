@@ -97,10 +97,13 @@ impl Peers {
     pub async fn marks(&self, conversation: ConversationId, user: UserId) -> anyhow::Result<Option<MemberRecord>> {
         let after = user.to_u128().checked_sub(1).map(UserId::from_u128);
         let read = MembersRead { conversation, reader: Reader::Member(user), after, limit: 1 };
-        let owner = self.owner(conversation).and_then(|owner| self.data(owner)).context("the owner is not known")?;
+        let owner = self
+            .owner(conversation)
+            .and_then(|owner| self.data(owner))
+            .context("the conversation's node is unknown")?;
         match owner.call(Call::Members(read), CallOptions::within(HISTORY_DEADLINE)).await {
             Ok(Answer::Members(page)) => Ok(page.members.into_iter().find(|member| member.user == user)),
-            Ok(_) => anyhow::bail!("an answer of another kind"),
+            Ok(_) => anyhow::bail!("unexpected response to a request for members"),
             Err(CallError::Refused(Refusal::NotFound)) => Ok(None),
             Err(error) => Err(error.into()),
         }

@@ -96,13 +96,13 @@ impl StoreProbe {
                 Ok(copies) => {
                     missing.set(copies_wanted.saturating_sub(copies));
                     if let Some(Trouble { failures, seconds }) = trouble.worked(now) {
-                        tracing::info!(store = %store.id(), failures, seconds, "the store answers again");
+                        tracing::info!(store = %store.id(), failures, seconds, "the store has recovered");
                     }
                 }
                 Err(error) if takes_part => {
                     store.meter().could_not_reach();
                     if let Some(Trouble { failures, .. }) = trouble.failed(now) {
-                        tracing::warn!(store = %store.id(), error = %clock::chain(&error), failures, "the store does not answer");
+                        tracing::warn!(store = %store.id(), error = %clock::chain(&error), failures, "the store is not responding");
                     }
                 }
                 Err(_) => {}

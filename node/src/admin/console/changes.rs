@@ -117,7 +117,9 @@ fn new_move(map: &ShardMap, nodes: &[Heard], slots: &[Slot], target: StoreId) ->
             return refused(format!("node-{node} does not answer, so it may not know store {target}"));
         };
         if !load.stores.iter().any(|it| it.store == target) {
-            return refused(format!("node-{node} runs with a configuration that has no [stores.{target}]"));
+            return refused(format!(
+                "node-{node} has no [stores.{target}] in its configuration: add it and restart the node"
+            ));
         }
     }
     Ok(NewMove { source, target, slots: moving })
@@ -253,7 +255,7 @@ mod tests {
         let all = heard(&map, &[1, 2]);
         let cases = [
             (refusal(vec![], 2, &all), "no slots"),
-            (refusal(vec![Slot::new(999)], 2, &all), "slot 999 is not one of"),
+            (refusal(vec![Slot::new(999)], 2, &all), "slot 999 does not exist"),
             (refusal(vec![Slot::new(0); 17], 2, &all), "at most 16"),
             (refusal(of(2)[..1].to_vec(), 2, &all), "is in store 2"),
             (refusal(vec![of(1)[0], of(2)[0]], 3, &all), "several stores"),

@@ -27,7 +27,7 @@ pub struct Guard {
 pub enum Denied {
     #[error("changes are turned off: the node has no operator token (TERTULIA__NODE__OPERATOR_TOKEN)")]
     Off,
-    #[error("the request comes from another page; a proxy must forward the Host header")]
+    #[error("cross-origin request refused; a proxy must forward the Host header")]
     OtherPage,
     #[error("the operator token is missing or wrong")]
     Token,
@@ -62,7 +62,7 @@ impl Guard {
         self.judge(request).inspect_err(|denied| {
             let refusals = self.refusals.lock().unwrap_or_else(PoisonError::into_inner).add(Instant::now());
             if let Some(refusals) = refusals {
-                tracing::warn!(%denied, refusals, "the console has refused whoever wanted to change the cluster");
+                tracing::warn!(%denied, refusals, "refused an unauthorized console request to change the cluster");
             }
         })
     }

@@ -232,7 +232,7 @@ impl Console {
         let map = map.ok_or_else(|| NotDone::Refused("the cluster is not initialised".to_owned()))?;
         let nodes = if wanted.is_move() { sources.nodes(&map).await } else { Vec::new() };
         let change = wanted.into_change(&map, &nodes)?;
-        tracing::info!(?change, "an operator wants a change");
+        tracing::info!(?change, "an operator requested a cluster change");
         let version = changes::propose(raft, change).await?;
         // The page is to show it with its next look.
         *shown.lock().await = None;

@@ -304,7 +304,7 @@ fn move_lines(map: &ShardMap, progress: &[MoveProgress]) -> Vec<MoveLine> {
 
 /// Everybody who reaches this port may look, and an error of Postgres names hosts and users.
 fn without_details(progress: MoveProgress) -> MoveProgress {
-    let error = progress.error.map(|_| "a store returned an error, which tertuliactl moves shows".to_owned());
+    let error = progress.error.map(|_| "a store returned an error; run tertuliactl moves for details".to_owned());
     MoveProgress { error, ..progress }
 }
 
@@ -335,8 +335,8 @@ impl QueueLine {
 
 impl ChangeLine {
     fn new(change: AppliedChange) -> Self {
-        let AppliedChange { version, at_ms, told, .. } = change;
-        Self { version: version.get(), at_ms, what: told.what, why: told.why }
+        let AppliedChange { version, at_ms, description, .. } = change;
+        Self { version: version.get(), at_ms, what: description.what, why: description.why }
     }
 }
 

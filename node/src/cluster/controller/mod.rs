@@ -146,8 +146,10 @@ impl Controller {
             }
         };
         match timeout(HAND_OVER_WITHIN, is_done).await {
-            Ok(()) => tracing::info!("others own the slots of this node, or nobody is left to"),
-            Err(_) => tracing::warn!("nobody took the slots of this node over"),
+            Ok(()) => tracing::info!(
+                "slot handover finished: other nodes own this node's slots, or none is available to take them"
+            ),
+            Err(_) => tracing::warn!("timed out waiting for other nodes to take over this node's slots"),
         }
     }
 
@@ -183,22 +185,22 @@ impl Controller {
 fn tell(now: &Outages, before: &Outages) {
     let Outages { absent, cut_off } = now;
     if *absent != before.absent {
-        tracing::info!(?absent, "nodes that are not heard of, or stop");
+        tracing::info!(?absent, "the set of unreachable or stopping nodes changed");
         metrics::gauge!(names::NODES_ABSENT).set(absent.len() as f64);
     }
     for (node, store) in cut_off.difference(&before.cut_off) {
-        tracing::warn!(%node, %store, "a node does not reach a store that others reach: its slots there go to others");
+        tracing::warn!(%node, %store, "a node cannot reach a store that other nodes can; reassigning its slots in that store");
     }
     for (node, store) in before.cut_off.difference(cut_off) {
-        tracing::info!(%node, %store, "the node may have slots of that store again");
+        tracing::info!(%node, %store, "the node is eligible for slots of this store again");
     }
 }
 
 async fn raise_level(raft: &Raft, to: Level) {
     match raft.propose(Change::RaiseLevel { to }).await {
-        Ok(version) => tracing::info!(level = %to, %version, "all processes speak a new level: the cluster is at it"),
+        Ok(version) => tracing::info!(level = %to, %version, "raised the cluster level: all processes support it"),
         // The next look finds it again.
-        Err(error) => tracing::info!(level = %to, error = %clock::chain(&error), "the level could not be raised"),
+        Err(error) => tracing::info!(level = %to, error = %clock::chain(&error), "failed to raise the cluster level"),
     }
 }
 
@@ -218,6 +220,6 @@ async fn propose(raft: &Raft, what: &'static str, plan: impl Fn(&ShardMap) -> Pl
     };
     // Whatever it was: the next look plans again, on the map as it is then.
     if let Err(error) = proposed.await {
-        tracing::info!(what, error = %clock::chain(&error), "a proposal of the controller was not carried out");
+        tracing::info!(what, error = %clock::chain(&error), "a controller proposal failed");
     }
 }

@@ -61,7 +61,7 @@ impl Driver {
             let since = match entered {
                 Some((step, since)) if step == entry.step => since,
                 _ => {
-                    tracing::info!(id = %self.id, step = %entry.step, source = %entry.source, target = %entry.target, slots = entry.slots.len(), "driving a move");
+                    tracing::info!(id = %self.id, step = %entry.step, source = %entry.source, target = %entry.target, slots = entry.slots.len(), "running a slot move");
                     let now = Instant::now();
                     (entered, failing) = (Some((entry.step, now)), None);
                     now
@@ -81,7 +81,7 @@ impl Driver {
                         *failing = Failing::since_now(done);
                     }
                     let error_text = clock::chain(&error).to_string();
-                    tracing::warn!(id = %self.id, step = %entry.step, error = %error_text, "a move meets an error");
+                    tracing::warn!(id = %self.id, step = %entry.step, error = %error_text, "a move step failed");
                     self.progresses.update(self.id, |progress| progress.error = Some(error_text));
                     match entry.step {
                         MoveStep::Copying if failing.since.elapsed() > GIVE_UP_AFTER => {
@@ -104,7 +104,7 @@ impl Driver {
         match self.raft.propose(change.clone()).await {
             Ok(_) => {
                 let took = since.elapsed();
-                tracing::info!(id = %self.id, was = %entry.step, ?took, ?change, "a move goes on");
+                tracing::info!(id = %self.id, was = %entry.step, ?took, ?change, "a move step finished");
                 match change {
                     Change::FlipMove { .. } | Change::AbortMove { .. } if entry.step == MoveStep::Sealed => {
                         metrics::histogram!(names::MOVE_SEALED_SECONDS).record(took.as_secs_f64());
@@ -124,7 +124,7 @@ impl Driver {
             }
             // Another change came first, or nobody can tell: the map will.
             Err(error) => {
-                tracing::info!(id = %self.id, error = %clock::chain(&error), ?change, "a change of a move was not applied");
+                tracing::info!(id = %self.id, error = %clock::chain(&error), ?change, "failed to update a move in the shard map");
                 sleep(PROPOSE_PAUSE).await;
             }
         }
@@ -140,7 +140,7 @@ impl Driver {
     ) -> Result<Change, StoreError> {
         let id = self.id;
         let (Some(source), Some(target)) = (self.stores.get(&entry.source), self.stores.get(&entry.target)) else {
-            return Err(StoreError::Unreadable("no [stores] entry for a store of the map"));
+            return Err(StoreError::Unreadable("a store in the shard map has no [stores] entry in the configuration"));
         };
         let slots = entry.slots.iter().copied().collect();
         let stage = Stage { driver: self, map, source, target, slots };

@@ -96,7 +96,7 @@ async fn sweep(raft: Raft, stores: Arc<BTreeMap<StoreId, Store>>) {
             // After it: a move is in the map before anything is made for it.
             let Ok(Some(map)) = raft.read_linearizable().await else { return Ok(()) };
             for stray in found.into_iter().filter(|id| map.move_entry(*id).is_none()) {
-                tracing::warn!(store = %id, %stray, "removing what a late driver of a move has left");
+                tracing::warn!(store = %id, %stray, "removing leftovers of an earlier move");
                 let end = store.move_end(cluster, stray, Vec::new()).await?;
                 end.unsubscribe().await?;
                 end.unpublish().await?;
@@ -105,7 +105,7 @@ async fn sweep(raft: Raft, stores: Arc<BTreeMap<StoreId, Store>>) {
         };
         // The next one tries again.
         if let Err(error) = swept.await {
-            tracing::debug!(store = %id, error = %clock::chain(&error), "not swept");
+            tracing::debug!(store = %id, error = %clock::chain(&error), "failed to clean up leftovers of earlier moves");
         }
     }
 }

@@ -153,7 +153,9 @@ impl Stage<'_> {
         while target.tables_to_copy(filling).await? > 0 {
             if Instant::now() >= look {
                 if target.is_stranded(filling, source).await? {
-                    return Err(StoreError::Unreadable("a copy that the target's crash has stranded: it begins anew"));
+                    return Err(StoreError::Unreadable(
+                        "the copy stalled after the target store crashed; restarting it",
+                    ));
                 }
                 look = Instant::now() + STRANDED_POLL;
             }
@@ -210,7 +212,7 @@ impl Stage<'_> {
     ) -> Result<Result<(), AbortReason>, StoreError> {
         let epochs: Vec<(Slot, Epoch)> = self.slots.iter().map(|&slot| (slot, self.map.slot(slot).epoch)).collect();
         if source.seal(&epochs).await?.len() != epochs.len() {
-            return Err(StoreError::Unreadable("slots that have newer epochs than this map"));
+            return Err(StoreError::Unreadable("some slots have newer epochs than this node's shard map"));
         }
         let sealed = watch.lap();
         let Some(mark) = target.mark().await? else { return Ok(Err(AbortReason::VerificationFailed)) };
@@ -237,9 +239,9 @@ impl Stage<'_> {
         };
         let units = comparison.again(source, target, &self.slots).await?;
         let compared = watch.lap();
-        tracing::info!(id = %self.driver.id, sealed, drained, closed, compared, units, "sealed, in ms");
+        tracing::info!(id = %self.driver.id, sealed, drained, closed, compared, units, "timings of the move's sealed step, in ms");
         if !comparison.is_same() {
-            tracing::error!(id = %self.driver.id, differing = ?comparison.differing(), "the target's copy is not the source's data");
+            tracing::error!(id = %self.driver.id, differing = ?comparison.differing(), "move verification failed: the target's copy differs from the source");
             return Ok(Err(AbortReason::VerificationFailed));
         }
         Ok(Ok(()))

@@ -10,15 +10,15 @@ pub(super) const FORMAT_VERSION: u8 = 1;
 
 #[derive(Debug, thiserror::Error)]
 pub(super) enum CodecError {
-    #[error("no bytes at all")]
+    #[error("the input is empty")]
     Empty,
     #[error("format version {found}, this build reads version {FORMAT_VERSION}")]
     ForeignVersion { found: u8 },
     #[error("malformed MessagePack")]
     Malformed(#[source] rmp_serde::decode::Error),
-    #[error("{count} bytes too many after the value")]
+    #[error("{count} unexpected bytes after the value")]
     Trailing { count: usize },
-    #[error("cannot be written as MessagePack")]
+    #[error("failed to encode as MessagePack")]
     Unencodable(#[source] rmp_serde::encode::Error),
 }
 

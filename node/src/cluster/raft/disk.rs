@@ -48,7 +48,7 @@ pub(super) enum DiskError {
     Codec { what: String, source: CodecError },
     #[error("belongs to node {owner}")]
     ForeignNode { owner: NodeId },
-    #[error("a later release has written it")]
+    #[error("the file was written by a later release")]
     Outdated(#[source] Outdated),
     #[error("the disk task failed")]
     Task(#[source] tokio::task::JoinError),
@@ -120,7 +120,7 @@ impl Disk {
             let mut meta = txn.open_table(META)?;
             let stamp = meta.get(NODE)?.map(|bytes| read_stamp(bytes.value())).transpose()?;
             if let Some((node, before)) = stamp.filter(|(_, before)| *before < level) {
-                tracing::debug!(%before, %level, "the file is of another level");
+                tracing::debug!(%before, %level, "the Raft log's level changed");
                 meta.insert(NODE, stamp_of(node, level)?.as_slice())?;
             }
         }

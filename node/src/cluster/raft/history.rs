@@ -9,7 +9,7 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-use tertulia_shard_map::{MapVersion, Told};
+use tertulia_shard_map::{ChangeDescription, MapVersion};
 
 use crate::cluster::map_event::MapEvent;
 
@@ -21,7 +21,7 @@ pub struct AppliedChange {
     pub version: MapVersion,
     /// When this node applied it, in milliseconds since 1970; `None` where it happened before its last start.
     pub at_ms: Option<i64>,
-    pub told: Told,
+    pub description: ChangeDescription,
     /// `None` if the timeline does not show it.
     pub event: Option<MapEvent>,
 }
@@ -59,8 +59,8 @@ mod tests {
     fn the_oldest_make_room() {
         let history = History::default();
         for version in 1..=CHANGES_KEPT as u64 + 5 {
-            let told = Told { what: String::new(), why: None };
-            history.add(AppliedChange { version: MapVersion::new(version), at_ms: None, told, event: None });
+            let description = ChangeDescription { what: String::new(), why: None };
+            history.add(AppliedChange { version: MapVersion::new(version), at_ms: None, description, event: None });
         }
         let versions: Vec<u64> = history.newest_first().iter().map(|change| change.version.get()).collect();
         assert_eq!((versions.len(), versions[0], versions[CHANGES_KEPT - 1]), (CHANGES_KEPT, 205, 6));

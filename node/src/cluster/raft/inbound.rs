@@ -22,7 +22,9 @@ impl Raft {
         };
         if request.sender() != Some(RaftNodeId::from(from.get())) {
             tracing::warn!(%from, claimed = ?request.sender(), "refused a raft request made in another node's name");
-            return reply(encode(&Response::Failed("the request is not its sender's".to_owned())));
+            return reply(encode(&Response::Failed(
+                "the sender named in the request does not match the connection's node".to_owned(),
+            )));
         }
         let raft = self.inner.raft.clone();
         self.inner.inbound.spawn(async move {

@@ -30,7 +30,10 @@ fn read(path: &Path) -> anyhow::Result<Incarnation> {
     };
     match text.strip_suffix('\n').map(str::parse) {
         Some(Ok(count)) => Ok(Incarnation::new(count)),
-        _ => bail!("{} is damaged: want one number; a node that lost it must come back under a new id", path.display()),
+        _ => bail!(
+            "{} is damaged: expected one number; a node that lost this file must rejoin under a new id",
+            path.display()
+        ),
     }
 }
 

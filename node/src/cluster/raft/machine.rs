@@ -76,8 +76,8 @@ impl Machine {
             Ok(map) => {
                 let version = map.version();
                 let at_ms = self.is_current.then(clock::unix_ms);
-                let (told, event) = (change.tell(before), MapEvent::of(change, before));
-                self.history.add(AppliedChange { version, at_ms, told, event });
+                let (description, event) = (change.describe(before), MapEvent::of(change, before));
+                self.history.add(AppliedChange { version, at_ms, description, event });
                 self.applied.state.map = Some(Arc::new(map));
                 EntryOutcome::Applied(version)
             }

@@ -208,16 +208,16 @@ impl Raft {
     pub async fn shutdown(&self) {
         self.inner.inbound.close();
         if let Err(error) = self.inner.raft.shutdown().await {
-            tracing::warn!(%error, "raft did not stop in order");
+            tracing::warn!(%error, "raft did not shut down cleanly");
         }
         if timeout(CLOSE_TIMEOUT, self.inner.inbound.wait()).await.is_err() {
-            tracing::warn!("raft requests were still being answered");
+            tracing::warn!("timed out waiting for raft requests to finish during shutdown");
         }
         // openraft's tasks end on their own once its core has; it offers nothing to wait for.
         let deadline = Instant::now() + CLOSE_TIMEOUT;
         while self.inner.disk.strong_count() > 0 {
             if Instant::now() > deadline {
-                tracing::warn!("the raft log is still open");
+                tracing::warn!("timed out waiting for the raft log to close");
                 return;
             }
             sleep(CLOSE_POLL_INTERVAL).await;
@@ -238,5 +238,5 @@ fn settings(config: &RaftConfig) -> anyhow::Result<openraft::Config> {
         max_in_snapshot_log_to_keep: ENTRIES_KEPT_BEHIND_SNAPSHOT,
         ..openraft::Config::default()
     };
-    settings.validate().context("the Raft timing settings do not fit together")
+    settings.validate().context("invalid Raft timing settings")
 }

@@ -87,7 +87,7 @@ impl Peer {
         let answer = self.client.call(Call::Raft(Bytes::from(bytes)), CallOptions::within(within)).await;
         let bytes = match answer {
             Ok(Answer::Raft(bytes)) => bytes,
-            Ok(_) => return Err(failed("an answer to another call")),
+            Ok(_) => return Err(failed("unexpected response: expected a Raft response")),
             Err(CallError::Deadline) => {
                 let (id, target) = (self.node.get().into(), self.target.get().into());
                 return Err(RequestError::Timeout(Timeout { action, id, target, timeout: within }));
@@ -114,7 +114,7 @@ fn failed(reason: impl ToString) -> RequestError {
 }
 
 fn unexpected() -> RequestError {
-    failed("a response to another request")
+    failed("unexpected Raft response type for this request")
 }
 
 impl RaftNetwork<Types> for Peer {

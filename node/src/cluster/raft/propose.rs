@@ -23,20 +23,20 @@ pub enum ProposeError {
     #[error("this node is not the Raft leader")]
     NotLeader { leader: Option<NodeId> },
     /// The rules of the map forbid it. Final, for this map.
-    #[error("the change is refused")]
+    #[error("the change was refused")]
     Refused(#[source] ChangeRefused),
     /// As [`ProposeError::Refused`], where the leader is another node: it tells the reason as text only.
-    #[error("the leader refuses the change: {0}")]
+    #[error("the leader refused the change: {0}")]
     RefusedByLeader(String),
     /// Who takes part in Raft cannot be changed like that, or not now.
-    #[error("the members of Raft cannot be changed: {0}")]
+    #[error("cannot change the Raft membership: {0}")]
     Membership(String),
     /// No leader with a quorum answered in time. The change may be applied later, or never.
     #[error("no quorum answered in time: the outcome is unknown")]
     Timeout,
-    #[error("this node belongs to no cluster yet")]
+    #[error("this node is not part of a cluster yet")]
     NotInitialised,
-    #[error("this node is not among the members of the cluster to be")]
+    #[error("this node is not among the members of the new cluster")]
     NotAMember,
     #[error("raft has stopped")]
     Stopped,
@@ -147,7 +147,7 @@ impl Raft {
                 Err(ProposeError::Timeout)
             }
             Ok(_) => {
-                tracing::warn!(%leader, "the leader answered a proposal as if it were another call");
+                tracing::warn!(%leader, "unexpected response from the leader to a proposal");
                 Err(ProposeError::Timeout)
             }
         }

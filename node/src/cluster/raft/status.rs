@@ -138,7 +138,7 @@ pub(super) async fn follow(
             Err(fatal) => return Err(anyhow::Error::new(fatal).context("raft stopped")),
         }
         if metrics.changed().await.is_err() {
-            bail!("raft ended without a word");
+            bail!("raft stopped unexpectedly without reporting an error");
         }
     }
 }

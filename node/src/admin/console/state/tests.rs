@@ -3,7 +3,8 @@ use std::time::Duration;
 use axum::{Json, body::to_bytes, response::IntoResponse};
 use tertulia_queue::{Depth, QueueName};
 use tertulia_shard_map::{
-    Change, Incarnation, MapVersion, MovingSlot, NewMove, NewNode, NewStore, SlotCount, Told, Weight, apply,
+    Change, ChangeDescription, Incarnation, MapVersion, MovingSlot, NewMove, NewNode, NewStore, SlotCount, Weight,
+    apply,
 };
 use tertulia_wire::cluster::{Levels, NodeLoad, NodeStatus, ProcessLevel, SlotLoad, StoreSeen};
 use tokio::time::Instant;
@@ -100,9 +101,9 @@ fn shown(map: Option<&ShardMap>) -> State {
     let of_store = |store, commits_per_s, commit_ms| StoreLoad { store, commits_per_s, commit_ms, queued_bytes: 700 };
     let stores = vec![of_store(FIRST, 10.0, Some(2.0)), of_store(SECOND, 0.0, None)];
     let load = NodeLoad { slots, stores, delivery_lag_ms: Some(12) };
-    let told = Told { what: "node-1 has started (start 1)".to_owned(), why: None };
+    let description = ChangeDescription { what: "node-1 has started (start 1)".to_owned(), why: None };
     let event = Some(MapEvent::NodeStarted { node: NODE, is_first: true });
-    let changes = vec![AppliedChange { version: MapVersion::new(4), at_ms: None, told, event }];
+    let changes = vec![AppliedChange { version: MapVersion::new(4), at_ms: None, description, event }];
     let member = Member { address: String::new(), voting: Voting::Voter };
     State::new(Seen {
         at_ms: NOW_MS,

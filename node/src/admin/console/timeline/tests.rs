@@ -1,4 +1,4 @@
-use tertulia_shard_map::{MapVersion, NodeId, Told};
+use tertulia_shard_map::{ChangeDescription, MapVersion, NodeId};
 
 use super::*;
 
@@ -7,7 +7,7 @@ fn entries(events: Vec<(Option<i64>, MapEvent)>) -> Vec<TimelineEntry> {
     let changes = (1..).zip(events).map(|(version, (at_ms, event))| AppliedChange {
         version: MapVersion::new(version),
         at_ms,
-        told: Told { what: String::new(), why: None },
+        description: ChangeDescription { what: String::new(), why: None },
         event: Some(event),
     });
     let mut changes: Vec<AppliedChange> = changes.collect();
