@@ -15,7 +15,7 @@ SOURCES = Path(__file__).resolve().parent / "src"
 PAGE = SOURCES.parents[2] / "docs/reference/client-api.md"
 HEAD = """# Client API
 
-Every call and type of the Python, Kotlin and Swift packages. [docs/build/client.md](docs/build/client.md) is the guide.
+Every call and type of the Python, Kotlin and Swift packages. [Client library](../build/client.md) is the guide.
 
 <!-- Generated from the doc comments in client/bindings/src by client/bindings/api_list.py. Do not edit. -->
 

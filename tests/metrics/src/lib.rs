@@ -21,7 +21,7 @@ const HEAD: &str = "# Metrics
 Every process serves its metrics at `/metrics`: on its `admin_address`, or, a router without one, on its `client_address`.
 A series appears with its first event. Those that alerts use exist from the start, with 0.
 
-See also the [alerts](docs/operate/recovery.md#alerts), and the files for [Prometheus and Grafana](../deploy/README.md).
+See also the [alerts](../operate/recovery.md#alerts), and the files for [Prometheus and Grafana](../../deploy/README.md).
 
 <!-- Written by a test from the descriptions in the code: UPDATE_DOCS=1 cargo test -p tertulia-test-metrics -->
 ";
@@ -130,7 +130,7 @@ mod tests {
         let is_same = fs::read_to_string(file).is_ok_and(|text| text == document());
         assert!(
             is_same,
-            "docs/reference/metrics.md is old: UPDATE_DOCS=1 cargo test -p tertulia-test-metrics writes it"
+            "docs/reference/metrics.md is out of date: run UPDATE_DOCS=1 cargo test -p tertulia-test-metrics"
         );
     }
 

@@ -26,4 +26,5 @@ mod readme;
 mod run;
 mod shell;
 mod stage;
+mod summary;
 mod usage;

@@ -28,6 +28,7 @@ pages! {
     operations: "docs/operate/operations.md",
     personal_data: "docs/moderate/personal-data.md",
     protocol: "docs/reference/protocol.md",
+    quick_start: "docs/start/quick-start.md",
     recovery: "docs/operate/recovery.md",
     reports: "docs/moderate/reports.md",
     rest: "docs/reference/rest.md",
