@@ -1,7 +1,7 @@
 """An mdBook preprocessor for links that leave docs/.
 
-Pages link to files by their paths in the repository, so that a git browser can follow the links. For the book, pages outside
-docs/ move to repository/, and every other file or folder that is linked there becomes a page of an appendix.
+Pages link to files by their paths in the repository, so that a git browser can follow the links. For the book, pages
+outside docs/ move to repository/, and every other file or folder that is linked there becomes a page of an appendix.
 """
 
 import json
