@@ -279,7 +279,7 @@ impl Driver {
                 match page {
                     Ok(entries) => tail.page(purpose, entries, effects),
                     Err(error) => {
-                        tracing::warn!(%slot, %store, error = %clock::chain(&error), "the log cannot be read");
+                        tracing::warn!(%slot, %store, error = %clock::chain(&error), "failed to read the event log");
                         tail.read_failed(purpose, effects);
                     }
                 }
@@ -375,7 +375,7 @@ impl Driver {
             }
             let mut step = self.fanout.traces.step("fan-out", event.trace);
             step.note("to", owner);
-            tracing::debug!(trace_id = step.id(), event = %event.record.id, to = %owner, "an event goes to mailboxes");
+            tracing::debug!(trace_id = step.id(), event = %event.record.id, to = %owner, "sending event to mailboxes");
             event.trace = step.trace();
             if step.is_recorded() {
                 steps.push(step);

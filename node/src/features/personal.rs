@@ -95,7 +95,7 @@ impl PersonalHandle {
             let times = match timeout(READ_WITHIN, store.next_personal_jobs(&slots)).await.ok()? {
                 Ok(times) => times,
                 Err(error) => {
-                    tracing::debug!(error = %clock::chain(&error), "exports and erasures are not read yet");
+                    tracing::debug!(error = %clock::chain(&error), "failed to read exports and erasures; will retry");
                     return None;
                 }
             };

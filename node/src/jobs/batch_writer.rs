@@ -165,7 +165,7 @@ impl<T> Round<T> {
                     }
                 }
                 Recovery::Refused(error) => {
-                    tracing::warn!(store = %lane.store_id(), error = %clock::chain(&error), "{} refused", W::WHAT);
+                    tracing::warn!(store = %lane.store_id(), error = %clock::chain(&error), "failed to write {}", W::WHAT);
                     self.refuse_all(&Refusal::StoreUnavailable);
                 }
             }

@@ -53,7 +53,7 @@ impl<T: Send + Sync + 'static> Enqueuer<T> {
         let (sender, mut due) = mpsc::channel::<Vec<T>>(1);
         let (outcomes, told) = mpsc::channel(1);
         let (producer, stop) = (Producer::new(redis, what.queue), supervisor.token());
-        supervisor.spawn(TaskSpec::fatal(format!("offers of {}", what.name)), async move {
+        supervisor.spawn(TaskSpec::fatal(format!("enqueueing {}", what.name)), async move {
             loop {
                 let offered = tokio::select! {
                     () = stop.cancelled() => return Ok(()),
@@ -73,8 +73,8 @@ impl<T: Send + Sync + 'static> Enqueuer<T> {
                     Err(error) => {
                         metrics::counter!(what.failures_total).increment(1);
                         match error {
-                            QueueError::Full => tracing::warn!("{} wait: Redis is full", what.name),
-                            error => tracing::debug!(error = %clock::chain(&error), "{} wait", what.name),
+                            QueueError::Full => tracing::warn!("failed to enqueue {}: Redis is full; will retry", what.name),
+                            error => tracing::debug!(error = %clock::chain(&error), "failed to enqueue {}; will retry", what.name),
                         }
                         None
                     }

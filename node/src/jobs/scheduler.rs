@@ -159,7 +159,7 @@ impl<D: Duty> Scheduler<D> {
             Ok(times) => {
                 self.next.extend(unread.into_iter().zip(times.into_iter().map(|ms| Next::At(ms.unwrap_or(i64::MAX)))));
             }
-            Err(error) => tracing::debug!(error = %clock::chain(&error), "{} are not read yet", D::WHAT),
+            Err(error) => tracing::debug!(error = %clock::chain(&error), "failed to read {}; will retry", D::WHAT),
         }
     }
 
@@ -214,7 +214,7 @@ impl<D: Duty> Scheduler<D> {
             }
             Recovery::Refused(error) => {
                 let store = self.lane.store_id();
-                tracing::warn!(%store, error = %clock::chain(&error), "{} are not written", D::WHAT);
+                tracing::warn!(%store, error = %clock::chain(&error), "failed to write {}", D::WHAT);
                 Some(Refusal::StoreUnavailable)
             }
         })

@@ -14,7 +14,7 @@ impl NodeService {
     pub(super) fn audit_call(&self, peer: PeerName, trace: Option<Trace>, call: Call, reply: Responder) {
         let Call::Audit(call) = call else { return reply.refuse(Refusal::Internal) };
         if !is_permitted(peer, &call) {
-            tracing::warn!(%peer, "a call to the audit log that this peer may not make");
+            tracing::warn!(%peer, "refused an audit log call: the peer is not authorised");
             return reply.refuse(Refusal::Forbidden);
         }
         let (acts, trim_before) = match *call {

@@ -103,7 +103,7 @@ impl NodeService {
                 None => reply.refuse(Refusal::Internal),
             },
             Err(refusal) => {
-                tracing::debug!(trace_id = step.id(), %refusal, "a command is refused");
+                tracing::debug!(trace_id = step.id(), %refusal, "command refused");
                 step.fail(&refusal);
                 reply.refuse(refusal);
             }
@@ -143,7 +143,7 @@ async fn members(shared: Arc<Shared>, slot: Slot, serving: Serving, mut read: Me
 /// All slots at the same time; `None` for what is not served here.
 async fn heads(shared: Arc<Shared>, conversations: Vec<ConversationId>) -> Result<Vec<Option<Head>>, Refusal> {
     if conversations.len() > HEADS_MAX {
-        return Err(Refusal::Invalid("too many conversations".into()));
+        return Err(Refusal::Invalid(format!("expected at most {HEADS_MAX} conversations")));
     }
     let mut by_slot: BTreeMap<Slot, Vec<usize>> = BTreeMap::new();
     {

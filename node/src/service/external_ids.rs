@@ -37,7 +37,7 @@ impl NodeService {
     fn serving_of_all(&self, slot: Slot, users: &[UserId]) -> Result<Serving, Refusal> {
         let slots = self.shared.map.borrow().as_ref().ok_or(Refusal::NotInitialised)?.slot_count();
         if !(1..=EXTERNAL_IDS_MAX).contains(&users.len()) || users.iter().any(|user| slots.of_user(*user) != slot) {
-            return Err(Refusal::Invalid(format!("want 1 to {EXTERNAL_IDS_MAX} users, all of the slot")));
+            return Err(Refusal::Invalid(format!("expected 1 to {EXTERNAL_IDS_MAX} users, all in slot {slot}")));
         }
         self.slot(|_| slot).map(|(_, serving)| serving)
     }
@@ -47,7 +47,7 @@ impl NodeService {
 fn users_of(texts: Vec<String>) -> Result<ExternalIds, Refusal> {
     let with_user = |text: String| match UserId::of_text(&text) {
         Ok(user) if user.is_mapped() => Ok((user, text)),
-        Ok(_) => Err(Refusal::Invalid("a ULID has no text to store".into())),
+        Ok(_) => Err(Refusal::Invalid("expected an external user id, got a ULID".into())),
         Err(error) => Err(Refusal::Invalid(error.to_string())),
     };
     texts.into_iter().map(with_user).collect()

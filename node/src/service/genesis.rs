@@ -25,7 +25,7 @@ pub async fn initialise(shared: &Shared) -> Result<Answer, Refusal> {
     for (id, store) in &*shared.stores {
         if let Ok(Ok(Some(Former { cluster, .. }))) = timeout(LOOK_WITHIN, store.former()).await {
             let reason =
-                format!("store {id} is of cluster {cluster}: init --adopt makes a new one that has what is there");
+                format!("store {id} belongs to cluster {cluster}: run init --adopt to keep its data in a new cluster");
             return Err(Refusal::Invalid(reason));
         }
     }
@@ -95,18 +95,21 @@ fn succession(formers: &BTreeMap<StoreId, Former>, slots: SlotCount) -> Result<(
     let number = |cluster: ClusterId| u128::from_be_bytes(cluster.to_bytes());
     let used = formers.values().filter(|former| !former.is_unused).map(|former| number(former.cluster)).min();
     let newest = formers.values().map(|former| number(former.cluster)).max();
-    let newest = newest.ok_or("the stores are empty: init without --adopt makes a cluster")?;
+    let newest = newest.ok_or("the stores are empty: run init without --adopt to create a cluster")?;
     let next = used.map_or(newest, |last| last.wrapping_add(1));
     let (first, next) = (ClusterId::from_u128(next.wrapping_sub(1)), ClusterId::from_u128(next));
     for (id, former) in formers {
         if former.cluster != first && former.cluster != next {
-            return Err(format!("store {id} is of cluster {}, and others are of {first}", former.cluster));
+            return Err(format!(
+                "store {id} belongs to cluster {}, but other stores belong to {first}",
+                former.cluster
+            ));
         }
         if former.store != i64::from(id.get()) {
-            return Err(format!("store {id} was store {} of its cluster", former.store));
+            return Err(format!("store {id} was store {} of its cluster: configure it with that id", former.store));
         }
         if former.slots != i32::from(slots.get()) {
-            return Err(format!("store {id} was made for {} slots: have cluster.slots say so", former.slots));
+            return Err(format!("store {id} was created with {} slots: set cluster.slots to match", former.slots));
         }
         if let Some(writer) = former.writers.first() {
             return Err(format!("{writer} still writes to store {id}: stop every process of the former cluster"));
@@ -155,7 +158,7 @@ mod tests {
         assert_eq!(next([unused(8, 1), former(7, 2)]), Ok([7, 8]), "it broke off between the two");
         assert_eq!(next([unused(8, 1), unused(8, 2)]), Ok([7, 8]), "it broke off before there was a map");
         assert_eq!(next([former(7, 1), unused(7, 2)]), Ok([7, 8]), "a store that had no slots yet");
-        assert!(next([former(9, 1), former(7, 2)]).unwrap_err().contains("others are of"));
+        assert!(next([former(9, 1), former(7, 2)]).unwrap_err().contains("other stores belong to"));
         let (_, misplaced) = former(7, 2);
         assert!(next([(StoreId::new(1), misplaced), former(7, 2)]).unwrap_err().contains("was store 2"));
         let (id, mut written) = former(7, 1);

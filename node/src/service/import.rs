@@ -46,7 +46,9 @@ impl NodeService {
         };
         let is_sound = |entry: &ImportEntry| slot_of(entry).is_none_or(|slot| slot == import.slot) && is_sound(entry);
         if !(1..=IMPORT_ENTRIES_MAX).contains(&import.entries.len()) || !import.entries.iter().all(is_sound) {
-            return Err(Refusal::Invalid(format!("an import has 1 to {IMPORT_ENTRIES_MAX} sound entries of one slot")));
+            return Err(Refusal::Invalid(format!(
+                "expected 1 to {IMPORT_ENTRIES_MAX} valid import entries, all in one slot"
+            )));
         }
         let (needed, level) =
             (import.entries.iter().map(level_of).max(), self.shared.map.borrow().as_ref().map(|it| it.level()));

@@ -39,7 +39,8 @@ impl NodeService {
             let map = self.shared.map.borrow();
             of(map.as_ref().ok_or(Refusal::NotInitialised)?)
         };
-        let slot = slot.ok_or_else(|| Refusal::Invalid("users of several slots".to_owned()))?;
+        let slot =
+            slot.ok_or_else(|| Refusal::Invalid("all users in one call must belong to the same slot".to_owned()))?;
         self.slot(|_| slot)
     }
 }

@@ -88,7 +88,7 @@ impl NodeService {
             },
             Call::WatchPresence(watch) => match self.slot(|_| watch.slot) {
                 Ok(_) if !self.are_of(watch.slot, &watch.users) => {
-                    reply.refuse(Refusal::Invalid("a user of another slot".to_owned()));
+                    reply.refuse(Refusal::Invalid("all watched users must belong to the requested slot".to_owned()));
                 }
                 Ok(_) => mailboxes.watch(watch, from.clone(), reply),
                 Err(refusal) => reply.refuse(refusal),
@@ -109,10 +109,12 @@ pub(super) fn check_profile(change: &SetProfile) -> Result<(), Refusal> {
     let fits =
         |text: &Option<String>, bytes: usize| text.as_ref().is_none_or(|it| it.len() <= bytes && !it.contains('\0'));
     if !fits(&change.name, NAME_BYTES) || change.name.as_ref().is_some_and(String::is_empty) {
-        return Err(Refusal::Invalid(format!("a name has 1 to {NAME_BYTES} bytes")));
+        return Err(Refusal::Invalid(format!("a name must have 1 to {NAME_BYTES} bytes and no NUL character")));
     }
     if !fits(&change.avatar_url, AVATAR_URL_BYTES) {
-        return Err(Refusal::Invalid(format!("the URL of an avatar has at most {AVATAR_URL_BYTES} bytes")));
+        return Err(Refusal::Invalid(format!(
+            "an avatar URL must have at most {AVATAR_URL_BYTES} bytes and no NUL character"
+        )));
     }
     Ok(())
 }
@@ -245,7 +247,7 @@ async fn blocks(shared: Arc<Shared>, slot: Slot, serving: Serving, read: BlocksR
 
 async fn profiles(shared: Arc<Shared>, slot: Slot, serving: Serving, users: Vec<UserId>) -> Result<Answer, Refusal> {
     if users.len() > PROFILES_MAX {
-        return Err(Refusal::Invalid("too many users".to_owned()));
+        return Err(Refusal::Invalid(format!("expected at most {PROFILES_MAX} users")));
     }
     let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
     let at = At { store, slot, epoch: serving.epoch };

@@ -230,7 +230,7 @@ impl NodeService {
                 for watcher in watchers {
                     // A watcher that cannot take a map is cut off: it connects again and gets the newest.
                     if watcher.notify(Notice::Map(Box::new((*current).clone()))).is_err() {
-                        watcher.close("a map was dropped");
+                        watcher.close("failed to send a shard map update");
                     }
                 }
             }
@@ -265,7 +265,7 @@ impl Service for NodeService {
     fn call(&self, from: &Connection, trace: Option<Trace>, call: Call, reply: Responder) {
         let (callers, part) = calls::place(&call);
         if !callers.include(from.peer()) {
-            tracing::warn!(peer = %from.peer(), "a call that this peer may not make");
+            tracing::warn!(peer = %from.peer(), "refused a call: the peer is not authorised");
             return reply.refuse(Refusal::Forbidden);
         }
         match part {
@@ -374,7 +374,7 @@ impl Shared {
             }
             other => {
                 if let Some(Trouble { failures, .. }) = self.failed_reads.failed(time::Instant::now()) {
-                    tracing::warn!(error = %clock::chain(other), failures, "reads fail");
+                    tracing::warn!(error = %clock::chain(other), failures, "store reads are failing");
                 }
                 Refusal::StoreUnavailable
             }

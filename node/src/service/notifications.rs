@@ -88,10 +88,14 @@ fn check_device(peer: PeerName, change: &DeviceWork) -> Result<(), Refusal> {
             // The store could not hold it, and refusing it there would fail all that is committed along with it.
             let fits = |text: &str, bytes: usize| text.len() <= bytes && !text.contains('\0');
             if token.is_empty() || !fits(token, DEVICE_TOKEN_BYTES) {
-                return Err(Refusal::Invalid(format!("a token has 1 to {DEVICE_TOKEN_BYTES} bytes")));
+                return Err(Refusal::Invalid(format!(
+                    "a device token must have 1 to {DEVICE_TOKEN_BYTES} bytes and no NUL character"
+                )));
             }
             if !fits(app_version, APP_VERSION_BYTES) {
-                return Err(Refusal::Invalid(format!("the version of an app has at most {APP_VERSION_BYTES} bytes")));
+                return Err(Refusal::Invalid(format!(
+                    "an app version must have at most {APP_VERSION_BYTES} bytes and no NUL character"
+                )));
             }
             Ok(())
         }
@@ -105,9 +109,11 @@ fn check_settings(change: &SetNotifications) -> Result<(), Refusal> {
     let is_zone = |it: QuietHours| it.utc_offset.unsigned_abs() < MINUTES_PER_DAY;
     match (change.quiet, change.mute) {
         (Some(quiet), _) if !is_in_day(quiet) || !is_zone(quiet) => {
-            Err(Refusal::Invalid("quiet hours are minutes of a day".to_owned()))
+            Err(Refusal::Invalid(format!("quiet hours and their UTC offset must be below {MINUTES_PER_DAY} minutes")))
         }
-        (_, Some(mute)) if mute.until_ms < 0 => Err(Refusal::Invalid("a mute does not end before 1970".to_owned())),
+        (_, Some(mute)) if mute.until_ms < 0 => {
+            Err(Refusal::Invalid("a mute's end time must not be negative".to_owned()))
+        }
         _ => Ok(()),
     }
 }
@@ -159,7 +165,7 @@ async fn is_acknowledged(shared: &Shared, read: &NotificationRead) -> Result<boo
         Ok(Some(member)) => Ok(member.delivered_seq.max(member.read_seq) >= read.seq),
         Ok(None) => Ok(true),
         Err(error) => {
-            tracing::debug!(error = %clock::chain(&*error), "a member's marks cannot be read");
+            tracing::debug!(error = %clock::chain(&*error), "failed to read a member's receipts");
             Err(Refusal::NotServing)
         }
     }

@@ -78,7 +78,7 @@ fn slot_of(map: &ShardMap, call: &PersonalCall) -> Result<Slot, Refusal> {
     let invalid = |why: &str| Err(Refusal::Invalid(why.to_owned()));
     match *call {
         PersonalCall::Due | PersonalCall::Erased => Err(Refusal::Internal),
-        PersonalCall::Start { user, .. } if user.to_u128() == 0 => invalid("26 zeros are the app, not a user"),
+        PersonalCall::Start { user, .. } if user.to_u128() == 0 => invalid("the all-zero id is reserved for the app"),
         PersonalCall::Start { kind: PersonalJobKind::Merge, .. } => invalid("a merge needs two users"),
         PersonalCall::StartMerge { user, into } if user == into || user.min(into).to_u128() == 0 => {
             invalid("a merge needs two different users")
@@ -87,7 +87,7 @@ fn slot_of(map: &ShardMap, call: &PersonalCall) -> Result<Slot, Refusal> {
         PersonalCall::Repeat { slot, ref erasures, .. }
             if erasures.len() > ERASURES_PAGE_MAX || erasures.iter().any(|it| map.slot_of_user(it.user) != slot) =>
         {
-            invalid("too many users, or one of another slot")
+            invalid(&format!("expected at most {ERASURES_PAGE_MAX} users, all in slot {slot}"))
         }
         PersonalCall::Start { user, .. }
         | PersonalCall::Job { user, .. }

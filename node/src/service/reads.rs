@@ -82,7 +82,7 @@ impl NodeService {
             if read.is_ok()
                 && let Some(Trouble { failures, seconds }) = shared.failed_reads.worked(Instant::now())
             {
-                tracing::info!(failures, seconds, "reads work again");
+                tracing::info!(failures, seconds, "store reads have recovered");
             }
             reply.send(read.unwrap_or_else(Answer::Refused));
             drop(permit);

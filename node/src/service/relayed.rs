@@ -53,7 +53,7 @@ impl Asker {
     async fn search_messages(&self, command: &SearchMessages) -> Result<SearchPage, Refusal> {
         let Self { ref shared, ref map, user, slot, serving, .. } = *self;
         if !shared.config.search.messages {
-            return Err(Refusal::NotAllowed("the search for messages is off: see `search.messages`".into()));
+            return Err(Refusal::NotAllowed("message search is disabled: see `search.messages`".into()));
         }
         let refusal = |error| shared.refusal(&error);
         if let Some(id) = command.conversation_id {
@@ -65,7 +65,7 @@ impl Asker {
 
     async fn search_people(&self, command: &SearchPeople) -> Result<ProfileList, Refusal> {
         if !self.shared.config.search.people {
-            return Err(Refusal::NotAllowed("the search for people is off: see `search.people`".into()));
+            return Err(Refusal::NotAllowed("people search is disabled: see `search.people`".into()));
         }
         self.shared.search.people(&self.map, self.user, command).await.map_err(|error| self.shared.refusal(&error))
     }

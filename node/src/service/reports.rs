@@ -132,7 +132,8 @@ impl SlotReports {
         let Resolve { report: id, outcome, .. } = resolve;
         let mut summary = self.report(id).await?.summary;
         if !outcome.fits(summary.kind) {
-            let why = "`outcome`: a held message is `released` or `discarded`, a report `actioned` or `dismissed`";
+            let why =
+                "`outcome`: expected `released` or `discarded` for a held message, else `actioned` or `dismissed`";
             return Err(Refusal::Invalid(why.into()));
         }
         if summary.resolution.is_none() {
@@ -146,7 +147,7 @@ impl SlotReports {
         }
         match summary.resolution.as_ref().ok_or(Refusal::Internal)?.outcome {
             first if first == outcome => Ok(summary),
-            first => Err(Refusal::NoChange(format!("the report is resolved already, as `{}`", first.as_str()))),
+            first => Err(Refusal::NoChange(format!("the report is already resolved as `{}`", first.as_str()))),
         }
     }
 

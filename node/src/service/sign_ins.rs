@@ -112,7 +112,7 @@ fn target(command: &SignOut, caller: Option<SignIn>, known: Vec<SignIn>) -> Resu
         }
         (None, Some(SignOutScope::Others), spared @ Some(_)) => Ok(SignOutTarget::All { spared, known }),
         (None, Some(SignOutScope::Everywhere), _) => Ok(SignOutTarget::All { spared: None, known }),
-        (None, ..) => Err(Refusal::Invalid("the command names nothing to sign out".to_owned())),
+        (None, ..) => Err(Refusal::Invalid("specify which sessions to sign out".to_owned())),
     }
 }
 

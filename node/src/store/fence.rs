@@ -91,7 +91,7 @@ impl Store {
         let slots: Vec<i32> = wanted.iter().map(|&(slot, _)| slot_column(slot)).collect();
         for row in client.query(OLD_OWNERS, &[&slots]).await? {
             let node: i64 = row.try_get(0)?;
-            tracing::warn!(node, store = %self.id, "a batch of the old owner holds its fence: ending its backends");
+            tracing::warn!(node, store = %self.id, "the previous owner still holds a fence lock; terminating its Postgres backends");
             client.execute(END_BACKENDS, &[&writer_pattern(node)]).await?;
         }
         Ok(())

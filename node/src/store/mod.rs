@@ -118,22 +118,22 @@ const DURABLE: &str = "SELECT set_config('synchronous_commit', 'on', false) \
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
     /// The lane was opened by a newer incarnation or token: this one never writes again.
-    #[error("the lane was opened by another")]
+    #[error("a newer writer has taken over the lane")]
     LaneFenced,
     /// These slots are not, or no longer, ours. Nothing of the batch was written.
     #[error("slots {0:?} are fenced")]
     SlotsFenced(Vec<Slot>),
     /// An event of the batch is a duplicate or its seq stale. Nothing of the batch was written.
-    #[error("a duplicate or a stale seq in the batch")]
+    #[error("the batch contains a duplicate or a stale seq")]
     Duplicate,
     /// The partitions are another move's, or another filling's, or closed, or somebody's who serves them.
-    #[error("the partitions are not this filling's: {0}")]
+    #[error("this move cannot copy into the partitions: {0}")]
     FillRefused(String),
     /// The reader is not the owner of the slot at this epoch.
     #[error("not the owner of the slot at this epoch")]
     NotOwner,
     /// The store belongs to another cluster, or is another store, or was made for another number of slots.
-    #[error("the store is stamped for {0}")]
+    #[error("the store was initialised for {0}; check the [stores] configuration")]
     Foreign(String),
     /// No answer: a write may or may not be committed.
     #[error("the store does not answer")]
@@ -145,7 +145,7 @@ pub enum StoreError {
     /// The store refused a statement: a defect, or its disk is full.
     #[error("the store refused the statement")]
     Rejected(#[source] tokio_postgres::Error),
-    #[error("the store holds a value that this version cannot read: {0}")]
+    #[error("unexpected data or state in the store: {0}")]
     Unreadable(&'static str),
 }
 
@@ -309,7 +309,7 @@ impl Store {
         let client = connecting.map_err(|_| StoreError::Unavailable(None))??;
         let lowered = timeout(REPLY_TIMEOUT, client.execute(DURABLE, &[])).await;
         if lowered.map_err(|_| StoreError::Unavailable(None))?? > 0 {
-            tracing::warn!(store = %self.id, "synchronous_commit is lower for the role or the database, and on where tertulia writes");
+            tracing::warn!(store = %self.id, "synchronous_commit is lower than `on` for the role or database; using `on` for tertulia's writes");
         }
         Ok(client)
     }

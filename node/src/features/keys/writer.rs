@@ -31,7 +31,7 @@ impl KeyWriter {
             Ok(written) => Answer::WriteKeys(written),
             Err(KeyWriteRefused::Conflict) => Answer::Refused(Refusal::Conflict),
             Err(KeyWriteRefused::NotFound) => Answer::Refused(Refusal::NotFound),
-            Err(KeyWriteRefused::LimitReached(what)) => Answer::Refused(Refusal::LimitReached(what.to_owned())),
+            Err(KeyWriteRefused::LimitReached(limit)) => Answer::Refused(Refusal::LimitReached(limit.to_string())),
         }
     }
 }

@@ -115,7 +115,7 @@ impl Clerk {
             }
             Err(error) => {
                 metrics::counter!(names::WEBHOOK_OFFER_FAILURES_TOTAL).increment(1);
-                tracing::debug!(error = %clock::chain(&error), "a report's webhook waits");
+                tracing::debug!(error = %clock::chain(&error), "failed to enqueue a report's webhook; will retry");
                 false
             }
         }

@@ -32,7 +32,7 @@ impl RetentionHandle {
         let _turn = self.looking.try_acquire().map_err(|_| Refusal::Overloaded { retry_after_ms: RETRY_AFTER_MS })?;
         let map = self.parts.map.borrow().clone().ok_or(Refusal::NotInitialised)?;
         self.look(&map).await.map_err(|error| {
-            tracing::warn!(error = %clock::chain(&error), "released files cannot be looked at");
+            tracing::warn!(error = %clock::chain(&error), "failed to check released files");
             Refusal::StoreUnavailable
         })
     }
@@ -97,7 +97,7 @@ impl RetentionHandle {
     /// Answered once committed.
     pub async fn settle_files(&self, mut files: Vec<ReleasedFile>) -> Result<RetentionAnswer, Refusal> {
         if files.len() > RELEASED_FILES_MAX {
-            return Err(Refusal::Invalid(format!("more than {RELEASED_FILES_MAX} files")));
+            return Err(Refusal::Invalid(format!("expected at most {RELEASED_FILES_MAX} files")));
         }
         files.sort_unstable_by_key(|file| file.slot);
         for files in files.chunk_by(|a, b| a.slot == b.slot) {

@@ -112,7 +112,7 @@ impl Sweeper {
             let times = match self.lane.store().next_expiry(&slots).await {
                 Ok(times) => times,
                 Err(error) => {
-                    return tracing::debug!(error = %clock::chain(&error), "what is to expire is not read yet");
+                    return tracing::debug!(error = %clock::chain(&error), "failed to read expiry times; will retry");
                 }
             };
             let now_ms = clock::unix_ms();
@@ -138,7 +138,7 @@ impl Sweeper {
             Recovery::Deposed(_) => Some(Refusal::NotServing),
             Recovery::Unreachable => Some(Refusal::StoreUnavailable),
             Recovery::Refused(error) => {
-                tracing::warn!(store = %self.lane.store_id(), error = %clock::chain(&error), "a step of retention is put off");
+                tracing::warn!(store = %self.lane.store_id(), error = %clock::chain(&error), "a retention step failed; will retry");
                 Some(Refusal::StoreUnavailable)
             }
         })

@@ -20,7 +20,7 @@ pub(super) async fn send(
     mut claimed: Vec<ScheduledAppend>,
 ) -> Vec<ScheduledAppend> {
     if let Err(error) = sanctions::apply(store, owned, claimed.iter_mut().map(|it| &mut it.append).collect()).await {
-        tracing::debug!(error = %clock::chain(&error), "scheduled messages wait for their senders' profiles");
+        tracing::debug!(error = %clock::chain(&error), "scheduled messages delayed: failed to read sender profiles");
         count("delayed");
         return Vec::new();
     }

@@ -58,7 +58,7 @@ pub async fn tidy(
             Ok::<_, StoreError>(())
         };
         if let Err(error) = round.await {
-            tracing::warn!(store = %store.id(), error = %clock::chain(&error), "the search index was not tidied");
+            tracing::warn!(store = %store.id(), error = %clock::chain(&error), "failed to clean up the search index");
         }
     }
 }

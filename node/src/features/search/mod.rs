@@ -45,7 +45,7 @@ pub fn start(config: SearchConfig, stores: &BTreeMap<StoreId, Store>, raft: &Raf
         let (unfinished, inputs) = mpsc::channel(UNFINISHED_MAX);
         let task = |what| TaskSpec::fatal(format!("{what} of store {id}")).abort_last();
         supervisor.spawn(task("search index"), indexer::finish(store.clone(), unfinished.clone(), inputs));
-        supervisor.spawn(task("tidying the search index"), indexer::tidy(store.clone(), config, raft.map()));
+        supervisor.spawn(task("search index cleanup"), indexer::tidy(store.clone(), config, raft.map()));
         (id, Index { store: store.clone(), unfinished })
     };
     Search { indexes: stores.iter().map(start).collect(), quoting: Semaphore::new(1) }

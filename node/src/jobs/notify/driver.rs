@@ -197,7 +197,7 @@ impl Driver {
             self.loads.spawn(async move {
                 let loaded = load(&store, &peers, slot, since_ms, items_max).await;
                 if let Err(error) = &loaded {
-                    tracing::debug!(%slot, error = %clock::chain(&**error), "what is to be told of is not known yet");
+                    tracing::debug!(%slot, error = %clock::chain(&**error), "failed to load pending notifications; will retry");
                 }
                 (slot, epoch, loaded.ok())
             });

@@ -81,7 +81,7 @@ async fn ask_once(peers: &Peers, slot: Slot, untold: Untold) -> anyhow::Result<V
         return Ok(vec![(due, created_at_ms)]);
     }
     let events = peers.latest_events(conversation, Reader::Mailbox(user), MESSAGES_MAX).await;
-    let events = events.ok_or_else(|| anyhow::anyhow!("the owner of {conversation} does not answer"))?;
+    let events = events.ok_or_else(|| anyhow::anyhow!("no response from the owner of {conversation}"))?;
     let told = events.into_iter().filter(|event| {
         let is_news = event.kind == EventKind::Message && !event.is_imported();
         is_news && event.sender != user && event.seq > after && !event.body.is_empty()

@@ -56,7 +56,7 @@ const OFFERED: Offered<Due> = Offered {
 
 fn job(due: &Due) -> Job {
     let Due { item: Item { user, conversation, seq, .. }, event, trace } = *due;
-    tracing::debug!(trace_id = trace.map(tracing::field::display), %user, %event, "a notification is offered");
+    tracing::debug!(trace_id = trace.map(tracing::field::display), %user, %event, "enqueueing notification");
     let job = PushJob { user, conversation, seq, event, trace };
     Job { id: job.id(), payload: encode_job(&job) }
 }
@@ -96,7 +96,7 @@ pub fn start(parts: NotifyParts, supervisor: &Supervisor) -> NotifyHandle {
         let lane = Lane::new(store.clone(), LaneId::NOTICES);
         let registered = tracker.map(|_| control.clone());
         supervisor.spawn(
-            TaskSpec::fatal(format!("notices of store {id}")),
+            TaskSpec::fatal(format!("notifications of store {id}")),
             writer::run(lane, inputs, registered, token.clone()),
         );
         writers.insert(id, handle);

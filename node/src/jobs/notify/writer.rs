@@ -182,7 +182,7 @@ impl Round {
             }
             Err(StoreError::NotOwner) => Err(Refusal::NotServing),
             Err(error) => {
-                tracing::warn!(error = %clock::chain(&error), "devices cannot be read");
+                tracing::warn!(error = %clock::chain(&error), "failed to read devices");
                 Err(Refusal::StoreUnavailable)
             }
         }
@@ -241,7 +241,7 @@ impl Round {
                 }
                 Recovery::Deposed(slots) => self.drop_slots(&slots.into_iter().collect(), &Refusal::NotServing),
                 Recovery::Refused(error) => {
-                    tracing::warn!(store = %lane.store_id(), error = %clock::chain(&error), "notices refused");
+                    tracing::warn!(store = %lane.store_id(), error = %clock::chain(&error), "failed to write notification state");
                     self.refuse(&Refusal::StoreUnavailable);
                     return Ok(());
                 }

@@ -121,7 +121,7 @@ impl Driver {
         match page {
             Ok(page) => self.ledger.page(slot, epoch, page, clock::unix_ms()),
             Err(error) => {
-                tracing::debug!(%slot, %store, error = %clock::chain(&error), "what is to be told of cannot be read yet");
+                tracing::debug!(%slot, %store, error = %clock::chain(&error), "failed to read pending webhook events; will retry");
                 self.ledger.not_read(slot, epoch, clock::unix_ms() + PAUSE_MS);
             }
         }

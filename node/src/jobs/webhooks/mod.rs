@@ -50,7 +50,7 @@ const OFFERED: Offered<Due> = Offered {
 fn job(due: &Due) -> Job {
     let job = match *due {
         Due::Message(_, LoggedMessage { event, conversation, seq, trace }) => {
-            tracing::debug!(trace_id = trace.map(tracing::field::display), %event, "a webhook is offered");
+            tracing::debug!(trace_id = trace.map(tracing::field::display), %event, "enqueueing webhook");
             WebhookJob::MessageCreated { conversation, seq, event, trace }
         }
         Due::User(user) => WebhookJob::UserFirstSeen { user },

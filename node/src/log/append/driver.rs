@@ -222,7 +222,7 @@ impl Committer {
         let mut details = match self.look_up(&commands).await {
             Ok(details) => details,
             Err(error) => {
-                tracing::warn!(store = %self.lane.store_id(), error = %clock::chain(&error), "conversations cannot be loaded");
+                tracing::warn!(store = %self.lane.store_id(), error = %clock::chain(&error), "failed to load conversations");
                 for command in commands {
                     self.answer(command, Err(Refusal::StoreUnavailable));
                 }
@@ -412,7 +412,7 @@ impl Committer {
         self.cursors.take_back(batch);
         match error {
             StoreError::SlotsFenced(slots) => {
-                tracing::info!(?slots, "deposed: slots belong to another owner or epoch");
+                tracing::info!(?slots, "lost ownership of slots: they have another owner or epoch");
                 self.lane.store().meter().fenced();
                 self.backlog.back(commands);
                 for slot in slots {

@@ -68,7 +68,7 @@ pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
             allow_writing(scene, append)?;
             let target = target(scene, append, *message)?;
             if append.authority == Authority::Member && !append.is_by(target.sender) {
-                return Err(Refusal::NotAllowed("the message is another's".into()));
+                return Err(Refusal::NotAllowed("the message was sent by another user".into()));
             }
             about(EventKind::Edit, body.clone(), *message, target)
         }
@@ -77,10 +77,10 @@ pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
             let may_delete_others = append.authority == Authority::App || is_admin;
             let target = found(scene, append, *message)?;
             if target.deleted {
-                return Err(Refusal::NoChange("the message was deleted before".into()));
+                return Err(Refusal::NoChange("the message is already deleted".into()));
             }
             if !append.is_by(target.sender) && !may_delete_others {
-                return Err(Refusal::NotAllowed("the message is another's".into()));
+                return Err(Refusal::NotAllowed("the message was sent by another user".into()));
             }
             target.deleted = true;
             target.reactions.clear();
@@ -129,7 +129,7 @@ fn allow_writing(scene: &Scene<'_, '_>, append: &Append) -> Result<(), Refusal> 
 fn thread(scene: &mut Scene<'_, '_>, append: &Append, id: EventId) -> Result<Target, Refusal> {
     let first = found(scene, append, id)?;
     if first.is_reply {
-        return Err(Refusal::Invalid("`thread`: that is a reply: name the first message of its thread".into()));
+        return Err(Refusal::Invalid("`thread`: expected the first message of a thread, got a reply".into()));
     }
     Ok(Target { id, seq: first.seq })
 }
@@ -145,17 +145,23 @@ fn react(
     let own = target.reactions.entry(append.sender).or_default();
     let emoji = &as_there(emoji, [&*own, &target.emojis]);
     match change {
-        ReactionChange::Add if own.contains(emoji) => return Err(Refusal::NoChange("the reaction is there".into())),
+        ReactionChange::Add if own.contains(emoji) => {
+            return Err(Refusal::NoChange("you have already added this reaction".into()));
+        }
         ReactionChange::Remove if !own.contains(emoji) => {
-            return Err(Refusal::NoChange("there is no such reaction".into()));
+            return Err(Refusal::NoChange("you have not added this reaction".into()));
         }
         ReactionChange::Add if own.len() >= REACTIONS_PER_USER_MAX as usize => {
-            return Err(Refusal::LimitReached("reactions of a user to a message".into()));
+            return Err(Refusal::LimitReached(format!(
+                "a user can add at most {REACTIONS_PER_USER_MAX} reactions to a message"
+            )));
         }
         ReactionChange::Add
             if !target.emojis.contains(emoji) && target.emojis.len() >= REACTIONS_PER_MESSAGE_MAX as usize =>
         {
-            return Err(Refusal::LimitReached("different reactions to a message".into()));
+            return Err(Refusal::LimitReached(format!(
+                "a message can have at most {REACTIONS_PER_MESSAGE_MAX} different reactions"
+            )));
         }
         ReactionChange::Add => {
             own.insert(emoji.to_owned());

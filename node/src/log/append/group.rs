@@ -33,7 +33,7 @@ impl From<Refusal> for Not {
 
 pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i64) -> Result<Decision, Refusal> {
     if matches!(scene.conversation.kind, Kind::Direct(_)) {
-        return Err(Refusal::NotAllowed("a direct conversation has two members and no name".into()));
+        return Err(Refusal::NotAllowed("this command applies only to groups, not to direct conversations".into()));
     }
     let new = match &append.action {
         Action::Create { name, users } => create(scene, append, name, users).map_err(Not::from),
@@ -75,7 +75,7 @@ fn create(scene: &mut Scene<'_, '_>, append: &Append, name: &str, users: &[UserI
         .map(|(place, user)| GroupMember { user, role: if place == 0 { Role::Owner } else { Role::Member } })
         .collect();
     if members.is_empty() {
-        return Err(Refusal::Invalid("a group needs a member".into()));
+        return Err(Refusal::Invalid("a group needs at least one member".into()));
     }
     let body = GroupBody { name: Some(name.to_owned()), members, ..GroupBody::default() };
     Ok(join(scene, EventKind::Created, body))
@@ -85,7 +85,7 @@ fn rename(scene: &mut Scene<'_, '_>, append: &Append, new_name: &str) -> Result<
     scene.conversation.allow(append, Right::Change)?;
     let Kind::Group { name, .. } = &mut scene.conversation.kind else { return Err(Refusal::Internal) };
     if name == new_name && !append.is_imported() {
-        return Err(Refusal::NoChange("the name is the same".into()));
+        return Err(Refusal::NoChange("the group already has this name".into()));
     }
     *name = new_name.to_owned();
     let body = GroupBody { name: Some(new_name.to_owned()), ..GroupBody::default() };
@@ -101,11 +101,11 @@ fn add(scene: &mut Scene<'_, '_>, append: &Append, users: &[UserId]) -> Result<N
         .map(|&user| GroupMember { user, role: Role::Member })
         .collect();
     if members.is_empty() {
-        return Err(Refusal::NoChange("all of them are members".into()));
+        return Err(Refusal::NoChange("all of these users are already members".into()));
     }
     members.retain(|member| is_willing(append, member.user));
     if members.is_empty() {
-        return Err(Refusal::NotAllowed("they do not let you add them to groups".into()));
+        return Err(Refusal::NotAllowed("these users do not allow you to add them to groups".into()));
     }
     grow(scene, members)
 }
@@ -117,14 +117,14 @@ fn is_willing(append: &Append, user: UserId) -> bool {
 /// Adds a sender whom the group admits.
 fn enter(scene: &mut Scene<'_, '_>, append: &Append) -> Result<NewEvent, Refusal> {
     if scene.conversation.member(append.sender).is_some() {
-        return Err(Refusal::NoChange("you are a member".into()));
+        return Err(Refusal::NoChange("you are already a member".into()));
     }
     grow(scene, vec![GroupMember { user: append.sender, role: Role::Member }])
 }
 
 fn grow(scene: &mut Scene<'_, '_>, members: Vec<GroupMember>) -> Result<NewEvent, Refusal> {
     if scene.conversation.member_count + members.len() as u64 > GROUP_MEMBERS_MAX {
-        return Err(Refusal::LimitReached("members of a group".into()));
+        return Err(Refusal::LimitReached(format!("a group can have at most {GROUP_MEMBERS_MAX} members")));
     }
     let settings_seq = scene.conversation.settings.get().map(|settings| settings.seq);
     Ok(join(scene, EventKind::Joined, GroupBody { members, settings_seq, ..GroupBody::default() }))
@@ -152,7 +152,7 @@ fn join(scene: &mut Scene<'_, '_>, kind: EventKind, mut body: GroupBody) -> NewE
 fn remove(scene: &mut Scene<'_, '_>, append: &Append, users: &[UserId]) -> Result<NewEvent, Not> {
     let own = scene.conversation.require(append, Role::Admin)?;
     if append.authority == Authority::Member && users.contains(&append.sender) {
-        return Err(Refusal::Invalid("to go oneself, leave".into()).into());
+        return Err(Refusal::Invalid("use `conversation:leave` to remove yourself".into()).into());
     }
     let mut listed = HashSet::new();
     let present: Vec<(UserId, Member)> = users
@@ -161,10 +161,10 @@ fn remove(scene: &mut Scene<'_, '_>, append: &Append, users: &[UserId]) -> Resul
         .filter_map(|&user| Some((user, *scene.conversation.member(user)?)))
         .collect();
     if present.is_empty() {
-        return Err(Refusal::NoChange("none of them is a member".into()).into());
+        return Err(Refusal::NoChange("none of these users is a member".into()).into());
     }
     if own < Role::Owner && present.iter().any(|(_, member)| member.role > Role::Member) {
-        return Err(Refusal::NotAllowed("an admin removes plain members only".into()).into());
+        return Err(Refusal::NotAllowed("only an owner can remove an admin or an owner".into()).into());
     }
     part(scene, &present)
 }
@@ -217,12 +217,12 @@ fn successor(scene: &Scene<'_, '_>, gone: &[(UserId, Member)]) -> Result<Option<
 
 fn set_role(scene: &mut Scene<'_, '_>, append: &Append, user: UserId, role: Role) -> Result<NewEvent, Not> {
     scene.conversation.require(append, Role::Owner)?;
-    let member = *scene.conversation.member(user).ok_or_else(|| Refusal::Invalid("not a member".into()))?;
+    let member = *scene.conversation.member(user).ok_or_else(|| Refusal::Invalid("the user is not a member".into()))?;
     if member.role == role && !append.is_imported() {
-        return Err(Refusal::NoChange("the member has this role".into()).into());
+        return Err(Refusal::NoChange("the member already has this role".into()).into());
     }
     if member.role == Role::Owner && role != Role::Owner && !has_another_owner(scene, append, user)? {
-        return Err(Refusal::NotAllowed("a group has an owner: name another first".into()).into());
+        return Err(Refusal::NotAllowed("a group must have an owner; make another member an owner first".into()).into());
     }
     scene.conversation.set_role(user, role);
     write(scene, user, role, member.joined_seq, None);

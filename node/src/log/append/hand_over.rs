@@ -26,7 +26,7 @@ pub(super) fn decide(
     payload_hash: i64,
 ) -> Result<Decision, Refusal> {
     let HandOver { from, into, .. } = *it;
-    let gone = *scene.conversation.member(from).ok_or_else(|| Refusal::NoChange("the user is no member".into()))?;
+    let gone = *scene.conversation.member(from).ok_or_else(|| Refusal::NoChange("the user is not a member".into()))?;
     let heir = heir(scene, it, &gone)?;
     let Standing { read_seq, read_message_no, .. } = heir.standing;
     let succession = Succession { from, into, joined_seq: heir.joined_seq, read_seq, read_message_no };

@@ -36,14 +36,16 @@ pub fn check(append: &Append) -> Result<(), Refusal> {
     }
     if let Some(peer) = append.direct_peer {
         if append.action.kind() != EventKind::Message {
-            return invalid("only a message begins a direct conversation");
+            return invalid("a direct conversation must start with a message");
         }
         if DirectPair::new(append.sender, peer).conversation_id() != append.conversation {
-            return invalid("the conversation is not the direct one of these two users");
+            return invalid("the id does not match the direct conversation of these two users");
         }
     }
     match &append.action {
-        Action::Create { .. } if append.conversation.is_direct() => invalid("the id of a direct conversation"),
+        Action::Create { .. } if append.conversation.is_direct() => {
+            invalid("a group cannot use a direct conversation's id")
+        }
         Action::Create { name, .. } | Action::Rename { name } if name.contains('\0') => {
             invalid("a name must not contain a NUL character")
         }
@@ -51,11 +53,11 @@ pub fn check(append: &Append) -> Result<(), Refusal> {
         Action::Create { users, .. } | Action::Add { users } | Action::Remove { users }
             if users.len() > GROUP_CHANGE_USERS_MAX =>
         {
-            invalid("too many users")
+            invalid(&format!("expected at most {GROUP_CHANGE_USERS_MAX} users, got {}", users.len()))
         }
-        Action::Add { users } | Action::Remove { users } if users.is_empty() => invalid("no users"),
+        Action::Add { users } | Action::Remove { users } if users.is_empty() => invalid("expected at least one user"),
         Action::HandOver(it) if it.from == it.into || append.authority != Authority::App => {
-            invalid("only the app merges, and only two users")
+            invalid("only the app can merge users, and the two users must differ")
         }
         Action::Update(change) => change.value().validate().map_err(|error| Refusal::Invalid(error.message)),
         _ => Ok(()),

@@ -355,7 +355,7 @@ fn imagined(request: &Request) -> Result<Option<Kind>, Refusal> {
         Request::Block(block) => {
             let pair = DirectPair::new(block.user, block.peer);
             if pair.conversation_id() != block.conversation || pair.lo() == pair.hi() {
-                return Err(Refusal::Invalid("not the direct conversation of two users".into()));
+                return Err(Refusal::Invalid("expected the direct conversation of two different users".into()));
             }
             Ok(Some(Kind::Direct(pair)))
         }

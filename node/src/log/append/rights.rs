@@ -54,7 +54,7 @@ impl Conversation {
         let role = self.member(append.sender).ok_or(Refusal::NotFound)?.role;
         if role < lowest {
             let who = if lowest == Role::Owner { "an owner" } else { "an admin" };
-            return Err(Refusal::NotAllowed(format!("that takes {who}")));
+            return Err(Refusal::NotAllowed(format!("you must be {who} to do this")));
         }
         Ok(role)
     }

@@ -78,15 +78,15 @@ fn note(command: &mut Command, result: &Result<Answer, Refusal>) {
         Ok(Answer::Append(appended)) => {
             step.note("event", appended.id);
             let (seq, event) = (appended.seq, appended.id);
-            tracing::debug!(trace_id = step.id(), %conversation, %seq, %event, "an event is acknowledged");
+            tracing::debug!(trace_id = step.id(), %conversation, %seq, %event, "event acknowledged");
         }
         Ok(_) => {
             let command = command.request.as_str();
-            tracing::debug!(trace_id = step.id(), %conversation, command, "a command is carried out");
+            tracing::debug!(trace_id = step.id(), %conversation, command, "command executed");
         }
         Err(refusal) => {
             step.fail(refusal);
-            tracing::debug!(trace_id = step.id(), %conversation, %refusal, "a command is refused");
+            tracing::debug!(trace_id = step.id(), %conversation, %refusal, "command refused");
         }
     }
 }
@@ -123,7 +123,7 @@ fn unavailable(
     commands: Vec<(Command, Refusal)>,
     tell: impl Fn(Command, Result<Answer, Refusal>),
 ) {
-    tracing::warn!(store = %store.id(), error = %clock::chain(error), "refusals cannot be confirmed");
+    tracing::warn!(store = %store.id(), error = %clock::chain(error), "failed to confirm slot ownership before refusing commands");
     for (command, _) in commands {
         tell(command, Err(Refusal::StoreUnavailable));
     }

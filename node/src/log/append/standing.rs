@@ -24,7 +24,7 @@ pub(super) fn mark(scene: &mut Scene<'_, '_>, mark: &Mark) -> Result<Decision, R
         return Err(Refusal::NotFound);
     }
     if mark.delivered.max(mark.read) > conversation.last_seq {
-        return Err(Refusal::Invalid(format!("`seq` is above the newest event, {}", conversation.last_seq)));
+        return Err(Refusal::Invalid(format!("`seq` must be at most {}, the newest event's", conversation.last_seq)));
     }
     let mut new = old;
     if mark.read > old.read_seq {
@@ -59,7 +59,7 @@ pub(super) fn block(scene: &mut Scene<'_, '_>, block: &Block) -> Result<Decision
     let is_pair = matches!(scene.conversation.kind, Kind::Direct(pair)
         if pair.contains(block.user) && pair.contains(block.peer) && block.user != block.peer);
     if !is_pair {
-        return Err(Refusal::Invalid("not the direct conversation of these two users".into()));
+        return Err(Refusal::Invalid("the id does not match the direct conversation of these two users".into()));
     }
     // Its blocks have moved to the conversation that continues it.
     if scene.conversation.continuation().is_some() && block.change == BlockChange::Unblock {

@@ -42,7 +42,7 @@ pub(super) fn decide(
         changed.push("name");
     }
     if changed.is_empty() && !append.is_imported() {
-        return Err(Refusal::NoChange("all of it is so already".into()));
+        return Err(Refusal::NoChange("the conversation already has these settings".into()));
     }
     settings.seq = scene.conversation.last_seq.next();
     settings.had_read_timers |= settings.timer().is_some_and(|timer| timer.from == TimerStart::Reading);
@@ -66,7 +66,7 @@ fn allow_in_direct(conversation: &Conversation, append: &Append, change: &Conver
         (others.retention_days, others.retention_messages) = (None, None);
     }
     if name.is_some() || invite.is_some() || withdraw.is_some() || !others.is_empty() {
-        return Err(Refusal::NotAllowed("a direct conversation has pins, a timer and `custom` only".into()));
+        return Err(Refusal::NotAllowed("a direct conversation supports only pins, a timer and `custom`".into()));
     }
     if append.authority == Authority::Member && conversation.is_blocked() {
         conversation.require_open()?;
@@ -98,7 +98,9 @@ fn change_pins(
     pins.retain(|pin| Some(pin.message_id) != change.unpin);
     let Some(message_id) = change.pin.filter(|id| pins.iter().all(|pin| pin.message_id != *id)) else { return Ok(()) };
     if pins.len() >= PINS_MAX {
-        return Err(Refusal::LimitReached("pinned messages of a conversation".into()));
+        return Err(Refusal::LimitReached(format!(
+            "a conversation can have at most {PINS_MAX} pinned messages; unpin one first"
+        )));
     }
     pins.push(Pin { message_id, message_seq: target(scene, append, message_id)?.seq });
     Ok(())
@@ -125,11 +127,13 @@ fn change_invitations(
     }
     let Some(new) = new else { return Ok(()) };
     if new.expires_at_ms <= scene.moment.now_ms {
-        return Err(Refusal::Invalid("`expires_at_ms` is in the past: want milliseconds since 1970".into()));
+        return Err(Refusal::Invalid("`expires_at_ms` is in the past: expected milliseconds since 1970".into()));
     }
     invitations.retain(|it| it.expires_at_ms > scene.moment.now_ms);
     if invitations.len() >= INVITATIONS_MAX {
-        return Err(Refusal::LimitReached("invitations of a group".into()));
+        return Err(Refusal::LimitReached(format!(
+            "a group can have at most {INVITATIONS_MAX} invitations; withdraw one first"
+        )));
     }
     invitations.push(new);
     Ok(())

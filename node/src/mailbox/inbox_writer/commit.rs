@@ -45,7 +45,7 @@ impl InboxWriter {
                     self.memory.committed(batch);
                 }
                 Committed::Fenced(slots) => {
-                    tracing::info!(?slots, "deposed: slots belong to another owner or epoch");
+                    tracing::info!(?slots, "lost ownership of slots: they have another owner or epoch");
                     for slot in slots {
                         self.cache.profiles_in_doubt(&take_slot(&mut batch, slot));
                         self.forget_slot(slot);
@@ -95,7 +95,7 @@ impl InboxWriter {
                 }
                 Recovery::Deposed(slots) => return Ok(Committed::Fenced(slots)),
                 Recovery::Refused(error) => {
-                    tracing::warn!(store = %self.lane.store_id(), error = %clock::chain(&error), rows = batch.rows.len(), "fold refused");
+                    tracing::warn!(store = %self.lane.store_id(), error = %clock::chain(&error), rows = batch.rows.len(), "the store rejected an inbox update");
                     return Ok(Committed::Refused);
                 }
             }

@@ -110,7 +110,7 @@ impl InboxWriter {
         questions: &mut u32,
     ) -> Filled {
         metrics::counter!(names::INBOX_GAPS_TOTAL).increment(1);
-        tracing::warn!(conversation = %event.conversation, seq = %event.seq, "a gap in a mailbox: asking the conversation's owner");
+        tracing::warn!(conversation = %event.conversation, seq = %event.seq, "gap in a mailbox; fetching the missing state from the conversation's owner");
         let mut answered = false;
         while let Folded::Gap { after } = fold(row.as_ref(), user, membership, event) {
             if *questions == 0 {

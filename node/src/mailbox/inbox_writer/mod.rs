@@ -157,7 +157,7 @@ impl InboxWriter {
         }
 
         if let Err(error) = self.memory.load(self.lane.store(), &round).await {
-            tracing::warn!(store = %self.lane.store_id(), error = %clock::chain(&error), "mailboxes cannot be loaded");
+            tracing::warn!(store = %self.lane.store_id(), error = %clock::chain(&error), "failed to load mailboxes");
             self.broken.extend(round.folds.iter().map(|fold| (fold.from, fold.slot)));
             round.refuse(&Refusal::StoreUnavailable);
             return Ok(());

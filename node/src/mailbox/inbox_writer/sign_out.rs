@@ -43,7 +43,9 @@ impl SignOutJob {
         let current = self.refuses_caller(committed);
         let is_done = match &self.target {
             SignOutTarget::One(sign_in) if !current && self.has_timeless_caller() && !committed.refuses(sign_in) => {
-                return Answer::Refused(Refusal::LimitReached("signed-out tokens without `iat`".into()));
+                return Answer::Refused(Refusal::LimitReached(
+                    "too many tokens without `iat` are signed out; issue tokens with `iat`".into(),
+                ));
             }
             _ if !current => true,
             SignOutTarget::One(sign_in) => committed.refuses(sign_in),

@@ -119,7 +119,7 @@ async fn look_up(store: Option<Store>, load: Load) -> Loaded {
         Ok(Ok(found)) => Ok(found),
         Ok(Err(StoreError::NotOwner)) => Err(Refusal::NotServing),
         Ok(Err(error)) => {
-            tracing::warn!(store = %store.id(), error = %clock::chain(&error), "who may see whom cannot be looked up");
+            tracing::warn!(store = %store.id(), error = %clock::chain(&error), "failed to look up presence permissions");
             Err(Refusal::StoreUnavailable)
         }
         Err(_) => Err(Refusal::StoreUnavailable),

@@ -92,7 +92,7 @@ pub async fn run(client: RedisClient, inputs: RedisInputs, stop: CancellationTok
         for commands in commands.chunks(COMMANDS_PER_PIPELINE) {
             if let Err(error) = publisher.publish(commands).await {
                 metrics::counter!(names::PRESENCE_FAILURES_TOTAL).increment(1);
-                tracing::debug!(error = %clock::chain(&error), "presence is not published: Redis is away");
+                tracing::debug!(error = %clock::chain(&error), "failed to publish presence: Redis is unavailable");
                 break;
             }
         }

@@ -65,7 +65,7 @@ impl Sessions {
             }
             let mut step = self.traces.step("delivery", event.trace);
             step.note("event", event.record.id);
-            tracing::debug!(trace_id = step.id(), event = %event.record.id, "an event has come to mailboxes");
+            tracing::debug!(trace_id = step.id(), event = %event.record.id, "event reached mailboxes");
             event.trace = step.trace();
             if step.is_recorded() {
                 steps.push(step);

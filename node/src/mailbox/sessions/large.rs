@@ -14,7 +14,7 @@ impl Sessions {
         let Announcement { event, joining, leaving } = announcement;
         let record = &event.record;
         let trace_id = event.trace.map(tracing::field::display);
-        tracing::debug!(trace_id, event = %record.id, "an event of a large group is announced");
+        tracing::debug!(trace_id, event = %record.id, "large group event announced");
         for user in &leaving {
             let dropped = self.large.leaves(*user, record.conversation, record.seq);
             self.interest.remove(dropped);

@@ -236,7 +236,7 @@ impl Sessions {
             let sent = batch.finish().into_iter().try_for_each(|part| router.connection.notify(Notice::Push(part)));
             if let Err(error) = sent {
                 // Closed: the router re-attaches, and its clients are told to resync. Full: likewise, once we hang up.
-                tracing::warn!(router = %router.connection.peer(), %error, "pushes dropped");
+                tracing::warn!(router = %router.connection.peer(), %error, "pushes dropped; closing the connection to the router");
                 router.connection.close("pushes were dropped");
             }
         }

@@ -108,8 +108,8 @@ impl Shelf {
                     self.0.ready.send_replace(Some(connection));
                     self.0.broken.notified().await;
                 }
-                Ok(Err(error)) => tracing::debug!(%error, "nothing is cached: Redis is away"),
-                Err(_) => tracing::debug!("nothing is cached: Redis does not answer"),
+                Ok(Err(error)) => tracing::debug!(%error, "cache disabled: failed to connect to Redis"),
+                Err(_) => tracing::debug!("cache disabled: connecting to Redis timed out"),
             }
             sleep(PAUSE).await;
         }
@@ -156,8 +156,8 @@ impl Shelf {
         let is_first = self.0.ready.send_if_modified(|ready| ready.take().is_some());
         if is_first {
             match error {
-                Some(error) => tracing::warn!(%error, "nothing is cached until Redis is back"),
-                None => tracing::warn!("nothing is cached until Redis is back: it did not answer in time"),
+                Some(error) => tracing::warn!(%error, "cache disabled until Redis recovers"),
+                None => tracing::warn!("cache disabled until Redis recovers: a request timed out"),
             }
             self.0.broken.notify_one();
         }

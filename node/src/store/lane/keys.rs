@@ -42,12 +42,25 @@ pub struct KeysKept {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum KeyWriteRefused {
-    #[error("the id is another device's, or one that was removed")]
+    #[error("the id belongs to another device or to a removed one")]
     Conflict,
     #[error("no such device")]
     NotFound,
-    #[error("a limit is reached: {0}")]
-    LimitReached(&'static str),
+    #[error("limit reached: {0}")]
+    LimitReached(KeyLimit),
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum KeyLimit {
+    #[error(
+        "too many devices: remove one first (a user can have at most {KEY_DEVICES_MAX}, \
+         or {KEY_DEVICES_EVER_MAX} including removed ones)"
+    )]
+    Devices,
+    #[error("a device can have at most {ONE_TIME_KEYS_MAX} unclaimed one-time keys")]
+    OneTimeKeys,
+    #[error("a backup can have at most {BACKUP_ENTRIES_MAX} entries")]
+    BackupEntries,
 }
 
 /// Keys that somebody wants to begin sessions with.
@@ -156,8 +169,8 @@ impl Lane {
             Ok(match row.try_get::<_, i16>(0)? {
                 0 => KeysKept::done(KeysWritten::PutDevice { one_time_keys }),
                 1 => KeysKept::refused(KeyWriteRefused::Conflict),
-                2 => KeysKept::refused(KeyWriteRefused::LimitReached("too many devices: remove one first")),
-                _ => KeysKept::refused(KeyWriteRefused::LimitReached("one-time keys that nobody has claimed")),
+                2 => KeysKept::refused(KeyWriteRefused::LimitReached(KeyLimit::Devices)),
+                _ => KeysKept::refused(KeyWriteRefused::LimitReached(KeyLimit::OneTimeKeys)),
             })
         };
         rows.iter().map(kept).collect()
@@ -283,7 +296,7 @@ impl Lane {
         let kept = |row: &Row| {
             Ok(match row.try_get(0)? {
                 true => KeysKept::done(KeysWritten::PutBackupEntries),
-                false => KeysKept::refused(KeyWriteRefused::LimitReached("entries of a backup")),
+                false => KeysKept::refused(KeyWriteRefused::LimitReached(KeyLimit::BackupEntries)),
             })
         };
         rows.iter().map(kept).collect()

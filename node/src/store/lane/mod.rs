@@ -139,7 +139,7 @@ impl Lane {
         match &opened {
             Ok(()) => {
                 if let Some(Trouble { failures, seconds }) = self.unreached.worked(Instant::now()) {
-                    tracing::info!(%store, failures, seconds, "the store is reached again");
+                    tracing::info!(%store, failures, seconds, "the store is reachable again");
                 }
             }
             Err(StoreError::LaneFenced) => {}

@@ -94,7 +94,7 @@ impl Lane {
         let has_ended = found.ended_at_ms.is_some();
         if known.into != into && (known.is_committed || !has_ended) {
             return Ok(Answer::Refused(Refusal::NotAllowed(
-                "the user is merged, or being merged, into another".into(),
+                "the user is already merged, or being merged, into a different user".into(),
             )));
         }
         if has_ended {

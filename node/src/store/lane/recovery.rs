@@ -26,7 +26,7 @@ pub enum Recovery {
 
 /// This process must end.
 #[derive(Debug, thiserror::Error)]
-#[error("a newer incarnation of this node runs")]
+#[error("a newer incarnation of this node is running")]
 pub struct Superseded;
 
 impl Lane {

@@ -127,14 +127,14 @@ impl Lane {
         ];
         let rows = self.ask_of_slot(FILE, owned, now_ms, &params).await?;
         let waiting = match report.map(|it| it.kind) {
-            None => "removals of a user are running",
-            Some(ReportKind::Held) => "messages of a user wait for review",
-            Some(_) => "reports of a user wait for a moderator",
+            None => "message removals in progress",
+            Some(ReportKind::Held) => "messages awaiting review",
+            Some(_) => "open reports",
         };
         Ok(match rows.first().map(|row| row.try_get(0)).transpose()? {
             Some("done") => Ok(()),
             Some("conflict") => Err(Refusal::Conflict),
-            Some("full") => Err(Refusal::LimitReached(format!("{most} {waiting}"))),
+            Some("full") => Err(Refusal::LimitReached(format!("a user can have at most {most} {waiting}"))),
             _ => return Err(StoreError::Unreadable("report")),
         })
     }

@@ -89,7 +89,7 @@ impl Lane {
             &STEP_EVENTS,
         ];
         let rows = self.ask_for_slot(EXPIRE, owned, &params).await?;
-        let row = rows.first().ok_or(StoreError::Unreadable("a step of retention"))?;
+        let row = rows.first().ok_or(StoreError::Unreadable("the result of a retention step"))?;
         Ok(ExpiryStep {
             disappeared: counter(row.try_get(0)?),
             expired: counter(row.try_get(1)?),

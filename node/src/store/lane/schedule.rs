@@ -57,8 +57,10 @@ impl Lane {
         };
         Ok(match rows.first().map(|row| row.try_get(0)).transpose()? {
             Some("done") => Ok(()),
-            Some("over") => Err(Refusal::NotAllowed("it has been sent or cancelled".into())),
-            Some("full") => Err(Refusal::LimitReached("scheduled messages of a user".into())),
+            Some("over") => Err(Refusal::NotAllowed("the scheduled message was already sent or cancelled".into())),
+            Some("full") => Err(Refusal::LimitReached(format!(
+                "a user can have at most {SCHEDULED_MAX} scheduled messages, of {SCHEDULED_BYTES} bytes in total"
+            ))),
             Some("unknown") => Err(Refusal::NotFound),
             _ => return Err(StoreError::Unreadable("schedule")),
         })

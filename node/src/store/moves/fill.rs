@@ -132,10 +132,8 @@ impl MoveEnd {
         let row = self.client.query_one(SYNCED, &[&self.name(filling)]).await?;
         match row.try_get::<_, Option<bool>>(1)? {
             Some(false) => Ok(counter(row.try_get(0)?)),
-            Some(true) => {
-                Err(StoreError::Unreadable("a subscription of a move that met an error: see the store's log"))
-            }
-            None => Err(StoreError::Unreadable("no subscription of the move")),
+            Some(true) => Err(StoreError::Unreadable("the move's subscription failed; see the Postgres log")),
+            None => Err(StoreError::Unreadable("the move's subscription is missing")),
         }
     }
 

@@ -17,7 +17,7 @@ use crate::{
 impl Committer {
     pub(super) fn give_up(&self, commands: Vec<Command>) {
         for command in commands {
-            tracing::error!(slot = %command.slot, conversation = %command.request.conversation(), "a command can neither be committed nor found");
+            tracing::error!(slot = %command.slot, conversation = %command.request.conversation(), "giving up on a command: its commit failed and no earlier result was found");
             self.answer(command, Err(Refusal::Internal));
         }
     }
@@ -50,7 +50,7 @@ impl Committer {
 
     /// The store cannot take the batch now, or one command of it never: find out which.
     pub(super) fn refused(&mut self, commands: Vec<Command>, error: &StoreError) {
-        tracing::warn!(store = %self.lane.store_id(), error = %clock::chain(error), events = commands.len(), "commit refused");
+        tracing::warn!(store = %self.lane.store_id(), error = %clock::chain(error), events = commands.len(), "the store rejected a commit");
         if commands.len() > 1 && matches!(error, StoreError::Rejected(_)) {
             let given_up = self.backlog.try_one_by_one(commands);
             return self.give_up(given_up);
@@ -68,7 +68,7 @@ impl Committer {
 
     /// Nothing that is remembered of the store is right. Its slots are opened again at new epochs, once the cluster knows.
     pub(super) fn tell_of_loss(&mut self, lost: Slot) {
-        tracing::error!(store = %self.lane.store_id(), slot = %lost, "the store has lost messages that were acknowledged: a standby that was behind, or a backup?");
+        tracing::error!(store = %self.lane.store_id(), slot = %lost, "the store has lost messages that were acknowledged; check whether a lagging standby was promoted or a backup restored");
         if let Some(epoch) = self.log.epoch(lost) {
             self.outlets.losses.found(lost, epoch);
         }

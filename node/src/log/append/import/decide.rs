@@ -126,10 +126,10 @@ impl Importer<'_, '_> {
         let why = match (refusal, &entry.what) {
             (Refusal::NoChange(_), _) => return ImportOutcome::Known,
             (Refusal::NotFound, _) if !exists && entry.conversation.is_direct() => {
-                "a direct conversation begins with a message by one of its two users"
+                "a direct conversation must start with a message from one of its two users"
             }
             (Refusal::NotFound, _) if !exists => {
-                "no such conversation: its line must come first, and that of a direct one in every import that names it"
+                "no such conversation: put its line first (for a direct conversation, in every import that uses it)"
             }
             (Refusal::NotFound, Imported::Mark { .. }) => "the user is not a member",
             (Refusal::NotFound, _) => "the message is deleted",
@@ -142,6 +142,6 @@ impl Importer<'_, '_> {
 fn repeated(is_the_same: bool) -> ImportOutcome {
     match is_the_same {
         true => ImportOutcome::Known,
-        false => ImportOutcome::Refused("this id is there already, with another time or content".to_owned()),
+        false => ImportOutcome::Refused("this id already exists with a different time or content".to_owned()),
     }
 }

@@ -63,7 +63,7 @@ impl<C: Copy + Eq + Hash> Board<C> {
             |user: &&UserId| known.is_none_or(|known| !known.contains(&Sight { user: **user, watcher: watch.watcher }));
         let new = watch.users.iter().filter(is_new).count();
         if known.map_or(0, HashSet::len) + new > PRESENCE_USERS_MAX {
-            return Err(Refusal::LimitReached(format!("a session watches up to {PRESENCE_USERS_MAX} users")));
+            return Err(Refusal::LimitReached(format!("a session can watch at most {PRESENCE_USERS_MAX} users")));
         }
         if self.watches + new > WATCHES_MAX || self.pending.len() >= PENDING_MAX {
             return Err(Refusal::Overloaded { retry_after_ms: RETRY_AFTER_MS });
