@@ -30,12 +30,9 @@ pub fn python_tools() -> PathBuf {
 }
 
 /// A Python that has the client's package, in an environment of its own in this folder.
+/// The tools' pip installs it: giving each environment a pip takes several seconds.
 pub fn python_with_the_package(folder: &Path) -> PathBuf {
-    python_with(&made("python", ".whl"), &folder.join("venv"))
-}
-
-/// A Python environment with this package. The tools' pip installs it: giving each environment a pip takes several seconds.
-pub fn python_with(wheel: &Path, venv: &Path) -> PathBuf {
+    let (wheel, venv) = (made("python", ".whl"), folder.join("venv"));
     let (tools, python) = (python_tools().join("bin/python3"), venv.join("bin/python3"));
     run(Command::new(&tools).args(["-m", "venv", "--without-pip"]).arg(venv));
     let install = ["install", "--quiet", "--disable-pip-version-check", "--no-index", "--no-deps"];

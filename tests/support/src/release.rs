@@ -1,4 +1,4 @@
-//! What earlier releases have left: `shared/releases`, beside the checkout, which its `README.md` describes.
+//! The data and programs of earlier releases: see `tests/releases/README.md`.
 
 use std::{
     fs,
@@ -6,36 +6,45 @@ use std::{
     process::Command,
 };
 
-use crate::bindings::{files, run};
+use crate::{bindings::run, target_folder};
 
-/// One of them.
-#[derive(Debug, Clone)]
+/// An earlier release.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Release {
-    folder: PathBuf,
+    pub version: &'static str,
+    /// The highest cluster level that it supports.
+    pub level: u64,
 }
 
 impl Release {
-    /// By the commit that it was built from. `None`, and a word about it, where nothing of it is kept here: there a test has
-    /// nothing to try.
-    pub fn kept(commit: &str) -> Option<Self> {
-        let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../../shared/releases").join(commit);
-        if folder.is_dir() {
-            return Some(Self { folder });
-        }
-        eprintln!("not tried: there is no {}", folder.display());
-        None
+    pub const V0_1_0: Self = Self { version: "0.1.0", level: 0 };
+    pub const V0_2_0: Self = Self { version: "0.2.0", level: 6 };
+
+    /// One of its files in the repository.
+    pub fn file(self, name: &str) -> PathBuf {
+        PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../releases").join(self.version).join(name)
     }
 
-    /// One of its files, by the end of its name.
-    pub fn file(&self, ends: &str) -> PathBuf {
-        let found = files(&self.folder).into_iter().find(|path| path.to_string_lossy().ends_with(ends));
-        found.unwrap_or_else(|| panic!("no {ends} in {}", self.folder.display()))
-    }
-
-    /// Unpacks one of its archives into a folder, which is made where there is none. What is compressed by zstd wants the program
-    /// of that name, which `scripts/test` installs.
-    pub fn unpack(&self, ends: &str, into: &Path) {
+    /// Unpacks one of its archives into a folder, which is created if it is missing.
+    pub fn unpack(self, name: &str, into: &Path) {
         fs::create_dir_all(into).expect("a folder can be made");
-        run(Command::new("tar").arg("-xf").arg(self.file(ends)).arg("-C").arg(into));
+        run(Command::new("tar").arg("-xf").arg(self.file(name)).arg("-C").arg(into));
+    }
+
+    /// Unpacks one of its npm packages, as `package/` in the folder.
+    pub fn unpack_npm(self, package: &str, into: &Path) {
+        self.unpack(&format!("{package}-{}.tgz", self.version), into);
+    }
+
+    /// One of its programs. Panics if it is missing.
+    pub fn program(self, name: &str) -> PathBuf {
+        let path = target_folder().join("releases").join(self.version).join(name);
+        assert!(path.is_file(), "{} is missing: run tests/releases/programs --build {}", path.display(), self.version);
+        path
+    }
+
+    /// A Python interpreter that has its client. Panics if it is missing.
+    pub fn python(self) -> PathBuf {
+        self.program("python")
     }
 }

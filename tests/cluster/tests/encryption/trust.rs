@@ -3,14 +3,13 @@
 use std::{
     fs,
     path::{Path, PathBuf},
-    process::Command,
 };
 
 use tertulia_client::{
     ClientError, ClientEventKind, ConversationId, DecryptState, FilePart, Message, NewFile, NewThumbnail, SendMessage,
     protocol::{ReportReason, ReportTarget},
 };
-use tertulia_test_support::{Cluster, Member, Release, eventually, terminal::json};
+use tertulia_test_support::{Cluster, Member, eventually};
 
 use crate::encryption::messages::{Phone, contains};
 
@@ -140,34 +139,5 @@ async fn signatures_of_devices_and_of_additions_reach_other_users() {
 
     tablet.client.forget_device(bea.client.device_id()).unwrap();
     assert_eq!(verified(1).await, [tablet.client.device_id()]);
-    cluster.assert_no_errors();
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_released_terminal_ignores_what_is_new_and_reads_the_text() {
-    let Some(release) = Release::kept("7dd36f5") else { return };
-    let cluster = Cluster::builder().nodes(1).with_bucket().start().await;
-    let folder = cluster.folder().join("earlier");
-    release.unpack("binaries.tar.zst", &folder);
-    let olga = async |arguments: &[&str]| {
-        let mut command = Command::new(folder.join("tertulia"));
-        command.args(["--router", &cluster.ws_url(1), "--as", "olga", "--data"]).arg(folder.join("olga"));
-        command.args(arguments).args(["--json", "--timeout", "30"]);
-        json(command).await
-    };
-    olga(&["sync"]).await;
-    let (ana, lost) = (Phone::new(&cluster, "ana", "phone").await, Phone::new(&cluster, "ana", "lost").await);
-    ana.client.devices(ana.user()).unwrap();
-    ana.client.forget_device(lost.client.device_id()).unwrap();
-    let group = ana.client.create_group("two", vec![cluster.login("olga").await.user]).unwrap();
-    ana.client.set_encrypted(group, true).unwrap();
-    let message = SendMessage { content: Some("a caption".into()), ..SendMessage::default() };
-    ana.client.send_files(group, message, vec![photo()]).unwrap();
-    eventually("the released terminal to read it", async || {
-        olga(&["tail"]).await.iter().any(|event| event["content"] == "a caption").then_some(())
-    })
-    .await;
-    olga(&["send", "--in", "two", "an answer"]).await;
-    ana.shows(group, &["a caption", "an answer"]).await;
     cluster.assert_no_errors();
 }

@@ -1,5 +1,5 @@
 //! A cluster of an earlier release becomes one of today's while people chat: process by process, in the order that
-//! docs/operate/operations.md gives. Whatever it consists of meanwhile, it works, and a process may go back. Once all are new, none may.
+//! docs/operate/operations.md gives. Whatever it consists of meanwhile, it works, and a process may go back. Once the level has risen, none may.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -7,20 +7,30 @@ use std::{
 };
 
 use serde_json::{Value, json};
-use tertulia_shard_map::{ConversationId, DirectPair, EventId, Seq, UserId};
+use tertulia_shard_map::{ConversationId, DirectPair, EventId, Level, Seq, UserId};
 use tertulia_test_support::{
-    Cluster, DEADLINE, Device, FakeFcm, Member, Release, SLOTS_RETURN, actor::message_in, client::message,
+    Builder, Cluster, DEADLINE, Device, FakeFcm, Member, Release, SLOTS_RETURN, actor::message_in, client::message,
     device::Held, eventually, eventually_within, within,
 };
 use tertulia_wire::{
     ReactionChange,
     client::{Command, CreateConversation, DeleteMessage, EditMessage, ReactToMessage, Reply},
+    cluster::{self, Outdated},
 };
 
 use crate::fixtures::{
     commands::{command, keep, send},
     talking::Talking,
 };
+
+release_tests! { v0_1_0, V0_1_0:
+    with_rollbacks_while_people_chat,
+}
+
+release_tests! { v0_2_0, V0_2_0:
+    each_process_once_while_people_chat,
+    with_rollbacks_while_people_chat,
+}
 
 /// People who talk all the time.
 const PAIRS: u32 = 2;
@@ -48,15 +58,6 @@ const STEPS: [(Member, As); 8] = [
 ];
 
 const LEVEL: u64 = 6;
-const TOO_OLD: &str = "the cluster is at level 6, and this process speaks level 0: start a newer release";
-
-/// What is started as of the earlier release in a cluster of today, and what it says then. A node does not get as far as to the
-/// others: it cannot open what it has kept of the cluster.
-const TURNED_AWAY: [(Member, &str); 3] = [
-    (Member::Router(2), TOO_OLD),
-    (Member::Worker(1), TOO_OLD),
-    (Member::Node(3), "format version 7, this build reads version 1"),
-];
 
 /// Ana, Bea and Caro, who have a group, and Dora, who is away and has a phone.
 struct Friends {
@@ -173,22 +174,27 @@ fn status(cluster: &Cluster) -> Value {
     serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {complaint}"))
 }
 
-/// Waits until the cluster knows which process speaks what.
-async fn knows_its_processes(cluster: &Cluster) {
+/// Waits until the cluster knows each process's level and version.
+async fn knows_its_processes(cluster: &Cluster, release: Release) {
+    // The first release does not report its version.
+    let earlier = json!([release.level, (release != Release::V0_1_0).then_some(release.version)]);
+    let today = json!([LEVEL, env!("CARGO_PKG_VERSION")]);
     let ours = cluster.members().into_iter().filter(|member| member.is_ours());
-    let wanted: BTreeMap<String, u64> =
-        ours.map(|member| (member.to_string(), if cluster.is_earlier(member) { 0 } else { LEVEL })).collect();
-    eventually(&format!("these levels to be known: {wanted:?}"), async || {
+    let wanted: BTreeMap<String, Value> =
+        ours.map(|it| (it.to_string(), if cluster.is_earlier(it) { earlier.clone() } else { today.clone() })).collect();
+    eventually(&format!("these levels and versions to be known: {wanted:?}"), async || {
         let status = status(cluster);
         let processes = status["processes"].as_array().expect("a list").iter();
-        let known = processes.map(|it| {
-            let (name, level) = (it["process"].as_str().expect("a name"), it["level"].as_u64().expect("a number"));
-            assert_eq!(it.get("version").is_some(), level > 0, "the first release does not say which it is: {it}");
-            (name.to_owned(), level)
-        });
+        let known = processes
+            .map(|it| (it["process"].as_str().expect("a name").to_owned(), json!([it["level"], it["version"]])));
         (known.collect::<BTreeMap<_, _>>() == wanted).then_some(())
     })
     .await;
+}
+
+async fn reaches_level(cluster: &Cluster, level: u64) {
+    let has_risen = async || (status(cluster)["level"] == level).then_some(());
+    eventually_within(&format!("the cluster to be at level {level}"), SLOTS_RETURN, has_risen).await;
 }
 
 /// By either release's `tertuliactl`.
@@ -198,41 +204,88 @@ fn verify(mut ctl: process::Command) {
     assert!(output.status.success(), "{}{complaint}", String::from_utf8_lossy(&output.stdout));
 }
 
-// `tertuliactl` blocks, and people go on chatting.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cluster_of_an_earlier_release_becomes_one_of_today_while_people_chat() {
-    let Some(earlier) = Release::kept("7dd36f5") else { return };
-    let fcm = FakeFcm::start().await;
-    let builder = Cluster::builder().workers(1).slots(8).patient().notifying_by(&fcm).release(&earlier);
+async fn start(builder: Builder, release: Release, fcm: &FakeFcm) -> Cluster {
+    let builder = builder.workers(1).slots(8).patient().notifying_by(fcm).release(&release);
     let cluster = builder.set("push.push_after_ms", 1_000).set("queue.resweep_ms", 1_000).start().await;
+    if release.level > 0 {
+        reaches_level(&cluster, release.level).await;
+    }
+    cluster
+}
+
+/// Processes of 0.1.0 cannot rejoin after the level has risen.
+async fn first_release_is_rejected(cluster: &Cluster) {
+    // Routers and workers log the response of today's nodes. A node fails earlier, on its own files and in its own words.
+    let too_old = Outdated { cluster: cluster::LEVEL, process: Level::ZERO }.to_string();
+    let reasons = [
+        (Member::Router(2), too_old.as_str()),
+        (Member::Worker(1), too_old.as_str()),
+        (Member::Node(3), "format version 7, this build reads version 1"),
+    ];
+    for (member, reason) in reasons {
+        assert!(cluster.terminate(member).await.success(), "{member}");
+        cluster.downgrade(member);
+        cluster.start(member);
+        let says_why = async || cluster.log(member).contains(reason).then_some(());
+        eventually(&format!("{member} to say {reason:?}"), says_why).await;
+        assert!(!cluster.is_ready(member).await, "{member} takes no part");
+        cluster.upgrade(member);
+        cluster.restart(member).await;
+    }
+}
+
+async fn each_process_once_while_people_chat(release: Release) {
+    let fcm = FakeFcm::start().await;
+    let cluster = start(Cluster::builder().set("router.drain_ms", 1_000), release, &fcm).await;
     let talking = Talking::start(&cluster, PAIRS, |_| [1, 2]).await;
     let mut friends = Friends::meet(&cluster).await;
     friends.live().await;
 
-    for (member, release) in STEPS {
-        restart(&cluster, member, release).await;
+    for member in (1..=3).map(Member::Node).chain((1..=2).map(Member::Router)).chain([Member::Worker(1)]) {
+        restart(&cluster, member, As::Today).await;
+        friends.live().await;
+    }
+    knows_its_processes(&cluster, release).await;
+    friends.dora_is_told(&fcm).await;
+    verify(cluster.binary("tertuliactl"));
+
+    talking.end(&cluster, 1).await;
+    friends.check(&cluster).await;
+    cluster.assert_no_errors();
+}
+
+async fn with_rollbacks_while_people_chat(release: Release) {
+    let fcm = FakeFcm::start().await;
+    let cluster = start(Cluster::builder(), release, &fcm).await;
+    let talking = Talking::start(&cluster, PAIRS, |_| [1, 2]).await;
+    let mut friends = Friends::meet(&cluster).await;
+    friends.live().await;
+
+    for (member, version) in STEPS {
+        restart(&cluster, member, version).await;
         friends.live().await;
         verify(cluster.binary("tertuliactl"));
-        knows_its_processes(&cluster).await;
-        assert_eq!(status(&cluster)["level"], 0, "there are old processes");
+        knows_its_processes(&cluster, release).await;
+        assert_eq!(status(&cluster)["level"], release.level, "there are old processes");
     }
     // The level waits for the same calm as slots that go back to their nodes: so it would rise now, but for the old worker.
     let is_balanced = async || (cluster.ctl(&["plan"]).status.code() == Some(0)).then_some(());
     eventually_within("every slot to be where it belongs", SLOTS_RETURN, is_balanced).await;
     friends.live().await;
     verify(cluster.first_binary("tertuliactl"));
-    assert_eq!(status(&cluster)["level"], 0, "the worker is an old one");
+    assert_eq!(status(&cluster)["level"], release.level, "the worker is an old one");
     let pinning = keep(friends.group, json!({ "pinned": true }));
-    let sign_out = command("session:sign_out", &json!({ "scope": "everywhere" }));
-    for new in [pinning.clone(), sign_out, send(friends.group, json!({ "content": "x", "custom": { "a": 1 } }))] {
-        let reply = cluster.connect(1, "ana").await.call(new).await;
-        assert!(matches!(&reply, Reply::Error(error) if error.message.contains("upgrade")), "{reply:?}");
+    if release == Release::V0_1_0 {
+        let sign_out = command("session:sign_out", &json!({ "scope": "everywhere" }));
+        for new in [pinning.clone(), sign_out, send(friends.group, json!({ "content": "x", "custom": { "a": 1 } }))] {
+            let reply = cluster.connect(1, "ana").await.call(new).await;
+            assert!(matches!(&reply, Reply::Error(error) if error.message.contains("upgrade")), "{reply:?}");
+        }
     }
 
     restart(&cluster, Member::Worker(1), As::Today).await;
-    let has_risen = async || (status(&cluster)["level"] == LEVEL).then_some(());
-    eventually_within("the cluster to be at today's level", SLOTS_RETURN, has_risen).await;
-    knows_its_processes(&cluster).await;
+    reaches_level(&cluster, LEVEL).await;
+    knows_its_processes(&cluster, release).await;
     cluster.wait_for_level().await;
     assert!(matches!(cluster.connect(1, "ana").await.call(pinning).await, Reply::Kept(_)));
     // Bea's device has been connected since before the level rose.
@@ -245,15 +298,8 @@ async fn a_cluster_of_an_earlier_release_becomes_one_of_today_while_people_chat(
 
     // An old worker takes notifications from Redis, whoever turns it away.
     friends.dora_is_told(&fcm).await;
-    for (member, reason) in TURNED_AWAY {
-        assert!(cluster.terminate(member).await.success(), "{member}");
-        cluster.downgrade(member);
-        cluster.start(member);
-        let says_why = async || cluster.log(member).contains(reason).then_some(());
-        eventually(&format!("{member} to say {reason:?}"), says_why).await;
-        assert!(!cluster.is_ready(member).await, "{member} takes no part");
-        cluster.upgrade(member);
-        cluster.restart(member).await;
+    if release == Release::V0_1_0 {
+        first_release_is_rejected(&cluster).await;
     }
     friends.live().await;
     friends.dora_is_told(&fcm).await;

@@ -154,7 +154,7 @@ impl Builder {
     /// Begins as a cluster of an earlier release, whose `tertuliactl` makes it; [`Cluster::upgrade`] has its processes follow one by
     /// one.
     pub fn release(mut self, release: &Release) -> Self {
-        self.release = Some(release.clone());
+        self.release = Some(*release);
         self
     }
 
@@ -202,7 +202,7 @@ impl Builder {
             postgres.add_disks(self.shape.stores);
         }
         let ours = self.shape.members().into_iter().filter(|member| member.is_ours());
-        let earlier = self.release.map(|release| Earlier::unpack(&release, &folder, ours));
+        let earlier = self.release.map(|release| Earlier::new(release, ours));
         Cluster {
             shape: self.shape,
             settings: self.settings,

@@ -1,5 +1,5 @@
 //! Today's processes on the data of a whole cluster of an earlier release: its archive `cluster-data.tar.zst`, which
-//! `cluster-data.md` beside it describes.
+//! `tests/releases/README.md` describes.
 
 use std::{
     fs,
@@ -8,21 +8,17 @@ use std::{
     process::Command,
 };
 
-use super::{Builder, Cluster, builder::START_LIMIT};
+use super::{Builder, Cluster, bucket::Bucket, builder::START_LIMIT};
 use crate::{Member, Release, bindings::run, config, eventually_within, postgres, within};
 
-/// Where the nodes were, and have to be again: others are told of a new address through the shard map, but Raft keeps the one with
-/// which a node joined, and without a majority that finds each other by those nothing can be changed.
-const NODES: [&str; 3] = ["127.0.0.1:37101", "127.0.0.1:37102", "127.0.0.1:37103"];
-
-/// Where all others were.
-const PROCESSES: [(&str, Member); 6] = [
-    ("127.0.0.1:36380", Member::Redis),
-    ("127.0.0.1:37201", Member::Node(1)),
-    ("127.0.0.1:37202", Member::Node(2)),
-    ("127.0.0.1:37203", Member::Node(3)),
-    ("127.0.0.1:38001", Member::Router(1)),
-    ("127.0.0.1:37301", Member::Worker(1)),
+/// The section and key of each address that is replaced. The nodes keep their `cluster_address`: Raft stores the address with
+/// which a node joined, and changing it needs a majority that can already communicate.
+const ADDRESSES: [(&str, &str, Member); 5] = [
+    ("nodes.1", "admin_address", Member::Node(1)),
+    ("nodes.2", "admin_address", Member::Node(2)),
+    ("nodes.3", "admin_address", Member::Node(3)),
+    ("routers.1", "client_address", Member::Router(1)),
+    ("workers.1", "admin_address", Member::Worker(1)),
 ];
 
 /// By the number of the store.
@@ -43,16 +39,22 @@ pub struct Inherited {
 
 impl Inherited {
     /// Starts all of it, and waits until it is ready.
-    pub async fn start(release: &Release) -> Self {
-        let turn = eventually_within("the old ports to be free", START_LIMIT, async || take_turn()).await;
+    pub async fn start(release: Release) -> Self {
         // Who checks asks more than people do.
-        let cluster = Builder::default().routers(1).workers(1).slots(8).set("limits.enabled", false).prepare();
-        release.unpack("cluster-data.tar.zst", &cluster.folder);
-        let files = cluster.folder.join("tertulia-compat");
+        let mut cluster = Builder::default().routers(1).workers(1).set("limits.enabled", false).prepare();
+        let files = cluster.folder.join("inherited");
+        release.unpack("cluster-data.tar.zst", &files);
         // Its configuration names paths from the folder that both are in.
         fs::rename(files.join("data"), cluster.folder.join("data")).expect("an empty folder gives way");
         let configuration = fs::read_to_string(files.join("cluster.toml")).expect("the archive has a configuration");
-        fs::write(cluster.config_path(), moved(configuration, &cluster)).expect("a file can be written");
+        let turn = eventually_within("the old ports to be free", START_LIMIT, async || take_turn(&configuration)).await;
+        cluster.shape.slots = setting(&configuration, "cluster", "slots").parse().expect("a number");
+        let bucket = cluster.folder.join("data/bucket");
+        if bucket.is_dir() {
+            fs::rename(bucket, cluster.folder.join("bucket")).expect("a folder can be moved");
+            cluster.bucket = Some(Bucket::start(&cluster.folder, cluster.ports.take()));
+        }
+        fs::write(cluster.config_path(), moved(&configuration, &cluster)).expect("a file can be written");
         within("an inherited cluster's start", START_LIMIT, async {
             cluster.start_servers().await;
             for (store, name) in DATABASES {
@@ -66,7 +68,7 @@ impl Inherited {
 }
 
 impl Cluster {
-    /// By a dump, which every Postgres reads: the data folder in the archive is for one version only.
+    /// By a dump, which every Postgres reads: a data folder is for one version only.
     fn fill_store(&self, store: u32, dump: &Path) {
         let server = self.address(Member::Postgres);
         let (host, port) = (server.ip().to_string(), server.port().to_string());
@@ -76,19 +78,28 @@ impl Cluster {
     }
 }
 
-/// `None` while somebody has one of the nodes' ports. They are among those that Linux gives to outgoing connections.
-fn take_turn() -> Option<TcpListener> {
-    let turn = TcpListener::bind(NODES[0]).ok()?;
-    NODES.iter().all(|address| UdpSocket::bind(address).is_ok()).then_some(turn)
+/// A value in the archive's configuration, without quotes.
+fn setting<'a>(configuration: &'a str, section: &str, key: &str) -> &'a str {
+    let header = format!("[{section}]");
+    let lines = configuration.lines().skip_while(|line| *line != header).skip(1);
+    let value =
+        lines.take_while(|line| !line.starts_with('[')).find_map(|line| line.strip_prefix(key)?.strip_prefix(" = "));
+    value.unwrap_or_else(|| panic!("the configuration has no {section}.{key}")).trim_matches('"')
+}
+
+/// `None` while one of the nodes' ports is in use, by another test or by an outgoing connection.
+fn take_turn(configuration: &str) -> Option<TcpListener> {
+    let nodes = ["nodes.1", "nodes.2", "nodes.3"].map(|node| setting(configuration, node, "cluster_address"));
+    let turn = TcpListener::bind(nodes[0]).ok()?;
+    nodes.iter().all(|address| UdpSocket::bind(address).is_ok()).then_some(turn)
 }
 
 /// The configuration with this cluster's addresses and databases in place of the old ones.
-fn moved(configuration: String, cluster: &Cluster) -> String {
-    let processes = PROCESSES.map(|(old, member)| (old.to_owned(), cluster.address(member).to_string()));
-    let stores = DATABASES
-        .map(|(store, name)| (format!("host=127.0.0.1 port=35433 user=tertulia dbname={name}"), cluster.dsn(store)));
-    processes.into_iter().chain(stores).fold(configuration, |text, (old, new)| {
-        assert!(text.contains(&old), "the configuration has no {old}: {text}");
-        text.replace(&old, &new)
-    })
+fn moved(configuration: &str, cluster: &Cluster) -> String {
+    let old = |section: &str, key: &str| setting(configuration, section, key);
+    let processes = ADDRESSES.map(|(section, key, member)| (old(section, key), cluster.address(member).to_string()));
+    let stores = DATABASES.map(|(store, _)| (old(&format!("stores.{store}"), "dsn"), cluster.dsn(store)));
+    let redis = (old("redis", "url"), format!("redis://{}/0", cluster.address(Member::Redis)));
+    let changes = processes.into_iter().chain(stores).chain([redis]);
+    changes.fold(configuration.to_owned(), |text, (old, new)| text.replace(old, &new))
 }

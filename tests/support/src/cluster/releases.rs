@@ -2,7 +2,7 @@
 
 use std::{
     collections::BTreeSet,
-    path::{Path, PathBuf},
+    path::PathBuf,
     process::Command,
     sync::{Mutex, MutexGuard, PoisonError},
 };
@@ -15,17 +15,15 @@ use crate::{Member, Release, SLOTS_RETURN, eventually_within, member::binary};
 /// The release that the cluster began with.
 #[derive(Debug)]
 pub(super) struct Earlier {
-    binaries: PathBuf,
-    /// The processes that are started with those.
+    release: Release,
+    /// The processes that are started with its programs.
     members: Mutex<BTreeSet<Member>>,
 }
 
 impl Earlier {
     /// All of these members are of that release at first.
-    pub fn unpack(release: &Release, folder: &Path, members: impl IntoIterator<Item = Member>) -> Self {
-        let binaries = folder.join("earlier-release");
-        release.unpack("binaries.tar.zst", &binaries);
-        Self { binaries, members: Mutex::new(members.into_iter().collect()) }
+    pub fn new(release: Release, members: impl IntoIterator<Item = Member>) -> Self {
+        Self { release, members: Mutex::new(members.into_iter().collect()) }
     }
 
     fn members(&self) -> MutexGuard<'_, BTreeSet<Member>> {
@@ -52,14 +50,14 @@ impl Cluster {
     /// As [`binary`](Self::binary), of the release that the cluster began with.
     pub fn first_binary(&self, name: &str) -> Command {
         match &self.earlier {
-            Some(earlier) => self.told(&earlier.binaries.join(name)),
+            Some(earlier) => self.told(&earlier.release.program(name)),
             None => self.binary(name),
         }
     }
 
     /// What the process is started with.
     pub(super) fn binary_of(&self, member: Member, name: &str) -> PathBuf {
-        if self.is_earlier(member) { self.earlier().binaries.join(name) } else { binary(name) }
+        if self.is_earlier(member) { self.earlier().release.program(name) } else { binary(name) }
     }
 
     fn earlier(&self) -> &Earlier {
