@@ -3,11 +3,11 @@
 import assert from "node:assert/strict";
 import { after, describe, test } from "node:test";
 
+import { launch } from "./support/chromium.mjs";
 import {
   PHONE,
   User,
   choose,
-  launch,
   messageWith,
   openConversation,
   openPage,

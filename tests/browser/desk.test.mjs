@@ -6,9 +6,10 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { after, before, describe, test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 
+import { launch } from "./support/chromium.mjs";
 import { DESK, SCAM, ask, deskTour, openDesk, press, report, rowOfReport, say, scene, staff } from "./support/desk.mjs";
 import { startProvider } from "./support/provider.mjs";
-import { PHONE, launch, unique, violations } from "./support/stage.mjs";
+import { PHONE, unique, violations } from "./support/stage.mjs";
 
 const { TERTULIA_CONFIG, TERTULIA_ISSUER, TERTULIA_CLIENT_SECRET } = process.env;
 const person = (email, groups, more) => ({ email, email_verified: true, name: email.split("@")[0], groups, ...more });

@@ -4,8 +4,9 @@ import { mkdirSync } from "node:fs";
 import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 
+import { launch } from "./support/chromium.mjs";
 import { deskTour } from "./support/desk.mjs";
-import { PHONE, URL_OF_ROUTER, User, launch, openConversation, openPage, write } from "./support/stage.mjs";
+import { PHONE, URL_OF_ROUTER, User, openConversation, openPage, write } from "./support/stage.mjs";
 import { tour } from "./support/tour.mjs";
 
 const SCREENS = {

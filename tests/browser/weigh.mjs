@@ -2,7 +2,8 @@
 
 import { setTimeout } from "node:timers/promises";
 
-import { URL_OF_ROUTER, launch } from "./support/stage.mjs";
+import { launch } from "./support/chromium.mjs";
+import { URL_OF_ROUTER } from "./support/stage.mjs";
 
 const RUNS = 11;
 /** A new profile keeps the browser busy for a moment. */

@@ -1,30 +1,13 @@
-// Chromium, and people on the development cluster at TERTULIA_URL: in a page, or by REST.
+// People on the development cluster at TERTULIA_URL: in a page, or by REST.
 
 import { randomUUID } from "node:crypto";
-import { existsSync } from "node:fs";
-import { delimiter, join } from "node:path";
 
 import axe from "axe-core";
-import { chromium } from "playwright-core";
 
 export const URL_OF_ROUTER = new URL(process.env.TERTULIA_URL ?? "http://127.0.0.1:8001").origin;
 export const PHONE = { viewport: { width: 390, height: 780 }, hasTouch: true, isMobile: true };
 
 const DEADLINE_MS = Number(process.env.TERTULIA_DEADLINE_MS ?? 60_000);
-const FLAGS = [
-  "--disable-gpu",
-  "--disable-quic",
-  "--disable-background-networking",
-  "--disable-component-update",
-  "--disable-sync",
-];
-
-export function launch() {
-  const onPath = process.env.PATH.split(delimiter).map((folder) => join(folder, "chromium"));
-  const executablePath = process.env.CHROMIUM ?? onPath.find(existsSync);
-  if (!executablePath) throw new Error("there is no chromium on PATH: install it, or set CHROMIUM");
-  return chromium.launch({ executablePath, args: FLAGS });
-}
 
 /** Letters that no earlier run has used. */
 export const unique = () =>

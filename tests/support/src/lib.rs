@@ -20,7 +20,6 @@ pub mod collector;
 mod config;
 mod datagrams;
 pub mod device;
-mod devtools;
 mod disks;
 pub mod fcm;
 mod folder;

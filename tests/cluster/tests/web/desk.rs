@@ -1,9 +1,9 @@
 //! The desk for moderators and support. Its page, roles and sign-in are tested in `tests/browser/desk.test.mjs`.
 
-use std::{fs, path::PathBuf, process::Command};
+use std::fs;
 
 use tertulia_test_support::{
-    Cluster, Member, PortBlock, eventually,
+    Cluster, Member, PortBlock, browser, eventually,
     http::{self, HttpResponse},
 };
 
@@ -40,14 +40,14 @@ admin.people = ["root@example.org"]
     fs::write(cluster.config_path(), fs::read_to_string(cluster.config_path()).unwrap() + &section).unwrap();
     cluster.restart(ROUTER).await;
 
-    let mut command = Command::new("node");
-    command.current_dir(PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../browser"));
-    command.args(["--test", "--test-reporter=spec", "desk.test.mjs"]).env("TERTULIA_URL", url);
-    command.env("TERTULIA_CONFIG", cluster.config_path());
-    command.env("TERTULIA_ISSUER", issuer).env("TERTULIA_CLIENT_SECRET", CLIENT_SECRET);
-    let output = tokio::task::spawn_blocking(move || command.output()).await.unwrap().expect("node starts");
-    let (report, complaints) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-    assert!(output.status.success(), "{report}{complaints}");
+    let config = cluster.config_path().display().to_string();
+    let variables = [
+        ("TERTULIA_URL", url.as_str()),
+        ("TERTULIA_CONFIG", &config),
+        ("TERTULIA_ISSUER", &issuer),
+        ("TERTULIA_CLIENT_SECRET", CLIENT_SECRET),
+    ];
+    browser::run_tests("desk.test.mjs", &variables).await;
     cluster.assert_no_errors();
 }
 

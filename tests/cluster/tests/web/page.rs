@@ -1,11 +1,11 @@
 //! The chat page, as two people use it: in a real browser, on two routers of a real cluster. Pictures of it are kept under
 //! `target/screenshots`. The tests here need control of the cluster; the page's other features are tested in `tests/browser`.
 
-use std::{fs, path::PathBuf, process::Command};
+use std::{fs, path::PathBuf};
 
 use tertulia_test_support::{
     Cluster, Member,
-    browser::{Browser, ColourScheme, Network, Page},
+    browser::{self, Browser, ColourScheme, Network, Page},
     client::message,
     eventually,
 };
@@ -68,12 +68,7 @@ async fn the_tests_of_tests_browser_pass() {
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(16).with_bucket();
     let cluster = builder.set("search.people", true).set("limits.enabled", false).patient().start().await;
     cluster.wait_for_level().await;
-    let mut command = Command::new("node");
-    command.current_dir(PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../browser"));
-    command.args(["--test", "--test-reporter=spec", "chat.test.mjs"]).env("TERTULIA_URL", cluster.router_url(1));
-    let output = tokio::task::spawn_blocking(move || command.output()).await.expect("no panic").expect("node starts");
-    let (report, complaints) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-    assert!(output.status.success(), "{report}{complaints}");
+    browser::run_tests("chat.test.mjs", &[("TERTULIA_URL", &cluster.router_url(1))]).await;
     cluster.assert_no_errors();
 }
 
