@@ -1,0 +1,15 @@
+// Patterns are relative to the repository's root, where scripts/lint runs ESLint.
+
+import js from "@eslint/js";
+import { defineConfig } from "eslint/config";
+import globals from "globals";
+import typescript from "typescript-eslint";
+
+export default defineConfig(
+  js.configs.recommended,
+  { files: ["**/*.jsx"], languageOptions: { parserOptions: { ecmaFeatures: { jsx: true } } } },
+  { files: ["**/*.{ts,mts,cts,tsx}"], extends: [typescript.configs.recommended] },
+  { rules: { eqeqeq: ["error", "smart"], "no-var": "error", "prefer-const": "error" } },
+  { ignores: ["web/**/*.js"], languageOptions: { globals: globals.nodeBuiltin } },
+  { files: ["{web,client,tests/browser}/**"], languageOptions: { globals: globals.browser } },
+);
