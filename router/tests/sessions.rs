@@ -20,6 +20,7 @@ use tokio_tungstenite::tungstenite::Message;
 use crate::fake::{
     self, Cluster, WITHIN,
     client::{TestClient, get, hello, message, token, user},
+    closes::Closes,
     node::{Act, FakeNode, Memory, event, profile},
 };
 
@@ -337,7 +338,8 @@ async fn a_client_that_does_not_read_loses_pushes_and_is_told() {
 
 #[tokio::test]
 async fn a_client_that_never_reads_is_closed() {
-    let cluster = Cluster::start(&["router.ping_interval_ms=500"]).await;
+    let closes = Closes::record();
+    let cluster = Cluster::start(&["router.ping_interval_ms=4000"]).await;
     let node = cluster.node(1).await;
     let (alice, welcome) = TestClient::sign_in(cluster.router.address, "alice", Format::Json).await;
     let text = "x".repeat(16_000);
@@ -345,6 +347,7 @@ async fn a_client_that_never_reads_is_closed() {
         node.push(welcome.session_id, seq, &text);
     }
     node.until("the session is closed", |memory| memory.detached.contains(&welcome.session_id)).await;
+    assert_eq!(closes.reason().await, "too_slow", "the ping timeout would close it too, but later");
     drop(alice);
     cluster.stop().await;
 }

@@ -15,6 +15,7 @@ use tokio_tungstenite::tungstenite::{Bytes, Message};
 use crate::fake::{
     self, Cluster, WITHIN,
     client::{get, user},
+    closes::Closes,
     node::{FakeNode, profile},
     socketio::{Packet, SocketIoClient},
 };
@@ -274,7 +275,8 @@ async fn a_client_that_does_not_read_loses_pushes_and_is_told() {
 
 #[tokio::test]
 async fn a_client_that_never_reads_is_closed() {
-    let cluster = Cluster::start(&["router.ping_interval_ms=500"]).await;
+    let closes = Closes::record();
+    let cluster = Cluster::start(&["router.ping_interval_ms=4000"]).await;
     let node = cluster.node(1).await;
     let (mut alice, welcome) = SocketIoClient::sign_in(cluster.router.address, "alice").await;
     let text = "x".repeat(16_000);
@@ -282,6 +284,7 @@ async fn a_client_that_never_reads_is_closed() {
         node.push(session(&welcome), seq, &text);
     }
     node.until("the session is closed", |memory| memory.detached.contains(&session(&welcome))).await;
+    assert_eq!(closes.reason().await, "too_slow", "the ping timeout would close it too, but later");
     // The connection too, although the library is still writing to it.
     alice.closed().await;
     cluster.stop().await;

@@ -3,6 +3,7 @@
 #![allow(dead_code, reason = "each file of tests uses a part")]
 
 pub mod client;
+pub mod closes;
 pub mod keys;
 pub mod node;
 pub mod polling;
