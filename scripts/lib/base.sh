@@ -139,36 +139,3 @@ test_folder() {
     if [[ ! -w $memory ]] || grep -Eq "^[^ ]+ /dev/shm [^ ]+ [^ ]*noexec" /proc/mounts; then memory=/tmp; fi
     printf '%s\n' "$memory"
 }
-
-# Checks and tests the web pages' modules that need no browser, and the TypeScript client: its types, its tests, and whether a
-# TypeScript program can use the package that npm packs.
-test_page() {
-    local tests=("$ROOT"/web/chat/tests/*.mjs "$ROOT"/web/console/tests/*.mjs "$ROOT"/client/typescript/tests/*.test.mjs) file
-    for file in "${tests[@]}"; do [[ -e $file ]] || die "no tests: $file"; done
-    (cd "$ROOT/client/typescript" && npm run --silent check && node_modules/.bin/tsc --project "$ROOT/web/reference")
-    (cd "$ROOT/web/chat" && npm run --silent check)
-    "$ROOT/client/typescript/node_modules/.bin/tsc" --project "$ROOT/web/console"
-    node --test "${tests[@]}"
-}
-
-# Checks the format, lints and types of the packages in backend/, and runs their tests that need no cluster.
-test_backend() (
-    local tools=$ROOT/target/backend-tools/venv/bin
-    cd "$ROOT/backend/python" && "$tools/ruff" format --check --quiet && "$tools/ruff" check --quiet &&
-        "$tools/mypy" --no-error-summary && "$tools/pytest" --quiet --ignore tests/test_cluster.py &&
-        cd ../../node && npm run --silent check && npm test --silent
-)
-
-# Prints the ten slowest tests of the last run.
-slowest_tests() {
-    say "the slowest tests, in seconds:"
-    python3 - "$TARGET/nextest/default/junit.xml" <<'END'
-import sys
-from xml.etree import ElementTree
-
-cases = ElementTree.parse(sys.argv[1]).iter("testcase")
-seconds = sorted(((float(case.get("time", 0)), case.get("classname"), case.get("name")) for case in cases), reverse=True)
-for time, program, test in seconds[:10]:
-    print(f"{time:7.1f}  {program} {test}")
-END
-}

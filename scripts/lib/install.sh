@@ -66,7 +66,7 @@ want_fault_tools() {
 
 install_wanted() {
     ((${#WANTED[@]} > 0)) || return 0
-    command -v apt-get >/dev/null || die "this needs ${WANTED[*]}, and there is no apt-get here: install them, then run me again"
+    command -v apt-get >/dev/null || die "this needs ${WANTED[*]}, and there is no apt-get here: install them, then try again"
     say "installing ${WANTED[*]}"
     if [[ " ${WANTED[*]} " == *" postgresql "* ]]; then
         # The distribution's "main" cluster is not needed: do not let the package create and start it.
@@ -78,7 +78,7 @@ install_wanted() {
     if ! output=$(as_root env DEBIAN_FRONTEND=noninteractive "${install[@]}" 2>&1) &&
         ! output=$(as_root apt-get update -qq 2>&1 && as_root env DEBIAN_FRONTEND=noninteractive "${install[@]}" 2>&1); then
         [[ -z $output ]] || say "$output" >&2
-        die "could not install what is missing; as root, run: apt-get update && apt-get install -y ${WANTED[*]}"
+        die "could not install the missing packages; as root, run: apt-get update && apt-get install -y ${WANTED[*]}"
     fi
     # Disable the services just installed: the scripts start their own instances.
     for service in redis-server prometheus haproxy patroni etcd; do
@@ -138,11 +138,11 @@ make_venv() {
 pip_install() {
     make_venv "$1/venv"
     "$1/venv/bin/python3" -m pip install --quiet --disable-pip-version-check --no-deps -r "$2" ||
-        die "pip could not install what $2 names"
+        die "pip could not install the packages in $2"
 }
 
 npm_install() {
-    (cd "$1" && npm ci --silent) || die "npm could not install what $1/package-lock.json names"
+    (cd "$1" && npm ci --silent) || die "npm could not install the packages in $1/package-lock.json"
 }
 
 npm_and_pip_install() { npm_install "$1" && pip_install "$1" "$2"; }
@@ -185,19 +185,26 @@ install_schemathesis() { python_tools "$ROOT/tests/rest/requirements.txt" "$ROOT
 # For building and testing the client's Python package (tests/cluster/tests/clients/bindings.rs).
 install_maturin() { python_tools "$ROOT/client/python/requirements.txt" "$ROOT/target/python-tools"; }
 
-# For scripts/check-libraries. conda-forge has a build of it; compiling it takes minutes.
-install_cargo_deny() {
-    local version=0.19.0 to=$ROOT/target/cargo-deny
-    made_of "$to" "$version" fetch_cargo_deny "$version" "$to"
-}
+# cargo_tool NAME VERSION: installs it into target/NAME. conda-forge has builds; compiling takes minutes.
+cargo_tool() { made_of "$ROOT/target/$1" "$2" fetch_cargo_tool "$1" "$2" "$ROOT/target/$1"; }
 
-fetch_cargo_deny() {
-    rm -rf "$2"
-    if command -v micromamba >/dev/null && micromamba create --quiet --yes --prefix "$2" -c conda-forge "cargo-deny=$1" >/dev/null; then
+fetch_cargo_tool() {
+    rm -rf "$3"
+    if command -v micromamba >/dev/null && micromamba create --quiet --yes --prefix "$3" -c conda-forge "$1=$2" >/dev/null; then
         return
     fi
-    say "building cargo-deny $1"
-    cargo install --quiet --locked --debug --root "$2" "cargo-deny@$1" || die "could not install cargo-deny $1"
+    say "building $1 $2"
+    cargo install --quiet --locked --debug --root "$3" "$1@$2" || die "could not install $1 $2"
+}
+
+# For scripts/check-libraries.
+install_cargo_deny() { cargo_tool cargo-deny 0.19.0; }
+
+# For scripts/test: puts the test runner on the PATH, unless the user has one.
+use_nextest() {
+    if cargo nextest --version >/dev/null 2>&1; then return; fi
+    cargo_tool cargo-nextest 0.9.132
+    PATH=$ROOT/target/cargo-nextest/bin:$PATH
 }
 
 # For scripts/web-encryption: puts a Rust toolchain with the target for WebAssembly on the PATH. It prefers the user's own.
@@ -219,10 +226,9 @@ fetch_wasm_toolchain() {
 # For the wheels of scripts/package.
 install_package_tools() { python_tools "$ROOT/deploy/package/requirements.txt" "$ROOT/target/package-tools"; }
 
-# For tests/packages: the schemas of Kubernetes, and the libraries' dependencies as files, because its sandbox has no network.
+# For tests/packages: the libraries' dependencies as files, because its sandbox has no network.
 install_package_tests() {
     install_package_tools
-    python_tools "$ROOT/tests/packages/requirements.txt" "$ROOT/target/manifest-tools"
     local to=$ROOT/target/package-dependencies pins=(backend/python/requirements.txt deploy/package/requirements.txt)
     made_of "$to" "$(cd "$ROOT" && cat "${pins[@]}" {backend/node,client/typescript}/package-lock.json | sha256sum)" \
         fetch_package_dependencies "$to"

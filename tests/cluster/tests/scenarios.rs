@@ -16,13 +16,23 @@ mod stage;
 use stage::{Casting, Needs, Scenario, play};
 use tertulia_test_support::actor::Transport;
 
+/// Lists the scenarios, and makes each a test with a cluster of its own, so that `scripts/test NAME` can run it alone.
 macro_rules! scenarios {
     ($($needs:ident $module:ident::$name:ident,)*) => {
-        &[$(Scenario { name: stringify!($name), needs: Needs::$needs, play: |stage| Box::pin($module::$name(stage)) },)*]
+        const SCENARIOS: &[Scenario] = &[
+            $(Scenario { name: stringify!($name), needs: Needs::$needs, play: |stage| Box::pin($module::$name(stage)) },)*
+        ];
+
+        mod alone {
+            $(#[tokio::test]
+            async fn $name() {
+                super::play_alone(stringify!($name)).await;
+            })*
+        }
     };
 }
 
-const SCENARIOS: &[Scenario] = scenarios![
+scenarios![
     Anything messages::two_people_chat,
     Anything messages::a_retry_is_harmless_and_another_payload_is_a_conflict,
     Anything messages::an_edit_is_seen_by_all_and_stays_in_the_history,
@@ -75,6 +85,12 @@ const CASTINGS: [Casting; 6] = [
     Casting::Mixed,
 ];
 
+async fn play_alone(name: &str) {
+    let scenario = SCENARIOS.iter().find(|scenario| scenario.name == name).unwrap();
+    play(std::slice::from_ref(scenario), &CASTINGS).await;
+}
+
+/// On one cluster, because starting it takes longer than a scenario.
 #[tokio::test]
 async fn every_scenario_passes_on_every_transport_and_with_all_transports_talking_to_each_other() {
     play(SCENARIOS, &CASTINGS).await;

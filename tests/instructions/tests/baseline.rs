@@ -1,6 +1,5 @@
 //! What a message costs, in processor instructions: the same on a busy machine as on an idle one. A part that needs a twentieth more or less than
-//! `baseline.toml` says fails the test; where that is meant, `UPDATE_BASELINE=1 cargo test --workspace --test baseline` writes it down
-//! anew (by `-p` alone, dependencies would have other features).
+//! `baseline.toml` says fails the test; where that is meant, `UPDATE_BASELINE=1 scripts/test a_message_costs` rewrites it.
 //!
 //! Counted in the tests' build, which optimises little: what counts is how much changes, not how much it is.
 
@@ -42,9 +41,6 @@ fn cost(part: &str) -> u64 {
 
 #[test]
 fn a_message_costs_what_it_did() {
-    if Command::new("valgrind").arg("--version").output().is_err() {
-        return eprintln!("not tried: valgrind is not installed");
-    }
     let compiler = output(Command::new("rustc").arg("--version")).0.trim().to_owned();
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("baseline.toml");
     if env::var_os("UPDATE_BASELINE").is_some() {
@@ -53,9 +49,7 @@ fn a_message_costs_what_it_did() {
         return fs::write(&file, text).expect("the baseline can be written");
     }
     let baseline: Baseline = toml::from_str(&fs::read_to_string(&file).expect("a baseline")).expect("a baseline");
-    if baseline.compiler != compiler {
-        return eprintln!("not tried: the baseline is of {}, and this is {compiler}", baseline.compiler);
-    }
+    assert_eq!(baseline.compiler, compiler, "the baseline is for another compiler");
     let changed: Vec<String> = PARTS
         .iter()
         .filter_map(|(part, _)| {

@@ -28,7 +28,7 @@ impl Disks {
             && mount(&["-o", "remount,size=64k"], &folder).is_ok();
         let _ = Command::new("umount").arg(&folder).output();
         let _ = fs::remove_dir(&folder);
-        (!works).then_some("this process may not mount a filesystem: it wants root")
+        (!works).then_some("this process may not mount a filesystem: it needs root")
     }
 
     /// A [watchdog](crate::watchdog) unmounts them again. `owner`: whom their root folders belong to, as `chown` has it.

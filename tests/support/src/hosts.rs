@@ -51,7 +51,7 @@ impl Hosts {
         };
         let trials = [
             ("link show", "iproute2 is not installed"),
-            ("link add NAME type bridge", "this process may not make a bridge: it wants root"),
+            ("link add NAME type bridge", "this process may not make a bridge: it needs root"),
             ("netns add NAME", "this process may not make a network namespace"),
         ];
         let mut missing = trials.into_iter().find(|(trial, _)| !works(trial)).map(|(_, why)| why);

@@ -201,11 +201,11 @@ fn verify(key: &hmac::Key, headers: &HeaderMap, body: &[u8]) -> Result<(String, 
         let mut values = headers.get_all(name).iter();
         match (values.next().and_then(|value| value.to_str().ok()), values.next()) {
             (Some(value), None) => Ok(value),
-            _ => Err(format!("want {name} once")),
+            _ => Err(format!("expected {name} once")),
         }
     };
     if header("content-type")? != "application/json" {
-        return Err("want JSON".to_owned());
+        return Err("expected JSON".to_owned());
     }
     let (id, timestamp) = (header("webhook-id")?, header("webhook-timestamp")?);
     if id.is_empty() || id.contains('.') {
@@ -229,7 +229,7 @@ fn verify(key: &hmac::Key, headers: &HeaderMap, body: &[u8]) -> Result<(String, 
     let is_known =
         serde_json::from_value::<WebhookEvent>(body["type"].clone()).is_ok() || body["type"] == "message.check";
     if fields.len() != 3 || !is_known || !body["timestamp"].is_i64() || !body["data"].is_object() {
-        return Err(format!("want a known type, a time and data, not {fields:?}"));
+        return Err(format!("expected a known type, a time and data, not {fields:?}"));
     }
     Ok((id.to_owned(), body))
 }

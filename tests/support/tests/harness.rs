@@ -119,9 +119,7 @@ fn datagrams(hosts: &Hosts) -> (Vec<usize>, Vec<f64>) {
 
 #[tokio::test]
 async fn datagrams_come_late_out_of_order_and_twice() {
-    if let Some(why) = Hosts::unavailable_for_datagrams() {
-        return eprintln!("not tried: {why}");
-    }
+    assert_eq!(Hosts::unavailable_for_datagrams(), None);
     let cluster = Cluster::builder().nodes(2).routers(0).on_hosts().start_servers().await;
     let hosts = cluster.hosts().unwrap();
     let in_order: Vec<usize> = (0..200).collect();

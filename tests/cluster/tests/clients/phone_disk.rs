@@ -48,9 +48,7 @@ fn until(changes: &mut Changes, what: &str, is_it: impl Fn(&ClientEvent) -> bool
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn on_a_full_disk_a_phone_says_so_and_has_everything_once_there_is_room() {
-    if let Some(why) = Disks::unavailable() {
-        return eprintln!("not tried: {why}");
-    }
+    assert_eq!(Disks::unavailable(), None);
     let cluster = cluster().await;
     let disks = Disks::create(cluster.folder(), 1, (0, 0));
     let ana = Phone::with_disk(&cluster, "ana", &disks.folder(1)).await;
@@ -116,9 +114,7 @@ async fn on_a_full_disk_a_phone_says_so_and_has_everything_once_there_is_room() 
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_full_outbox_refuses_what_is_said_until_something_was_sent() {
-    if let Some(why) = Disks::unavailable() {
-        return eprintln!("not tried: {why}");
-    }
+    assert_eq!(Disks::unavailable(), None);
     let cluster = cluster().await;
     // In memory: a sync of the disk for each of so many takes minutes elsewhere.
     let disks = Disks::create(cluster.folder(), 1, (0, 0));
@@ -192,9 +188,7 @@ impl Program<'_> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn whatever_fails_on_a_disk_it_is_told_what_was_kept_and_that_is_sent_once() {
     const CALLS_MAX: u32 = 1_000;
-    if let Some(why) = Strace::unavailable() {
-        return eprintln!("not tried: {why}");
-    }
+    assert_eq!(Strace::unavailable(), None);
     let cluster = cluster().await;
     let bea = Phone::new(&cluster, "bea").await;
     let folder = cluster.folder().join("terminal");
@@ -272,9 +266,7 @@ impl Drop for Tail {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_arrives_while_a_disk_fails_is_shown_once_it_does_not() {
-    if let Some(why) = Strace::unavailable() {
-        return eprintln!("not tried: {why}");
-    }
+    assert_eq!(Strace::unavailable(), None);
     let cluster = cluster().await;
     let bea = Phone::new(&cluster, "bea").await;
     let folder = cluster.folder().join("terminal");

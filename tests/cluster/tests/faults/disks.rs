@@ -29,9 +29,7 @@ fn say(to: UserId, number: u32) -> Command {
 
 #[tokio::test]
 async fn a_full_disk_refuses_what_is_sent_until_it_has_room_and_other_stores_go_on() {
-    if let Some(why) = Disks::unavailable() {
-        return eprintln!("not tried: {why}");
-    }
+    assert_eq!(Disks::unavailable(), None);
     let cluster = Cluster::builder().on_disks().start().await;
     let ((mut one, to_one), (mut other, to_other)) = (pair_in(&cluster, 1).await, pair_in(&cluster, 2).await);
     let disks = cluster.disks().expect("they were asked for");
@@ -62,9 +60,7 @@ async fn a_full_disk_refuses_what_is_sent_until_it_has_room_and_other_stores_go_
 
 #[tokio::test]
 async fn a_node_whose_log_does_not_get_on_its_disk_ends() {
-    if let Some(why) = Strace::unavailable() {
-        return eprintln!("not tried: {why}");
-    }
+    assert_eq!(Strace::unavailable(), None);
     let cluster = Cluster::builder().start().await;
     let victim = Member::Node(1);
     let strace = cluster.spoil_syncs(victim, Sync::Failing);

@@ -14,10 +14,7 @@ type Fault = (&'static str, fn(&mut Patroni, Machine));
 
 #[tokio::test]
 async fn whatever_becomes_of_the_primary_all_that_was_acknowledged_is_there() {
-    if let Some(why) = Hosts::unavailable() {
-        eprintln!("skipped: {why}");
-        return;
-    }
+    assert_eq!(Hosts::unavailable(), None);
     let mut store = Patroni::start().await;
     store.create_database("chats").await;
     let cluster = Cluster::builder().store_at(1, store.dsn("chats")).start().await;
@@ -25,7 +22,10 @@ async fn whatever_becomes_of_the_primary_all_that_was_acknowledged_is_there() {
     assert!(status(2).status.success());
     let short = status(3);
     let told = String::from_utf8_lossy(&short.stdout).into_owned();
-    assert!(!short.status.success() && told.contains("store 1: a message is on 2 of 3 machines"), "{told}");
+    assert!(
+        !short.status.success() && told.contains("store 1: messages are acknowledged with 2 of 3 configured copies"),
+        "{told}"
+    );
 
     let chatting = Chatting::start(&cluster).await;
     let faults: [Fault; 4] = [

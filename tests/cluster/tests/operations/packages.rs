@@ -7,9 +7,6 @@ use std::{
 
 use tertulia_test_support::binary;
 
-/// The exit code with which the sandbox says that this machine cannot have one.
-const NO_SANDBOX: i32 = 77;
-
 fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../packages").canonicalize().unwrap()
 }
@@ -20,9 +17,6 @@ fn run_in_sandbox(options: &[&str], script: &str) {
     let output =
         sandbox.env("TERTULIA_BIN", binary("tertuliactl").parent().unwrap()).stdin(Stdio::null()).output().unwrap();
     let (steps, complaints) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-    if output.status.code() == Some(NO_SANDBOX) {
-        return eprintln!("not tried: {complaints}");
-    }
     assert!(
         output.status.success() && steps.contains("--- done"),
         "{script}: {}\n{steps}\n{complaints}",

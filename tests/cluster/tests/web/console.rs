@@ -160,7 +160,10 @@ async fn an_operator_drains_a_node_in_the_console_and_sees_its_slots_go() {
     // What the rules of the map refuse is answered with the reason.
     let abort = json!({ "change": "abort", "move": 1 }).to_string();
     let refused = cluster.ask_as(TOKEN, NODE, "POST", "/console/changes", Some(&abort)).await.expect("it answers");
-    assert_eq!((refused.status, &refused.json()["reason"]), (409, &"move 1 is ended, or never began".into()));
+    assert_eq!(
+        (refused.status, &refused.json()["reason"]),
+        (409, &"move 1 not found: it has ended or never started".into())
+    );
 
     // The node has the history: a page that is opened anew has it with its first state.
     page.wait_for("document.querySelector('main[data-ready]')").await;
@@ -244,9 +247,8 @@ async fn the_console_says_who_is_away_and_when_its_own_node_is() {
 }
 
 #[tokio::test]
-async fn the_console_shows_processes_of_the_first_release_and_outlasts_one_that_hangs() {
-    let Some(first) = Release::kept("7dd36f5") else { return };
-    let cluster = Cluster::builder().routers(1).release(&first).start().await;
+async fn the_console_shows_processes_of_v0_1_0_and_outlasts_one_that_hangs() {
+    let cluster = Cluster::builder().routers(1).release(&Release::V0_1_0).start().await;
     cluster.upgrade(NODE);
     cluster.terminate(NODE).await;
     cluster.start(NODE);

@@ -312,9 +312,8 @@ async fn what_was_given_up_is_told_once_an_operator_has_it_tried_again_unless_it
 
 /// As long as the real thing may be away. That the attempts last for so long is proven among the worker's `jobs`, each time.
 ///
-/// Takes up to seven minutes, longer than a test may: run it by hand, with `--ignored`.
+/// Takes up to seven minutes.
 #[tokio::test]
-#[ignore = "takes up to seven minutes"]
 async fn two_minutes_without_fcm_cost_lateness_only() {
     let mut telling = Telling::begin(|builder| builder).await;
     telling.stage.fcm.behave(Behaviour::Down);

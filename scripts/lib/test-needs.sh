@@ -1,0 +1,115 @@
+# shellcheck shell=bash
+# What tests need besides the build. Sourced by scripts/test; do not run it.
+#
+# A test that lacks something fails. This table lets scripts/test install only what the chosen tests use, and list those that
+# cannot run here.
+
+# Each row: a function below with its arguments, and a regular expression for the tests that need it. A test is "BINARY NAME", as
+# `cargo nextest list --message-format oneline` prints it.
+NEEDS=(
+    'servers' '^tertulia-(test-cluster|test-support|node|router|worker|queue)::'
+    'program curl' '::docs | (web::reference|safety::retention|faults::recovery|operations::(operator|packages))::'
+    'program jq' '::docs | (faults::recovery|operations::(operator|packages))::'
+    'program git' '::docs | operations::packages::'
+    'program zstd' ' releases::'
+    'program tmux' ' (clients::(terminal|five_clients)|encryption::terminal)::'
+    'program haproxy' ' edge::(balancer|polling)::'
+    'program prometheus' ' operations::(alerts|prometheus)::'
+    'program pgbackrest' ' (faults::recovery::|run::recovery)'
+    'typescript' ' (clients|releases|edge::polling)::'
+    'socketio_clients' '::docs (run|readme|bucket)::| (scenarios|edge|clients::five_clients|encryption::keys|messaging::user_ids|safety::moderation|operations::packages)::'
+    'browser' ' (web|clients::five_clients|edge::polling|encryption::web)::|::harness .*(click|browser)'
+    'web_encryption' ' encryption::web::'
+    'backend' ' clients::backend::| releases::old_clients::'
+    'bindings' ' (clients::(bindings|client_guide|five_clients)|operations::packages)::| releases::.*python'
+    'schemathesis' ' edge::openapi::'
+    'sandbox' ' operations::packages::'
+    'baseline' '^tertulia-test-instructions::baseline '
+    'faults disks' ' (clients::phone_disk|faults::(disks|chaos))::'
+    'faults strace' ' (clients::phone_disk|faults::(disks|chaos))::|failed_to_sync'
+    'faults network' ' faults::chaos::|::harness .*datagrams'
+    'patroni' ' faults::failover::'
+    'release 0.1.0' ' releases::(old_clients|upgrade)::v0_1_0::| web::.*v0_1_0'
+    'release 0.2.0' ' releases::(old_clients|upgrade)::v0_2_0::'
+)
+
+# The exit code of a function that cannot provide its need on this machine. Its last line of output is the reason.
+UNAVAILABLE=77
+
+need_program() { want "$1" "$1" && install_wanted; }
+need_servers() { want_servers && install_wanted; }
+need_schemathesis() { install_schemathesis; }
+need_bindings() { "$ROOT/scripts/bindings" --dev; }
+need_web_encryption() { "$ROOT/scripts/web-encryption"; }
+
+need_typescript() {
+    want_node && install_wanted
+    install_node_tools client/typescript
+}
+
+need_socketio_clients() {
+    want_node && install_wanted
+    install_socketio_clients
+}
+
+need_backend() {
+    want_node && install_wanted
+    install_backend_tools
+}
+
+need_browser() {
+    want_browser && want_node && install_wanted
+    install_node_tools client/typescript tests/browser
+}
+
+need_faults() {
+    want_fault_tools && install_wanted
+    "$TARGET/debug/tertulia-test-probe" "$1"
+}
+
+need_patroni() {
+    need_faults hosts
+    want_patroni && install_wanted
+}
+
+need_sandbox() {
+    want ip iproute2 && install_wanted
+    "$ROOT/tests/packages/sandbox" true
+    want buildah buildah && want_node && install_wanted
+    install_package_tests
+}
+
+need_baseline() {
+    if [[ -z ${UPDATE_BASELINE:-} ]] && ! grep -qF "$(rustc --version)" "$ROOT/tests/instructions/baseline.toml"; then
+        say "tests/instructions/baseline.toml is for another compiler than $(rustc --version); UPDATE_BASELINE=1 rewrites it"
+        return "$UNAVAILABLE"
+    fi
+    need_program valgrind
+}
+
+need_release() {
+    want git git && want zstd zstd && install_wanted
+    if [[ $suite == everyday ]]; then "$ROOT/tests/releases/programs" "$1"; else "$ROOT/tests/releases/programs" --build "$1"; fi
+}
+
+# The reason why a test cannot run, by its name.
+declare -A SKIPPED=()
+
+# provide_needs TESTS SUITE: provides what the listed tests need, and fills SKIPPED.
+provide_needs() {
+    local tests=$1 suite=$2 log=$TARGET/test-needs.log row need matching test status
+    for ((row = 0; row < ${#NEEDS[@]}; row += 2)); do
+        read -ra need <<<"${NEEDS[row]}"
+        if ! matching=$(grep -E "${NEEDS[row + 1]}" <<<"$tests"); then
+            [[ $suite != all ]] || die "no test needs \"${need[*]}\": correct its row in scripts/lib/test-needs.sh"
+            continue
+        fi
+        # In the background, because `set -e` has no effect in a command whose status is tested.
+        ("need_${need[0]}" "${need[@]:1}" 2>&1 | tee "$log") <&0 &
+        wait $! && continue
+        status=$?
+        ((status == UNAVAILABLE)) || die "could not set up \"${need[*]}\" for the tests"
+        # shellcheck disable=SC2034 # scripts/test reads it
+        while read -r _ test; do SKIPPED[$test]=$(tail -1 "$log"); done <<<"$matching"
+    done
+}

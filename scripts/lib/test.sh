@@ -1,0 +1,68 @@
+# shellcheck shell=bash
+# The lints and reports of scripts/test and scripts/check. Source this file; do not run it.
+
+# Starts every check that needs no build of the workspace, in the background; `together` waits for them.
+start_lints() {
+    # Report the most common mistakes first.
+    cargo fmt --all --check
+    deploy/grafana/generate.py --check
+    want_node
+    want_prometheus
+    want git git
+    want shellcheck shellcheck
+    install_wanted
+    install_node_tools client/typescript web tests/browser
+    beside "dependencies, scripts and deployment files" check_repository
+    beside "the web pages and the TypeScript client" test_web
+    beside "encryption in browsers" scripts/web-encryption --test
+    beside "ESLint and ruff" scripts/lint
+    beside "the back-end packages" test_backend
+}
+
+check_repository() {
+    scripts/check-deps
+    scripts/check-libraries
+    find scripts -type f ! -name '*.py' -print0 | xargs -0 shellcheck -x .ci/run deploy/package/tertulia-setup \
+        deploy/debian/p* tests/packages/{sandbox,from-git,*.sh} tests/releases/programs
+    promtool check config deploy/{prometheus,kubernetes}/prometheus.yml
+    promtool test rules deploy/prometheus/alerts_test.yml
+    python_tools tests/packages/requirements.txt target/manifest-tools
+    target/manifest-tools/venv/bin/python3 -B tests/packages/manifests.py
+}
+
+# Checks the format and types of the web pages and the TypeScript client, and runs their tests that need no browser.
+test_web() {
+    local package
+    for package in client/typescript web; do
+        (cd "$package" && npm run --silent check && npm test --silent)
+    done
+}
+
+# Checks the format, lints and types of the packages in backend/, and runs their tests that need no cluster.
+test_backend() (
+    local tools=$ROOT/target/backend-tools/venv/bin
+    install_backend_tools
+    cd "$ROOT/backend/python" && "$tools/ruff" format --check --quiet && "$tools/ruff" check --quiet &&
+        "$tools/mypy" --no-error-summary && "$tools/pytest" --quiet --ignore tests/test_cluster.py &&
+        cd ../../node && npm run --silent check && npm test --silent
+)
+
+# Prints the ten slowest tests of the last run.
+slowest_tests() {
+    say "the slowest tests, in seconds:"
+    python3 - "$TARGET/nextest/default/junit.xml" <<'END'
+import sys
+from xml.etree import ElementTree
+
+cases = ElementTree.parse(sys.argv[1]).iter("testcase")
+seconds = sorted(((float(case.get("time", 0)), case.get("classname"), case.get("name")) for case in cases), reverse=True)
+for time, program, test in seconds[:10]:
+    print(f"{time:7.1f}  {program} {test}")
+END
+}
+
+# takes_value OPTION: whether this option of `cargo nextest run` is followed by a value.
+takes_value() {
+    use_nextest
+    grep -Eq -- "^ +(-., )?$1(, --[a-z-]+)? <" <(cargo nextest run -h)
+}
