@@ -18,7 +18,7 @@ LICENCE_FILE = re.compile(r"(licen[cs]e|copying|copyright|notice|unlicense)([-_.
 SOURCE_ENDINGS = {".rs", ".c", ".h", ".go", ".py", ".sh", ".toml"}
 NOT_LINKED = {"tests", "test", "benches", "examples", "docs", "doc"}
 # Compiled into the router. Each begins with its licence, in a comment.
-VENDORED = {"marked": "web/chat/src/vendor/marked.js", "unicode-emoji-json": "web/chat/src/vendor/emoji.js"}
+VENDORED = {"marked": "web/chat/vendor/marked.js", "unicode-emoji-json": "web/chat/vendor/emoji.js"}
 RULE = "=" * 79
 
 MIT = """\
@@ -89,7 +89,7 @@ def main(list_file, notices_file, *packages):
     for crate in (crate for crate in crates if crate["source"]):
         texts += [(f"{crate['name']} {crate['version']}", text) for text in list(licence_texts(crate)) or [standard_text(crate)]]
     if any(crate["name"] == "tertulia-router" for crate in crates):
-        locked = json.loads((ROOT / "web/chat/package-lock.json").read_text())["packages"]
+        locked = json.loads((ROOT / "web/package-lock.json").read_text())["packages"]
         for name, path in VENDORED.items():
             package = locked[f"node_modules/{name}"]
             rows.append((f"{name} (JavaScript)", package["version"], package["license"]))

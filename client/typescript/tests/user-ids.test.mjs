@@ -49,9 +49,9 @@ test("all spellings of an id are one user", async (t) => {
 test("what is no id is refused before it reaches the outbox", async (t) => {
   const client = await open(t, "é".repeat(64));
   for (const id of [undefined, null, {}, 4.2, 2 ** 53, "", "é".repeat(65), "a\n", "\ud800"]) {
-    await assert.rejects(open(t, id), /not a user's id/);
-    assert.throws(() => client.direct(id), /not a user's id/);
-    await assert.rejects(client.groups.create("we", [id]), /not a user's id/);
+    await assert.rejects(open(t, id), /invalid user id/);
+    assert.throws(() => client.direct(id), /invalid user id/);
+    await assert.rejects(client.groups.create("we", [id]), /invalid user id/);
   }
   assert.deepEqual(client.list(), []);
 });

@@ -67,7 +67,7 @@ test("a message waits for a device to read it, and a client without encryption d
   const stored = new Map();
   const ana = await stage.app("ana", { storage: memoryStorage(stored) });
   const acked = ana.outcome(await ana.client.send(ana.client.direct("bea"), "secret"));
-  await eventually("the reason", () => ana.wasTold("waiting", "the other user has no device yet that could read it"));
+  await eventually("the reason", () => ana.wasTold("waiting", "the other user has no device with encryption keys yet"));
 
   const plain = await stage.server.client(t, "ana", { storage: memoryStorage(new Map(stored)) });
   plain.start();

@@ -333,9 +333,9 @@ async fn a_frame_above_the_limit_closes_the_connection_with_a_clear_reason() {
     let authority = Authority::new();
     let node = Process::serving(&authority, NODE).await;
     let cases: [(&[u8], &str); 4] = [
-        (&[2, 0xff, 0xff, 0xff, 0xff], "bad frame: a frame of 4294967295 bytes: at most 8388608 are allowed"),
-        (&[2, 0, 0, 0, 1, 0xc1], "bad frame: a malformed frame"),
-        (&[2, 0, 0, 0, 7, 0x81, 0xa6, b'N', b'o', b't', b'i', b'c'], "bad frame: a malformed frame"),
+        (&[2, 0xff, 0xff, 0xff, 0xff], "bad frame: frame too large: 4294967295 bytes, at most 8388608 are allowed"),
+        (&[2, 0, 0, 0, 1, 0xc1], "bad frame: malformed frame"),
+        (&[2, 0, 0, 0, 7, 0x81, 0xa6, b'N', b'o', b't', b'i', b'c'], "bad frame: malformed frame"),
         (&[9], "unknown traffic class"),
     ];
     for (bytes, reason) in cases {

@@ -49,20 +49,20 @@ impl Detacher {
     }
 
     /// Has the end of a session noted, also where its task panics.
-    pub(super) fn attend(&self, registration: Registration) -> Attendance {
+    pub(super) fn guard(&self, registration: Registration) -> DetachGuard {
         let push_queue = registration.push_queue().clone();
-        Attendance { registration: Some(registration), push_queue, detacher: self.clone() }
+        DetachGuard { registration: Some(registration), push_queue, detacher: self.clone() }
     }
 }
 
 /// When dropped the session cannot be found any more, and its end is noted.
-pub(super) struct Attendance {
+pub(super) struct DetachGuard {
     registration: Option<Registration>,
     push_queue: Arc<PushQueue>,
     detacher: Detacher,
 }
 
-impl Drop for Attendance {
+impl Drop for DetachGuard {
     fn drop(&mut self) {
         drop(self.registration.take());
         if let Some(signed_in) = self.push_queue.signed_in() {
@@ -110,9 +110,9 @@ mod tests {
         let push_queue = Arc::new(PushQueue::new(SessionId::from_u128(1), Format::Json, 1000));
         push_queue.sign_in(user);
         push_queue.watch(&[UserId::from_u128(2)]).unwrap();
-        let attendance = detacher.attend(registry.register(push_queue.clone()));
+        let detach_guard = detacher.guard(registry.register(push_queue.clone()));
         let task = std::thread::spawn(move || {
-            let _attendance = attendance;
+            let _detach_guard = detach_guard;
             std::panic::resume_unwind(Box::new("a fault"));
         });
         assert!(task.join().is_err());
@@ -125,7 +125,7 @@ mod tests {
     fn a_session_that_never_said_who_it_is_needs_no_detach() {
         let (detacher, mut ended) = Detacher::new(1);
         let push_queue = Arc::new(PushQueue::new(SessionId::from_u128(1), Format::Json, 1000));
-        drop(detacher.attend(Registry::new().register(push_queue)));
+        drop(detacher.guard(Registry::new().register(push_queue)));
         assert!(ended.try_recv().is_err());
     }
 }

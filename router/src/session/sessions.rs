@@ -12,7 +12,7 @@ use tokio_tungstenite::WebSocketStream;
 
 use super::{
     core::{Core, Job, Now, Shared},
-    detaches::{Attendance, Detacher},
+    detaches::{DetachGuard, Detacher},
     driver::Driver,
     lanes::Ticket,
     perform::{begin, perform},
@@ -64,24 +64,24 @@ impl Sessions {
     /// Has pushes find the session from now on.
     pub(crate) fn open(&self, id: SessionId, format: Format, trace: SessionTrace) -> Open {
         let push_queue = Arc::new(PushQueue::new(id, format, self.shared.policy.queue_bytes));
-        let attendance = self.detacher.attend(self.registry.register(push_queue.clone()));
+        let detach_guard = self.detacher.guard(self.registry.register(push_queue.clone()));
         metrics::gauge!(ACTIVE_CONNECTIONS).increment(1.0);
         tracing::debug!(trace_id = %trace.id(), session = %id, "session started");
-        Open { push_queue, attendance, trace }
+        Open { push_queue, detach_guard, trace }
     }
 }
 
 /// A session that is under way, whichever way its client came.
 pub(crate) struct Open {
     pub(crate) push_queue: Arc<PushQueue>,
-    attendance: Attendance,
+    detach_guard: DetachGuard,
     trace: SessionTrace,
 }
 
 impl Open {
     pub(crate) fn end(self, end: End) {
-        let Self { push_queue, attendance, trace } = self;
-        drop(attendance);
+        let Self { push_queue, detach_guard, trace } = self;
+        drop(detach_guard);
         metrics::gauge!(ACTIVE_CONNECTIONS).decrement(1.0);
         metrics::counter!(SESSIONS_CLOSED, "reason" => end.as_str()).increment(1);
         tracing::debug!(trace_id = %trace.id(), session = %push_queue.id, reason = end.as_str(), "session ended");

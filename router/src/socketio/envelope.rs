@@ -142,7 +142,7 @@ mod tests {
     #[test]
     fn what_is_wrong_is_told_as_in_the_native_protocol() {
         assert_eq!(refused(r#"["dm:nothing",{}]"#).code, ErrorCode::UnknownType);
-        assert_eq!(refused(r#"["dm:nothing"]"#).message, "there is no command `dm:nothing`");
+        assert_eq!(refused(r#"["dm:nothing"]"#).message, "unknown command `dm:nothing`");
         assert_eq!(refused(r#"["sync"]"#).message, "`sync` needs `data`");
         assert_eq!(refused(r#"["sync",[3]]"#).message, "`data` must be a map");
         assert!(refused(r#"["sync",{"rev":"x"}]"#).message.starts_with("`data.rev`: "));

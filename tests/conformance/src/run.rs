@@ -146,7 +146,7 @@ fn judge(server: Server, case: &Case, heard: &Heard, late: bool) -> Verdict {
     };
     let expected: Vec<Event> = case.expect.iter().map(comparable).collect();
     if heard.events != expected {
-        return Verdict::Failed(format!("want {}, got {}", brief(&expected), brief(&heard.events)));
+        return Verdict::Failed(format!("expected {}, got {}", brief(&expected), brief(&heard.events)));
     }
     let allowed: &[u16] = match &case.end {
         End::ByUs => &[NORMAL],
@@ -155,7 +155,7 @@ fn judge(server: Server, case: &Case, heard: &Heard, late: bool) -> Verdict {
     match heard.close {
         None => Verdict::Failed("the connection ended without a close frame".to_owned()),
         Some(code) if !allowed.contains(&code) => {
-            Verdict::Failed(format!("close code {code}, want one of {allowed:?}"))
+            Verdict::Failed(format!("close code {code}, expected one of {allowed:?}"))
         }
         Some(_) if late && matches!(case.end, End::Failed(_)) => Verdict::NotStrict,
         Some(_) => Verdict::Passed,

@@ -77,6 +77,6 @@ impl FromStr for KnownFault {
 
     fn from_str(name: &str) -> Result<Self, String> {
         let names = || Self::ALL.map(Self::name).join(", ");
-        Self::ALL.into_iter().find(|fault| fault.name() == name).ok_or_else(|| format!("want one of {}", names()))
+        Self::ALL.into_iter().find(|fault| fault.name() == name).ok_or_else(|| format!("expected one of {}", names()))
     }
 }

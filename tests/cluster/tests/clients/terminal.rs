@@ -39,7 +39,7 @@ async fn two_terminals_chat() {
     ana.types("n");
     ana.shows("/dm").await;
     ana.says("bruno");
-    ana.shows("nothing is said yet").await;
+    ana.shows("no messages yet").await;
     ana.says("hola, bruno");
     ana.shows("✓✓").await;
     bruno.shows("hola, bruno").await;
@@ -54,11 +54,11 @@ async fn two_terminals_chat() {
         if looks.replace(looks.get() + 1) % 100 == 0 {
             bruno.types("a");
         }
-        ana.screen().contains("bruno writes …").then_some(())
+        ana.screen().contains("bruno is typing …").then_some(())
     })
     .await;
     bruno.key("C-u");
-    ana.shows_no("bruno writes …").await;
+    ana.shows_no("bruno is typing …").await;
 
     bruno.says("¿qué tal?");
     ana.shows("¿qué tal?").await;
@@ -180,7 +180,7 @@ async fn what_is_typed_without_a_router_arrives_once_and_the_banner_comes_and_go
         terminal.shows("● online").await;
     }
     ana.says("/dm bruno");
-    ana.shows("nothing is said yet").await;
+    ana.shows("no messages yet").await;
     ana.says("before");
     bruno.shows("before").await;
     bruno.key("Enter");
@@ -200,7 +200,7 @@ async fn what_is_typed_without_a_router_arrives_once_and_the_banner_comes_and_go
     drop(ana);
     let ana = Terminal::start(&cluster, "ana", 1, (100, 24));
     ana.comes_to("show it", |screen| screen.contains("in the tunnel, 3") && screen.contains("3 waiting")).await;
-    ana.shows("not signed in: no answer from").await;
+    ana.shows("not signed in: no response from").await;
     ana.key("Enter");
     ana.comes_to("have it", |screen| screen.contains("in the tunnel, 1") && screen.contains("◌")).await;
 

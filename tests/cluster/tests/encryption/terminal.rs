@@ -36,7 +36,7 @@ async fn two_terminals_encrypt_compare_numbers_and_a_third_device_reads_from_the
         terminal.shows("● online").await;
     }
     ana.says("/dm bruno");
-    ana.shows("nothing is said yet").await;
+    ana.shows("no messages yet").await;
     // The same nets catch what is not encrypted: so they have no hole.
     ana.says("canary-in-the-open");
     bruno.shows("canary-in-the-open").await;
@@ -71,7 +71,7 @@ async fn two_terminals_encrypt_compare_numbers_and_a_third_device_reads_from_the
     }
 
     ana.says("/backup");
-    ana.shows("Only a recovery key opens it").await;
+    ana.shows("Only a recovery key opens the backup").await;
     ana.types("y");
     ana.shows("Your recovery key").await;
     let recovery_key = recovery_key_on(&ana.screen());
@@ -85,9 +85,9 @@ async fn two_terminals_encrypt_compare_numbers_and_a_third_device_reads_from_the
     let tablet = Terminal::of_device(&cluster, "ana", "tablet", &cluster.ws_url(2), SIZE);
     tablet.shows("bruno").await;
     tablet.key("Enter");
-    tablet.shows("encrypted: its key has not come to this device").await;
+    tablet.shows("encrypted: its key was requested and has not arrived").await;
     tablet.says(&format!("/restore {}", recovery_key.to_lowercase()));
-    tablet.shows("from the backup").await;
+    tablet.shows("restored ").await;
     tablet
         .comes_to("read the past", |screen| {
             ["one", "two", "three"].iter().all(|word| screen.contains(&format!("canary-in-the-dark, {word}")))
@@ -117,7 +117,7 @@ async fn scripts_encrypt_compare_numbers_and_restore() {
     let keep = ["send", "--encrypt", "--timeout", "10", "--to", "bruno", "canary-in-the-dark, one"];
     let kept = run(script(&cluster, "ana", &keep)).await;
     let complaint = String::from_utf8_lossy(&kept.stderr).into_owned();
-    assert!(kept.status.code() == Some(3) && complaint.contains("no device yet"), "{complaint}");
+    assert!(kept.status.code() == Some(3) && complaint.contains("no device with encryption keys yet"), "{complaint}");
     let shown = json(script(&cluster, "bruno", &["keys", "show", "ana", "--json"])).await;
     let number = shown[0]["safety_number"].as_str().expect("ana has keys").to_owned();
     assert_eq!(number.split(' ').count(), 12);

@@ -144,8 +144,8 @@ async fn whatever_is_destroyed_people_chat_on_from_what_was_kept() {
     two.say("by mistake").await;
     for (wrong, why) in [
         (["--from", "nowhere"], "there is no folder nowhere"),
-        (["--at", "2001-01-01"], "the first backup is of"),
-        (["--at", "whenever"], "--at wants a time"),
+        (["--at", "2001-01-01"], "the first backup is from"),
+        (["--at", "whenever"], "--at requires a time"),
         (["--att", "2001-01-01"], "scripts/restore [--data DIR]"),
     ] {
         operator.is_refused("restore", &wrong, why).await;

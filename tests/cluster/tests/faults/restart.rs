@@ -54,7 +54,7 @@ async fn a_restarted_postgres_costs_time_only() {
     chatting.goes_on().await;
     cluster.crash(Member::Postgres).await;
     eventually("a router to say that nodes cannot work", async || {
-        let says = |router| cluster.log(Member::Router(router)).contains("a node cannot do what it is asked for");
+        let says = |router| cluster.log(Member::Router(router)).contains("requests to a node are failing");
         (1..=2).any(says).then_some(())
     })
     .await;

@@ -66,7 +66,7 @@ async fn a_store_takes_part_once_every_node_reaches_it() {
     cluster.restart(Member::Node(1)).await;
     let refused = cluster.ctl(&["store", "add", "2"]);
     let complaint = String::from_utf8_lossy(&refused.stderr);
-    assert!(!refused.status.success() && complaint.contains("store 2 does not answer node 1"), "{complaint}");
+    assert!(!refused.status.success() && complaint.contains("store 2 is unreachable from node 1"), "{complaint}");
 
     cluster.sql(1).await.batch_execute("CREATE DATABASE store_2").await.unwrap();
     eventually("it to be taken", async || cluster.ctl(&["store", "add", "2"]).status.success().then_some(())).await;

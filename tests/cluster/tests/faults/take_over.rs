@@ -32,7 +32,7 @@ async fn a_node_that_stops_hands_its_slots_over_first() {
     for node in 1..=3 {
         chatting.goes_on().await;
         assert!(cluster.terminate(Member::Node(node)).await.success());
-        assert!(cluster.log(Member::Node(node)).contains("others own the slots of this node"), "node {node}");
+        assert!(cluster.log(Member::Node(node)).contains("slot handover finished"), "node {node}");
         let others: Vec<u32> = (1..=3).filter(|&it| it != node).collect();
         eventually("the others to serve all of it", async || {
             let served = cluster.slots_serving(others[0]).await + cluster.slots_serving(others[1]).await;

@@ -152,14 +152,14 @@ async fn a_message_is_followed_by_its_trace_from_router_to_node_to_worker() {
     stage.receiver.wait_for("message.created", &webhook, SOON).await;
 
     let steps = [
-        ("router-1", "a command has come in"),
-        ("node", "an event is acknowledged"),
-        ("node", "an event goes to mailboxes"),
-        ("node", "an event has come to mailboxes"),
-        ("router-1", "the cluster has answered a command"),
-        ("node", "a notification is offered"),
-        ("node", "a webhook is offered"),
-        ("worker-1", "a job is tried"),
+        ("router-1", "command received"),
+        ("node", "event acknowledged"),
+        ("node", "sending event to mailboxes"),
+        ("node", "event reached mailboxes"),
+        ("router-1", "command completed"),
+        ("node", "enqueueing notification"),
+        ("node", "enqueueing webhook"),
+        ("worker-1", "job attempt finished"),
     ];
     // The worker writes its line after the device has the notification.
     let lines = eventually("a line for each step", async || {
@@ -173,11 +173,11 @@ async fn a_message_is_followed_by_its_trace_from_router_to_node_to_worker() {
     .await;
     let times: Vec<&str> = lines.iter().map(|line| line["timestamp"].as_str().unwrap()).collect();
     assert!(times.is_sorted(), "{times:?}");
-    let acknowledged = lines.iter().filter(|line| line["message"] == "an event is acknowledged").count();
+    let acknowledged = lines.iter().filter(|line| line["message"] == "event acknowledged").count();
     assert_eq!(acknowledged, 1, "nothing of another message");
 
     let shown = String::from_utf8(stage.cluster.ctl(&["trace", TRACE]).stdout).unwrap();
-    assert!(shown.lines().count() >= steps.len() && shown.contains("an event is acknowledged"), "{shown}");
+    assert!(shown.lines().count() >= steps.len() && shown.contains("event acknowledged"), "{shown}");
     let unknown = stage.cluster.ctl(&["trace", &"7".repeat(32)]);
     assert!(!unknown.status.success() && unknown.stdout.is_empty());
     stage.cluster.assert_no_errors();

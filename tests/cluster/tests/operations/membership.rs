@@ -35,7 +35,7 @@ async fn a_node_joins_another_is_drained_and_removed_under_load() {
     );
 
     let refused = cluster.ctl(&["remove", "node-1", "--yes"]);
-    assert!(String::from_utf8_lossy(&refused.stderr).contains("first tertuliactl drain node-1"));
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("run tertuliactl drain node-1 first"));
     ctl(&cluster, &["drain", "node-1"]);
     eventually("it to serve nothing", async || (cluster.slots_serving(1).await == 0.0).then_some(())).await;
     assert_eq!(cluster.ctl(&["plan"]).status.code(), Some(0), "nothing is left to do");

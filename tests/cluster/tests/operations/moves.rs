@@ -239,7 +239,7 @@ async fn a_copy_that_differs_never_becomes_the_data_and_what_a_late_driver_left_
     assert_clean(&cluster, 1, &BTreeSet::new()).await;
     assert_clean(&cluster, 2, &moving).await;
     chatting.check().await;
-    cluster.assert_no_errors_but(&["the target's copy is not the source's data"]);
+    cluster.assert_no_errors_but(&["the target's copy differs from the source"]);
     what_a_late_driver_left_is_swept(&cluster).await;
 }
 

@@ -55,9 +55,9 @@ async fn who_has_no_role_and_one_whose_role_cannot_start_say_so_and_end() {
         (output.status.code(), String::from_utf8_lossy(&output.stderr).into_owned())
     };
     let (code, errors) = ends(&["--id", "7"]);
-    assert!(code == Some(2) && errors.contains("has no node or router or worker of that number"), "{errors}");
+    assert!(code == Some(2) && errors.contains("has no node or router or worker with that id"), "{errors}");
     let (code, errors) = ends(&["--id", "1", "--roles", "worker"]);
-    assert!(code == Some(2) && errors.contains("has no worker of that number"), "{errors}");
+    assert!(code == Some(2) && errors.contains("has no worker with that id"), "{errors}");
     // The router alone would go on.
     let _port = TcpListener::bind(cluster.address(Member::Node(1))).expect("it is free");
     let (code, errors) = ends(&["--id", "1"]);

@@ -91,13 +91,13 @@ async fn bad_lines_are_reported_the_rest_is_taken_and_a_repetition_undoes_nothin
     let ids = cluster.folder().join("ids.jsonl");
     let first = try_import(&cluster, &utf16, &["--time-zone", "+01:00", "--ids", ids.to_str().unwrap()]).await;
     let causes = [
-        "-:4: `at` is \"01/02/2025 10:00\": the day or the month",
+        "-:4: `at` is \"01/02/2025 10:00\": ambiguous order of day and month",
         "-:5: no such conversation",
         "-:6: the conversation has no message \"m2\"",
         "-:7: this id is there already",
         "-:8: the user is not a member",
-        "-:9: warning: taken as no reply",
-        "-:17: the format has version 2",
+        "-:9: warning: imported as an ordinary message",
+        "-:17: unsupported format version 2",
     ];
     let is_told = first.remarks.len() == causes.len()
         && first.remarks.iter().zip(causes).all(|(it, cause)| it.starts_with(cause));

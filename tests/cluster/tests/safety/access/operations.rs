@@ -21,7 +21,7 @@ const MOUNTS: [&str; 6] =
 
 /// One entry for each place that mounts a handler without a literal path, and paths that lead to that handler.
 const COMPUTED: [(&str, &[&str]); 7] = [
-    ("node/src/console/mod.rs", &["/", "/console/app.js"]),
+    ("node/src/admin/console/mod.rs", &["/", "/console/app.js"]),
     ("crates/http/src/watching.rs", &[Probe::Live.path(), Probe::Ready.path(), Probe::Startup.path()]),
     // The answer to unknown paths.
     ("router/src/edge/web.rs", &[]),
