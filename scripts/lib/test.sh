@@ -44,7 +44,7 @@ test_backend() (
     install_backend_tools
     cd "$ROOT/backend/python" && "$tools/ruff" format --check --quiet && "$tools/ruff" check --quiet &&
         "$tools/mypy" --no-error-summary && "$tools/pytest" --quiet --ignore tests/test_cluster.py &&
-        cd ../../node && npm run --silent check && npm test --silent
+        cd ../node && npm run --silent check && npm test --silent
 )
 
 # Prints the ten slowest tests of the last run.
