@@ -89,7 +89,7 @@ fn a_line_that_means_nothing_is_refused_by_its_field() {
             "`sender`: a user id must not contain control",
         ),
         (&long, "`content`: 20000 bytes"),
-        (r#"{"type":"user","id":1,"name":"a\u0000"}"#, "`name`: must not hold control"),
+        (r#"{"type":"user","id":1,"name":"a\u0000"}"#, "`name`: must not contain control"),
         (
             r#"{"type":"rename","conversation":"g","name":"a","at":1714557600000000}"#,
             "`at` is \"1714557600000000\": it is in the future",

@@ -304,7 +304,7 @@ fn the_oldest_version_of_a_client_is_by_platform() {
     let oldest: Vec<(&str, String)> =
         config.router.min_client_version.iter().map(|(name, version)| (name.as_str(), version.to_string())).collect();
     assert_eq!(oldest, [("android", "3".to_owned()), ("ios", "2.10.1".to_owned())]);
-    for (wrong, want) in [("ios=new", "expected numbers with dots"), ("iOS=2", "expected a lowercase platform name")] {
+    for (wrong, want) in [("ios=new", "separated by dots"), ("iOS=2", "expected a lowercase platform name")] {
         let error = refused(REPOSITORY_FILE, &[], &[&format!("router.min_client_version.{wrong}")]);
         assert!(error.contains(want), "{error}");
     }
