@@ -13,13 +13,17 @@ start_lints() {
     install_wanted
     install_node_tools client/typescript web tests/browser
     beside "dependencies, scripts and deployment files" check_repository
-    beside "the web pages and the TypeScript client" test_web
-    beside "encryption in browsers" scripts/web-encryption --test
-    beside "ESLint and ruff" scripts/lint
-    beside "the back-end packages" test_backend
+    beside "the web pages, and the JavaScript and Python packages" test_packages
+}
+
+test_packages() {
+    test_web
+    scripts/web-encryption --test
+    test_backend
 }
 
 check_repository() {
+    scripts/lint
     scripts/check-deps
     scripts/check-libraries
     find scripts -type f ! -name '*.py' -print0 | xargs -0 shellcheck -x .ci/run deploy/package/tertulia-setup \
