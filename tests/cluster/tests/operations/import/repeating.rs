@@ -94,7 +94,7 @@ async fn bad_lines_are_reported_the_rest_is_taken_and_a_repetition_undoes_nothin
         "-:4: `at` is \"01/02/2025 10:00\": ambiguous order of day and month",
         "-:5: no such conversation",
         "-:6: the conversation has no message \"m2\"",
-        "-:7: this id is there already",
+        "-:7: this id already exists",
         "-:8: the user is not a member",
         "-:9: warning: imported as an ordinary message",
         "-:17: unsupported format version 2",

@@ -21,8 +21,8 @@ const MOUNTS: [&str; 6] =
 
 /// One entry for each place that mounts a handler without a literal path, and paths that lead to that handler.
 const COMPUTED: [(&str, &[&str]); 7] = [
-    ("node/src/admin/console/mod.rs", &["/", "/console/app.js"]),
     ("crates/http/src/watching.rs", &[Probe::Live.path(), Probe::Ready.path(), Probe::Startup.path()]),
+    ("node/src/admin/console/mod.rs", &["/", "/console/app.js"]),
     // The answer to unknown paths.
     ("router/src/edge/web.rs", &[]),
     ("router/src/page.rs", &["/app.js", "/desk/app.js"]),
