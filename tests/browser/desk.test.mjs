@@ -275,9 +275,12 @@ describe("the page", () => {
   });
 
   test("the user `..` can be found and sanctioned", async () => {
-    // The development sign-in has no such name. A first sanction creates the profile.
+    // The development sign-in has no such name. A group makes the id known, and a first sanction creates the profile.
+    const { ana } = await scene();
+    await ana.call("POST", "/v1/conversations", { temp_id: "dots", name: "Dots", user_ids: [".."] });
     const path = `/v1/app/users/${userSegment("..")}/sanctions`;
-    await ask(admin.token, "POST", path, { body: { temp_id: "first", kind: "shadow", reason: "Spam" } });
+    const body = { temp_id: "first", kind: "shadow", reason: "Spam" };
+    assert.equal((await ask(admin.token, "POST", path, { body })).status, 201);
     const page = await openDesk(browser, admin, { hash: "#/find" });
     await page.getByLabel("Id or").fill("..");
     await press(page, "Look up");
