@@ -1,7 +1,10 @@
 //! A user's blocks, mirrored from direct conversations, and the visibility between users that follows from them.
 
 use tertulia_shard_map::{DirectPair, Epoch, Slot, UserId};
-use tertulia_wire::cluster::BlocksPage;
+use tertulia_wire::{
+    Open,
+    cluster::{BlocksPage, RowFields},
+};
 use tokio_postgres::Row;
 use uuid::Uuid;
 
@@ -26,13 +29,17 @@ const PAGE: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 
 /// One snapshot decides that this node owns the slot and who sees whom. By primary keys.
 const SEEN: &str = "SELECT want.ord, \
             EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 AND f.incarnation = $4), \
-            EXISTS (SELECT 1 FROM inbox i WHERE i.slot = $1 AND i.user_id = want.user_id \
-                    AND i.conversation_id = want.conversation_id) \
-            AND NOT EXISTS (SELECT 1 FROM block b WHERE b.slot = $1 AND b.user_id = want.user_id \
+            NOT EXISTS (SELECT 1 FROM block b WHERE b.slot = $1 AND b.user_id = want.user_id \
                             AND b.other_id = want.watcher_id AND (b.by_user OR b.by_other)) \
             AND NOT EXISTS (SELECT 1 FROM profile p WHERE p.slot = $1 AND p.user_id = want.user_id \
-                            AND NOT p.shares_presence) \
+                            AND NOT p.shares_presence), \
+            ARRAY(SELECT i.fields FROM inbox i WHERE i.slot = $1 AND i.user_id = want.user_id \
+                  AND i.conversation_id = want.conversation_id AND i.left_seq IS NULL) \
      FROM unnest($5::uuid[], $6::uuid[], $7::uuid[]) WITH ORDINALITY AS want (user_id, watcher_id, conversation_id, ord)";
+/// The newest direct conversations of each pair that may have a key. By the primary key's (slot, user_id).
+const KEYED: &str = "SELECT want.ord, ARRAY(SELECT i.fields FROM inbox i WHERE i.slot = $1 AND i.user_id = want.user_id \
+            AND i.peer_id = want.watcher_id AND i.left_seq IS NULL AND i.fields IS NOT NULL ORDER BY i.last_at_ms DESC LIMIT 100) \
+     FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (user_id, watcher_id, ord)";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct BlockKey {
@@ -92,7 +99,7 @@ impl Store {
         Ok(BlocksPage { users, has_more })
     }
 
-    /// For each pair, in order: whether the two share a direct conversation, neither blocks the other, and the user shares
+    /// For each pair, in order: whether the two share an open direct conversation, neither blocks the other, and the user shares
     /// presence at all. All users are of the slot.
     pub async fn presence_is_shared(
         &self,
@@ -114,13 +121,32 @@ impl Store {
             .query(&statement, &[&slot, &column(epoch.get()), &node, &incarnation, &users, &watchers, &conversations])
             .await?;
         let places: Vec<usize> = (0..sights.len()).collect();
-        let mut shared = vec![false; sights.len()];
+        let (mut shared, mut undecided) = (vec![false; sights.len()], Vec::new());
         for row in &rows {
             if !row.try_get::<_, bool>(1)? {
                 return Err(StoreError::NotOwner);
             }
-            shared[wanted_at(&places, row.try_get(0)?)?] = row.try_get(2)?;
+            if row.try_get::<_, bool>(2)? {
+                let place = wanted_at(&places, row.try_get(0)?)?;
+                shared[place] = any_row(row, 3, |it| !it.hides_presence)?;
+                undecided.extend((!shared[place]).then_some(place));
+            }
+        }
+        if !undecided.is_empty() {
+            let (users, watchers): (Vec<Uuid>, Vec<Uuid>) =
+                undecided.iter().map(|&it| (users[it], watchers[it])).unzip();
+            let statement = planned(&client, KEYED, slot).await?;
+            for row in client.query(&statement, &[&slot, &users, &watchers]).await? {
+                shared[wanted_at(&undecided, row.try_get(0)?)?] =
+                    any_row(&row, 1, |it| it.has_key && !it.hides_presence)?;
+            }
         }
         Ok(shared)
     }
+}
+
+/// Whether any in an array of inbox rows' fields is as wanted.
+fn any_row(row: &Row, column: usize, is_wanted: fn(&RowFields) -> bool) -> Result<bool, StoreError> {
+    let all: Vec<Option<&[u8]>> = row.try_get(column)?;
+    Ok(all.into_iter().any(|bytes| Open::<RowFields>::from_bytes(bytes).is_ok_and(|it| is_wanted(&it.value()))))
 }

@@ -1,6 +1,6 @@
 //! Appends a scheduled message. A direct one whose recipient was merged meanwhile goes to the heir (ADR 36).
 
-use tertulia_shard_map::{DirectPair, UserId};
+use tertulia_shard_map::UserId;
 use tertulia_wire::{
     cluster::{Action, Answer, Append, Appended, Call, ConversationRead, Reader, Refusal},
     decode_message,
@@ -21,31 +21,30 @@ pub(super) async fn append(
             Err(refusal @ (Refusal::NotFound | Refusal::NotAllowed(_))) if append.conversation.is_direct() => refusal,
             outcome => return outcome,
         };
-        let Some(recipient) = recipient(peers, &append).await? else { return Err(refusal) };
+        let Some((recipient, key)) = recipient(peers, &append).await? else { return Err(refusal) };
         let Some(heir) = merged_into(peers, recipient).await? else { return peers.append(append).await };
         if matches!(&append.action, Action::Message { body } if decode_message(body).is_ok_and(|it| it.encrypted.is_some()))
         {
             return Err(Refusal::NotAllowed("the message is encrypted for an account that was merged".into()));
         }
-        (append.conversation, append.direct_peer) =
-            (DirectPair::new(append.sender, heir).conversation_id(), Some(heir));
+        append.readdress(heir, key.as_deref());
         append.terms.change(|terms| (terms.thread, terms.treatment) = (None, None));
         sanctions::apply(store, owned, vec![&mut append]).await.map_err(|_| Refusal::StoreUnavailable)?;
     }
 }
 
-/// `None` if the sender is not one of the two users whom the conversation began with.
-async fn recipient(peers: &Peers, append: &Append) -> Result<Option<UserId>, Refusal> {
+/// With the conversation's key. `None` if the sender is not one of the two users whom the conversation began with.
+async fn recipient(peers: &Peers, append: &Append) -> Result<Option<(UserId, Option<String>)>, Refusal> {
     let Append { conversation, sender, direct_peer, .. } = *append;
-    if direct_peer.is_some() {
-        return Ok(direct_peer);
+    if let Some(peer) = direct_peer {
+        return Ok(Some((peer, None)));
     }
     let read = Call::Conversation(ConversationRead { conversation, reader: Reader::Member(sender) });
     let Answer::Conversation(record) = peers.ask_owner(|map| map.slot_of_conversation(conversation), read).await?
     else {
         return Err(Refusal::Internal);
     };
-    Ok(peer_of(&record.view, sender))
+    Ok(peer_of(&record.view, sender).map(|peer| (peer, record.settings.value().key)))
 }
 
 async fn merged_into(peers: &Peers, user: UserId) -> Result<Option<UserId>, Refusal> {

@@ -1,0 +1,20 @@
+//! `[conversations]`: who starts conversations, and how new ones begin.
+
+use serde::Deserialize;
+use tertulia_wire::client::HistoryAccess;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct ConversationsConfig {
+    /// If off, users also reach and look up only those with whom they share a conversation.
+    pub users_open_direct: bool,
+    pub users_create_groups: bool,
+    /// The setting `history` of a group that is created without it.
+    pub history: HistoryAccess,
+}
+
+impl Default for ConversationsConfig {
+    fn default() -> Self {
+        Self { users_open_direct: true, users_create_groups: true, history: HistoryAccess::Joined }
+    }
+}

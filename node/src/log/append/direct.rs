@@ -1,0 +1,57 @@
+//! Decides who starts a conversation, and the back end's opening of a direct one (ADR 41).
+
+use tertulia_runtime::config::ConversationsConfig;
+use tertulia_wire::cluster::{Action, Append, Authority, OpenDirect, Refusal};
+
+use super::{
+    commit::begin,
+    conversation::Conversation,
+    deletion,
+    log::{Decision, Scene},
+    update,
+};
+
+/// The answer is the same whether the other user exists, blocks the sender, or was a match once.
+pub(super) fn allow_start(
+    config: ConversationsConfig,
+    conversation: &Conversation,
+    append: &Append,
+) -> Result<(), Refusal> {
+    let what = match (&append.action, append.direct_peer) {
+        _ if append.authority == Authority::App || has_begun(conversation) => return Ok(()),
+        (Action::Create { .. }, _) if !config.users_create_groups => "create a group",
+        (_, Some(peer)) if !config.users_open_direct && peer != append.sender => "open a direct conversation",
+        _ => return Ok(()),
+    };
+    Err(Refusal::NotAllowed(format!("only the app's back end can {what}")))
+}
+
+/// An update of the settings, which also [opens](open) the conversation.
+pub(super) fn decide(
+    scene: &mut Scene<'_, '_>,
+    append: &Append,
+    it: &OpenDirect,
+    payload_hash: i64,
+) -> Result<Decision, Refusal> {
+    if it.only_if_new && scene.conversation.last_seq.get() > 0 {
+        return Err(Refusal::NoChange("the conversation exists".into()));
+    }
+    scene.conversation.require_open()?;
+    update::decide(scene, append, &it.settings.value().into(), payload_hash)
+}
+
+/// Returns whether the update opens its conversation. It must not be refused after that.
+pub(super) fn open(scene: &mut Scene<'_, '_>, append: &Append) -> bool {
+    let Action::OpenDirect(it) = &append.action else { return false };
+    if has_begun(scene.conversation) {
+        return false;
+    }
+    begin(scene);
+    deletion::reopen(scene, append.sender);
+    scene.conversation.settings.change(|settings| settings.key.clone_from(&it.key));
+    true
+}
+
+fn has_begun(conversation: &Conversation) -> bool {
+    conversation.last_seq.get() > 0 && !conversation.is_deleted()
+}

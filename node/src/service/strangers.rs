@@ -1,0 +1,82 @@
+//! Finds out who is a stranger to a user (ADR 41). The user's inbox says where to look, and the conversations' members decide.
+
+use std::{
+    collections::{HashMap, HashSet},
+    sync::Arc,
+};
+
+use futures_util::future::join_all;
+use tertulia_shard_map::{ConversationId, DirectPair, ShardMap, Slot};
+use tertulia_wire::{
+    cluster::{Answer, Approach, Refusal, StrangersRead},
+    limits::GROUP_CHANGE_USERS_MAX,
+};
+
+use super::{Shared, mailboxes::flush};
+use crate::cluster::slots::Serving;
+
+const SLOTS_AT_ONCE: usize = 4;
+
+pub(super) async fn find(
+    shared: Arc<Shared>,
+    slot: Slot,
+    serving: Serving,
+    mut read: StrangersRead,
+) -> Result<Answer, Refusal> {
+    if read.others.len() > GROUP_CHANGE_USERS_MAX {
+        return Err(Refusal::Invalid(format!("expected at most {GROUP_CHANGE_USERS_MAX} users")));
+    }
+    // A client may ask as soon as a push has told it of a conversation.
+    flush(&shared, serving.store).await?;
+    let candidates = shared.store(serving)?.candidates((slot, serving.epoch), read.user, &read.others).await;
+    let mut candidates = candidates.map_err(|error| shared.refusal(&error))?;
+    if read.approach == Approach::LookUp {
+        let peers: HashSet<_> = candidates.extract_if(.., |it| it.peer.is_some()).filter_map(|it| it.peer).collect();
+        read.others.retain(|other| !peers.contains(other));
+    }
+    let map = shared.map.borrow().clone().ok_or(Refusal::NotInitialised)?;
+    let mut ids: Vec<ConversationId> = candidates.iter().map(|it| it.conversation).collect();
+    // These count before they have reached the inbox.
+    ids.extend(read.others.iter().map(|other| DirectPair::new(read.user, *other).conversation_id()));
+
+    let (slots, mut failed_stores) = (by_slot(&map, ids), HashMap::new());
+    for part in slots.chunks(SLOTS_AT_ONCE) {
+        if read.others.is_empty() {
+            break;
+        }
+        let (mut stores, mut asked) = (Vec::new(), Vec::new());
+        for (slot, ids) in part {
+            let store = map.slot(*slot).store;
+            if !failed_stores.contains_key(&store) {
+                stores.push(store);
+                asked.push(shared.stores.get(&store).ok_or(Refusal::StoreUnavailable)?.fellows(*slot, ids, &read));
+            }
+        }
+        let (answers, mut fellows) = (join_all(asked).await, HashSet::new());
+        for (store, answer) in stores.into_iter().zip(answers) {
+            match answer {
+                Ok(found) => fellows.extend(found),
+                Err(error) => failed_stores.extend([(store, shared.refusal(&error))]),
+            }
+        }
+        read.others.retain(|other| !fellows.contains(other));
+    }
+    // Nobody is called a stranger because a store did not answer.
+    match failed_stores.into_values().next() {
+        Some(refusal) if !read.others.is_empty() => Err(refusal),
+        _ => Ok(Answer::Strangers(read.others)),
+    }
+}
+
+/// In the order of each slot's first conversation.
+fn by_slot(map: &ShardMap, ids: Vec<ConversationId>) -> Vec<(Slot, Vec<ConversationId>)> {
+    let mut slots: Vec<(Slot, Vec<ConversationId>)> = Vec::new();
+    for id in ids {
+        let slot = map.slot_of_conversation(id);
+        match slots.iter_mut().find(|(it, _)| *it == slot) {
+            Some((_, ids)) => ids.push(id),
+            None => slots.push((slot, vec![id])),
+        }
+    }
+    slots
+}

@@ -1,0 +1,107 @@
+//! Reads which conversations two users share (ADR 41).
+
+use tertulia_shard_map::{ConversationId, Epoch, Slot, UserId};
+use tertulia_wire::{
+    client::ConversationSettings,
+    cluster::{Approach, RowFields, StrangersRead},
+};
+use uuid::Uuid;
+
+use super::{
+    Store, StoreError,
+    claim::Params,
+    conversation_column, conversation_from,
+    history::{owned, owner},
+    meter::Query,
+    record::open,
+    slot_column, user_column, user_from,
+};
+
+/// The newest groups of a user that are looked at, and as many direct conversations with the wanted users.
+const CANDIDATES_MAX: i64 = 1000;
+
+/// Whether there is a block in the plain conversation of the pair of `c`, whose id is derived as in `DirectPair`. By primary key.
+/// A conversation without settings has no key, and is skipped.
+macro_rules! pair_blocks {
+    () => {
+        "(c.kind = 1 AND c.settings IS NOT NULL AND EXISTS (SELECT 1 FROM member pb WHERE pb.slot = $1 AND pb.blocks_peer \
+            AND pb.conversation_id = encode(set_bit(substring(sha256('tertulia/direct/v1'::bytea || uuid_send(c.direct_lo) \
+                || uuid_send(c.direct_hi)) FOR 16), 7, 1), 'hex')::uuid OFFSET 0))"
+    };
+}
+pub(super) use pair_blocks;
+
+/// By the primary key's (slot, user_id).
+const CANDIDATES: &str = concat!(
+    "SELECT ",
+    owner!(),
+    ", i.conversation_id, i.peer_id, i.fields FROM (VALUES (1)) one LEFT JOIN ( \
+         SELECT x.conversation_id, x.peer_id, CASE WHEN x.peer_id IS NOT NULL THEN x.fields END AS fields, \
+                row_number() OVER (PARTITION BY x.peer_id IS NULL ORDER BY x.last_at_ms DESC) AS place \
+         FROM inbox x WHERE x.slot = $1 AND x.user_id = $5 AND x.left_seq IS NULL \
+             AND (x.peer_id IS NULL OR x.peer_id = ANY ($6))) i ON i.place <= $7 \
+     ORDER BY i.peer_id IS NULL, i.place"
+);
+/// By primary keys. Any node may ask, while the store has the slot. A conversation without an event is only a block.
+const FELLOWS: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.node <> 0), s.settings, s.users \
+     FROM (VALUES (1)) one LEFT JOIN ( \
+         SELECT (SELECT c.settings FROM conversation c WHERE $5 AND c.slot = $1 AND c.id = own.conversation_id) AS settings, \
+                ARRAY(SELECT m.user_id FROM member m WHERE m.slot = $1 AND m.conversation_id = own.conversation_id \
+                      AND m.user_id = ANY ($4) AND (m.left_seq IS NULL OR NOT $5)) AS users \
+         FROM member own WHERE own.slot = $1 AND own.conversation_id = ANY ($2) AND own.user_id = $3 AND own.left_seq IS NULL \
+             AND EXISTS (SELECT 1 FROM event e WHERE e.slot = $1 AND e.conversation_id = own.conversation_id OFFSET 0)) s ON true";
+
+/// A conversation of a user's that others may be in.
+#[derive(Debug, Clone, Copy)]
+pub struct Candidate {
+    pub conversation: ConversationId,
+    /// `None` for a group.
+    pub peer: Option<UserId>,
+    pub has_key: bool,
+}
+
+impl Store {
+    /// The user's direct conversations with these peers, then the user's groups; of each kind the newest first.
+    pub async fn candidates(
+        &self,
+        (slot, epoch): (Slot, Epoch),
+        user: UserId,
+        peers: &[UserId],
+    ) -> Result<Vec<Candidate>, StoreError> {
+        let (claim, id) = (self.claim(slot, epoch), user_column(user));
+        let peers: Vec<Uuid> = peers.iter().copied().map(user_column).collect();
+        let rows =
+            self.ask_for(Some(user), Query::Consent, CANDIDATES, &claim.and(&[&id, &peers, &CANDIDATES_MAX])).await?;
+        owned(&rows)?;
+        let mut candidates = Vec::with_capacity(rows.len());
+        for row in &rows {
+            let Some(conversation) = row.try_get::<_, Option<Uuid>>(1)?.map(conversation_from) else { break };
+            let peer = row.try_get::<_, Option<Uuid>>(2)?.map(user_from);
+            let has_key = open::<RowFields>(row, 3)?.get().is_some_and(|it| it.has_key);
+            candidates.push(Candidate { conversation, peer, has_key });
+        }
+        Ok(candidates)
+    }
+
+    /// Those of `read.others` whom the user may approach because of these conversations of one slot.
+    pub async fn fellows(
+        &self,
+        slot: Slot,
+        conversations: &[ConversationId],
+        read: &StrangersRead,
+    ) -> Result<Vec<UserId>, StoreError> {
+        let (slot, user, reaches) = (slot_column(slot), user_column(read.user), read.approach == Approach::Reach);
+        let ids: Vec<Uuid> = conversations.iter().copied().map(conversation_column).collect();
+        let others: Vec<Uuid> = read.others.iter().copied().map(user_column).collect();
+        let params = Params { slot, all: vec![&slot, &ids, &user, &others, &reaches] };
+        let rows = self.ask_for(Some(read.user), Query::Consent, FELLOWS, &params).await?;
+        owned(&rows)?;
+        let mut fellows = Vec::new();
+        for row in &rows {
+            if !open::<ConversationSettings>(row, 1)?.get().is_some_and(|it| it.closed || it.continued_in.is_some()) {
+                fellows.extend(row.try_get::<_, Option<Vec<Uuid>>>(2)?.into_iter().flatten().map(user_from));
+            }
+        }
+        Ok(fellows)
+    }
+}

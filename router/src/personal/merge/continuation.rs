@@ -1,0 +1,63 @@
+//! Opens the conversation that continues a direct one, where the app and not the users decides that it exists.
+
+use tertulia_cluster_client::Key;
+use tertulia_shard_map::{ConversationId, DirectPair, UserId};
+use tertulia_wire::{
+    client::SettingsChange,
+    cluster::{Answer, Call, ConversationRead, ConversationRecord, OpenDirect, Reader, Refusal},
+};
+
+use super::{Merge, conversations::found};
+use crate::personal::{calls::unexpected, erase::APP};
+
+impl Merge<'_> {
+    /// `None` if it is deleted, or only a block.
+    pub(super) async fn direct(&self, conversation: ConversationId) -> anyhow::Result<Option<ConversationRecord>> {
+        let read = Call::Conversation(ConversationRead { conversation, reader: Reader::App });
+        match found(self.ask(Key::Conversation(conversation), read).await)? {
+            Some(Answer::Conversation(record)) => Ok(Some(record)),
+            Some(_) => Err(unexpected()),
+            None => Ok(None),
+        }
+    }
+
+    /// One that exists, or was deleted, stays as it is. `custom` is not copied: a user may have written it, and their erasure
+    /// would not find the copy.
+    pub(super) async fn open_continuation(&self, old: &ConversationRecord, peer: UserId) -> anyhow::Result<()> {
+        let (means, was) = (&self.attempt.means, old.settings.value());
+        let is_opened_by_app = was.key.is_some() || old.created_by == APP && peer != APP;
+        let is_the_apps = is_opened_by_app || was.closed || !was.r#type.is_empty() || !means.users_open_direct;
+        if !is_the_apps || was.continued_in.is_some() {
+            return Ok(());
+        }
+        let settings = SettingsChange {
+            r#type: Some(was.r#type),
+            closed: Some(was.closed),
+            closed_reason: Some(was.closed_reason),
+            disappear_after_s: Some(was.disappear_after_s),
+            disappear_from: Some(was.disappear_from),
+            retention_days: Some(was.retention_days),
+            retention_messages: Some(was.retention_messages),
+            ..SettingsChange::default()
+        };
+        // Either may be merged meanwhile, by a job that has already passed this slot.
+        let mut users = [self.into, peer];
+        while users[0] != users[1] {
+            let opening = OpenDirect::new(DirectPair::new(users[0], users[1]), was.key.clone(), settings.clone());
+            let append = OpenDirect { only_if_new: true, ..opening }.into_append(rand::random());
+            if let Err(error) = self.ask(Key::Conversation(append.conversation), Call::Append(Box::new(append))).await
+                && !matches!(error.downcast_ref(), Some(Refusal::NoChange(_)))
+            {
+                return Err(error);
+            }
+            let before = users;
+            for user in &mut users {
+                *user = means.calls.profile_fields(*user).await?.merged_into.unwrap_or(*user);
+            }
+            if users == before {
+                break;
+            }
+        }
+        Ok(())
+    }
+}
