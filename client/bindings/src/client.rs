@@ -39,8 +39,12 @@ pub(crate) fn ids(texts: &[String]) -> Fallible<Vec<UserId>> {
 }
 
 pub(crate) fn custom(json: Option<String>) -> Fallible<Option<Custom>> {
+    json_object("custom", json)
+}
+
+pub(crate) fn json_object(field: &str, json: Option<String>) -> Fallible<Option<Custom>> {
     let refused =
-        |error| TertuliaError::Refused { code: "bad_request".to_owned(), reason: format!("`custom`: {error}") };
+        |error| TertuliaError::Refused { code: "bad_request".to_owned(), reason: format!("`{field}`: {error}") };
     json.map(|json| json.parse().map_err(refused)).transpose()
 }
 
@@ -167,7 +171,7 @@ impl TertuliaClient {
         Ok(hits.map(|hit| SearchHit { message: hit.message.into(), excerpt: hit.excerpt }).collect())
     }
 
-    /// The number of unread messages in all conversations, for a badge.
+    /// The number of unread messages in all conversations, also muted ones. See `badge`.
     pub fn unread(&self) -> Fallible<u64> {
         Ok(self.0.unread()?)
     }

@@ -4,8 +4,10 @@
 //! Every call may be made from any thread, and none from a UI's: each reads or writes the database.
 
 mod client;
+mod conversations;
 mod files;
 mod keys;
+mod live;
 mod reports;
 mod schedule;
 mod search;
@@ -14,8 +16,10 @@ mod trust;
 mod types;
 
 pub use client::{Changes, TertuliaClient, TokenProvider};
+pub use conversations::{Permissions, ReactionPage, UserReactions};
 pub use files::{MessageFile, NewFile, NewThumbnail};
 pub use keys::{KeyDevice, KeyDeviceState, Verification, forget_keys};
+pub use live::{Signal, Signals, StreamWriter, StreamedMessage};
 pub use reports::ReportReason;
 pub use schedule::ScheduledMessage;
 pub use search::*;

@@ -29,6 +29,7 @@ impl From<tertulia_client::ScheduledMessage> for ScheduledMessage {
             mentions_all: message.mentions_all,
             thread: message.thread.map(|id| id.to_string()),
             custom: message.custom.map(|custom| custom.as_json().to_owned()),
+            if_last_message_no: message.if_last_message_no.map(|it| it.get()),
         };
         let failed = failed.map(|code| code.as_str().to_owned());
         Self { conversation_id: conversation_id.to_string(), temp_id: message.temp_id, send_at_ms, failed, draft }

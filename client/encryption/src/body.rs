@@ -68,7 +68,13 @@ pub struct Party {
 #[serde(tag = "type", rename_all = "snake_case")]
 pub enum Body {
     /// The sender's session for a conversation, from some index on.
-    Session { conversation_id: ConversationId, session_key: String },
+    Session {
+        conversation_id: ConversationId,
+        session_key: String,
+        /// The key of a keyed direct conversation, whose settings the recipient may not have yet.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        conversation_key: Option<String>,
+    },
     /// The sender has messages of this session and not its key.
     Request { conversation_id: ConversationId, session_id: String },
     /// Nothing but the letter's statements.

@@ -23,6 +23,8 @@ pub const WAITING: &str = "SELECT message_id, conversation_id, kind, sender_id, 
     FROM messages WHERE decrypt_state = 1 LIMIT ?1";
 const DECRYPTED: &str = "UPDATE messages SET content = ?2, decrypt_state = 2 WHERE message_id = ?1";
 const NOT_DECRYPTED: &str = "UPDATE messages SET decrypt_state = ?2 WHERE message_id = ?1";
+/// No member would answer a request for its session.
+const BEFORE_JOINING: &str = "SELECT 1 FROM messages m JOIN conversations c USING (conversation_id) WHERE m.message_id = ?1 AND m.seq < c.newcomer_seq";
 const EDIT: i64 = 2;
 
 /// A message as it came.
@@ -105,7 +107,9 @@ impl Encryption {
                 }
                 Decryption::NoKey(session_id, owner) => {
                     let origin = Origin { owner, conversation: row.conversation };
-                    self.is_missing(&transaction, &session_id, origin, now_ms)?;
+                    if !transaction.prepare_cached(BEFORE_JOINING)?.exists([row.id])? {
+                        self.is_missing(&transaction, &session_id, origin, now_ms)?;
+                    }
                     let state = DecryptState::KeyMissing.column();
                     transaction.prepare_cached(NOT_DECRYPTED)?.execute((row.id, state))?;
                 }

@@ -34,6 +34,7 @@ mod inbound;
 mod missing;
 mod olm;
 mod outbound;
+mod pairs;
 mod pickle;
 mod queue;
 mod receive;

@@ -203,7 +203,8 @@ impl Encryption {
                 continue;
             }
             let Some(key) = own.session.export_at(from_index) else { continue };
-            let body = Body::Session { conversation_id: conversation, session_key: key.to_base64() };
+            let conversation_key = crate::pairs::direct_key(transaction, conversation)?;
+            let body = Body::Session { conversation_id: conversation, session_key: key.to_base64(), conversation_key };
             if self.write(transaction, device, &body, now_ms)? {
                 let given = "UPDATE encryption_shares SET is_given = 1 WHERE session_id = ?1 AND user_id = ?2 AND device_id = ?3";
                 transaction.prepare_cached(given)?.execute((session_id, Id(device.user), Id(device.device)))?;

@@ -2,7 +2,7 @@
 
 use rusqlite::Connection;
 use tertulia_client_store::Touched;
-use tertulia_shard_map::{ConversationId, DirectPair, QueuePosition, UserId};
+use tertulia_shard_map::{QueuePosition, UserId};
 use vodozemac::megolm::{ExportedSessionKey, InboundGroupSession, SessionConfig};
 
 use crate::{
@@ -71,8 +71,14 @@ impl Encryption {
                 received.changes.users.insert(sender.user);
             }
             match letter.body {
-                Body::Session { conversation_id, .. } if self.is_strangers(conversation_id, sender.user) => {}
-                Body::Session { conversation_id, session_key } => {
+                Body::Session { conversation_id, session_key, conversation_key } => {
+                    // Who is in a group is not known here.
+                    if conversation_id.is_direct()
+                        && sender.user != self.user()
+                        && !self.is_with(&transaction, conversation_id, sender.user, conversation_key.as_deref())?
+                    {
+                        continue;
+                    }
                     let Ok(key) = ExportedSessionKey::from_base64(&session_key) else { continue };
                     let session = InboundGroupSession::import(&key, SessionConfig::version_1());
                     let origin = Origin { owner: sender, conversation: conversation_id };
@@ -100,11 +106,5 @@ impl Encryption {
         }
         transaction.commit()?;
         Ok(received)
-    }
-
-    /// Whether it is a direct conversation, and not with this user. Who is in a group is not known here.
-    fn is_strangers(&self, conversation: ConversationId, user: UserId) -> bool {
-        let is_with = || DirectPair::new(self.user(), user).conversation_id() == conversation;
-        conversation.is_direct() && user != self.user() && !is_with()
     }
 }

@@ -1,6 +1,7 @@
 //! Phones with stores in memory, and a server that does as it should, or as it likes.
 
 mod additions;
+mod app_rules;
 mod backups;
 mod files;
 mod franking;

@@ -15,6 +15,9 @@ impl Engine {
         } else if !self.has_room() {
             AskFailure::Refused(ErrorReply::new(ErrorCode::Overloaded, "too many concurrent requests: retry later"))
         } else {
+            if let Command::AppendStream(append) = &command {
+                self.streams.writes(append);
+            }
             return self.ask(command, Asked::App(ticket), step);
         };
         step.tell(Notice::Answered { ticket, answer: Err(failure) });

@@ -3,7 +3,7 @@
 use tertulia_shard_map::{ConversationId, Rev, Seq, UserId};
 use tertulia_wire::client::{
     BlockChanged, Command, CommandId, ConversationRow, ConversationSettings, ErrorReply, Event, KeptConversation,
-    PresenceState, Profile, Receipt, Reply, TypingState,
+    PresenceState, Profile, Receipt, Reply, Signal, TypingState,
 };
 
 use crate::Order;
@@ -80,6 +80,20 @@ pub enum Change {
         settings: Box<ConversationSettings>,
     },
     Kept(KeptConversation),
+    /// Remove the events up to this one. They count as read.
+    Cleared {
+        conversation: ConversationId,
+        seq: Seq,
+    },
+    /// This event deleted the conversation. Its events are already cleared.
+    Deleted {
+        conversation: ConversationId,
+        seq: Seq,
+    },
+    /// Discard the conversation's unsent and failed commands.
+    DropOutbox(ConversationId),
+    /// The rows that an earlier release stored are being fetched again, and so are its settings.
+    Rereading,
 }
 
 /// Events of a conversation, ascending and without a hole.
@@ -111,6 +125,9 @@ pub enum Notice {
     Connection(Connection),
     Typing(TypingState),
     Presence(PresenceState),
+    Signal(Signal),
+    /// This conversation's [streams](crate::Engine::streams) changed.
+    Streams(ConversationId),
     Answered {
         ticket: Ticket,
         answer: Result<Reply, AskFailure>,

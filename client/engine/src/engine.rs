@@ -15,6 +15,7 @@ use crate::{
     refresh::Refresh,
     renewal::Renewal,
     repair::{Query, Repair},
+    streams::Streams,
     window::Window,
 };
 
@@ -26,6 +27,13 @@ pub struct Settings {
     pub client: ClientInfo,
     /// Seeds the jitter of delays. It differs for each start of each client, so that they do not all reconnect at once.
     pub seed: u64,
+}
+
+/// What the cluster lets users start. The app's back end starts the rest.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Permissions {
+    pub users_open_direct: bool,
+    pub users_create_groups: bool,
 }
 
 /// What a command on its way is about.
@@ -45,6 +53,7 @@ pub(crate) enum Asked {
     OwnProfile,
     Settings,
     Presence,
+    Streams,
     Ephemeral,
     App(Ticket),
 }
@@ -65,6 +74,10 @@ pub struct Engine {
     pub(crate) people: People,
     pub(crate) refresh: Refresh,
     pub(crate) renewal: Renewal,
+    pub(crate) streams: Streams,
+    /// Whether the cluster has previews, streams and slow mode.
+    pub(crate) has_app_rules: bool,
+    pub(crate) permissions: Option<Permissions>,
     /// Something is done about keys that a flush waits for.
     keys_underway: bool,
 }
@@ -94,13 +107,16 @@ impl Engine {
             link: Link::default(),
             asked: BTreeMap::new(),
             next_id: 1,
-            inbox: Inbox::new(loaded.rev),
+            inbox: Inbox::load(&loaded),
             repair: Repair::default(),
             outbox: Outbox::load(loaded.outbox),
             marks: Marks::default(),
             people: People::new(loaded.profiles),
             refresh: Refresh::load(&loaded.conversations),
             renewal: Renewal::default(),
+            streams: Streams::default(),
+            has_app_rules: false,
+            permissions: None,
             keys_underway: false,
             windows,
         };
@@ -114,6 +130,11 @@ impl Engine {
 
     pub const fn user(&self) -> UserId {
         self.user
+    }
+
+    /// As of the last `welcome`.
+    pub const fn permissions(&self) -> Option<Permissions> {
+        self.permissions
     }
 
     /// The current connection's token.
@@ -150,9 +171,10 @@ impl Engine {
                 self.marks.due_at(),
                 self.refresh.due_at(),
                 self.renewal.due_at(),
+                self.streams.due_at(),
             ]
         } else {
-            [None; 6]
+            [None; 7]
         };
         waits.into_iter().chain([self.link.due_at()]).flatten().min()
     }
@@ -191,7 +213,7 @@ impl Engine {
             Input::Woken => {}
             Input::Network(reachability) => self.network(reachability, step),
             Input::Stage(stage) => self.staged(stage, step),
-            Input::Said(command) => self.outbox.add(command),
+            Input::Said(command) => self.queue(command, step),
             Input::Sealed { order, command } => self.outbox.sealed(order, command),
             Input::NotSealed { order, failure } => self.not_sealed(order, &failure, step),
             Input::KeysUnderway(keys_underway) => self.keys_underway = keys_underway,
@@ -219,6 +241,7 @@ impl Engine {
             self.mark_what_is_due(step);
             self.learn_names(step);
             self.refresh_what_is_due(step);
+            self.keep_streams(step);
         }
     }
 
@@ -251,6 +274,7 @@ impl Engine {
             Asked::OwnProfile => self.own_profile(reply, step),
             Asked::Settings => self.refreshed(reply, step),
             Asked::Presence => Self::present(reply, step),
+            Asked::Streams => self.streams.listed(reply, step),
             Asked::Probe | Asked::Ephemeral => {}
             Asked::App(ticket) => Self::answered_app(ticket, reply, step),
         }
@@ -276,7 +300,9 @@ impl Engine {
                 step.tell(Notice::OwnProfile(profile));
             }
             Push::BlockChanged(block) => step.tell(Notice::Block(block)),
-            Push::Kept(kept) => step.changes.push(Change::Kept(kept)),
+            Push::Kept(kept) => self.kept(kept, step),
+            Push::Signal(signal) => step.tell(Notice::Signal(signal)),
+            Push::StreamDelta(delta) => self.streams.take(delta, step),
             Push::KeysWaiting(_) => step.tell(Notice::KeysWaiting),
             Push::Resync(resync) => self.resync(resync.reason, step),
             Push::GoAway(goaway) => {
@@ -288,18 +314,25 @@ impl Engine {
 
     /// An event, wherever it comes from but from a page.
     pub(crate) fn take(&mut self, event: &Event, step: &mut Step<'_>) {
+        if event.deleted {
+            return self.delete(event.conversation_id, event.seq, event.seq, step);
+        }
+        self.streams.end(|it| it.is(event.conversation_id, event.sender_id, &event.temp_id), step);
         let user = self.user;
-        let is_known = self.windows.get(&event.conversation_id).is_some_and(|window| !window.is_doubted);
+        let is_known = self.windows.get(&event.conversation_id).is_some_and(|it| !it.is_doubted && !it.is_deleted());
         let window = self.windows.entry(event.conversation_id).or_insert_with(|| Window::new(event.conversation_id));
         window.begin_anew_if_doubted(&mut step.changes);
         let is_about_me = event.members.iter().any(|member| member.user_id == user);
         if is_about_me && matches!(event.kind, tertulia_wire::client::ClientEventKind::Joined) {
-            window.joined_at(event.seq, &mut step.changes);
+            window.joined_at(event, &mut step.changes);
         }
         window.last_at_ms = window.last_at_ms.max(event.created_at_ms);
         window.take(event, user, &mut step.changes);
         self.repair.wait_for_overtaken(window, step.now);
         self.marks.consider(window);
+        if is_about_me && event.first_seq.is_some() {
+            self.wants_older(event.conversation_id);
+        }
         // An event of one's own that is still in the outbox is as good as its ack.
         if event.sender_id == user
             && let Some(order) = self.outbox.seen(event.conversation_id, &event.temp_id)
@@ -328,6 +361,7 @@ impl Engine {
         self.repair.unanswered(&self.windows);
         self.people.unanswered();
         self.refresh.unanswered();
+        self.streams.end(|_| true, step);
     }
 }
 

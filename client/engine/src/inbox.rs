@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use tertulia_shard_map::{ConversationId, Rev};
 use tertulia_wire::{
-    client::{Command, ErrorReply, Reply, ResyncReason, SyncQuery},
+    client::{Command, ConversationRow, ErrorReply, Event, Reply, ResyncReason, SyncQuery},
     limits::SYNC_PAGE_MAX,
 };
 
 use crate::{
-    Change, Dice, Moment, Notice,
+    Change, Dice, Loaded, Moment, Notice,
     engine::{Asked, Engine, Step, pause_ms},
     window::Window,
 };
@@ -34,12 +34,15 @@ pub struct Inbox {
     /// Conversations of which events are known, and no row yet.
     rowless: BTreeSet<ConversationId>,
     row_attempt: u32,
+    /// See [`Loaded::rereads`].
+    rereads: bool,
 }
 
 impl Inbox {
-    pub const fn new(rev: Rev) -> Self {
+    pub const fn load(loaded: &Loaded) -> Self {
         Self {
-            rev,
+            rev: loaded.rev,
+            rereads: loaded.rereads,
             is_current: false,
             due: None,
             is_asked: false,
@@ -117,16 +120,22 @@ impl Inbox {
 
 impl Engine {
     pub(crate) fn sync_if_due(&mut self, step: &mut Step<'_>) {
+        // After a sync from the stored `rev`, which is what detects a restored server.
+        if self.inbox.rereads && self.has_app_rules && self.inbox.is_settled() {
+            (self.inbox.rev, self.inbox.due) = (Rev::ZERO, Some(step.now));
+        }
         if self.inbox.due_at().is_some_and(|due| due <= step.now) {
             (self.inbox.due, self.inbox.is_asked) = (None, true);
-            let query = SyncQuery { rev: self.inbox.rev, limit: Some(SYNC_PAGE_MAX) };
+            // Only to catch up: afterwards, pushes bring the messages.
+            let previews = self.has_app_rules && !self.inbox.is_current;
+            let query = SyncQuery { rev: self.inbox.rev, limit: Some(SYNC_PAGE_MAX), previews };
             self.ask(Command::Sync(query), Asked::Sync, step);
         }
     }
 
     pub(crate) fn synced(&mut self, reply: Reply, step: &mut Step<'_>) {
         self.inbox.is_asked = false;
-        let page = match reply {
+        let mut page = match reply {
             Reply::SyncPage(page) => page,
             Reply::Error(error) => return self.sync_failed(&error, step),
             _ => return self.inbox.sync_at(step.now + OWNER_CHANGED_MS),
@@ -138,6 +147,12 @@ impl Engine {
             return self.inbox.sync_at(step.now + pause);
         }
         self.inbox.attempt = 0;
+        if self.inbox.rev == Rev::ZERO && std::mem::take(&mut self.inbox.rereads) {
+            self.refresh.forget();
+            step.changes.push(Change::Rereading);
+        }
+        page.conversations.retain(|row| self.outlives_deletion(row, step));
+        let mut previewed = Vec::new();
         for row in &page.conversations {
             let id = row.conversation_id;
             let window = self.windows.entry(id).or_insert_with(|| Window::new(id));
@@ -145,11 +160,14 @@ impl Engine {
             self.inbox.rowless.remove(&id);
             self.repair.consider(window);
             self.marks.consider(window);
-            self.people.meets(row.peer_id);
+            self.people.meets_again(row.peer_id);
             self.refresh.consider(row);
+            self.clear(id, row.kept.as_ref().map(|it| it.cleared_seq).unwrap_or_default(), step);
+            previewed.extend(self.only_missing(row).cloned());
         }
         self.inbox.rev = page.rev;
         step.changes.push(Change::Rows { rows: page.conversations, rev: page.rev });
+        previewed.iter().for_each(|message| self.take(message, step));
         if page.has_more {
             self.inbox.sync_at(step.now);
         } else {
@@ -157,6 +175,16 @@ impl Engine {
             self.drop_what_is_lost(step);
             self.inbox.wait_for_rows(step.now, &mut self.dice);
         }
+    }
+
+    /// The preview's message, if it is all that the window lacks. A changed one may include events after the row, which
+    /// would be applied twice.
+    fn only_missing<'a>(&self, row: &'a ConversationRow) -> Option<&'a Event> {
+        let it = row.preview.as_ref()?.last_message.as_ref()?;
+        let is_next = it.seq == row.last_seq && it.seq == self.windows.get(&row.conversation_id)?.end().next();
+        let is_changed =
+            it.edited_at_ms.or(it.deleted_at_ms).is_some() || !it.reactions.is_empty() || it.replies.is_some();
+        (is_next && !is_changed).then_some(it)
     }
 
     /// Since there is a doubt, all rows have come, from the first one on: what is still doubted, the server does not have any more.
@@ -203,6 +231,7 @@ impl Engine {
         let wait = self.dice.up_to(if is_moved { OWNER_CHANGED_MS } else { 0 });
         self.inbox.sync_at(step.now + wait);
         self.refresh_people(step);
+        self.want_shown_streams();
         step.tell(Notice::Resync);
     }
 }

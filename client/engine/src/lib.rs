@@ -27,8 +27,10 @@ mod marks;
 mod outbox;
 mod people;
 mod refresh;
+mod removal;
 mod renewal;
 mod repair;
+mod streams;
 #[cfg(test)]
 mod tests;
 mod time;
@@ -36,8 +38,9 @@ mod window;
 
 pub use dice::Dice;
 pub use effect::{AskFailure, Change, Connection, Effect, Notice, Place, StopReason, TakenEvents, Ticket};
-pub use engine::{Engine, Settings};
+pub use engine::{Engine, Permissions, Settings};
 pub use input::{Input, Reachability, Stage};
 pub use loaded::{Loaded, LoadedConversation, LoadedEntry};
 pub use outbox::{Order, OutboxCommand, Payload, SealFailure};
+pub use streams::StreamedMessage;
 pub use time::Moment;

@@ -1,9 +1,12 @@
 //! The connection's life cycle: connecting, `hello`, liveness checks and disconnecting.
 
-use tertulia_wire::client::{CloseCode, Command, ErrorCode, ErrorReply, Hello, Reply};
+use tertulia_wire::{
+    client::{CloseCode, Command, ErrorCode, ErrorReply, Hello, Reply},
+    cluster::APP_RULES,
+};
 
 use crate::{
-    Change, Connection, Effect, Moment, Notice, Reachability, Stage, StopReason,
+    Change, Connection, Effect, Moment, Notice, Permissions, Reachability, Stage, StopReason,
     engine::{Asked, Engine, Step, pause_ms},
 };
 
@@ -257,6 +260,12 @@ impl Engine {
                 self.owner_may_have_changed(step);
                 self.inbox.welcomed(welcome.rev, welcome.in_large_group, step.now);
                 self.watch_again(step);
+                self.has_app_rules = welcome.level >= Some(APP_RULES);
+                self.permissions = Some(Permissions {
+                    users_open_direct: welcome.users_open_direct.unwrap_or(true),
+                    users_create_groups: welcome.users_create_groups.unwrap_or(true),
+                });
+                self.want_shown_streams();
             }
             Reply::Welcome(_) => self.stop(StopReason::WrongUser, step),
             Reply::Error(error) if error.retryable => {

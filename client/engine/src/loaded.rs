@@ -8,6 +8,8 @@ use crate::OutboxCommand;
 pub struct Loaded {
     pub user: UserId,
     pub rev: Rev,
+    /// Whether the rows were stored by a release that ignored some of their fields.
+    pub rereads: bool,
     pub conversations: Vec<LoadedConversation>,
     /// The outbox in order, without failed commands.
     pub outbox: Vec<LoadedEntry>,
@@ -39,6 +41,10 @@ pub struct LoadedConversation {
     /// `seq` of the settings that are held, and of those that a row has named last.
     pub settings: Seq,
     pub told_settings: Seq,
+    /// No event up to here is stored.
+    pub cleared: Seq,
+    /// The last event that deleted the conversation.
+    pub deleted: Seq,
 }
 
 #[derive(Debug, Clone, PartialEq)]

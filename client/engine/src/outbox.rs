@@ -211,6 +211,18 @@ impl Outbox {
         }
     }
 
+    pub fn withdraw_all(&mut self, conversation: ConversationId) {
+        let queue = self.lanes.get(&conversation).map(|lane| lane.queue.clone()).unwrap_or_default();
+        queue.into_iter().for_each(|order| self.withdraw(order));
+    }
+
+    fn is_group_message(&self, order: Order) -> bool {
+        self.entries.get(&order).is_some_and(|Entry { command, .. }| {
+            !command.conversation.is_direct()
+                && matches!(&command.payload, Payload::Ready(it) if matches!(**it, Command::Send(_)))
+        })
+    }
+
     /// Marks all commands for resending after a lost connection.
     pub fn unanswered(&mut self) {
         let underway = self.lanes.iter().filter_map(|(conversation, lane)| match lane.way {
@@ -239,6 +251,15 @@ impl Outbox {
 }
 
 impl Engine {
+    pub(crate) fn queue(&mut self, command: OutboxCommand, step: &mut Step<'_>) {
+        if let Payload::Ready(ready) = &command.payload
+            && let Command::Keep(keep) = &**ready
+        {
+            self.clear(command.conversation, keep.change.cleared_seq.unwrap_or_default(), step);
+        }
+        self.outbox.add(command);
+    }
+
     /// Whether all is here that was said in the conversation until this connection began: who encrypts has to know who has left, and what this
     /// device itself has said. A page that cannot be had holds nothing up.
     fn is_current(&self, conversation: ConversationId) -> bool {
@@ -276,7 +297,8 @@ impl Engine {
             }
             Reply::Kept(kept) => {
                 self.outbox.withdraw(order);
-                step.changes.extend([Change::Kept(kept), Change::Settled { order }]);
+                self.kept(kept, step);
+                step.changes.push(Change::Settled { order });
             }
             Reply::Error(error) if error.retryable => self.say_again(order, error, step),
             Reply::Error(error) if error.code == ErrorCode::NoChange => {
@@ -284,6 +306,10 @@ impl Engine {
                 step.changes.push(Change::Settled { order });
             }
             Reply::Error(error) => {
+                let entry = self.outbox.entries.get(&order);
+                if let Some(cancel) = entry.and_then(|it| self.streams.cancel(&it.command.temp_id)) {
+                    self.ask(cancel, Asked::Ephemeral, step);
+                }
                 self.outbox.withdraw(order);
                 step.changes.push(Change::Failed { order, error });
             }
@@ -297,7 +323,9 @@ impl Engine {
     fn say_again(&mut self, order: Order, error: ErrorReply, step: &mut Step<'_>) {
         let pause = pause_ms(&error, &mut self.dice, self.outbox.attempts(order));
         let at = step.now + pause;
-        if error.code == ErrorCode::RateLimited {
+        // Slow mode has the same code. If it was the user's own limit, other conversations get the error themselves.
+        let may_be_slow_mode = self.has_app_rules && self.outbox.is_group_message(order);
+        if error.code == ErrorCode::RateLimited && !may_be_slow_mode && self.outbox.entries.contains_key(&order) {
             // Of all that this user says.
             self.outbox.not_before = self.outbox.not_before.max(Some(at));
         }

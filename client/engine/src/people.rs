@@ -19,6 +19,8 @@ pub struct People {
     known: Users,
     unknown: Users,
     asked: Users,
+    /// Those of `known` for whom the server gave no profile.
+    withheld: Users,
     watched: Users,
     wants_own: bool,
 }
@@ -38,12 +40,20 @@ impl People {
         }
     }
 
+    /// Notes a member of a conversation. The server may have withheld the profile while the user was a stranger.
+    pub fn meets_again(&mut self, user: Option<UserId>) {
+        if let Some(user) = user.filter(|user| self.withheld.remove(user)) {
+            self.known.remove(&user);
+        }
+        self.meets(user);
+    }
+
     /// Notes the users that an event displays. For a large membership change, only the first ones.
     pub fn meets_all_of(&mut self, event: &Event) {
         self.meets(Some(event.sender_id));
         // A merged user takes the other's name.
         self.refresh(event.merged.as_ref().map(|it| it.from));
-        event.members.iter().take(PROFILES_MAX).for_each(|member| self.meets(Some(member.user_id)));
+        event.members.iter().take(PROFILES_MAX).for_each(|member| self.meets_again(Some(member.user_id)));
     }
 
     /// Fetches a name again, because name changes are not pushed.
@@ -80,8 +90,13 @@ impl Engine {
     pub(crate) fn learned(&mut self, reply: Reply, step: &mut Step<'_>) {
         // Also who never signed in, and has none: not asked for again before something is shown of them.
         let asked = std::mem::take(&mut self.people.asked);
-        self.people.known.extend(asked);
+        self.people.known.extend(&asked);
         if let Reply::Profiles(list) = reply {
+            if self.permissions.is_some_and(|it| !it.users_open_direct || !it.users_create_groups) {
+                self.people
+                    .withheld
+                    .extend(asked.iter().filter(|user| list.users.iter().all(|it| it.user_id != **user)));
+            }
             step.changes.push(Change::Profiles(list.users));
         }
     }

@@ -129,6 +129,10 @@ impl Repair {
         self.consider(window);
     }
 
+    pub fn on_screen(&self) -> impl Iterator<Item = ConversationId> {
+        self.shown.iter().copied()
+    }
+
     pub fn hide(&mut self, conversation: ConversationId) {
         self.shown.remove(&conversation);
     }
@@ -179,6 +183,7 @@ impl Repair {
 impl Engine {
     pub(crate) fn shown(&mut self, conversation: ConversationId) {
         self.repair.shown.insert(conversation);
+        self.streams.want(conversation);
         let window = self.windows.entry(conversation).or_insert_with(|| Window::new(conversation));
         self.repair.consider(window);
         let peer = window.peer;

@@ -1,8 +1,10 @@
 //! An engine, and a server that says what each test wants.
 
+mod app_rules;
 mod gone_back;
 mod outbox;
 mod renewal;
+mod samples;
 
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, Rev, Seq, SessionId, SlotCount, UserId};
 use tertulia_wire::client::{
@@ -15,6 +17,7 @@ use crate::{
     Change, Connection, Effect, Engine, Input, Loaded, Moment, Notice, Order, OutboxCommand, Payload, Reachability,
     Settings, Stage, StopReason,
 };
+use samples::{ack, error, event, welcome};
 
 const ANA: UserId = UserId::from_u128(1);
 const BEA: UserId = UserId::from_u128(2);
@@ -35,7 +38,14 @@ fn conversation() -> ConversationId {
 }
 
 fn loaded() -> Loaded {
-    Loaded { user: ANA, rev: Rev::ZERO, conversations: Vec::new(), outbox: Vec::new(), profiles: vec![ANA, BEA] }
+    Loaded {
+        user: ANA,
+        rev: Rev::ZERO,
+        rereads: false,
+        conversations: Vec::new(),
+        outbox: Vec::new(),
+        profiles: vec![ANA, BEA],
+    }
 }
 
 impl Rig {
@@ -122,43 +132,6 @@ impl Rig {
     }
 }
 
-fn welcome(user: UserId, rev: u64) -> Reply {
-    let limits = SessionLimits {
-        frame_bytes: 65_536,
-        frame_envelopes: 64,
-        content_bytes: 16_384,
-        ciphertext_bytes: 32_768,
-        temp_id_bytes: 64,
-        commands_in_flight: 64,
-    };
-    Reply::Welcome(Welcome {
-        user: Profile::bare(user),
-        session_id: SessionId::from_u128(1),
-        rev: Rev::new(rev),
-        in_large_group: false,
-        ping_interval_ms: PING_MS,
-        token_expires_in_ms: None,
-        slots: Some(SlotCount::DEFAULT),
-        limits,
-    })
-}
-
-fn error(code: ErrorCode) -> Reply {
-    Reply::Error(ErrorReply::new(code, "because"))
-}
-
-fn event(seq: u64, sender: UserId, temp_id: &str) -> Event {
-    let json = serde_json::json!({
-        "id": EventId::from_u128(seq.into()), "conversation_id": conversation(), "seq": seq, "message_no": seq,
-        "kind": "message", "sender_id": sender, "created_at_ms": 1, "temp_id": temp_id,
-    });
-    serde_json::from_value(json).expect("an event")
-}
-
-fn ack(seq: u64, temp_id: &str) -> Reply {
-    Reply::Ack(Ack { temp_id: temp_id.into(), message: event(seq, ANA, temp_id) })
-}
-
 #[test]
 fn a_silent_server_is_asked_for_a_sign_of_life_and_then_left() {
     let mut rig = Rig::online(0);
@@ -243,7 +216,8 @@ fn after_an_absence_conversations_of_one_slot_are_asked_for_together_and_who_is_
     };
     rig.take(Input::Shown(other));
     let conversations = together.iter().chain([&other]).map(row).collect();
-    let page = SyncPage { conversations, rev: Rev::new(5), has_more: false, reset: false, unread_total: 0 };
+    let page =
+        SyncPage { conversations, rev: Rev::new(5), has_more: false, reset: false, unread_total: 0, badge: None };
     rig.answer(id, Reply::SyncPage(page));
 
     // What is on the screen comes first, and by itself.
@@ -276,7 +250,7 @@ fn sync_goes_on_to_its_end_and_begins_anew_where_the_server_says_so() {
     let mut rig = Rig::online(5);
     let page = |rev, has_more, reset| {
         let rev = Rev::new(rev);
-        Reply::SyncPage(SyncPage { conversations: Vec::new(), rev, has_more, reset, unread_total: 0 })
+        Reply::SyncPage(SyncPage { conversations: Vec::new(), rev, has_more, reset, unread_total: 0, badge: None })
     };
     let asked = |rig: &mut Rig, rev: u64| {
         let (id, command) = rig.sent.pop().expect("something is asked");
@@ -320,6 +294,7 @@ fn in_the_background_what_waits_is_sent_and_then_the_connection_goes() {
                 has_more: false,
                 reset: false,
                 unread_total: 0,
+                badge: None,
             };
             rig.answer(id, Reply::SyncPage(page));
         }
@@ -375,7 +350,8 @@ fn what_a_slow_network_does_not_bring_in_time_is_asked_for_in_smaller_pages() {
         "others_delivered_seq": 0, "others_read_seq": 0,
     });
     let conversations = vec![serde_json::from_value(json).expect("a row")];
-    let page = SyncPage { conversations, rev: Rev::new(5), has_more: false, reset: false, unread_total: 500 };
+    let page =
+        SyncPage { conversations, rev: Rev::new(5), has_more: false, reset: false, unread_total: 500, badge: None };
     rig.answer(id, Reply::SyncPage(page));
     let mut limits = Vec::new();
     for _ in 0..3 {
@@ -440,6 +416,7 @@ fn a_row_that_does_not_follow_at_once_is_asked_for_again() {
                     has_more: false,
                     reset: false,
                     unread_total: 0,
+                    badge: None,
                 };
                 rig.answer(id, Reply::SyncPage(page));
             }
@@ -465,8 +442,14 @@ fn what_was_read_is_said_at_once_and_what_has_arrived_when_all_is_fetched() {
         });
         serde_json::from_value(json).expect("a row")
     });
-    let page =
-        SyncPage { conversations: rows.into(), rev: Rev::new(1), has_more: false, reset: false, unread_total: 2 };
+    let page = SyncPage {
+        conversations: rows.into(),
+        rev: Rev::new(1),
+        has_more: false,
+        reset: false,
+        unread_total: 2,
+        badge: None,
+    };
     answer(&mut rig, |it| matches!(it, Command::Sync(_)), Reply::SyncPage(page));
     let fetched = |id| {
         let events = vec![Event { conversation_id: id, ..event(1, BEA, "b1") }];

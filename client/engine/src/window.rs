@@ -33,6 +33,12 @@ pub struct Window {
     pub delivered: Seq,
     pub read: Seq,
     pub seen: Seq,
+    /// The floor: events up to here were cleared or deleted.
+    cleared: Seq,
+    /// The last event that deleted the conversation.
+    pub deleted: Seq,
+    /// The floor has risen since the last page, so the next one may end below it.
+    is_newly_cleared: bool,
 }
 
 impl Window {
@@ -54,6 +60,9 @@ impl Window {
             delivered: Seq::ZERO,
             read: Seq::ZERO,
             seen: Seq::ZERO,
+            cleared: Seq::ZERO,
+            deleted: Seq::ZERO,
+            is_newly_cleared: false,
         }
     }
 
@@ -72,6 +81,8 @@ impl Window {
             delivered: it.delivered,
             read: it.read,
             seen: it.seen,
+            cleared: it.cleared,
+            deleted: it.deleted,
             ..Self::new(it.conversation)
         }
     }
@@ -88,14 +99,43 @@ impl Window {
         self.last == Seq::ZERO
     }
 
+    /// The last event that is held or cleared.
+    pub fn end(&self) -> Seq {
+        self.last.max(self.cleared)
+    }
+
+    /// Whether an event is known, after the last deletion if there was one.
+    pub fn has_begun(&self) -> bool {
+        self.newest > self.deleted
+    }
+
+    pub fn is_deleted(&self) -> bool {
+        self.deleted > Seq::ZERO && !self.has_begun()
+    }
+
+    /// Raises the floor.
+    pub fn clear(&mut self, seq: Seq, changes: &mut Vec<Change>) {
+        if seq <= self.cleared {
+            return;
+        }
+        (self.cleared, self.is_newly_cleared, self.read) = (seq, true, self.read.max(seq));
+        if self.last <= seq {
+            (self.first, self.last) = (Seq::ZERO, Seq::ZERO);
+        } else {
+            self.first = self.first.max(seq.next());
+        }
+        self.aside.retain(|aside, _| *aside > seq);
+        changes.push(Change::Cleared { conversation: self.conversation, seq });
+    }
+
     /// Whether the server has events that are not held.
     pub fn is_behind(&self) -> bool {
-        self.is_member && self.newest > self.last
+        self.is_member && self.newest > self.end()
     }
 
     /// Whether there are readable events before the window.
     pub fn has_older(&self) -> bool {
-        self.is_member && self.first > self.joined.max(Seq::new(1))
+        self.is_member && self.first > self.joined.max(self.cleared.next())
     }
 
     pub fn knows_of(&mut self, seq: Seq) {
@@ -129,6 +169,8 @@ impl Window {
         self.newest = self.last;
         self.aside.clear();
         self.is_doubted = true;
+        // A restored server may use these positions again. The row brings them back if they still hold.
+        (self.cleared, self.deleted) = (Seq::ZERO, Seq::ZERO);
     }
 
     /// Whether the server still has the event that it named before the doubt, and so all before it, and nothing beyond is held.
@@ -145,6 +187,8 @@ impl Window {
             joined: self.joined,
             is_member: self.is_member,
             last_at_ms: self.last_at_ms,
+            cleared: self.cleared,
+            deleted: self.deleted,
             ..Self::new(self.conversation)
         };
         changes.push(Change::DropWindow(self.conversation));
@@ -158,26 +202,27 @@ impl Window {
     }
 
     /// This user became a member by this event.
-    pub fn joined_at(&mut self, seq: Seq, changes: &mut Vec<Change>) {
-        if seq <= self.last {
+    pub fn joined_at(&mut self, event: &Event, changes: &mut Vec<Change>) {
+        let seq = event.seq;
+        if seq <= self.end() {
             return;
         }
-        (self.is_member, self.joined) = (true, seq);
+        (self.is_member, self.joined) = (true, event.first_seq.unwrap_or(seq));
         if seq > self.last.next() {
             self.drop_window(changes);
         }
         if self.is_empty() {
-            // What is before cannot be read.
+            // The window begins here.
             self.last = Seq::new(seq.get().saturating_sub(1));
         }
     }
 
     pub fn take(&mut self, event: &Event, user: UserId, changes: &mut Vec<Change>) {
         self.knows_of(event.seq);
-        if event.seq <= self.last {
+        if event.seq <= self.end() {
             return;
         }
-        if self.aside.len() < ASIDE_MAX || event.seq == self.last.next() {
+        if self.aside.len() < ASIDE_MAX || event.seq == self.end().next() {
             self.aside.insert(event.seq, event.clone());
         }
         self.append_aside(user, changes);
@@ -187,10 +232,13 @@ impl Window {
     pub fn take_page(&mut self, page: HistoryPage, user: UserId, changes: &mut Vec<Change>) {
         let HistoryPage { events, last_seq, .. } = page;
         self.knows_of(last_seq);
-        let events: Vec<Event> = events.into_iter().filter(|event| event.seq > self.last).collect();
+        let events: Vec<Event> = events.into_iter().filter(|event| event.seq > self.end()).collect();
+        if std::mem::take(&mut self.is_newly_cleared) && events.is_empty() {
+            return;
+        }
         let Some((first, last)) = events.first().zip(events.last()) else {
             // The end of what is there.
-            self.newest = self.last.max(self.newest_aside());
+            self.newest = self.end().max(self.newest_aside());
             return;
         };
         if first.seq > self.last.next() {
@@ -216,7 +264,8 @@ impl Window {
         if self.first != before {
             return;
         }
-        let HistoryPage { events, last_seq, .. } = page;
+        let HistoryPage { mut events, last_seq, .. } = page;
+        events.retain(|event| event.seq > self.cleared);
         let Some(first) = events.first().map(|event| event.seq) else {
             self.joined = self.first;
             changes.push(Change::BeginsAt { conversation: self.conversation, seq: before });
@@ -234,7 +283,7 @@ impl Window {
     fn append_aside(&mut self, user: UserId, changes: &mut Vec<Change>) {
         self.aside.retain(|seq, _| *seq > self.last);
         let mut events = Vec::new();
-        while let Some(event) = self.aside.remove(&self.last.next()) {
+        while let Some(event) = self.aside.remove(&self.end().next()) {
             self.last = event.seq;
             if self.first == Seq::ZERO {
                 self.first = event.seq;

@@ -20,7 +20,7 @@ const BEHIND_MAX: usize = 1024;
 pub enum ClientEvent {
     /// The conversation list changed: its order, a name or an unread count.
     List,
-    /// A conversation's messages or their status changed.
+    /// A conversation's messages, their status or its [streams](crate::Client::streams) changed, or it was deleted.
     Conversation(ConversationId),
     Connection(Connection),
     Typing {
@@ -108,17 +108,22 @@ impl Changes {
     /// # Errors
     /// If the client is closed.
     pub fn next_within(&mut self, limit: Duration) -> Result<Option<ClientEvent>, Closed> {
-        let until = Instant::now() + limit;
-        let waker = Waker::from(Arc::new(Unpark(thread::current())));
-        let mut context = Context::from_waker(&waker);
-        let mut next = pin!(self.next());
-        loop {
-            if let Poll::Ready(event) = next.as_mut().poll(&mut context) {
-                return event.map(Some).ok_or(Closed);
-            }
-            let Some(rest) = until.checked_duration_since(Instant::now()) else { return Ok(None) };
-            thread::park_timeout(rest);
+        block_on(self.next(), limit)
+    }
+}
+
+/// Waits for the next item of a subscription, which gives `None` once the client is closed.
+pub fn block_on<T>(next: impl Future<Output = Option<T>>, limit: Duration) -> Result<Option<T>, Closed> {
+    let until = Instant::now() + limit;
+    let waker = Waker::from(Arc::new(Unpark(thread::current())));
+    let mut context = Context::from_waker(&waker);
+    let mut next = pin!(next);
+    loop {
+        if let Poll::Ready(event) = next.as_mut().poll(&mut context) {
+            return event.map(Some).ok_or(Closed);
         }
+        let Some(rest) = until.checked_duration_since(Instant::now()) else { return Ok(None) };
+        thread::park_timeout(rest);
     }
 }
 

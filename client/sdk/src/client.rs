@@ -4,6 +4,7 @@
 mod asks;
 mod error;
 mod files;
+mod live;
 mod reads;
 mod reports;
 mod says;
@@ -18,7 +19,7 @@ use std::{
 };
 
 use tertulia_client_encryption::{Encryption, PickleKey};
-use tertulia_client_engine::{Input, Reachability, Stage};
+use tertulia_client_engine::{Input, Permissions, Reachability, Stage};
 use tertulia_client_store::{Reader, Store};
 use tertulia_shard_map::{ConversationId, KeyDeviceId, Seq, UserId};
 use tertulia_wire::client::ClientInfo;
@@ -29,12 +30,14 @@ use crate::{
     changes::{Announcer, Changes},
     driver::{self, Problem, Request, Requests},
     encryption::{Encrypter, beside, remove_beside},
+    live::Live,
     tls::{self, Trust},
 };
 
 pub use asks::{ASK_LIMIT, GroupMember};
 pub use error::ClientError;
 pub use files::{FILE_BYTES_MAX, MessageFile, THUMBNAIL_BYTES_MAX};
+pub use live::StreamWriter;
 
 /// Supplies the user's tokens. It is called on a thread that may block.
 pub trait TokenSource: Send + Sync + 'static {
@@ -103,6 +106,7 @@ struct Inner {
     searcher: Mutex<Option<Reader>>,
     database: PathBuf,
     problem: Problem,
+    live: Live,
     requests: Requests,
     announcer: Announcer,
     thread: Mutex<Option<JoinHandle<()>>>,
@@ -132,8 +136,9 @@ impl Client {
         let encrypter = Encrypter::new(encryption, options.device_name, &tls, announcer.clone())?;
         let client = ClientInfo { platform: options.platform, version: options.version };
         let Options { seed, always_encrypt, database, .. } = options;
-        let problem = Problem::default();
-        let setup = driver::Setup { client, seed, routers, tls, always_encrypt, problem: problem.clone() };
+        let (problem, live) = (Problem::default(), Live::new());
+        let setup =
+            driver::Setup { client, seed, routers, tls, always_encrypt, problem: problem.clone(), live: live.clone() };
         let (requests, thread) = driver::start(store, setup, Arc::new(tokens), encrypter, announcer.clone())?;
         let thread = Mutex::new(Some(thread));
         let (reader, searcher, met) = (Mutex::default(), Mutex::default(), Mutex::default());
@@ -144,6 +149,7 @@ impl Client {
             searcher,
             database,
             problem,
+            live,
             requests,
             announcer,
             thread,
@@ -187,6 +193,11 @@ impl Client {
         self.0.problem.get()
     }
 
+    /// What the cluster lets users start. `None` until this client has connected.
+    pub fn permissions(&self) -> Option<Permissions> {
+        self.0.live.state().permissions
+    }
+
     /// Closes the connection, stops the client's thread after its current work, and closes the database, leaving a
     /// single file. Unsent messages are sent after the next start. All clones of this handle are closed too.
     pub fn close(&self) {
@@ -200,6 +211,7 @@ impl Client {
             let _ = thread.join();
         }
         self.0.announcer.close();
+        self.0.live.close();
     }
 
     /// Subscribes to the client's events from now on.

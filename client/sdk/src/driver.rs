@@ -35,6 +35,7 @@ use crate::{
     client::{ClientError, TokenSource},
     encryption::{Came, Encrypter},
     fault,
+    live::Live,
     patience::Patience,
     socket::{self, Events, Generation, SocketEvent},
     wishes::Wishes,
@@ -52,6 +53,7 @@ pub struct Setup {
     pub tls: Arc<ClientConfig>,
     pub always_encrypt: bool,
     pub problem: Problem,
+    pub live: Live,
 }
 
 /// The reason why there is no connection, shared with the app's handle.
@@ -362,6 +364,7 @@ impl Driver {
                 self.connection = connection;
                 if connection == Connection::Online {
                     self.setup.problem.set(None);
+                    self.setup.live.state().permissions = self.engine.permissions();
                     self.encrypter.online(&self.router, self.engine.token().unwrap_or_default());
                 } else {
                     self.encrypter.offline();
@@ -377,6 +380,11 @@ impl Driver {
                 is_typing: it.typing,
                 expires_ms: it.expires_in_ms,
             },
+            Notice::Signal(signal) => return self.setup.live.signal(signal),
+            Notice::Streams(conversation) => {
+                self.setup.live.set_streams(conversation, self.engine.streams(conversation));
+                ClientEvent::Conversation(conversation)
+            }
             Notice::Presence(presence) => ClientEvent::Presence(presence),
             Notice::Answered { ticket, answer } if Encrypter::is_theirs(ticket) => {
                 return self.encrypter.answered(ticket, answer);

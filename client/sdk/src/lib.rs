@@ -30,6 +30,7 @@ mod driver;
 mod encryption;
 mod fault;
 mod keys;
+mod live;
 mod patience;
 mod socket;
 #[cfg(test)]
@@ -40,23 +41,25 @@ mod wishes;
 
 pub use changes::{Changes, ClientEvent};
 pub use client::{ASK_LIMIT, Client, ClientError, GroupMember, Options, TokenSource};
-pub use client::{FILE_BYTES_MAX, MessageFile, THUMBNAIL_BYTES_MAX};
+pub use client::{FILE_BYTES_MAX, MessageFile, StreamWriter, THUMBNAIL_BYTES_MAX};
+pub use live::Signals;
 pub use tertulia_client_encryption::{
     Authorship, DeviceAddress, DeviceState, EncryptionError, FilePart, KnownDevice, NewFile, NewThumbnail, NotTheSame,
     PickleKey, RecoveryKey, RecoveryKeyError, SafetyNumber, Tampered, Verification,
 };
-pub use tertulia_client_engine::{Connection, Order, Reachability, Stage, StopReason};
+pub use tertulia_client_engine::{Connection, Order, Permissions, Reachability, Stage, StopReason, StreamedMessage};
 pub use tertulia_client_store::{
     Content, ConversationSummary, DecryptState, FailedCommand, Hit, Message, MessageId, MessageStatus, StoreError,
 };
-pub use tertulia_shard_map::{ConversationId, EventId, KeyDeviceId, ReportId, Seq, UserId};
+pub use tertulia_shard_map::{ConversationId, EventId, KeyDeviceId, MessageNo, ReportId, Seq, UserId};
 pub use tertulia_wire::{
     Custom, ReactionChange, client as protocol,
     client::{
         BlockChanged, ClientEventKind, Continuation, ConversationChange, ConversationKind, ConversationSettings,
-        ErrorCode, ErrorReply, FileAttachment, ForwardedFrom, Invitation, Kept, KeptChange, Pin, PresenceState,
-        Profile, ProfileChange, Reactions, Replies, ReportReason, ReportTarget, RoleName, ScheduledMessage,
-        SendMessage, SettingsChange, ThreadMark, ThreadSummary, Timer, TimerStart, WhoAddsMe,
+        ErrorCode, ErrorReply, FileAttachment, ForwardedFrom, HistoryAccess, Invitation, Kept, KeptChange, Pin,
+        PresenceState, Profile, ProfileChange, ReactionPage, Reactions, Replies, ReportReason, ReportTarget, RoleName,
+        ScheduledMessage, SendMessage, SendSignal, SettingsChange, Signal, ThreadMark, ThreadSummary, Timer,
+        TimerStart, UserReactions, WhoAddsMe,
     },
 };
 pub use tls::Trust;

@@ -13,9 +13,10 @@ use tertulia_wire::client::{
 use crate::{
     Store, StoreError,
     apply::{Alteration, catch_up},
-    kept,
+    badge, kept,
     message::{FAILED, put},
     outbox::SAID_AT,
+    removal,
     sql::{Count, Id, Json, count},
     unread,
 };
@@ -119,6 +120,10 @@ const TAKEN: &str = "UPDATE conversations SET listed = 1, first_seq = :first, he
 const ENCRYPTS: &str = "UPDATE conversations SET encrypts = 1 WHERE conversation_id = ?1 AND encrypts = 0 AND EXISTS ( \
         SELECT 1 FROM messages m WHERE m.conversation_id = ?1 AND m.seq >= ?2 AND m.seq <= ?3 AND m.seq > plain_seq AND m.decrypt_state = 1)";
 
+/// With `seq` 0, settings are shown until they have been fetched again.
+const REREADING: &str = "UPDATE conversations SET settings = json_set(settings, '$.seq', 0) WHERE settings IS NOT NULL; \
+    UPDATE sync_state SET rereads = 0";
+
 struct Commit<'a> {
     transaction: &'a Transaction<'a>,
     user: UserId,
@@ -142,6 +147,16 @@ impl Commit<'_> {
             Change::Profiles(profiles) => self.profiles(profiles),
             Change::Settings { conversation, settings } => self.settings(*conversation, settings),
             Change::Kept(kept) => self.kept(kept),
+            Change::Cleared { conversation, seq } => {
+                self.touched.conversation(*conversation);
+                Ok(removal::clear(self.transaction, *conversation, *seq)?)
+            }
+            Change::Deleted { conversation, seq } => {
+                self.touched.conversation(*conversation);
+                Ok(removal::delete(self.transaction, *conversation, *seq)?)
+            }
+            Change::DropOutbox(conversation) => Ok(removal::drop_outbox(self.transaction, *conversation)?),
+            Change::Rereading => Ok(self.transaction.execute_batch(REREADING)?),
         }
     }
 
@@ -162,6 +177,7 @@ impl Commit<'_> {
                 ":delivered": count(row.others_delivered_seq), ":read": count(row.others_read_seq),
                 ":settings_seq": count(row.settings_seq.unwrap_or_default()), ":kept": row.kept.as_ref().map(Json),
             })?;
+            badge::keep_preview(self.transaction, row)?;
             self.touched.conversation(row.conversation_id);
         }
         self.transaction.prepare_cached("UPDATE sync_state SET rev = ?1")?.execute([count(rev)])?;
@@ -173,6 +189,7 @@ impl Commit<'_> {
         self.transaction.execute_batch(
             "UPDATE conversations SET listed = 0, doubted = 1, last_seq = held_seq, last_message_no = 0, \
                  others_delivered_seq = 0, others_read_seq = 0, settings = NULL, told_settings_seq = 0, \
+                 cleared_seq = 0, deleted_seq = 0, counted = NULL, \
                  kept = CASE WHEN kept ->> 'version' = 0 THEN kept END; \
              UPDATE conversations SET told_id = NULL WHERE told_id <> (SELECT event_id FROM messages m \
                  WHERE m.conversation_id = conversations.conversation_id AND m.seq = told_seq); \
@@ -213,6 +230,15 @@ impl Commit<'_> {
         let joined = |event: &&Event| {
             event.kind == ClientEventKind::Joined && event.members.iter().any(|member| member.user_id == self.user)
         };
+        // Nothing is unread of the past that a newcomer may read, or from before a pair met again.
+        if let Some(event) = events.iter().rfind(joined)
+            && (event.first_seq.is_some() || id.is_direct())
+            && event.merged.is_none()
+        {
+            unread::read_to(self.transaction, id, event.seq, event.message_no)?;
+            let newcomer = "UPDATE conversations SET newcomer_seq = max(newcomer_seq, ?2) WHERE conversation_id = ?1";
+            self.transaction.execute(newcomer, (Id(id), count(event.seq)))?;
+        }
         let name = events.iter().rev().find_map(|event| event.name.as_deref());
         self.transaction.prepare_cached(TAKEN)?.execute(named_params! {
             ":first": count(window_from), ":held": count(window_to),
@@ -237,8 +263,7 @@ impl Commit<'_> {
         let read = "UPDATE conversations SET doubted = 0, read_message_no = 0, read_seq = 0, seen_seq = 0, said_delivered_seq = 0, \
                     said_read_seq = 0, plain_seq = 0, told_id = NULL WHERE conversation_id = ?1 AND doubted = 1";
         self.transaction.prepare_cached(read)?.execute([Id(id)])?;
-        let window =
-            "UPDATE conversations SET first_seq = 0, held_seq = 0, begins_at_seq = 0 WHERE conversation_id = ?1";
+        let window = "UPDATE conversations SET first_seq = 0, held_seq = 0, begins_at_seq = 0, newcomer_seq = 0 WHERE conversation_id = ?1";
         self.transaction.prepare_cached(window)?.execute([Id(id)])?;
         self.touched.conversation(id);
         Ok(())
@@ -282,6 +307,7 @@ impl Commit<'_> {
             return Ok(());
         }
         put(self.transaction, event, event.seq)?;
+        removal::drop_cleared(self.transaction, event.conversation_id)?;
         unread::count_own(self.transaction, self.user, std::slice::from_ref(event))?;
         let seen = "UPDATE conversations SET newest_at_ms = max(newest_at_ms, ?2), \
                     last_message_no = max(last_message_no, ?3) WHERE conversation_id = ?1";
@@ -326,7 +352,8 @@ impl Commit<'_> {
     }
 
     fn settings(&mut self, id: ConversationId, settings: &ConversationSettings) -> Result<(), StoreError> {
-        let newer = "UPDATE conversations SET settings = ?2 WHERE conversation_id = ?1 AND coalesce(settings ->> 'seq', 0) < ?3";
+        let newer = "UPDATE conversations SET settings = ?2, direct_key = coalesce(direct_key, ?2 ->> 'key') \
+                     WHERE conversation_id = ?1 AND coalesce(settings ->> 'seq', 0) < ?3 AND deleted_seq < ?3";
         self.transaction.prepare_cached(newer)?.execute((Id(id), Json(settings), count(settings.seq)))?;
         self.touched.conversation(id);
         Ok(())

@@ -4,12 +4,14 @@
 
 use rusqlite::{Connection, OptionalExtension, Row, Transaction, TransactionBehavior, types::FromSqlError};
 use tertulia_client_engine::{Order, OutboxCommand, Payload};
-use tertulia_wire::client::{Command, ConversationKind, KeepConversation, Kept, ThreadMark};
+use tertulia_shard_map::ConversationId;
+use tertulia_wire::client::{Command, ConversationKind, ErrorCode, ErrorReply, KeepConversation, Kept, ThreadMark};
 
 use crate::{
     SaidError, Store, StoreError,
     commit::kind_column,
     outbox::{from_text, to_text},
+    removal,
     sql::{Id, Json},
 };
 
@@ -35,13 +37,21 @@ impl Store {
         keep.validate().map_err(SaidError::Invalid)?;
         let conversation = keep.conversation_id;
         let transaction = self.connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
-        let kind = if conversation.is_direct() { ConversationKind::Direct } else { ConversationKind::Group };
-        transaction.execute(MEET, (Id(conversation), kind_column(kind)))?;
+        meet(&transaction, conversation)?;
+        if let Some(seq) = keep.change.cleared_seq {
+            let newest = removal::newest(&transaction, conversation)?;
+            if seq > newest {
+                let reason = format!("`cleared_seq`: expected at most the newest `seq`, {newest}, got {seq}");
+                return Err(SaidError::Invalid(ErrorReply::new(ErrorCode::BadRequest, reason)));
+            }
+            removal::clear(&transaction, conversation, seq)?;
+        }
         if let Some(draft) = &mut keep.change.draft {
             let own = (drafts == Drafts::ThisDevice).then(|| std::mem::take(draft));
             transaction.execute(OWN_DRAFT, (Id(conversation), own))?;
         }
         if let Some(earlier) = take(&transaction, "conversation_id", Id(conversation))? {
+            keep.change.cleared_seq = keep.change.cleared_seq.max(earlier.change.cleared_seq);
             keep.change = keep.change.after(earlier.change);
             ThreadMark::merge(&mut keep.threads_read, &earlier.threads_read);
         }
@@ -51,6 +61,12 @@ impl Store {
         transaction.commit()?;
         Ok(OutboxCommand { order, conversation, temp_id: String::new(), payload: Payload::Ready(command) })
     }
+}
+
+/// Gives a conversation a row, without listing it.
+pub fn meet(connection: &Connection, conversation: ConversationId) -> rusqlite::Result<()> {
+    let kind = if conversation.is_direct() { ConversationKind::Direct } else { ConversationKind::Group };
+    connection.execute(MEET, (Id(conversation), kind_column(kind))).map(drop)
 }
 
 /// Handles a refused change of kept state. It stays on this device until the server has a newer one, because the

@@ -13,6 +13,7 @@
 //! the file, which is left to the device.
 
 mod apply;
+mod badge;
 mod commit;
 mod disappear;
 mod kept;
@@ -20,6 +21,7 @@ mod load;
 mod message;
 mod outbox;
 mod query;
+mod removal;
 mod schema;
 mod search;
 mod sql;

@@ -10,8 +10,9 @@ use crate::{
 };
 
 const CONVERSATIONS: &str = "SELECT conversation_id, peer_id, joined_seq, left_seq IS NULL, last_seq, last_at_ms, first_seq, held_seq, \
-    said_delivered_seq, said_read_seq, seen_seq, told_seq, told_id, doubted, coalesce(settings ->> 'seq', 0), told_settings_seq \
-    FROM conversations WHERE listed = 1 OR held_seq > 0 OR doubted = 1";
+    said_delivered_seq, said_read_seq, seen_seq, told_seq, told_id, doubted, coalesce(settings ->> 'seq', 0), told_settings_seq, \
+    cleared_seq, deleted_seq \
+    FROM conversations WHERE listed = 1 OR held_seq > 0 OR doubted = 1 OR cleared_seq > 0";
 const OUTBOX: &str =
     "SELECT place, conversation_id, temp_id, command, sealed, attempts FROM outbox WHERE failed = 0 ORDER BY place";
 
@@ -21,7 +22,9 @@ impl Reads<'_> {
     /// # Errors
     /// If the database fails or has invalid data.
     pub fn load(self) -> Result<Loaded, StoreError> {
-        let rev: Count = self.connection.query_row("SELECT rev FROM sync_state", [], |row| row.get(0))?;
+        let (rev, rereads): (Count, bool) =
+            self.connection
+                .query_row("SELECT rev, rereads FROM sync_state", [], |row| Ok((row.get(0)?, row.get(1)?)))?;
         let mut statement = self.connection.prepare_cached(CONVERSATIONS)?;
         let conversations = statement.query_map([], |row| {
             let seq = |column: usize| row.get::<_, Count>(column).map(Seq::from);
@@ -41,13 +44,15 @@ impl Reads<'_> {
                 is_doubted: row.get(13)?,
                 settings: seq(14)?,
                 told_settings: seq(15)?,
+                cleared: seq(16)?,
+                deleted: seq(17)?,
             })
         })?;
         let conversations = conversations.collect::<Result<_, _>>()?;
         let mut statement = self.connection.prepare_cached("SELECT user_id FROM profiles")?;
         let profiles =
             statement.query_map([], |row| row.get::<_, Id<UserId>>(0).map(|Id(id)| id))?.collect::<Result<_, _>>()?;
-        Ok(Loaded { user: self.user, rev: Rev::from(rev), conversations, outbox: self.outbox()?, profiles })
+        Ok(Loaded { user: self.user, rev: Rev::from(rev), rereads, conversations, outbox: self.outbox()?, profiles })
     }
 
     fn outbox(self) -> Result<Vec<LoadedEntry>, StoreError> {

@@ -2,7 +2,7 @@
 
 use rusqlite::{ErrorCode, OptionalExtension, Row, Transaction, named_params, types::FromSqlError};
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{ConversationId, EventId, Seq, UserId};
+use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 use tertulia_wire::{
     Custom, ReactionChange,
     client::{ClientEventKind, Event, FileAttachment, ForwardedFrom, MemberRole, Reactions, Replies, Timer},
@@ -97,6 +97,14 @@ pub struct Message {
     pub timer: Option<Timer>,
     /// When it disappears from this device. None while its timer waits for the user to read it.
     pub disappears_at_ms: Option<i64>,
+    /// The number of messages up to this event, for `if_last_message_no`. 0 while pending or failed.
+    pub message_no: MessageNo,
+    /// The app's back end sent it in its own name. No user can forge this.
+    pub from_app: bool,
+    /// It causes no notification, and is never unread.
+    pub silent: bool,
+    /// It is from before the user joined. If it is encrypted, no other member shares its key.
+    pub before_joining: bool,
 }
 
 /// Fields that few rows have.
@@ -225,6 +233,7 @@ pub const FAILED: i64 = 3;
 pub const COLUMNS: &str = "m.message_id, m.conversation_id, m.seq, m.event_id, m.kind, m.sender_id, m.temp_id, m.created_at_ms, \
     m.status, m.content, m.decrypt_state, m.reply_to, m.edited_at_ms, m.deleted_at_ms, m.target_id, m.extra, \
     c.others_delivered_seq, c.others_read_seq, o.error, m.timer_s, \
+    m.message_no, m.silent, coalesce(m.seq < c.newcomer_seq, 0) AS before_joining, \
     CASE WHEN m.timer_state IS NOT 1 THEN m.disappears_at_ms END AS disappears_at_ms";
 
 impl Message {
@@ -242,6 +251,7 @@ impl Message {
             _ => MessageStatus::Sent,
         };
         let id = |column| row.get::<_, Option<Id<EventId>>>(column).map(|id| id.map(|Id(id)| id));
+        let Id(sender) = row.get::<_, Id<UserId>>("sender_id")?;
         let content = Content {
             text: row.get("content")?,
             reply_to: id("reply_to")?,
@@ -257,7 +267,7 @@ impl Message {
             seq: seq.map(Seq::from),
             event_id: id("event_id")?,
             kind: kind_of(row.get("kind")?)?,
-            sender: row.get::<_, Id<UserId>>("sender_id")?.0,
+            sender,
             temp_id: row.get("temp_id")?,
             created_at_ms: row.get("created_at_ms")?,
             status,
@@ -278,6 +288,10 @@ impl Message {
             changed: extra.changed,
             timer: row.get::<_, Option<i64>>("timer_s")?.map(timer_of),
             disappears_at_ms: row.get("disappears_at_ms")?,
+            message_no: row.get::<_, Count>("message_no")?.into(),
+            from_app: sender.to_u128() == 0,
+            silent: row.get("silent")?,
+            before_joining: row.get("before_joining")?,
         })
     }
 }
@@ -369,10 +383,10 @@ impl Changing {
 /// An event, as it comes. Where it is one that this device said, its row becomes it, and keeps the plain text that it has.
 const PUT: &str = "INSERT INTO messages (conversation_id, seq, event_id, message_no, kind, sender_id, temp_id, created_at_ms, status, \
         as_of, content, ciphertext, nonce, tag, key_version, algorithm, decrypt_state, reply_to, edited_at_ms, deleted_at_ms, \
-        target_id, target_seq, extra) \
+        target_id, target_seq, extra, silent) \
     VALUES (:conversation_id, :seq, :event_id, :message_no, :kind, :sender_id, :temp_id, :created_at_ms, 2, :as_of, :content, \
         :ciphertext, :nonce, :tag, :key_version, :algorithm, :decrypt_state, :reply_to, :edited_at_ms, :deleted_at_ms, \
-        :target_id, :target_seq, :extra) \
+        :target_id, :target_seq, :extra, :silent) \
     ON CONFLICT (conversation_id, temp_id, sender_id) DO UPDATE SET seq = excluded.seq, event_id = excluded.event_id, \
         message_no = excluded.message_no, created_at_ms = excluded.created_at_ms, status = 2, \
         as_of = max(as_of, excluded.as_of), \
@@ -399,6 +413,7 @@ pub fn put(transaction: &Transaction<'_>, event: &Event, as_of: Seq) -> Result<(
         ":algorithm": event.algorithm, ":decrypt_state": decrypt_state.column(), ":reply_to": event.reply_to.map(Id),
         ":edited_at_ms": event.edited_at_ms, ":deleted_at_ms": event.deleted_at_ms, ":target_id": event.message_id.map(Id),
         ":target_seq": event.message_seq.or(event.thread_seq).map(count), ":extra": extra.to_column(),
+        ":silent": event.silent,
     };
     match put.execute(values) {
         // The place is taken by another event: the server has forgotten that one, as after a restored backup.

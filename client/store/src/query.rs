@@ -2,7 +2,7 @@
 
 use rusqlite::{Connection, OptionalExtension, Row};
 use tertulia_client_engine::Order;
-use tertulia_shard_map::{ConversationId, EventId, Seq, UserId};
+use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 use tertulia_wire::client::{ClientEventKind, ConversationKind, ConversationSettings, Kept, RoleName};
 
 use crate::{
@@ -37,7 +37,7 @@ pub struct ConversationSummary {
     pub last_seq: Seq,
     pub held_seq: Seq,
     pub first_seq: Seq,
-    /// The first event that the user can fetch: the one of joining, or the oldest that has not expired.
+    /// The first event that the user can fetch: the one of joining, or the oldest that is neither expired nor cleared.
     pub joined_seq: Seq,
     pub seen_seq: Seq,
     /// The newest message that is not deleted; none where nothing is held yet.
@@ -46,11 +46,18 @@ pub struct ConversationSummary {
     /// The user's own state, including unsent changes. The list is in time order; the app places pinned, archived and
     /// hidden conversations.
     pub kept: Kept,
+    /// `unread`, without the messages that were deleted or have disappeared.
+    pub unread_visible: u64,
+    /// How many of those mention the user, or all members.
+    pub unread_mentions: u64,
+    /// The newest known `message_no`.
+    pub last_message_no: MessageNo,
 }
 
-const SUMMARY: &str = "SELECT c.conversation_id, c.kind, c.peer_id, coalesce(c.name, p.name) AS title, c.left_seq IS NULL AS is_member, \
+pub(crate) const SUMMARY: &str = "SELECT c.conversation_id, c.kind, c.peer_id, coalesce(c.name, p.name) AS title, c.left_seq IS NULL AS is_member, \
         c.encrypts, max(c.last_message_no - c.read_message_no, 0) AS unread, c.last_at_ms, c.last_seq, c.held_seq, c.first_seq, \
-        max(c.joined_seq, c.begins_at_seq) AS joined_seq, c.seen_seq, c.settings, c.kept, c.own_draft, \
+        max(c.joined_seq, c.begins_at_seq, c.cleared_seq + (c.cleared_seq > 0)) AS joined_seq, \
+        c.last_message_no, c.seen_seq, c.settings, c.kept, c.own_draft, \
         (SELECT o.command FROM outbox o WHERE o.conversation_id = c.conversation_id AND o.temp_id = '') AS keeping \
     FROM conversations c LEFT JOIN profiles p ON p.user_id = c.peer_id";
 
@@ -110,7 +117,8 @@ impl Reads<'_> {
     /// # Errors
     /// If the database fails.
     pub fn conversation(self, id: ConversationId) -> Result<Option<ConversationSummary>, StoreError> {
-        let mut statement = self.connection.prepare_cached(&format!("{SUMMARY} WHERE c.conversation_id = ?1"))?;
+        let sql = format!("{SUMMARY} WHERE c.conversation_id = ?1 AND (c.listed OR c.deleted_seq = 0)");
+        let mut statement = self.connection.prepare_cached(&sql)?;
         let row = statement.query_row([Id(id)], summary).optional()?;
         row.map(|row| self.with_newest(row)).transpose()
     }
@@ -124,7 +132,25 @@ impl Reads<'_> {
         Ok(self.connection.prepare_cached(sql)?.query_row([Id(id)], |row| row.get(0)).optional()?.unwrap_or(false))
     }
 
+    /// The newest known event, or 0.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn newest_seq(self, id: ConversationId) -> Result<Seq, StoreError> {
+        Ok(crate::removal::newest(self.connection, id)?)
+    }
+
+    /// Whether this event is stored, sent or not.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn has_event(self, id: ConversationId, sender: UserId, temp_id: &str) -> Result<bool, StoreError> {
+        let sql = "SELECT 1 FROM messages WHERE conversation_id = ?1 AND temp_id = ?2 AND sender_id = ?3";
+        Ok(self.connection.prepare_cached(sql)?.exists((Id(id), temp_id, Id(sender)))?)
+    }
+
     fn with_newest(self, mut row: ConversationSummary) -> Result<ConversationSummary, StoreError> {
+        self.count_unread(&mut row)?;
         for pin in std::mem::take(&mut row.settings.pinned) {
             if !self.connection.prepare_cached(HAS_EXPIRED)?.exists((Id(row.id), count(pin.message_seq)))? {
                 row.settings.pinned.push(pin);
@@ -361,7 +387,7 @@ pub(crate) fn messages_where(condition: &str) -> String {
     )
 }
 
-fn summary(row: &Row<'_>) -> rusqlite::Result<ConversationSummary> {
+pub(crate) fn summary(row: &Row<'_>) -> rusqlite::Result<ConversationSummary> {
     let seq = |column| row.get::<_, Count>(column).map(Seq::from);
     Ok(ConversationSummary {
         id: row.get::<_, Id<ConversationId>>("conversation_id")?.0,
@@ -384,6 +410,9 @@ fn summary(row: &Row<'_>) -> rusqlite::Result<ConversationSummary> {
         newest: None,
         settings: row.get::<_, Json<_>>("settings")?.0,
         kept: kept::shown(row)?,
+        unread_visible: 0,
+        unread_mentions: 0,
+        last_message_no: row.get::<_, Count>("last_message_no")?.into(),
     })
 }
 

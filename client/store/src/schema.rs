@@ -7,7 +7,7 @@ use tertulia_wire::words::folded;
 use crate::{BUSY, StoreError, sql::Id};
 
 /// Each brings a file from the version of its place to the next one. What was released is never changed.
-pub const MIGRATIONS: [&str; 7] = [
+pub const MIGRATIONS: [&str; 8] = [
     include_str!("../migrations/1.sql"),
     include_str!("../migrations/2.sql"),
     include_str!("../migrations/3.sql"),
@@ -15,6 +15,7 @@ pub const MIGRATIONS: [&str; 7] = [
     include_str!("../migrations/5.sql"),
     include_str!("../migrations/6.sql"),
     include_str!("../migrations/7.sql"),
+    include_str!("../migrations/8.sql"),
 ];
 
 /// Applies the settings that every connection needs.

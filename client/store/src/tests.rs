@@ -1,5 +1,6 @@
 //! The store by itself: what it shows after what the engine and the user do.
 
+mod app_rules;
 mod disappear;
 mod full;
 mod vectors;
@@ -70,6 +71,8 @@ fn row(last: u64, unread: u64) -> ConversationRow {
         others_read_seq: Seq::ZERO,
         settings_seq: None,
         kept: None,
+        deleted_seq: None,
+        preview: None,
     }
 }
 

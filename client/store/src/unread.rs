@@ -10,7 +10,7 @@ use crate::sql::{Count, Id, count};
 
 const READ: &str = "UPDATE conversations SET read_seq = ?2, read_message_no = max(read_message_no, ?3 + ( \
         SELECT count(DISTINCT message_no) FROM messages WHERE conversation_id = ?1 AND seq > ?2 AND message_no > ?3 \
-        AND kind = 1 AND sender_id = (SELECT user_id FROM sync_state))) \
+        AND kind = 1 AND NOT silent AND sender_id = (SELECT user_id FROM sync_state))) \
     WHERE conversation_id = ?1 AND read_seq <= ?2";
 
 /// Unless a row has counted it already.
@@ -33,7 +33,7 @@ pub fn read_to_stored(connection: &Connection, id: ConversationId, seq: Seq) -> 
 /// Counts the user's own among these stored events. Call it before `last_message_no` includes them.
 pub fn count_own(connection: &Connection, user: UserId, events: &[Event]) -> rusqlite::Result<()> {
     let own = || events.iter().filter(|event| event.sender_id == user);
-    for event in own().filter(|event| event.on_behalf && event.kind == ClientEventKind::Message) {
+    for event in own().filter(|event| event.on_behalf && !event.silent && event.kind == ClientEventKind::Message) {
         connection.prepare_cached(ON_BEHALF)?.execute((Id(event.conversation_id), count(event.message_no)))?;
     }
     let written = own().rfind(|event| !event.on_behalf);

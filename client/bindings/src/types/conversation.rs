@@ -41,6 +41,15 @@ pub struct Conversation {
     /// Always present. The app decides where pinned, archived and hidden conversations go.
     #[uniffi(default = None)]
     pub kept: Option<Kept>,
+    /// `unread`, without the messages that were deleted or have disappeared.
+    #[uniffi(default = 0)]
+    pub unread_visible: u64,
+    /// How many of those mention the user, or all members.
+    #[uniffi(default = 0)]
+    pub unread_mentions: u64,
+    /// The newest known `message_no`.
+    #[uniffi(default = 0)]
+    pub last_message_no: u64,
 }
 
 impl From<ConversationSummary> for Conversation {
@@ -62,6 +71,9 @@ impl From<ConversationSummary> for Conversation {
             newest,
             settings,
             kept,
+            unread_visible,
+            unread_mentions,
+            last_message_no,
         } = it;
         Self {
             id: id.to_string(),
@@ -80,6 +92,9 @@ impl From<ConversationSummary> for Conversation {
             seen_seq: seen_seq.get(),
             settings: Some(settings.into()),
             kept: Some(kept.into()),
+            unread_visible,
+            unread_mentions,
+            last_message_no: last_message_no.get(),
         }
     }
 }

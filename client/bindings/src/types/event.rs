@@ -35,7 +35,7 @@ impl From<Connection> for ConnectionState {
 pub enum ChangeEvent {
     /// The list has changed: its order, a name or an unread count.
     ConversationList,
-    /// Messages of this conversation have changed.
+    /// Messages or `streams` of this conversation have changed, or it was deleted.
     Conversation { conversation_id: String },
     /// The connection state has changed.
     Connection { state: ConnectionState },

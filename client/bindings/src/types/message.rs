@@ -1,6 +1,6 @@
 //! A message, and one that is to be sent.
 
-use tertulia_client::{ClientEventKind, Content, DecryptState, FileAttachment, ReactionChange, SendMessage};
+use tertulia_client::{ClientEventKind, Content, DecryptState, FileAttachment, MessageNo, ReactionChange, SendMessage};
 
 use super::{MemberRole, Replies};
 use crate::client::{Fallible, custom, id, ids};
@@ -130,6 +130,9 @@ pub struct MessageDraft {
     /// The app's own JSON object, as text. Never encrypted.
     #[uniffi(default = None)]
     pub custom: Option<String>,
+    /// Send only if this is still the newest `message_no`. Otherwise the message fails with `conflict`.
+    #[uniffi(default = None)]
+    pub if_last_message_no: Option<u64>,
 }
 
 impl MessageDraft {
@@ -142,6 +145,7 @@ impl MessageDraft {
             mentions_all: self.mentions_all,
             thread: self.thread.as_deref().map(id).transpose()?,
             custom: custom(self.custom)?,
+            if_last_message_no: self.if_last_message_no.map(MessageNo::new),
             ..SendMessage::default()
         })
     }
@@ -223,6 +227,18 @@ pub struct Message {
     /// When it disappears from this device. None while its timer waits for the user to read it.
     #[uniffi(default = None)]
     pub disappears_at_ms: Option<i64>,
+    /// The number of messages up to this event. 0 while pending or failed.
+    #[uniffi(default = 0)]
+    pub message_no: u64,
+    /// The app's back end sent it in its own name. No user can forge this.
+    #[uniffi(default = false)]
+    pub from_app: bool,
+    /// It causes no notification, and is never unread.
+    #[uniffi(default = false)]
+    pub silent: bool,
+    /// It is from before the user joined. If it is encrypted, no other member shares its key.
+    #[uniffi(default = false)]
+    pub before_joining: bool,
 }
 
 impl From<tertulia_client::Message> for Message {
@@ -254,6 +270,10 @@ impl From<tertulia_client::Message> for Message {
             is_changing,
             error,
             timer,
+            message_no,
+            from_app,
+            silent,
+            before_joining,
             disappears_at_ms,
         } = it;
         let is_waiting_for_key = matches!(decrypt_state, DecryptState::Waiting | DecryptState::KeyMissing);
@@ -281,7 +301,7 @@ impl From<tertulia_client::Message> for Message {
             member_ids: members.iter().map(|member| member.user_id.text()).collect(),
             error,
             is_changing,
-            is_waiting_for_key,
+            is_waiting_for_key: is_waiting_for_key && !before_joining,
             target_id: target_id.map(|id| id.to_string()),
             emoji,
             is_reaction_removed: change == Some(ReactionChange::Remove),
@@ -295,6 +315,10 @@ impl From<tertulia_client::Message> for Message {
             first_created_at_ms: forwarded_from.map(|from| from.created_at_ms),
             changed,
             disappears_after_s: timer.map(|timer| timer.after_s),
+            message_no: message_no.get(),
+            from_app,
+            silent,
+            before_joining,
             disappears_at_ms,
         }
     }

@@ -1,6 +1,6 @@
 //! What members share of a conversation, and how the user keeps it. Fields are those of `docs/reference/protocol.md`; `custom` is JSON text.
 
-use tertulia_client::{Seq, SettingsChange, TimerStart};
+use tertulia_client::{HistoryAccess, Seq, SettingsChange, TimerStart};
 
 use super::MemberRole;
 use crate::client::{Fallible, custom, id};
@@ -42,6 +42,24 @@ pub struct ConversationSettings {
     /// The two users of that conversation.
     #[uniffi(default = [])]
     pub continued_by: Vec<String>,
+    /// The setting `type`: what the conversation is to the app, such as `order`.
+    #[uniffi(default = "")]
+    pub conversation_type: String,
+    /// The app's key of one of a pair's further direct conversations.
+    #[uniffi(default = None)]
+    pub key: Option<String>,
+    /// Members can read, and do nothing else.
+    #[uniffi(default = false)]
+    pub closed: bool,
+    /// The text to show while it is closed.
+    #[uniffi(default = "")]
+    pub closed_reason: String,
+    /// The seconds that a member who is no admin must wait between messages.
+    #[uniffi(default = 0)]
+    pub slow_mode_s: u32,
+    /// The setting `history` is `all`: those who join can read the past.
+    #[uniffi(default = false)]
+    pub history_all: bool,
 }
 
 /// A message pinned for all members.
@@ -74,6 +92,12 @@ impl From<tertulia_client::ConversationSettings> for ConversationSettings {
             open,
             custom,
             had_read_timers: _,
+            r#type,
+            key,
+            closed,
+            closed_reason,
+            slow_mode_s,
+            history,
             continued_in,
             disappear_after_s,
             disappear_from,
@@ -104,6 +128,12 @@ impl From<tertulia_client::ConversationSettings> for ConversationSettings {
             retention_messages,
             continued_in: continued_in.map(|it| it.conversation_id.to_string()),
             continued_by: continued_in.iter().flat_map(|it| it.user_ids).map(|id| id.text()).collect(),
+            conversation_type: r#type,
+            key,
+            closed,
+            closed_reason,
+            slow_mode_s,
+            history_all: history == HistoryAccess::All,
         }
     }
 }
@@ -146,6 +176,10 @@ pub struct ConversationChange {
     pub retention_days: Option<u32>,
     #[uniffi(default = None)]
     pub retention_messages: Option<u32>,
+    #[uniffi(default = None)]
+    pub slow_mode_s: Option<u32>,
+    #[uniffi(default = None)]
+    pub history_all: Option<bool>,
 }
 
 impl ConversationChange {
@@ -165,6 +199,12 @@ impl ConversationChange {
                 .map(|is_so| if is_so { TimerStart::Reading } else { TimerStart::Sending }),
             retention_days: self.retention_days,
             retention_messages: self.retention_messages,
+            slow_mode_s: self.slow_mode_s,
+            history: self.history_all.map(|all| if all { HistoryAccess::All } else { HistoryAccess::Joined }),
+            // Only the back end sets these.
+            r#type: None,
+            closed: None,
+            closed_reason: None,
         };
         Ok(tertulia_client::ConversationChange {
             name: self.name,
@@ -190,6 +230,9 @@ pub struct Kept {
     pub draft: String,
     /// The app's own JSON object, as text.
     pub custom: String,
+    /// The user has cleared the history up to this event.
+    #[uniffi(default = 0)]
+    pub cleared_seq: u64,
 }
 
 impl From<tertulia_client::Kept> for Kept {
@@ -197,6 +240,7 @@ impl From<tertulia_client::Kept> for Kept {
         let tertulia_client::Kept {
             version: _,
             threads_read: _,
+            cleared_seq,
             pinned,
             archived,
             hidden_seq,
@@ -206,7 +250,16 @@ impl From<tertulia_client::Kept> for Kept {
             custom,
         } = it;
         let (hidden_seq, custom) = (hidden_seq.get(), custom.as_json().to_owned());
-        Self { pinned, archived, hidden_seq, marked_unread, muted_until_ms, draft, custom }
+        Self {
+            pinned,
+            archived,
+            hidden_seq,
+            marked_unread,
+            muted_until_ms,
+            draft,
+            custom,
+            cleared_seq: cleared_seq.get(),
+        }
     }
 }
 
@@ -227,12 +280,26 @@ pub struct KeptChange {
     pub draft: Option<String>,
     #[uniffi(default = None)]
     pub custom: Option<String>,
+    /// Like `clear_history`, up to this event.
+    #[uniffi(default = None)]
+    pub cleared_seq: Option<u64>,
 }
 
 impl KeptChange {
     pub(crate) fn read(self) -> Fallible<tertulia_client::KeptChange> {
-        let Self { pinned, archived, hidden_seq, marked_unread, muted_until_ms, draft, custom: json } = self;
+        let Self { pinned, archived, hidden_seq, marked_unread, muted_until_ms, draft, custom: json, cleared_seq } =
+            self;
+        let cleared_seq = cleared_seq.map(Seq::new);
         let (hidden_seq, custom) = (hidden_seq.map(Seq::new), custom(json)?);
-        Ok(tertulia_client::KeptChange { pinned, archived, hidden_seq, marked_unread, muted_until_ms, draft, custom })
+        Ok(tertulia_client::KeptChange {
+            pinned,
+            archived,
+            hidden_seq,
+            marked_unread,
+            muted_until_ms,
+            draft,
+            custom,
+            cleared_seq,
+        })
     }
 }

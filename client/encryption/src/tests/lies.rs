@@ -225,7 +225,8 @@ fn a_verification_in_a_released_database_verifies_the_device() {
     let mut server = Server::default();
     let (mut ana, mut phone) = (Phone::new(&mut server, ANA), Phone::new(&mut server, BEA));
     compare(&mut server, &mut ana, &mut phone);
-    let to_version_3 = "DROP TABLE encryption_statements; DROP TABLE encryption_compared; DROP TABLE encryption_files; \
+    let to_version_3 = "DROP TRIGGER encryption_unsent; DROP TRIGGER encryption_deleted; \
+        DROP TABLE encryption_statements; DROP TABLE encryption_compared; DROP TABLE encryption_files; \
         DROP TABLE encryption_verified_only; DROP TABLE encryption_own_additions; DROP TABLE encryption_additions; \
         DROP INDEX encryption_devices_told; ALTER TABLE encryption_devices DROP COLUMN told; \
         ALTER TABLE encryption_devices DROP COLUMN was_gone; UPDATE encryption_version SET version = 3";

@@ -27,6 +27,8 @@ fn online(conversations: &[ConversationId], newest: u64) -> Rig {
         seen: Seq::new(3),
         settings: Seq::ZERO,
         told_settings: Seq::ZERO,
+        cleared: Seq::ZERO,
+        deleted: Seq::ZERO,
     };
     let conversations = conversations.iter().map(held).collect();
     let mut rig = Rig::with(Loaded { rev: Rev::new(9), conversations, ..loaded() });
@@ -52,7 +54,7 @@ pub(super) fn answer(rig: &mut Rig, is_it: fn(&Command) -> bool, reply: Reply) {
 }
 
 pub(super) fn sync(rig: &mut Rig, conversations: Vec<ConversationRow>, reset: bool) {
-    let page = SyncPage { conversations, rev: Rev::new(5), has_more: false, reset, unread_total: 0 };
+    let page = SyncPage { conversations, rev: Rev::new(5), has_more: false, reset, unread_total: 0, badge: None };
     answer(rig, |command| matches!(command, Command::Sync(_)), Reply::SyncPage(page));
 }
 
@@ -107,6 +109,7 @@ fn a_conversation_that_the_server_has_lost_goes_once_all_rows_have_come() {
         has_more: true,
         reset: false,
         unread_total: 0,
+        badge: None,
     };
     answer(&mut rig, |command| matches!(command, Command::Sync(_)), Reply::SyncPage(first));
     assert!(dropped(&rig).is_empty(), "its row may be on the next page");

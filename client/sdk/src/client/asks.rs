@@ -3,10 +3,11 @@
 use std::{sync::mpsc, time::Duration};
 
 use tertulia_client_engine::AskFailure;
+use tertulia_client_store::MessageId;
 use tertulia_shard_map::{ConversationId, Seq, UserId};
 use tertulia_wire::client::{
     BlockQuery, Command, ConversationQuery, ListBlocks, MembersQuery, Profile, ProfileChange, ProfileQuery,
-    RelayedCommand, Reply, ReplyData, RoleName, ThreadSummary,
+    ReactionPage, ReactionsQuery, RelayedCommand, Reply, ReplyData, RoleName, ThreadSummary,
 };
 
 use super::{Client, ClientError};
@@ -69,6 +70,36 @@ impl Client {
             if !page.has_more || after.is_none() {
                 return Ok(members);
             }
+        }
+    }
+
+    /// Fetches the members who are online.
+    ///
+    /// # Errors
+    /// If there is no connection, this user is not a member, or the group is large.
+    pub fn online_members(&self, conversation_id: ConversationId) -> Result<Vec<UserId>, ClientError> {
+        match self.ask(Command::Online(ConversationQuery { conversation_id }))? {
+            Reply::Online(online) => Ok(online.user_ids),
+            _ => Err(ClientError::Offline),
+        }
+    }
+
+    /// Fetches a page of the users who reacted to a message, or only with `emoji`. Pass the last one as `after` to continue.
+    ///
+    /// # Errors
+    /// If there is no connection, or the message is not on this device or not sent yet.
+    pub fn reactions(
+        &self,
+        id: MessageId,
+        emoji: Option<String>,
+        after: Option<UserId>,
+    ) -> Result<ReactionPage, ClientError> {
+        let (conversation_id, message_id) = self.sent(id)?;
+        let query = ReactionsQuery { conversation_id, message_id, emoji, after, limit: None };
+        query.validate().map_err(ClientError::Refused)?;
+        match self.ask(Command::Reactions(query))? {
+            Reply::ReactionPage(page) => Ok(page),
+            _ => Err(ClientError::Offline),
         }
     }
 

@@ -186,10 +186,6 @@ impl Client {
         trial.validate().map(drop).map_err(ClientError::Refused)
     }
 
-    fn encrypts(&self, conversation: ConversationId) -> Result<bool, ClientError> {
-        Ok(self.0.always_encrypt || self.with_keys(move |_, store| Ok(store.reads().encrypts(conversation)?))?)
-    }
-
     fn with_file_keys(&self, id: MessageId) -> Result<(Message, Vec<EncryptedFile>), ClientError> {
         self.with_keys(move |keys, store| {
             let message = store.reads().message(id)?.ok_or(ClientError::NotHere("there is no such message"))?;

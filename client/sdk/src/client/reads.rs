@@ -13,6 +13,11 @@ impl Client {
         self.read_with(&self.0.reader, read)
     }
 
+    /// Whether new messages are encrypted. A deleted conversation keeps this, though it has no summary.
+    pub(super) fn encrypts(&self, conversation: ConversationId) -> Result<bool, ClientError> {
+        Ok(self.0.always_encrypt || self.read(|reads| reads.encrypts(conversation))?)
+    }
+
     /// Runs a read on a database connection, opening it on first use.
     fn read_with<T>(
         &self,
@@ -81,12 +86,20 @@ impl Client {
         self.read_with(&self.0.searcher, |reads| reads.search(words, limit))
     }
 
-    /// Returns the number of unread messages in all conversations, for a badge.
+    /// Returns the number of unread messages in all conversations, also muted ones.
     ///
     /// # Errors
     /// If the database cannot be read.
     pub fn unread(&self) -> Result<u64, ClientError> {
         self.read(|reads| reads.unread())
+    }
+
+    /// Returns the number for the app's icon: the sum of `unread_visible` over the conversations that are not muted.
+    ///
+    /// # Errors
+    /// If the database cannot be read.
+    pub fn badge(&self) -> Result<u64, ClientError> {
+        self.read(|reads| reads.badge(crate::encryption::now_ms()))
     }
 
     /// Returns a user's name, if it is known on this device.

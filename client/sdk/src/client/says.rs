@@ -7,13 +7,14 @@ use std::{
 
 use tertulia_client_engine::Order;
 use tertulia_client_store::{Content, DecryptState, Draft, MessageId};
-use tertulia_shard_map::{ConversationId, DirectPair, EventId, UserId};
+use tertulia_shard_map::{ConversationId, DirectPair, EventId, Seq, UserId};
 use tertulia_wire::{
     ReactionChange,
     client::{
         ClientEventKind, Command, ConversationChange, CreateConversation, DeleteMessage, EditMessage, ForwardedFrom,
         JoinConversation, KeepConversation, KeptChange, LeaveConversation, MembersChange, NewInvitation,
-        ReactToMessage, RenameConversation, RoleChange, RoleName, SendMessage, ThreadMark, UpdateConversation,
+        ReactToMessage, RenameConversation, RoleChange, RoleName, SendMessage, SettingsChange, ThreadMark,
+        UpdateConversation,
     },
 };
 use ulid::Ulid;
@@ -23,8 +24,16 @@ use crate::driver::Request;
 
 impl Client {
     fn say(&self, conversation: ConversationId, command: Command) -> Result<(Order, Option<MessageId>), ClientError> {
+        self.say_as(conversation, command, Ulid::generate().to_string())
+    }
+
+    pub(super) fn say_as(
+        &self,
+        conversation: ConversationId,
+        command: Command,
+        temp_id: String,
+    ) -> Result<(Order, Option<MessageId>), ClientError> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        let temp_id = Ulid::generate().to_string();
         let draft = Draft { conversation, command, encrypts: false };
         let now_ms = i64::try_from(now.as_millis()).unwrap_or(i64::MAX);
         self.write(|answer| Request::Say { draft: Box::new(draft), temp_id, now_ms, answer })?
@@ -57,8 +66,8 @@ impl Client {
         Ok(SendMessage { conversation_id: to.is_none().then_some(conversation), to, ..message })
     }
 
-    /// Returns the other user of a direct conversation, if known on this device. If the user has the conversation from a merge,
-    /// that would address another one: then there is none, and the server refuses the message.
+    /// Returns the other user of a direct conversation, if known on this device. For one that is keyed or from a
+    /// merge there is none, because naming the user would address another conversation.
     fn peer(&self, conversation: ConversationId) -> Result<Option<UserId>, ClientError> {
         let met = || self.0.met.lock().unwrap_or_else(PoisonError::into_inner).get(&conversation).copied();
         let peer = self.conversation(conversation)?.and_then(|it| it.peer).or_else(met);
@@ -83,7 +92,7 @@ impl Client {
         message.ok_or(ClientError::NotHere("internal error: the message has no id"))
     }
 
-    fn sent(&self, id: MessageId) -> Result<(ConversationId, EventId), ClientError> {
+    pub(super) fn sent(&self, id: MessageId) -> Result<(ConversationId, EventId), ClientError> {
         let message = self.message(id)?.ok_or(ClientError::NotHere("there is no such message"))?;
         let event = message.event_id.ok_or(ClientError::NotHere("the message is not sent yet"))?;
         Ok((message.conversation, event))
@@ -171,12 +180,26 @@ impl Client {
     /// # Errors
     /// As for [`send`](Self::send).
     pub fn create_group(&self, name: &str, members: Vec<UserId>) -> Result<ConversationId, ClientError> {
+        self.create_group_with(name, members, SettingsChange::default())
+    }
+
+    /// Creates a group with the settings that it begins with.
+    ///
+    /// # Errors
+    /// As for [`send`](Self::send).
+    pub fn create_group_with(
+        &self,
+        name: &str,
+        members: Vec<UserId>,
+        settings: SettingsChange,
+    ) -> Result<ConversationId, ClientError> {
         let conversation = ConversationId::from_u128(Ulid::generate().0);
         let create = CreateConversation {
             conversation_id: Some(conversation),
             temp_id: String::new(),
             name: name.to_owned(),
             user_ids: members,
+            settings: (!settings.is_empty()).then_some(settings),
         };
         self.say(conversation, Command::Create(create))?;
         Ok(conversation)
@@ -275,6 +298,18 @@ impl Client {
     /// As for [`send`](Self::send).
     pub fn keep(&self, conversation: ConversationId, change: KeptChange) -> Result<(), ClientError> {
         self.say(conversation, Command::Keep(KeepConversation::new(conversation, change))).map(|_| ())
+    }
+
+    /// Permanently removes the history so far for this user: here at once, and then on all devices. Unsent messages stay.
+    ///
+    /// # Errors
+    /// If the database cannot be written.
+    pub fn clear_history(&self, conversation: ConversationId) -> Result<(), ClientError> {
+        let newest = self.read(|reads| reads.newest_seq(conversation))?;
+        if newest == Seq::ZERO {
+            return Ok(());
+        }
+        self.keep(conversation, KeptChange { cleared_seq: Some(newest), ..KeptChange::default() })
     }
 
     /// Marks all stored replies in this message's thread as read. `first` is as for [`replies`](Self::replies).

@@ -19,7 +19,7 @@ impl Client {
         message: SendMessage,
         send_at_ms: i64,
     ) -> Result<String, ClientError> {
-        if self.0.always_encrypt || self.conversation(conversation)?.is_some_and(|it| it.encrypts) {
+        if self.encrypts(conversation)? {
             return Err(ClientError::NotHere("an encrypted message cannot be scheduled"));
         }
         let mut message = self.addressed(conversation, message)?;

@@ -3,7 +3,7 @@
 use tertulia_client_encryption::{EncryptionError, Need};
 use tertulia_client_engine::AskFailure;
 use tertulia_client_store::Store;
-use tertulia_shard_map::{ConversationId, DirectPair, QueuePosition, UserId};
+use tertulia_shard_map::{ConversationId, QueuePosition, UserId};
 
 use super::{Encrypter, Fetch, members::Known, rest::Server};
 
@@ -69,7 +69,7 @@ impl Encrypter {
             let asker = request.from.user;
             let is_strangers = request.conversation.is_direct()
                 && asker != self.encryption.user()
-                && DirectPair::new(self.encryption.user(), asker).conversation_id() != request.conversation;
+                && !self.encryption.is_with(store.connection(), request.conversation, asker, None)?;
             if is_strangers {
                 self.encryption.answer(store.connection(), &request, &[], now_ms)?;
                 continue;
@@ -124,19 +124,19 @@ impl Encrypter {
         if !conversation.is_direct() {
             return Ok(self.members.of(conversation, &mut self.inputs));
         }
-        let is_its = |user: &UserId| DirectPair::new(self.encryption.user(), *user).conversation_id() == conversation;
         let peer = store.reads().conversation(conversation)?.and_then(|it| it.peer);
         // The row that names the other user may come long after their first message.
         let heard = match peer {
             Some(_) => Vec::new(),
             None => store.reads().messages(conversation, None, HEARD)?.into_iter().map(|it| it.sender).collect(),
         };
-        let pair = peer.into_iter().chain(heard).find(is_its);
-        Ok(match pair {
-            Some(peer) if peer == self.encryption.user() => Known::Members(vec![peer]),
-            Some(peer) => Known::Members(vec![self.encryption.user(), peer]),
-            None => Known::Soon,
-        })
+        let me = self.encryption.user();
+        for peer in peer.into_iter().chain(heard) {
+            if self.encryption.is_with(store.connection(), conversation, peer, None)? {
+                return Ok(Known::Members(if peer == me { vec![me] } else { vec![me, peer] }));
+            }
+        }
+        Ok(Known::Soon)
     }
 
     pub(super) fn send(&mut self, server: &Server, store: &mut Store, now_ms: i64) -> Result<(), EncryptionError> {

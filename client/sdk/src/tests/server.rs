@@ -112,6 +112,7 @@ fn answer(command: Command) -> Reply {
             has_more: false,
             reset: false,
             unread_total: 0,
+            badge: None,
         }),
         Command::Profiles(_) => Reply::Profiles(ProfileList { users: Vec::new() }),
         Command::Send(message) => acked(&message),
@@ -147,6 +148,9 @@ fn welcome() -> Welcome {
         in_large_group: false,
         ping_interval_ms: 25_000,
         token_expires_in_ms: None,
+        level: None,
+        users_open_direct: None,
+        users_create_groups: None,
         slots: None,
         limits,
     }

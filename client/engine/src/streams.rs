@@ -1,0 +1,136 @@
+//! Messages that are still being written. They are kept in memory, for as long as the connection lasts.
+
+use std::collections::{BTreeSet, VecDeque};
+
+use tertulia_shard_map::{ConversationId, EventId, UserId};
+use tertulia_wire::{
+    client::{AppendStream, CancelStream, Command, ConversationQuery, Reply, StreamDelta},
+    limits::CONTENT_BYTES,
+};
+
+use crate::{
+    Moment, Notice,
+    engine::{Asked, Engine, Step},
+};
+
+/// Streams that are read at once, and as many that are written. Further ones appear only as messages.
+const STREAMS_MAX: usize = 64;
+
+/// The text so far of a message that is being written.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct StreamedMessage {
+    pub conversation: ConversationId,
+    pub sender: UserId,
+    /// The finished message has the same one.
+    pub temp_id: String,
+    pub text: String,
+    /// The first message of the thread that it replies in.
+    pub thread: Option<EventId>,
+}
+
+impl StreamedMessage {
+    pub(crate) fn is(&self, conversation: ConversationId, sender: UserId, temp_id: &str) -> bool {
+        self.conversation == conversation && self.sender == sender && self.temp_id == temp_id
+    }
+}
+
+#[derive(Debug, Clone, Default)]
+pub struct Streams {
+    /// Oldest first, each with its expiry.
+    open: Vec<(StreamedMessage, Moment)>,
+    /// Conversations whose streams are to be fetched.
+    wanted: BTreeSet<ConversationId>,
+    /// What cancels each of this client's latest streams.
+    written: VecDeque<CancelStream>,
+}
+
+impl Streams {
+    pub fn due_at(&self) -> Option<Moment> {
+        self.open.iter().map(|(_, until)| *until).min()
+    }
+
+    pub fn want(&mut self, conversation: ConversationId) {
+        if self.wanted.len() < STREAMS_MAX {
+            self.wanted.insert(conversation);
+        }
+    }
+
+    pub(crate) fn end(&mut self, is_over: impl Fn(&StreamedMessage) -> bool, step: &mut Step<'_>) {
+        for (ended, _) in self.open.extract_if(.., |(it, _)| is_over(it)) {
+            step.tell(Notice::Streams(ended.conversation));
+        }
+    }
+
+    pub(crate) fn take(&mut self, delta: StreamDelta, step: &mut Step<'_>) {
+        let StreamDelta { conversation_id: conversation, sender_id: sender, temp_id, thread, .. } = delta;
+        if delta.expires_in_ms == 0 {
+            return self.end(|it| it.is(conversation, sender, &temp_id), step);
+        }
+        let place = self.open.iter().position(|(it, _)| it.is(conversation, sender, &temp_id));
+        if place.is_none() && self.open.len() >= STREAMS_MAX {
+            return;
+        }
+        let held = place.map_or("", |place| self.open[place].0.text.as_str());
+        let Some(at) = held.char_indices().map(|(at, _)| at).chain([held.len()]).nth(delta.offset as usize) else {
+            return self.want(conversation);
+        };
+        // A list may be older than the deltas that came before it.
+        let text =
+            if held[at..].starts_with(&delta.text) { held.to_owned() } else { held[..at].to_owned() + &delta.text };
+        if text.len() > CONTENT_BYTES {
+            return;
+        }
+        let stream = (StreamedMessage { conversation, sender, temp_id, text, thread }, step.now + delta.expires_in_ms);
+        match place {
+            Some(place) => self.open[place] = stream,
+            None => self.open.push(stream),
+        }
+        step.tell(Notice::Streams(conversation));
+    }
+
+    pub(crate) fn listed(&mut self, reply: Reply, step: &mut Step<'_>) {
+        if let Reply::Streams(list) = reply {
+            list.streams.into_iter().filter(|it| it.offset == 0).for_each(|it| self.take(it, step));
+        }
+    }
+
+    pub fn writes(&mut self, append: &AppendStream) {
+        if append.offset == 0 {
+            self.written.truncate(STREAMS_MAX - 1);
+            let (conversation_id, temp_id) = (append.conversation_id, append.temp_id.clone());
+            self.written.push_front(CancelStream { conversation_id, temp_id });
+        }
+    }
+
+    /// The command that ends this client's stream of a message, if there was one.
+    pub fn cancel(&self, temp_id: &str) -> Option<Command> {
+        self.written.iter().find(|it| it.temp_id == temp_id).cloned().map(Command::CancelStream)
+    }
+}
+
+impl Engine {
+    /// The open streams, oldest first. A delta can arrive after its message, so leave out those whose message is stored.
+    pub fn streams(&self, conversation: ConversationId) -> Vec<StreamedMessage> {
+        self.streams.open.iter().map(|(it, _)| it).filter(|it| it.conversation == conversation).cloned().collect()
+    }
+
+    /// Deltas may have been missed.
+    pub(crate) fn want_shown_streams(&mut self) {
+        self.repair.on_screen().for_each(|conversation| self.streams.want(conversation));
+    }
+
+    pub(crate) fn keep_streams(&mut self, step: &mut Step<'_>) {
+        let now = step.now;
+        for (expired, _) in self.streams.open.extract_if(.., |(_, until)| *until <= now) {
+            step.tell(Notice::Streams(expired.conversation));
+        }
+        if self.has_app_rules
+            && !self.streams.wanted.is_empty()
+            && self.has_room()
+            && !self.asked.values().any(|asked| *asked == Asked::Streams)
+            && let Some(conversation_id) = self.streams.wanted.pop_first()
+        {
+            self.ask(Command::Streams(ConversationQuery { conversation_id }), Asked::Streams, step);
+        }
+    }
+}

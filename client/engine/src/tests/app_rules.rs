@@ -1,0 +1,173 @@
+//! Slow mode, clearing, deletion, a newcomer's past, previews and streams.
+
+use tertulia_wire::client::{ConversationPreview, Kept, KeptConversation, StreamDelta, StreamList};
+
+use super::{
+    gone_back::{answer, row, sync},
+    *,
+};
+
+const GROUP: ConversationId = ConversationId::from_u128(77);
+
+fn online(loaded: Loaded, rev: u64) -> Rig {
+    let mut rig = Rig::with(loaded);
+    for input in [Input::Stage(Stage::Foreground), Input::Token(Some("token".into())), Input::Opened] {
+        rig.take(input);
+    }
+    let Reply::Welcome(welcome) = welcome(ANA, rev) else { panic!("no welcome") };
+    let welcome = Welcome { level: Some(tertulia_wire::cluster::APP_RULES), ..welcome };
+    answer(&mut rig, |it| matches!(it, Command::Hello(_)), Reply::Welcome(welcome));
+    rig
+}
+
+fn hear(rig: &mut Rig, message: Event) {
+    rig.push(Push::New(NewMessage { message }));
+}
+
+fn taken(rig: &mut Rig) -> Vec<u64> {
+    let events = rig.changes.drain(..).flat_map(|it| if let Change::Take(it) = it { it.events } else { Vec::new() });
+    events.map(|it| it.seq.get()).collect()
+}
+
+fn is_history(command: &Command) -> bool {
+    matches!(command, Command::History(_))
+}
+
+fn asks(rig: &Rig, is_it: fn(&Command) -> bool) -> bool {
+    rig.sent.iter().any(|(_, command)| is_it(command))
+}
+
+fn joined(seq: u64) -> Event {
+    let members = vec![MemberRole { user_id: ANA, role: RoleName::Member }];
+    Event { kind: ClientEventKind::Joined, members, ..event(seq, BEA, "j") }
+}
+
+#[test]
+fn slow_mode_holds_up_only_its_group() {
+    for (mut rig, others) in [(online(loaded(), 0), 1), (Rig::online(0), 0)] {
+        let payload = Payload::Ready(Box::new(Command::Send(SendMessage::default())));
+        rig.take(Input::Said(OutboxCommand { order: Order(1), conversation: GROUP, temp_id: "g".into(), payload }));
+        let (id, _) = rig.said()[0];
+        rig.answer(id, Reply::Error(ErrorReply::new(ErrorCode::RateLimited, "wait").with_retry_after_ms(10_000)));
+        rig.say(2, "direct");
+        assert_eq!(rig.said().len(), others, "an older server has only the user's own limit");
+        rig.wait(1);
+        assert!(rig.now >= Moment::from_ms(10_000));
+        assert_eq!(rig.said().len(), 2 - others);
+    }
+}
+
+#[test]
+fn nothing_late_brings_a_deleted_conversation_back_until_the_pair_meets_again() {
+    let mut rig = online(loaded(), 5);
+    hear(&mut rig, event(1, BEA, "b"));
+    rig.say(1, "unsent");
+    rig.changes.clear();
+    hear(&mut rig, Event { kind: ClientEventKind::Left, deleted: true, ..event(4, BEA, "d") });
+    hear(&mut rig, event(2, BEA, "late"));
+    sync(&mut rig, vec![row(conversation(), 3, 3)], false);
+    let (conversation, seq) = (conversation(), Seq::new(4));
+    let expected = [
+        Change::DropOutbox(conversation),
+        Change::Cleared { conversation, seq },
+        Change::Deleted { conversation, seq },
+        Change::Rows { rows: Vec::new(), rev: Rev::new(5) },
+    ];
+    assert_eq!(rig.changes, expected);
+    assert!(rig.engine.outbox.is_empty() && !asks(&rig, is_history));
+    hear(&mut rig, event(6, BEA, "again"));
+    hear(&mut rig, joined(5));
+    assert_eq!(taken(&mut rig), [5, 6]);
+}
+
+#[test]
+fn an_old_deletion_does_not_discard_a_new_devices_first_message() {
+    let mut rig = online(loaded(), 5);
+    rig.say(1, "hello again");
+    let seq = Some(Seq::new(4));
+    sync(&mut rig, vec![ConversationRow { left_seq: seq, deleted_seq: seq, ..row(conversation(), 4, 4) }], false);
+    assert!(!rig.engine.outbox.is_empty() && !rig.changes.contains(&Change::DropOutbox(conversation())));
+}
+
+#[test]
+fn a_page_that_a_clearing_overtakes_is_dropped_and_the_rest_is_fetched() {
+    let mut rig = online(loaded(), 5);
+    let conversation_id = conversation();
+    sync(&mut rig, vec![row(conversation_id, 3, 3)], false);
+    let kept = Kept { cleared_seq: Seq::new(2), ..Kept::default() };
+    rig.push(Push::Kept(KeptConversation { conversation_id, kept }));
+    for last in [2, 3] {
+        let events = (1..=last).map(|seq| event(seq, BEA, "b")).collect();
+        let page = HistoryPage { conversation_id, events, has_more: false, last_seq: Seq::new(last) };
+        answer(&mut rig, is_history, Reply::HistoryPage(page));
+    }
+    assert_eq!(taken(&mut rig), [3]);
+    rig.take(Input::WantsOlder(conversation_id));
+    assert!(!asks(&rig, is_history));
+}
+
+#[test]
+fn a_newcomer_fetches_the_past_only_where_it_is_readable() {
+    for first_seq in [None, Some(Seq::new(1))] {
+        let mut rig = online(loaded(), 0);
+        hear(&mut rig, Event { first_seq, ..joined(9) });
+        let fetches = asks(&rig, |it| matches!(it, Command::History(it) if it.before_seq == Some(Seq::new(9))));
+        assert_eq!(fetches, first_seq.is_some());
+    }
+}
+
+#[test]
+fn a_preview_of_the_only_missing_message_saves_a_request() {
+    let with_previews = |it: &Command| matches!(it, Command::Sync(it) if it.previews);
+    assert!(!asks(&Rig::online(5), with_previews), "an older server would refuse the field");
+    for (seq, edited_at_ms, expected) in [(1, None, vec![1]), (1, Some(5), vec![]), (2, None, vec![])] {
+        let mut rig = online(loaded(), 5);
+        assert!(asks(&rig, with_previews));
+        let last_message = Some(Event { edited_at_ms, ..event(seq, BEA, "b") });
+        let preview = Some(Box::new(ConversationPreview { last_message, ..ConversationPreview::default() }));
+        sync(&mut rig, vec![ConversationRow { preview, ..row(conversation(), seq, seq.into()) }], false);
+        assert_eq!(taken(&mut rig), expected);
+        assert_eq!(asks(&rig, is_history), expected.is_empty());
+    }
+}
+
+#[test]
+fn the_rows_of_an_earlier_release_are_fetched_once_more() {
+    let mut rig = online(Loaded { rev: Rev::new(3), rereads: true, ..loaded() }, 5);
+    for rev in [3, 0] {
+        assert!(matches!(&rig.sent[..], [(_, Command::Sync(it))] if it.rev == Rev::new(rev)), "{:?}", rig.sent);
+        sync(&mut rig, Vec::new(), false);
+    }
+    assert!(rig.engine.is_settled() && rig.changes.contains(&Change::Rereading));
+}
+
+#[test]
+fn a_stream_grows_by_code_points_is_repaired_after_a_gap_and_ends() {
+    let delta = |offset, text: &str| StreamDelta {
+        conversation_id: conversation(),
+        sender_id: BEA,
+        temp_id: "s".into(),
+        offset,
+        text: text.into(),
+        expires_in_ms: 1_000,
+        thread: None,
+    };
+    let texts = |rig: &Rig| rig.engine.streams(conversation()).into_iter().map(|it| it.text).collect::<Vec<_>>();
+    let mut rig = online(loaded(), 0);
+    for (offset, text) in [(0, "¿🙂"), (2, "a"), (0, "¿"), (4, "c")] {
+        rig.push(Push::StreamDelta(delta(offset, text)));
+    }
+    assert_eq!(texts(&rig), ["¿🙂a"]);
+    let list = StreamList { streams: vec![delta(0, "¿🙂abc")] };
+    answer(&mut rig, |it| matches!(it, Command::Streams(_)), Reply::Streams(list));
+    assert_eq!(texts(&rig), ["¿🙂abc"]);
+    rig.wait(1);
+    assert_eq!((rig.now, texts(&rig).len()), (Moment::from_ms(1_000), 0));
+    let cancelled = Push::StreamDelta(StreamDelta { expires_in_ms: 0, ..delta(0, "") });
+    for end in [cancelled, Push::New(NewMessage { message: event(1, BEA, "s") })] {
+        rig.push(Push::StreamDelta(delta(0, "x")));
+        assert_eq!(texts(&rig), ["x"]);
+        rig.push(end);
+        assert!(texts(&rig).is_empty());
+    }
+}

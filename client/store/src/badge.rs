@@ -1,0 +1,79 @@
+//! Unread mentions and the badge. They are counted from the stored messages, or where some unread ones are not on this
+//! device, from the server's last preview and the messages after it.
+
+use rusqlite::Connection;
+use serde::{Deserialize, Serialize};
+use tertulia_shard_map::Seq;
+use tertulia_wire::client::ConversationRow;
+
+use crate::{
+    ConversationSummary, Reads, StoreError,
+    message::Extra,
+    query::{SUMMARY, summary},
+    sql::{Count, Id, Json, count},
+};
+
+const COUNTED: &str = "SELECT read_seq, counted FROM conversations WHERE conversation_id = ?1";
+const AFTER: &str = "SELECT deleted_at_ms IS NOT NULL, extra FROM messages INDEXED BY messages_counted \
+    WHERE conversation_id = ?1 AND seq > ?2 AND kind = 1 AND coalesce(deleted_at_ms, extra) IS NOT NULL \
+        AND NOT silent AND sender_id <> ?3";
+const UNREAD: &str = "WHERE c.listed = 1 AND c.left_seq IS NULL AND c.last_message_no > c.read_message_no";
+
+/// Counts of the unread messages after `read_seq`, up to `last_seq`.
+#[derive(Debug, Default, Serialize, Deserialize)]
+struct Counted {
+    read_seq: Seq,
+    last_seq: Seq,
+    gone: u64,
+    mentions: u64,
+}
+
+pub fn keep_preview(connection: &Connection, row: &ConversationRow) -> rusqlite::Result<()> {
+    let Some(preview) = row.preview.as_ref().filter(|_| row.unread > 0) else { return Ok(()) };
+    let (gone, mentions) = (row.unread.saturating_sub(preview.unread_visible), preview.unread_mentions);
+    let counted = Counted { read_seq: row.read_seq, last_seq: row.last_seq, gone, mentions };
+    let keep = "UPDATE conversations SET counted = ?2 WHERE conversation_id = ?1";
+    connection.prepare_cached(keep)?.execute((Id(row.conversation_id), Json(counted))).map(drop)
+}
+
+impl Reads<'_> {
+    /// The unread messages that still exist, in the conversations that are not muted at this time.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn badge(self, now_ms: i64) -> Result<u64, StoreError> {
+        let mut statement = self.connection.prepare_cached(&format!("{SUMMARY} {UNREAD}"))?;
+        let mut badge = 0;
+        for row in statement.query_map([], summary)? {
+            let mut row = row?;
+            if row.kept.muted_until_ms <= now_ms {
+                self.count_unread(&mut row)?;
+                badge += row.unread_visible;
+            }
+        }
+        Ok(badge)
+    }
+
+    pub(crate) fn count_unread(self, it: &mut ConversationSummary) -> Result<(), StoreError> {
+        if it.unread == 0 {
+            return Ok(());
+        }
+        let (read, Json(mut counted)): (Count, Json<Counted>) =
+            self.connection.prepare_cached(COUNTED)?.query_row([Id(it.id)], |row| Ok((row.get(0)?, row.get(1)?)))?;
+        let read_seq = Seq::from(read);
+        let is_held = it.first_seq <= read_seq.next() && it.held_seq >= counted.last_seq;
+        if is_held || counted.read_seq != read_seq {
+            counted = Counted { last_seq: read_seq, ..Counted::default() };
+        }
+        let mut statement = self.connection.prepare_cached(AFTER)?;
+        let mut rows = statement.query((Id(it.id), count(counted.last_seq), Id(self.user)))?;
+        while let Some(row) = rows.next()? {
+            let Json(extra) = row.get::<_, Json<Extra>>(1)?;
+            counted.gone += u64::from(row.get::<_, bool>(0)?);
+            counted.mentions += u64::from(extra.mentions_all || extra.mentions.contains(&self.user));
+        }
+        it.unread_visible = it.unread.saturating_sub(counted.gone);
+        it.unread_mentions = counted.mentions.min(it.unread_visible);
+        Ok(())
+    }
+}

@@ -1,0 +1,124 @@
+//! Clearing, deletion, silent messages, the badge, and the migration that brings them.
+
+use tertulia_wire::client::{ConversationPreview, KeepConversation, KeptChange};
+
+use super::*;
+use crate::ConversationSummary;
+
+fn summary(store: &Store) -> Option<ConversationSummary> {
+    store.reads().conversation(conversation()).unwrap()
+}
+
+fn counts(store: &Store) -> [u64; 4] {
+    let it = summary(store).unwrap();
+    [it.unread, it.unread_visible, it.unread_mentions, store.reads().badge(1).unwrap()]
+}
+
+fn keep(store: &mut Store, change: KeptChange) -> Result<(), SaidError> {
+    let command = Command::Keep(KeepConversation::new(conversation(), change));
+    store.say(Draft { command, ..draft("") }, "", 1).map(drop)
+}
+
+#[test]
+fn a_deleted_conversation_leaves_no_byte_in_the_files_and_stays_encrypted() {
+    let folder = tempfile::tempdir().unwrap();
+    let has_canary = || {
+        let mut files = folder.path().read_dir().unwrap().map(|it| std::fs::read(it.unwrap().path()).unwrap());
+        files.any(|bytes| bytes.windows(6).any(|it| it == b"canary"))
+    };
+    let mut store = Store::open(&folder.path().join("ana.db"), ANA).unwrap();
+    let updated = event(2, "updated", json!({ "name": "canary", "settings": { "seq": 2, "closed_reason": "canary" } }));
+    store.commit(&[taken(vec![message(1, "canary"), updated], None, Place::After)]).unwrap();
+    let (unsent, _) = store.say(draft("canary"), "t1", 5).unwrap();
+    keep(&mut store, KeptChange { draft: Some("canary".into()), ..KeptChange::default() }).unwrap();
+    let (conversation, seq) = (conversation(), Seq::new(4));
+    store.set_encrypts(conversation, None, true).unwrap();
+    assert!(has_canary());
+
+    let late = Box::new(Event { sender_id: ANA, temp_id: "t1".into(), ..message(3, "canary") });
+    let changes = [
+        Change::DropOutbox(conversation),
+        Change::Cleared { conversation, seq },
+        Change::Deleted { conversation, seq },
+        Change::Acked { order: unsent.order, event: late },
+    ];
+    store.commit(&changes).unwrap();
+    store.disappear(10).unwrap();
+    assert!(!has_canary());
+    assert_eq!((summary(&store), store.reads().conversations(None, 10).unwrap().len()), (None, 0));
+    assert_eq!(store.reads().load().unwrap().conversations[0].deleted, seq);
+
+    let joined = event(5, "joined", json!({ "members": [{ "user_id": ANA, "role": "member" }] }));
+    store.commit(&[taken(vec![joined, message(6, "again")], None, Place::After)]).unwrap();
+    assert_eq!(texts(&store), ["-", "again"]);
+    assert_eq!(summary(&store).map(|it| (it.is_member, it.encrypts, it.unread)), Some((true, true, 1)));
+}
+
+#[test]
+fn clearing_takes_effect_offline_only_grows_and_keeps_unsent_messages() {
+    let mut store = store();
+    let edit = about(3, "edit", 1, json!({ "content": "uno", "message_no": 2 }));
+    store.commit(&[taken(vec![message(1, "one"), message(2, "two"), edit], None, Place::After)]).unwrap();
+    store.say(draft("unsent"), "t1", 5).unwrap();
+    let up_to = |seq| KeptChange { cleared_seq: Some(Seq::new(seq)), ..KeptChange::default() };
+    assert!(matches!(keep(&mut store, up_to(4)), Err(SaidError::Invalid(_))));
+    keep(&mut store, up_to(1)).unwrap();
+    keep(&mut store, up_to(0)).unwrap();
+    assert_eq!(texts(&store), ["two", "-", "unsent"]);
+    assert!(store.reads().search("uno", 10).unwrap().is_empty());
+    let it = summary(&store).unwrap();
+    assert_eq!([it.unread, it.kept.cleared_seq.get(), it.first_seq.get(), it.joined_seq.get()], [1, 1, 2, 2]);
+}
+
+#[test]
+fn the_badge_leaves_out_what_is_silent_deleted_or_muted() {
+    let mut store = store();
+    let mention = |seq| Event { mentions: vec![ANA], ..message(seq, "@ana") };
+    let silent = |seq, sender_id| Event { sender_id, silent: true, message_no: MessageNo::new(3), ..mention(seq) };
+    let deletion = about(6, "delete", 2, json!({ "message_no": 3 }));
+    let (apps, own) = (silent(4, UserId::from_u128(0)), Event { on_behalf: true, ..silent(5, ANA) });
+    let events = vec![mention(1), mention(2), message(3, "plain"), apps, own, deletion];
+    store.commit(&[taken(events, None, Place::After)]).unwrap();
+    assert_eq!(counts(&store), [3, 2, 1, 2]);
+    assert!(shown(&store)[2..5].iter().map(|it| (it.from_app, it.silent)).eq([
+        (false, false),
+        (true, true),
+        (false, true)
+    ]));
+    store.see(conversation(), Seq::new(1)).unwrap();
+    keep(&mut store, KeptChange { muted_until_ms: Some(4_102_444_800_000), ..KeptChange::default() }).unwrap();
+    assert_eq!(counts(&store), [2, 1, 0, 0]);
+}
+
+#[test]
+fn a_preview_counts_the_unread_messages_that_are_not_stored() {
+    let mut store = store();
+    let preview = ConversationPreview { unread_visible: 90, unread_mentions: 4, ..ConversationPreview::default() };
+    let rows = vec![ConversationRow { preview: Some(Box::new(preview)), ..row(100, 100) }];
+    let events = [100, 101].map(|seq| Event { mentions_all: true, ..message(seq, "@all") });
+    store.commit(&[Change::Rows { rows, rev: Rev::new(1) }, taken(events.into(), None, Place::After)]).unwrap();
+    assert_eq!(counts(&store), [101, 91, 5, 91]);
+}
+
+#[test]
+fn a_database_of_version_7_keeps_its_data_and_asks_for_its_rows_once_more() {
+    let old = Connection::open_in_memory().unwrap();
+    crate::schema::prepare(&old).unwrap();
+    old.execute_batch(&(crate::schema::MIGRATIONS[..7].join("\n") + "PRAGMA user_version = 7")).unwrap();
+    old.execute("INSERT INTO sync_state (user_id, rev) VALUES (?1, 9)", [crate::Id(ANA)]).unwrap();
+    for sql in [
+        r#"INSERT INTO conversations (conversation_id, kind, listed, settings) VALUES (?1, 1, 1, '{"seq":2,"open":true}')"#,
+        "INSERT INTO messages (conversation_id, seq, kind, sender_id, temp_id, created_at_ms, status, content) \
+         VALUES (?1, 1, 1, zeroblob(16), 't', 1, 2, 'hola')",
+    ] {
+        old.execute(sql, [crate::Id(conversation())]).unwrap();
+    }
+    let mut store = Store::with(old, ANA).unwrap();
+    let state =
+        |store: &Store| store.reads().load().map(|it| (it.rereads, it.conversations[0].settings.get())).unwrap();
+    assert_eq!(state(&store), (true, 2));
+    store.commit(&[Change::Rereading]).unwrap();
+    assert_eq!(state(&store), (false, 0));
+    assert_eq!(texts(&store), ["hola"]);
+    assert!(summary(&store).unwrap().settings.open);
+}
