@@ -74,6 +74,9 @@ pub struct SendArgs {
     /// Attach a file, encrypted if the conversation is; can be repeated, and needs a connection
     #[arg(long, value_name = "PATH")]
     pub file: Vec<PathBuf>,
+    /// Send only if this is still the conversation's newest message_no
+    #[arg(long, value_name = "NUMBER")]
+    pub if_last_message_no: Option<u64>,
     /// The text, or - for standard input
     #[arg(required_unless_present = "file")]
     pub text: Vec<String>,

@@ -4,8 +4,8 @@
 use serde::Serialize;
 use tertulia_client::{
     ClientEventKind, ConversationId, ConversationKind, ConversationSummary, Custom, DecryptState, DeviceState, EventId,
-    FileAttachment, ForwardedFrom, KeyDeviceId, KnownDevice, Message, MessageStatus, ReactionChange, Reactions,
-    Replies, Seq, UserId, Verification,
+    FileAttachment, ForwardedFrom, KeyDeviceId, KnownDevice, Message, MessageNo, MessageStatus, ReactionChange,
+    Reactions, Replies, Seq, UserId, Verification,
 };
 use tertulia_wire::client::MemberRole;
 
@@ -64,6 +64,12 @@ pub struct EventLine<'a> {
     replies: Option<Replies>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     changed: &'a [String],
+    #[serde(skip_serializing_if = "Option::is_none")]
+    message_no: Option<MessageNo>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    from_app: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    silent: bool,
     /// Why it was refused, or why it is not sent yet.
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<&'a str>,
@@ -104,6 +110,9 @@ impl<'a> EventLine<'a> {
             thread: message.thread,
             replies: message.replies,
             changed: &message.changed,
+            message_no: message.seq.map(|_| message.message_no),
+            from_app: message.from_app,
+            silent: message.silent,
             error: message.error.as_deref(),
             excerpt: None,
         }
@@ -143,6 +152,14 @@ pub struct ConversationLine<'a> {
     is_member: bool,
     encrypts: bool,
     unread: u64,
+    unread_visible: u64,
+    unread_mentions: u64,
+    #[serde(skip_serializing_if = "str::is_empty")]
+    r#type: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    key: Option<&'a str>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    closed: bool,
     joined_seq: Seq,
     last_seq: Seq,
     /// What is on this device, without a hole: from one to the other.
@@ -163,6 +180,11 @@ impl<'a> ConversationLine<'a> {
             is_member: item.is_member,
             encrypts: item.encrypts,
             unread: item.unread,
+            unread_visible: item.unread_visible,
+            unread_mentions: item.unread_mentions,
+            r#type: &item.settings.r#type,
+            key: item.settings.key.as_deref(),
+            closed: item.settings.closed,
             joined_seq: item.joined_seq,
             last_seq: item.last_seq,
             first_seq: item.first_seq,
@@ -179,6 +201,7 @@ pub struct SyncLine<'a> {
     /// Everything was sent and fetched.
     pub settled: bool,
     pub unread_total: u64,
+    pub badge: u64,
     /// What waits to be sent.
     pub waiting: u64,
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -3,7 +3,7 @@
 use ratatui::crossterm::event::KeyEvent;
 use tertulia_client::{
     Authorship, ClientEvent, ConversationId, ConversationSummary, FailedCommand, GroupMember, Hit, Message, MessageId,
-    UserId, Verification,
+    StreamedMessage, UserId, Verification,
 };
 
 use super::Identity;
@@ -97,6 +97,7 @@ pub struct Page {
     pub summary: Option<ConversationSummary>,
     /// All kinds of events, ascending; then what is not sent.
     pub messages: Vec<Message>,
+    pub streams: Vec<StreamedMessage>,
     /// Nothing more is held on this device.
     pub is_all: bool,
     pub failed: Vec<FailedCommand>,

@@ -2,7 +2,7 @@
 
 use tertulia_client::{ClientEvent, Connection, Seq, UserId};
 
-use super::{Answer, App, Backup, Effect, Names, Overlay, Page, Scroll};
+use super::{Answer, App, Backup, Effect, Focus, Names, Overlay, Page, Scroll};
 
 impl App {
     pub(super) fn heard(&mut self, event: ClientEvent, effects: &mut Vec<Effect>) {
@@ -156,6 +156,11 @@ impl App {
     fn take_page(&mut self, mut page: Page, effects: &mut Vec<Effect>) {
         self.people.learn(std::mem::take(&mut page.names));
         let Some(thread) = self.thread.as_mut().filter(|thread| thread.id == page.conversation) else { return };
+        if thread.summary.is_some() && page.summary.is_none() {
+            effects.push(Effect::Hide(page.conversation));
+            (self.thread, self.focus) = (None, Focus::List);
+            return self.say("the conversation was deleted");
+        }
         let newest = |thread: &super::Thread| thread.messages.iter().filter_map(|message| message.seq).max();
         let before = newest(thread);
         effects.extend(page.summary.as_ref().and_then(|summary| thread.follow(&summary.kept)));

@@ -53,6 +53,9 @@ impl App {
         if thread.summary.as_ref().is_some_and(|summary| !summary.is_member) {
             return self.complain("you are not in this group any more");
         }
+        if let Some(closed) = thread.closed() {
+            return self.complain(closed);
+        }
         match thread.intent {
             Intent::Edit(message) => {
                 effects.push(Effect::Edit { message, text });

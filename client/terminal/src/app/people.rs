@@ -41,9 +41,6 @@ impl People {
     }
 
     pub fn name(&self, user: UserId) -> String {
-        if user.to_u128() == 0 {
-            return "the app".to_owned();
-        }
         self.names.get(&user).or_else(|| self.called.get(&user)).cloned().unwrap_or_else(|| short(user))
     }
 
@@ -123,6 +120,9 @@ impl People {
 
 /// The app's own id of a user, or the end of a ULID: its beginning is a time, which many have in common.
 pub fn short(user: UserId) -> String {
+    if user.to_u128() == 0 {
+        return "the app".to_owned();
+    }
     if let Some(text) = user.known_text() {
         return format!("user {text}");
     }

@@ -2,7 +2,7 @@
 
 use tertulia_client::{
     Authorship, ClientEventKind, ConversationId, ConversationSummary, DecryptState, FailedCommand, Message, MessageId,
-    MessageStatus, Seq, UserId,
+    MessageStatus, Seq, StreamedMessage, UserId,
 };
 
 use super::{Composer, Effect, Page};
@@ -54,6 +54,7 @@ pub struct Thread {
     pub summary: Option<ConversationSummary>,
     /// As in [`Page`].
     pub messages: Vec<Message>,
+    pub streams: Vec<StreamedMessage>,
     pub failed: Vec<FailedCommand>,
     pub confirmed: Vec<(MessageId, Authorship)>,
     pub is_read: bool,
@@ -97,6 +98,7 @@ impl Thread {
             peer,
             summary: None,
             messages: Vec::new(),
+            streams: Vec::new(),
             failed: Vec::new(),
             confirmed: Vec::new(),
             is_read: false,
@@ -132,9 +134,15 @@ impl Thread {
         self.summary.as_ref().is_some_and(|summary| summary.encrypts)
     }
 
+    /// What to tell the user if the app has closed it.
+    pub fn closed(&self) -> Option<String> {
+        let reason = &self.summary.as_ref().filter(|it| it.settings.closed)?.settings.closed_reason;
+        Some(if reason.is_empty() { "this conversation is closed".into() } else { format!("closed: {reason}") })
+    }
+
     pub fn take(&mut self, page: Page) {
-        let Page { summary, messages, is_all, failed, confirmed, .. } = page;
-        self.confirmed = confirmed;
+        let Page { summary, messages, is_all, failed, confirmed, streams, .. } = page;
+        (self.confirmed, self.streams) = (confirmed, streams);
         if let Some(summary) = &summary {
             self.peer = self.peer.or(summary.peer);
             self.seen = self.seen.max(summary.seen_seq);
@@ -290,6 +298,7 @@ pub fn is_failed(message: &Message) -> bool {
 
 fn first_unread(messages: &[Message], unread: u64) -> Option<MessageId> {
     let unread = usize::try_from(unread).ok()?.checked_sub(1)?;
-    let said = |message: &&Message| message.kind == ClientEventKind::Message && message.seq.is_some();
+    let said =
+        |message: &&Message| message.kind == ClientEventKind::Message && message.seq.is_some() && !message.silent;
     messages.iter().rev().filter(said).nth(unread).map(|message| message.id)
 }

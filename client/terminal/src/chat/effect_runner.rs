@@ -94,7 +94,10 @@ const fn asks_the_server(effect: &Effect) -> bool {
             | Effect::Blocked
             | Effect::Privacy(_)
             | Effect::Lookup(_)
-            | Effect::Errand { errand: Errand::Threads | Errand::Later(_) | Errand::Cancel(_), .. }
+            | Effect::Errand {
+                errand: Errand::Threads | Errand::Later(_) | Errand::Cancel(_) | Errand::Online | Errand::WhoReacted,
+                ..
+            }
             | Effect::Identify(_)
             | Effect::IdentifyNamed(_)
             | Effect::LookForBackup
@@ -148,7 +151,7 @@ impl Clerk {
             Effect::Watch(users) => client.watch(users),
             Effect::Say { conversation, peer, text, reply_to } => {
                 let message = SendMessage { content: Some(text), reply_to, ..SendMessage::default() };
-                match peer {
+                match self.addressee(conversation, peer)? {
                     Some(peer) => client.send_message_to(peer, message)?,
                     None => client.send_message(conversation, message)?,
                 };
@@ -198,6 +201,13 @@ impl Clerk {
         Ok(None)
     }
 
+    /// The other user, unless the conversation is a keyed one, which only its id addresses.
+    pub(super) fn addressee(&self, id: ConversationId, peer: Option<UserId>) -> Result<Option<UserId>, ClientError> {
+        let settings = self.client.conversation(id)?.map(|it| it.settings).unwrap_or_default();
+        let continued = settings.continued_in.map_or(id, |it| it.conversation_id);
+        Ok(peer.filter(|peer| [id, continued].contains(&self.client.direct(*peer))))
+    }
+
     fn read_list(&self) -> Done {
         let items = self.client.conversations(None, LIST_MAX)?;
         let waiting = self.client.waiting()?;
@@ -227,12 +237,22 @@ impl Clerk {
         let mut failed = self.client.failed()?;
         failed.retain(|failed| failed.conversation == conversation);
         let members = messages.iter().flat_map(|message| message.members.iter().map(|member| member.user_id));
-        let senders = messages.iter().map(|message| message.sender);
+        let streams = self.client.streams(conversation)?;
+        let senders = messages.iter().map(|message| message.sender).chain(streams.iter().map(|it| it.sender));
         let names = self.names(senders.chain(members).chain(summary.iter().filter_map(|summary| summary.peer)));
         self.name_files(&mut messages)?;
         let encrypts = summary.as_ref().is_some_and(|it| it.encrypts);
         let confirmed = if encrypts { self.confirmations(&messages)? } else { Vec::new() };
-        Ok(Some(Answer::Page(Box::new(Page { conversation, summary, messages, is_all, failed, names, confirmed }))))
+        Ok(Some(Answer::Page(Box::new(Page {
+            conversation,
+            summary,
+            messages,
+            is_all,
+            failed,
+            names,
+            confirmed,
+            streams,
+        }))))
     }
 
     fn search(&self, words: String) -> Done {

@@ -10,7 +10,7 @@ impl Clerk {
         let client = &self.client;
         Ok(Some(match effect {
             Effect::Encrypt { conversation, peer, encrypts } => {
-                match peer {
+                match self.addressee(conversation, peer)? {
                     Some(peer) => drop(client.set_encrypted_with(peer, encrypts)?),
                     None => client.set_encrypted(conversation, encrypts)?,
                 }

@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 use tertulia_client::{
     ConversationChange, ConversationId, ConversationSettings, ConversationSummary, KeptChange, Message, MessageId,
-    ProfileChange, SendMessage, Seq, SettingsChange,
+    ProfileChange, SendMessage, Seq, SettingsChange, UserId,
 };
 
 use super::effect_runner::{Clerk, Done, Failure, LIST_MAX, READ_MAX};
@@ -51,6 +51,13 @@ impl Clerk {
             Errand::Void(it) => {
                 client.update_conversation(id, ConversationChange { withdraw: Some(it), ..no_change })?
             }
+            Errand::Online => {
+                let lines: Vec<String> = client.online_members(id)?.into_iter().map(|it| self.name(it)).collect();
+                return Ok(Some(Answer::Text { title: format!("{} online", lines.len()), lines }));
+            }
+            Errand::WhoReacted => return self.who_reacted(message?.id),
+            Errand::Clear(what) if what == "history" => client.clear_history(id)?,
+            Errand::Clear(_) => return Err(Failure("this cannot be undone: type /clear history".into())),
             Errand::Keep(how) => client.keep(id, toggled(&summary, &how)?)?,
         }
         Ok(None)
@@ -101,6 +108,20 @@ impl Clerk {
         }))
     }
 
+    fn who_reacted(&self, message: MessageId) -> Done {
+        let page = self.client.reactions(message, None, None)?;
+        if page.users.is_empty() {
+            return Ok(Some(Answer::Done("nobody has reacted".into())));
+        }
+        let users = page.users.iter().map(|it| format!("{}: {}", self.name(it.user_id), it.emojis.join(" ")));
+        let lines = users.chain(page.has_more.then(|| "… and more".into())).collect();
+        Ok(Some(Answer::Text { title: "reactions".into(), lines }))
+    }
+
+    fn name(&self, user: UserId) -> String {
+        self.people.name(user).unwrap_or_else(|| short(user))
+    }
+
     fn forward(&self, message: MessageId, name: &str) -> Done {
         let mut named = self.client.conversations(None, LIST_MAX)?;
         named.retain(|it| {
@@ -125,6 +146,7 @@ impl Clerk {
 
     fn info(&self, ConversationSummary { id, settings, .. }: &ConversationSummary) -> Done {
         let mut lines = vec![format!("id: {id}")];
+        lines.extend((!settings.r#type.is_empty()).then(|| format!("type: {}", settings.r#type)));
         let options = options(settings).filter(|(name, _)| !id.is_direct() || name == "custom");
         lines.extend(options.map(|(name, value)| format!("{name}: {}", value.as_str().unwrap_or(&value.to_string()))));
         for pin in &settings.pinned {
@@ -144,7 +166,7 @@ impl Clerk {
     }
 
     fn line(&self, message: &Message) -> String {
-        let who = self.people.name(message.sender).unwrap_or_else(|| short(message.sender));
+        let who = self.name(message.sender);
         format!("{who}: {}", without_text(message))
     }
 }
@@ -152,7 +174,9 @@ impl Clerk {
 /// The settings that can be set, under their names in the protocol: a new one is here by itself.
 fn options(settings: &ConversationSettings) -> impl Iterator<Item = (String, Value)> + use<> {
     let all = json!(settings).as_object().cloned().unwrap_or_default();
-    all.into_iter().filter(|(name, value)| serde_json::from_value::<SettingsChange>(json!({ name: value })).is_ok())
+    all.into_iter().filter(|(name, value)| {
+        serde_json::from_value::<SettingsChange>(json!({ name: value })).is_ok_and(|it| !it.needs_back_end())
+    })
 }
 
 /// A name, and a value: text as it is, anything else as JSON.

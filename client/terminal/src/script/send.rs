@@ -6,7 +6,9 @@ use std::{
 };
 
 use anyhow::Context as _;
-use tertulia_client::{ClientError, ClientEvent, Connection, Message, MessageId, MessageStatus, SendMessage, Stage};
+use tertulia_client::{
+    ClientError, ClientEvent, Connection, Message, MessageId, MessageNo, MessageStatus, SendMessage, Stage,
+};
 
 use super::{KEPT, LOOK_EVERY, Misuse, ScriptSession, files, next, print_json, print_line, words};
 use crate::{
@@ -37,11 +39,15 @@ pub fn send(account: &AccountArgs, arguments: &SendArgs) -> anyhow::Result<ExitC
         Some(user) => drop(client.set_encrypted_with(user, true)?),
         None => client.set_encrypted(conversation, true)?,
     }
+    let message = SendMessage {
+        content: Some(text).filter(|text| !text.is_empty()),
+        if_last_message_no: arguments.if_last_message_no.map(MessageNo::new),
+        ..SendMessage::default()
+    };
     let id = if files.is_empty() {
-        peer.map_or_else(|| client.send(conversation, &text), |user| client.send_to(user, &text))
+        client.send_message(conversation, message)
     } else {
         anyhow::ensure!(session.connect(arguments.wait), "not connected: sending files requires a connection");
-        let message = SendMessage { content: Some(text).filter(|text| !text.is_empty()), ..SendMessage::default() };
         client.send_files(peer.map_or(conversation, |user| client.direct(user)), message, files)
     };
     let id = match id {
@@ -91,7 +97,7 @@ fn wait(
 ) -> anyhow::Result<Message> {
     loop {
         let message = session.client().message(id).map_err(|error| anyhow::anyhow!(explain(&error)))?;
-        let message = message.context("the message is gone: another process has withdrawn it")?;
+        let message = message.context("the message is gone: its conversation was cleared or deleted")?;
         if message.status != MessageStatus::Pending || Instant::now() >= limit {
             return Ok(message);
         }

@@ -19,7 +19,7 @@ pub fn sync(account: &AccountArgs, arguments: &SyncArgs) -> anyhow::Result<ExitC
     if arguments.output.json {
         let name_of = |user| session.account.people.name(user);
         let conversations = all.iter().map(|item| ConversationLine::of(item, client.user(), name_of)).collect();
-        print_json(&SyncLine { settled, unread_total, waiting, problem, conversations })?;
+        print_json(&SyncLine { settled, unread_total, badge: client.badge()?, waiting, problem, conversations })?;
     } else {
         print_line(&format!("{} conversations, {unread_total} unread, {waiting} waiting to be sent", all.len()))?;
         if !settled {

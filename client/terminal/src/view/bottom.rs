@@ -28,7 +28,8 @@ pub fn draw(app: &App, panes: &Panes, frame: &mut Frame<'_>) {
         (true, false) => "write a message, or / for commands",
         (true, true) => "write an encrypted message, or / for commands",
     };
-    draw_composer(&thread.composer, is_active, hint, panes.composer, frame);
+    let closed = thread.closed().map(|words| text::one_line(&words));
+    draw_composer(&thread.composer, is_active, closed.as_deref().unwrap_or(hint), panes.composer, frame);
     if is_active {
         draw_commands(&thread.composer, panes.status, frame);
     }
@@ -47,7 +48,10 @@ fn draw_status(app: &App, thread: &Thread, area: Rect, frame: &mut Frame<'_>) {
         Intent::New => match typing(app, thread) {
             Some(words) => (words, GOOD),
             None if thread.scroll != Scroll::Bottom => ("newer messages are below".into(), DIM),
-            None => (String::new(), DIM),
+            None => match thread.summary.as_ref().map_or(0, |it| it.settings.slow_mode_s) {
+                0 => (String::new(), DIM),
+                seconds => (format!("slow mode: one message every {seconds} s"), DIM),
+            },
         },
     };
     // What will become of what is written is always to be seen.

@@ -24,6 +24,9 @@ impl Block<'_> {
             ClientEventKind::Renamed => format!("{by} renamed the group to “{name}”"),
             ClientEventKind::Joined if others.is_empty() => format!("{by} joined"),
             ClientEventKind::Joined => format!("{by} added {}", names()),
+            ClientEventKind::Updated if message.changed.iter().any(|it| it == "opened") => {
+                format!("{by} opened this conversation")
+            }
             ClientEventKind::Updated => format!("{by} changed: {}", message.changed.join(", ").replace('_', " ")),
             ClientEventKind::Left => self.left(&by),
             ClientEventKind::RoleChanged => {

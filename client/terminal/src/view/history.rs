@@ -8,7 +8,7 @@ use tertulia_client::{ClientEventKind, Message, MessageId};
 use super::{
     ACCENT, BAD, DIM, Panes, head, message,
     message::{Block, Follows, centred},
-    put, refused, text, time,
+    name_style, put, refused, text, time,
 };
 use crate::app::{App, Older, Scroll, Thread};
 
@@ -105,6 +105,14 @@ fn rows(app: &App, thread: &Thread, cells: usize) -> Vec<Row> {
                 rows.push(Row { line: centred(&words, cells, BAD), message: last });
             }
         }
+    }
+    let message = rows.last().map_or(MessageId(0), |row| row.message);
+    for stream in &thread.streams {
+        let name = format!(" {}", text::one_line(&app.people.name(stream.sender)));
+        let head = [Line::default(), Line::styled(text::cut(&name, cells), name_style(stream.sender))];
+        let words = text::wrap(&format!("{} …", text::clean(&stream.text)), cells.saturating_sub(4).max(1));
+        let lines = head.into_iter().chain(words.into_iter().map(|row| Line::raw(format!("   {row}"))));
+        rows.extend(lines.map(|line| Row { line, message }));
     }
     rows
 }

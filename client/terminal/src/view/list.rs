@@ -77,6 +77,7 @@ fn draw_item(app: &App, item: &ConversationSummary, area: Rect, frame: &mut Fram
         1..=99 => format!(" {} ", item.unread),
         _ => " 99+ ".into(),
     };
+    let unread = if item.unread_mentions > 0 { format!(" @{unread}") } else { unread };
     let (tick, tick_style) = tick(app, item);
     let tick_cells = if tick.is_empty() { 0 } else { text::width(tick) + 1 };
     let (last, last_style) = last(app, item);
@@ -96,12 +97,16 @@ fn draw_item(app: &App, item: &ConversationSummary, area: Rect, frame: &mut Fram
 }
 
 pub fn title(app: &App, item: &ConversationSummary) -> String {
-    match (item.kind, item.peer, &item.title) {
+    let name = match (item.kind, item.peer, &item.title) {
         (ConversationKind::Direct, Some(peer), _) if peer == app.me => "Notes to yourself".into(),
         (_, _, Some(title)) => title.clone(),
         (ConversationKind::Direct, Some(peer), None) => app.people.name(peer),
         (ConversationKind::Direct, None, None) => "Somebody".into(),
         (ConversationKind::Group | ConversationKind::LargeGroup, ..) => "A group".into(),
+    };
+    match &item.settings.key {
+        Some(key) => format!("{name} · {key}"),
+        None => name,
     }
 }
 
@@ -124,7 +129,7 @@ fn last(app: &App, item: &ConversationSummary) -> (String, Style) {
     let Some(newest) = &item.newest else { return (String::new(), DIM) };
     let words = message::in_a_line(newest);
     let style = if newest.status == MessageStatus::Failed { BAD } else { DIM };
-    if item.kind == ConversationKind::Direct || newest.sender == app.me {
+    if (item.kind == ConversationKind::Direct && !newest.from_app) || newest.sender == app.me {
         (words, style)
     } else {
         (format!("{}: {words}", text::one_line(&app.people.name(newest.sender))), style)

@@ -36,6 +36,7 @@ fn instead(message: &Message) -> Option<&'static str> {
     match (message.decrypt_state, &message.content.text) {
         (_, Some(_)) => None,
         (DecryptState::Waiting, None) => Some("encrypted, not decrypted yet"),
+        (DecryptState::KeyMissing, None) if message.before_joining => Some("encrypted before you joined"),
         (DecryptState::KeyMissing, None) => {
             Some("encrypted: its key was requested and has not arrived; for old messages, restore your backup")
         }
@@ -58,11 +59,13 @@ pub fn in_a_line(message: &Message) -> String {
 }
 
 /// Edits, deletions and reactions are in their messages.
-pub const fn is_shown(message: &Message) -> bool {
-    !matches!(
-        message.kind,
-        ClientEventKind::Edit | ClientEventKind::Delete | ClientEventKind::Reaction | ClientEventKind::Unknown
-    )
+pub fn is_shown(message: &Message) -> bool {
+    let meets_again = message.kind == ClientEventKind::Joined && message.from_app && message.conversation.is_direct();
+    !meets_again
+        && !matches!(
+            message.kind,
+            ClientEventKind::Edit | ClientEventKind::Delete | ClientEventKind::Reaction | ClientEventKind::Unknown
+        )
 }
 
 /// How much goes into what is above a message.
@@ -116,6 +119,9 @@ impl Block<'_> {
     fn name(&self) -> Line<'static> {
         let (name, style) = if self.message.sender == self.app.me {
             ("you".to_owned(), Style::new().add_modifier(Modifier::BOLD))
+        } else if self.message.from_app {
+            // A style that no user's name has, whatever it reads.
+            (self.who(self.message.sender), ACCENT.add_modifier(Modifier::REVERSED))
         } else {
             (self.app.people.name(self.message.sender), name_style(self.message.sender))
         };

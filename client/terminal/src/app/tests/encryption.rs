@@ -234,7 +234,8 @@ fn an_encrypted_group_says_which_additions_a_device_has_confirmed() {
     let by = |is_verified| Authorship { device: KeyDeviceId::from_u128(1), is_verified, added_at_ms: Some(NOW_MS) };
     let confirmed = vec![(MessageId(1), by(true)), (MessageId(2), by(false))];
     let (summary, failed, names) = (Some(encrypting(&messages)), Vec::new(), Vec::new());
-    let page = Page { conversation: direct(), summary, messages, is_all: true, failed, names, confirmed };
+    let page =
+        Page { conversation: direct(), summary, messages, is_all: true, failed, names, confirmed, streams: Vec::new() };
     rig.tell(Event::Answered(Answer::Page(Box::new(page))));
     for words in ["by a verified device, 2026-11-28 14:00", "by an unverified device", "! no device has confirmed this"]
     {

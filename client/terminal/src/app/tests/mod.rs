@@ -1,5 +1,6 @@
 //! The app without a terminal, a database or a server: what happens is told to it, and what it shows is read as text.
 
+mod app_rules;
 mod encryption;
 mod keys;
 mod screen;
@@ -61,6 +62,10 @@ fn said(place: u64, sender: UserId, text: &str) -> Message {
         changed: Vec::new(),
         timer: None,
         disappears_at_ms: None,
+        message_no: tertulia_client::MessageNo::new(place),
+        from_app: false,
+        silent: false,
+        before_joining: false,
     }
 }
 
@@ -90,6 +95,9 @@ fn summary(id: ConversationId, messages: &[Message], unread: u64) -> Conversatio
         newest: messages.last().cloned(),
         settings: Default::default(),
         kept: Default::default(),
+        unread_visible: unread,
+        unread_mentions: 0,
+        last_message_no: Default::default(),
     }
 }
 
@@ -166,7 +174,16 @@ impl Rig {
     fn page_of(&mut self, summary: ConversationSummary, messages: Vec<Message>, failed: Vec<FailedCommand>) {
         let names = vec![(BRUNO, "bruno".into()), (CARLA, "carla".into())];
         let (conversation, summary) = (summary.id, Some(summary));
-        let page = Page { conversation, summary, messages, is_all: true, failed, names, confirmed: Vec::new() };
+        let page = Page {
+            conversation,
+            summary,
+            messages,
+            is_all: true,
+            failed,
+            names,
+            confirmed: Vec::new(),
+            streams: Vec::new(),
+        };
         self.tell(Event::Answered(Answer::Page(Box::new(page))));
     }
 
