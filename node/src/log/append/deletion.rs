@@ -1,0 +1,130 @@
+//! Decides the deletion of a conversation, and how a direct one begins again (ADR 42).
+//!
+//! The two users of a deleted direct conversation stay in memory for their blocks. [`guard`] keeps every other request from them.
+
+use std::collections::BTreeSet;
+
+use tertulia_shard_map::{Seq, UserId};
+use tertulia_wire::{
+    EventKind, GroupBody, GroupMember, Open,
+    client::ConversationSettings,
+    cluster::{Action, Answer, Append, Authority, Membership, Recipient, Refusal, server_temp_id},
+};
+
+use super::{
+    Request,
+    commit::{Audience, commit},
+    conversation::{Conversation, Kind, Member},
+    group,
+    log::{Decision, Scene},
+    past,
+    rights::APP,
+};
+use crate::store::{PastChange, WrittenExpiry};
+
+impl Conversation {
+    /// Whether its newest event is its deletion.
+    pub fn is_deleted(&self) -> bool {
+        self.deleted_seq == self.last_seq && self.last_seq > Seq::ZERO
+    }
+}
+
+impl Request {
+    pub(super) fn deletes_conversation(&self) -> bool {
+        matches!(self, Self::Append(append) if matches!(append.action, Action::DeleteConversation))
+    }
+}
+
+/// What a request gets from a deleted conversation. `None` if it is decided as usual.
+pub(super) fn guard(request: &Request) -> Option<Decision> {
+    let refusal = match request {
+        Request::Block(_) => return None,
+        Request::Typing(_) => return Some(Decision::Known(Answer::Typing)),
+        Request::Append(append) => match append.action {
+            Action::OpenDirect(_) => return None,
+            Action::Message { .. } if append.direct_peer.is_some() && !was_deferred(append) => return None,
+            Action::DeleteConversation => Refusal::NoChange("the conversation is already deleted".into()),
+            Action::Create { .. } => Refusal::Conflict,
+            _ => Refusal::NotFound,
+        },
+        _ => Refusal::NotFound,
+    };
+    Some(Decision::Refuse(refusal))
+}
+
+/// A scheduled or held message may be older than the deletion, and must not undo it.
+fn was_deferred(append: &Append) -> bool {
+    append.authority == Authority::Member && append.terms.get().is_some_and(|terms| terms.on_behalf)
+}
+
+pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i64) -> Result<Decision, Refusal> {
+    if append.authority != Authority::App {
+        return Err(Refusal::NotAllowed("only the app can delete a conversation".into()));
+    }
+    let (slot, id, seq) = (scene.slot, scene.id, scene.conversation.last_seq.next());
+    let stored = scene.details.members_ever.get(&id).ok_or(Refusal::Internal)?;
+    let drafted = scene.draft.batch.members.iter().filter(|it| it.conversation == id).map(|it| it.user);
+    let users: BTreeSet<UserId> = stored.iter().copied().chain(drafted).collect();
+
+    let conversation = &mut *scene.conversation;
+    (conversation.deleted_seq, conversation.member_count) = (seq, 0);
+    if let Kind::Group { name, .. } = &mut conversation.kind {
+        name.clear();
+    }
+    if !conversation.settings.is_empty() {
+        // The `seq` replaces the copies on devices. What a merge has closed stays closed.
+        let continued_in = conversation.continuation();
+        conversation.settings =
+            Open::new(ConversationSettings { seq, continued_in, ..ConversationSettings::default() });
+    }
+    scene.draft.conversation(conversation.written(id));
+    past::write(scene, PastChange::Deleted(seq));
+    let due_at_ms = Some(scene.moment.now_ms);
+    scene.draft.expiry(WrittenExpiry {
+        slot,
+        conversation: id,
+        keep_ms: None,
+        keep_messages: None,
+        due_at_ms,
+        read_at_ms: None,
+    });
+
+    let leaving = users.into_iter().map(|user| Recipient { user, membership: Membership::Leaves }).collect();
+    let body = GroupBody { deleted: true, ..GroupBody::default() };
+    Ok(commit(scene, append, payload_hash, group::change(EventKind::Left, &body, leaving, Audience::Changing)))
+}
+
+/// If the direct conversation is deleted, its users join it again by an event of the app's. Call it once nothing can refuse the command.
+pub(super) fn reopen(scene: &mut Scene<'_, '_>, opener: UserId) {
+    if !scene.conversation.is_deleted() {
+        return;
+    }
+    let joined_seq = scene.conversation.last_seq.next();
+    let mut pair = Vec::from_iter(scene.conversation.present().map(|(user, member)| (user, *member)));
+    pair.sort_unstable_by_key(|(user, _)| *user);
+    for &(user, member) in &pair {
+        scene.conversation.set_member(user, Some(Member { joined_seq, ..member }));
+        group::write(scene, user, member.role, joined_seq, None);
+    }
+    scene.conversation.member_count = pair.len() as u64;
+    (scene.conversation.created_by, scene.conversation.created_at_ms) = (opener, scene.at_ms);
+    scene.draft.conversation(scene.conversation.written(scene.id));
+
+    let body = GroupBody {
+        members: pair.iter().map(|&(user, member)| GroupMember { user, role: member.role }).collect(),
+        settings_seq: scene.conversation.settings.get().map(|settings| settings.seq),
+        ..GroupBody::default()
+    };
+    let append = Append {
+        conversation: scene.id,
+        direct_peer: None,
+        sender: APP,
+        authority: Authority::App,
+        origin: None,
+        temp_id: server_temp_id(format_args!("reopened:{joined_seq}")),
+        action: Action::Join { code: None },
+        terms: Open::default(),
+    };
+    let joining = pair.iter().map(|&(user, _)| Recipient { user, membership: Membership::Joins }).collect();
+    commit(scene, &append, 0, group::change(EventKind::Joined, &body, joining, Audience::Changing));
+}

@@ -1,0 +1,52 @@
+//! Where a member's history begins: the setting `history`, and clearing (ADR 42).
+
+use tertulia_shard_map::{Seq, UserId};
+use tertulia_wire::{client::HistoryAccess, cluster::Mark};
+
+use super::{
+    conversation::{Conversation, Member},
+    log::Scene,
+};
+use crate::store::{MemberPast, PastChange, WrittenPast};
+
+impl Member {
+    /// The first event that the membership gives a right to.
+    pub const fn granted_seq(&self) -> Seq {
+        if self.past.reads_all { Seq::new(1) } else { self.joined_seq }
+    }
+
+    /// The first event that the member gets.
+    pub fn first_seq(&self) -> Seq {
+        self.granted_seq().max(self.past.cleared_seq.next())
+    }
+}
+
+impl Conversation {
+    /// The first event that a newcomer may read, if that is not their joining.
+    pub(super) fn first_seq_of_newcomers(&self) -> Option<Seq> {
+        (self.settings.get()?.history == HistoryAccess::All).then_some(Seq::new(1))
+    }
+}
+
+/// Remembers a member, and drafts what they may read unless that is the usual.
+pub(super) fn set_member(scene: &mut Scene<'_, '_>, user: UserId, member: Member) {
+    scene.conversation.set_member(user, Some(member));
+    if member.past != MemberPast::default() {
+        write(scene, PastChange::Member { user, joined_seq: member.joined_seq, past: member.past });
+    }
+}
+
+/// Returns whether the mark has cleared anything.
+pub(super) fn clear(scene: &mut Scene<'_, '_>, mark: &Mark) -> bool {
+    let cleared_seq = mark.cleared.min(mark.read);
+    let Some(&member) = scene.conversation.member(mark.user).filter(|it| it.past.cleared_seq < cleared_seq) else {
+        return false;
+    };
+    set_member(scene, mark.user, Member { past: MemberPast { cleared_seq, ..member.past }, ..member });
+    true
+}
+
+pub(super) fn write(scene: &mut Scene<'_, '_>, change: PastChange) {
+    scene.touch();
+    scene.draft.batch.pasts.push(WrittenPast { slot: scene.slot, conversation: scene.id, change });
+}

@@ -1,0 +1,69 @@
+//! Commits what members may read of the past, and deletions of conversations, in the statement of their batch.
+
+use std::sync::OnceLock;
+
+use tertulia_shard_map::{ConversationId, Seq, Slot, UserId};
+use tokio_postgres::types::ToSql;
+
+use super::{Lane, collect};
+use crate::store::{StoreError, column, conversation_column, slot_column, user_column};
+
+/// How a member's history differs from the events since they joined.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct MemberPast {
+    /// They joined while the group's `history` was `all`.
+    pub reads_all: bool,
+    pub cleared_seq: Seq,
+}
+
+/// A change to what is readable of a conversation.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct WrittenPast {
+    pub slot: Slot,
+    pub conversation: ConversationId,
+    pub change: PastChange,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum PastChange {
+    Member { user: UserId, joined_seq: Seq, past: MemberPast },
+    Deleted(Seq),
+}
+
+impl Lane {
+    /// `of_batch` are the parameters of `statement`, which is the same in every call.
+    pub(super) async fn append_with_past(
+        &mut self,
+        changes: &[WrittenPast],
+        statement: &str,
+        of_batch: &[&(dyn ToSql + Sync)],
+    ) -> Result<(), StoreError> {
+        static WHOLE: OnceLock<String> = OnceLock::new();
+        let (mut members, mut deletions) = (Vec::new(), Vec::new());
+        for it in changes {
+            let (slot, conversation) = (slot_column(it.slot), conversation_column(it.conversation));
+            match it.change {
+                PastChange::Member { user, joined_seq, past } => {
+                    let joined = past.reads_all.then_some(column(joined_seq.get()));
+                    members.push((slot, conversation, user_column(user), joined, column(past.cleared_seq.get())));
+                }
+                PastChange::Deleted(seq) => deletions.push((slot, conversation, column(seq.get()))),
+            }
+        }
+        let params: [&(dyn ToSql + Sync); 8] = [
+            &collect(&members, |it| it.0),
+            &collect(&members, |it| it.1),
+            &collect(&members, |it| it.2),
+            &collect(&members, |it| it.3),
+            &collect(&members, |it| it.4),
+            &collect(&deletions, |it| it.0),
+            &collect(&deletions, |it| it.1),
+            &collect(&deletions, |it| it.2),
+        ];
+        let whole = WHOLE.get_or_init(|| {
+            let places = Vec::from_iter((1..=params.len()).map(|place| format!("${}", of_batch.len() + place)));
+            format!("{statement}, commit_past({})", places.join(","))
+        });
+        self.ask(whole, &[of_batch, &params].concat()).await.map(drop)
+    }
+}
