@@ -1,0 +1,87 @@
+//! Previews in the conversation list, the badge, who reacted, and who is online.
+
+use serde::{Deserialize, Serialize};
+use tertulia_shard_map::{ConversationId, EventId, UserId};
+
+use super::{ErrorReply, Event, MembersQuery, Page};
+use crate::{checks::check_text, limits::EMOJI_BYTES};
+
+/// What a list shows of a conversation, at the time of the read.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct ConversationPreview {
+    /// The newest message up to the row's `last_seq` that the user may read, as `history` returns it. It may be deleted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_message: Option<Event>,
+    /// This and the next three are from the conversation's settings.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub r#type: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub picture_url: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub key: Option<String>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub closed: bool,
+    /// The row's `unread`, without messages that were deleted, have disappeared or have expired.
+    pub unread_visible: u64,
+    /// How many of those mention the user, or all members.
+    pub unread_mentions: u64,
+}
+
+/// `badge:get`: returns the number for the app's icon.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct BadgeQuery {}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct Badge {
+    /// The sum of `unread_visible` over the user's conversations that are not muted.
+    pub count: u64,
+}
+
+/// `reaction:list`: lists who reacted to a message, paged like the members.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ReactionsQuery {
+    pub conversation_id: ConversationId,
+    pub message_id: EventId,
+    /// Return only users who reacted with this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub emoji: Option<String>,
+    /// The last user of the previous page.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub after: Option<UserId>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub limit: Option<u32>,
+}
+
+impl ReactionsQuery {
+    pub fn validate(&self) -> Result<Page, ErrorReply> {
+        self.emoji.iter().try_for_each(|emoji| check_text("emoji", emoji, EMOJI_BYTES))?;
+        MembersQuery { conversation_id: self.conversation_id, after: self.after, limit: self.limit }.validate()
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct ReactionPage {
+    pub users: Vec<UserReactions>,
+    pub has_more: bool,
+}
+
+/// All reactions of one user to a message.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct UserReactions {
+    pub user_id: UserId,
+    pub emojis: Vec<String>,
+}
+
+/// The members who are online, and show that to the reader.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+pub struct OnlineMembers {
+    pub conversation_id: ConversationId,
+    pub user_ids: Vec<UserId>,
+}

@@ -1,0 +1,134 @@
+//! Handles the reads for previews, the badge, who reacted and who is online.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use futures_util::{StreamExt, stream};
+use tertulia_runtime::rpc::Responder;
+use tertulia_shard_map::{ShardMap, Slot, UserId};
+use tertulia_wire::{
+    Trace,
+    cluster::{Answer, Call, LIST_ITEMS_MAX, ListAnswer, ListCall, PreviewRecord, Reader, Refusal, UnreadSpan},
+    limits::{HISTORY_PAGE_BYTES, MEMBERS_PAGE_MAX},
+};
+use tokio::time::Instant;
+
+use super::{NodeService, Shared, mailboxes::flush};
+use crate::{
+    clock,
+    cluster::slots::Serving,
+    store::{PreviewDetail, page_bytes},
+};
+
+const SLOTS_AT_ONCE: usize = 4;
+/// A call that spans slots begins no read after this time, so that its router still gets the rest.
+const BEGIN_WITHIN: Duration = Duration::from_millis(1500);
+
+impl NodeService {
+    pub(super) fn list_call(&self, trace: Option<Trace>, call: Call, reply: Responder) {
+        let Call::List(call) = call else { return reply.refuse(Refusal::Internal) };
+        // A call that spans slots counts as one read of the first slot's store.
+        let first = match &*call {
+            ListCall::Unread { user } => self.slot(|map| map.slot_of_user(*user)),
+            ListCall::Reactions(read) => self.slot(|map| map.slot_of_conversation(read.conversation)),
+            ListCall::Previews { spans, .. } | ListCall::Counts { spans, .. } => self.first_served(spans, slot_of_span),
+            ListCall::Online { users, .. } => self.first_served(users, slot_of_user),
+        };
+        match first {
+            Ok((slot, serving)) => self.read(serving, trace, reply, |shared| async move {
+                Ok(Answer::List(Box::new(answer(&shared, slot, serving, *call).await?)))
+            }),
+            Err(refusal) => reply.refuse(refusal),
+        }
+    }
+
+    fn first_served<T>(&self, items: &[T], slot_of: fn(&ShardMap, &T) -> Slot) -> Result<(Slot, Serving), Refusal> {
+        if items.len() > LIST_ITEMS_MAX {
+            return Err(Refusal::Invalid(format!("expected at most {LIST_ITEMS_MAX} conversations or users")));
+        }
+        items.iter().find_map(|item| self.slot(|map| slot_of(map, item)).ok()).ok_or(Refusal::NotServing)
+    }
+}
+
+fn slot_of_span(map: &ShardMap, span: &UnreadSpan) -> Slot {
+    map.slot_of_conversation(span.conversation)
+}
+
+fn slot_of_user(map: &ShardMap, user: &UserId) -> Slot {
+    map.slot_of_user(*user)
+}
+
+async fn answer(shared: &Shared, slot: Slot, serving: Serving, call: ListCall) -> Result<ListAnswer, Refusal> {
+    let (store, at) = (shared.store(serving)?, (slot, serving.epoch));
+    match call {
+        ListCall::Unread { user } => {
+            flush(shared, serving.store).await?;
+            let mut spans =
+                store.unread_spans(at, user, clock::unix_ms()).await.map_err(|error| shared.refusal(&error))?;
+            let further = spans.iter().skip(LIST_ITEMS_MAX).map(|span| span.unread).sum();
+            spans.truncate(LIST_ITEMS_MAX);
+            Ok(ListAnswer::Unread { spans, further })
+        }
+        ListCall::Previews { user, spans } => Ok(previews(shared, user, spans, PreviewDetail::Full).await),
+        ListCall::Counts { user, spans } => Ok(previews(shared, user, spans, PreviewDetail::Count).await),
+        ListCall::Reactions(mut read) => {
+            read.limit = read.limit.clamp(1, MEMBERS_PAGE_MAX);
+            let page = store.reactions(at, &read).await.map_err(|error| shared.refusal(&error))?;
+            page.map(ListAnswer::Reactions).ok_or(Refusal::NotFound)
+        }
+        ListCall::Online { reader, users } => Ok(ListAnswer::Online(online(shared, reader, users).await)),
+    }
+}
+
+async fn previews(shared: &Shared, user: UserId, spans: Vec<UnreadSpan>, detail: PreviewDetail) -> ListAnswer {
+    let read = |slot, serving: Serving, spans: Vec<UnreadSpan>| async move {
+        let found = shared.store(serving)?.previews((slot, serving.epoch), user, &spans, detail).await;
+        found.map_err(|error| shared.refusal(&error))
+    };
+    let bytes = |it: &PreviewRecord| it.last_message.as_ref().map_or(0, page_bytes);
+    ListAnswer::Previews(slot_by_slot(shared, spans, slot_of_span, read, bytes).await)
+}
+
+async fn online(shared: &Shared, reader: Reader, users: Vec<UserId>) -> Vec<UserId> {
+    let online = shared.mailboxes.online(users).await;
+    let Some(watcher) = reader.user() else { return online };
+    let read = |slot, serving: Serving, users: Vec<UserId>| async move {
+        let found = shared.store(serving)?.showing_presence((slot, serving.epoch), watcher, &users).await;
+        found.map_err(|error| shared.refusal(&error))
+    };
+    slot_by_slot(shared, online, slot_of_user, read, |_| 0).await
+}
+
+/// What `read` finds in the slots that this node serves, as far as it fits in a page. A slot that fails is left out.
+async fn slot_by_slot<T, R, F>(
+    shared: &Shared,
+    items: Vec<T>,
+    slot_of: fn(&ShardMap, &T) -> Slot,
+    read: impl Fn(Slot, Serving, Vec<T>) -> F,
+    bytes: fn(&R) -> usize,
+) -> Vec<R>
+where
+    F: Future<Output = Result<Vec<R>, Refusal>>,
+{
+    let Some(map) = shared.map.borrow().clone() else { return Vec::new() };
+    let mut by_slot: BTreeMap<Slot, Vec<T>> = BTreeMap::new();
+    for item in items {
+        by_slot.entry(slot_of(&map, &item)).or_default().push(item);
+    }
+    let (until, mut reads) = (Instant::now() + BEGIN_WITHIN, Vec::new());
+    for (slot, items) in by_slot {
+        let Some(serving) = shared.table.get(slot) else { continue };
+        let reading = read(slot, serving, items);
+        reads.push(async move { if Instant::now() < until { reading.await.unwrap_or_default() } else { Vec::new() } });
+    }
+    let mut reads = stream::iter(reads).buffer_unordered(SLOTS_AT_ONCE);
+    let (mut all, mut room) = (Vec::new(), HISTORY_PAGE_BYTES);
+    while let Some(found) = reads.next().await {
+        for it in found {
+            if let Some(left) = room.checked_sub(bytes(&it)) {
+                room = left;
+                all.push(it);
+            }
+        }
+    }
+    all
+}

@@ -1,0 +1,110 @@
+//! Reads the last message of conversations, and counts what is left of their unread messages (ADR 43).
+
+use tertulia_shard_map::{Epoch, Slot, UserId};
+use tertulia_wire::{
+    client::ConversationSettings,
+    cluster::{PreviewRecord, UnreadSpan},
+    decode_message,
+};
+use tokio_postgres::Row;
+use uuid::Uuid;
+
+use super::{
+    Store, StoreError, column, conversation_column, counter,
+    history::{owned, owner, responses, shown, sight},
+    meter::Query,
+    record::{open, record_columns},
+    user_column,
+};
+
+/// How many of a conversation's newest events are looked at. Older unread messages are counted by `message_no`.
+const EVENTS_MAX: i64 = 1000;
+
+/// The unread messages among the newest events.
+macro_rules! unread {
+    () => {
+        "FROM event x WHERE x.slot = $1 AND x.conversation_id = want.id AND x.seq > greatest(span.read, span.edge) \
+           AND x.seq <= span.last AND x.kind = 1 AND NOT x.silent AND x.deleted_at_ms IS NULL AND x.sender_id <> $6"
+    };
+}
+
+/// One row for each conversation, in order. By primary keys, and the leaf's (conversation_id, seq). `$11`: more than the count.
+///
+/// A body may mention the reader if it has the bytes of the id, or of `mentions_all`. Text can have those too, so the first 32 KiB
+/// of such bodies are returned for decoding.
+pub(super) const PREVIEWS: &str = concat!(
+    "SELECT head.owner, \
+       (SELECT count(*) ",
+    unread!(),
+    ") + coalesce((SELECT z.message_no - a.message_no + (a.kind = 1 AND NOT a.silent)::integer FROM event a, event z \
+                   WHERE span.read < span.edge AND a.slot = $1 AND a.conversation_id = want.id AND a.seq = span.read + 1 \
+                     AND z.slot = $1 AND z.conversation_id = want.id AND z.seq = span.edge), 0), \
+       ARRAY(SELECT CASE WHEN sum(octet_length(x.body)) OVER (ORDER BY x.seq) <= 32768 THEN x.body END ",
+    unread!(),
+    " AND $11 AND (position(uuid_send($6) IN x.body) > 0 OR position('\\xa16cc3'::bytea IN x.body) > 0)), \
+       (SELECT c.settings FROM conversation c WHERE c.slot = $1 AND c.id = want.id AND $11 AND span.last IS NOT NULL), ",
+    record_columns!(),
+    ", rx.emojis, rx.counts, rx.mine, th.* \
+     FROM unnest($5::uuid[], $8::bigint[], $9::bigint[]) WITH ORDINALITY AS want (id, read, last, ord) \
+     CROSS JOIN LATERAL ",
+    sight!("want.id"),
+    "LEFT JOIN LATERAL (SELECT greatest(head.first_seq - 1, want.read) AS read, \
+                               least(want.last, head.last_seq) AS last, least(want.last, head.last_seq) - $10 AS edge \
+                        WHERE head.first_seq IS NOT NULL AND head.last_seq IS NOT NULL OFFSET 0) span ON true \
+     LEFT JOIN LATERAL (SELECT * FROM event e WHERE $11 AND e.slot = $1 AND e.conversation_id = want.id \
+          AND e.seq > greatest(head.first_seq - 1, span.edge) AND e.seq <= span.last AND (e.kind = 1 OR e.kind = 129 AND e.sender_id = $6) \
+          ORDER BY e.seq DESC LIMIT 1) e ON true ",
+    responses!("want.id"),
+    " ORDER BY want.ord"
+);
+/// The columns before the last message.
+const PREVIEW_COLUMNS: usize = 4;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum PreviewDetail {
+    /// Only `unread_visible`.
+    Count,
+    Full,
+}
+
+impl Store {
+    /// A preview for each span. It is empty where the user is no member.
+    pub async fn previews(
+        &self,
+        (slot, epoch): (Slot, Epoch),
+        user: UserId,
+        spans: &[UnreadSpan],
+        detail: PreviewDetail,
+    ) -> Result<Vec<PreviewRecord>, StoreError> {
+        let ids: Vec<Uuid> = spans.iter().map(|it| conversation_column(it.conversation)).collect();
+        let read: Vec<i64> = spans.iter().map(|it| column(it.read_seq.get())).collect();
+        let last: Vec<Option<i64>> = spans.iter().map(|it| it.last_seq.map(|seq| column(seq.get()))).collect();
+        let (claim, reader, as_member) = (self.claim(slot, epoch), user_column(user), 0_i32);
+        let is_full = detail == PreviewDetail::Full;
+        let params = claim.and(&[&ids, &reader, &as_member, &read, &last, &EVENTS_MAX, &is_full]);
+        let rows = self.ask_for(Some(user), Query::Lists, PREVIEWS, &params).await?;
+        owned(&rows)?;
+        rows.iter().zip(spans).map(|(row, span)| preview(row, user, span)).collect()
+    }
+}
+
+fn preview(row: &Row, user: UserId, span: &UnreadSpan) -> Result<PreviewRecord, StoreError> {
+    // The part that is counted by `message_no` may hold the user's own messages.
+    let unread_visible = counter(row.try_get(1)?).min(span.last_seq.map_or(u64::MAX, |_| span.unread));
+    let candidates: Vec<Option<&[u8]>> = row.try_get(2)?;
+    let mentions = |body: &[u8]| decode_message(body).is_ok_and(|it| it.mentions_all || it.mentions.contains(&user));
+    let unread_mentions = candidates.into_iter().filter(|body| body.is_none_or(mentions)).count() as u64;
+    let settings = open::<ConversationSettings>(row, 3)?.value();
+    let set = |text: String| (!text.is_empty()).then_some(text);
+    let message: Option<Uuid> = row.try_get(PREVIEW_COLUMNS)?;
+    Ok(PreviewRecord {
+        conversation: span.conversation,
+        last_message: message.map(|_| shown(row, PREVIEW_COLUMNS)).transpose()?,
+        r#type: set(settings.r#type),
+        picture_url: set(settings.picture_url),
+        key: settings.key,
+        closed: settings.closed,
+        unread_visible,
+        unread_mentions: unread_mentions.min(unread_visible),
+    })
+}
