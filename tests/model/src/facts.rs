@@ -16,7 +16,16 @@ pub enum Query {
     Inbox(User),
     Search,
     Scheduled,
-    Blocks,
+    Blocks(User),
+    Previews(User),
+    Badge(User),
+    Reactors(No),
+    /// As this user sees it.
+    Online(Chat, User),
+    Streams(Chat),
+    /// Whether the reader's socket has received this step's text.
+    Heard(No),
+    Feed(Consumer),
     Profile(User),
     People,
     Sanctions(User),
@@ -28,6 +37,14 @@ pub enum Query {
     Archive(User),
     /// One of the reads that the model knows nothing about, except that they succeed and leak no canary.
     Other(User),
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Consumer {
+    /// Follows the feed all the time.
+    Steady,
+    /// Reads it from its start.
+    Late,
 }
 
 pub type Facts = BTreeSet<Fact>;
@@ -75,6 +92,31 @@ pub enum Fact {
         is_large: bool,
     },
     Unread(Chat, u64),
+    Preview {
+        chat: Chat,
+        r#type: Option<No>,
+        is_closed: bool,
+        key: Option<String>,
+    },
+    Visible {
+        chat: Chat,
+        unread: u64,
+        mentions: u64,
+    },
+    Badge(u64),
+    Reactor {
+        to: No,
+        by: User,
+        text: No,
+    },
+    /// The text of a signal or a stream.
+    Live(No),
+    InGroup(Chat, User),
+    Erased(User),
+    Merged(User),
+    /// The feed has this `seq` out of turn.
+    Gap(Chat, u64),
+    Deleted(Chat),
     Left(Chat),
     Draft(Chat, No),
     Hit(No),
@@ -120,6 +162,11 @@ pub struct Settings {
     pub who_changes: Role,
     pub timer: Option<TimerStart>,
     pub keep_messages: u64,
+    pub r#type: Option<No>,
+    /// The reason.
+    pub closed: Option<No>,
+    pub is_slow: bool,
+    pub shares_history: bool,
 }
 
 impl Default for Settings {
@@ -133,6 +180,10 @@ impl Default for Settings {
             who_changes: Role::Admin,
             timer: None,
             keep_messages: 0,
+            r#type: None,
+            closed: None,
+            is_slow: false,
+            shares_history: false,
         }
     }
 }

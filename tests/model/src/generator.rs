@@ -7,7 +7,9 @@ use rand::{Rng, SeedableRng, rngs::StdRng, seq::IndexedRandom};
 use crate::{
     model::Model,
     pools::{EXTRAS, Pools},
-    steps::{Action, Action::*, Change, Chat, Lines, No, PEOPLE, Penalty, Step, TimerStart, User, Via, WhoAddsMe},
+    steps::{
+        Action, Action::*, Change, Chat, Extra, Lines, No, PEOPLE, Penalty, Step, TimerStart, User, Via, WhoAddsMe,
+    },
 };
 
 const PHASES: usize = 3;
@@ -19,6 +21,7 @@ const REFUSALS_TAKEN: f64 = 0.2;
 
 const USER: &[Via] = &[Via::Socket, Via::Socket, Via::Rest];
 const ANYBODY: &[Via] = &[Via::Socket, Via::Socket, Via::Socket, Via::Rest, Via::Rest, Via::Backend];
+const MOSTLY_BACKEND: &[Via] = &[Via::Socket, Via::Rest, Via::Backend, Via::Backend, Via::Backend];
 /// The app itself.
 const APP: &[Via] = &[];
 
@@ -32,16 +35,16 @@ const BASICS: [Row; 2] = [
 ];
 
 const FEATURES: &[Row] = &[
-    (12.0, USER, |p| p.own_message().map(|no| Edit(no, p.extras(p.model.messages[&no].chat)))),
+    (12.0, ANYBODY, |p| p.own_message().map(|no| Edit(no, p.extras(p.model.messages[&no].chat)))),
     (5.0, ANYBODY, |p| p.message().map(Delete)),
-    (6.0, USER, |p| p.message().map(React)),
-    (4.0, USER, |p| p.message().and_then(|no| Some(Unreact(no, *p.any(p.model.messages[&no].reactions.keys())?)))),
+    (6.0, ANYBODY, |p| p.message().map(React)),
+    (4.0, ANYBODY, |p| p.message().and_then(|no| Some(Unreact(no, *p.any(p.model.messages[&no].reactions.keys())?)))),
     (2.0, ANYBODY, |p| p.own_message().map(Retry)),
-    (6.0, USER, |p| p.message().map(Read)),
-    (0.5, USER, |p| p.message().map(Delivered)),
-    (0.3, &[Via::Socket], |p| p.chat().map(Typing)),
+    (6.0, ANYBODY, |p| p.message().map(Read)),
+    (1.2, ANYBODY, |p| p.message().map(Delivered)),
+    (0.4, &[Via::Socket, Via::Backend], |p| p.chat().map(Typing)),
     (1.0, USER, |p| p.chat().map(Draft)),
-    (0.6, &[Via::Rest], |p| Some(Mute(p.chat()?, p.perhaps(Pools::time)))),
+    (2.0, &[Via::Rest], |p| Some(Mute(p.chat()?, p.time().filter(|_| p.rng.random_bool(0.7))))),
     (6.0, USER, |p| p.destination().and_then(|chat| Some(Schedule(chat, p.extras(chat), p.time()?)))),
     (1.0, USER, |p| p.scheduled().map(Cancel)),
     (3.0, APP, |p| p.scheduled().map(Due)),
@@ -71,7 +74,7 @@ const FEATURES: &[Row] = &[
     (1.0, USER, |p| p.any([WhoAddsMe::Everybody, WhoAddsMe::Nobody]).map(SetProfile)),
     (0.3, &[Via::Rest], |_| Some(RegisterDevice)),
     (0.4, &[Via::Socket], |p| Some(p.any([Watch, Unwatch])?(p.person()?))),
-    (2.5, USER, |p| Some(p.any([Block, Unblock])?(p.person()?))),
+    (2.5, ANYBODY, |p| Some(p.any([Block, Unblock])?(p.person()?))),
     (2.0, USER, |p| p.message().map(Report)),
     (5.0, APP, |p| Some(p.any([Accept, Accept, Accept, Reject])?(p.report()?))),
     (1.5, APP, |p| sanction(p, Penalty::Shadow)),
@@ -84,7 +87,32 @@ const FEATURES: &[Row] = &[
     (1.5, APP, |p| p.person().map(Export)),
     (2.0, APP, |p| p.person().map(Erase)),
     (2.5, APP, |p| Some(Merge(p.person()?, p.any(PEOPLE)?))),
+    (6.0, MOSTLY_BACKEND, |p| send(p, |_, _| Some(Extra::Silent))),
+    (3.0, ANYBODY, |p| {
+        send(p, |p, chat| {
+            let newest = p.model.chats.get(&chat).map_or(0, |it| it.messages);
+            p.any([newest, newest + 1, newest.saturating_sub(1)]).map(Extra::IfLastMessageNo)
+        })
+    }),
+    (1.0, MOSTLY_BACKEND, |p| Some(Send(p.chat()?, vec![Extra::Streamed]))),
+    (1.5, MOSTLY_BACKEND, |p| p.chat().map(Stream)),
+    (2.5, ANYBODY, |p| Some(Signal(p.chat()?, p.perhaps(Pools::person)))),
+    (4.0, ANYBODY, |p| p.message().map(Clear)),
+    (1.0, ANYBODY, |p| Some(CreateWith(p.people()?, p.perhaps(Pools::setting).unwrap_or(Change::SharesHistory(true))))),
+    (4.0, APP, |p| Some(OpenDirect(p.direct()?, p.perhaps(Pools::setting)))),
+    (2.0, APP, |p| p.destination().map(DeleteChat)),
+    (1.0, MOSTLY_BACKEND, |p| update(p, |_, _| Some(Change::Type))),
+    (2.5, MOSTLY_BACKEND, |p| {
+        update(p, |p, chat| Some(Change::Closed(p.model.chats[&chat].settings.closed.is_none())))
+    }),
+    (2.0, ANYBODY, |p| update(p, |p, _| p.any([true, false]).map(Change::SlowMode))),
+    (5.0, ANYBODY, |p| update(p, |p, _| p.any([true, true, false]).map(Change::SharesHistory))),
 ];
+
+fn send(p: &mut Pools<'_>, extra: fn(&mut Pools<'_>, Chat) -> Option<Extra>) -> Option<Action> {
+    let chat = p.destination()?;
+    Some(Send(chat, [p.extras(chat), vec![extra(p, chat)?]].concat()))
+}
 
 fn update(p: &mut Pools<'_>, change: fn(&mut Pools<'_>, Chat) -> Option<Change>) -> Option<Action> {
     let chat = p.chat()?;
@@ -103,7 +131,9 @@ pub fn plan(seed: u64) -> Vec<Step> {
     let mut plan = Plan { model: Model::new(), steps: Vec::new() };
     for phase in 1..=PHASES {
         while plan.steps.len() < phase * STEPS_PER_PHASE {
-            let row = if plan.model.chats.is_empty() {
+            let row = if plan.model.chats.values().all(|it| it.is_deleted)
+                && (plan.steps.is_empty() || rng.random_bool(0.3))
+            {
                 &BASICS[0]
             } else {
                 rows.choose_weighted(rng, |row| row.0).expect("a weight")

@@ -11,6 +11,7 @@ mod canary;
 mod driver;
 mod facts;
 mod failure;
+mod feed;
 mod generator;
 mod model;
 mod operations;

@@ -4,7 +4,7 @@ use rand::{Rng, rngs::StdRng};
 
 use crate::{
     model::Model,
-    steps::{Chat, Extra, Job, List, No, PEOPLE, Role, Step, TempId, Time, User},
+    steps::{Change, Chat, Extra, Job, List, No, PEOPLE, Role, Step, TempId, Time, TimerStart, User},
 };
 
 pub struct Pools<'a> {
@@ -67,9 +67,9 @@ impl Pools<'_> {
 
     /// The busier a conversation, the likelier.
     fn chat_where(&mut self, fits: impl Fn(&Chat) -> bool) -> Option<Chat> {
-        let busy = self.model.messages.values().map(|it| it.chat);
+        let busy = self.model.messages.values().map(|it| it.chat).filter(|it| self.model.exists(*it));
         let chat = self.any(self.model.chats.keys().copied().chain(busy).filter(fits))?;
-        self.usually_by(self.model.chats[&chat].members.keys().copied());
+        self.usually_by(self.model.chats[&chat].members.keys().copied().chain(chat.pair().into_iter().flatten()));
         Some(chat)
     }
 
@@ -91,6 +91,26 @@ impl Pools<'_> {
         } else {
             self.chat()
         }
+    }
+
+    /// With or without a key, usually of a pair that has one already.
+    pub fn direct(&mut self) -> Option<Chat> {
+        let new = [self.person()?, self.any(PEOPLE)?];
+        let [one, other] = self.any(self.model.chats.keys().filter_map(|it| it.pair()).chain([new]))?;
+        Some(self.any([Chat::Direct(one, other), Chat::Keyed(one, other, 1)])?.of(one, other))
+    }
+
+    /// One that the back end can give any new conversation.
+    pub fn setting(&mut self) -> Option<Change> {
+        let timer = Change::Timer(Some(TimerStart::Reading));
+        self.any([
+            Change::Type,
+            Change::Custom,
+            Change::Closed(true),
+            Change::Closed(false),
+            Change::KeepMessages(1),
+            timer,
+        ])
     }
 
     pub fn message(&mut self) -> Option<No> {

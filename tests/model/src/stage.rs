@@ -17,6 +17,7 @@ use crate::{
     canary::World,
     driver::{Driver, now_ms},
     failure::Failure,
+    feed::Feed,
     model::{FANOUT_LIMIT, GROUPS_KEEP_MESSAGES},
     round_trip,
     scan::Scanner,
@@ -43,6 +44,7 @@ pub struct Stage {
     pub webhooks: Receiver,
     pub sql: tokio_postgres::Client,
     pub scanner: Scanner,
+    pub feed: Feed,
     /// How long the cluster may take to agree with the model.
     pub patience: Cell<Duration>,
     /// The operations that have succeeded.
@@ -91,6 +93,7 @@ impl Stage {
             copy,
             webhooks,
             scanner: Scanner::default(),
+            feed: Feed::default(),
             patience: Duration::from_secs(patience_s).into(),
             used: RefCell::default(),
             worlds: Cell::default(),

@@ -39,6 +39,8 @@ pub enum Via {
 #[serde(untagged)]
 pub enum Chat {
     Direct(User, User),
+    /// A further conversation of the pair.
+    Keyed(User, User, u8),
     Group(No),
 }
 
@@ -48,10 +50,29 @@ impl Chat {
     }
 
     pub fn is_direct(self) -> bool {
-        matches!(self, Self::Direct(..))
+        self.pair().is_some()
     }
 
-    /// `None` unless this is a direct conversation of the user.
+    pub fn pair(self) -> Option<[User; 2]> {
+        match self {
+            Self::Direct(one, other) | Self::Keyed(one, other, _) => Some([one, other]),
+            Self::Group(_) => None,
+        }
+    }
+
+    pub fn key(self) -> Option<String> {
+        if let Self::Keyed(.., key) = self { Some(format!("order-{key}")) } else { None }
+    }
+
+    /// The direct conversation of these two with the same key.
+    pub fn of(self, one: User, other: User) -> Self {
+        match self {
+            Self::Keyed(.., key) => Self::Keyed(one.min(other), one.max(other), key),
+            _ => Self::between(one, other),
+        }
+    }
+
+    /// `None` unless this is a direct conversation of the user, without a key.
     pub fn peer_of(self, user: User) -> Option<User> {
         match self {
             Self::Direct(one, other) | Self::Direct(other, one) if one == user => Some(other),
@@ -73,6 +94,12 @@ pub enum Action {
     Read(No),
     Delivered(No),
     Typing(Chat),
+    /// To all members, or to one.
+    Signal(Chat, Option<User>),
+    /// Is read halfway, and then cancelled.
+    Stream(Chat),
+    /// Up to this message.
+    Clear(No),
     Draft(Chat),
     Mute(Chat, Option<Time>),
 
@@ -82,6 +109,9 @@ pub enum Action {
     Due(No),
 
     Create(Vec<User>),
+    CreateWith(Vec<User>, Change),
+    OpenDirect(Chat, Option<Change>),
+    DeleteChat(Chat),
     Rename(Chat),
     Add(Chat, Vec<User>),
     Remove(Chat, Vec<User>),
@@ -133,6 +163,10 @@ pub enum Extra {
     /// A word from one of moderation's lists.
     Word(List),
     TempId(TempId),
+    Silent,
+    IfLastMessageNo(u64),
+    /// It commits a stream.
+    Streamed,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -169,6 +203,12 @@ pub enum Change {
     /// Of one second.
     Timer(Option<TimerStart>),
     KeepMessages(u64),
+    Type,
+    /// With a reason.
+    Closed(bool),
+    /// Of six hours.
+    SlowMode(bool),
+    SharesHistory(bool),
     Pin(No),
     Unpin(No),
     Invite(Time),

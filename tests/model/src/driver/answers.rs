@@ -47,7 +47,18 @@ impl Driver<'_> {
                     Some(Fact::Scheduled { text: self.body(&it["message"])?.text, has_failed: !it["failed"].is_null() })
                 })
                 .collect(),
-            Query::Blocks => each("user_ids").map(|it| self.user(it).map(Fact::Person)).collect(),
+            Query::Previews(_) => self.previews(answer),
+            Query::Badge(_) => Some([Fact::Badge(answer["count"].as_u64()?)].into()),
+            Query::Reactors(to) => each("users")
+                .flat_map(|it| list(&it["emojis"]).iter().map(move |emoji| (it, emoji)))
+                .map(|(it, emoji)| Some(Fact::Reactor { to, by: self.user(&it["user_id"])?, text: written(emoji)? }))
+                .collect(),
+            Query::Streams(_) => each("streams").map(|it| written(&it["text"]).map(Fact::Live)).collect(),
+            Query::Heard(no) => Some((*answer == true).then_some(Fact::Live(no)).into_iter().collect()),
+            Query::Feed(_) => self.copy(list(answer)),
+            Query::Blocks(_) | Query::Online(..) => {
+                each("user_ids").map(|it| self.user(it).map(Fact::Person)).collect()
+            }
             Query::Profile(_) => {
                 let heir = self.user(&answer["merged_into"]).map(Fact::MergedInto);
                 Some(written(&answer["name"]).map(Fact::Name).into_iter().chain(heir).collect())
@@ -100,12 +111,12 @@ impl Driver<'_> {
         Some(facts)
     }
 
-    fn message_fact(&self, event: &Value) -> Option<Fact> {
+    pub(super) fn message_fact(&self, event: &Value) -> Option<Fact> {
         let (no, thread) = (self.names.step_of(&event["id"])?, self.names.step_of(&event["thread"]));
         Some(Fact::Message { no, sender: self.user(&event["sender_id"])?, thread, body: self.body(event)? })
     }
 
-    fn body(&self, event: &Value) -> Option<Body> {
+    pub(super) fn body(&self, event: &Value) -> Option<Body> {
         Some(Body {
             text: written(&event["content"]).or(written(&event["ciphertext"]))?,
             file: written(&event["attachments"][0]["name"]),
@@ -124,9 +135,34 @@ impl Driver<'_> {
                 Fact::Row { chat, messages: row["last_message_no"].as_u64()?, is_large },
                 Fact::Unread(chat, row["unread"].as_u64()?),
             ],
+            _ if row["left_seq"] == row["deleted_seq"] => vec![Fact::Deleted(chat)],
             _ => vec![Fact::Left(chat)],
         };
         facts.extend(written(&row["kept"]["draft"]).map(|draft| Fact::Draft(chat, draft)));
+        Some(facts)
+    }
+
+    fn previews(&self, page: &Value) -> Option<Facts> {
+        let mut facts = Facts::from_iter(page["badge"].as_u64().map(Fact::Badge));
+        for row in list(&page["conversations"]).iter().filter(|row| !row["preview"].is_null()) {
+            let (chat, it) = (self.chat(row)?, &row["preview"]);
+            facts.extend([
+                Fact::Preview {
+                    chat,
+                    r#type: written(&it["type"]),
+                    is_closed: it["closed"] == true,
+                    key: read(&it["key"]),
+                },
+                Fact::Visible {
+                    chat,
+                    unread: it["unread_visible"].as_u64()?,
+                    mentions: it["unread_mentions"].as_u64()?,
+                },
+            ]);
+            if has_content(&it["last_message"]) {
+                facts.insert(self.message_fact(&it["last_message"])?);
+            }
+        }
         Some(facts)
     }
 
@@ -153,11 +189,11 @@ impl Driver<'_> {
             .map_or(Fact::CorruptFile, Fact::File)
     }
 
-    fn user(&self, id: &Value) -> Option<User> {
+    pub(super) fn user(&self, id: &Value) -> Option<User> {
         self.names.user_of(&self.model, id)
     }
 
-    fn chat(&self, object: &Value) -> Option<Chat> {
+    pub(super) fn chat(&self, object: &Value) -> Option<Chat> {
         self.names.chat_of(&self.model, &object["conversation_id"])
     }
 }
@@ -175,15 +211,19 @@ fn settings(settings: &Value) -> Option<Settings> {
         who_changes: read(&settings["who_changes"])?,
         timer: read(&settings["disappear_from"]).filter(|_| settings["disappear_after_s"] == 1),
         keep_messages: read(&settings["retention_messages"])?,
+        r#type: written(&settings["type"]),
+        closed: written(&settings["closed_reason"]).filter(|_| settings["closed"] == true),
+        is_slow: settings["slow_mode_s"].as_u64() > Some(0),
+        shares_history: settings["history"] == "all",
     })
 }
 
-fn has_content(event: &Value) -> bool {
+pub(super) fn has_content(event: &Value) -> bool {
     event["content"].is_string() || event["ciphertext"].is_string()
 }
 
 /// The step that wrote a text.
-fn written(value: &Value) -> Option<No> {
+pub(super) fn written(value: &Value) -> Option<No> {
     match canary::find(value.as_str()?.as_bytes()).next()? {
         (_, Canary::Text(no) | Canary::File(no)) => Some(no),
         (_, Canary::Id(_)) => None,

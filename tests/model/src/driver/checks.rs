@@ -7,7 +7,7 @@ use serde_json::json;
 use super::{Driver, Patience, list, text, transport::Transport};
 use crate::{
     canary::{self, Canary},
-    facts::{Fact, Query},
+    facts::{Consumer, Fact, Query},
     failure::Failure,
     scan::Place,
     steps::{Action, PEOPLE, User, variant},
@@ -48,6 +48,8 @@ impl Driver<'_> {
             (None, None) => {
                 let mut allowed = match query {
                     Query::Report(_) | Query::Evidence(_) => self.model.storable(&Place::Table("report".into())),
+                    // It has read texts before they went. Its copy has none of them.
+                    Query::Feed(Consumer::Steady) => return Vec::new(),
                     Query::Archive(user) => self.model.accounts[&user].exported.clone(),
                     _ => self.model.readable(reader),
                 };

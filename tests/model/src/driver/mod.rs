@@ -2,6 +2,8 @@
 
 mod answers;
 mod checks;
+mod feed;
+mod live;
 mod names;
 mod perform;
 mod queries;
@@ -73,6 +75,10 @@ impl<'a> Driver<'a> {
         self.taken.push(step.clone());
         let prerequisites = self.prerequisites(step, objections);
         self.agree(prerequisites).await;
+        self.follow_feed().await;
+        if objections.is_empty() {
+            self.before_live(step).await;
+        }
         if !self.failures.is_empty() {
             return;
         }
@@ -91,6 +97,7 @@ impl<'a> Driver<'a> {
         self.expiring.extend(self.model.expire());
         if objections.is_empty() {
             self.agree(self.consequences(step)).await;
+            self.after_live(step).await;
         }
         if step.action == Action::Check {
             self.check_storage().await;
@@ -104,7 +111,9 @@ impl<'a> Driver<'a> {
             Action::Edit(no, _) | Action::Delete(no) | Action::React(no) | Action::Unreact(no, _) => {
                 self.expiring.contains(&no)
             }
-            Action::Update(_, change) => matches!(change, Change::KeepMessages(_)),
+            Action::Update(_, change) | Action::OpenDirect(_, Some(change)) => {
+                matches!(change, Change::KeepMessages(_))
+            }
             Action::Accept(no) => self.model.reports[&no].held.as_ref().is_some_and(|it| it.edits.is_some()),
             Action::Report(_)
             | Action::RemoveMessages(..)
@@ -132,8 +141,12 @@ impl<'a> Driver<'a> {
     /// What is asked right after a step.
     fn consequences(&self, step: &Step) -> Vec<(User, Query)> {
         match step.action {
-            Action::Block(_) | Action::Unblock(_) => vec![(step.by, Query::Blocks)],
-            Action::Merge(..) => self.model.queries().into_iter().filter(|(_, it)| *it == Query::Blocks).collect(),
+            Action::Block(_) | Action::Unblock(_) => {
+                vec![(if step.via == Via::Backend { User::App } else { step.by }, Query::Blocks(step.by))]
+            }
+            Action::Merge(..) => {
+                self.model.queries().into_iter().filter(|(_, it)| matches!(it, Query::Blocks(_))).collect()
+            }
             Action::RemoveMessages(user, ..) => vec![(User::App, Query::Removals(user))],
             Action::Export(user) => vec![(User::App, Query::Archive(user))],
             Action::Check => self.model.queries(),

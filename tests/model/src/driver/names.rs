@@ -67,7 +67,9 @@ impl Names {
 
     pub fn chat(&self, chat: Chat) -> ConversationId {
         match chat {
-            Chat::Direct(one, other) => DirectPair::new(self.users[&one].id, self.users[&other].id).conversation_id(),
+            Chat::Direct(one, other) | Chat::Keyed(one, other, _) => {
+                DirectPair::new(self.users[&one].id, self.users[&other].id).id(chat.key().as_deref())
+            }
             Chat::Group(no) => ConversationId::from_u128(u128::from(self.world + 1) << 64 | u128::from(no)),
         }
     }

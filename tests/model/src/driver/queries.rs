@@ -17,6 +17,9 @@ use crate::{
 
 impl Driver<'_> {
     pub(super) async fn ask(&mut self, reader: User, query: Query) -> Reply {
+        if let Query::Feed(consumer) = query {
+            return self.read_feed(consumer).await;
+        }
         let turn = self.model.turn() + reader as usize;
         let via = match reader {
             User::App => Via::Backend,
@@ -26,6 +29,15 @@ impl Driver<'_> {
         let mut requests = self.requests(reader, query);
         let request = requests.swap_remove(turn / 3 % requests.len());
         let mut answer = self.transport.call(reader, via, &request).await?;
+        if let Query::Heard(no) = query {
+            let text = self.names.text(no);
+            return Ok(self
+                .transport
+                .heard
+                .iter()
+                .any(|(user, frame)| *user == reader && frame.contains(&text))
+                .into());
+        }
         match request.0 {
             "history:batch" => list(&answer["pages"]).first().cloned().ok_or(Refusal::new("not_found", answer)),
             "profile:get" => Ok(list(&answer["users"]).first().cloned().unwrap_or_default()),
@@ -64,7 +76,20 @@ impl Driver<'_> {
             Query::Inbox(_) => vec![Request("sync", json!({ "rev": 0 })), Request("own conversations", none())],
             Query::Search => one("search:messages", everything()),
             Query::Scheduled => one("schedule:list", none()),
-            Query::Blocks => one("block:list", none()),
+            Query::Previews(user) => {
+                let mut all = self.requests(reader, Query::Inbox(user));
+                all.iter_mut().for_each(|it| it.1["previews"] = true.into());
+                all
+            }
+            Query::Badge(user) if is_app => one("badge", self.of_user(user, none())),
+            Query::Badge(_) => one("badge:get", none()),
+            Query::Reactors(no) => one("reaction:list", self.at_message(no, none())),
+            Query::Online(chat, _) => one("conversation:online", self.in_chat(chat, none())),
+            Query::Streams(chat) => one("stream:list", self.in_chat(chat, none())),
+            Query::Heard(_) => one("ping", none()),
+            Query::Feed(_) => unreachable!("the stage reads the feed"),
+            Query::Blocks(user) if is_app => one("blocks", self.of_user(user, none())),
+            Query::Blocks(_) => one("block:list", none()),
             Query::Profile(user) if user == reader => one("own profile", none()),
             Query::Profile(user) => {
                 vec![

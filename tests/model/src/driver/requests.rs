@@ -20,6 +20,13 @@ impl Driver<'_> {
             let outcome: &str = if self.model.reports[&no].held.is_some() { if_held } else { if_reported };
             Request("resolve", json!({ "report_id": self.names.reports[&no], "outcome": outcome }))
         };
+        let is_backend = step.via == Via::Backend;
+        let own_or = |own, for_user, fields| {
+            if is_backend { Request(for_user, self.of_user(step.by, fields)) } else { Request(own, fields) }
+        };
+        let other = |user| json!({ (if is_backend { "other_id" } else { "user_id" }): self.id(user) });
+        let create =
+            |members: &[User]| self.in_chat(Chat::Group(step.no), with(users(members), json!({ "name": canary })));
         Some(match step.action {
             Action::Send(chat, ref extras) => {
                 let message = self.message(step, chat, extras);
@@ -32,9 +39,19 @@ impl Driver<'_> {
                 once("dm:react", self.at_message(no, json!({ "emoji": self.names.text(reaction), "change": "remove" })))
             }
             Action::Retry(no) => self.sent[&no].clone(),
-            Action::Read(no) => Request("dm:read", mark(no)),
-            Action::Delivered(no) => Request("dm:delivered", mark(no)),
+            Action::Read(no) => own_or("dm:read", "read for", mark(no)),
+            Action::Delivered(no) => own_or("dm:delivered", "delivered for", mark(no)),
             Action::Typing(chat) => Request("dm:typing", self.in_chat(chat, json!({ "typing": true }))),
+            Action::Signal(chat, only) => {
+                let user_ids = only.map(|user| [self.id(user)]);
+                let signal = json!({ "name": "test", "data": { "text": canary }, "user_ids": user_ids });
+                Request("signal:send", self.in_chat(chat, signal))
+            }
+            Action::Stream(chat) => self.delta(step, chat),
+            Action::Clear(no) => {
+                let change = json!({ "change": { "cleared_seq": self.names.seqs[&no] } });
+                own_or("conversation:keep", "keep for", self.in_chat(self.model.messages[&no].chat, change))
+            }
             Action::Draft(chat) => {
                 Request("conversation:keep", self.in_chat(chat, json!({ "change": { "draft": canary } })))
             }
@@ -49,10 +66,19 @@ impl Driver<'_> {
                 Request("schedule:cancel", self.in_chat(chat, json!({ "temp_id": self.names.temp_id(no) })))
             }
 
-            Action::Create(ref members) => once(
-                "conversation:create",
-                self.in_chat(Chat::Group(step.no), with(users(members), json!({ "name": canary }))),
-            ),
+            Action::Create(ref members) => once("conversation:create", create(members)),
+            Action::CreateWith(ref members, change) => {
+                once("conversation:create", with(create(members), self.change(step.no, Chat::Group(step.no), change)))
+            }
+            Action::OpenDirect(chat, change) => {
+                let [one, second] = chat.pair()?;
+                let settings = change.map(|it| self.change(step.no, chat, it)).unwrap_or_default();
+                Request(
+                    "open direct",
+                    with(self.of_user(one, json!({ "other_id": self.id(second), "key": chat.key() })), settings),
+                )
+            }
+            Action::DeleteChat(chat) => Request("delete conversation", self.in_chat(chat, json!({}))),
             Action::Rename(chat) => once("conversation:rename", self.in_chat(chat, json!({ "name": canary }))),
             Action::Add(chat, ref members) => once("conversation:add", self.in_chat(chat, users(members))),
             Action::Remove(chat, ref members) => match members[..] {
@@ -81,8 +107,8 @@ impl Driver<'_> {
             }
             Action::Watch(user) => Request("presence:subscribe", users(&[user])),
             Action::Unwatch(user) => Request("presence:unsubscribe", users(&[user])),
-            Action::Block(user) => Request("block", self.of_user(user, json!({}))),
-            Action::Unblock(user) => Request("unblock", self.of_user(user, json!({}))),
+            Action::Block(user) => own_or("block", "block for", other(user)),
+            Action::Unblock(user) => own_or("unblock", "unblock for", other(user)),
 
             Action::Report(no) => {
                 once("report:create", self.at_message(no, json!({ "reason": "spam", "comment": canary })))
@@ -113,7 +139,7 @@ impl Driver<'_> {
     /// A direct conversation that exists is named in both ways by turns.
     fn message(&self, step: &Step, chat: Chat, extras: &[Extra]) -> Value {
         let content = self.content(step.no, extras);
-        match chat.peer_of(step.by).filter(|_| step.no.is_multiple_of(2) || !self.model.chats.contains_key(&chat)) {
+        match chat.peer_of(step.by).filter(|_| step.no.is_multiple_of(2) || !self.model.exists(chat)) {
             Some(peer) => with(content, json!({ "to": self.id(peer) })),
             None => self.in_chat(chat, content),
         }
@@ -135,6 +161,9 @@ impl Driver<'_> {
             Extra::Encrypted => {
                 json!({ "ciphertext": canary, "nonce": "n", "tag": "t", "key_version": "1", "algorithm": "a" })
             }
+            Extra::Silent => json!({ "silent": true }),
+            Extra::IfLastMessageNo(number) => json!({ "if_last_message_no": number }),
+            Extra::Streamed => json!({}),
             Extra::Word(list) => json!({ "content": format!("{canary} {}", text(&json!(list))) }),
             Extra::TempId(TempId::Of(event)) => json!({ "temp_id": names.temp_id(event) }),
             Extra::TempId(TempId::Like(job, event)) => {
@@ -161,6 +190,11 @@ impl Driver<'_> {
             Change::Timer(Some(start)) => set(json!({ "disappear_after_s": 1, "disappear_from": start })),
             Change::Timer(None) => set(json!({ "disappear_after_s": 0, "disappear_from": TimerStart::Sending })),
             Change::KeepMessages(count) => set(json!({ "retention_messages": count })),
+            Change::Type => set(json!({ "type": self.names.text(no) })),
+            Change::Closed(true) => set(json!({ "closed": true, "closed_reason": self.names.text(no) })),
+            Change::Closed(false) => set(json!({ "closed": false, "closed_reason": "" })),
+            Change::SlowMode(is_slow) => set(json!({ "slow_mode_s": if is_slow { 21_600 } else { 0 } })),
+            Change::SharesHistory(shares) => set(json!({ "history": if shares { "all" } else { "joined" } })),
             Change::Pin(message) => json!({ "pin": self.names.ids[&message] }),
             Change::Unpin(message) => json!({ "unpin": self.names.ids[&message] }),
             Change::Invite(until) => json!({ "invite": { "code": self.code(no), "expires_at_ms": time(until) } }),

@@ -47,6 +47,11 @@ impl Refusal {
         Self::new(error["moderation"]["kind"].as_str().unwrap_or(text(&error["code"])), error.clone())
     }
 
+    /// Slow mode lasts longer than the test.
+    fn passes(&self) -> bool {
+        self.error["retryable"] == true && self.error["retry_after_ms"].as_u64() < Some(3_600_000)
+    }
+
     fn no_answer() -> Self {
         Self::new("no answer", json!({ "retryable": true }))
     }
@@ -102,7 +107,7 @@ impl<'a> Transport<'a> {
             };
             match &reply {
                 Ok(_) => self.stage.used.borrow_mut().extend([operation]),
-                Err(refusal) if refusal.error["retryable"] == true && patience.waits().await => continue,
+                Err(refusal) if refusal.passes() && patience.waits().await => continue,
                 Err(_) => {}
             }
             return reply;

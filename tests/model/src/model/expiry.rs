@@ -47,10 +47,14 @@ impl Model {
     /// The message no longer names these files.
     pub(super) fn release_files(&mut self, message: &Message, files: impl IntoIterator<Item = No>) {
         if message.timer.is_some() || self.messages_kept(message.chat).is_some() {
-            for file in files {
-                let fate = if self.is_named(file) { Fate::StaysWhileNamed } else { Fate::Gone };
-                self.files.entry(file).and_modify(|it| it.fate = it.fate.max(fate));
-            }
+            self.release_now(files);
+        }
+    }
+
+    pub(super) fn release_now(&mut self, files: impl IntoIterator<Item = No>) {
+        for file in files {
+            let fate = if self.is_named(file) { Fate::StaysWhileNamed } else { Fate::Gone };
+            self.files.entry(file).and_modify(|it| it.fate = it.fate.max(fate));
         }
     }
 

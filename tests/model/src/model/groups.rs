@@ -10,6 +10,7 @@ impl Model {
     pub(super) fn enter(&mut self, actor: Actor, chat: Chat) -> Option<Role> {
         let role = self.chats.get(&chat)?.members.get(&actor.user).map(|it| it.role);
         if actor.is_backend {
+            self.refuse_if(!self.exists(chat), "not_found");
             return (role.is_some() || !chat.is_direct() || actor.user == User::App).then_some(Role::Owner);
         }
         self.refuse_if(role.is_none(), "not_found");
@@ -17,11 +18,18 @@ impl Model {
         Some(role.unwrap_or(Role::Owner))
     }
 
+    /// The same for what the back end can do only for a member.
+    pub(super) fn enter_as_user(&mut self, actor: Actor, chat: Chat) -> Option<()> {
+        self.enter(Actor { is_backend: false, ..actor }, chat).and(defined(actor.user != User::App))
+    }
+
     /// The same for a step that appends an event, by which its sender has read all before it.
     pub(super) fn append(&mut self, actor: Actor, chat: Chat) -> Option<Role> {
         if let Some(member) = self.chats.get_mut(&chat)?.members.get_mut(&actor.user).filter(|_| !actor.is_on_behalf) {
             member.read = self.now;
         }
+        let is_bound = !actor.is_backend && self.member(chat, actor.user).is_some();
+        self.refuse_if(is_bound && self.chats[&chat].settings.closed.is_some(), "forbidden");
         self.enter(actor, chat)
     }
 
@@ -36,7 +44,7 @@ impl Model {
         let (chat, name) = (Chat::Group(self.now), Some(self.text_of(User::App)));
         let creator = Some(actor.user).filter(|it| *it != User::App);
         let users: Vec<User> = creator.into_iter().chain(self.willing(actor, users)?).collect();
-        self.chats.insert(chat, Conversation { name, ..Conversation::default() });
+        self.chats.insert(chat, Conversation { name, texts: [self.now].into(), ..Conversation::default() });
         self.admit(chat, &users)?;
         self.chats.get_mut(&chat)?.members.get_mut(users.first()?)?.role = Role::Owner;
         self.manage(actor, chat, Role::Owner).map(drop)
@@ -45,6 +53,7 @@ impl Model {
     pub(super) fn rename(&mut self, actor: Actor, chat: Chat) -> Option<()> {
         self.manage(actor, chat, self.chats.get(&chat)?.settings.who_changes)?;
         self.chats.get_mut(&chat)?.name = Some(self.text_of(User::App));
+        self.chats.get_mut(&chat)?.texts.insert(self.now);
         Some(())
     }
 
@@ -68,7 +77,7 @@ impl Model {
 
     fn admit(&mut self, chat: Chat, users: &[User]) -> Option<()> {
         let (conversation, now) = (self.chats.get_mut(&chat)?, self.now);
-        let member = Member { role: Role::Member, since: now, read: now, marked: now };
+        let member = Member { reads_all: conversation.settings.shares_history, ..Member::new(now) };
         conversation.members.extend(users.iter().map(|user| (*user, member)));
         conversation.is_large |= conversation.members.len() > FANOUT_LIMIT;
         Some(())
@@ -84,6 +93,7 @@ impl Model {
         let is_invited = invitation.and_then(|no| group.invitations.get(&no)).is_some_and(may_add);
         let is_admitted = (is_invited || group.settings.is_open) && !group.members.is_empty();
         let is_member = group.members.contains_key(&actor.user);
+        self.refuse_if((is_member || is_admitted) && group.settings.closed.is_some(), "forbidden");
         self.refuse_if(is_member, "no_change");
         self.refuse_if(!is_member && !is_admitted, "not_found");
         self.admit(chat, &[actor.user])
@@ -118,6 +128,7 @@ impl Model {
     pub(super) fn update(&mut self, actor: Actor, chat: Chat, change: Change) -> Option<()> {
         self.allow_change(actor, chat, change)?;
         let mut it = self.chats.get(&chat)?.clone();
+        it.texts.insert(self.now);
         match change {
             Change::Description => it.settings.description = Some(self.text_of(User::App)),
             Change::Custom => it.settings.custom = Some(self.text_of(actor.user)),
@@ -127,6 +138,10 @@ impl Model {
             Change::WhoChanges(role) => it.settings.who_changes = role,
             Change::Timer(timer) => it.settings.timer = timer,
             Change::KeepMessages(count) => it.settings.keep_messages = count,
+            Change::Type => it.settings.r#type = Some(self.text_of(User::App)),
+            Change::Closed(is_closed) => it.settings.closed = is_closed.then(|| self.text_of(User::App)),
+            Change::SlowMode(is_slow) => it.settings.is_slow = is_slow,
+            Change::SharesHistory(shares) => it.settings.shares_history = shares,
             Change::Pin(no) | Change::Unpin(no) => {
                 self.messages.get(&no).filter(|it| it.chat == chat && !self.may_have_expired(it) && !it.is_shadowed)?;
                 it.pins.remove(&no);
@@ -161,6 +176,11 @@ impl Model {
             Change::Description => (settings.who_changes, false),
             Change::KeepMessages(_) => (for_rules, actor.is_backend),
             Change::Open(_) | Change::WhoWrites(_) | Change::WhoAdds(_) | Change::WhoChanges(_) => (for_rules, false),
+            Change::SlowMode(_) | Change::SharesHistory(_) => (for_rules, false),
+            Change::Type | Change::Closed(_) => {
+                self.refuse_if(!actor.is_backend, "forbidden");
+                (for_rules, true)
+            }
             Change::Invite(_) | Change::Withdraw(_) => (settings.who_adds, false),
         };
         if !(chat.is_direct() && is_for_direct) {

@@ -24,13 +24,23 @@ impl Model {
         }
         self.accounts.values_mut().for_each(|it| it.drafts.clear());
 
-        let is_left_out = |chat: Chat| chat.is_direct() && self.messages_in(chat).all(|(_, it)| !it.is_live());
+        let is_left_out = |chat: Chat| {
+            !self.exists(chat)
+                || chat.is_direct()
+                    && !self.chats[&chat].is_opened
+                    && self.messages_in(chat).all(|(_, it)| !it.is_live())
+        };
         let left_out: Vec<Chat> = self.chats.keys().copied().filter(|it| is_left_out(*it)).collect();
         self.recounted.extend(&left_out);
         let mut queries = self.queries();
         queries.retain(|(_, query)| match query {
             Query::History(chat) | Query::Details(chat) | Query::Members(chat) => !left_out.contains(chat),
-            Query::Thread(_) | Query::Inbox(_) | Query::Blocks | Query::Profile(_) | Query::Sanctions(_) => true,
+            Query::Thread(_)
+            | Query::Inbox(_)
+            | Query::Blocks(_)
+            | Query::Reactors(_)
+            | Query::Profile(_)
+            | Query::Sanctions(_) => true,
             _ => false,
         });
         queries

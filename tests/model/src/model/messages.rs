@@ -1,6 +1,6 @@
 //! Writing, changing, scheduling and reading messages.
 
-use super::{Actor, Conversation, Edit, Member, Message, Model, Reaction, Scheduled, Writing, defined};
+use super::{Actor, Edit, Message, Model, Reaction, Scheduled, Writing, defined};
 use crate::{
     facts::Body,
     steps::{Action, Chat, Extra, List, No, Penalty, Role, TempId, Time, User},
@@ -14,7 +14,17 @@ impl Model {
             _ => return None,
         };
         let body = Body { text: self.now, ..Body::default() };
-        let mut it = Writing { actor, chat, body, thread: None, edits, list: None, temp_id: TempId::Of(self.now) };
+        let mut it = Writing {
+            actor,
+            chat,
+            body,
+            thread: None,
+            edits,
+            list: None,
+            temp_id: TempId::Of(self.now),
+            is_silent: false,
+            if_last_message_no: None,
+        };
         for extra in extras {
             match *extra {
                 Extra::File => it.body.file = Some(self.now),
@@ -31,6 +41,12 @@ impl Model {
                 Extra::Mention(user) => it.body.mention = Some(user),
                 Extra::Custom => it.body.has_custom = true,
                 Extra::Encrypted => it.body.is_encrypted = true,
+                Extra::Silent => it.is_silent = true,
+                Extra::IfLastMessageNo(number) => {
+                    defined(!extras.contains(&Extra::Word(List::Hold)))?;
+                    it.if_last_message_no = Some(number);
+                }
+                Extra::Streamed => defined(self.exists(chat))?,
                 Extra::Word(list) => it.list = Some(list),
                 Extra::TempId(temp_id @ (TempId::Of(no) | TempId::Like(_, no))) => {
                     defined(matches!(action, Action::Send(..)) && !extras.contains(&Extra::Word(List::Hold)))?;
@@ -53,13 +69,12 @@ impl Model {
 
     pub(super) fn commit(&mut self, writing: &Writing) -> Option<()> {
         let Writing { actor, chat, temp_id, .. } = *writing;
-        if self.begins(actor, chat) {
-            let member = Member { role: Role::Member, since: 0, read: 0, marked: 0 };
-            let members = [(actor.user, member), (chat.peer_of(actor.user)?, member)].into();
-            self.chats.insert(chat, Conversation { members, ..Conversation::default() });
+        if writing.edits.is_none() && self.begins(actor, chat) {
+            self.meet(chat)?;
         }
+        defined(self.exists(chat) || !self.has_merged_user(chat))?;
         let role = self.append(actor, chat)?;
-        self.refuse_if(role < self.chats[&chat].settings.who_writes || self.chats[&chat].is_closed, "forbidden");
+        self.refuse_if(role < self.chats[&chat].settings.who_writes || self.chats[&chat].is_continued, "forbidden");
         self.mind_blocks(actor, chat);
         let is_new = self.temp_ids.insert((chat, actor.user, temp_id));
         self.refuse_if(!is_new, "conflict");
@@ -69,24 +84,29 @@ impl Model {
         }
     }
 
-    /// Whether a message would be the first of a direct conversation.
+    /// Whether a message would be the first of a direct conversation. A scheduled or held one does not undo a deletion.
     fn begins(&self, actor: Actor, chat: Chat) -> bool {
-        !self.chats.contains_key(&chat)
+        self.chats.get(&chat).is_none_or(|it| it.is_deleted && (actor.is_backend || !actor.is_on_behalf))
             && chat.peer_of(actor.user).is_some_and(|peer| self.accounts[&peer].merged_into.is_none())
     }
 
     fn send(&mut self, writing: &Writing) -> Option<()> {
-        let Writing { actor, chat, thread, .. } = *writing;
+        let Writing { actor, chat, thread, is_silent, if_last_message_no, .. } = *writing;
+        self.refuse_if(is_silent && !actor.is_backend, "forbidden");
+        self.refuse_if(if_last_message_no.is_some_and(|it| it != self.chats[&chat].messages), "conflict");
+        self.refuse_if(self.is_slowed(actor, chat), "rate_limited");
         let mut is_shadowed = self.mind_sanctions(actor, chat);
         if let Some(no) = thread {
             let first = self.messages.get(&no)?;
             let goes_on = self.replies(no).any(|(_, reply)| self.shows(actor.user, reply));
-            defined(goes_on || self.reaches(actor, first) && !self.may_have_expired(first))?;
+            let is_purged = self.is_purged(first);
+            defined(is_purged || goes_on || self.reaches(actor, first) && !self.may_have_expired(first))?;
             is_shadowed |= first.is_shadowed;
             self.refuse_if(first.thread.is_some(), "bad_request");
+            self.refuse_if(is_purged, "not_found");
         }
         let conversation = self.chats.get_mut(&chat)?;
-        conversation.messages += u64::from(!is_shadowed);
+        conversation.messages += u64::from(!is_shadowed && !is_silent);
         let message = Message {
             chat,
             actor,
@@ -99,17 +119,28 @@ impl Model {
             timer: conversation.settings.timer,
             is_shadowed,
             is_deleted: false,
+            is_silent,
             has_expired: false,
         };
         self.messages.insert(writing.body.text, message);
         Some(())
     }
 
+    fn is_slowed(&self, actor: Actor, chat: Chat) -> bool {
+        !actor.is_backend
+            && self.chats[&chat].settings.is_slow
+            && self.member(chat, actor.user).is_some_and(|it| it.role == Role::Member)
+            && self.messages_in(chat).any(|(_, it)| it.actor.user == actor.user)
+    }
+
     fn edit(&mut self, writing: &Writing, no: No) -> Option<()> {
         let (actor, body) = (writing.actor, writing.body.clone());
         let before = self.target(actor, no)?;
         let is_shadowed = self.mind_sanctions(actor, before.chat) || before.is_shadowed;
-        self.refuse_if(!self.is_own(actor.user, &before), "forbidden");
+        let is_allowed = actor.user == User::App || self.is_own(actor.user, &before);
+        // The manual does not say whose text it is when the back end edits as another user.
+        defined(!actor.is_backend || is_allowed && !self.chats[&before.chat].is_continued)?;
+        self.refuse_if(!is_allowed, "forbidden");
         self.refuse_if(before.body.text > body.text, "conflict");
         let message = self.messages.get_mut(&no)?;
         message.edits.push(Edit { by: actor.user, body: body.clone(), is_shadowed });
@@ -156,7 +187,7 @@ impl Model {
 
     pub(super) fn read(&mut self, actor: Actor, no: No) -> Option<()> {
         let Message { chat, at, .. } = *self.messages.get(&no)?;
-        self.enter(actor, chat)?;
+        self.enter_as_user(actor, chat)?;
         if let Some(member) = self.chats.get_mut(&chat)?.members.get_mut(&actor.user) {
             (member.read, member.marked) = (member.read.max(at), member.marked.max(at));
         }
@@ -167,16 +198,26 @@ impl Model {
         if !self.chats.get(&chat)?.former_members.contains_key(&actor.user) {
             self.enter(actor, chat)?;
         }
-        let text = self.text_of(actor.user);
-        self.account(actor.user).drafts.insert(chat, text);
+        if self.exists(chat) {
+            let text = self.text_of(actor.user);
+            self.chats.get_mut(&chat)?.texts.insert(text);
+            self.account(actor.user).drafts.insert(chat, text);
+        }
         Some(())
+    }
+
+    pub(super) fn mute(&mut self, user: User, chat: Chat, until: Option<Time>) -> Option<()> {
+        self.member(chat, user)?;
+        self.account(user).muted.remove(&chat);
+        self.account(user).muted.extend(until.map(|_| chat));
+        self.future(until)
     }
 
     pub(super) fn schedule(&mut self, writing: Writing, time: Time) -> Option<()> {
         let Writing { actor, chat, .. } = writing;
         if !self.begins(actor, chat) {
             self.enter(actor, chat)?;
-            defined(!self.chats[&chat].is_closed)?;
+            defined(!self.has_merged_user(chat))?;
         }
         self.mind_sanctions(actor, chat);
         self.refuse_if(matches!(writing.list, Some(List::Hold | List::Refuse)), "refused");
@@ -194,9 +235,11 @@ impl Model {
         let mut writing = self.scheduled.remove(&no)?.writing;
         let continued = self.continuation(writing.chat);
         if continued != writing.chat {
-            defined(!writing.body.is_encrypted)?;
+            defined(!writing.body.is_encrypted && self.exists(writing.chat))?;
             (writing.chat, writing.thread) = (continued, None);
         }
+        // It would wait for hours.
+        defined(!self.exists(continued) || !self.is_slowed(writing.actor, continued))?;
         self.commit_later(writing)
     }
 
@@ -204,6 +247,7 @@ impl Model {
     pub(super) fn commit_later(&mut self, mut writing: Writing) -> Option<()> {
         writing.actor.is_on_behalf = true;
         self.commit(&writing)?;
+        self.objections.remove("rate_limited");
         let is_barred = self.objections.remove("sanctioned");
         self.refuse_if(is_barred || self.accounts[&writing.actor.user].is_disabled, "forbidden");
         Some(())

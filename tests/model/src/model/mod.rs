@@ -7,6 +7,9 @@
 mod expiry;
 mod groups;
 mod import;
+mod lifecycle;
+mod lists;
+mod live;
 mod messages;
 mod moderation;
 mod people;
@@ -47,6 +50,7 @@ pub struct Model {
     evidence: BTreeSet<(Canary, User)>,
     /// Conversations whose rows an import may have changed.
     recounted: BTreeSet<Chat>,
+    live: Option<Live>,
     now: No,
     objections: Objections,
 }
@@ -71,7 +75,7 @@ impl Model {
     pub fn after(&self, step: &Step) -> Option<(Self, Objections)> {
         let is_backend = step.via == Via::Backend;
         let actor = Actor { user: step.by, is_backend, is_on_behalf: is_backend };
-        let mut refused = Self { now: step.no, ..self.clone() };
+        let mut refused = Self { now: step.no, live: None, ..self.clone() };
         refused.begin(actor, &step.action)?;
         let mut done = refused.clone();
         done.authenticate(actor)?;
@@ -115,16 +119,25 @@ impl Model {
             Action::Unreact(no, reaction) => self.unreact(actor, no, reaction),
             Action::Retry(no) => self.messages.get(&no).and_then(|it| defined(it.at == no && it.actor == actor)),
             Action::Read(no) => self.read(actor, no),
-            Action::Delivered(no) => self.enter(actor, self.messages.get(&no)?.chat).map(drop),
+            Action::Delivered(no) => self.enter_as_user(actor, self.messages.get(&no)?.chat),
             Action::Typing(chat) => self.chats.get(&chat).map(drop),
             Action::Draft(chat) => self.draft(actor, chat),
-            Action::Mute(chat, until) => self.member(chat, actor.user).map(drop).and(self.future(until)),
+            Action::Mute(chat, until) => self.mute(actor.user, chat, until),
+            Action::Signal(chat, only) => self.signal(actor, chat, only),
+            Action::Stream(chat) => self.stream(actor, chat),
+            Action::Clear(no) => self.clear(actor, no),
 
             Action::Schedule(.., time) => self.schedule(self.compose(actor, action)?, time),
             Action::Cancel(no) => self.cancel(actor, no),
             Action::Due(no) => self.send_scheduled(no),
 
             Action::Create(ref users) => self.create(actor, users),
+            Action::CreateWith(ref users, change) => {
+                self.create(actor, users)?;
+                self.ensure(actor, Chat::Group(self.now), change)
+            }
+            Action::OpenDirect(chat, change) => self.open(actor, chat, change),
+            Action::DeleteChat(chat) => self.delete_chat(chat),
             Action::Rename(chat) => self.rename(actor, chat),
             Action::Add(chat, ref users) => self.add(actor, chat, users),
             Action::Remove(chat, ref users) => self.remove(actor, chat, users),

@@ -1,7 +1,10 @@
 //! Sanctions, word lists, reports and removals.
 
 use super::{Actor, Model, Report, Sanction, Writing, defined};
-use crate::steps::{Action, Chat, List, No, Penalty, Time, User};
+use crate::{
+    canary::Canary,
+    steps::{Action, Chat, List, No, Penalty, Time, User},
+};
 
 impl Model {
     pub(super) fn penalty(&self, actor: Actor, chat: Chat) -> Option<Penalty> {
@@ -18,7 +21,7 @@ impl Model {
     pub(super) fn sanction(&mut self, user: User, sanction: Sanction, until: Option<Time>) -> Option<()> {
         defined(!self.accounts[&user].is_erased)?;
         if let Some(chat) = sanction.chat {
-            defined(!self.chats.get(&chat)?.is_closed && self.member(chat, user).is_some())?;
+            defined(!self.chats.get(&chat)?.is_continued && self.member(chat, user).is_some())?;
             self.refuse_if(sanction.penalty == Penalty::SignIn, "bad_request");
         }
         self.refuse_if(self.accounts[&user].merged_into.is_some(), "conflict");
@@ -63,6 +66,7 @@ impl Model {
         let read = self.messages_in(chat).filter(|(_, it)| self.shows(reader, it));
         let copies: Vec<_> = read.flat_map(|(_, it)| it.body.canaries().map(|text| (text, it.actor.user))).collect();
         self.evidence.extend(copies);
+        self.evidence.extend(self.chats.get(&chat).and_then(|it| it.name).map(|no| (Canary::Text(no), User::App)));
     }
 
     pub(super) fn remove_messages(&mut self, user: User, only: Option<Chat>, since: Option<Time>) -> Option<()> {

@@ -43,16 +43,19 @@ impl Model {
 
     /// The actor's blocks, to add or remove this user.
     pub(super) fn blocks(&mut self, actor: Actor, user: User) -> Option<&mut BTreeSet<User>> {
-        defined(self.accounts[&user].merged_into.is_none())?;
+        defined(actor.user != User::App && self.accounts[&user].merged_into.is_none())?;
         self.refuse_if(user == actor.user, "bad_request");
         Some(&mut self.account(actor.user).blocks)
     }
 
+    pub(super) fn has_block(&self, [one, other]: [User; 2]) -> bool {
+        self.accounts[&one].blocks.contains(&other) || self.accounts[&other].blocks.contains(&one)
+    }
+
     pub(super) fn mind_blocks(&mut self, actor: Actor, chat: Chat) {
-        if let (Chat::Direct(one, other), false) = (chat, actor.is_backend) {
-            let blocks = |user, peer| self.accounts[&user].blocks.contains(&peer);
-            self.refuse_if(blocks(one, other) || blocks(other, one), "blocked");
-            self.refuse_if(self.chats[&chat].is_closed, "forbidden");
+        if let (Some(pair), false) = (chat.pair(), actor.is_backend) {
+            self.refuse_if(self.has_block(pair), "blocked");
+            self.refuse_if(self.chats[&chat].is_continued, "forbidden");
         }
     }
 
@@ -98,8 +101,19 @@ impl Model {
         let retired = self.account(from);
         (retired.merged_into, retired.is_disabled, retired.name) = (Some(into), true, heir.name.or(old.name));
         retired.blocks.clear();
+        let is_theirs = |chat: Chat| chat.pair().is_some_and(|pair| pair.contains(&from));
+        for (chat, it) in self.chats.clone() {
+            if is_theirs(chat) && !it.is_continued {
+                self.open_continuation(chat)?;
+            }
+        }
         self.hand_over_conversations(from, into);
 
+        for chat in old.muted {
+            if self.member(chat, into).is_some() || self.chats[&chat].former_members.contains_key(&into) {
+                self.account(into).muted.insert(chat);
+            }
+        }
         for (chat, draft) in old.drafts {
             if self.member(chat, into).is_some() || self.chats[&chat].former_members.contains_key(&into) {
                 self.account(into).drafts.entry(chat).or_insert(draft);
@@ -117,12 +131,13 @@ impl Model {
 
         // The model does not follow a sanction into the conversation that continues a direct one.
         let confined = self.accounts.values().flat_map(|it| it.sanctions.values()).filter_map(|it| it.chat);
-        defined(confined.into_iter().all(|chat| chat.peer_of(from).is_none()))?;
+        defined(confined.into_iter().all(|chat| !is_theirs(chat)))?;
         self.lasting.extend(old.sanctions.keys().map(|reason| (*reason, into)));
         self.account(into).sanctions.extend(old.sanctions);
 
         for (no, mut it) in self.scheduled.clone() {
             if it.writing.actor.user == from && !it.has_failed {
+                defined(self.chats.get(&it.writing.chat).is_none_or(|it| !it.is_deleted))?;
                 self.scheduled.remove(&no);
                 (it.writing.actor.user, it.writing.chat) = (into, self.continuation(it.writing.chat));
                 it.writing.thread.take_if(|_| it.writing.chat.is_direct());
@@ -135,17 +150,28 @@ impl Model {
     fn hand_over_conversations(&mut self, from: User, into: User) {
         for (chat, conversation) in &mut self.chats {
             let Some(old) = conversation.members.remove(&from) else { continue };
+            if let Some(&cleared) =
+                conversation.cleared.get(&from).filter(|_| !conversation.members.contains_key(&into))
+            {
+                conversation.clear(into, cleared);
+            }
             let own = conversation.members.entry(into).or_insert(old);
             let read = own.read.max(old.read).max(conversation.former_members.get(&into).copied().unwrap_or(0));
-            *own = Member { role: own.role.max(old.role), since: own.since.min(old.since), read, marked: read };
+            *own = Member {
+                role: own.role.max(old.role),
+                since: own.since.min(old.since),
+                read,
+                marked: read,
+                reads_all: own.reads_all || old.reads_all,
+            };
             conversation.former_members.insert(from, old.read);
-            conversation.is_closed = chat.is_direct();
+            conversation.is_continued = chat.is_direct();
         }
     }
 
     /// Where a conversation goes on after all merges.
     pub fn continuation(&self, chat: Chat) -> Chat {
         let heir = |user| std::iter::successors(Some(user), |it| self.accounts[it].merged_into).last().unwrap_or(user);
-        if let Chat::Direct(one, other) = chat { Chat::between(heir(one), heir(other)) } else { chat }
+        chat.pair().map_or(chat, |[one, other]| chat.of(heir(one), heir(other)))
     }
 }

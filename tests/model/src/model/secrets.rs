@@ -40,6 +40,7 @@ impl Model {
                 .filter(|(_, it)| !it.is_shadowed && self.member(message.chat, reader).is_some());
             all.extend(reactions.map(|(no, _)| Canary::Text(*no)));
         }
+        all.extend(self.live_for(reader).map(Canary::Text));
         let scheduled = self.scheduled.values().filter(|it| it.writing.actor.user == reader);
         all.extend(scheduled.flat_map(|it| it.writing.body.canaries()));
         all
@@ -105,7 +106,7 @@ impl Model {
     pub(super) fn search_everywhere(&mut self) -> Option<()> {
         for chat in self.chats.values_mut() {
             let searchers = chat.members.iter().filter(|(user, _)| self.accounts[user].can_sign_in());
-            chat.searched_since = searchers.map(|(_, it)| it.since).chain(chat.searched_since).min();
+            chat.searched_since = searchers.filter_map(|(user, _)| chat.since(*user)).chain(chat.searched_since).min();
         }
         Some(())
     }

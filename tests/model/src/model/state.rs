@@ -20,6 +20,7 @@ pub struct Account {
     pub former: BTreeSet<User>,
     pub blocks: BTreeSet<User>,
     pub drafts: BTreeMap<Chat, No>,
+    pub muted: BTreeSet<Chat>,
     pub sanctions: BTreeMap<No, Sanction>,
     /// How many messages each removal has deleted.
     pub removals: BTreeMap<No, u64>,
@@ -57,8 +58,17 @@ pub struct Conversation {
     /// The newest `message_no`.
     pub messages: u64,
     pub is_large: bool,
-    /// By a merge.
-    pub is_closed: bool,
+    /// In another, after a merge.
+    pub is_continued: bool,
+    /// By the back end.
+    pub is_opened: bool,
+    pub is_deleted: bool,
+    /// Stays when the pair meets again. 0: never.
+    pub deleted_at: No,
+    /// Also of former members.
+    pub cleared: BTreeMap<User, No>,
+    /// Names, settings and drafts, which go when it is deleted.
+    pub texts: BTreeSet<No>,
     /// The earliest start of a member who has searched.
     pub searched_since: Option<No>,
 }
@@ -71,6 +81,14 @@ pub struct Member {
     pub read: No,
     /// By `dm:read` alone.
     pub marked: No,
+    pub reads_all: bool,
+}
+
+/// A signal or a stream.
+#[derive(Debug, Clone)]
+pub struct Live {
+    pub text: No,
+    pub audience: BTreeSet<User>,
 }
 
 /// A message or an edit that is not committed yet.
@@ -83,6 +101,8 @@ pub struct Writing {
     pub edits: Option<No>,
     pub list: Option<List>,
     pub temp_id: TempId,
+    pub is_silent: bool,
+    pub if_last_message_no: Option<u64>,
 }
 
 #[derive(Debug, Clone)]
@@ -99,7 +119,8 @@ pub struct Message {
     pub timer: Option<TimerStart>,
     pub is_shadowed: bool,
     pub is_deleted: bool,
-    /// By a timer or by retention.
+    pub is_silent: bool,
+    /// By a timer, by retention, or with its conversation.
     pub has_expired: bool,
 }
 

@@ -2,7 +2,7 @@
 
 use super::{Message, Model};
 use crate::{
-    facts::{Fact, Facts, Query},
+    facts::{Consumer, Fact, Facts, Query},
     steps::{Chat, No, PEOPLE, User},
 };
 
@@ -15,7 +15,7 @@ impl Message {
         self.is_live() && !self.is_shadowed && !self.body.is_encrypted
     }
 
-    fn fact(&self, no: No) -> Fact {
+    pub(super) fn fact(&self, no: No) -> Fact {
         Fact::Message { no, sender: self.actor.user, thread: self.thread, body: self.body.clone() }
     }
 }
@@ -28,29 +28,39 @@ impl Model {
 
     /// All that is worth asking, and who asks it.
     pub fn queries(&self) -> Vec<(User, Query)> {
-        let mut all = Vec::new();
+        let mut all = Vec::from([Consumer::Steady, Consumer::Late].map(|it| (User::App, Query::Feed(it))));
         let users: Vec<User> = PEOPLE.into_iter().filter(|user| self.accounts[user].can_sign_in()).collect();
         // What is the same for all readers is asked by one, and by another in the next phase.
         let any = |readers: &[User]| readers[self.turn() / 7 % readers.len()];
         let everybody = [&users[..], &[User::App]].concat();
         for &user in &users {
-            all.extend([(user, Query::Inbox(user)), (user, Query::Search)]);
+            all.extend([
+                (user, Query::Inbox(user)),
+                (user, Query::Search),
+                (any(&[user, user, User::App]), Query::Previews(user)),
+            ]);
             // An empty list is asked for only now and then.
             let is_due = |query: &Query| user == any(&users) || !self.answer(user, *query).is_empty();
-            all.extend([Query::Scheduled, Query::Blocks].into_iter().filter(is_due).map(|it| (user, it)));
+            all.extend([Query::Scheduled, Query::Blocks(user)].into_iter().filter(is_due).map(|it| (user, it)));
         }
         for (&chat, conversation) in &self.chats {
             let (readers, strangers): (Vec<User>, Vec<User>) =
                 everybody.iter().partition(|it| self.since(**it, chat).is_some());
             let former = strangers.iter().filter(|it| conversation.former_members.contains_key(it));
             all.extend(readers.iter().chain(former).chain(strangers.first()).map(|it| (*it, Query::History(chat))));
-            all.extend([Query::Details(chat), Query::Members(chat)].map(|it| (any(&readers), it)));
+            let one = any(&readers);
+            all.push((one, Query::Details(chat)));
+            if self.exists(chat) {
+                all.extend([(one, Query::Members(chat)), (one, Query::Online(chat, one))]);
+            }
             for (no, message) in self.messages_in(chat) {
                 if message.body.file.is_some_and(|file| self.has_file(file) || !message.is_live()) {
                     let barred = readers.iter().copied().find(|it| message.is_live() && !self.shows(*it, message));
                     all.extend(barred.into_iter().chain([any(&readers)]).map(|it| (it, Query::File(no))));
                 }
+                all.extend((message.is_live() && !message.reactions.is_empty()).then_some((one, Query::Reactors(no))));
                 let Some(first) = message.thread else { continue };
+                all.extend((one == User::App && message.is_live()).then_some((one, Query::Thread(first))));
                 for &user in users.iter().filter(|it| self.shows(**it, message)) {
                     all.extend([(user, Query::Thread(first)), (user, Query::Threads(chat))]);
                 }
@@ -70,6 +80,7 @@ impl Model {
             all.extend(report.file.filter(|file| self.has_file(*file)).map(|_| (User::App, Query::Evidence(no))));
         }
         if let Some(&user) = users.first() {
+            all.push((any(&[user, User::App]), Query::Badge(user)));
             all.extend([(user, Query::People), (user, Query::Other(user)), (User::App, Query::Other(user))]);
         }
         all.sort_unstable();
@@ -84,6 +95,7 @@ impl Model {
         match query {
             Query::History(chat) if self.since(reader, chat).is_none() => not_found(),
             Query::History(chat) => self.history(reader, chat),
+            Query::Details(chat) if !self.exists(chat) => not_found(),
             Query::Details(chat) => {
                 let it = &self.chats[&chat];
                 let pins = it.pins.iter().copied().map(Fact::Pin);
@@ -97,7 +109,7 @@ impl Model {
                 .filter(|(no, it)| *no == first || it.thread == Some(first))
                 .map(|(no, it)| it.fact(no))
                 .collect(),
-            Query::File(no) if !self.shows(reader, &self.messages[&no]) => not_found(),
+            Query::File(no) | Query::Reactors(no) if !self.shows(reader, &self.messages[&no]) => not_found(),
             Query::File(no) => self.messages[&no].body.file.map(Fact::File).into_iter().collect(),
             Query::Inbox(user) => self.inbox(reader, user),
             Query::Search => {
@@ -107,7 +119,13 @@ impl Model {
                 let own = self.scheduled.iter().filter(|(_, it)| it.writing.actor.user == reader);
                 own.map(|(no, it)| Fact::Scheduled { text: *no, has_failed: it.has_failed }).collect()
             }
-            Query::Blocks => self.accounts[&reader].blocks.iter().copied().map(Fact::Person).collect(),
+            Query::Previews(user) => self.previews(user),
+            Query::Badge(user) => [self.badge(user)].into(),
+            Query::Reactors(no) => self.messages[&no].reactors(no).collect(),
+            Query::Online(chat, _) if self.chats[&chat].is_large => [Fact::Refused("forbidden".into())].into(),
+            Query::Streams(_) | Query::Heard(_) => self.live_for(reader).map(Fact::Live).into_iter().collect(),
+            Query::Feed(_) => self.copy_by_feed(),
+            Query::Blocks(user) => self.accounts[&user].blocks.iter().copied().map(Fact::Person).collect(),
             Query::Profile(user) => {
                 let it = &self.accounts[&user];
                 it.name.map(Fact::Name).into_iter().chain(it.merged_into.map(Fact::MergedInto)).collect()
@@ -132,7 +150,7 @@ impl Model {
                 let files = self.files.iter().filter(|(_, it)| is_own(it.uploader)).map(|(no, _)| Fact::File(*no));
                 messages.chain(files).collect()
             }
-            Query::Report(_) | Query::Other(_) => Facts::new(),
+            Query::Online(..) | Query::Report(_) | Query::Other(_) => Facts::new(),
         }
     }
 
@@ -141,7 +159,8 @@ impl Model {
         let may_have_expired = |no: &No| self.messages.get(no).is_some_and(|it| self.may_have_expired(it));
         match (query, fact) {
             (Query::History(chat), Fact::Tombstone(no)) => {
-                self.recounted.contains(&chat) || self.messages.get(no).is_some_and(|it| !self.is_surplus(it))
+                self.recounted.contains(&chat)
+                    || self.messages.get(no).is_some_and(|it| !self.is_surplus(it) && !self.is_purged(it))
             }
             (_, Fact::Pin(no)) => may_have_expired(no) && self.messages[no].is_deleted,
             // Empty messages count only while history has them.
@@ -152,15 +171,25 @@ impl Model {
             }
             (Query::Archive(_), Fact::File(no)) => self.files.contains_key(no) && !self.has_file(*no),
             (Query::Removals(user), Fact::Removed { by, .. }) => !self.accounts[&user].removals.contains_key(by),
-            (_, Fact::Row { chat, .. } | Fact::Unread(chat, _) | Fact::Left(chat)) if self.recounted.contains(chat) => {
+            (_, Fact::Row { chat, .. } | Fact::Unread(chat, _) | Fact::Left(chat) | Fact::Deleted(chat))
+                if self.recounted.contains(chat) =>
+            {
                 true
             }
-            // After a merge, what was sent in the name of either account may count until it is read.
-            (Query::Inbox(user), Fact::Unread(chat, _)) => {
-                !self.accounts[&user].former.is_empty() && self.after_read(user, *chat).any(|it| self.is_own(user, it))
+            (Query::Inbox(user), Fact::Unread(chat, _)) | (Query::Previews(user), Fact::Visible { chat, .. }) => {
+                self.may_count_own(user, *chat)
             }
+            (Query::Previews(user) | Query::Badge(user), Fact::Badge(_)) => {
+                self.chats.keys().any(|chat| self.may_count_own(user, *chat))
+            }
+            (Query::Online(chat, reader), Fact::Person(user)) => self.may_see_online(reader, chat, *user),
             _ => false,
         }
+    }
+
+    /// After a merge, what was sent in the name of either account may count until it is read.
+    fn may_count_own(&self, user: User, chat: Chat) -> bool {
+        !self.accounts[&user].former.is_empty() && self.after_read(user, chat).any(|it| self.is_own(user, it))
     }
 
     fn history(&self, reader: User, chat: Chat) -> Facts {
@@ -193,7 +222,7 @@ impl Model {
         let message = &self.messages[&first];
         let has_begun = message.actor.user == reader && self.may_read(reader, message) && !message.has_expired;
         let read = own.iter().filter(|it| !it.actor.is_on_behalf).map(|it| it.at).max();
-        let unread = others.iter().filter(|it| Some(it.at) > read).count() as u64;
+        let unread = others.iter().filter(|it| !it.is_silent && Some(it.at) > read).count() as u64;
         (!own.is_empty() || has_begun && !others.is_empty()).then_some(Fact::Thread { first, unread })
     }
 
@@ -207,7 +236,7 @@ impl Model {
                     Fact::Unread(chat, unread),
                 ]);
             } else if it.former_members.contains_key(&user) {
-                facts.insert(Fact::Left(chat));
+                facts.insert(if it.is_deleted { Fact::Deleted(chat) } else { Fact::Left(chat) });
             }
         }
         let drafts = self.accounts[&user].drafts.iter().filter(|_| reader == user);
@@ -215,14 +244,14 @@ impl Model {
         facts
     }
 
-    fn after_read(&self, user: User, chat: Chat) -> impl Iterator<Item = &Message> {
+    pub(super) fn after_read(&self, user: User, chat: Chat) -> impl Iterator<Item = &Message> {
         let read = self.member(chat, user).map_or(No::MAX, |it| it.read);
-        self.messages_in(chat).map(|(_, it)| it).filter(move |it| !it.is_shadowed && it.at > read)
+        self.messages_in(chat).map(|(_, it)| it).filter(move |it| !it.is_shadowed && !it.is_silent && it.at > read)
     }
 
     /// From when on the reader may read.
     fn since(&self, reader: User, chat: Chat) -> Option<No> {
-        if reader == User::App { Some(0) } else { self.member(chat, reader).map(|it| it.since) }
+        self.chats.get(&chat)?.since(reader)
     }
 
     pub(super) fn may_read(&self, reader: User, message: &Message) -> bool {
