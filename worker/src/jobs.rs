@@ -12,9 +12,9 @@ use std::{
 };
 
 use futures_util::FutureExt;
-use tertulia_queue::{Consumer, Depth, Failed, Job, Operator, Producer, QueueError, QueueName, Taken};
+use tertulia_queue::{Consumer, Depth, Failed, Operator, QueueError, QueueName, Taken, WebhookQueues};
 use tertulia_runtime::telemetry::traces::{Step, Traces};
-use tertulia_wire::Trace;
+use tertulia_wire::{Trace, WebhookJob};
 use tokio::{
     task::JoinSet,
     time::{sleep, timeout},
@@ -92,12 +92,12 @@ pub struct Source {
     pub trace: fn(&Taken) -> Option<Trace>,
 }
 
-/// A follow-up job for another queue, offered when a job is about to become a dead letter. If the worker dies between
+/// A follow-up webhook, offered when a job is about to become a dead letter. If the worker dies between
 /// the two steps, both are repeated.
 pub struct Will {
-    pub producer: Producer,
+    pub queues: WebhookQueues,
     /// Builds the follow-up from the job and its error.
-    pub job: fn(&Taken, &str) -> Option<Job>,
+    pub job: fn(&Taken, &str) -> Option<WebhookJob>,
 }
 
 /// Runs jobs until `stop`. `job` performs one, within the trace that it is given.
@@ -254,7 +254,7 @@ impl Attempt {
     async fn bequeath(&self, why: &str) -> Result<(), QueueError> {
         let Some(will) = &self.source.will else { return Ok(()) };
         match (will.job)(&self.job, why) {
-            Some(job) => will.producer.offer(&[job]).await.map(drop),
+            Some(job) => will.queues.offer(&[job]).await.map(drop),
             None => Ok(()),
         }
     }

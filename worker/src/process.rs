@@ -5,11 +5,11 @@ use std::{fs, sync::Arc, time::Duration};
 use anyhow::{Context, bail};
 use tertulia_cluster_client::{Follower, Offers, Routes, Seed};
 use tertulia_connect::redis_client;
-use tertulia_queue::{Consumer, Operator, Producer, QueueName, Rules, Taken};
+use tertulia_queue::{Consumer, Operator, QueueName, Rules, Taken, WebhookQueues};
 use tertulia_runtime::{
     PeerName,
     cli::Start,
-    config::{Config, Unusable},
+    config::{Config, Unusable, WebhookReceiver},
     reload,
     rpc::{Endpoint, EndpointConfig},
     tasks::{ExitReason, TaskSpec},
@@ -90,10 +90,9 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
             let measuring = jobs::measure(Operator::new(redis.clone(), queue), queue, token.clone());
             supervisor.spawn(TaskSpec::fatal(format!("depth of the queue {queue}")), measuring);
         };
-        let will = config.tells_of(WebhookEvent::DeliveryFailed).then(|| {
-            let producer = Producer::new(redis.clone(), QueueName::Webhook);
-            Arc::new(Will { producer, job: webhook::delivery_failed })
-        });
+        let will = config
+            .tells_of(WebhookEvent::DeliveryFailed)
+            .then(|| Arc::new(Will { queues: WebhookQueues::new(&config, &redis), job: webhook::delivery_failed }));
         let pushes = Source {
             queue: QueueName::Push,
             consumer: consumer(QueueName::Push),
@@ -118,28 +117,30 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
         let running = jobs::run(pushes, settings, health.clone(), work, token.clone());
         supervisor.spawn(TaskSpec::fatal("notifications"), running);
         measure(QueueName::Push);
-        if let Some(webhooks) = webhooks(&config, &routes)? {
-            let webhooks = Arc::new(webhooks);
-            let signing = webhooks.clone();
+        for receiver in config.webhook_receivers() {
+            let queue = QueueName::of_receiver(receiver.name);
+            let webhooks = Arc::new(webhooks(&config, receiver, &routes)?);
+            let (signing, receiver_name) = (webhooks.clone(), receiver.name.map(str::to_owned));
             reload::follow(&config, "webhooks", &supervisor, move |config| {
-                Ok(config.webhooks.secret.clone().is_some_and(|secret| signing.renew(secret)))
+                let receiver = config.webhook_receivers().find(|it| it.name == receiver_name.as_deref());
+                Ok(receiver.and_then(|it| it.secret).is_some_and(|secret| signing.renew(secret.clone())))
             });
             let work = move |job: Arc<Taken>, trace| {
                 let webhooks = webhooks.clone();
                 async move { webhooks.run(&job, trace).await }
             };
             let source = Source {
-                queue: QueueName::Webhook,
-                consumer: consumer(QueueName::Webhook),
+                queue,
+                consumer: consumer(queue),
                 will: None,
-                traces,
+                traces: traces.clone(),
                 step: "webhook",
                 trace: webhook::trace_of,
             };
-            // The same Redis: one of them says for both whether it is there.
+            // The same Redis: one of them says for all whether it is there.
             let running = jobs::run(source, settings, Health::default(), work, token.clone());
-            supervisor.spawn(TaskSpec::fatal("webhooks"), running);
-            measure(QueueName::Webhook);
+            supervisor.spawn(TaskSpec::fatal(format!("jobs of the queue {queue}")), running);
+            measure(queue);
         }
     }
     let forgetting = routes.clone();
@@ -155,16 +156,13 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
     Ok(reason)
 }
 
-/// `None` where no receiver is configured.
-fn webhooks(config: &Config, routes: &Arc<Routes>) -> anyhow::Result<Option<Webhooks>> {
-    const KEY: &str = "webhooks.url";
-    let (Some(url), Some(secret)) = (&config.webhooks.url, &config.webhooks.secret) else { return Ok(None) };
+fn webhooks(config: &Config, receiver: WebhookReceiver<'_>, routes: &Arc<Routes>) -> anyhow::Result<Webhooks> {
     let settings = WebhookSettings {
-        url: url.clone(),
-        secret: secret.clone(),
+        url: receiver.url.to_owned(),
+        secret: receiver.secret.cloned().with_context(|| format!("{} is not set", receiver.key("secret")))?,
         timeout: Duration::from_millis(config.webhooks.request_timeout_ms),
     };
-    Webhooks::new(settings, routes.clone()).map(Some).map_err(|error| Unusable::value(KEY, error).into())
+    Webhooks::new(settings, routes.clone()).map_err(|error| Unusable::value(receiver.key("url"), error).into())
 }
 
 /// `None` where no service account is configured.

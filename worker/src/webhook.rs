@@ -4,6 +4,8 @@
 //! Invariants: a webhook keeps its id across retries, and is done only after a 2xx response. Its content, the response,
 //! the URL and the secret are never logged.
 
+mod events;
+
 use std::{
     sync::Arc,
     time::{Duration, Instant, SystemTime, UNIX_EPOCH},
@@ -18,14 +20,14 @@ use reqwest::{
 };
 use serde::Serialize;
 use tertulia_cluster_client::{Key, Routes, Verdict};
-use tertulia_queue::{Job, Taken};
+use tertulia_queue::Taken;
 use tertulia_runtime::{config::WebhookSecret, reload::Live};
-use tertulia_shard_map::{ConversationId, EventId, SanctionId, Seq, UserId};
+use tertulia_shard_map::{ConversationId, EventId, SanctionId, UserId};
 use tertulia_wire::{
-    EventKind, PushJob, ScreenedMessage, Trace, WebhookEvent, WebhookJob,
+    PushJob, ScreenedMessage, Trace, WebhookEvent, WebhookJob,
     client::Event,
-    cluster::{Answer, Call, HistoryRange, HistoryRead, Reader},
-    decode_job, encode_job,
+    cluster::{Answer, Call, Reader},
+    decode_job,
     reports::{Removal, ReportSummary},
     sanctions::Sanction,
 };
@@ -66,7 +68,7 @@ pub enum WebhookError {
     Http(#[source] reqwest::Error),
 }
 
-/// Sends webhooks. Shared by all jobs.
+/// Sends one receiver's webhooks. Shared by all its jobs.
 pub struct Webhooks {
     routes: Arc<Routes>,
     url: Url,
@@ -87,7 +89,13 @@ struct Body<'a> {
 #[derive(Serialize)]
 #[serde(untagged)]
 enum Data<'a> {
-    Message(Box<Event>),
+    Event(Box<Event>),
+    Unread {
+        user_id: UserId,
+        conversation_id: ConversationId,
+        unread: u64,
+        message: Box<Event>,
+    },
     Exported {
         user_id: UserId,
         started_at_ms: i64,
@@ -167,9 +175,17 @@ impl Webhooks {
 
     async fn body(&self, taken: &Taken, job: &WebhookJob, trace: Option<Trace>) -> Result<Vec<u8>, Ended> {
         let (timestamp, data) = match job {
-            WebhookJob::MessageCreated { conversation, seq, event, .. } => {
-                let message = self.message((*conversation, *seq, *event), trace).await?;
-                (message.created_at_ms, Data::Message(message))
+            &WebhookJob::MessageCreated { conversation, seq, event, .. }
+            | &WebhookJob::Event { conversation, seq, event, .. } => {
+                let record = events::fetch(&self.routes, Reader::App, (conversation, seq, event), trace).await?;
+                (record.created_at_ms, Data::Event(events::decode(&record)?))
+            }
+            &WebhookJob::MessageUnread { user, conversation, seq, event } => {
+                let record =
+                    events::fetch(&self.routes, Reader::Member(user), (conversation, seq, event), None).await?;
+                let unread = events::unread(&self.routes, user, &record).await?;
+                let message = events::decode(&record)?;
+                (taken.first_ms, Data::Unread { user_id: user, conversation_id: conversation, unread, message })
             }
             WebhookJob::UserFirstSeen { user } => {
                 (taken.first_ms, Data::User { user_id: *user, name: self.name(*user).await? })
@@ -208,30 +224,6 @@ impl Webhooks {
         let encoded = self.routes.with_texts(|| serde_json::to_vec(&body), trace).await;
         let encoded = encoded.map_err(|verdict| Ended(Done::again(why(&verdict))))?;
         encoded.map_err(|_| Ended(Done::Never { why: "failed to encode the webhook".to_owned() }))
-    }
-
-    /// The message as it is now.
-    async fn message(
-        &self,
-        (conversation, seq, id): (ConversationId, Seq, EventId),
-        trace: Option<Trace>,
-    ) -> Result<Box<Event>, Ended> {
-        let before = Seq::new(seq.get().saturating_sub(1));
-        let range = HistoryRange::After(before);
-        let read = HistoryRead { conversation, reader: Reader::App, range, limit: 1 };
-        let key = Key::Conversation(conversation);
-        let page = match ask(&self.routes, trace, key, |_| Call::History(read.clone())).await {
-            Verdict::Answered(Answer::History(page)) => page,
-            // Not found either: what was committed is there, if not at this moment.
-            other => return Err(Ended(Done::again(why(&other)))),
-        };
-        let found = page.events.into_iter().next().filter(|it| it.id == id && it.kind == EventKind::Message);
-        let record = found.ok_or_else(|| Ended(Done::again("message not found")))?;
-        if record.since.as_ref().is_some_and(|since| since.deleted_at_ms.is_some()) {
-            return Err(Ended(Done::Finished("deleted")));
-        }
-        let unreadable = |_| Ended(Done::Never { why: "failed to decode the message".to_owned() });
-        Event::from_record(&record).map(Box::new).map_err(unreadable)
     }
 
     async fn name(&self, user: UserId) -> Result<Option<String>, Ended> {
@@ -311,10 +303,9 @@ pub fn trace_of(taken: &Taken) -> Option<Trace> {
 }
 
 /// Builds the webhook job for a notification that becomes a dead letter.
-pub fn delivery_failed(taken: &Taken, why: &str) -> Option<Job> {
+pub fn delivery_failed(taken: &Taken, why: &str) -> Option<WebhookJob> {
     let PushJob { user, conversation, event, trace, .. } = decode_job(&taken.payload).ok()?;
-    let job = WebhookJob::DeliveryFailed { user, conversation, event, reason: why.to_owned(), trace };
-    Some(Job { id: job.id(), payload: encode_job(&job) })
+    Some(WebhookJob::DeliveryFailed { user, conversation, event, reason: why.to_owned(), trace })
 }
 
 #[cfg(test)]

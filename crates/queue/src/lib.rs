@@ -11,7 +11,7 @@
 //! - A full Redis refuses new jobs, but existing ones can finish.
 //! - Dead letters are bounded ([`Rules::dead_max`]); the oldest are dropped.
 //!
-//! Deliberately absent: `MAXLEN`, which would trim what is pending; order among jobs; what a payload means.
+//! Deliberately absent: `MAXLEN`, which would trim what is pending; order among jobs.
 
 mod backoff;
 mod consumer;
@@ -19,13 +19,17 @@ mod link;
 mod operator;
 mod producer;
 mod scripts;
+mod webhooks;
 
 use std::{fmt, str::FromStr, time::Duration};
+
+use tertulia_runtime::config::Config;
 
 pub use backoff::backoff;
 pub use consumer::{Consumer, Failed, Taken};
 pub use operator::{Depth, JobState, KnownJob, Operator};
-pub use producer::{Job, JobStatus, Producer};
+pub use producer::{Job, JobStage, JobStatus, Producer};
+pub use webhooks::{BestEffort, WebhookQueues};
 
 /// Longest id of a job, in bytes.
 pub const JOB_ID_BYTES_MAX: usize = 128;
@@ -38,16 +42,29 @@ pub const OFFER_MAX: usize = 200;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum QueueName {
     Push,
+    /// Of the receiver at `webhooks.url`.
     Webhook,
+    /// Of a named receiver: `webhook-NAME`.
+    Receiver(&'static str),
 }
 
 impl QueueName {
-    pub const ALL: [Self; 2] = [Self::Push, Self::Webhook];
+    /// For start-up only: the name is never freed.
+    pub fn of_receiver(name: Option<&str>) -> Self {
+        name.map_or(Self::Webhook, |name| Self::Receiver(format!("webhook-{name}").leak()))
+    }
+
+    /// For start-up only, as [`QueueName::of_receiver`].
+    pub fn all(config: &Config) -> Vec<Self> {
+        let named = config.webhooks.receivers.keys().map(|name| Self::of_receiver(Some(name)));
+        [Self::Push, Self::Webhook].into_iter().chain(named).collect()
+    }
 
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Push => "push",
             Self::Webhook => "webhook",
+            Self::Receiver(name) => name,
         }
     }
 
@@ -90,14 +107,19 @@ impl fmt::Display for QueueName {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("unknown queue {0:?}: expected push or webhook")]
+#[error("unknown queue {0:?}: expected push or webhook, or webhook-NAME for a named receiver")]
 pub struct UnknownQueue(String);
 
 impl FromStr for QueueName {
     type Err = UnknownQueue;
 
     fn from_str(name: &str) -> Result<Self, UnknownQueue> {
-        Self::ALL.into_iter().find(|queue| queue.as_str() == name).ok_or_else(|| UnknownQueue(name.to_owned()))
+        match (name, name.strip_prefix("webhook-")) {
+            ("push", _) => Ok(Self::Push),
+            ("webhook", _) => Ok(Self::Webhook),
+            (_, Some(receiver)) if !receiver.is_empty() => Ok(Self::of_receiver(Some(receiver))),
+            _ => Err(UnknownQueue(name.to_owned())),
+        }
     }
 }
 
@@ -112,7 +134,7 @@ pub struct Rules {
     pub dead_max: u32,
 }
 
-/// How long a final job is remembered, for whoever offers it again. Far above the time between two offers.
+/// How long a final job is remembered after its end or its last offer. Far above the time between two offers.
 const FINAL_KEPT: Duration = Duration::from_secs(600);
 /// A job that nobody has offered or taken for so long is forgotten.
 const JOB_KEPT: Duration = Duration::from_secs(24 * 3600);

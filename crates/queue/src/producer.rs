@@ -19,6 +19,15 @@ pub enum JobStatus {
     Final,
 }
 
+/// A [`JobStatus`] that tells dead letters apart.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum JobStage {
+    ToDo,
+    Dead,
+    /// Done, not needed, or a dead letter that was dropped.
+    Finished,
+}
+
 pub struct Producer {
     link: Link,
     queue: QueueName,
@@ -32,6 +41,12 @@ impl Producer {
     /// Offers up to [`OFFER_MAX`] jobs, and returns the status of each in order. New ones are queued. After an error,
     /// some may have been queued.
     pub async fn offer(&self, jobs: &[Job]) -> Result<Vec<JobStatus>, QueueError> {
+        let stages = self.offer_for_stages(jobs).await?.into_iter();
+        Ok(stages.map(|stage| if stage == JobStage::ToDo { JobStatus::ToDo } else { JobStatus::Final }).collect())
+    }
+
+    /// As [`Producer::offer`].
+    pub async fn offer_for_stages(&self, jobs: &[Job]) -> Result<Vec<JobStage>, QueueError> {
         debug_assert!(jobs.len() <= OFFER_MAX, "an offer has at most {OFFER_MAX} jobs");
         debug_assert!(FINAL_KEPT < JOB_KEPT, "a job outlives the memory of its end");
         let (of_jobs, of_finals) = (self.queue.jobs(), self.queue.finals());
@@ -47,8 +62,14 @@ impl Producer {
                 for job in jobs {
                     call.arg(&job.id).arg(&job.payload);
                 }
+                call.arg(FINAL_KEPT.as_millis() as u64);
             })
             .await?;
-        Ok(answers.into_iter().map(|is_final| if is_final == 1 { JobStatus::Final } else { JobStatus::ToDo }).collect())
+        let stage = |answer: u8| match answer {
+            1 => JobStage::Finished,
+            2 => JobStage::Dead,
+            _ => JobStage::ToDo,
+        };
+        Ok(answers.into_iter().map(stage).collect())
     }
 }

@@ -5,7 +5,9 @@
 //! failure), and one field for each finished part.
 
 /// KEYS: stream, later, open, then for each job its key and its final key. ARGV: how long a job is kept (ms), then for each job its
-/// id and its payload. Answers for each 1 where it is final, 0 where it is still to be done.
+/// id and its payload, then how long a final job is remembered (ms). Answers for each 0 (to do), 1 (finished) or 2 (a dead letter).
+///
+/// An offer prolongs the memory of a finished job: a webhook is offered to all its receivers for as long as one of them is down.
 ///
 /// A job that is known, and in neither the stream nor the retries, was lost from them: it is put into the stream again. One without a payload was lost
 /// while a worker had it, who has noted a part since: it is as good as new, but for that part.
@@ -16,8 +18,10 @@ local now = string.format('%.0f', time[1] * 1000 + math.floor(time[2] / 1000))
 local answer = {}
 for i = 1, (#KEYS - 3) / 2 do
     local job, final, id = KEYS[2 * i + 2], KEYS[2 * i + 3], ARGV[2 * i]
-    if redis.call('EXISTS', final) == 1 or redis.call('HGET', job, 'dead') then
+    if redis.call('EXISTS', final) == 1 then
         answer[i] = 1
+    elseif redis.call('HGET', job, 'dead') then
+        answer[i] = 2
     else
         if redis.call('HEXISTS', job, 'payload') == 0 then
             redis.call('HSET', job, 'payload', ARGV[2 * i + 1], 'attempts', 0, 'first_ms', now)
@@ -31,6 +35,10 @@ for i = 1, (#KEYS - 3) / 2 do
         redis.call('PEXPIRE', job, ARGV[1])
         answer[i] = 0
     end
+end
+-- Last, because a full Redis refuses nothing after a script's first write.
+for i = 1, #answer do
+    if answer[i] == 1 then redis.call('PEXPIRE', KEYS[2 * i + 3], ARGV[#ARGV]) end
 end
 return answer
 ";

@@ -5,7 +5,8 @@
 use std::{collections::HashSet, time::Duration};
 
 use tertulia_queue::{
-    Consumer, Depth, Failed, Job, JobState, JobStatus, Operator, Producer, QueueError, QueueName, Rules, Taken, backoff,
+    Consumer, Depth, Failed, Job, JobStage, JobState, JobStatus, Operator, Producer, QueueError, QueueName, Rules,
+    Taken, backoff,
 };
 use tertulia_test_support::{Cluster, Member, eventually};
 
@@ -273,4 +274,22 @@ async fn a_full_redis_takes_no_more_jobs_and_ends_those_that_are_there() {
     let statuses = producer.offer(&[job("a"), job("b"), job("c")]).await.unwrap();
     assert_eq!(statuses, [JobStatus::Final, JobStatus::Final, JobStatus::ToDo]);
     assert_eq!(one(&worker).await.id, "c");
+}
+
+#[tokio::test]
+async fn an_offer_tells_dead_letters_apart_and_prolongs_the_memory_of_a_finished_job() {
+    let (_cluster, client) = redis().await;
+    let (producer, worker) = (Producer::new(client.clone(), QUEUE), consumer(&client, "worker-1"));
+    producer.offer(&[job("done")]).await.unwrap();
+    worker.finish(&one(&worker).await).await.unwrap();
+    producer.offer(&[job("dead")]).await.unwrap();
+    worker.give_up(&one(&worker).await, "refused").await.unwrap();
+    let mark = "tertulia:queue:{push}:final:done";
+    run(&client, &["EXPIRE", mark, "60"]).await;
+
+    let stages = producer.offer_for_stages(&[job("done"), job("dead"), job("new")]).await.unwrap();
+    assert_eq!(stages, [JobStage::Finished, JobStage::Dead, JobStage::ToDo]);
+    let mut connection = client.get_multiplexed_async_connection().await.unwrap();
+    let left_s: i64 = redis::cmd("TTL").arg(mark).query_async(&mut connection).await.unwrap();
+    assert!(left_s > 500, "{left_s}");
 }

@@ -7,7 +7,8 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use tertulia_shard_map::{ConversationId, EventId, SanctionId, Seq, UserId};
 
 use crate::{
-    Trace,
+    Topic, Trace,
+    cluster::{JobProgress, PersonalJobKind},
     reports::{Removal, ReportKind, ReportSummary},
 };
 
@@ -63,6 +64,43 @@ pub enum WebhookEvent {
     MessageMasked,
     #[serde(rename = "user.merged")]
     UserMerged,
+    #[serde(rename = "message.edited")]
+    MessageEdited,
+    #[serde(rename = "message.deleted")]
+    MessageDeleted,
+    #[serde(rename = "reaction.changed")]
+    ReactionChanged,
+    #[serde(rename = "conversation.created")]
+    ConversationCreated,
+    #[serde(rename = "conversation.updated")]
+    ConversationUpdated,
+    #[serde(rename = "conversation.deleted")]
+    ConversationDeleted,
+    #[serde(rename = "member.joined")]
+    MemberJoined,
+    #[serde(rename = "member.left")]
+    MemberLeft,
+    #[serde(rename = "member.role_changed")]
+    MemberRoleChanged,
+    #[serde(rename = "message.unread")]
+    MessageUnread,
+}
+
+impl From<Topic> for WebhookEvent {
+    fn from(topic: Topic) -> Self {
+        match topic {
+            Topic::MessageCreated => Self::MessageCreated,
+            Topic::MessageEdited => Self::MessageEdited,
+            Topic::MessageDeleted => Self::MessageDeleted,
+            Topic::ReactionChanged => Self::ReactionChanged,
+            Topic::ConversationCreated => Self::ConversationCreated,
+            Topic::ConversationUpdated => Self::ConversationUpdated,
+            Topic::ConversationDeleted => Self::ConversationDeleted,
+            Topic::MemberJoined => Self::MemberJoined,
+            Topic::MemberLeft => Self::MemberLeft,
+            Topic::MemberRoleChanged => Self::MemberRoleChanged,
+        }
+    }
 }
 
 impl WebhookEvent {
@@ -122,6 +160,22 @@ pub enum WebhookJob {
         into: UserId,
         started_at_ms: i64,
     },
+    /// Any event but a new message. Since level 8, as the next.
+    Event {
+        topic: Topic,
+        conversation: ConversationId,
+        seq: Seq,
+        event: EventId,
+        /// As of a [`PushJob`].
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        trace: Option<Trace>,
+    },
+    MessageUnread {
+        user: UserId,
+        conversation: ConversationId,
+        seq: Seq,
+        event: EventId,
+    },
 }
 
 /// A message or an edit that a router has refused or masked.
@@ -138,10 +192,29 @@ pub struct ScreenedMessage {
 }
 
 impl WebhookJob {
+    /// The webhook for the end of an export, erasure or merge. A merge that has failed has none.
+    pub fn of_personal_job(
+        user: UserId,
+        kind: PersonalJobKind,
+        started_at_ms: i64,
+        progress: &JobProgress,
+    ) -> Option<Self> {
+        Some(match kind {
+            PersonalJobKind::Erasure => Self::UserErased { user, started_at_ms },
+            PersonalJobKind::Export => Self::UserExported { user, started_at_ms },
+            PersonalJobKind::Merge => {
+                let into = progress.merge.as_ref().filter(|merge| merge.is_committed)?.into;
+                Self::UserMerged { user, into, started_at_ms }
+            }
+        })
+    }
+
     /// The id by which a receiver detects duplicates. It has no dot, which separates the parts of the signed text.
     pub fn id(&self) -> String {
         match self {
             Self::MessageCreated { event, .. } => format!("message_{event}"),
+            Self::Event { event, .. } => format!("event_{event}"),
+            Self::MessageUnread { user, event, .. } => format!("unread_{user}_{event}"),
             Self::UserFirstSeen { user } => format!("user_{user}"),
             Self::UserExported { user, started_at_ms } => format!("exported_{user}_{started_at_ms}"),
             Self::UserErased { user, started_at_ms } => format!("erased_{user}_{started_at_ms}"),
@@ -159,10 +232,12 @@ impl WebhookJob {
 
     pub const fn trace(&self) -> Option<Trace> {
         match self {
-            Self::MessageCreated { trace, .. } | Self::DeliveryFailed { trace, .. } => *trace,
+            Self::MessageCreated { trace, .. } | Self::DeliveryFailed { trace, .. } | Self::Event { trace, .. } => {
+                *trace
+            }
             Self::UserFirstSeen { .. } | Self::UserExported { .. } | Self::UserErased { .. } => None,
             Self::ReportFiled(_) | Self::ReportResolved(_) | Self::MessagesRemoved(_) => None,
-            Self::SanctionImposed { .. } | Self::SanctionLifted { .. } => None,
+            Self::SanctionImposed { .. } | Self::SanctionLifted { .. } | Self::MessageUnread { .. } => None,
             Self::MessageRefused(_) | Self::MessageMasked(_) | Self::UserMerged { .. } => None,
         }
     }
@@ -170,6 +245,8 @@ impl WebhookJob {
     pub fn event(&self) -> WebhookEvent {
         match self {
             Self::MessageCreated { .. } => WebhookEvent::MessageCreated,
+            Self::Event { topic, .. } => WebhookEvent::from(*topic),
+            Self::MessageUnread { .. } => WebhookEvent::MessageUnread,
             Self::UserFirstSeen { .. } => WebhookEvent::UserFirstSeen,
             Self::UserExported { .. } => WebhookEvent::UserExported,
             Self::UserErased { .. } => WebhookEvent::UserErased,
@@ -256,6 +333,13 @@ mod tests {
         }
         let traced = PushJob { trace: TraceId::new(5).map(Trace::from), ..zero };
         assert_eq!(decode_job(&encode_job(&traced)), Ok(Older { user: zero.user, seq: zero.seq }));
+    }
+
+    #[test]
+    fn a_topic_has_one_name_in_webhooks_and_in_the_feed() {
+        for topic in Topic::ALL {
+            assert_eq!(serde_json::json!(topic), serde_json::json!(WebhookEvent::from(topic)));
+        }
     }
 
     #[test]

@@ -1,52 +1,75 @@
-//! The cursors of a slot's log consumers, and the read for the consumer that needs only messages.
+//! The cursors of a slot's log consumers, and the reads for webhooks.
 
-use tertulia_shard_map::{ConversationId, Epoch, EventId, Seq, Slot};
-use tertulia_wire::{EventKind, Trace, cluster::ImportKey};
+use std::collections::HashMap;
+
+use tertulia_shard_map::{ConversationId, Epoch, EventId, Seq, Slot, UserId};
+use tertulia_wire::{EventKind, Topic, Trace, cluster::ImportKey};
+use tokio_postgres::{Row, types::ToSql};
 use uuid::Uuid;
 
 use super::{
-    LOG_READ_TIMEOUT, Store, StoreError, conversation_from, counter, event_column, event_from, planned::planned,
-    slot_column,
+    LOG_READ_TIMEOUT, Store, StoreError, TakenSlot, conversation_from, counter, event_column, event_from,
+    planned::planned, slot_column,
 };
 
+/// By primary key.
+const CURSORS: &str = "SELECT slot, consumer, event_id FROM slot_cursor WHERE slot = ANY ($1)";
 /// Before the page: the log's end is then never farther than what the page shows.
 const END: &str = "SELECT last_entry FROM slot_ends(ARRAY[$1::int])";
-/// By the leaf's index on (id).
-const PAGE: &str = "SELECT x.id, x.kind, x.conversation_id, x.seq, x.temp_id FROM event x WHERE x.slot = $1 AND x.id > $2 \
-     ORDER BY x.id LIMIT $3";
+/// By the leaf's index on (id). Only the topic of a `left` depends on its body.
+const PAGE: &str = "SELECT x.id, x.conversation_id, x.seq, x.kind, x.temp_id, CASE WHEN x.kind = 8 THEN x.body ELSE '' END \
+     FROM event x WHERE x.slot = $1 AND x.id > $2 ORDER BY x.id LIMIT $3";
 
 /// Whose place in a slot's log is kept, in `slot_cursor`. A move takes the rows of all of them along.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Consumer {
     Mailbox,
-    Webhook,
+    /// With the cursor's name, which starts with that of the receiver's queue.
+    Webhook(&'static str),
 }
 
 impl Consumer {
     pub const fn as_str(self) -> &'static str {
         match self {
             Self::Mailbox => "mailbox",
-            Self::Webhook => "webhook",
+            Self::Webhook(name) => name,
         }
     }
 }
 
-/// A message, by its place in the log.
+/// The cursors of some slots.
+#[derive(Debug, Default)]
+pub struct StoredCursors(HashMap<(i32, String), EventId>);
+
+impl StoredCursors {
+    pub fn get(&self, slot: Slot, consumer: Consumer) -> Option<EventId> {
+        self.0.get(&(slot_column(slot), consumer.as_str().to_owned())).copied()
+    }
+}
+
+/// One webhook about an event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct LoggedMessage {
+pub struct WebhookItem {
     pub event: EventId,
     pub conversation: ConversationId,
     pub seq: Seq,
+    pub subject: WebhookSubject,
     /// Present only if it comes straight from its commit.
     pub trace: Option<Trace>,
 }
 
-/// A part of a slot's log.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum WebhookSubject {
+    Topic(Topic),
+    UnreadBy(UserId),
+}
+
+/// The webhooks of a part of a slot's log.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct MessagePage {
-    /// In order.
-    pub messages: Vec<LoggedMessage>,
-    /// The log has no other message up to here.
+pub struct WebhookPage {
+    /// In the order of their events.
+    pub items: Vec<WebhookItem>,
+    /// The log has no other item up to here.
     pub read_to: EventId,
     pub reach: PageReach,
 }
@@ -56,47 +79,84 @@ pub enum PageReach {
     /// To where the log ended when it was read.
     End,
     Part,
+    /// To an event that is too new.
+    Before {
+        created_at_ms: i64,
+    },
 }
 
 impl Store {
-    /// The messages among at most `limit` events after `after`, without imported ones. Only for the slot's owner, as
-    /// [`Store::log_page`].
-    pub async fn message_page(
-        &self,
-        slot: Slot,
-        epoch: Epoch,
-        after: EventId,
-        limit: u32,
-    ) -> Result<MessagePage, StoreError> {
-        let reading = async {
-            let page = self.read_messages(slot, after, limit).await?;
-            // After it: who is the owner at this epoch now was it when the page was read.
-            if self.owned(&[(slot, epoch)]).await?.is_empty() { Err(StoreError::NotOwner) } else { Ok(page) }
-        };
-        tokio::time::timeout(LOG_READ_TIMEOUT, reading).await.map_err(|_| StoreError::Unavailable(None))?
+    pub async fn cursors(&self, taken: &[TakenSlot]) -> Result<StoredCursors, StoreError> {
+        let slots: Vec<i32> = taken.iter().map(|it| slot_column(it.slot)).collect();
+        let mut cursors = StoredCursors::default();
+        // Not one of the pool's: a take-over does not wait behind reads.
+        let client = self.connect("take").await?;
+        for row in client.query(CURSORS, &[&slots]).await? {
+            cursors.0.insert((row.try_get(0)?, row.try_get(1)?), event_from(row.try_get(2)?));
+        }
+        Ok(cursors)
     }
 
-    async fn read_messages(&self, slot: Slot, after: EventId, limit: u32) -> Result<MessagePage, StoreError> {
-        let client = self.loader().await?;
-        let slot = slot_column(slot);
-        let end = planned(&client, END, slot).await?;
-        let end: Option<Uuid> = client.query_one(&end, &[&slot]).await?.try_get(0)?;
-        let statement = planned(&client, PAGE, slot).await?;
-        let rows = client.query(&statement, &[&slot, &event_column(after), &i64::from(limit)]).await?;
-        let is_message = i16::from(u8::from(EventKind::Message));
-        let (mut messages, mut read_to) = (Vec::new(), after);
+    /// The events of these topics among at most `limit` after `after`, without imported ones.
+    pub async fn topic_page(
+        &self,
+        owned: (Slot, Epoch),
+        after: EventId,
+        limit: u32,
+        topics: &[Topic],
+    ) -> Result<WebhookPage, StoreError> {
+        let (mut page, rows) = self.webhook_rows(PAGE, owned, after, limit, &[]).await?;
         for row in &rows {
-            read_to = event_from(row.try_get(0)?);
-            if row.try_get::<_, i16>(1)? == is_message && ImportKey::id_in(row.try_get(4)?).is_none() {
-                let (conversation, seq) = (conversation_from(row.try_get(2)?), Seq::new(counter(row.try_get(3)?)));
-                messages.push(LoggedMessage { event: read_to, conversation, seq, trace: None });
+            let kind = u8::try_from(row.try_get::<_, i16>(3)?).map_err(|_| StoreError::Unreadable("kind"))?;
+            if let Some(topic) = Topic::of_stored(EventKind::from(kind), row.try_get(5)?)
+                && topics.contains(&topic)
+                && ImportKey::id_in(row.try_get(4)?).is_none()
+            {
+                page.items.push(item(row, WebhookSubject::Topic(topic))?);
             }
         }
-        let is_part = u32::try_from(rows.len()).is_ok_and(|rows| rows >= limit);
-        let reach = if is_part { PageReach::Part } else { PageReach::End };
-        if let (PageReach::End, Some(end)) = (reach, end) {
-            read_to = read_to.max(event_from(end));
-        }
-        Ok(MessagePage { messages, read_to, reach })
+        Ok(page)
     }
+
+    /// Returns a row for each event, and an empty page that covers them. Only for the slot's owner, as [`Store::log_page`].
+    pub(super) async fn webhook_rows(
+        &self,
+        sql: &str,
+        (slot, epoch): (Slot, Epoch),
+        after: EventId,
+        limit: u32,
+        more: &[&(dyn ToSql + Sync)],
+    ) -> Result<(WebhookPage, Vec<Row>), StoreError> {
+        let reading = async {
+            let (client, number) = (self.loader().await?, slot_column(slot));
+            let end = planned(&client, END, number).await?;
+            let end: Option<Uuid> = client.query_one(&end, &[&number]).await?.try_get(0)?;
+            let statement = planned(&client, sql, number).await?;
+            let first: [&(dyn ToSql + Sync); 3] = [&number, &event_column(after), &i64::from(limit)];
+            let rows = client.query(&statement, &[&first, more].concat()).await?;
+            drop(client);
+            // After it: who is the owner at this epoch now was it when the page was read.
+            if self.owned(&[(slot, epoch)]).await?.is_empty() { Err(StoreError::NotOwner) } else { Ok((end, rows)) }
+        };
+        let (end, rows) =
+            tokio::time::timeout(LOG_READ_TIMEOUT, reading).await.map_err(|_| StoreError::Unavailable(None))??;
+        let last = rows.last().map(|row| row.try_get::<_, Uuid>(0)).transpose()?.map_or(after, event_from);
+        let (read_to, reach) = if rows.len() < limit as usize {
+            (end.map_or(last, |end| last.max(event_from(end))), PageReach::End)
+        } else {
+            (last, PageReach::Part)
+        };
+        Ok((WebhookPage { items: Vec::new(), read_to, reach }, rows))
+    }
+}
+
+/// From a row that starts with id, conversation and seq.
+pub(super) fn item(row: &Row, subject: WebhookSubject) -> Result<WebhookItem, StoreError> {
+    Ok(WebhookItem {
+        event: event_from(row.try_get(0)?),
+        conversation: conversation_from(row.try_get(1)?),
+        seq: Seq::new(counter(row.try_get(2)?)),
+        subject,
+        trace: None,
+    })
 }

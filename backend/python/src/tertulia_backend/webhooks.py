@@ -7,7 +7,7 @@ import re
 import time
 from collections.abc import Iterable
 from dataclasses import dataclass
-from typing import Any, Protocol
+from typing import Any, Protocol, TypedDict
 
 from .errors import InvalidWebhookError
 
@@ -18,14 +18,24 @@ class Headers(Protocol):
     def items(self) -> Iterable[tuple[str, str]]: ...
 
 
+class UnreadMessage(TypedDict):
+    """The `data` of `message.unread`. `message` is the first of a run of unread messages."""
+
+    user_id: str
+    conversation_id: str
+    unread: int
+    message: dict[str, Any]
+
+
 @dataclass(frozen=True)
 class Webhook:
     id: str
     """The same in every retry: skip ids that you have handled."""
     type: str
-    """One of `webhooks.events`, such as `message.created` or `report.created`. Later versions may add others."""
+    """One of the receiver's `events`, such as `message.edited` or `member.left`. Later versions may add others."""
     timestamp_ms: int
     data: dict[str, Any]
+    """For a change in a conversation, its event as in the history. For `message.unread`, an `UnreadMessage`."""
 
 
 class WebhookVerifier:

@@ -3,25 +3,34 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use tertulia_queue::JobStatus;
-use tertulia_shard_map::{Epoch, EventId, Slot, StoreId, UserId};
-use tokio::{sync::mpsc, task::JoinSet, time::sleep};
+use tertulia_shard_map::{Epoch, EventId, ShardMap, Slot, StoreId};
+use tertulia_wire::{Topic, cluster::APP_RULES};
+use tokio::{
+    sync::{mpsc, watch},
+    task::JoinSet,
+    time::sleep,
+};
 use tokio_util::sync::CancellationToken;
 
-use super::ledger::{Cursor, Due, Ledger, LedgerSettings, Lot, Reading};
+use super::{
+    follower::{Follower, Wanted},
+    ledger::{Cursor, Due, Ledger, LedgerSettings, Lot, Reading},
+};
 use crate::{
     clock,
     jobs::enqueue::{AT_ONCE, Ended, Enqueuer, OfferOutcome},
     log::lanes::Lanes,
     metrics as names,
-    store::{Consumer, MessagePage, Store, StoreError},
+    store::{Store, StoreError, WebhookPage, WebhookSubject},
 };
 
 const LOTS_AT_ONCE: usize = 64;
-const USERS_AT_ONCE: usize = 64;
 /// Parts of logs that are read at the same time: few, for lanes and fan-out read by the same connections.
 const READS_AT_ONCE: usize = 1;
 /// Events of one part.
 const PAGE_EVENTS: u32 = 500;
+/// Fewer, because each is compared with all members.
+const UNREAD_PAGE_EVENTS: u32 = 100;
 /// After a read that failed.
 const PAUSE_MS: i64 = 1_000;
 const TICK: Duration = Duration::from_millis(200);
@@ -36,7 +45,8 @@ pub(super) struct LedgerParts {
     pub settings: LedgerSettings,
     pub lots: mpsc::Receiver<Lot>,
     pub told: mpsc::UnboundedReceiver<WebhookInput>,
-    pub users: mpsc::Receiver<UserId>,
+    pub follower: Follower,
+    pub map: watch::Receiver<Option<Arc<ShardMap>>>,
     pub enqueuer: Enqueuer<Due>,
     pub outcomes: mpsc::Receiver<OfferOutcome<Due>>,
     pub stores: Arc<BTreeMap<StoreId, Store>>,
@@ -44,18 +54,31 @@ pub(super) struct LedgerParts {
 }
 
 struct Driver {
+    follower: Follower,
     ledger: Ledger,
+    map: watch::Receiver<Option<Arc<ShardMap>>>,
+    /// This follower's share of the gauge of pending webhooks.
+    counted: usize,
     enqueuer: Enqueuer<Due>,
     stores: Arc<BTreeMap<StoreId, Store>>,
     lanes: Lanes,
-    reads: JoinSet<(Reading, Result<MessagePage, StoreError>)>,
+    reads: JoinSet<(Reading, Result<WebhookPage, StoreError>)>,
 }
 
 /// Runs until `stop`.
 pub(super) async fn run(parts: LedgerParts, stop: CancellationToken) -> anyhow::Result<()> {
-    let LedgerParts { settings, mut lots, mut told, mut users, enqueuer, mut outcomes, stores, lanes } = parts;
-    let mut driver = Driver { ledger: Ledger::new(settings), enqueuer, stores, lanes, reads: JoinSet::new() };
-    let (mut received, mut seen) = (Vec::new(), Vec::new());
+    let LedgerParts { settings, mut lots, mut told, follower, map, enqueuer, mut outcomes, stores, lanes } = parts;
+    let mut driver = Driver {
+        follower,
+        ledger: Ledger::new(settings),
+        map,
+        counted: 0,
+        enqueuer,
+        stores,
+        lanes,
+        reads: JoinSet::new(),
+    };
+    let mut received = Vec::new();
     loop {
         tokio::select! {
             biased;
@@ -77,17 +100,6 @@ pub(super) async fn run(parts: LedgerParts, stop: CancellationToken) -> anyhow::
                     driver.ledger.committed(lot, now_ms);
                 }
             }
-            Some(user) = users.recv() => {
-                seen.push(user);
-                while seen.len() < USERS_AT_ONCE && let Ok(user) = users.try_recv() {
-                    seen.push(user);
-                }
-                for user in seen.drain(..) {
-                    if !driver.ledger.first_seen(user) {
-                        metrics::counter!(names::WEBHOOK_USERS_FORGOTTEN_TOTAL).increment(1);
-                    }
-                }
-            }
             () = sleep(TICK) => {}
         }
         driver.proceed();
@@ -107,8 +119,8 @@ impl Driver {
         match self.enqueuer.ended(outcome, clock::unix_ms()) {
             Ended::Queued(statuses) => {
                 for (due, status) in statuses {
-                    if let (Due::Message(slot, message), JobStatus::Final) = (due, status) {
-                        self.ledger.is_final(slot, message.event);
+                    if status == JobStatus::Final {
+                        self.ledger.is_final(due.slot, due.item);
                     }
                 }
             }
@@ -116,7 +128,7 @@ impl Driver {
         }
     }
 
-    fn read(&mut self, (reading, page): (Reading, Result<MessagePage, StoreError>)) {
+    fn read(&mut self, (reading, page): (Reading, Result<WebhookPage, StoreError>)) {
         let Reading { slot, epoch, store, .. } = reading;
         match page {
             Ok(page) => self.ledger.page(slot, epoch, page, clock::unix_ms()),
@@ -130,17 +142,34 @@ impl Driver {
     /// Whatever may be done now.
     fn proceed(&mut self) {
         let now_ms = clock::unix_ms();
-        self.enqueuer.offer(now_ms, || self.ledger.due(now_ms, AT_ONCE));
+        self.enqueuer.offer(now_ms, || {
+            let mut due = self.ledger.due(now_ms, AT_ONCE);
+            // A worker of an earlier release could not read the other jobs. They stay open.
+            if self.map.borrow().as_ref().is_none_or(|map| map.level() < APP_RULES) {
+                due.retain(|due| due.item.subject == WebhookSubject::Topic(Topic::MessageCreated));
+            }
+            due
+        });
         for Cursor { slot, epoch, store, event } in self.ledger.take_cursors() {
             if let Some(lane) = self.lanes.of(store, slot) {
-                lane.advance_cursor(slot, epoch, Consumer::Webhook, event);
+                lane.advance_cursor(slot, epoch, self.follower.consumer, event);
             }
         }
         for reading in self.ledger.readings(now_ms, READS_AT_ONCE.saturating_sub(self.reads.len())) {
             let Reading { slot, epoch, store, after } = reading;
             let Some(store) = self.stores.get(&store).cloned() else { continue };
-            self.reads.spawn(async move { (reading, store.message_page(slot, epoch, after, PAGE_EVENTS).await) });
+            let wanted = self.follower.wanted.clone();
+            self.reads.spawn(async move {
+                let page = match wanted {
+                    Wanted::Topics(topics) => store.topic_page((slot, epoch), after, PAGE_EVENTS, &topics).await,
+                    Wanted::Unread { after_ms } => {
+                        store.unread_page((slot, epoch), after, UNREAD_PAGE_EVENTS, now_ms - after_ms).await
+                    }
+                };
+                (reading, page)
+            });
         }
-        metrics::gauge!(names::WEBHOOKS_WAITING).set((self.ledger.len() + self.ledger.users()) as f64);
+        metrics::gauge!(names::WEBHOOKS_WAITING).increment(self.ledger.len() as f64 - self.counted as f64);
+        self.counted = self.ledger.len();
     }
 }

@@ -1,16 +1,21 @@
 //! Tracks the pending webhooks of each slot's log. Pure: it takes the time and events, and returns what is due.
 //!
-//! A message is *open* from when it is seen in the log until the queue reports its job as final. An open message is
+//! An item is *open* from when it is seen in the log until the queue reports its job as final. An open item is
 //! offered repeatedly: soon at first, so that the cursor follows closely, then at growing intervals.
 //!
-//! Invariant: every message in a slot's log up to `read_to` is open or has a final job. Later messages are reported as
+//! Invariant: every item in a slot's log up to `read_to` is open or has a final job. Later items are reported as
 //! they commit, unless [`Slate::is_behind`] says that the log must be read.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use tertulia_shard_map::{Epoch, EventId, Slot, StoreId, UserId};
+use tertulia_shard_map::{Epoch, EventId, Slot, StoreId};
 
-use crate::store::{LoggedMessage, MessagePage, PageReach};
+use crate::store::{PageReach, WebhookItem, WebhookPage, WebhookSubject};
+
+/// A delayed ledger reads a busy log at least so often.
+const READ_EVERY_MS_MAX: i64 = 10_000;
+
+type Key = (EventId, WebhookSubject);
 
 /// Times in milliseconds.
 #[derive(Debug, Clone, Copy)]
@@ -19,11 +24,12 @@ pub struct LedgerSettings {
     pub ask_after_ms: i64,
     /// The longest time between two offers.
     pub offer_every_ms: i64,
-    /// Open messages of one slot.
+    /// Open items of one slot.
     pub slot_max: usize,
-    /// Open messages of all slots together.
-    pub messages_max: usize,
-    pub users_max: usize,
+    /// Open items of all slots together.
+    pub items_max: usize,
+    /// If above zero, items come only from reading the log, once their events are so old.
+    pub delay_ms: i64,
 }
 
 /// What was committed together in a slot.
@@ -33,17 +39,17 @@ pub struct Lot {
     pub epoch: Epoch,
     /// The newest entry of the log before these.
     pub previous: EventId,
-    /// The newest of these, whether it is a message or not.
+    /// The newest of these, whether it is an item or not.
     pub last: EventId,
     /// In order.
-    pub messages: Vec<LoggedMessage>,
+    pub items: Vec<WebhookItem>,
 }
 
 /// A webhook to offer to the queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Due {
-    Message(Slot, LoggedMessage),
-    User(UserId),
+pub struct Due {
+    pub slot: Slot,
+    pub item: WebhookItem,
 }
 
 /// A part of a slot's log that is to be read.
@@ -75,12 +81,12 @@ struct Slate {
     read_from_ms: i64,
     /// What the lane was told last.
     told: EventId,
-    open: BTreeMap<EventId, Open>,
+    open: BTreeMap<Key, Open>,
 }
 
 struct Open {
-    message: LoggedMessage,
-    /// Nothing between this place in the log and the message is a message.
+    item: WebhookItem,
+    /// No event between this place in the log and the item's has an item.
     before: EventId,
     due_ms: i64,
     wait_ms: i64,
@@ -96,12 +102,10 @@ impl Slate {
 pub struct Ledger {
     settings: LedgerSettings,
     slots: HashMap<Slot, Slate>,
-    timers: BTreeSet<(i64, Slot, EventId)>,
+    timers: BTreeSet<(i64, Slot, Key)>,
     behind: BTreeSet<Slot>,
     /// Slots of which the cursor may have moved.
     moved: BTreeSet<Slot>,
-    users: VecDeque<UserId>,
-    users_from_ms: i64,
 }
 
 impl Ledger {
@@ -112,19 +116,12 @@ impl Ledger {
             timers: BTreeSet::new(),
             behind: BTreeSet::new(),
             moved: BTreeSet::new(),
-            users: VecDeque::new(),
-            users_from_ms: 0,
         }
     }
 
-    /// How many messages are open.
+    /// How many items are open.
     pub fn len(&self) -> usize {
         self.timers.len()
-    }
-
-    /// The number of pending user webhooks.
-    pub fn users(&self) -> usize {
-        self.users.len()
     }
 
     /// The log goes to `last`, and everything up to `from` is handled.
@@ -148,8 +145,8 @@ impl Ledger {
 
     pub fn close(&mut self, slot: Slot) {
         let Some(slate) = self.slots.remove(&slot) else { return };
-        for (event, open) in slate.open {
-            self.timers.remove(&(open.due_ms, slot, event));
+        for (key, open) in slate.open {
+            self.timers.remove(&(open.due_ms, slot, key));
         }
         self.behind.remove(&slot);
         self.moved.remove(&slot);
@@ -157,10 +154,10 @@ impl Ledger {
 
     pub fn committed(&mut self, lot: Lot, now_ms: i64) {
         let Some(slate) = self.slots.get(&lot.slot).filter(|slate| slate.epoch == lot.epoch) else { return };
-        if slate.is_behind || lot.previous > slate.read_to {
+        if self.settings.delay_ms > 0 || slate.is_behind || lot.previous > slate.read_to {
             return self.fall_behind(lot.slot);
         }
-        if self.take(lot.slot, lot.messages, now_ms) {
+        if self.take(lot.slot, lot.items, now_ms) {
             self.advance(lot.slot, lot.last);
         }
     }
@@ -174,7 +171,7 @@ impl Ledger {
 
     /// What of the logs is to be read now. Each is then to be answered by [`Ledger::page`] or [`Ledger::not_read`].
     pub fn readings(&mut self, now_ms: i64, limit: usize) -> Vec<Reading> {
-        if self.timers.len() > self.settings.messages_max / 2 {
+        if self.timers.len() > self.settings.items_max / 2 {
             return Vec::new();
         }
         let mut readings = Vec::new();
@@ -194,14 +191,15 @@ impl Ledger {
         readings
     }
 
-    pub fn page(&mut self, slot: Slot, epoch: Epoch, page: MessagePage, now_ms: i64) {
+    pub fn page(&mut self, slot: Slot, epoch: Epoch, page: WebhookPage, now_ms: i64) {
         let Some(slate) = self.slots.get_mut(&slot).filter(|slate| slate.epoch == epoch) else { return };
         slate.is_reading = false;
-        let is_whole = self.take(slot, page.messages, now_ms);
+        let is_whole = self.take(slot, page.items, now_ms);
         if is_whole {
             self.advance(slot, page.read_to);
+            self.pause(slot, page.reach, now_ms);
         }
-        if !is_whole || page.reach == PageReach::Part || self.slots.get(&slot).is_some_and(|slate| slate.is_behind) {
+        if !is_whole || page.reach != PageReach::End || self.slots.get(&slot).is_some_and(|slate| slate.is_behind) {
             self.fall_behind(slot);
         }
     }
@@ -213,54 +211,36 @@ impl Ledger {
         self.fall_behind(slot);
     }
 
-    /// False where there is no room: then there is no user less than before.
-    pub fn first_seen(&mut self, user: UserId) -> bool {
-        let has_room = self.users.len() < self.settings.users_max;
-        if has_room {
-            self.users.push_back(user);
-        }
-        has_room
-    }
-
-    /// What is to be offered now, at most `limit`; messages each again after a while.
+    /// What is to be offered now, at most `limit`. Each is due again after a while.
     pub fn due(&mut self, now_ms: i64, limit: usize) -> Vec<Due> {
-        let users = if self.users_from_ms <= now_ms { self.users.len().min(limit / 2) } else { 0 };
-        let mut due: Vec<Due> = self.users.drain(..users).map(Due::User).collect();
+        let mut due = Vec::new();
         while due.len() < limit && self.timers.first().is_some_and(|(at_ms, ..)| *at_ms <= now_ms) {
-            let Some((_, slot, event)) = self.timers.pop_first() else { break };
-            let Some(open) = self.slots.get_mut(&slot).and_then(|slate| slate.open.get_mut(&event)) else { continue };
+            let Some((_, slot, key)) = self.timers.pop_first() else { break };
+            let Some(open) = self.slots.get_mut(&slot).and_then(|slate| slate.open.get_mut(&key)) else { continue };
             open.due_ms = now_ms + open.wait_ms;
             open.wait_ms = (2 * open.wait_ms).min(self.settings.offer_every_ms);
-            self.timers.insert((open.due_ms, slot, event));
-            due.push(Due::Message(slot, open.message));
+            self.timers.insert((open.due_ms, slot, key));
+            due.push(Due { slot, item: open.item });
         }
         due
     }
 
     /// The offer was not taken: once more, a little later.
     pub fn not_taken(&mut self, due: &[Due], at_ms: i64) {
-        for due in due.iter().rev() {
-            match *due {
-                Due::User(user) => {
-                    self.users.push_front(user);
-                    self.users_from_ms = at_ms;
-                }
-                Due::Message(slot, LoggedMessage { event, .. }) => {
-                    let open = self.slots.get_mut(&slot).and_then(|slate| slate.open.get_mut(&event));
-                    let Some(open) = open else { continue };
-                    self.timers.remove(&(open.due_ms, slot, event));
-                    (open.due_ms, open.wait_ms) = (at_ms, self.settings.ask_after_ms);
-                    self.timers.insert((at_ms, slot, event));
-                }
-            }
+        for &Due { slot, item } in due {
+            let key = (item.event, item.subject);
+            let Some(open) = self.slots.get_mut(&slot).and_then(|slate| slate.open.get_mut(&key)) else { continue };
+            self.timers.remove(&(open.due_ms, slot, key));
+            (open.due_ms, open.wait_ms) = (at_ms, self.settings.ask_after_ms);
+            self.timers.insert((at_ms, slot, key));
         }
     }
 
-    /// The queue says that the message's job is final.
-    pub fn is_final(&mut self, slot: Slot, event: EventId) {
-        let Some(slate) = self.slots.get_mut(&slot) else { return };
-        if let Some(open) = slate.open.remove(&event) {
-            self.timers.remove(&(open.due_ms, slot, event));
+    /// The queue says that the item's job is final.
+    pub fn is_final(&mut self, slot: Slot, item: WebhookItem) {
+        let key = (item.event, item.subject);
+        if let Some(open) = self.slots.get_mut(&slot).and_then(|slate| slate.open.remove(&key)) {
+            self.timers.remove(&(open.due_ms, slot, key));
             self.moved.insert(slot);
         }
     }
@@ -279,24 +259,41 @@ impl Ledger {
         cursors
     }
 
-    /// Opens these messages, as far as they are new. False where there is no room for one: the log is not seen any farther then.
-    fn take(&mut self, slot: Slot, messages: Vec<LoggedMessage>, now_ms: i64) -> bool {
-        let LedgerSettings { ask_after_ms, slot_max, messages_max, .. } = self.settings;
+    /// Opens these items, as far as they are new. False where there is no room for one: the log is not seen any farther then.
+    fn take(&mut self, slot: Slot, items: Vec<WebhookItem>, now_ms: i64) -> bool {
+        let LedgerSettings { ask_after_ms, slot_max, items_max, .. } = self.settings;
         let Some(slate) = self.slots.get_mut(&slot) else { return false };
-        for message in messages {
-            if message.event <= slate.read_to {
+        // An event's items are opened together, even beyond the bounds.
+        for of_event in items.chunk_by(|one, next| one.event == next.event) {
+            let event = of_event[0].event;
+            if event <= slate.read_to {
                 continue;
             }
-            if slate.open.len() >= slot_max || self.timers.len() >= messages_max {
+            if slate.open.len() >= slot_max || self.timers.len() >= items_max {
                 self.fall_behind(slot);
                 return false;
             }
-            let open = Open { message, before: slate.read_to, due_ms: now_ms, wait_ms: ask_after_ms };
-            slate.read_to = message.event;
-            slate.open.insert(message.event, open);
-            self.timers.insert((now_ms, slot, message.event));
+            for &item in of_event {
+                let open = Open { item, before: slate.read_to, due_ms: now_ms, wait_ms: ask_after_ms };
+                slate.open.insert((event, item.subject), open);
+                self.timers.insert((now_ms, slot, (event, item.subject)));
+            }
+            slate.read_to = event;
         }
         true
+    }
+
+    /// Leaves the log alone until its next event can be old enough.
+    fn pause(&mut self, slot: Slot, reach: PageReach, now_ms: i64) {
+        let delay_ms = self.settings.delay_ms;
+        let next_ms = match reach {
+            PageReach::Part => return,
+            PageReach::End => now_ms,
+            PageReach::Before { created_at_ms } => created_at_ms,
+        };
+        if let Some(slate) = self.slots.get_mut(&slot) {
+            slate.read_from_ms = (next_ms + delay_ms).max(now_ms + (delay_ms / 10).min(READ_EVERY_MS_MAX));
+        }
     }
 
     fn advance(&mut self, slot: Slot, to: EventId) {

@@ -1,170 +1,162 @@
-//! Webhooks: tracks what still has to be sent to the app's back end.
+//! Durable webhooks (ADR 45). Each has a record in a slot, and the slot's owner offers it to the queue until it is final.
 //!
-//! - [`ledger`] (pure) receives what lanes commit and decides what is due. Due items are offered to the workers' queue.
-//! - The [`driver`] feeds it, reads the slots' logs on request, and has the lanes write each slot's cursor.
+//! - For an event, the record is the log. Each [`follower`] has a [`ledger`] (pure), which decides what is due, and a
+//!   [`driver`], which feeds it, reads the logs, and has the lanes write its cursors.
+//! - For anything else it is a row: see [`rows`].
 //!
-//! Invariant: a slot's cursor passes a message only when its job is final. The slot's fenced lane writes the cursor, so
-//! Redis may lose everything and the next owner continues from there. A slot without a cursor starts at the end of its
-//! log, which is recorded with the next commit.
+//! Invariant: a cursor passes an event only when its jobs are final. The slot's fenced lane writes the cursor, so Redis
+//! may lose everything and the next owner continues from there. A slot without a cursor starts at the end of its log.
 //!
-//! Nothing here delays a message's acknowledgement. Not here: ordering, and message content, which a worker fetches
-//! from the owner.
+//! Nothing here delays a message's acknowledgement. Not here: ordering, and content, which a worker fetches from the owner.
 
 mod driver;
+mod follower;
 mod ledger;
+mod rows;
 
 use std::{collections::BTreeMap, sync::Arc};
 
 use tertulia_connect::RedisClient;
-use tertulia_queue::{Job, QueueName};
-use tertulia_runtime::tasks::{Supervisor, TaskSpec};
-use tertulia_shard_map::{EventId, Slot, StoreId, UserId};
-use tertulia_wire::{EventKind, WebhookJob, cluster::DeliverEntry, encode_job};
-use tokio::sync::mpsc;
+use tertulia_queue::BestEffort;
+use tertulia_runtime::{
+    config::Config,
+    tasks::{Supervisor, TaskSpec},
+};
+use tertulia_shard_map::{ShardMap, Slot, StoreId, UserId};
+use tertulia_wire::WebhookJob;
+use tokio::sync::{mpsc, watch};
 
-pub use self::ledger::LedgerSettings;
 use self::{
     driver::{LedgerParts, WebhookInput, run},
-    ledger::{Due, Lot},
+    follower::{Follower, Wanted, followers},
+    ledger::{LedgerSettings, Lot},
 };
+pub use self::{follower::event_consumers, rows::RowWebhooks};
 use crate::{
     jobs::enqueue::{Enqueuer, Offered},
     log::{append::Committed, lanes::Lanes},
     metrics as names,
-    store::{LoggedMessage, Store, TakenSlot, entry::LogEntry},
+    store::{Consumer, Store, StoreError, StoredCursors, TakenSlot},
 };
 
-/// The most queued batches. Further ones are read from the store later.
+/// The most queued batches of a follower. Further ones are read from the store later.
 const LOTS: usize = 1024;
-/// The most queued user webhooks. Further ones are dropped.
-const USERS: usize = 1024;
-
-const OFFERED: Offered<Due> = Offered {
-    name: "webhooks",
-    queue: QueueName::Webhook,
-    job,
-    offered_total: names::WEBHOOKS_OFFERED_TOTAL,
-    failures_total: names::WEBHOOK_OFFER_FAILURES_TOTAL,
-};
-
-fn job(due: &Due) -> Job {
-    let job = match *due {
-        Due::Message(_, LoggedMessage { event, conversation, seq, trace }) => {
-            tracing::debug!(trace_id = trace.map(tracing::field::display), %event, "enqueueing webhook");
-            WebhookJob::MessageCreated { conversation, seq, event, trace }
-        }
-        Due::User(user) => WebhookJob::UserFirstSeen { user },
-    };
-    Job { id: job.id(), payload: encode_job(&job) }
-}
+/// The most pending webhooks of a follower, per slot and per node. Further ones wait in the logs.
+const SLOT_MAX: usize = 1_000;
+const ITEMS_MAX: usize = 50_000;
+/// Most jobs are final by then.
+const ASK_AFTER_MS: i64 = 1_000;
 
 /// What webhooks work with.
 pub struct WebhookParts {
     pub stores: Arc<BTreeMap<StoreId, Store>>,
     pub lanes: Lanes,
     pub redis: RedisClient,
-    pub settings: LedgerSettings,
-    /// The events for which webhooks are sent.
-    pub wanted: Wanted,
+    pub map: watch::Receiver<Option<Arc<ShardMap>>>,
+    pub best_effort: BestEffort,
 }
 
-/// Which of the nodes' webhook events are enabled.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Wanted {
-    pub messages: bool,
-    pub users: bool,
-}
-
-/// The handle of the webhook service. Cheap to clone. Reports are consumed at once. The default sends nothing.
+/// The handle of the webhook service. Cheap to clone; the default sends nothing.
 #[derive(Clone, Default)]
 pub struct WebhooksHandle {
-    messages: Option<Tell>,
-    users: Option<mpsc::Sender<UserId>>,
+    followers: Arc<[FollowerHandle]>,
+    best_effort: BestEffort,
 }
 
-#[derive(Clone)]
-struct Tell {
+struct FollowerHandle {
+    follower: Follower,
     lots: mpsc::Sender<Lot>,
     /// Bounded by the changes of the map, and by one for each lot that found no room.
     control: mpsc::UnboundedSender<WebhookInput>,
 }
 
-/// Starts the tasks, if any event is enabled.
-pub fn start(parts: WebhookParts, supervisor: &Supervisor) -> WebhooksHandle {
-    let WebhookParts { stores, lanes, redis, settings, wanted } = parts;
-    if !wanted.messages && !wanted.users {
-        return WebhooksHandle::default();
-    }
-    let (lots, received) = mpsc::channel(LOTS);
-    let (control, told) = mpsc::unbounded_channel();
-    let (users, seen) = mpsc::channel(USERS);
-    let (enqueuer, outcomes) = Enqueuer::start(OFFERED, redis, supervisor);
-    let parts = LedgerParts { settings, lots: received, told, users: seen, enqueuer, outcomes, stores, lanes };
-    supervisor.spawn(TaskSpec::fatal("webhooks"), run(parts, supervisor.token()));
-    WebhooksHandle { messages: wanted.messages.then_some(Tell { lots, control }), users: wanted.users.then_some(users) }
+/// Starts the tasks of each follower.
+pub fn start(config: &Config, parts: WebhookParts, supervisor: &Supervisor) -> WebhooksHandle {
+    let start = |follower: Follower| {
+        let (lots, received) = mpsc::channel(LOTS);
+        let (control, told) = mpsc::unbounded_channel();
+        let offered = Offered {
+            name: "webhooks",
+            queue: follower.queue,
+            job: follower::job,
+            offered_total: names::WEBHOOKS_OFFERED_TOTAL,
+            failures_total: names::WEBHOOK_OFFER_FAILURES_TOTAL,
+        };
+        let (enqueuer, outcomes) = Enqueuer::start(offered, parts.redis.clone(), supervisor);
+        let settings = LedgerSettings {
+            ask_after_ms: ASK_AFTER_MS,
+            offer_every_ms: i64::try_from(config.queue.resweep_ms).unwrap_or(i64::MAX),
+            slot_max: SLOT_MAX,
+            items_max: ITEMS_MAX,
+            delay_ms: match follower.wanted {
+                Wanted::Topics(_) => 0,
+                Wanted::Unread { after_ms } => after_ms,
+            },
+        };
+        let parts = LedgerParts {
+            follower: follower.clone(),
+            settings,
+            lots: received,
+            told,
+            enqueuer,
+            outcomes,
+            stores: parts.stores.clone(),
+            lanes: parts.lanes.clone(),
+            map: parts.map.clone(),
+        };
+        supervisor.spawn(TaskSpec::fatal(follower.consumer.as_str()), run(parts, supervisor.token()));
+        FollowerHandle { follower, lots, control }
+    };
+    WebhooksHandle { followers: followers(config).into_iter().map(start).collect(), best_effort: parts.best_effort }
 }
 
 impl WebhooksHandle {
-    /// Call it before the slot's lane is opened. If the slot has no webhook cursor yet, returns the position that the
-    /// lane must record.
-    pub fn open(&self, taken: &TakenSlot, store: StoreId) -> Option<EventId> {
-        let tell = self.messages.as_ref()?;
-        let from = taken.webhook_cursor.unwrap_or(taken.last_entry);
-        tell.control(WebhookInput::Open { slot: taken.slot, epoch: taken.epoch, store, from, last: taken.last_entry });
-        taken.webhook_cursor.is_none().then_some(from)
+    /// Reads the cursors of slots that were just taken over.
+    pub async fn cursors(&self, store: &Store, taken: &[TakenSlot]) -> Result<StoredCursors, StoreError> {
+        if self.followers.is_empty() { Ok(StoredCursors::default()) } else { store.cursors(taken).await }
+    }
+
+    /// Call it before the slot's lane is opened. Returns the consumers without a cursor, for which the lane must record
+    /// the log's end.
+    pub fn open(&self, taken: &TakenSlot, store: StoreId, cursors: &StoredCursors) -> Vec<Consumer> {
+        let TakenSlot { slot, epoch, last_entry: last, .. } = *taken;
+        let mut new = Vec::new();
+        for handle in self.followers.iter() {
+            let cursor = cursors.get(slot, handle.follower.consumer);
+            handle.control(WebhookInput::Open { slot, epoch, store, from: cursor.unwrap_or(last), last });
+            new.extend(cursor.is_none().then_some(handle.follower.consumer));
+        }
+        new
     }
 
     pub fn close(&self, slot: Slot) {
-        if let Some(tell) = &self.messages {
-            tell.control(WebhookInput::Close(slot));
+        for handle in self.followers.iter() {
+            handle.control(WebhookInput::Close(slot));
         }
     }
 
     /// Reports committed batches. Each slot's must be complete and in order.
     pub fn committed(&self, groups: &[Committed]) {
-        let Some(tell) = &self.messages else { return };
-        for group in groups {
-            if let Err(error) = tell.lots.try_send(lot(group)) {
-                let lot = error.into_inner();
-                tell.control(WebhookInput::Missed { slot: lot.slot, epoch: lot.epoch });
+        for handle in self.followers.iter() {
+            for group in groups {
+                if handle.lots.try_send(handle.follower.lot(group)).is_err() {
+                    handle.control(WebhookInput::Missed { slot: group.slot, epoch: group.epoch });
+                }
             }
         }
     }
 
-    /// Committed: this user is new. Forgotten where too many wait, or where this process ends before the queue has it.
+    /// Reports a new user. Best effort.
     pub fn first_seen(&self, user: UserId) {
-        if let Some(users) = &self.users
-            && users.try_send(user).is_err()
-        {
+        if !self.best_effort.send(WebhookJob::UserFirstSeen { user }) {
             metrics::counter!(names::WEBHOOK_USERS_FORGOTTEN_TOTAL).increment(1);
         }
     }
 }
 
-impl Tell {
-    fn control(&self, told: WebhookInput) {
-        // At the stop of the process nobody is left to be told.
-        let _ = self.control.send(told);
-    }
-}
-
-fn lot(group: &Committed) -> Lot {
-    let message = |entry: &LogEntry| match &entry.entry {
-        DeliverEntry::Event(event) if event.record.kind == EventKind::Message && !event.record.is_imported() => {
-            Some(LoggedMessage {
-                event: event.record.id,
-                conversation: event.record.conversation,
-                seq: event.record.seq,
-                trace: event.trace,
-            })
-        }
-        _ => None,
-    };
-    Lot {
-        slot: group.slot,
-        epoch: group.epoch,
-        previous: group.previous,
-        last: group.entries.last().map_or(group.previous, LogEntry::id),
-        messages: group.entries.iter().filter_map(message).collect(),
+impl FollowerHandle {
+    fn control(&self, input: WebhookInput) {
+        // It fails only while the process stops.
+        let _ = self.control.send(input);
     }
 }

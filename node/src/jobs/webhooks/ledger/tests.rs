@@ -1,9 +1,10 @@
-use tertulia_shard_map::{ConversationId, Seq};
+use tertulia_shard_map::{ConversationId, Seq, UserId};
+use tertulia_wire::Topic;
 
 use super::*;
 
 const SETTINGS: LedgerSettings =
-    LedgerSettings { ask_after_ms: 1_000, offer_every_ms: 3_000, slot_max: 4, messages_max: 6, users_max: 2 };
+    LedgerSettings { ask_after_ms: 1_000, offer_every_ms: 3_000, slot_max: 4, items_max: 6, delay_ms: 0 };
 const SLOT: Slot = Slot::new(3);
 const OTHER: Slot = Slot::new(4);
 const EPOCH: Epoch = Epoch::new(7);
@@ -13,18 +14,24 @@ fn id(number: u128) -> EventId {
     EventId::from_u128(number)
 }
 
-fn message(number: u128) -> LoggedMessage {
+fn item(number: u128) -> WebhookItem {
     let (conversation, seq) = (ConversationId::from_u128(9), Seq::new(number as u64));
-    LoggedMessage { event: id(number), conversation, seq, trace: None }
+    WebhookItem {
+        event: id(number),
+        conversation,
+        seq,
+        subject: WebhookSubject::Topic(Topic::MessageCreated),
+        trace: None,
+    }
 }
 
-fn lot(previous: u128, messages: &[u128], last: u128) -> Lot {
-    let messages = messages.iter().copied().map(message).collect();
-    Lot { slot: SLOT, epoch: EPOCH, previous: id(previous), last: id(last), messages }
+fn lot(previous: u128, items: &[u128], last: u128) -> Lot {
+    let items = items.iter().copied().map(item).collect();
+    Lot { slot: SLOT, epoch: EPOCH, previous: id(previous), last: id(last), items }
 }
 
-fn page(messages: &[u128], read_to: u128, reach: PageReach) -> MessagePage {
-    MessagePage { messages: messages.iter().copied().map(message).collect(), read_to: id(read_to), reach }
+fn page(items: &[u128], read_to: u128, reach: PageReach) -> WebhookPage {
+    WebhookPage { items: items.iter().copied().map(item).collect(), read_to: id(read_to), reach }
 }
 
 /// Handled up to 10, which is where the log ends.
@@ -35,11 +42,7 @@ fn ledger() -> Ledger {
 }
 
 fn due(ledger: &mut Ledger, now_ms: i64) -> Vec<u128> {
-    let number = |due: Due| match due {
-        Due::Message(_, message) => u128::from(message.seq.get()),
-        Due::User(_) => 0,
-    };
-    ledger.due(now_ms, 10).into_iter().map(number).collect()
+    ledger.due(now_ms, 10).into_iter().map(|due| u128::from(due.item.seq.get())).collect()
 }
 
 fn cursor(ledger: &mut Ledger) -> Option<EventId> {
@@ -58,17 +61,17 @@ fn a_message_is_offered_less_and_less_often_until_it_is_final_and_the_cursor_wai
     ledger.committed(lot(10, &[11, 13], 14), 0);
     assert_eq!(due(&mut ledger, 0), [11, 13]);
     assert!(due(&mut ledger, 999).is_empty());
-    ledger.is_final(SLOT, id(13));
+    ledger.is_final(SLOT, item(13));
     assert_eq!(cursor(&mut ledger), None, "11 is open");
     assert_eq!(due(&mut ledger, 1_000), [11]);
     assert!(due(&mut ledger, 2_999).is_empty());
     assert_eq!(due(&mut ledger, 3_000), [11]);
     assert_eq!(due(&mut ledger, 6_000), [11], "never less often than that");
-    ledger.is_final(SLOT, id(11));
+    ledger.is_final(SLOT, item(11));
     assert_eq!((cursor(&mut ledger), cursor(&mut ledger), ledger.len()), (Some(id(14)), None, 0));
     ledger.committed(lot(14, &[15], 15), 9_000);
     ledger.committed(lot(15, &[17], 17), 9_000);
-    ledger.is_final(SLOT, id(15));
+    ledger.is_final(SLOT, item(15));
     assert_eq!(cursor(&mut ledger), Some(id(15)));
     ledger.committed(lot(17, &[], 18), 9_000);
     assert_eq!(cursor(&mut ledger), None);
@@ -77,16 +80,12 @@ fn a_message_is_offered_less_and_less_often_until_it_is_final_and_the_cursor_wai
 #[test]
 fn an_offer_that_is_not_taken_is_made_again() {
     let mut ledger = ledger();
-    let (first, second) = (UserId::from_u128(1), UserId::from_u128(2));
-    assert!(ledger.first_seen(first) && ledger.first_seen(second));
-    assert!(!ledger.first_seen(first), "there is no room");
     ledger.committed(lot(10, &[11], 11), 0);
     let offered = ledger.due(0, 10);
-    assert_eq!(offered, [Due::User(first), Due::User(second), Due::Message(SLOT, message(11))]);
+    assert_eq!(offered, [Due { slot: SLOT, item: item(11) }]);
     ledger.not_taken(&offered, 500);
     assert!(ledger.due(499, 10).is_empty());
     assert_eq!(ledger.due(500, 10), offered);
-    assert_eq!(ledger.users(), 0, "the queue has them");
 }
 
 #[test]
@@ -106,7 +105,7 @@ fn after_a_take_over_the_log_is_read_from_the_cursor_and_what_is_committed_meanw
     ledger.page(SLOT, EPOCH, page(&[9, 11, 12], 12, PageReach::End), 100);
     ledger.committed(lot(11, &[12], 12), 100);
     assert_eq!((due(&mut ledger, 100), to_read(&mut ledger, 100)), (vec![9, 11, 12], vec![]));
-    ledger.is_final(SLOT, id(7));
+    ledger.is_final(SLOT, item(7));
     assert_eq!(cursor(&mut ledger), Some(id(8)));
 }
 
@@ -132,18 +131,18 @@ fn beyond_its_room_a_slot_waits_in_its_log_and_goes_on_where_it_stopped() {
     ledger.committed(lot(10, &[11, 12, 13, 14, 15, 16], 16), 0);
     assert_eq!((due(&mut ledger, 0), to_read(&mut ledger, 0)), (vec![11, 12, 13, 14], vec![]));
     ledger.committed(lot(16, &[17], 17), 0);
-    ledger.is_final(SLOT, id(12));
+    ledger.is_final(SLOT, item(12));
     assert!(to_read(&mut ledger, 0).is_empty());
-    ledger.is_final(SLOT, id(11));
+    ledger.is_final(SLOT, item(11));
     assert_eq!((cursor(&mut ledger), to_read(&mut ledger, 0)), (Some(id(12)), vec![id(14)]));
     ledger.page(SLOT, EPOCH, page(&[15, 16, 17], 17, PageReach::End), 0);
     assert_eq!(due(&mut ledger, 0), [15, 16]);
     for open in [13, 14, 15, 16] {
-        ledger.is_final(SLOT, id(open));
+        ledger.is_final(SLOT, item(open));
     }
     assert_eq!((cursor(&mut ledger), to_read(&mut ledger, 0)), (Some(id(16)), vec![id(16)]));
     ledger.page(SLOT, EPOCH, page(&[17], 18, PageReach::End), 0);
-    ledger.is_final(SLOT, id(17));
+    ledger.is_final(SLOT, item(17));
     assert_eq!((cursor(&mut ledger), ledger.len()), (Some(id(18)), 0));
 }
 
@@ -156,8 +155,37 @@ fn all_slots_share_a_bound_and_one_that_is_closed_takes_nothing_of_it() {
     assert_eq!((ledger.len(), to_read(&mut ledger, 0)), (6, vec![]));
     ledger.close(SLOT);
     assert_eq!((ledger.len(), to_read(&mut ledger, 0)), (2, vec![id(2)]));
-    ledger.is_final(SLOT, id(11));
+    ledger.is_final(SLOT, item(11));
     assert_eq!(cursor(&mut ledger), None);
     ledger.committed(lot(14, &[15], 15), 0);
     assert_eq!(ledger.len(), 2);
+}
+
+#[test]
+fn a_delayed_ledger_reads_an_event_when_it_is_old_enough() {
+    let mut ledger = Ledger::new(LedgerSettings { delay_ms: 5_000, ..SETTINGS });
+    ledger.open(SLOT, EPOCH, STORE, id(10), id(10));
+    ledger.committed(lot(10, &[], 12), 100);
+    assert_eq!((cursor(&mut ledger), to_read(&mut ledger, 100)), (None, vec![id(10)]));
+    ledger.page(SLOT, EPOCH, page(&[], 10, PageReach::Before { created_at_ms: 90 }), 100);
+    assert_eq!((to_read(&mut ledger, 5_089), to_read(&mut ledger, 5_090)), (vec![], vec![id(10)]));
+    ledger.page(SLOT, EPOCH, page(&[11], 11, PageReach::Before { created_at_ms: 91 }), 5_090);
+    assert_eq!(due(&mut ledger, 5_090), [11]);
+    assert_eq!((to_read(&mut ledger, 5_589), to_read(&mut ledger, 5_590)), (vec![], vec![id(11)]), "a tenth later");
+    ledger.page(SLOT, EPOCH, page(&[], 12, PageReach::End), 5_590);
+    assert!(to_read(&mut ledger, 99_000).is_empty(), "an idle log is not read");
+}
+
+#[test]
+fn the_cursor_passes_an_event_when_the_jobs_of_all_its_users_are_final() {
+    let unread = |user| WebhookItem { subject: WebhookSubject::UnreadBy(UserId::from_u128(user)), ..item(11) };
+    let mut ledger = ledger();
+    let items = (1..=5).map(unread).chain([item(12)]).collect();
+    ledger.page(SLOT, EPOCH, WebhookPage { items, read_to: id(12), reach: PageReach::End }, 0);
+    assert_eq!(due(&mut ledger, 0), [11; 5], "one more than the slot's bound");
+    for user in 1..=5 {
+        assert_eq!(cursor(&mut ledger), None);
+        ledger.is_final(SLOT, unread(user));
+    }
+    assert_eq!((cursor(&mut ledger), to_read(&mut ledger, 0)), (Some(id(11)), vec![id(11)]));
 }

@@ -1,0 +1,75 @@
+//! `[webhooks]`: requests to the app's back end.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+use tertulia_wire::WebhookEvent;
+
+use crate::config::WebhookSecret;
+
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct WebhooksConfig {
+    /// The URL of the receiver that has no name. `secret` and `events` apply only to that one.
+    pub url: Option<String>,
+    pub secret: Option<WebhookSecret>,
+    pub events: Vec<WebhookEvent>,
+    /// The timeout of one request to a receiver.
+    pub request_timeout_ms: u64,
+    /// How long a message is unread before `message.unread`.
+    pub unread_after_ms: u64,
+    pub receivers: BTreeMap<String, ReceiverConfig>,
+}
+
+/// `[webhooks.receivers.NAME]`
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ReceiverConfig {
+    pub url: String,
+    /// `None` only in a process that cannot read the secret's file.
+    #[serde(default)]
+    pub secret: Option<WebhookSecret>,
+    pub events: Vec<WebhookEvent>,
+}
+
+/// A receiver, with a name or without.
+#[derive(Clone, Copy)]
+pub struct WebhookReceiver<'a> {
+    pub name: Option<&'a str>,
+    pub url: &'a str,
+    pub secret: Option<&'a WebhookSecret>,
+    pub events: &'a [WebhookEvent],
+}
+
+impl Default for WebhooksConfig {
+    fn default() -> Self {
+        Self {
+            url: None,
+            secret: None,
+            events: WebhookEvent::DEFAULT.to_vec(),
+            request_timeout_ms: 10_000,
+            unread_after_ms: 900_000,
+            receivers: BTreeMap::new(),
+        }
+    }
+}
+
+impl WebhooksConfig {
+    pub(crate) fn all_receivers(&self) -> impl Iterator<Item = WebhookReceiver<'_>> {
+        let (secret, events) = (self.secret.as_ref(), self.events.as_slice());
+        let unnamed = self.url.as_deref().map(|url| WebhookReceiver { name: None, url, secret, events });
+        unnamed.into_iter().chain(self.receivers.iter().map(|(name, it)| WebhookReceiver {
+            name: Some(name.as_str()),
+            url: &it.url,
+            secret: it.secret.as_ref(),
+            events: &it.events,
+        }))
+    }
+}
+
+impl WebhookReceiver<'_> {
+    /// The full name of one of its keys, for error messages.
+    pub fn key(&self, key: &str) -> String {
+        self.name.map_or_else(|| format!("webhooks.{key}"), |name| format!("webhooks.receivers.{name}.{key}"))
+    }
+}
