@@ -1,0 +1,18 @@
+/** Reads chunks, and meanwhile appends what is new. */
+export class StreamWriter {
+    /** @param {(offset: number, text: string) => Promise<unknown>} append */
+    constructor(append: (offset: number, text: string) => Promise<unknown>);
+    /** Returns the whole text. Throws early if its message would be refused. */
+    write(chunks: Chunks): Promise<string>;
+    #private;
+}
+export type Chunks = Iterable<string | null | undefined> | AsyncIterable<string | null | undefined>;
+export type Stream = {
+    conversation_id: string;
+    sender_id: string;
+    temp_id: string;
+    offset: number;
+    text: string;
+    expires_in_ms: number;
+    thread?: string;
+};

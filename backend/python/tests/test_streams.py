@@ -1,0 +1,80 @@
+"""The stream writer, against a scripted server."""
+
+import itertools
+import json
+from collections.abc import Iterator
+from queue import Queue
+
+import pytest
+from conftest import Request, Response, Serve
+
+from tertulia_backend import ConflictError, Tertulia, streams
+
+
+class Server:
+    """Refuses the appends with these numbers, counted from 1."""
+
+    def __init__(self, refusals: dict[int, str]) -> None:
+        self.refusals, self.numbers = refusals, itertools.count(1)
+        self.appends: Queue[tuple[int, str]] = Queue()
+        self.others: list[str] = []
+
+    def __call__(self, request: Request) -> Response:
+        body = json.loads(request.body or "{}")
+        if "offset" not in body:
+            self.others.append(f"{request.method} {request.path.removeprefix('/v1/app/conversations/C')}")
+            return Response(201, json.dumps({"message": body}).encode()) if body else Response(204)
+        code = self.refusals.get(next(self.numbers))
+        self.appends.put((body["offset"], body["text"]))
+        return Response(409, json.dumps({"code": code}).encode()) if code else Response(204)
+
+    def expect(self, *appends: tuple[int, str]) -> None:
+        assert tuple(self.appends.get(timeout=60) for _ in appends) == appends
+
+
+@pytest.fixture(autouse=True)
+def quickly(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(streams, "_INTERVAL_S", 0.001)
+    monkeypatch.setattr(streams, "_KEEP_ALIVE_S", 3600)
+
+
+def test_a_stream_is_sent_again_after_a_gap_kept_alive_and_committed(
+    serve: Serve, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    server = Server({3: "conflict"})
+
+    def chunks() -> Iterator[str | None]:
+        yield "a😀"
+        server.expect((0, ""), (0, "a😀"))
+        yield None
+        yield "b"
+        server.expect((2, "b"), (0, "a😀b"))
+        monkeypatch.setattr(streams, "_KEEP_ALIVE_S", 0)
+        server.expect((3, ""))
+
+    message = Tertulia(serve(server), "key").stream("C", chunks(), as_user="bot", temp_id="t", custom={"a": 1})
+    assert dict(message) == {"content": "a😀b", "temp_id": "t", "custom": {"a": 1}}
+    assert server.others == ["POST /messages?as_user=bot"]
+
+
+def test_a_failed_condition_stops_reading_and_cancels(serve: Serve) -> None:
+    server, endless = Server({2: "conflict"}), itertools.chain("a", itertools.repeat(""))
+    with pytest.raises(ConflictError):
+        Tertulia(serve(server), "key").stream("C", endless, temp_id="a/b", if_last_message_no=4)
+    assert server.others == ["DELETE /streams/a%2Fb"]
+
+
+def test_a_temp_id_of_dots_does_not_delete_the_conversation(serve: Serve) -> None:
+    server = Server({1: "conflict"})
+    with pytest.raises(ConflictError):
+        Tertulia(serve(server), "key").stream("C", "a", temp_id="..")
+    assert server.others == []
+
+
+def test_too_much_text_cancels_and_too_many_streams_do_not(serve: Serve) -> None:
+    server = Server({1: "limit_reached"})
+    chat = Tertulia(serve(server), "key")
+    assert chat.stream("C", ["a", "b"])["content"] == "ab"
+    with pytest.raises(ValueError, match="16384 bytes"):
+        chat.stream("C", itertools.repeat("ñ" * 1000), temp_id="t")
+    assert server.others == ["POST /messages", "DELETE /streams/t"]

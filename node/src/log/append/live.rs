@@ -1,0 +1,117 @@
+//! Decides signals and streamed messages: who may send them, and who receives them. Nothing is written.
+
+use tertulia_shard_map::UserId;
+use tertulia_wire::{
+    Role,
+    client::{Signal, StreamDelta},
+    cluster::{Answer, Authority, DeliverLive, LiveAction, LiveCall, LivePush, Refusal, StreamPart},
+};
+
+use super::{
+    conversation::Conversation,
+    log::{Decision, Scene},
+    rights::Right,
+    streams::{Stream, Streams},
+};
+
+pub(super) fn decide(scene: &Scene<'_, '_>, streams: &mut Streams, call: &LiveCall) -> Result<Decision, Refusal> {
+    let (conversation, now_ms) = (&*scene.conversation, scene.moment.now_ms);
+    let is_outsider = call.authority == Authority::Member && conversation.member(call.user).is_none();
+    if is_outsider || conversation.last_seq.get() == 0 {
+        return Err(Refusal::NotFound);
+    }
+    match &call.action {
+        LiveAction::Signal { name, data, users } => {
+            allow_writing(conversation, call.user, call.authority)?;
+            let mut recipients: Vec<UserId> = match users {
+                Some(users) => users.iter().copied().filter(|user| conversation.member(*user).is_some()).collect(),
+                None if conversation.is_large() => {
+                    return Err(Refusal::NotAllowed("a signal in a large group needs `user_ids`".into()));
+                }
+                None => members(conversation),
+            };
+            recipients.retain(|user| !call.is_private || *user == call.user);
+            let (name, data) = (name.clone(), data.clone());
+            let signal = Signal { conversation_id: scene.id, sender_id: call.user, name, data };
+            Ok(deliver(call, LivePush::Signal(signal), recipients))
+        }
+        LiveAction::Append(part) => append(scene, streams, call, part),
+        LiveAction::Cancel { temp_id } => {
+            let Some(stream) = streams.end(scene.id, call.user, temp_id) else {
+                return Ok(Decision::Known(Answer::Live));
+            };
+            let last = StreamDelta { text: String::new(), expires_in_ms: 0, ..stream.delta(scene.id, 0, now_ms) };
+            Ok(deliver(call, LivePush::Delta(last), readers(conversation, &stream)))
+        }
+        LiveAction::List => {
+            let shown = streams.of(scene.id, now_ms).filter(|it| {
+                (!it.is_private || it.sender == call.user || call.authority == Authority::App)
+                    && allow_writing(conversation, it.sender, it.authority).is_ok()
+            });
+            Ok(Decision::Known(Answer::Streams(shown.map(|it| it.delta(scene.id, 0, now_ms)).collect())))
+        }
+    }
+}
+
+fn append(
+    scene: &Scene<'_, '_>,
+    streams: &mut Streams,
+    call: &LiveCall,
+    part: &StreamPart,
+) -> Result<Decision, Refusal> {
+    let conversation = &*scene.conversation;
+    // The message has overtaken this part.
+    if conversation.recent(call.user, &part.temp_id).is_some() {
+        return Ok(Decision::Known(Answer::Live));
+    }
+    allow_writing(conversation, call.user, call.authority)?;
+    if part.if_last_message_no.is_some_and(|expected| expected != conversation.message_no) {
+        return Err(Refusal::ConditionFailed { message_no: conversation.message_no });
+    }
+    let (stream, delta) = streams.append(scene.slot, call, part, scene.moment.now_ms)?;
+    stream.is_private |= call.is_private || conversation.is_large() || is_slowed(conversation, call);
+    Ok(deliver(call, LivePush::Delta(delta), readers(conversation, stream)))
+}
+
+/// Refuses as a message of this sender would be refused.
+fn allow_writing(conversation: &Conversation, sender: UserId, authority: Authority) -> Result<(), Refusal> {
+    conversation.require_open()?;
+    if authority == Authority::App {
+        return Ok(());
+    }
+    let role = conversation.member(sender).ok_or(Refusal::NotFound)?.role;
+    if conversation.is_closed() {
+        Err(Refusal::NotAllowed("the conversation is closed".into()))
+    } else if conversation.is_blocked() {
+        Err(Refusal::Blocked)
+    } else if role < conversation.lowest_role(Right::Write) {
+        Err(Refusal::NotAllowed("your role may not write in this group".into()))
+    } else {
+        Ok(())
+    }
+}
+
+/// With a stream that stays open, such a member could write without a pause.
+fn is_slowed(conversation: &Conversation, call: &LiveCall) -> bool {
+    call.authority == Authority::Member
+        && conversation.settings.get().is_some_and(|settings| settings.slow_mode_s > 0)
+        && conversation.member(call.user).is_some_and(|member| member.role == Role::Member)
+}
+
+fn members(conversation: &Conversation) -> Vec<UserId> {
+    conversation.present().map(|(user, _)| user).collect()
+}
+
+fn readers(conversation: &Conversation, stream: &Stream) -> Vec<UserId> {
+    if stream.is_private {
+        Vec::from_iter(conversation.member(stream.sender).map(|_| stream.sender))
+    } else {
+        members(conversation)
+    }
+}
+
+fn deliver(call: &LiveCall, push: LivePush, mut recipients: Vec<UserId>) -> Decision {
+    recipients.sort_unstable();
+    recipients.dedup();
+    Decision::Deliver(Box::new(DeliverLive { push, origin: call.origin, recipients }))
+}
