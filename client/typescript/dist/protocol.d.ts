@@ -106,6 +106,18 @@ export type EventFields = {
      * the server made it in its sender's name, so it marks nothing as read
      */
     on_behalf?: boolean | undefined;
+    /**
+     * a message that is never unread, and must cause no notification
+     */
+    silent?: boolean | undefined;
+    /**
+     * of a joining: the new members can read from this event on
+     */
+    first_seq?: number | undefined;
+    /**
+     * of a leaving: the app has deleted the conversation
+     */
+    deleted?: boolean | undefined;
     edited_at_ms?: number | undefined;
     deleted_at_ms?: number | undefined;
     reactions?: Reaction[] | undefined;
@@ -192,6 +204,41 @@ export type Row = {
     others_read_seq: number;
     settings_seq?: number | undefined;
     kept?: Kept | undefined;
+    /**
+     * all events up to this one were deleted
+     */
+    deleted_seq?: number | undefined;
+    preview?: RowPreview | undefined;
+};
+export type RowPreview = {
+    last_message?: Event | undefined;
+    type?: string | undefined;
+    picture_url?: string | undefined;
+    key?: string | undefined;
+    closed?: boolean | undefined;
+    unread_visible: number;
+    unread_mentions: number;
+};
+export type Signal = {
+    conversation_id: string;
+    sender_id: string;
+    name: string;
+    data?: Custom;
+};
+export type StreamDelta = {
+    conversation_id: string;
+    sender_id: string;
+    temp_id: string;
+    /**
+     * in Unicode code points
+     */
+    offset: number;
+    text: string;
+    thread?: string | undefined;
+    /**
+     * 0 if it was cancelled
+     */
+    expires_in_ms: number;
 };
 /**
  * A conversation's own fields, which all members share.
@@ -232,6 +279,30 @@ export type Settings = {
      */
     retention_messages: number;
     /**
+     * what the conversation is to the app
+     */
+    type: string;
+    /**
+     * members can read, and do nothing else
+     */
+    closed: boolean;
+    /**
+     * for members
+     */
+    closed_reason: string;
+    /**
+     * the seconds that a plain member must wait between messages
+     */
+    slow_mode_s: number;
+    /**
+     * what new members can read
+     */
+    history: "joined" | "all";
+    /**
+     * the app's key of a pair's further direct conversation
+     */
+    key?: string | undefined;
+    /**
      * of a direct conversation that a merge has closed
      */
     continued_in?: {
@@ -241,7 +312,7 @@ export type Settings = {
 };
 export type ConversationChange = {
     name?: string | undefined;
-    settings?: Partial<Omit<Settings, "seq" | "pinned" | "invitations" | "continued_in">> | undefined;
+    settings?: Partial<Omit<Settings, "type" | "seq" | "pinned" | "invitations" | "continued_in" | "key" | "closed" | "closed_reason">> | undefined;
     /**
      * id of a message
      */
@@ -268,6 +339,10 @@ export type Kept = {
      * hidden until there is an event after this one
      */
     hidden_seq: number;
+    /**
+     * the user has cleared the events up to this one
+     */
+    cleared_seq: number;
     marked_unread: boolean;
     muted_until_ms: number;
     draft: string;
@@ -304,6 +379,9 @@ export type Welcome = {
     in_large_group: boolean;
     ping_interval_ms: number;
     slots?: number | undefined;
+    level?: number | undefined;
+    users_open_direct?: boolean | undefined;
+    users_create_groups?: boolean | undefined;
     token_expires_in_ms?: number | undefined;
     limits: {
         frame_bytes: number;

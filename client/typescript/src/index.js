@@ -3,8 +3,8 @@
 export { Client } from "./client/client.js";
 export { CommandError, OutboxFull, StorageError } from "./errors.js";
 export { Conversation, isGroupEvent } from "./model/conversation.js";
-export { directConversationId, internalUserId, newUlid } from "./model/ids.js";
-export { mentionsIn } from "./model/mentions.js";
+export { APP_ID, directConversationId, internalUserId, isDirectBetween, newUlid } from "./model/ids.js";
+export { mentionsIn, mentionsUser } from "./model/mentions.js";
 export { readersOf } from "./model/progress.js";
 export { isEditable, lastEditable } from "./model/timeline.js";
 export { asyncStorage, memoryStorage, webStorage } from "./storage/storage.js";
@@ -40,5 +40,6 @@ export { asyncStorage, memoryStorage, webStorage } from "./storage/storage.js";
 /** @typedef {import("./protocol.js").Role} Role */
 /** @typedef {import("./protocol.js").Session} Session */
 /** @typedef {import("./protocol.js").Settings} Settings */
+/** @typedef {import("./protocol.js").Signal} Signal */
 /** @typedef {import("./storage/storage.js").AsyncStorageLike} AsyncStorageLike */
 /** @typedef {import("./storage/storage.js").KeyValueStorage} KeyValueStorage */

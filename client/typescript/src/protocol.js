@@ -67,6 +67,9 @@
  * @property {number} created_at_ms
  * @property {string} temp_id
  * @property {boolean} [on_behalf] the server made it in its sender's name, so it marks nothing as read
+ * @property {boolean} [silent] a message that is never unread, and must cause no notification
+ * @property {number} [first_seq] of a joining: the new members can read from this event on
+ * @property {boolean} [deleted] of a leaving: the app has deleted the conversation
  * @property {number} [edited_at_ms]
  * @property {number} [deleted_at_ms]
  * @property {Reaction[]} [reactions]
@@ -109,6 +112,32 @@
  * @property {number} others_read_seq
  * @property {number} [settings_seq]
  * @property {Kept} [kept]
+ * @property {number} [deleted_seq] all events up to this one were deleted
+ * @property {RowPreview} [preview]
+ */
+
+/**
+ * @typedef {object} RowPreview
+ * @property {Event} [last_message]
+ * @property {string} [type]
+ * @property {string} [picture_url]
+ * @property {string} [key]
+ * @property {boolean} [closed]
+ * @property {number} unread_visible
+ * @property {number} unread_mentions
+ */
+
+/** @typedef {{ conversation_id: string, sender_id: string, name: string, data?: Custom }} Signal */
+
+/**
+ * @typedef {object} StreamDelta
+ * @property {string} conversation_id
+ * @property {string} sender_id
+ * @property {string} temp_id
+ * @property {number} offset in Unicode code points
+ * @property {string} text
+ * @property {string} [thread]
+ * @property {number} expires_in_ms 0 if it was cancelled
  */
 
 /**
@@ -129,13 +158,20 @@
  * @property {"sending" | "reading"} disappear_from
  * @property {number} retention_days how long the server keeps events; 0: as long as the cluster does
  * @property {number} retention_messages how many of the newest messages it keeps; 0: as many as the cluster does
+ * @property {string} type what the conversation is to the app
+ * @property {boolean} closed members can read, and do nothing else
+ * @property {string} closed_reason for members
+ * @property {number} slow_mode_s the seconds that a plain member must wait between messages
+ * @property {"joined" | "all"} history what new members can read
+ * @property {string} [key] the app's key of a pair's further direct conversation
  * @property {{ conversation_id: string, user_ids: string[] }} [continued_in] of a direct conversation that a merge has closed
  */
 
 /**
  * @typedef {object} ConversationChange
  * @property {string} [name]
- * @property {Partial<Omit<Settings, "seq" | "pinned" | "invitations" | "continued_in">>} [settings]
+ * @property {Partial<Omit<Settings, "seq" | "pinned" | "invitations" | "continued_in" | "key" | "type" | "closed"
+ *   | "closed_reason">>} [settings]
  * @property {string} [pin] id of a message
  * @property {string} [unpin]
  * @property {{ code: string, expires_at_ms: number }} [invite]
@@ -150,6 +186,7 @@
  * @property {boolean} pinned
  * @property {boolean} archived
  * @property {number} hidden_seq hidden until there is an event after this one
+ * @property {number} cleared_seq the user has cleared the events up to this one
  * @property {boolean} marked_unread
  * @property {number} muted_until_ms
  * @property {string} draft
@@ -197,6 +234,9 @@
  * @property {boolean} in_large_group
  * @property {number} ping_interval_ms
  * @property {number} [slots]
+ * @property {number} [level]
+ * @property {boolean} [users_open_direct]
+ * @property {boolean} [users_create_groups]
  * @property {number} [token_expires_in_ms]
  * @property {{ frame_bytes: number, frame_envelopes: number, content_bytes: number, ciphertext_bytes: number,
  *   temp_id_bytes: number, commands_in_flight: number }} limits

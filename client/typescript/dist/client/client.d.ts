@@ -24,6 +24,11 @@ export class Client {
     schedule: Schedule;
     /** Search on the server. */
     search: Search;
+    /** What the cluster offers: `features.opensDirect`, `.createsGroups`, `.hasAppRules`. */
+    features: import("./features.js").Features;
+    signals: Signals;
+    /** Messages that are still being written: `streams.in(conversation)`, `streams.write(conversation, chunks)`. */
+    streams: import("./streams.js").Streams;
     get user(): import("../protocol.js").Profile;
     get userId(): string;
     /** `offline`, `connecting` or `online`. */
@@ -81,6 +86,8 @@ export class Client {
     conversation(id: string): import("../model/conversation.js").Conversation | null;
     /** The direct conversation with a user, which need not exist yet. */
     direct(userId: string | number): import("../model/conversation.js").Conversation;
+    /** The direct conversation that the back end has opened with this user and key; `null` until it is known. */
+    keyed(userId: string | number, key: string): import("../model/conversation.js").Conversation | null;
     /** What of a conversation is in the outbox, the oldest first. */
     outgoing(conversation: Conversation): import("./outbox.js").Outgoing[];
     /** Whether the outbox takes no more: what is added then is refused (`OutboxFull`). */
@@ -105,6 +112,8 @@ export class Client {
     preview(conversation: Conversation): import("../model/timeline.js").LineItem | import("../model/timeline.js").ChangeItem | import("../model/timeline.js").MessageItem | null;
     /** The server's sum until all rows are here; from then on it is kept here. */
     get unreadTotal(): number;
+    /** Unread messages without muted conversations, and without those that were deleted or have expired. */
+    get badge(): number;
     /** The name of a user; `undefined` while it is not known: `change` tells when it is. */
     nameOf(userId: string | number): string | undefined;
     /** A user's name that was come by in another way. */
@@ -112,6 +121,8 @@ export class Client {
     /** The conversation on screen; `null` for none. What is missing of it is fetched, and kept current. */
     show(conversation: Conversation | null): void;
     get shown(): import("../model/conversation.js").Conversation | null;
+    /** With `previews`: fetches all settings of a conversation that is not shown, and keeps them current. */
+    watchSettings(conversation: Conversation): void;
     /** Marks the shown conversation as read: up to and including `message`, or all of it that is held. */
     markRead(message?: Event | undefined): void;
     /**
@@ -125,10 +136,12 @@ export class Client {
     /**
      * @param {Conversation} conversation
      * @param {string | Content} content a text, or all fields of a message
-     * @param {{ tempId?: string }} [options] `tempId` where it must be known before: see `newTempId`
+     * @param {{ tempId?: string, ifLastMessageNo?: number }} [options] `tempId` where it must be known before: see `newTempId`.
+     *   With `ifLastMessageNo` it fails with `conflict` if somebody has written since that message
      */
-    send(conversation: Conversation, content: string | Content, { tempId }?: {
+    send(conversation: Conversation, content: string | Content, options?: {
         tempId?: string;
+        ifLastMessageNo?: number;
     }): Promise<import("./outbox.js").Outgoing>;
     /**
      * New content for a message of one's own. It takes the place of all of the old, but for `reply_to`, `attachments`,
@@ -173,6 +186,8 @@ export class Client {
      * @param {import("../protocol.js").KeptChange} change
      */
     keep(conversation: Conversation, change: import("../protocol.js").KeptChange): Promise<void>;
+    /** Removes the history so far from all of this user's devices, for good. The other members keep it. */
+    clear(conversation: Conversation): Promise<void>;
     /** What has failed is tried again, as something new. */
     retry(item: Outgoing): Promise<import("./outbox.js").Outgoing>;
     /** What has failed is forgotten. A group that was not made, or not joined, takes with it what was to be said there. */
@@ -186,6 +201,24 @@ export class Client {
      * @param {boolean} blocked
      */
     setBlocked(userId: string | number, blocked: boolean): Promise<void>;
+    /**
+     * A page of those who have reacted to a message.
+     * @param {Conversation} conversation
+     * @param {Event} message
+     * @param {{ emoji?: string, after?: string, limit?: number }} [options] `after` is the last user of the page before
+     * @returns {Promise<{ users: { user_id: string, emojis: string[] }[], has_more: boolean }>}
+     */
+    reactors(conversation: Conversation, message: Event, options?: {
+        emoji?: string;
+        after?: string;
+        limit?: number;
+    }): Promise<{
+        users: {
+            user_id: string;
+            emojis: string[];
+        }[];
+        has_more: boolean;
+    }>;
     /**
      * Any command of docs/reference/protocol.md that makes no event. Resolves with the reply's data.
      * @param {string} type
@@ -203,3 +236,4 @@ export type ClientOptions = import("./options.js").ClientOptions;
 export type Outgoing = import("./outbox.js").Outgoing;
 import { Schedule } from "./schedule.js";
 import { Search } from "./search.js";
+import { Signals } from "./signals.js";

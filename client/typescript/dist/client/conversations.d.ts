@@ -1,10 +1,16 @@
 export class Conversations {
     constructor(me: string);
+    /** @type {Map<string, number>} the last event of each deleted one, so that a late push does not bring it back */
+    tombstones: Map<string, number>;
     get all(): Conversation[];
     get(id: string): Conversation | null;
     ensure(id: string): Conversation;
     /** One that never came into being, or that is of another life. */
     forget(id: string): void;
+    /** Forgets one that was deleted. */
+    bury({ id, deletedSeq }: Conversation): void;
+    deletedSeqOf(id: string): number;
+    get badge(): number;
     get unread(): number;
     /** What is in the outbox tells of conversations too. */
     restore({ conversationId, type, data }: import("./outbox.js").Outgoing): void;

@@ -23,12 +23,16 @@ export class Core {
     stoppedBy: string | null;
     /** @type {import("./options.js").EncryptionHook | undefined} */
     encryption: import("./options.js").EncryptionHook | undefined;
+    /** @type {Streams} */
+    streams: Streams;
     random: import("../environment.js").FillRandom;
+    features: Features;
     connection: Connection;
     conversations: Conversations;
     outbox: Outbox;
     disappearing: Disappearing;
     keeper: Keeper;
+    settings: SettingsLoader;
     threads: Threads;
     names: Names;
     marker: Marker;
@@ -38,6 +42,7 @@ export class Core {
     blocks: Blocks;
     /** Who is typing: `typing.in(conversation.id)`; and telling it: `typing.tell(conversation, isTyping)`. */
     typing: Typing;
+    sender: Sender;
     history: History;
     /** Making and changing groups. */
     groups: Groups;
@@ -52,6 +57,15 @@ export class Core {
     changed(): void;
     /** All conversations, the latest first. */
     list(): import("../model/conversation.js").Conversation[];
+    /**
+     * @param {Conversation} conversation
+     * @param {import("../protocol.js").Content} content
+     * @param {{ tempId?: string, ifLastMessageNo?: number }} options
+     */
+    send(conversation: Conversation, content: import("../protocol.js").Content, { tempId, ifLastMessageNo }: {
+        tempId?: string;
+        ifLastMessageNo?: number;
+    }): Promise<import("./outbox.js").Outgoing>;
     /**
      * @param {Conversation} conversation
      * @param {Event} message
@@ -82,16 +96,20 @@ import { Emitter } from "../events.js";
 import { Inbox } from "./inbox.js";
 import { Intake } from "./intake.js";
 import { Cache } from "../storage/cache.js";
+import { Streams } from "./streams.js";
+import { Features } from "./features.js";
 import { Connection } from "./connection.js";
 import { Conversations } from "./conversations.js";
 import { Outbox } from "./outbox.js";
 import { Disappearing } from "./disappearing.js";
 import { Keeper } from "./keeper.js";
+import { SettingsLoader } from "./settings.js";
 import { Threads } from "./threads.js";
 import { Names } from "./names.js";
 import { Marker } from "./marker.js";
 import { Presence } from "./presence.js";
 import { Blocks } from "./blocks.js";
 import { Typing } from "./typing.js";
+import { Sender } from "./sender.js";
 import { History } from "./history.js";
 import { Groups } from "./groups.js";

@@ -14,8 +14,9 @@ export class Groups {
      * It can be written to at once, offline too: what is sent to it waits for it.
      * @param {string} name
      * @param {(string | number)[]} userIds of the others
+     * @param {import("../protocol.js").ConversationChange["settings"]} [settings]
      */
-    create(name: string, userIds: (string | number)[]): Promise<import("../model/conversation.js").Conversation>;
+    create(name: string, userIds: (string | number)[], settings?: import("../protocol.js").ConversationChange["settings"]): Promise<import("../model/conversation.js").Conversation>;
     /**
      * @param {Conversation} conversation
      * @param {string} name

@@ -13,18 +13,23 @@ export class Inbox {
         rev: number;
         in_large_group: boolean;
     }): void;
+    /** Resolves once the rows that changed while the client was away are here, or are late. */
+    caughtUp(): Promise<void>;
     /** Pushes were dropped, or may have been. */
     resync(reason: string): Promise<void>;
+    /** A push can arrive before its row is committed, so one `sync` may not find it. */
+    syncUntil(isFound: () => boolean): Promise<void>;
     sync(): Promise<void>;
     #private;
 }
 export type Row = import("../protocol.js").Row;
 export type InboxParts = {
-    connection: Pick<import("./connection.js").Connection, "request">;
+    connection: Pick<import("./connection.js").Connection, "isOnline" | "request">;
     /**
      * returns whether it fits what is known: else that is of another life
      */
     row: (row: Row) => boolean;
+    wantsPreviews?: (() => boolean) | undefined;
     /**
      * forget all rows
      */

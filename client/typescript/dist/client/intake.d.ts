@@ -12,6 +12,10 @@
  * @property {import("./names.js").Names} names
  * @property {import("./presence.js").Presence} presence
  * @property {import("./typing.js").Typing} typing
+ * @property {import("./sender.js").Sender} sender
+ * @property {import("./settings.js").SettingsLoader} settings
+ * @property {import("./streams.js").Streams} streams
+ * @property {(id: string, deletion: { seq: number, isReopened: boolean }) => void} deleted
  * @property {() => Conversation | null} shown
  * @property {(conversation: Conversation) => void} touched
  */
@@ -54,6 +58,13 @@ export type IntakeParts = {
     names: import("./names.js").Names;
     presence: import("./presence.js").Presence;
     typing: import("./typing.js").Typing;
+    sender: import("./sender.js").Sender;
+    settings: import("./settings.js").SettingsLoader;
+    streams: import("./streams.js").Streams;
+    deleted: (id: string, deletion: {
+        seq: number;
+        isReopened: boolean;
+    }) => void;
     shown: () => Conversation | null;
     touched: (conversation: Conversation) => void;
 };

@@ -15,7 +15,7 @@ export class Outbox {
     load(): Promise<boolean>;
     get isFull(): boolean;
     of(conversationId: string): Outgoing[];
-    /** The one to send next: while it is under way, nothing newer of the conversation is. */
+    /** The one to send next: while it is under way, nothing newer of the conversation is. Slow mode holds back messages only. */
     next(conversationId: string): Outgoing | null;
     /**
      * Shown from now on. `kept(item)` says when the storage has it.
@@ -23,8 +23,9 @@ export class Outbox {
      * @param {string} type
      * @param {Omit<OutgoingData, "temp_id">} fields the command's data
      * @param {string} [tempId] where it must be known before, for what was encrypted with it
+     * @param {number} [afterSeq]
      */
-    add(conversationId: string, type: string, fields: Omit<OutgoingData, "temp_id">, tempId?: string): Outgoing;
+    add(conversationId: string, type: string, fields: Omit<OutgoingData, "temp_id">, tempId?: string, afterSeq?: number): Outgoing;
     /** Resolves once the storage has it, or has failed to take it: then it is in memory only, and is sent all the same. */
     kept(item: Outgoing): Promise<void>;
     /**
@@ -65,6 +66,7 @@ export type OutgoingData = import("../protocol.js").Content & {
     user_ids?: string[];
     user_id?: string;
     role?: import("../protocol.js").Role;
+    if_last_message_no?: number;
     encrypts?: true;
     files?: {
         attachment_key: string;
@@ -97,6 +99,14 @@ export type Outgoing = {
      * once it is acknowledged
      */
     seq?: number | undefined;
+    /**
+     * the conversation's newest event when it was written
+     */
+    afterSeq?: number | undefined;
+    /**
+     * while slow mode holds it back
+     */
+    delayedUntilMs?: number | undefined;
     /**
      * in the storage
      */

@@ -8,6 +8,14 @@ export class Presence {
     });
     /** `null` where nothing is known. */
     of(userId: string | number): import("../protocol.js").PresenceState | null;
+    /**
+     * The members who are online at this moment, in a conversation that is not a large group. Needs a connection.
+     * @param {{ id: string }} conversation
+     * @returns {Promise<string[]>}
+     */
+    in({ id }: {
+        id: string;
+    }): Promise<string[]>;
     apply(state: PresenceState): void;
     /** Of a new session, or of one that may have missed something: what was subscribed is to be so again. */
     begin(): void;

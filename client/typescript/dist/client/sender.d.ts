@@ -8,12 +8,18 @@
  * @property {(item: Outgoing) => void} failed refused for good
  * @property {() => Promise<void>} reload brings the outbox up to date with its storage
  * @property {() => void} changed
+ * @property {(conversationId: string) => boolean} [mayBeSlow] whether it may be in slow mode
  */
 export class Sender {
     /** @param {SenderParts} parts */
     constructor(parts: SenderParts);
     /** What was written before the connection went goes out before anything newer. */
     flushAll(): Promise<void>;
+    /**
+     * Ends the wait for slow mode. If it is still too early, the server says so again.
+     * @param {string} [conversationId] all if left out
+     */
+    release(conversationId?: string): void;
     /** Another window may have left something older. */
     flush(conversationId: string): Promise<void>;
     #private;
@@ -39,4 +45,8 @@ export type SenderParts = {
      */
     reload: () => Promise<void>;
     changed: () => void;
+    /**
+     * whether it may be in slow mode
+     */
+    mayBeSlow?: ((conversationId: string) => boolean) | undefined;
 };

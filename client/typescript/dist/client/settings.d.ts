@@ -1,6 +1,14 @@
+/** @typedef {import("../model/conversation.js").Conversation} Conversation */
+/**
+ * @typedef {object} SettingsParts
+ * @property {Pick<import("./connection.js").Connection, "isOnline" | "request">} connection
+ * @property {import("./conversations.js").Conversations} conversations
+ * @property {(conversation: Conversation) => void} updated
+ */
 export class SettingsLoader {
     /** @param {SettingsParts} parts */
     constructor(parts: SettingsParts);
+    want(conversation: Conversation): void;
     load(): Promise<void>;
     #private;
 }

@@ -1,5 +1,7 @@
 /** Whether an event is about the group itself: shown as a line, not as a message. */
 export function isGroupEvent(event: Event): boolean;
+/** Whether a direct conversation that was deleted begins again with this event. */
+export function reopens(event: Event): boolean;
 export class Conversation {
     /**
      * @param {string} id
@@ -19,6 +21,12 @@ export class Conversation {
     beginsAtSeq: number;
     /** @type {number | null} the event that ended one's membership; `null` for a member */
     leftSeq: number | null;
+    /** The app has deleted all events up to this one. */
+    deletedSeq: number;
+    /** The newest event when this client first heard of the conversation; 0 until then. */
+    sinceSeq: number;
+    /** @type {import("./summary.js").Summary | null} from the last row, if that had a preview */
+    summary: import("./summary.js").Summary | null;
     lastAtMs: number;
     /** Whether the server has told of it: a direct conversation begins with its first message. */
     exists: boolean;
@@ -61,18 +69,30 @@ export class Conversation {
     /** The user whom a message names in `to`. `null` also where one has a direct conversation from a merge: that would name another. */
     get to(): string | null;
     get isMember(): boolean;
+    /** The client has forgotten it. If the pair meets again, that is another object. */
+    get isDeleted(): boolean;
+    /** Whether the user can do more than read: is a member, and the app has not closed it. */
+    get isActive(): boolean;
+    /** The seconds that this user must wait between messages. */
+    get slowModeS(): number;
+    /** Events up to this one were cleared or deleted. */
+    get goneSeq(): number;
+    get hasStaleSettings(): boolean;
     set readNo(messageNo: number);
     /** `message_no` up to which this user has read. */
     get readNo(): number;
     /** How many messages are not read. */
     get unread(): number;
+    /** The same, without those that were deleted or have expired. */
+    get unreadVisible(): number;
+    get unreadMentions(): number;
     /** How this user keeps it, with changes that are still on their way. */
     get kept(): import("../protocol.js").Kept;
     /** Whether the user hid it, and nothing has come since. */
     get isHidden(): boolean;
     /** Whether there are events before the window that this user may read. */
     get hasOlder(): boolean;
-    /** Whether one's role in the group is this one, or above it. */
+    /** Whether one's role in the group is this one, or above it. No role counts in a closed group. */
     mayAs(role: Role): boolean;
     /** How far one's own message of this `seq` has come. */
     progress(seq: number): "sent" | "delivered" | "read";
@@ -82,6 +102,10 @@ export class Conversation {
     forgetEvents(): void;
     /** Out and in again: what lies before cannot be read, and what is held does not touch it. */
     beginAt(joinedSeq: number): void;
+    /** The user can read from this event on. */
+    readsFrom(seq: number): void;
+    /** Drops what the user has cleared, and counts it as read. Returns whether that has emptied the window. */
+    dropCleared(): boolean;
     /** The server knows nothing of our cursor: what is held is of another life. */
     reset(): void;
     applyRow(row: import("../protocol.js").Row): void;
@@ -127,5 +151,5 @@ export type ConversationSnapshot = {
     fields: Pick<Conversation, (typeof KEPT)[number]>;
 };
 import { Log } from "./log.js";
-declare const KEPT: readonly ["kind", "peerId", "name", "joinedSeq", "leftSeq", "lastAtMs", "exists", "readNo", "newestNo", "readSeq", "others", "told", "role", "settings", "settingsSeq", "keptByServer", "beginsAtSeq"];
+declare const KEPT: readonly ["kind", "peerId", "name", "joinedSeq", "leftSeq", "lastAtMs", "exists", "readNo", "newestNo", "readSeq", "others", "told", "role", "settings", "settingsSeq", "keptByServer", "beginsAtSeq", "deletedSeq", "sinceSeq", "summary"];
 export {};

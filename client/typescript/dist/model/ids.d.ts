@@ -14,8 +14,19 @@ export function newUlid(nowMs?: number, random?: typeof fillRandom): string;
  * @param {UserId} userB
  */
 export function directConversationId(userA: UserId, userB: UserId): string;
+/**
+ * Whether a conversation's id is derived from these two users, and from this key of the app's if there is one.
+ * @param {string} id
+ * @param {UserId} userA
+ * @param {UserId} userB
+ * @param {string} [key]
+ */
+export function isDirectBetween(id: string, userA: UserId, userB: UserId, key?: string): boolean;
 /** The `temp_id` under which a failed command is tried again. Every window gets the same one. */
 export function retryId(tempId: string): string;
+/** The `sender_id` of the app's own events. No user can have it. */
+export const APP_ID: "00000000000000000000000000";
+export function isDirectId(id: string): boolean;
 /**
  * the app's own id: `42` and `"42"` are the same user
  */

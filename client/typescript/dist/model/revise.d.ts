@@ -32,5 +32,6 @@ export function withoutContent(event: Event): Event;
  * @returns {Reaction[]}
  */
 export function changeReactions(reactions: Reaction[], emoji: string, change: "add" | "remove" | undefined, isMine: boolean): Reaction[];
+export function hasContent(event: Event): boolean;
 export type Event = import("../protocol.js").Event;
 export type Reaction = import("../protocol.js").Reaction;

@@ -47,6 +47,14 @@ export function lastEditable(conversation: Conversation, me: string): import("..
  * @param {string[]} [formerIds] the accounts that were merged into `me`
  */
 export function isEditable(event: Event, me: string, formerIds?: string[]): boolean;
+/**
+ * A message that has no event yet, as its sender sees it.
+ * @param {Outgoing["data"]} data
+ * @param {string} sender
+ * @param {number} atMs
+ * @returns {MessageItem}
+ */
+export function unsentItem(data: Outgoing["data"], sender: string, atMs: number): MessageItem;
 export type Conversation = import("./conversation.js").Conversation;
 export type Event = import("../protocol.js").Event;
 export type Outgoing = import("../client/outbox.js").Outgoing;
@@ -91,6 +99,19 @@ export type MessageItem = {
     event: Event | null;
     sender: string;
     mine: boolean;
+    /**
+     * the app itself has sent it, which no user can forge
+     */
+    fromApp?: boolean | undefined;
+    isSilent?: boolean | undefined;
+    /**
+     * it is still being written, and has no event
+     */
+    isStreaming?: boolean | undefined;
+    /**
+     * its outbox item, while slow mode holds it back
+     */
+    delayed?: import("../client/outbox.js").Outgoing | undefined;
     text: string | undefined;
     atMs: number;
     seq: number | undefined;

@@ -1,12 +1,13 @@
 // What an app asks of the client. No DOM.
 
-import { checkedUser, directConversationId, userText, newUlid } from "../model/ids.js";
+import { checkedUser, directConversationId, isDirectBetween, userText, newUlid } from "../model/ids.js";
 import { excerpt, newestItem, timeline } from "../model/timeline.js";
 import { timed } from "../model/disappear.js";
 import { Core } from "./core.js";
 import { patiently } from "./patience.js";
 import { Schedule } from "./schedule.js";
 import { Search } from "./search.js";
+import { Signals } from "./signals.js";
 
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
 /** @typedef {import("../protocol.js").Content} Content */
@@ -64,6 +65,11 @@ export class Client {
     this.schedule = new Schedule(core);
     /** Search on the server. */
     this.search = new Search(core);
+    /** What the cluster offers: `features.opensDirect`, `.createsGroups`, `.hasAppRules`. */
+    this.features = core.features;
+    this.signals = new Signals(core);
+    /** Messages that are still being written: `streams.in(conversation)`, `streams.write(conversation, chunks)`. */
+    this.streams = core.streams;
   }
 
   // --- who, and how it is connected ---
@@ -199,6 +205,12 @@ export class Client {
     return conversation;
   }
 
+  /** The direct conversation that the back end has opened with this user and key; `null` until it is known. */
+  keyed(/** @type {string | number} */ userId, /** @type {string} */ key) {
+    const peerId = checkedUser(userId);
+    return this.#core.conversations.all.find((it) => it.peerId === peerId && isDirectBetween(it.id, this.userId, peerId, key)) ?? null;
+  }
+
   /** What of a conversation is in the outbox, the oldest first. */
   outgoing(/** @type {Conversation} */ conversation) {
     return this.#core.outbox.of(conversation.id);
@@ -227,7 +239,7 @@ export class Client {
    */
   excerpt(conversation, events, { thread, dayOf = utcDayOf } = {}) {
     const reader = { me: this.userId, readNo: conversation.readNo, nowMs: Date.now() };
-    const left = events.map((event) => timed(event, reader));
+    const left = events.filter(({ seq }) => seq > conversation.goneSeq).map((event) => timed(event, reader));
     const options = { me: this.userId, formerIds: this.user.former_ids, dayOf, thread };
     const items = excerpt(left, conversation, this.outgoing(conversation), options);
     return this.#revealed(conversation, items);
@@ -251,6 +263,11 @@ export class Client {
   /** The server's sum until all rows are here; from then on it is kept here. */
   get unreadTotal() {
     return this.#core.inbox.isComplete ? this.#core.conversations.unread : this.#core.inbox.unreadTotal;
+  }
+
+  /** Unread messages without muted conversations, and without those that were deleted or have expired. */
+  get badge() {
+    return this.#core.conversations.badge;
   }
 
   /** The name of a user; `undefined` while it is not known: `change` tells when it is. */
@@ -277,6 +294,7 @@ export class Client {
     if (conversation) {
       conversation.unreadFromNo = conversation.unread > 0 ? conversation.readNo : null;
       this.#core.intake.look(conversation);
+      this.streams.load(conversation);
       this.#core.watchPresence();
       if (conversation.peerId) this.presence.refresh(conversation.peerId);
     }
@@ -285,6 +303,11 @@ export class Client {
 
   get shown() {
     return this.#core.shown;
+  }
+
+  /** With `previews`: fetches all settings of a conversation that is not shown, and keeps them current. */
+  watchSettings(/** @type {Conversation} */ conversation) {
+    this.#core.settings.want(conversation);
   }
 
   /** Marks the shown conversation as read: up to and including `message`, or all of it that is held. */
@@ -314,12 +337,11 @@ export class Client {
   /**
    * @param {Conversation} conversation
    * @param {string | Content} content a text, or all fields of a message
-   * @param {{ tempId?: string }} [options] `tempId` where it must be known before: see `newTempId`
+   * @param {{ tempId?: string, ifLastMessageNo?: number }} [options] `tempId` where it must be known before: see `newTempId`.
+   *   With `ifLastMessageNo` it fails with `conflict` if somebody has written since that message
    */
-  send(conversation, content, { tempId } = {}) {
-    // A direct conversation comes into being with its first message.
-    const target = conversation.to ? { to: conversation.to } : { conversation_id: conversation.id };
-    return this.#core.add(conversation, "dm:send", { ...target, ...contentOf(content) }, tempId);
+  send(conversation, content, options = {}) {
+    return this.#core.send(conversation, contentOf(content), options);
   }
 
   /**
@@ -389,6 +411,12 @@ export class Client {
     return this.#core.keeper.add(conversation, { change });
   }
 
+  /** Removes the history so far from all of this user's devices, for good. The other members keep it. */
+  async clear(/** @type {Conversation} */ conversation) {
+    this.features.require("clearing");
+    if (conversation.exists) await this.keep(conversation, { cleared_seq: Math.max(conversation.goneSeq, conversation.log.knownSeq) });
+  }
+
   /** What has failed is tried again, as something new. */
   async retry(/** @type {Outgoing} */ item) {
     const again = this.#core.outbox.retry(item);
@@ -400,6 +428,7 @@ export class Client {
   /** What has failed is forgotten. A group that was not made, or not joined, takes with it what was to be said there. */
   discard(/** @type {Outgoing} */ item) {
     this.#core.outbox.remove(item.data.temp_id);
+    if (item.delayedUntilMs) this.#core.sender.release(item.conversationId);
     const conversation = this.conversation(item.conversationId);
     if (item.type === "conversation:create" || (item.type === "conversation:join" && !conversation?.exists)) {
       if (conversation) this.#core.keeper.forget(conversation);
@@ -431,6 +460,17 @@ export class Client {
     const id = checkedUser(userId);
     await this.blocks.set(id, blocked);
     this.presence.refresh(id);
+  }
+
+  /**
+   * A page of those who have reacted to a message.
+   * @param {Conversation} conversation
+   * @param {Event} message
+   * @param {{ emoji?: string, after?: string, limit?: number }} [options] `after` is the last user of the page before
+   * @returns {Promise<{ users: { user_id: string, emojis: string[] }[], has_more: boolean }>}
+   */
+  reactors(conversation, message, options) {
+    return this.request("reaction:list", { ...options, conversation_id: conversation.id, message_id: message.id });
   }
 
   /**

@@ -2,10 +2,14 @@
 
 import { Conversation } from "../model/conversation.js";
 
+const TOMBSTONES_MAX = 1_000;
+
 export class Conversations {
   #me;
   /** @type {Map<string, Conversation>} */
   #all = new Map();
+  /** @type {Map<string, number>} the last event of each deleted one, so that a late push does not bring it back */
+  tombstones = new Map();
 
   constructor(/** @type {string} */ me) {
     this.#me = me;
@@ -23,6 +27,7 @@ export class Conversations {
     const known = this.#all.get(id);
     if (known) return known;
     const conversation = new Conversation(id, this.#me);
+    conversation.deletedSeq = this.deletedSeqOf(id);
     this.#all.set(id, conversation);
     return conversation;
   }
@@ -30,6 +35,21 @@ export class Conversations {
   /** One that never came into being, or that is of another life. */
   forget(/** @type {string} */ id) {
     this.#all.delete(id);
+  }
+
+  /** Forgets one that was deleted. */
+  bury(/** @type {Conversation} */ { id, deletedSeq }) {
+    this.forget(id);
+    const [oldest] = this.tombstones.set(id, deletedSeq).keys();
+    if (this.tombstones.size > TOMBSTONES_MAX) this.tombstones.delete(oldest);
+  }
+
+  deletedSeqOf(/** @type {string} */ id) {
+    return this.get(id)?.deletedSeq ?? this.tombstones.get(id) ?? 0;
+  }
+
+  get badge() {
+    return this.all.reduce((sum, it) => sum + (it.kept.muted_until_ms > Date.now() ? 0 : it.unreadVisible), 0);
   }
 
   get unread() {

@@ -2,8 +2,10 @@
 // What an app asks of them is in `client.js`.
 
 import { endpointOf, fillRandom } from "../environment.js";
+import { CommandError } from "../errors.js";
 import { Emitter } from "../events.js";
-import { checkedUser, userKey } from "../model/ids.js";
+import { checkedUser, isDirectId, userKey } from "../model/ids.js";
+import { dropOutdatedPreview } from "../model/summary.js";
 import { newestItem } from "../model/timeline.js";
 import { Cache } from "../storage/cache.js";
 import { memoryStorage, storageOf } from "../storage/storage.js";
@@ -11,7 +13,9 @@ import { Store } from "../storage/store.js";
 import { Blocks } from "./blocks.js";
 import { Connection } from "./connection.js";
 import { Conversations } from "./conversations.js";
+import { applyDeletion } from "./deletion.js";
 import { Disappearing } from "./disappearing.js";
+import { Features } from "./features.js";
 import { Groups } from "./groups.js";
 import { History } from "./history.js";
 import { Inbox } from "./inbox.js";
@@ -26,6 +30,7 @@ import { patiently, report } from "./patience.js";
 import { Presence } from "./presence.js";
 import { Sender } from "./sender.js";
 import { SettingsLoader } from "./settings.js";
+import { Streams } from "./streams.js";
 import { Threads } from "./threads.js";
 import { Typing } from "./typing.js";
 
@@ -53,9 +58,9 @@ export class Core {
   stoppedBy = null;
   /** @type {import("./options.js").EncryptionHook | undefined} */
   encryption;
+  /** @type {Streams} */
+  streams = new Streams(this);
   #members;
-  #sender;
-  #settings;
   #stores;
   #changeQueued = false;
   #wasReset = false;
@@ -71,6 +76,7 @@ export class Core {
     const store = new Store(storageOf(options.storage ?? memoryStorage()), failed);
     const cacheStore = options.cache ? new Store(storageOf(options.cache), failed) : store;
     this.#stores = [store, cacheStore];
+    this.features = new Features(key, options.cache === null ? null : cacheStore);
     /** @type {Connection} */
     const connection = new Connection({
       url: endpointOf(options.url),
@@ -84,6 +90,7 @@ export class Core {
       welcome: (welcome) => this.#welcome(welcome),
       push: (type, data) => this.#push(type, data),
       state: (state) => {
+        if (state !== "online") this.sender.release();
         this.emitter.emit("connection", state);
         this.changed();
       },
@@ -115,7 +122,7 @@ export class Core {
       },
     });
     this.keeper = new Keeper(key, { connection, conversations, store, updated });
-    this.#settings = new SettingsLoader({ connection, conversations, updated });
+    this.settings = new SettingsLoader({ connection, conversations, updated });
     this.threads = new Threads({ connection, keeper: this.keeper });
     this.names = new Names(key, { connection, store, changed });
     this.marker = new Marker({
@@ -134,11 +141,19 @@ export class Core {
     this.blocks = new Blocks({ connection, changed });
     /** Who is typing: `typing.in(conversation.id)`; and telling it: `typing.tell(conversation, isTyping)`. */
     this.typing = new Typing({ connection, changed });
-    this.#sender = new Sender({
+    this.sender = new Sender({
       connection,
       outbox,
       reload: () => this.#reloadOutbox(),
-      prepare: (item) => this.encryption?.sending(item),
+      prepare: async (item) => {
+        // It would begin a conversation again that was deleted meanwhile.
+        if (this.features.hasAppRules && item.afterSeq && isDirectId(item.conversationId)) await this.inbox.caughtUp();
+        return this.encryption?.sending(item) ?? item.data;
+      },
+      mayBeSlow: (id) => {
+        const it = conversations.get(id);
+        return !isDirectId(id) && this.features.hasAppRules && (!it?.exists || it.hasStaleSettings || it.slowModeS > 0);
+      },
       acked: (event, item) => {
         this.intake.take(event);
         this.emitter.emit("acked", item, event);
@@ -156,6 +171,7 @@ export class Core {
     this.inbox = new Inbox({
       connection,
       row: (row) => this.intake.row(row),
+      wantsPreviews: () => options.previews === true && this.features.hasAppRules,
       reset: () => this.#reset(),
       page: (rev) => {
         this.cache?.synced(rev);
@@ -174,6 +190,10 @@ export class Core {
       names: this.names,
       presence: this.presence,
       typing: this.typing,
+      sender: this.sender,
+      settings: this.settings,
+      streams: this.streams,
+      deleted: (id, deletion) => applyDeletion(this, id, deletion),
       shown: () => this.shown,
       touched,
     });
@@ -194,6 +214,7 @@ export class Core {
   async load() {
     await this.outbox.load();
     await this.names.load();
+    await this.features.load();
     const { rev, snapshots } = (await this.cache?.load()) ?? { rev: 0, snapshots: [] };
     for (const snapshot of snapshots) {
       const conversation = this.conversations.ensure(snapshot.id);
@@ -204,6 +225,7 @@ export class Core {
     this.inbox.restore(rev);
     for (const item of this.outbox.items) this.conversations.restore(item);
     await this.keeper.load();
+    for (const it of this.conversations.all) if (it.keeping?.change.cleared_seq) this.touched(it);
     const name = this.names.of(this.userId);
     if (name) this.user = { ...this.user, name };
   }
@@ -219,11 +241,15 @@ export class Core {
 
   /** Sends what waits, also what another window has left. */
   flushOutbox() {
-    this.#sender.flushAll();
+    this.sender.flushAll();
   }
 
   /** Its events or marks have changed. */
   touched(/** @type {Conversation} */ conversation) {
+    const isEmptied = conversation.dropCleared();
+    dropOutdatedPreview(conversation);
+    if (isEmptied && conversation === this.shown) this.intake.look(conversation);
+    else if (isEmptied) this.history.preview([conversation]);
     this.encryption?.touched(conversation);
     this.disappearing.consider(conversation);
     this.cache?.touch(conversation.id);
@@ -231,6 +257,7 @@ export class Core {
 
   async keep() {
     this.disappearing.rest();
+    this.streams.clear();
     await Promise.all([this.cache?.rest(), this.names.keep()]);
     await Promise.all(this.#stores.map((store) => store.settled()));
   }
@@ -261,9 +288,24 @@ export class Core {
 
   #activityMs(/** @type {Conversation} */ conversation) {
     const newest = newestItem(conversation, this.outbox.of(conversation.id), this.userId);
+    const { isGroup, summary } = conversation;
+    // A newcomer's preview may be much older than the joining.
+    const mayHaveJoined = isGroup && summary?.message && summary.message.seq < summary.readSeq;
     // The newest that is held is not the newest there is.
-    if (conversation.log.hasGap) return Math.max(newest?.atMs ?? 0, conversation.lastAtMs);
+    if (conversation.log.hasGap || mayHaveJoined) return Math.max(newest?.atMs ?? 0, conversation.lastAtMs);
     return newest?.atMs ?? conversation.lastAtMs;
+  }
+
+  /**
+   * @param {Conversation} conversation
+   * @param {import("../protocol.js").Content} content
+   * @param {{ tempId?: string, ifLastMessageNo?: number }} options
+   */
+  send(conversation, content, { tempId, ifLastMessageNo }) {
+    // A direct conversation comes into being with its first message.
+    const target = conversation.to ? { to: conversation.to } : { conversation_id: conversation.id };
+    const condition = ifLastMessageNo !== undefined && { if_last_message_no: ifLastMessageNo };
+    return this.add(conversation, "dm:send", { ...target, ...content, ...condition }, tempId);
   }
 
   /**
@@ -285,8 +327,9 @@ export class Core {
    * @param {Event} [message] the one that it is about
    */
   async add(conversation, type, data, tempId, message) {
+    if (conversation.isDeleted) throw new CommandError({ code: "not_found", message: "the conversation was deleted", retryable: false });
     data = this.encryption?.writing(conversation, type, data, message) ?? data;
-    const item = this.outbox.add(conversation.id, type, data, tempId);
+    const item = this.outbox.add(conversation.id, type, data, tempId, conversation.log.knownSeq);
     this.begin(conversation);
     await this.outbox.kept(item);
     return item;
@@ -295,7 +338,7 @@ export class Core {
   /** Something of it is in the outbox now. */
   begin(/** @type {Conversation} */ conversation) {
     this.typing.sent(conversation);
-    this.#sender.flush(conversation.id);
+    this.sender.flush(conversation.id);
     this.changed();
   }
 
@@ -308,18 +351,20 @@ export class Core {
   #welcome(/** @type {import("../protocol.js").Welcome} */ welcome) {
     if (welcome.user.user_id !== this.userId) return "wrong_user";
     this.learnUser(welcome.user);
-    this.#sender.flushAll();
+    this.features.welcomed(welcome);
+    this.sender.flushAll();
     this.inbox.welcomed(welcome);
     if (this.shown) this.intake.look(this.shown);
     this.history.preview(this.list());
     this.presence.begin();
     this.watchPresence();
     this.typing.welcomed();
+    this.streams.load(this.shown);
     this.blocks.load();
     this.marker.welcomed();
     this.names.welcomed();
     this.keeper.flush();
-    this.#settings.load();
+    this.settings.load();
     this.changed();
     return null;
   }
@@ -330,10 +375,12 @@ export class Core {
    * @param {any} data
    */
   #push(type, data) {
+    if (type === "signal") return this.emitter.emit("signal", data);
     if (type === "dm:new" && data.message) this.#took(data.message);
     else if (data.event) this.#took(data.event);
     else if (type === "dm:receipt") this.#receipt(data);
     else if (type === "dm:typing") this.typing.apply(data);
+    else if (type === "stream:delta") this.streams.apply(data);
     else if (type === "presence") this.presence.apply(data);
     else if (type === "profile:changed") this.learnUser(data);
     else if (type === "block:changed") this.blocks.apply(data);
@@ -344,8 +391,9 @@ export class Core {
   }
 
   #took(/** @type {Event} */ event) {
-    const conversation = this.conversations.ensure(event.conversation_id);
-    this.#arrived(conversation, this.intake.take(event));
+    const fresh = this.intake.take(event);
+    const conversation = this.conversations.get(event.conversation_id);
+    if (conversation) this.#arrived(conversation, fresh);
   }
 
   /**
@@ -354,7 +402,7 @@ export class Core {
    * @param {Event[]} events
    */
   #arrived(conversation, events) {
-    for (const event of events) {
+    for (const event of events.filter(({ seq }) => seq > conversation.goneSeq)) {
       if (event.kind === "message" && event.sender_id !== this.userId) this.emitter.emit("message", event, conversation);
     }
   }
@@ -370,7 +418,7 @@ export class Core {
     const conversation = this.conversations.get(id);
     if (!conversation) return void this.inbox.sync();
     conversation.applyKept(kept);
-    this.cache?.touch(id);
+    this.touched(conversation);
   }
 
   /** Pushes were dropped, or may have been; what no row repeats is asked for too. */
@@ -392,6 +440,7 @@ export class Core {
   /** The server knows nothing of our `rev`: what is held is of another life. */
   #reset() {
     this.#wasReset = true;
+    this.conversations.tombstones.clear();
     for (const conversation of this.conversations.all) {
       conversation.reset();
       this.cache?.touch(conversation.id);
@@ -402,7 +451,7 @@ export class Core {
   #synced() {
     if (this.#wasReset) this.#forgetGhosts();
     this.keeper.flush();
-    this.#settings.load();
+    this.settings.load();
     this.history.preview(this.list());
     this.watchPresence();
     this.changed();

@@ -28,11 +28,14 @@ export class Disappearing {
 
   /** Its events have changed, or how far it is read. */
   consider(/** @type {Conversation} */ conversation) {
-    const { log, readNo } = conversation;
+    const { log, readNo, summary } = conversation;
     const reader = { me: this.#parts.me, readNo, nowMs: Date.now() };
-    const isChanged = log.change((event) => timed(event, reader));
+    const previewed = summary?.message;
+    if (previewed) summary.message = timed(previewed, reader);
+    const isChanged = log.change((event) => timed(event, reader)) || previewed !== summary?.message;
     if (conversation.dropExpiredPins() || isChanged) this.#parts.updated(conversation);
-    for (const { disappears_at_ms: atMs } of log.events) if (atMs !== undefined && atMs < this.#dueMs) this.#wait(atMs);
+    const held = summary?.message ? [...log.events, summary.message] : log.events;
+    for (const { disappears_at_ms: atMs } of held) if (atMs !== undefined && atMs < this.#dueMs) this.#wait(atMs);
   }
 
   /** Empties what has run out meanwhile, and goes on by itself. */

@@ -27,15 +27,17 @@ export class Groups {
    * It can be written to at once, offline too: what is sent to it waits for it.
    * @param {string} name
    * @param {(string | number)[]} userIds of the others
+   * @param {import("../protocol.js").ConversationChange["settings"]} [settings]
    */
-  async create(name, userIds) {
+  async create(name, userIds, settings) {
     const { add, ensure, outbox, random } = this.#parts;
     if (outbox.isFull) throw new OutboxFull();
     const users = userIds.map(checkedUser);
     const nowMs = Date.now();
     const conversation = ensure(newUlid(nowMs, random));
     Object.assign(conversation, { kind: "group", name, lastAtMs: nowMs });
-    await add(conversation, "conversation:create", { conversation_id: conversation.id, name, user_ids: users });
+    const data = { conversation_id: conversation.id, name, user_ids: users, ...(settings && { settings }) };
+    await add(conversation, "conversation:create", data);
     return conversation;
   }
 

@@ -31,6 +31,11 @@ const HALVINGS_MAX = 5;
 /** A hole as small as this is filled without anybody looking: what is held stays whole. Else it begins anew. */
 const IDLE_HOLE_MAX = 200;
 
+/** Whether its row has all that a list shows. A group without messages shows its last change. */
+function isPreviewed(/** @type {Conversation} */ { summary, isGroup, log }) {
+  return summary?.lastSeq === log.knownSeq && (summary.message ? isShown(summary.message) : !isGroup);
+}
+
 export class History {
   #parts;
   /** @type {(() => Promise<void>)[]} */
@@ -50,7 +55,7 @@ export class History {
   /** A screenful for a conversation that is shown. */
   fill(/** @type {Conversation} */ conversation) {
     const { log, isMember } = conversation;
-    if (!isMember) return;
+    if (!isMember || (log.knownSeq > 0 && log.knownSeq <= conversation.goneSeq)) return;
     if (!log.last) this.#fetchLatest(conversation, PAGE);
     else if (log.events.length < PAGE) this.loadOlder(conversation);
   }
@@ -58,11 +63,12 @@ export class History {
   /** The newest events of the conversations at the top of the list. */
   preview(/** @type {Conversation[]} */ conversations) {
     for (const conversation of conversations.slice(0, PREVIEWS_MAX)) {
-      if (!conversation.isMember || conversation.log.knownSeq === 0) continue;
+      if (!conversation.isMember || conversation.log.knownSeq <= conversation.goneSeq) continue;
       const { log } = conversation;
       if (log.hasGap && log.knownSeq - log.lastSeq > IDLE_HOLE_MAX && !this.#parts.isShown(conversation)) {
         conversation.forgetEvents();
       }
+      if (!conversation.log.last && isPreviewed(conversation)) continue;
       if (!conversation.log.last) this.#fetchLatest(conversation, PREVIEW_PAGE);
       else if (conversation.log.hasGap) this.repair(conversation);
       else if (!conversation.log.events.some(isShown)) this.loadOlder(conversation);

@@ -7,8 +7,9 @@ import { patiently, report, sleep } from "./patience.js";
 
 /**
  * @typedef {object} InboxParts
- * @property {Pick<import("./connection.js").Connection, "request">} connection
+ * @property {Pick<import("./connection.js").Connection, "isOnline" | "request">} connection
  * @property {(row: Row) => boolean} row returns whether it fits what is known: else that is of another life
+ * @property {() => boolean} [wantsPreviews]
  * @property {() => void} reset forget all rows
  * @property {(rev: number) => void} page after the rows of each
  * @property {() => void} done after the last
@@ -17,12 +18,16 @@ import { patiently, report, sleep } from "./patience.js";
 const PAGE = 200;
 /** Every session of a shard that changed its owner is told so at once. */
 const OWNER_CHANGED_MS = 2_000;
+const CATCH_UP_MAX_MS = 2_000;
+const ROW_RETRIES_MS = [100, 200, 400, 800, 1_600, 3_200, 6_400];
 
 export class Inbox {
   #parts;
   #rev = 0;
   #syncing = false;
   #again = false;
+  /** @type {Promise<unknown> | null} */
+  #catchingUp = null;
   /** Unread messages over all conversations, as the last page said. */
   unreadTotal = 0;
   /** Whether all rows are here. */
@@ -46,13 +51,31 @@ export class Inbox {
 
   welcomed(/** @type {{ rev: number, in_large_group: boolean }} */ { rev, in_large_group: inLargeGroup }) {
     // Messages of large groups do not move `rev`: equal says nothing about them.
-    if (this.#rev !== rev || this.#rev === 0 || inLargeGroup) this.sync();
+    if (this.#rev === rev && this.#rev !== 0 && !inLargeGroup) return;
+    this.#catchingUp = this.sync().then(() => (this.#catchingUp = null));
+  }
+
+  /** Resolves once the rows that changed while the client was away are here, or are late. */
+  async caughtUp() {
+    if (this.#catchingUp) await Promise.race([this.#catchingUp, sleep(CATCH_UP_MAX_MS)]);
+    this.#catchingUp = null;
   }
 
   /** Pushes were dropped, or may have been. */
   async resync(/** @type {string} */ reason) {
     if (reason === "owner_changed") await sleep(Math.random() * OWNER_CHANGED_MS);
     await this.sync();
+  }
+
+  /** A push can arrive before its row is committed, so one `sync` may not find it. */
+  async syncUntil(/** @type {() => boolean} */ isFound) {
+    await this.sync();
+    const isOver = () => isFound() || !this.#parts.connection.isOnline;
+    for (const waitMs of ROW_RETRIES_MS) {
+      if (!isOver()) await sleep(waitMs);
+      if (isOver()) return;
+      await this.sync();
+    }
   }
 
   async sync() {
@@ -77,7 +100,7 @@ export class Inbox {
 
   async #allPages() {
     for (let more = true; more; ) {
-      const query = { rev: this.#rev, limit: PAGE };
+      const query = { rev: this.#rev, limit: PAGE, ...(this.#parts.wantsPreviews?.() && { previews: true }) };
       const page = await patiently(() => this.#parts.connection.request("sync", query));
       const fits = !page.reset && page.conversations.every((/** @type {Row} */ row) => this.#parts.row(row));
       if (page.reset && query.rev === 0) throw new Error("the server refuses to sync from 0");

@@ -4,7 +4,8 @@
 // filled from `history`; an own event with a pending `temp_id` is as good as its ack; a conversation that nobody knew is
 // looked up in `sync`; who was away and is back begins a new window.
 
-import { directConversationId } from "../model/ids.js";
+import { reopens } from "../model/conversation.js";
+import { directConversationId, isDirectId } from "../model/ids.js";
 
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
 /** @typedef {import("../protocol.js").Event} Event */
@@ -21,6 +22,10 @@ import { directConversationId } from "../model/ids.js";
  * @property {import("./names.js").Names} names
  * @property {import("./presence.js").Presence} presence
  * @property {import("./typing.js").Typing} typing
+ * @property {import("./sender.js").Sender} sender
+ * @property {import("./settings.js").SettingsLoader} settings
+ * @property {import("./streams.js").Streams} streams
+ * @property {(id: string, deletion: { seq: number, isReopened: boolean }) => void} deleted
  * @property {() => Conversation | null} shown
  * @property {(conversation: Conversation) => void} touched
  */
@@ -38,10 +43,16 @@ export class Intake {
    * @param {import("../protocol.js").Row} row
    */
   row(row) {
-    const { conversations, shown, touched } = this.#parts;
+    const { conversations, deleted, marker, me, names, shown, touched } = this.#parts;
+    if (row.deleted_seq) deleted(row.conversation_id, { seq: row.deleted_seq, isReopened: row.last_seq > row.deleted_seq });
+    if (row.last_seq <= conversations.deletedSeqOf(row.conversation_id)) return true;
     const conversation = conversations.ensure(row.conversation_id);
     if (conversation.log.contradicts(row.last_seq, row.last_event_id)) return false;
+    // A stranger's name may have been withheld.
+    if (row.peer_id && !conversation.peerId) names.heardFrom(row.peer_id);
     conversation.applyRow(row);
+    const newest = row.preview?.last_message;
+    if (newest && newest.sender_id !== me && newest.seq > conversation.readSeq) marker.delivered(conversation, newest.seq);
     touched(conversation);
     // Nobody looks at others: their newest events are fetched for the list, the rest once they are shown.
     if (conversation === shown()) this.look(conversation);
@@ -53,13 +64,21 @@ export class Intake {
    * @param {Event} event
    */
   take(event) {
-    const { conversations, history, inbox, me, names, touched } = this.#parts;
+    const { conversations, deleted, history, inbox, me, names, outbox, touched } = this.#parts;
+    const id = event.conversation_id;
+    if (event.deleted) deleted(id, { seq: event.seq, isReopened: false });
+    else if (reopens(event)) deleted(id, { seq: event.seq - 1, isReopened: true });
+    if (event.seq <= conversations.deletedSeqOf(id)) {
+      outbox.dropSettled(id, event.seq);
+      return [];
+    }
     const conversation = conversations.ensure(event.conversation_id);
     if (!conversation.exists) this.#meet(conversation, event);
     names.heardFrom(event.sender_id);
     if (event.merged) names.renew(event.merged.from);
     const isBack = event.kind === "joined" && event.members?.some((member) => member.user_id === me);
-    if (isBack && event.seq > conversation.log.lastSeq + 1) conversation.beginAt(event.seq);
+    if (isBack && event.seq > conversation.log.lastSeq + 1) conversation.beginAt(event.first_seq ?? event.seq);
+    if (isBack && event.first_seq) conversation.beginsAtSeq = 1;
     // Its row tells what has changed meanwhile.
     if (isBack && conversation.exists) inbox.sync();
     const fresh = conversation.log.add(event);
@@ -77,14 +96,17 @@ export class Intake {
    * @param {Event[]} events
    */
   absorb(conversation, events) {
-    const { history, marker, me, members, outbox, presence, shown, touched, typing } = this.#parts;
+    const { history, marker, me, members, outbox, presence, sender, shown, streams, touched, typing } = this.#parts;
     const isNew = !conversation.exists && events.length > 0;
     let [arrivedSeq, answeredSeq] = [0, 0];
     for (const event of events) {
       conversation.applyEvent(event);
       const mine = event.sender_id === me;
       if (mine) outbox.remove(event.temp_id);
+      if (event.kind === "updated" || event.kind === "role_changed" || event.kind === "left") sender.release(conversation.id);
+      if (event.changed?.includes("closed") && conversation.peerId) presence.refresh(conversation.peerId);
       if (event.kind !== "message") continue;
+      streams.end(event);
       typing.ended(conversation.id, event.sender_id);
       if (!mine) arrivedSeq = event.seq;
       else if (!event.on_behalf && conversation.answers(event)) answeredSeq = event.seq;
@@ -101,7 +123,8 @@ export class Intake {
 
   /** Fetches whatever somebody who looks at a conversation needs. */
   look(/** @type {Conversation} */ conversation) {
-    const { history, members } = this.#parts;
+    const { history, members, settings } = this.#parts;
+    settings.want(conversation);
     if (conversation.log.hasGap) history.repair(conversation);
     history.fill(conversation);
     members.load(conversation);
@@ -116,6 +139,6 @@ export class Intake {
     // Of the two users of a direct conversation the sender may be the other; if not, the row will tell.
     const isDirect = directConversationId(event.sender_id, me) === event.conversation_id;
     if (isDirect && !conversation.peerId) conversation.setPeer(event.sender_id);
-    inbox.sync();
+    inbox.syncUntil(() => !isDirectId(conversation.id) || conversation.peerId !== null || conversation.isDeleted);
   }
 }

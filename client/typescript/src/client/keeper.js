@@ -59,6 +59,7 @@ export class Keeper {
    * @param {Partial<Keeping>} keeping
    */
   async add(conversation, keeping) {
+    if (conversation.isDeleted) return;
     checkSizes(keeping.change ?? {});
     const { id, peerId } = conversation;
     conversation.keeping = combined(conversation.keeping, keeping);

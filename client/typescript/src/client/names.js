@@ -1,5 +1,6 @@
 // Names of users: kept by this device, and asked for once on each connection, for people change them.
 
+import { APP_ID } from "../model/ids.js";
 import { patiently, report } from "./patience.js";
 
 const PROFILES_PER_QUERY = 100;
@@ -94,7 +95,7 @@ export class Names {
   }
 
   #want(/** @type {string} */ userId) {
-    if (this.#wanted.has(userId) || this.#asked.has(userId)) return;
+    if (userId === APP_ID || this.#wanted.has(userId) || this.#asked.has(userId)) return;
     this.#wanted.add(userId);
     queueMicrotask(() => this.#ask());
   }

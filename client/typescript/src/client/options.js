@@ -20,6 +20,8 @@ import { globalWebSocket } from "../environment.js";
  * @property {string} version the app's, as `2.10.3`
  * @property {KeyValueStorage | AsyncStorageLike} [storage] keeps the outbox, and the cache; in memory if left out
  * @property {KeyValueStorage | AsyncStorageLike | null} [cache] another place for rows and windows; `null` for none
+ * @property {boolean} [previews] the list comes with its last messages and counts; events and full settings are fetched
+ *   when a conversation is shown
  * @property {import("../environment.js").WebSocketClass} [WebSocket] where there is no global one (Node 20)
  * @property {import("../environment.js").Fetch | null} [fetch] for long polling where no WebSocket opens: the global one if
  *   left out, `null` for no polling
@@ -44,6 +46,7 @@ import { globalWebSocket } from "../environment.js";
  *   keep in the outbox, or throws if the server must not see it. `message` is the one that the command is about
  * @property {(item: Outgoing) => Promise<Outgoing["data"]>} sending resolves with the data to send
  * @property {(conversation: Conversation) => void} touched its events have changed
+ * @property {(conversation: Conversation) => boolean} [mayStream] whether the server may see its text
  * @property {(deviceId: string) => void} keysWaiting
  * @property {(conversation: Conversation, items: (import("../model/timeline.js").TimelineItem | null)[]) => void} reveal
  *   puts decrypted texts into the items
@@ -56,6 +59,8 @@ import { globalWebSocket } from "../environment.js";
  *   message: [event: Event, conversation: Conversation],
  *   acked: [item: Outgoing, event: Event],
  *   failed: [item: Outgoing],
+ *   deleted: [conversation: Conversation],
+ *   signal: [signal: import("../protocol.js").Signal],
  *   stopped: [code: string, ban?: import("../protocol.js").Moderation],
  *   storage: [error: import("../errors.js").StorageError],
  * }} ClientEvents
@@ -64,6 +69,8 @@ import { globalWebSocket } from "../environment.js";
  * - `connection`: the state has changed.
  * - `message`: somebody else's message has arrived, live or while one was away.
  * - `acked`, `failed`: what became of something in the outbox.
+ * - `deleted`: the app has deleted a conversation, and the client has dropped what it had of it.
+ * - `signal`: a member or the app has sent one.
  * - `stopped`: the client does not try again by itself: `signed_out` (there is no token), `unauthorized` or
  *   `token_expired` (several fresh tokens were refused), `forbidden` (the user is disabled), `client_outdated`,
  *   `wrong_user` (the token is another user's). A user whom a sanction bars from signing in gets `forbidden`, and `ban`.

@@ -12,6 +12,7 @@ import { newUlid, retryId } from "../model/ids.js";
  * @typedef {import("../protocol.js").Content & { temp_id: string, to?: string, conversation_id?: string,
  *   message_id?: string, emoji?: string, change?: "add" | "remove" | import("../protocol.js").ConversationChange,
  *   name?: string, code?: string, user_ids?: string[], user_id?: string, role?: import("../protocol.js").Role,
+ *   if_last_message_no?: number,
  *   encrypts?: true, files?: { attachment_key: string }[] }} OutgoingData with `encrypts` it is sent only once an encryption
  *   has replaced that, `content` and `files`
  */
@@ -26,6 +27,8 @@ import { newUlid, retryId } from "../model/ids.js";
  * @property {"pending" | "sent" | "failed"} state `sent`: acknowledged, and shown here until the log shows it
  * @property {{ code: string, message: string, moderation?: import("../protocol.js").Moderation }} [reason] why it failed
  * @property {number} [seq] once it is acknowledged
+ * @property {number} [afterSeq] the conversation's newest event when it was written
+ * @property {number} [delayedUntilMs] while slow mode holds it back
  * @property {string} key in the storage
  */
 
@@ -105,9 +108,11 @@ export class Outbox {
     return this.items.filter((item) => item.conversationId === conversationId);
   }
 
-  /** The one to send next: while it is under way, nothing newer of the conversation is. */
+  /** The one to send next: while it is under way, nothing newer of the conversation is. Slow mode holds back messages only. */
   next(/** @type {string} */ conversationId) {
-    return this.items.find((item) => item.conversationId === conversationId && item.state === "pending") ?? null;
+    const pending = this.of(conversationId).filter((item) => item.state === "pending");
+    const isDelayed = pending.some((item) => item.delayedUntilMs);
+    return pending.find((item) => !isDelayed || item.type !== "dm:send") ?? null;
   }
 
   /**
@@ -116,8 +121,9 @@ export class Outbox {
    * @param {string} type
    * @param {Omit<OutgoingData, "temp_id">} fields the command's data
    * @param {string} [tempId] where it must be known before, for what was encrypted with it
+   * @param {number} [afterSeq]
    */
-  add(conversationId, type, fields, tempId) {
+  add(conversationId, type, fields, tempId, afterSeq) {
     if (this.isFull) throw new OutboxFull();
     const createdAtMs = Date.now();
     // Ids of one millisecond have no order, and a clock may go back: the key must have one.
@@ -126,6 +132,7 @@ export class Outbox {
     const key = `${this.#prefix}${order}.${id}`;
     /** @type {Outgoing} */
     const item = { conversationId, createdAtMs, type, data: { ...fields, temp_id: id }, state: "pending", key };
+    if (afterSeq) item.afterSeq = afterSeq;
     this.items.push(item);
     this.#save(item);
     return item;
@@ -154,7 +161,7 @@ export class Outbox {
     let again = this.#find(item.conversationId, tempId);
     if (!again) {
       const gone = this.#isGone(item);
-      again = this.add(item.conversationId, item.type, item.data, tempId);
+      again = this.add(item.conversationId, item.type, item.data, tempId, item.afterSeq);
       // It is not sent before it is known that no other window was first.
       const kept = Promise.all([gone, this.#kept.get(again)]).then(([isGone, isKept]) => {
         if (isGone) this.remove(tempId);

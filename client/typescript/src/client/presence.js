@@ -30,6 +30,15 @@ export class Presence {
     return this.#connection.isOnline ? (this.#states.get(userText(userId)) ?? null) : null;
   }
 
+  /**
+   * The members who are online at this moment, in a conversation that is not a large group. Needs a connection.
+   * @param {{ id: string }} conversation
+   * @returns {Promise<string[]>}
+   */
+  async in({ id }) {
+    return (await patiently(() => this.#connection.request("conversation:online", { conversation_id: id }))).user_ids;
+  }
+
   apply(/** @type {PresenceState} */ state) {
     this.#states.set(state.user_id, state);
   }

@@ -3,6 +3,7 @@
 
 import { CommandError, asError } from "../errors.js";
 import { patiently, report } from "./patience.js";
+import { Timers } from "./timers.js";
 
 /** @typedef {import("./outbox.js").Outgoing} Outgoing */
 
@@ -15,6 +16,7 @@ import { patiently, report } from "./patience.js";
  * @property {(item: Outgoing) => void} failed refused for good
  * @property {() => Promise<void>} reload brings the outbox up to date with its storage
  * @property {() => void} changed
+ * @property {(conversationId: string) => boolean} [mayBeSlow] whether it may be in slow mode
  */
 
 export class Sender {
@@ -23,6 +25,8 @@ export class Sender {
   #sending = new Set();
   /** @type {Set<string>} asked for while one was under way */
   #again = new Set();
+  /** By conversation: the end of the wait that slow mode has asked for. */
+  #delays = new Timers();
 
   /** @param {SenderParts} parts */
   constructor(parts) {
@@ -34,6 +38,18 @@ export class Sender {
     const { outbox, reload } = this.#parts;
     await reload();
     for (const id of new Set(outbox.items.map((item) => item.conversationId))) this.#flush(id);
+  }
+
+  /**
+   * Ends the wait for slow mode. If it is still too early, the server says so again.
+   * @param {string} [conversationId] all if left out
+   */
+  release(conversationId) {
+    const { outbox } = this.#parts;
+    for (const item of conversationId ? outbox.of(conversationId) : outbox.items) delete item.delayedUntilMs;
+    if (!conversationId) return this.#delays.clearAll();
+    this.#delays.clear(conversationId);
+    if (outbox.next(conversationId)) this.flush(conversationId);
   }
 
   /** Another window may have left something older. */
@@ -64,15 +80,36 @@ export class Sender {
     }
   }
 
+  /**
+   * Resolves with the ack, or with `null` if the item was discarded or must wait for slow mode.
+   * @param {Outgoing} item
+   * @param {Outgoing["data"]} data
+   */
+  async #request(item, data) {
+    const { connection, outbox, mayBeSlow } = this.#parts;
+    const { conversationId: id, type } = item;
+    if (!outbox.items.includes(item)) return null;
+    try {
+      return await connection.request(type, data);
+    } catch (error) {
+      const { code, retryAfterMs } = asError(error);
+      if (type !== "dm:send" || code !== "rate_limited" || !retryAfterMs || !mayBeSlow?.(id)) throw error;
+      item.delayedUntilMs = Date.now() + retryAfterMs;
+      this.#delays.set(id, retryAfterMs, () => this.release(id));
+      return null;
+    }
+  }
+
   async #send(/** @type {Outgoing} */ item) {
-    const { connection, outbox, prepare, acked, failed, changed } = this.#parts;
+    const { outbox, prepare, acked, failed, changed } = this.#parts;
     await outbox.kept(item);
     try {
       const data = await patiently(async () => prepare?.(item) ?? item.data);
       // Discarded, or seen in the log, while it was waited for.
       if (!outbox.items.includes(item)) return;
       if (data.encrypts) throw new CommandError({ code: "failed", message: "no encryption", retryable: false });
-      const ack = await patiently(() => connection.request(item.type, data));
+      const ack = await patiently(() => this.#request(item, data));
+      if (!ack) return changed();
       outbox.settle(item, ack.message.seq);
       acked(ack.message, item);
     } catch (thrown) {

@@ -12,20 +12,26 @@ import { patiently, report } from "./patience.js";
  * @property {(conversation: Conversation) => void} updated
  */
 
-const isStale = (/** @type {Conversation} */ it) => it.isMember && it.settings.seq < it.settingsSeq;
-
 export class SettingsLoader {
   #parts;
   #isLoading = false;
+  /** @type {WeakSet<Conversation>} those of which a preview is not enough */
+  #wanted = new WeakSet();
 
   /** @param {SettingsParts} parts */
   constructor(parts) {
     this.#parts = parts;
   }
 
+  want(/** @type {Conversation} */ conversation) {
+    this.#wanted.add(conversation);
+    if (conversation.hasStaleSettings) this.load();
+  }
+
   async load() {
     if (this.#isLoading) return;
     const { connection, conversations } = this.#parts;
+    const isStale = (/** @type {Conversation} */ it) => it.hasStaleSettings && (!it.summary || this.#wanted.has(it));
     this.#isLoading = true;
     for (let next; connection.isOnline && (next = conversations.all.find(isStale)); ) await this.#fetch(next);
     this.#isLoading = false;

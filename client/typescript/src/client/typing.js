@@ -63,7 +63,7 @@ export class Typing {
    * @param {boolean} isTyping
    */
   tell(conversation, isTyping) {
-    if (!conversation.exists || !conversation.isMember || conversation.isNotes) return;
+    if (!conversation.exists || !conversation.isActive || conversation.isNotes) return;
     if (conversation.kind === "large_group") return;
     const nowMs = monotonicMs();
     const saidMs = this.#said.get(conversation.id);

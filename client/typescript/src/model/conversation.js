@@ -4,9 +4,11 @@
 // whichever speaks of the higher `seq`; what only grows (watermarks) is merged by the maximum.
 
 import { defaultKept, defaultSettings, keptAfter } from "./fields.js";
-import { directConversationId } from "./ids.js";
+import { APP_ID, directConversationId, isDirectId } from "./ids.js";
 import { Log } from "./log.js";
 import { progressOf } from "./progress.js";
+import { hasContent, withoutContent } from "./revise.js";
+import { applyPreview, isCounted, unreadCounts } from "./summary.js";
 
 /** @typedef {import("../protocol.js").Event} Event */
 /** @typedef {import("../protocol.js").Member} Member */
@@ -25,12 +27,17 @@ const ROLES = { member: 0, admin: 1, owner: 2 };
 const KEPT = /** @type {const} */ ([
   ...["kind", "peerId", "name", "joinedSeq", "leftSeq", "lastAtMs", "exists"],
   ...["readNo", "newestNo", "readSeq", "others", "told", "role"],
-  ...["settings", "settingsSeq", "keptByServer", "beginsAtSeq"],
+  ...["settings", "settingsSeq", "keptByServer", "beginsAtSeq", "deletedSeq", "sinceSeq", "summary"],
 ]);
 
 /** Whether an event is about the group itself: shown as a line, not as a message. */
 export function isGroupEvent(/** @type {Event} */ event) {
   return GROUP_KINDS.includes(event.kind);
+}
+
+/** Whether a direct conversation that was deleted begins again with this event. */
+export function reopens(/** @type {Event} */ event) {
+  return event.kind === "joined" && event.sender_id === APP_ID && !event.merged && isDirectId(event.conversation_id);
 }
 
 export class Conversation {
@@ -61,6 +68,12 @@ export class Conversation {
     this.beginsAtSeq = 1;
     /** @type {number | null} the event that ended one's membership; `null` for a member */
     this.leftSeq = null;
+    /** The app has deleted all events up to this one. */
+    this.deletedSeq = 0;
+    /** The newest event when this client first heard of the conversation; 0 until then. */
+    this.sinceSeq = 0;
+    /** @type {import("./summary.js").Summary | null} from the last row, if that had a preview */
+    this.summary = null;
     this.lastAtMs = 0;
     /** Whether the server has told of it: a direct conversation begins with its first message. */
     this.exists = false;
@@ -111,10 +124,34 @@ export class Conversation {
     return this.leftSeq === null;
   }
 
+  /** The client has forgotten it. If the pair meets again, that is another object. */
+  get isDeleted() {
+    return this.leftSeq === this.deletedSeq;
+  }
+
+  /** Whether the user can do more than read: is a member, and the app has not closed it. */
+  get isActive() {
+    return this.isMember && !this.settings.closed;
+  }
+
+  /** The seconds that this user must wait between messages. */
+  get slowModeS() {
+    return this.mayAs("admin") ? 0 : this.settings.slow_mode_s;
+  }
+
+  /** Events up to this one were cleared or deleted. */
+  get goneSeq() {
+    return Math.max(this.deletedSeq, this.kept.cleared_seq);
+  }
+
+  get hasStaleSettings() {
+    return this.isMember && this.settings.seq < this.settingsSeq;
+  }
+
   /** `message_no` up to which this user has read. */
   get readNo() {
     const next = this.log.events[Math.max(0, this.readSeq + 1 - this.log.firstSeq)];
-    return Math.min(this.#readCount, next ? next.message_no - Number(next.kind === "message") : Infinity);
+    return Math.min(this.#readCount, next ? next.message_no - Number(isCounted(next)) : Infinity);
   }
 
   set readNo(messageNo) {
@@ -124,6 +161,15 @@ export class Conversation {
   /** How many messages are not read. */
   get unread() {
     return this.isMember ? Math.max(0, this.newestNo - this.#readCount) : 0;
+  }
+
+  /** The same, without those that were deleted or have expired. */
+  get unreadVisible() {
+    return unreadCounts(this, this.#me).visible;
+  }
+
+  get unreadMentions() {
+    return unreadCounts(this, this.#me).mentions;
   }
 
   /** How this user keeps it, with changes that are still on their way. */
@@ -138,12 +184,12 @@ export class Conversation {
 
   /** Whether there are events before the window that this user may read. */
   get hasOlder() {
-    return this.log.firstSeq > Math.max(this.beginsAtSeq, this.joinedSeq);
+    return this.log.firstSeq > Math.max(this.beginsAtSeq, this.joinedSeq, this.goneSeq + 1);
   }
 
-  /** Whether one's role in the group is this one, or above it. */
+  /** Whether one's role in the group is this one, or above it. No role counts in a closed group. */
   mayAs(/** @type {Role} */ role) {
-    return this.isMember && this.isGroup && ROLES[this.role ?? "member"] >= ROLES[role];
+    return this.isActive && this.isGroup && ROLES[this.role ?? "member"] >= ROLES[role];
   }
 
   /** How far one's own message of this `seq` has come. */
@@ -171,6 +217,25 @@ export class Conversation {
     this.joinedSeq = joinedSeq;
   }
 
+  /** The user can read from this event on. */
+  readsFrom(/** @type {number} */ seq) {
+    if (seq < this.joinedSeq) this.beginsAtSeq = 1;
+    this.joinedSeq = seq;
+  }
+
+  /** Drops what the user has cleared, and counts it as read. Returns whether that has emptied the window. */
+  dropCleared() {
+    const { goneSeq: seq, log } = this;
+    if (seq === 0) return false;
+    const last = seq >= log.knownSeq ? { seq, message_no: this.newestNo } : log.events[seq - log.firstSeq];
+    if (last && seq > this.deletedSeq) this.readUpTo(last);
+    log.change((it) => (it.kind === "edit" && (it.message_seq ?? 0) <= seq && hasContent(it) ? withoutContent(it) : it));
+    const isEmptied = log.last !== null && log.lastSeq <= seq;
+    if (isEmptied && log.hasGap) this.forgetEvents();
+    else log.trim(Math.max(0, log.lastSeq - seq));
+    return isEmptied;
+  }
+
   /** The server knows nothing of our cursor: what is held is of another life. */
   reset() {
     this.log = new Log(this.#me);
@@ -178,6 +243,9 @@ export class Conversation {
     this.joinedSeq = this.beginsAtSeq = 1;
     this.leftSeq = null;
     this.#knownAsOf = this.#membersAsOf = 0;
+    this.deletedSeq = this.sinceSeq = 0;
+    this.summary = null;
+    delete this.keeping?.change.cleared_seq;
     this.settings = defaultSettings();
     this.settingsSeq = 0;
     this.keptByServer = defaultKept();
@@ -189,14 +257,15 @@ export class Conversation {
 
   applyRow(/** @type {import("../protocol.js").Row} */ row) {
     this.exists = true;
+    this.sinceSeq ||= row.last_seq;
     this.kind = row.kind;
     this.peerId = row.peer_id ?? null;
     if (row.last_seq >= this.#knownAsOf) {
       this.#knownAsOf = row.last_seq;
       this.name = row.name ?? null;
       this.leftSeq = row.left_seq ?? null;
-      // A merge of accounts lowers it.
-      this.joinedSeq = row.joined_seq;
+      // A merge of accounts lowers it, and so does joining a group that shows its history.
+      this.readsFrom(row.joined_seq);
     }
     // Of who has left, what is held stays as it is.
     if (this.isMember && row.joined_seq > this.log.lastSeq + 1) this.beginAt(row.joined_seq);
@@ -209,14 +278,15 @@ export class Conversation {
     this.#raiseOthers(row.others_delivered_seq, row.others_read_seq);
     this.settingsSeq = Math.max(this.settingsSeq, row.settings_seq ?? 0);
     this.applyKept(row.kept);
+    applyPreview(this, row);
   }
 
   applyKept(/** @type {import("../protocol.js").Kept | undefined} */ kept) {
-    if (kept && kept.version > this.keptByServer.version) this.keptByServer = kept;
+    if (kept && kept.version > this.keptByServer.version) this.keptByServer = { ...defaultKept(), ...kept };
   }
 
   applySettings(/** @type {import("../protocol.js").Settings | undefined} */ settings) {
-    if (settings && settings.seq >= this.settings.seq) this.settings = settings;
+    if (settings && settings.seq >= this.settings.seq) this.settings = { ...defaultSettings(), ...settings };
   }
 
   /** Unpins held messages that have disappeared or expired, as the server does without an event. Returns whether there were any. */
@@ -224,7 +294,7 @@ export class Conversation {
     const hasExpired = (/** @type {string} */ id) =>
       this.log.find(id)?.deleted_at_ms !== undefined &&
       !this.log.events.some((event) => event.kind === "delete" && event.message_id === id);
-    const pinned = this.settings.pinned.filter((pin) => !hasExpired(pin.message_id));
+    const pinned = this.settings.pinned.filter((pin) => pin.message_seq > this.goneSeq && !hasExpired(pin.message_id));
     if (pinned.length === this.settings.pinned.length) return false;
     this.settings = { ...this.settings, pinned };
     return true;
@@ -240,18 +310,19 @@ export class Conversation {
   /** An event that became the newest of the window. */
   applyEvent(/** @type {Event} */ event) {
     this.exists = true;
-    const isCounted = event.message_no <= Math.max(this.newestNo, this.#readCount);
+    this.sinceSeq ||= event.seq;
+    const wasCounted = event.message_no <= Math.max(this.newestNo, this.#readCount);
     this.newestNo = Math.max(this.newestNo, event.message_no);
     if (event.kind === "message") {
       this.lastAtMs = Math.max(this.lastAtMs, event.created_at_ms);
-      if (event.sender_id !== this.#me) return;
+      if (event.sender_id !== this.#me || event.silent) return;
       if (!event.on_behalf) this.readUpTo(event);
-      else if (!isCounted) this.#readCount++;
+      else if (!wasCounted) this.#readCount++;
       return;
     }
     this.applySettings(event.settings);
     if (!isGroupEvent(event) && event.name === undefined) return;
-    this.kind ??= "group";
+    this.kind ??= isDirectId(this.id) ? "direct" : "group";
     if (event.became_large) this.kind = "large_group";
     if (event.seq > this.#knownAsOf) this.#applyToGroup(event);
     if (this.members && event.seq > this.#membersAsOf) this.#applyToMembers(event, this.members);
@@ -272,7 +343,7 @@ export class Conversation {
 
   readUpTo(/** @type {Pick<Event, "seq" | "message_no">} */ event) {
     const isOwn = (/** @type {Event} */ it) =>
-      it.kind === "message" && it.sender_id === this.#me && it.message_no > event.message_no && it.message_no <= this.newestNo;
+      isCounted(it) && it.sender_id === this.#me && it.message_no > event.message_no && it.message_no <= this.newestNo;
     const later = this.log.events.slice(Math.max(0, event.seq + 1 - this.log.firstSeq));
     this.#readCount = Math.max(this.#readCount, event.message_no + later.filter(isOwn).length);
     this.readSeq = Math.max(this.readSeq, event.seq);
@@ -305,9 +376,10 @@ export class Conversation {
   }
 
   restore(/** @type {ConversationSnapshot} */ { parts, fields }) {
-    Object.assign(this, fields);
+    Object.assign(this, { sinceSeq: 1 }, fields);
     // What an earlier version has kept lacks the newer settings.
     this.settings = { ...defaultSettings(), ...this.settings };
+    this.keptByServer = { ...defaultKept(), ...this.keptByServer };
     this.#knownAsOf = parts.asOf;
     this.log = Log.restore(this.#me, parts.log);
   }
@@ -323,6 +395,8 @@ export class Conversation {
     const mine = event.members?.find((member) => member.user_id === this.#me);
     if (!mine) return;
     if (event.kind === "created" || event.kind === "joined") this.leftSeq = null;
+    if (event.first_seq) this.readsFrom(event.first_seq);
+    if (event.first_seq || reopens(event)) this.readUpTo(event);
     if (event.kind === "left" && mine.role !== "owner") this.leftSeq = event.seq;
   }
 

@@ -23,6 +23,11 @@ export const defaultSettings = () => ({
   disappear_from: "sending",
   retention_days: 0,
   retention_messages: 0,
+  type: "",
+  closed: false,
+  closed_reason: "",
+  slow_mode_s: 0,
+  history: "joined",
 });
 
 /** @returns {Kept} */
@@ -32,6 +37,7 @@ export const defaultKept = () => ({
   pinned: false,
   archived: false,
   hidden_seq: 0,
+  cleared_seq: 0,
   marked_unread: false,
   muted_until_ms: 0,
   draft: "",
@@ -44,7 +50,8 @@ export const defaultKept = () => ({
  * @returns {Kept}
  */
 export function keptAfter(kept, { change, threads_read }) {
-  return { ...kept, ...change, threads_read: highest([...kept.threads_read, ...threads_read]) };
+  const cleared_seq = Math.max(kept.cleared_seq, change.cleared_seq ?? 0);
+  return { ...kept, ...change, cleared_seq, threads_read: highest([...kept.threads_read, ...threads_read]) };
 }
 
 /**

@@ -6,6 +6,12 @@ const ALPHABET = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 const OWN_ULID = /^[0-3][0-9A-HJKMNP-TV-Z]{25}$/i;
 const STAND_IN = /^tertulia:([4-7][0-9A-HJKMNP-TV-Za-hjkmnp-tv-z]{25})$/;
 
+/** The `sender_id` of the app's own events. No user can have it. */
+export const APP_ID = "00000000000000000000000000";
+
+/** The ids of direct conversations have their top bit set. */
+export const isDirectId = (/** @type {string} */ id) => id >= "4";
+
 /** @typedef {string | number} UserId the app's own id: `42` and `"42"` are the same user */
 
 /** The id as the server writes it: text, and a ULID in upper case. */
@@ -49,8 +55,26 @@ export function newUlid(nowMs = Date.now(), random = fillRandom) {
  * @param {UserId} userB
  */
 export function directConversationId(userA, userB) {
-  const [lo, hi] = [userA, userB].map(internalUserId).sort().map(toBytes);
-  return derive([...utf8("tertulia/direct/v1"), ...lo, ...hi]);
+  return derive([...utf8("tertulia/direct/v1"), ...pairBytes([userA, userB])]);
+}
+
+/**
+ * Whether a conversation's id is derived from these two users, and from this key of the app's if there is one.
+ * @param {string} id
+ * @param {UserId} userA
+ * @param {UserId} userB
+ * @param {string} [key]
+ */
+export function isDirectBetween(id, userA, userB, key) {
+  if (key === undefined) return directConversationId(userA, userB) === id;
+  const derived = toBytes(derive([...utf8("tertulia/direct/keyed/v1"), ...pairBytes([userA, userB]), ...utf8(key)]));
+  // The last three bytes only select the slot.
+  derived.set(toBytes(id).slice(13), 13);
+  return toText(derived) === id;
+}
+
+function pairBytes(/** @type {UserId[]} */ users) {
+  return users.map(internalUserId).sort().flatMap((id) => [...toBytes(id)]);
 }
 
 /** The `temp_id` under which a failed command is tried again. Every window gets the same one. */

@@ -28,3 +28,12 @@ function mentions(text, name) {
   }
   return false;
 }
+
+/**
+ * Whether another's message mentions this user, by name or with everybody.
+ * @param {import("../protocol.js").Event} message
+ * @param {string} userId
+ */
+export function mentionsUser({ mentions, mentions_all: all, sender_id: sender }, userId) {
+  return sender !== userId && Boolean(all || mentions?.includes(userId));
+}

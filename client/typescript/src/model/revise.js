@@ -4,7 +4,7 @@
 /** @typedef {import("../protocol.js").Event} Event */
 /** @typedef {import("../protocol.js").Reaction} Reaction */
 
-const ENVELOPE = ["id", "conversation_id", "seq", "message_no", "kind", "sender_id", "created_at_ms", "temp_id"];
+const ENVELOPE = ["id", "conversation_id", "seq", "message_no", "kind", "sender_id", "created_at_ms", "temp_id", "silent"];
 const THREAD = ["thread", "thread_seq", "replies"];
 const CIPHER = ["ciphertext", "nonce", "tag", "key_version", "algorithm"];
 /** What a message says: an edit takes the place of all of it. */
@@ -48,6 +48,8 @@ export function emptied(message, atMs) {
 export function withoutContent(event) {
   return event.kind === "reaction" ? { ...omit(event, ["emoji", "change"]), kind: "unknown" } : omit(event, CONTENT);
 }
+
+export const hasContent = (/** @type {Event} */ event) => CONTENT.some((name) => name in event);
 
 /**
  * The reactions after one more, or one less, in the order in which the server gives them.

@@ -1,8 +1,9 @@
 // What a conversation looks like, in order: lines between days, messages, lines about the group, and what waits in the
 // outbox, as if it had happened already. Pure: the view only draws it.
 
-import { isGroupEvent } from "./conversation.js";
+import { isGroupEvent, reopens } from "./conversation.js";
 import { hasDisappeared, setsTimer } from "./disappear.js";
+import { APP_ID } from "./ids.js";
 import { changeReactions } from "./revise.js";
 
 /** @typedef {import("./conversation.js").Conversation} Conversation */
@@ -22,6 +23,10 @@ import { changeReactions } from "./revise.js";
  * @property {Event | null} event `null` while it is in the outbox
  * @property {string} sender
  * @property {boolean} mine
+ * @property {boolean} [fromApp] the app itself has sent it, which no user can forge
+ * @property {boolean} [isSilent]
+ * @property {boolean} [isStreaming] it is still being written, and has no event
+ * @property {Outgoing} [delayed] its outbox item, while slow mode holds it back
  * @property {string | undefined} text
  * @property {number} atMs
  * @property {number | undefined} seq
@@ -110,7 +115,8 @@ function entriesOf(events, conversation, outgoing, me, formerIds) {
 export function newestItem(conversation, outgoing, me) {
   const waiting = outgoing.filter((item) => item.type === "dm:send" || item.type === "conversation:create").at(-1);
   if (waiting) return outgoingItem(waiting, conversation, me);
-  const event = conversation.log.events.findLast(isShown);
+  const [held, previewed] = [conversation.log.events.findLast(isShown), conversation.summary?.message];
+  const event = previewed && isShown(previewed) && previewed.seq > (held?.seq ?? 0) ? previewed : held;
   if (!event) return null;
   return event.kind === "message" ? messageItem(event, conversation, [], me) : lineItem(event);
 }
@@ -119,6 +125,7 @@ export function newestItem(conversation, outgoing, me) {
 export function isShown(/** @type {Event} */ event) {
   // Of a merge's two events in a group, the first says it all.
   if (event.merged && event.kind === "left") return false;
+  if (reopens(event)) return false;
   return event.kind === "message" ? !hasDisappeared(event) : isGroupEvent(event) || setsTimer(event);
 }
 
@@ -165,6 +172,8 @@ function messageItem(event, conversation, later, me, formerIds = []) {
     event,
     sender: event.sender_id,
     mine,
+    fromApp: event.sender_id === APP_ID,
+    isSilent: event.silent === true,
     text: event.content,
     atMs: event.created_at_ms,
     seq: event.seq,
@@ -218,24 +227,43 @@ function outgoingItem(item, { log }, me) {
   const { data, type, state, createdAtMs: atMs } = item;
   if (type !== "dm:send") return { type: "change", key: data.temp_id, atMs, state, outgoing: item };
   return {
+    ...unsentItem(data, me, atMs),
+    state,
+    progress: state,
+    quote: quoteOf(data.reply_to, log),
+    failures: state === "failed" ? [item] : [],
+    ...(item.delayedUntilMs && { delayed: item }),
+  };
+}
+
+/**
+ * A message that has no event yet, as its sender sees it.
+ * @param {Outgoing["data"]} data
+ * @param {string} sender
+ * @param {number} atMs
+ * @returns {MessageItem}
+ */
+export function unsentItem(data, sender, atMs) {
+  return {
     type: "message",
     key: `mine-${data.temp_id}`,
     event: null,
-    sender: me,
+    sender,
     mine: true,
+    fromApp: sender === APP_ID,
     text: data.content,
     atMs,
     seq: undefined,
-    state,
-    progress: state,
+    state: "pending",
+    progress: null,
     isDeleted: false,
     isEdited: false,
     isEncrypted: data.ciphertext !== undefined,
     attachments: data.attachments ?? [],
     reactions: [],
-    quote: quoteOf(data.reply_to, log),
+    quote: null,
     thread: data.thread,
-    failures: state === "failed" ? [item] : [],
+    failures: [],
     startsGroup: true,
     endsGroup: true,
   };
@@ -284,7 +312,7 @@ function withSeparators(entries, unreadFromNo, dayOf) {
  * @param {number} fromNo
  */
 function isUnread(entry, fromNo) {
-  return entry.type === "message" && entry.event !== null && !entry.mine && entry.event.message_no > fromNo;
+  return entry.type === "message" && !entry.mine && !entry.isSilent && (entry.event?.message_no ?? 0) > fromNo;
 }
 
 /**

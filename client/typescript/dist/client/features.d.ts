@@ -1,0 +1,17 @@
+export class Features {
+    /**
+     * @param {string} userKey
+     * @param {import("../storage/store.js").Store | null} store
+     */
+    constructor(userKey: string, store: import("../storage/store.js").Store | null);
+    /** Whether it has clearing, previews, signals, streams, conditional sends, and lists of who reacted and who is online. */
+    hasAppRules: boolean;
+    /** Whether users may start direct conversations. */
+    opensDirect: boolean;
+    createsGroups: boolean;
+    load(): Promise<void>;
+    welcomed(welcome: import("../protocol.js").Welcome): void;
+    /** Throws unless `hasAppRules`. */
+    require(what: string): void;
+    #private;
+}

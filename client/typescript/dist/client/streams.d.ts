@@ -1,0 +1,30 @@
+export class Streams {
+    /** @param {import("./core.js").Core} core */
+    constructor(core: import("./core.js").Core);
+    /**
+     * What is being written, as items to draw after the timeline, or after the replies of `thread`.
+     * @param {Conversation} conversation
+     * @param {string} [thread]
+     * @returns {import("../model/timeline.js").MessageItem[]}
+     */
+    in(conversation: Conversation, thread?: string): import("../model/timeline.js").MessageItem[];
+    /**
+     * Shows a text to the members as it comes, and then sends it as one message. If `chunks` throws or the server refuses,
+     * it takes the text back and rejects.
+     * @param {Conversation} conversation
+     * @param {AsyncIterable<string>} chunks
+     * @param {import("./stream-writer.js").StreamOptions} [options]
+     * @returns {Promise<import("./outbox.js").Outgoing>}
+     */
+    write(conversation: Conversation, chunks: AsyncIterable<string>, options?: import("./stream-writer.js").StreamOptions): Promise<import("./outbox.js").Outgoing>;
+    apply(delta: StreamDelta): void;
+    end(name: StreamName): void;
+    /** @param {string} [conversationId] all if left out */
+    clear(conversationId?: string): void;
+    /** Fetches the texts so far, if the conversation is shown. */
+    load(conversation: Conversation | null): Promise<void>;
+    #private;
+}
+export type Conversation = import("../model/conversation.js").Conversation;
+export type StreamDelta = import("../protocol.js").StreamDelta;
+export type StreamName = Pick<StreamDelta, "conversation_id" | "sender_id" | "temp_id">;

@@ -1,0 +1,38 @@
+/**
+ * @param {Conversation} conversation
+ * @param {import("../protocol.js").Row} row
+ */
+export function applyPreview(conversation: Conversation, row: import("../protocol.js").Row): void;
+/** Drops the copy of the newest message once it is cleared, or the window knows better. */
+export function dropOutdatedPreview({ summary, log, goneSeq }: Conversation): void;
+/**
+ * How many unread messages are still there, and how many of those mention the user.
+ * @param {Conversation} conversation
+ * @param {string} me
+ */
+export function unreadCounts({ unread, readSeq, log, summary }: Conversation, me: string): {
+    visible: number;
+    mentions: number;
+};
+export function isCounted(event: Event): boolean;
+export type Conversation = import("./conversation.js").Conversation;
+export type Event = import("../protocol.js").Event;
+export type Summary = {
+    /**
+     * the counts are about the messages after this event
+     */
+    readSeq: number;
+    /**
+     * and up to this one
+     */
+    lastSeq: number;
+    /**
+     * unread messages that were deleted or have expired
+     */
+    gone: number;
+    mentions: number;
+    /**
+     * the newest, until the window has it or a later one
+     */
+    message?: import("../protocol.js").Event | undefined;
+};

@@ -1,0 +1,47 @@
+// What the cluster offers its users, as the last `welcome` said. It is cached for a start without a network.
+
+import { CommandError } from "../errors.js";
+
+const APP_RULES_LEVEL = 8;
+
+export class Features {
+  #key;
+  #store;
+  /** Whether it has clearing, previews, signals, streams, conditional sends, and lists of who reacted and who is online. */
+  hasAppRules = false;
+  /** Whether users may start direct conversations. */
+  opensDirect = true;
+  createsGroups = true;
+
+  /**
+   * @param {string} userKey
+   * @param {import("../storage/store.js").Store | null} store
+   */
+  constructor(userKey, store) {
+    this.#key = `tertulia.features.${userKey}`;
+    this.#store = store;
+  }
+
+  async load() {
+    try {
+      Object.assign(this, JSON.parse((await this.#store?.get(this.#key)) ?? "{}"));
+    } catch {
+      // The next welcome has them.
+    }
+  }
+
+  welcomed(/** @type {import("../protocol.js").Welcome} */ welcome) {
+    const before = JSON.stringify(this);
+    this.hasAppRules = (welcome.level ?? 0) >= APP_RULES_LEVEL;
+    this.opensDirect = welcome.users_open_direct !== false;
+    this.createsGroups = welcome.users_create_groups !== false;
+    if (JSON.stringify(this) !== before) void this.#store?.set(this.#key, JSON.stringify(this));
+  }
+
+  /** Throws unless `hasAppRules`. */
+  require(/** @type {string} */ what) {
+    if (this.hasAppRules) return;
+    const message = `${what} needs a cluster at level ${APP_RULES_LEVEL}`;
+    throw new CommandError({ code: "unknown_type", message, retryable: false });
+  }
+}

@@ -1,0 +1,76 @@
+// What a list shows of a conversation whose events are not all held: a row's preview, corrected by later events. Pure.
+
+import { mentionsUser } from "./mentions.js";
+
+/** @typedef {import("./conversation.js").Conversation} Conversation */
+/** @typedef {import("../protocol.js").Event} Event */
+
+/**
+ * @typedef {object} Summary
+ * @property {number} readSeq the counts are about the messages after this event
+ * @property {number} lastSeq and up to this one
+ * @property {number} gone unread messages that were deleted or have expired
+ * @property {number} mentions
+ * @property {Event} [message] the newest, until the window has it or a later one
+ */
+
+/** Whether an event takes a `message_no`. */
+export const isCounted = (/** @type {Event} */ event) => event.kind === "message" && !event.silent;
+
+/**
+ * @param {Conversation} conversation
+ * @param {import("../protocol.js").Row} row
+ */
+export function applyPreview(conversation, row) {
+  const { preview, read_seq: readSeq, last_seq: lastSeq } = row;
+  conversation.summary = null;
+  if (!preview) return;
+  const {
+    last_message: message,
+    unread_mentions: mentions,
+    type = "",
+    picture_url = "",
+    closed = false,
+    key,
+  } = preview;
+  conversation.summary = { readSeq, lastSeq, gone: row.unread - preview.unread_visible, mentions, message };
+  if (conversation.hasStaleSettings)
+    conversation.settings = { ...conversation.settings, type, picture_url, closed, key };
+}
+
+/** Drops the copy of the newest message once it is cleared, or the window knows better. */
+export function dropOutdatedPreview(/** @type {Conversation} */ { summary, log, goneSeq }) {
+  if (!summary?.message) return;
+  const { id, seq } = summary.message;
+  const replaces = (/** @type {Event} */ event) =>
+    event.kind === "message" ? event.seq >= seq : event.kind !== "reaction" && event.message_id === id;
+  if (seq <= goneSeq || log.events.some(replaces)) delete summary.message;
+}
+
+/**
+ * How many unread messages are still there, and how many of those mention the user.
+ * @param {Conversation} conversation
+ * @param {string} me
+ */
+export function unreadCounts({ unread, readSeq, log, summary }, me) {
+  if (unread === 0) return { visible: 0, mentions: 0 };
+  const held = log.events.filter((event) => isCounted(event) && event.sender_id !== me);
+  const between = (after = 0, last = Infinity) => held.filter(({ seq }) => seq > after && seq <= last);
+  const goneOf = (/** @type {Event[]} */ events) => events.filter((it) => it.deleted_at_ms !== undefined).length;
+  const mentionsOf = (/** @type {Event[]} */ events) => events.filter((it) => mentionsUser(it, me)).length;
+
+  const base = summary && summary.lastSeq > readSeq && between(readSeq).length < unread ? summary : null;
+  const later = between(base?.lastSeq ?? readSeq);
+  let [gone, mentions] = [goneOf(later), mentionsOf(later)];
+  if (base) {
+    const readSince = between(base.readSeq, readSeq);
+    const deletedSince = log.events.filter(
+      ({ kind, seq, message_seq: of = 0 }) =>
+        kind === "delete" && seq > base.lastSeq && of > readSeq && of <= base.lastSeq,
+    );
+    gone += Math.max(0, base.gone - goneOf(readSince)) + deletedSince.length;
+    mentions += Math.max(0, base.mentions - mentionsOf(readSince));
+  }
+  const visible = Math.max(0, unread - gone);
+  return { visible, mentions: Math.min(visible, mentions) };
+}

@@ -1,0 +1,52 @@
+// A client with previews, on a scripted server at level 8.
+
+import { directConversationId, memoryStorage } from "../../src/index.js";
+import { ANA, ME, message, row } from "./events.mjs";
+import { Server, isOnline, until } from "./server.mjs";
+
+export const DIRECT = directConversationId(ME, ANA);
+export const directRow = (fields) => row({ conversation_id: DIRECT, kind: "direct", peer_id: ANA, ...fields });
+export const directEvent = (seq, fields) => message(seq, { conversation_id: DIRECT, ...fields });
+
+export const ok = (data = {}) => ({ reply: ["ok", data] });
+export const refusal = (code) => ({ error: { code, retryable: false } });
+
+/** `answers` maps a command to what `Server.intercept` returns for its data. */
+export async function stage(t, welcome = { level: 8 }) {
+  const server = await new Server().listen();
+  t.after(() => server.stop());
+  const entries = new Map();
+  const answers = { "stream:list": () => ok({ streams: [] }) };
+  Object.assign(server, { welcome, intercept: (type, data) => answers[type]?.(data) });
+  const open = (options) => server.client(t, ME, { previews: true, storage: memoryStorage(entries), ...options });
+  const connect = async (client) => {
+    client.start();
+    await isOnline(client);
+    await client.request("ping");
+    return client;
+  };
+  return {
+    ...{ server, answers, open, connect },
+    stored: () => JSON.stringify([...entries]),
+    /** Every `sync` gets these rows. */
+    setRows(...conversations) {
+      const rev = ++server.mailbox(ME).rev;
+      answers.sync = () => ok({ conversations, rev, has_more: false, unread_total: 0 });
+    },
+    /** Resolves once the client has it. */
+    push(client, type, data) {
+      server.push(ME, type, data);
+      return client.request("ping");
+    },
+    /** A client that shows these messages of Ana's. */
+    async showing(...texts) {
+      for (const text of texts) server.write(ANA, ME, text);
+      const client = await connect(await open());
+      const conversation = client.direct(ANA);
+      client.show(conversation);
+      await until("the messages", () => conversation.log.events.length === texts.length);
+      await client.request("ping");
+      return { client, conversation };
+    },
+  };
+}
