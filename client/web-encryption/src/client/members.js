@@ -1,9 +1,8 @@
 // Finds the members of a conversation. Lists are not cached, so a member who has left is never encrypted for.
 
-import { directConversationId } from "tertulia-client";
-
 import { isUser } from "../crypto/bytes.js";
 import { refused, unavailable } from "../errors.js";
+import { isWith } from "../rules/pairs.js";
 import { isDirect } from "../rules/recipients.js";
 
 /** The most members of an encrypted conversation. A message's key may have to go to all their devices. */
@@ -16,13 +15,17 @@ const MEMBERS_MAX = 500;
  * @param {string[]} [candidates] for the other user of a direct conversation, besides those that the client knows
  * @returns {Promise<{ users: string[], joinedSeq: number }>}
  */
-export async function membersOf({ client, host }, id, candidates = []) {
+export async function membersOf({ client, host, vault }, id, candidates = []) {
   if (isDirect(id)) {
     const conversation = client.conversation(id);
     const heard = conversation?.log.events.map((event) => event.sender_id) ?? [];
     // The id is derived from its two users, so the server cannot name another one.
-    const isPeer = (/** @type {string} */ user) => directConversationId(client.userId, user) === id;
-    const peer = [...new Set([...candidates, conversation?.peerId, ...heard])].filter(isUser).find(isPeer);
+    const peer = await vault.transact(async (tx) => {
+      for (const user of [...new Set([...candidates, conversation?.peerId, ...heard])].filter(isUser)) {
+        if (await isWith(tx, id, user, conversation?.settings.key)) return user;
+      }
+      return undefined;
+    });
     if (peer === undefined) throw unavailable("the recipients are not known yet");
     return { users: [...new Set([client.userId, peer])], joinedSeq: 0 };
   }

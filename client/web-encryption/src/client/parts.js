@@ -72,6 +72,7 @@ export class Parts {
     };
     client.on("acked", ended);
     client.on("failed", ended);
+    client.on("deleted", (conversation) => this.#sealer.deleted(conversation).catch(failed));
   }
 
   #connected() {
@@ -128,6 +129,10 @@ export class Parts {
     this.shared.readings.prune(this.shared.client, conversation.id);
   }
 
+  mayStream(/** @type {Conversation} */ conversation) {
+    return !this.shared.isEncrypted(conversation);
+  }
+
   keysWaiting(/** @type {string} */ device) {
     if (device === this.shared.vault.me.device) this.chores.fetch();
   }
@@ -146,7 +151,7 @@ export class Parts {
           ? type === "dm:edit" && state !== "failed" && data.message_id === event.id
           : item.key === `mine-${data.temp_id}`,
       );
-      const { state, text, files } = unsent ? readingOfUnsent(unsent) : this.read(event ?? {});
+      const { state, text, files } = unsent ? readingOfUnsent(unsent) : this.read(event ?? { content: item.text });
       Object.assign(item, {
         decryptState: state,
         isEncrypted: state !== "not_encrypted",

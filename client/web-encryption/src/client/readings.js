@@ -81,7 +81,8 @@ export class Readings {
     const isAmong = (/** @type {string} */ id) => only === undefined || id === only;
     for (const [claims, { event, result }] of this.#byClaims) {
       if (!isAmong(event.conversation_id) || result.state === "key_missing" || result.state === "failed") continue;
-      const held = client.conversation(event.conversation_id)?.log.find(event.id);
+      const conversation = client.conversation(event.conversation_id);
+      const held = conversation?.log.find(event.id) ?? conversation?.summary?.message;
       if (held?.ciphertext !== event.ciphertext) this.#byClaims.delete(claims);
     }
     for (const [key, { conversation: id, tempId, ciphertext }] of this.#own) {

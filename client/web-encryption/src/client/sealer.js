@@ -6,7 +6,9 @@ import { CommandError } from "tertulia-client";
 
 import { ENCRYPTED_FILE_TYPE } from "../crypto/files.js";
 import { offline, refused, unavailable } from "../errors.js";
-import { seal } from "../rules/outbound.js";
+import { missingOf } from "../rules/inbound.js";
+import { requestsOf } from "../rules/missing.js";
+import { endSession, seal } from "../rules/outbound.js";
 import { areMembers, isDirect, progressOf, readLog } from "../rules/recipients.js";
 import { contactOf, removeWhere } from "../rules/records.js";
 import { policyOf, readers } from "../rules/trust.js";
@@ -89,6 +91,20 @@ export class Sealer {
   forget(/** @type {Outgoing} */ { conversationId, data }) {
     return this.#parts.vault.transact(async (tx) => {
       removeWhere(await sealedOf(tx), (it) => it.conversation === conversationId && it.tempId === data.temp_id);
+    });
+  }
+
+  /** Inbound sessions stay, because the other user may go on with one if the pair meets again. */
+  deleted(/** @type {Conversation} */ conversation) {
+    const { client, vault } = this.#parts;
+    const isIts = (/** @type {{ conversation: string }} */ it) => it.conversation === conversation.id;
+    return vault.transact(async (tx) => {
+      const unsent = client.outgoing(conversation).map(({ data }) => data.temp_id);
+      removeWhere(await sealedOf(tx), (it) => isIts(it) && !unsent.includes(it.tempId));
+      removeWhere(await missingOf(tx), isIts);
+      removeWhere(await requestsOf(tx), isIts);
+      await endSession(tx, conversation.id);
+      tx.put(`log/${conversation.id}`, undefined);
     });
   }
 

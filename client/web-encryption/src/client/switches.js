@@ -31,9 +31,10 @@ export class Switches {
   }
 
   /** Looks at the held events too. */
-  isOn(/** @type {Conversation} */ { id, log }) {
+  isOn(/** @type {Conversation} */ { id, log, summary }) {
     const { isOn, plainSeq } = this.#all.get(id) ?? { isOn: false, plainSeq: 0 };
-    if (isOn || !log.events.some((event) => event.ciphertext !== undefined && event.seq > plainSeq)) return isOn;
+    const held = summary?.message ? [...log.events, summary.message] : log.events;
+    if (isOn || !held.some((event) => event.ciphertext !== undefined && event.seq > plainSeq)) return isOn;
     this.set(id, { isOn: true, plainSeq }).catch(this.#failed);
     return true;
   }

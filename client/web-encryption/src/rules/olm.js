@@ -18,7 +18,7 @@ import { isRemoved, oneLetterOf } from "./statements.js";
  *   fallback: boolean }} ClaimedKey
  */
 /**
- * @typedef {{ type: "session", conversation_id: string, session_key: string }
+ * @typedef {{ type: "session", conversation_id: string, session_key: string, conversation_key?: string }
  *   | { type: "request", conversation_id: string, session_id: string }
  *   | { type: "added", conversation_id: string, digest: string, at_ms: number }
  *   | { type: "statements" }} Body

@@ -5,6 +5,7 @@ import { checkedDisclosure, commit } from "../crypto/franking.js";
 import { refused } from "../errors.js";
 import { inboundAt, inboundKey, keepInbound } from "./inbound.js";
 import { write } from "./olm.js";
+import { pairOf } from "./pairs.js";
 import { allContacts, isKnown, isWithin, nameOf, removeWhere } from "./records.js";
 import { readers } from "./trust.js";
 
@@ -127,7 +128,9 @@ export async function give(tx, { id, conversation, shares }) {
   for (const share of Object.values(shares)) {
     if (!own || share.isGiven || !(await readers(tx, share.to.user)).includes(share.to.device)) continue;
     const session_key = await tx.vodozemac.call("exportMegolm", { pickle: own.pickle, index: share.fromIndex });
-    share.isGiven = await write(tx, share.to, { type: "session", conversation_id: conversation, session_key });
+    const { key: conversation_key } = await pairOf(tx, conversation);
+    const body = { conversation_id: conversation, conversation_key, session_key };
+    share.isGiven = await write(tx, share.to, { type: "session", ...body });
   }
 }
 

@@ -67,8 +67,9 @@ export async function receive(tx, messages) {
  * @param {import("./records.js").Address} from
  * @param {any} body
  */
-async function take(tx, from, { type, conversation_id: conversation, session_key, session_id, digest, at_ms }) {
-  if (!isId(conversation) || isStrangerTo(conversation, tx.me.user, from.user)) return;
+async function take(tx, from, body) {
+  const { type, conversation_id: conversation, conversation_key, session_key, session_id, digest, at_ms } = body;
+  if (!isId(conversation) || (await isStrangerTo(tx, conversation, from.user, conversation_key))) return;
   if (type === "session") {
     const session = await tx.vodozemac.attempt("importMegolm", { sessionKey: session_key });
     if (session) await keepInbound(tx, { owner: from, conversation }, session);

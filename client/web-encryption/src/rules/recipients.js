@@ -4,11 +4,12 @@
 // server that adds a reader must therefore do so visibly. Where the log does not continue from what was read the last
 // time, the list counts, and all members are announced anew.
 
-import { directConversationId, internalUserId } from "tertulia-client";
+import { internalUserId } from "tertulia-client";
 
 import { isSameUser, isUser } from "../crypto/bytes.js";
 import { decrypt } from "./decrypt.js";
 import { endSession } from "./outbound.js";
+import { isWith } from "./pairs.js";
 
 /** @typedef {import("./records.js").Transaction} Transaction */
 /** The last event that was read. Its id tells it from another that has its `seq` after a restore. @typedef {{ seq: number, id: string | null }} Mark */
@@ -22,12 +23,13 @@ export const isDirect = (/** @type {string} */ conversation) => conversation >= 
 
 /**
  * Whether it is a direct conversation to which this other user cannot belong.
+ * @param {Transaction} tx
  * @param {string} conversation
- * @param {string} me
  * @param {string} user
+ * @param {unknown} claimedKey the conversation's, if it is a keyed one
  */
-export function isStrangerTo(conversation, me, user) {
-  return isDirect(conversation) && !isSameUser(user, me) && directConversationId(me, user) !== conversation;
+export async function isStrangerTo(tx, conversation, user, claimedKey) {
+  return isDirect(conversation) && !isSameUser(user, tx.me.user) && !(await isWith(tx, conversation, user, claimedKey));
 }
 
 /**
