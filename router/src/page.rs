@@ -121,11 +121,19 @@ mod tests {
         }
     }
 
+    /// Only `import()` loads these. `tests/browser/app.test.mjs` weighs the first load in a browser.
+    const ON_DEMAND: [&str; 3] = ["chat/samples/", "chat/vendor/emoji.js", "chat/view/reactors-dialog.js"];
+
     #[test]
-    fn the_whole_page_is_below_150_kilobytes_compressed() {
-        let bytes: usize = FILES.iter().filter(|file| !file.is_of_desk()).map(|file| file.gzip.len()).sum();
-        assert!(FILES.iter().any(|file| file.path == "chat/tertulia-client/index.js"));
-        assert!(bytes < 150_000, "{bytes} bytes");
+    fn the_first_load_is_below_150_kilobytes_compressed() {
+        let (later, first): (Vec<_>, Vec<_>) = FILES
+            .iter()
+            .filter(|file| !file.is_of_desk())
+            .partition(|file| ON_DEMAND.iter().any(|start| file.path.starts_with(start)));
+        assert!(first.iter().any(|file| file.path == "chat/tertulia-client/index.js"));
+        let [first, later] = [first, later].map(|files| files.iter().map(|file| file.gzip.len()).sum::<usize>());
+        assert!(first < 150_000, "{first} bytes");
+        assert!(later < 25_000, "{later} bytes on demand");
     }
 
     #[test]

@@ -84,6 +84,16 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     });
   }
 
+  test("a sample person's answer appears as it is written", async (context) => {
+    const page = await pageOf(context, await User.named("Ana"));
+    await page.getByTestId("meet-samples").click();
+    await rowOf(page, "Omar").waitFor();
+    await write(page, "Hello @Mei!");
+    await page.getByTestId("stream").filter({ hasText: "Hello!" }).waitFor();
+    await messageWith(page, "the same way as yours.").waitFor();
+    assert.equal(await page.getByTestId("stream").count(), 0);
+  });
+
   test("people are suggested by the name that is displayed, and a typing error is nobody", async (context) => {
     const surname = `Pé${unique()}`;
     const maria = await pageOf(context, null);

@@ -42,6 +42,7 @@ async function showChat(/** @type {import("./model/accounts.js").Account} */ acc
     token: (refused) => (refused === "unauthorized" ? null : token(refused)),
     platform: "web",
     version: VERSION,
+    previews: true,
     storage: webStorage(localStorage),
     // Each window has its own: two of them must not write over each other.
     cache: webStorage(sessionStorage),
@@ -73,6 +74,10 @@ async function showChat(/** @type {import("./model/accounts.js").Account} */ acc
     if (code !== "client_outdated") signOut(ban ? moderationText(ban) : "Your sign-in was refused. Sign in again.");
   });
   client.on("storage", () => toast("This browser's storage is full. Unsent messages are lost if you close the page."));
+  client.on("deleted", (conversation) => {
+    app.drafts.forget(conversation);
+    app.uploads.forget(conversation.id);
+  });
   notifyOfMessages(app);
   root.replaceChildren(view.element);
   view.start();

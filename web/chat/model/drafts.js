@@ -30,6 +30,7 @@ export class Drafts {
    * @param {string} text
    */
   set(conversation, thread, text) {
+    if (conversation.isDeleted) return;
     const key = this.#key(conversation, thread);
     const fits = !thread && new TextEncoder().encode(text).length <= KEPT_BYTES_MAX;
     // Other devices must not offer the beginning of a long draft as if it were all.
@@ -41,6 +42,11 @@ export class Drafts {
     } catch {
       // The storage is full: the text is still in the field.
     }
+  }
+
+  forget(/** @type {Conversation} */ conversation) {
+    for (const key of Object.keys(this.#storage))
+      if (key.startsWith(this.#key(conversation))) this.#storage.removeItem(key);
   }
 
   /**

@@ -12,8 +12,3 @@ export function shelves(conversations) {
     .sort((a, b) => Number(b.kept.pinned) - Number(a.kept.pinned));
   return { inbox: listed.filter((it) => !it.kept.archived), archive: listed.filter((it) => it.kept.archived) };
 }
-
-/** For the title of the window: muted conversations do not count. */
-export function unreadTotal(/** @type {Conversation[]} */ conversations) {
-  return conversations.reduce((sum, it) => sum + (isMuted(it) ? 0 : it.unread), 0);
-}

@@ -1,5 +1,6 @@
 // Notifications of the browser, for messages that arrive while the page is open and the user looks elsewhere.
 
+import { APP_ID, mentionsUser } from "../tertulia-client/index.js";
 import { nameOf, titleOf } from "../words/names.js";
 import { messageText } from "../words/summaries.js";
 import { isMuted } from "./listing.js";
@@ -12,22 +13,15 @@ const NAME_MS = 3_000;
 
 export const canNotify = () => "Notification" in globalThis;
 
-/**
- * @param {ChatEvent} message
- * @param {string} me
- */
-export function mentionsMe({ mentions, mentions_all: all, sender_id: sender }, me) {
-  return sender !== me && Boolean(all || mentions?.includes(me));
-}
-
 export function notifyOfMessages(/** @type {App} */ { client, preferences, go }) {
   client.on("message", async (message, conversation) => {
     if (!preferences.values.notifies || !canNotify() || Notification.permission !== "granted") return;
     if (conversation === client.shown && document.hasFocus()) return;
-    if (Date.now() - message.created_at_ms > FRESH_MS) return;
-    if (isMuted(conversation) && !mentionsMe(message, client.userId)) return;
-    await nameKnown(client, message.sender_id);
-    const sender = conversation.isGroup ? `${nameOf(client, message.sender_id)}: ` : "";
+    if (message.silent || Date.now() - message.created_at_ms > FRESH_MS) return;
+    if (isMuted(conversation) && !mentionsUser(message, client.userId)) return;
+    const fromApp = message.sender_id === APP_ID;
+    if (!fromApp) await nameKnown(client, message.sender_id);
+    const sender = conversation.isGroup || fromApp ? `${nameOf(client, message.sender_id)}: ` : "";
     // By its tag, a conversation has one notification, however many windows are open.
     const options = { body: sender + messageText(message), tag: conversation.id, icon: "/favicon.svg" };
     try {

@@ -1,5 +1,7 @@
 // What the user may do in a conversation. The server decides; this only keeps the page from offering what it would refuse.
 
+import { directConversationId } from "../tertulia-client/index.js";
+
 /**
  * @param {Conversation} conversation
  * @param {"who_writes" | "who_adds" | "who_changes" | "who_mentions_all"} right
@@ -7,7 +9,7 @@
 export function may(conversation, right) {
   return conversation.isGroup
     ? conversation.mayAs(conversation.settings[right])
-    : right === "who_writes" || right === "who_changes";
+    : conversation.isActive && (right === "who_writes" || right === "who_changes");
 }
 
 /**
@@ -16,4 +18,14 @@ export function may(conversation, right) {
  */
 export function isPinned({ settings }, { id }) {
   return settings.pinned.some((pin) => pin.message_id === id);
+}
+
+/**
+ * @param {Client} client
+ * @param {string} userId
+ */
+export function mayWriteTo(client, userId) {
+  return (
+    client.features.opensDirect || client.conversation(directConversationId(client.userId, userId))?.exists === true
+  );
 }

@@ -40,5 +40,5 @@ export function messageOf(/** @type {Row} */ row) {
 /** Whether unread messages lie before the oldest event that is held. */
 export function hasUnreadBefore(/** @type {Conversation} */ { log, hasOlder, readNo }) {
   const [first] = log.events;
-  return Boolean(first) && hasOlder && first.message_no - Number(first.kind === "message") > readNo;
+  return Boolean(first) && hasOlder && first.message_no - Number(first.kind === "message" && !first.silent) > readNo;
 }

@@ -120,6 +120,12 @@ export class Uploads {
     return tray;
   }
 
+  /** Cancels the files of a conversation and of its threads, whose trays' ids begin with its own. */
+  forget(/** @type {string} */ conversationId) {
+    for (const [id, tray] of this.#trays)
+      if (id.startsWith(conversationId)) tray.uploads.forEach((it) => tray.remove(it));
+  }
+
   /** Its composer is closed. A tray with files waits for the next one. */
   release(/** @type {string} */ id) {
     const tray = this.trayOf(id);

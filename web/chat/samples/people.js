@@ -11,9 +11,12 @@ import { PEOPLE, answerTo, introduce } from "./script.js";
 /** @typedef {{ client: Client, files: Files }} Person */
 
 const READING_MS = 500;
+const WORD_MS = 120;
 const TYPING_MS = 1_100;
 /** Older messages were written while the page was closed, or are history. */
 const FRESH_MS = 60_000;
+
+const pause = (/** @type {number} */ ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 /** @type {WeakMap<Client, Promise<Person[]>>} */
 const started = new WeakMap();
@@ -70,18 +73,26 @@ async function start({ login, name }, index, userId, end) {
  * @param {Conversation} conversation
  */
 async function respond(client, index, message, conversation) {
-  const pause = (/** @type {number} */ ms) => new Promise((resolve) => setTimeout(resolve, ms));
   await pause(READING_MS);
   client.show(conversation);
   client.markRead(message);
   const hasTurn =
     message.mentions?.includes(client.userId) ?? Math.floor(message.message_no / 2) % PEOPLE.length === index;
   if (conversation.isGroup && !hasTurn) return;
+  const [content, { thread }, tempId] = [answerTo(message), message, `answer-${message.id}`];
+  if (PEOPLE[index].streams) {
+    // If she may not write here, she stays silent like the others.
+    await client.streams.write(conversation, wordByWord(content), { thread, tempId }).catch(() => {});
+    return;
+  }
   client.typing.tell(conversation, true);
   await pause(TYPING_MS);
-  await client.send(
-    conversation,
-    { content: answerTo(message), thread: message.thread },
-    { tempId: `answer-${message.id}` },
-  );
+  await client.send(conversation, { content, thread }, { tempId });
+}
+
+async function* wordByWord(/** @type {string} */ text) {
+  for (const word of text.split(/(?= )/)) {
+    yield word;
+    await pause(WORD_MS);
+  }
 }

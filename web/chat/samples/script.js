@@ -8,7 +8,7 @@ import { paint } from "./pictures.js";
 export const PEOPLE = [
   { login: "sample-lucia", name: "Lucía" },
   { login: "sample-omar", name: "Omar" },
-  { login: "sample-mei", name: "Mei" },
+  { login: "sample-mei", name: "Mei", streams: true },
 ];
 
 const PAUSE_MS = 450;

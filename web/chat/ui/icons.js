@@ -60,6 +60,7 @@ export const eye = () =>
 export const clip = () =>
   icon("M19.5 11.5l-7.5 7.5a5 5 0 0 1-7-7l8-8a3.3 3.3 0 0 1 4.7 4.7l-7.7 7.7a1.7 1.7 0 0 1-2.4-2.4l7-7");
 export const shield = () => icon("M12 3.5l7 2.5v6c0 4.5-3 7.3-7 8.5-4-1.2-7-4-7-8.5V6z");
+export const lock = () => icon("M5.5 10.5h13V20h-13z", "M8.5 10.5v-3a3.5 3.5 0 0 1 7 0v3");
 export const search = () => icon("M10.5 4a6.5 6.5 0 1 0 0 13 6.5 6.5 0 0 0 0-13z", "M15.5 15.5L20 20");
 export const pin = () => icon("M9 4h6l-.7 6 3.2 4h-11l3.2-4z", "M12 14v6.5");
 export const archive = () => icon("M3.5 5h17v4h-17z", "M5 9v10h14V9", "M10 13h4");

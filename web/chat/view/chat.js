@@ -1,8 +1,7 @@
 // The second screen: the list and one conversation, side by side or, on a phone, one at a time. It follows the address.
 
-import { unreadTotal } from "../model/listing.js";
 import { hashOf, routeOf } from "../model/route.js";
-import { announce, attempt } from "../ui/announce.js";
+import { announce, attempt, toast } from "../ui/announce.js";
 import { confirmed, hasDialog } from "../ui/dialog.js";
 import { composes, h } from "../ui/dom.js";
 import { guardFocus } from "../ui/focus.js";
@@ -63,6 +62,7 @@ export class ChatView {
     const endings = [
       client.on("change", () => this.#drawing.ask()),
       client.on("message", (message, it) => this.#arrived(message, it)),
+      client.on("deleted", (it) => it === this.#open?.conversation && toast("This conversation was deleted.")),
     ];
     signal.addEventListener("abort", () => endings.forEach((end) => end()));
     this.#render();
@@ -84,7 +84,7 @@ export class ChatView {
 
   #render() {
     const { client } = this.#app;
-    // A group that could not be made or joined is forgotten.
+    // A group that could not be made or joined is forgotten, and so is a deleted conversation.
     if (this.#open && client.shown !== this.#open.conversation) history.replaceState(null, "", location.pathname);
     if (location.hash !== this.#followed) this.#follow();
     const conversations = client.list();
@@ -94,7 +94,7 @@ export class ChatView {
     this.#sidebar.render(conversations);
     this.#welcome.render(conversations, this.#open === null);
     this.#open?.render();
-    const unread = unreadTotal(conversations);
+    const unread = client.badge;
     document.title = unread > 0 ? `(${unread}) Tertulia` : "Tertulia";
   }
 

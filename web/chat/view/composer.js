@@ -6,6 +6,7 @@ import { attempt, toast } from "../ui/announce.js";
 import { button, composes, h, iconButton, isTouch, redraw, setText } from "../ui/dom.js";
 import { errorLine } from "../ui/fields.js";
 import * as icons from "../ui/icons.js";
+import { durationText } from "../words/group-text.js";
 import { isolated, nameOf, titleOf } from "../words/names.js";
 import { refusalText } from "../words/refusals.js";
 import { messageText } from "../words/summaries.js";
@@ -28,6 +29,7 @@ export class Composer {
   #form;
   #about = h("div", { class: "about", testid: "about" });
   #error = errorLine("composer-error");
+  #pace = h("p", { class: "pace", testid: "slow-mode" });
   #notice = h("div", { class: "notice", role: "status", testid: "notice" });
   /** @type {{ kind: "reply" | "edit", event: ChatEvent } | null} */
   #mode = null;
@@ -50,7 +52,7 @@ export class Composer {
     input.addEventListener("keydown", (event) => this.#key(event));
     input.addEventListener("paste", (event) => this.#pasted(event));
     this.#mentions = new Mentions(app.client, conversation, this.#field);
-    this.#tray = new TrayView(app.uploads, options.thread ?? conversation.id, (text) => this.#giveBack(text));
+    this.#tray = new TrayView(app.uploads, conversation.id + (options.thread ?? ""), (text) => this.#giveBack(text));
     const chooser = h("input", { type: "file", multiple: true, hidden: true, testid: "file-input" });
     chooser.onchange = () => {
       this.#attach([...(chooser.files ?? [])]);
@@ -75,21 +77,24 @@ export class Composer {
       send,
     );
     const box = h("div", { class: "composer-box" }, this.#mentions.element, this.#about, this.#tray.element, line);
-    this.#form = h("form", { onsubmit: (event) => this.#submit(event) }, this.#error, box, chooser);
+    this.#form = h("form", { onsubmit: (event) => this.#submit(event) }, this.#error, this.#pace, box, chooser);
     this.element = h("div", { class: "composer" }, this.#form, this.#notice);
     this.#setMode(null);
   }
 
   render() {
     const { client } = this.#app;
-    const { peerId } = this.#conversation;
+    const { peerId, settings, slowModeS } = this.#conversation;
     const title = isolated(titleOf(client, this.#conversation));
-    const isBlocked = peerId !== null && client.blocks.has(peerId);
+    const isBlocked = !settings.closed && peerId !== null && client.blocks.has(peerId);
     const reason = isBlocked ? `You have blocked ${title}.` : this.#whyClosed();
     const unblock = () => peerId && attempt(client.setBlocked(peerId, false));
     redraw(this.#notice, reason, () => [
       reason,
       isBlocked && button({ class: "link", testid: "unblock", onclick: unblock }, "Unblock"),
+    ]);
+    redraw(this.#pace, slowModeS, () => [
+      slowModeS > 0 && `Slow mode: ${durationText(slowModeS)} between your messages`,
     ]);
     this.#form.hidden = reason !== "";
     this.#field.render(this.#options.thread ? "Reply in the thread" : `Message ${title}`);
@@ -133,6 +138,7 @@ export class Composer {
   #whyClosed() {
     const { isMember, role, settings } = this.#conversation;
     if (!isMember) return "You are no longer a member of this group.";
+    if (settings.closed) return settings.closed_reason.trim() || "This conversation is closed.";
     if (settings.continued_in) return "An account was merged. Write in a new conversation.";
     return role === null || may(this.#conversation, "who_writes")
       ? ""

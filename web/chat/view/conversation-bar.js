@@ -3,7 +3,7 @@
 import { avatar, setAvatar } from "../ui/avatar.js";
 import { h, iconButton, setText } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
-import { isolated, titleOf } from "../words/names.js";
+import { fullTitleOf, isolated, titleOf } from "../words/names.js";
 import { counted, typingText } from "../words/summaries.js";
 import { lastSeen } from "../words/time.js";
 import { openConversationMenu } from "./conversation-menu.js";
@@ -58,7 +58,7 @@ export class ConversationBar {
     const presence = peerId && !isNotes ? this.#client.presence.of(peerId) : null;
     const typing = typingText(this.#client, this.#conversation);
     setAvatar(this.#avatar, peerId ?? id, title, { isGroup, isOnline: presence?.online });
-    setText(this.#title, title);
+    setText(this.#title, fullTitleOf(this.#client, this.#conversation));
     setText(this.#status, typing || this.#statusText(presence));
     this.#status.classList.toggle("accent", typing !== "");
     this.#pins.hidden = !isMember || settings.pinned.length === 0;
@@ -71,6 +71,7 @@ export class ConversationBar {
   #statusText(/** @type {import("../tertulia-client/index.js").PresenceState | null | undefined} */ presence) {
     const { peerId, isMember, memberCount, settings } = this.#conversation;
     if (!isMember) return "You are not a member";
+    if (settings.closed) return "Closed";
     if (!peerId)
       return [memberCount === null ? "Group" : counted(memberCount, "member"), isolated(settings.description)]
         .filter(Boolean)

@@ -6,7 +6,7 @@ import { KeyedList, button, h, iconButton, redraw, setText, spoken } from "../ui
 import { moveFocus } from "../ui/focus.js";
 import * as icons from "../ui/icons.js";
 import { onLongPress } from "../ui/long-press.js";
-import { titleOf } from "../words/names.js";
+import { fullTitleOf, titleOf } from "../words/names.js";
 import { messageText, previewText, typingText } from "../words/summaries.js";
 import { shortTime } from "../words/time.js";
 import { openKeepMenu } from "./conversation-menu.js";
@@ -66,7 +66,11 @@ function row(app, conversation) {
   const preview = h("span", { class: "row-preview", testid: "preview" });
   const count = h("span", { testid: "unread" });
   const badge = h("span", { class: "badge" }, count, spoken(" unread"));
-  const lines = [h("span", { class: "row-line" }, name, marks, time), h("span", { class: "row-line" }, preview, badge)];
+  const mention = h("span", { class: "badge", role: "img", "aria-label": "Mentions you", testid: "mentioned" }, "@");
+  const lines = [
+    h("span", { class: "row-line" }, name, marks, time),
+    h("span", { class: "row-line" }, preview, mention, badge),
+  ];
   const open = button({ class: "row", tabindex: -1, onclick: () => app.go(conversation) }, picture, ...lines);
   const more = iconButton("More", icons.more, {
     tabindex: -1,
@@ -77,26 +81,27 @@ function row(app, conversation) {
   const element = h("li", { testid: "conversation", "data-conversation-id": conversation.id }, open, more);
 
   const update = () => {
-    const { id, peerId, isGroup, isNotes, unread, kept } = conversation;
+    const { id, peerId, isGroup, isNotes, unreadVisible: unread, kept, settings } = conversation;
     const title = titleOf(client, conversation);
     const newest = client.preview(conversation);
     const isOpen = conversation === client.shown;
     const atMs = newest?.atMs ?? conversation.lastAtMs;
     const muted = isMuted(conversation);
-    element.dataset.name = title;
+    element.dataset.name = fullTitleOf(client, conversation);
     open.ariaCurrent = String(isOpen);
     setAvatar(picture, peerId ?? id, title, {
       isGroup,
       isOnline: Boolean(peerId && !isNotes && client.presence.of(peerId)?.online),
     });
-    setText(name, title);
+    setText(name, element.dataset.name);
     setText(time, atMs ? shortTime(atMs) : "");
-    redraw(marks, [kept.pinned, muted], () => [
+    redraw(marks, [kept.pinned, muted, settings.closed], () => [
+      settings.closed && mark("Closed", icons.lock),
       muted && mark("Muted", icons.bellOff),
       kept.pinned && mark("Pinned", icons.pin),
     ]);
     const typing = typingText(client, conversation);
-    const draft = isOpen ? "" : kept.draft.trim();
+    const draft = isOpen || settings.closed ? "" : kept.draft.trim();
     const message = newest?.type === "message" ? newest : null;
     redraw(
       preview,
@@ -110,6 +115,7 @@ function row(app, conversation) {
         ];
       },
     );
+    mention.hidden = conversation.unreadMentions === 0;
     badge.hidden = count.hidden = unread === 0 && !kept.marked_unread;
     badge.classList.toggle("muted", muted);
     setText(count, unread > UNREAD_SHOWN_MAX ? `${UNREAD_SHOWN_MAX}+` : unread ? String(unread) : "");

@@ -43,7 +43,7 @@ export class ConversationLog {
     const conversation = this.#conversation;
     // What comes while the user looks elsewhere gets a line of its own.
     if (document.hidden && conversation.unread > 0) conversation.unreadFromNo = conversation.readNo;
-    this.#list.show(foldThreads(this.#client.timeline(conversation, dayOf)));
+    this.#showRows();
     setText(this.#list.head, this.#headText());
     if (this.#lacksUnread) this.#fetchMore();
     this.#settle();
@@ -74,6 +74,11 @@ export class ConversationLog {
 
   close() {
     this.#resizes.disconnect();
+  }
+
+  #showRows() {
+    const rows = foldThreads(this.#client.timeline(this.#conversation, dayOf));
+    this.#list.show([...rows, ...this.#client.streams.in(this.#conversation)]);
   }
 
   async #loadUntil(/** @type {() => boolean} */ isDone) {
@@ -118,7 +123,7 @@ export class ConversationLog {
     this.#follows = this.#list.isAtEnd;
     if (this.#follows || conversation.unreadFromNo === conversation.readNo) return;
     conversation.unreadFromNo = conversation.readNo;
-    this.#list.show(foldThreads(this.#client.timeline(conversation, dayOf)));
+    this.#showRows();
   }
 
   #scrolled() {
@@ -140,13 +145,16 @@ export class ConversationLog {
   }
 
   #headText() {
-    const { loadingOlder, isMember, hasOlder, joinedSeq, log } = this.#conversation;
+    const { loadingOlder, isMember, hasOlder, joinedSeq, deletedSeq, goneSeq, isActive, log } = this.#conversation;
     const hasRows = this.#list.rows.length > 0;
     if (!isMember && !hasRows) return "You can no longer read this conversation.";
     if (hasOlder) return loadingOlder ? "Loading earlier messages…" : "";
+    const isOnline = this.#client.state === "online";
+    if (!log.last && log.knownSeq > goneSeq) return isOnline ? "" : "The messages load when the connection is back.";
+    if (goneSeq > deletedSeq && goneSeq >= joinedSeq) return "You have cleared the earlier messages.";
     if (log.firstSeq > joinedSeq) return "Earlier messages have expired.";
     if (hasRows && log.last)
-      return joinedSeq > 1 ? "This is where you joined." : "This is where the conversation begins.";
-    return !hasRows && log.knownSeq === 0 && this.#client.state === "online" ? "No messages yet. Say hello." : "";
+      return joinedSeq > deletedSeq + 1 ? "This is where you joined." : "This is where the conversation begins.";
+    return !hasRows && this.#conversation.newestNo === 0 && isActive && isOnline ? "No messages yet. Say hello." : "";
   }
 }

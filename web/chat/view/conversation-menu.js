@@ -73,7 +73,14 @@ export function openConversationMenu(app, conversation, anchor) {
         testid: "menu-timer",
       }),
     ...keepItems(app, conversation),
+    client.features.hasAppRules &&
+      conversation.log.knownSeq > conversation.goneSeq &&
+      menuItem("Clear the history", icons.trash, () => askToClear(client, conversation), {
+        danger: true,
+        testid: "menu-clear",
+      }),
     isInGroup &&
+      conversation.isActive &&
       menuItem("Leave the group", icons.signOut, () => askToLeave(client, conversation), {
         danger: true,
         testid: "menu-leave",
@@ -107,4 +114,14 @@ function askToLeave(client, conversation) {
   const title = `Leave “${isolated(titleOf(client, conversation))}”?`;
   const text = "You will get no more of its messages. To come back, you need to be added or invited.";
   confirmed({ title, text, action: "Leave" }, () => attempt(client.groups.leave(conversation)));
+}
+
+/**
+ * @param {Client} client
+ * @param {Conversation} conversation
+ */
+function askToClear(client, conversation) {
+  const text =
+    "All its messages so far are removed from your devices, and cannot be restored. Other members keep them.";
+  confirmed({ title: "Clear the history?", text, action: "Clear" }, () => attempt(client.clear(conversation)));
 }

@@ -6,6 +6,7 @@ import { attempt, toast } from "../ui/announce.js";
 import { button, h, redraw, setText } from "../ui/dom.js";
 import { field, select, setting } from "../ui/fields.js";
 import * as icons from "../ui/icons.js";
+import { durationText } from "../words/group-text.js";
 import { isolated, nameOf } from "../words/names.js";
 import { exactTime } from "../words/time.js";
 import { nameInput } from "./group-dialog.js";
@@ -15,6 +16,7 @@ import { panelFrame } from "./panel.js";
 const INVITATION_MS = 7 * 86_400_000;
 /** 2,048 bytes in any script. */
 const DESCRIPTION_MAX = 680;
+const SLOW_MODE_S = [0, 10, 30, 60, 300, 900, 3_600, 21_600];
 const RIGHTS = /** @type {const} */ ([
   ["who_writes", "Write"],
   ["who_adds", "Add and invite"],
@@ -28,16 +30,19 @@ const RIGHTS = /** @type {const} */ ([
  * @returns {import("./panel.js").Panel}
  */
 export function detailsPanel(app, group) {
-  const sections = [aboutSection, membersSection, invitationsSection, rightsSection].map((section) =>
-    section(app, group),
-  );
+  const members = membersSection(app, group);
+  const sections = [
+    aboutSection(app, group),
+    members,
+    ...[invitationsSection, rulesSection, rightsSection].map((section) => section(app, group)),
+  ];
   const body = h("div", { class: "panel-body" }, ...sections.map(({ element }) => element));
   const { element, heading } = panelFrame(app, group, "Members and settings", body);
   return {
     element,
     render: () => sections.forEach(({ render }) => render()),
     focusTarget: () => heading,
-    close: () => {},
+    close: members.close,
   };
 }
 
@@ -160,6 +165,39 @@ function rightsSection({ client }, group) {
   const render = () => {
     element.hidden = !group.mayAs("admin") || !may(group, "who_changes");
     for (const { update } of rows) update();
+  };
+  return { element, render };
+}
+
+/**
+ * Every member sees these; admins change them.
+ * @param {App} app
+ * @param {Conversation} group
+ */
+function rulesSection({ client }, group) {
+  const past = select({ joined: "New messages", all: "All messages" }, group.settings.history, (history) =>
+    attempt(client.update(group, { settings: { history } })),
+  );
+  const pace = select({}, "", (seconds) =>
+    attempt(client.update(group, { settings: { slow_mode_s: Number(seconds) } })),
+  );
+  const updates = [
+    following(past, () => group.settings.history),
+    following(pace, () => String(group.settings.slow_mode_s)),
+  ];
+  const element = h(
+    "div",
+    { class: "section" },
+    h("h3", { class: "eyebrow" }, "Rules"),
+    setting("Newcomers read", past),
+    setting("Slow mode", pace),
+  );
+  const render = () => {
+    const times = [...new Set([...SLOW_MODE_S, group.settings.slow_mode_s])].sort((a, b) => a - b);
+    redraw(pace, times, () => times.map((value) => h("option", { value }, value > 0 ? durationText(value) : "Off")));
+    element.hidden = !client.features.hasAppRules;
+    past.disabled = pace.disabled = !group.mayAs("admin") || !may(group, "who_changes");
+    for (const update of updates) update();
   };
   return { element, render };
 }

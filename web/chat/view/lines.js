@@ -6,7 +6,7 @@ import { isolated, nameOf } from "../words/names.js";
 import { refusalText } from "../words/refusals.js";
 import { attempt } from "../ui/announce.js";
 import { changeText, counted, lineText, messageText } from "../words/summaries.js";
-import { dayTitle } from "../words/time.js";
+import { clockTime, dayTitle } from "../words/time.js";
 
 /** @typedef {Exclude<import("../model/rows.js").Row, MessageItem>} Line */
 
@@ -68,4 +68,16 @@ export function failureLine(client, item) {
     " ",
     button({ class: "link", onclick: () => client.discard(item) }, "Discard"),
   );
+}
+
+/**
+ * A message that slow mode holds back.
+ * @param {Client} client
+ * @param {Outgoing} item
+ */
+export function delayLine(client, item) {
+  const untilMs = item.delayedUntilMs ?? 0;
+  const when = untilMs - Date.now() < 60_000 ? "within a minute" : `at ${clockTime(untilMs)}`;
+  const discard = button({ class: "link", onclick: () => client.discard(item) }, "Discard");
+  return h("p", { class: "failure held", role: "status", testid: "delayed" }, `It will be sent ${when}. `, discard);
 }

@@ -1,6 +1,6 @@
 // A group's members: who they are, their roles, and adding and removing them.
 
-import { may } from "../model/rights.js";
+import { may, mayWriteTo } from "../model/rights.js";
 import { attempt } from "../ui/announce.js";
 import { avatar, setAvatar } from "../ui/avatar.js";
 import { KeyedList, h, iconButton, setText } from "../ui/dom.js";
@@ -18,6 +18,8 @@ const ROLES = [
   ["admin", "Make admin"],
   ["member", "Make plain member"],
 ];
+/** The server pushes nothing about who is online in a group. */
+const ONLINE_REFRESH_MS = 20_000;
 const rankOf = (/** @type {Member} */ member) => ROLES.findIndex(([role]) => role === member.role);
 
 /**
@@ -47,12 +49,28 @@ export function membersSection(app, group) {
   const count = h("h3", { class: "eyebrow", testid: "member-count" });
   const list = h("ul", { class: "members" });
   const more = h("small");
+  /** @type {string[]} */
+  let online = [];
+  let wasAsked = false;
   const rows = new KeyedList(
     list,
     (/** @type {Member} */ it) => it.user_id,
-    (it) => row(app, group, it.user_id),
+    (it) => row(app, group, it.user_id, () => online.includes(it.user_id)),
   );
+  const mayAsk = () =>
+    client.features.hasAppRules &&
+    client.state === "online" &&
+    group.kind === "group" &&
+    group.exists &&
+    group.isActive;
+  const askWhoIsOnline = async () => {
+    wasAsked = mayAsk();
+    online = wasAsked ? await client.presence.in(group).catch(() => []) : [];
+    render();
+  };
+  const timer = setInterval(() => document.hidden || askWhoIsOnline(), ONLINE_REFRESH_MS);
   const render = () => {
+    if (wasAsked !== mayAsk()) askWhoIsOnline();
     const name = (/** @type {Member} */ member) => nameOf(client, member.user_id);
     const members = [...(group.members?.values() ?? [])].sort(
       (a, b) => rankOf(a) - rankOf(b) || name(a).localeCompare(name(b)),
@@ -63,15 +81,16 @@ export function membersSection(app, group) {
     rows.show(members);
     setText(more, group.hasMoreMembers && unlisted > 0 ? `and ${unlisted.toLocaleString()} more` : "");
   };
-  return { element: h("div", { class: "section" }, count, list, more, add), render };
+  return { element: h("div", { class: "section" }, count, list, more, add), render, close: () => clearInterval(timer) };
 }
 
 /**
  * @param {App} app
  * @param {Conversation} group
  * @param {string} id
+ * @param {() => boolean} isOnline
  */
-function row(app, group, id) {
+function row(app, group, id, isOnline) {
   const { client } = app;
   const [picture, name, role] = [avatar(), h("span", { testid: "member-name" }), h("small")];
   const more = iconButton("", icons.more, {
@@ -80,11 +99,12 @@ function row(app, group, id) {
   });
   const update = (/** @type {Member} */ member) => {
     const text = nameOf(client, id);
-    setAvatar(picture, id, text);
+    setAvatar(picture, id, text, { isOnline: isOnline() });
     setText(name, id === client.userId ? `${text} (you)` : text);
-    setText(role, member.role === "member" ? "" : member.role);
+    setText(role, [isOnline() && "online", member.role !== "member" && member.role].filter(Boolean).join(" · "));
     more.ariaLabel = `Menu of ${text}`;
-    more.hidden = id === client.userId;
+    more.hidden =
+      id === client.userId || !(mayWriteTo(client, id) || group.mayAs(member.role === "member" ? "admin" : "owner"));
   };
   return { element: h("li", { testid: "member" }, picture, h("span", { class: "titles" }, name), role, more), update };
 }
@@ -103,7 +123,7 @@ function openMemberMenu({ client, go }, group, id, anchor) {
   openMenu(
     anchor,
     nameOf(client, id),
-    menuItem("Write directly", icons.bubble, () => go(client.direct(id))),
+    mayWriteTo(client, id) && menuItem("Write directly", icons.bubble, () => go(client.direct(id))),
     ...others.map(([role, text]) =>
       menuItem(text, icons.shield, () => attempt(client.groups.setRole(group, id, role))),
     ),

@@ -30,11 +30,13 @@ export function openMessageMenu(surroundings, item, anchor) {
   const forward = () =>
     openPalette(app, { choose: { title: "Forward to…", chosen: (to) => attempt(client.forward(to, event)) } });
   const toThread = () => app.go(conversation, { kind: "thread", id: event.thread ?? event.id });
+  const showReactors = async () =>
+    (await import("./reactors-dialog.js")).openReactorsDialog(client, conversation, event);
   const readers = mine && conversation.members ? readersOf(event, conversation.members, client.userId) : [];
   openMenu(
     anchor,
     "Message",
-    conversation.isMember && reactionBar(surroundings, item, anchor),
+    conversation.isActive && reactionBar(surroundings, item, anchor),
     composer && menuItem("Reply", icons.reply, () => composer.reply(event), { testid: "menu-reply" }),
     composer && !isThread && menuItem("Reply in a thread", icons.bubble, toThread, { testid: "menu-thread" }),
     !surroundings.composer &&
@@ -42,14 +44,20 @@ export function openMessageMenu(surroundings, item, anchor) {
     text &&
       navigator.clipboard &&
       menuItem("Copy text", icons.copy, () => attempt(navigator.clipboard.writeText(text))),
+    client.features.hasAppRules &&
+      conversation.isMember &&
+      item.reactions.length > 0 &&
+      menuItem("Who reacted", icons.smile, () => attempt(showReactors())),
     !item.isEncrypted && menuItem("Forward", icons.forward, forward),
     may(conversation, "who_changes") && menuItem(pinned ? "Unpin" : "Pin", icons.pin, pin),
     composer &&
       isEditable(event, client.userId, client.user.former_ids) &&
       menuItem("Edit", icons.pencil, () => composer.edit(event), { testid: "menu-edit" }),
-    (mine ? conversation.isMember : conversation.mayAs("admin")) &&
+    (mine ? conversation.isActive : conversation.mayAs("admin")) &&
       menuItem("Delete", icons.trash, () => askToErase(surroundings, event), { danger: true, testid: "menu-delete" }),
-    !mine && reportItem(client, "Report this message", { conversation_id: conversation.id, message_id: event.id }),
+    !mine &&
+      !item.fromApp &&
+      reportItem(client, "Report this message", { conversation_id: conversation.id, message_id: event.id }),
     readers.length > 0 &&
       h(
         "p",

@@ -1,8 +1,8 @@
 // One message: who wrote it, its bubble, its reactions, its thread, and what went wrong with it.
 
 import { isLoneEmoji, markupOf } from "../model/markup.js";
-import { mentionsMe } from "../model/notifications.js";
 import { isPinned } from "../model/rights.js";
+import { mentionsUser } from "../tertulia-client/index.js";
 import { avatar, hueOf } from "../ui/avatar.js";
 import { button, h, iconButton, redraw, spoken } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
@@ -12,7 +12,7 @@ import { hasRightToLeft, isolated, nameOf } from "../words/names.js";
 import { counted, messageText } from "../words/summaries.js";
 import { clockTime, exactTime, shortTime } from "../words/time.js";
 import { attachmentsView } from "./attachments.js";
-import { failureLine } from "./lines.js";
+import { delayLine, failureLine } from "./lines.js";
 import { openMessageMenu, openReactionMenu, toggleReaction } from "./message-menu.js";
 import { tick } from "./tick.js";
 
@@ -47,7 +47,12 @@ export class MessageView {
     this.#item = item;
     const line = h("div", { class: "line" }, this.#bubble, this.#actions);
     const stack = h("div", { class: "stack" }, this.#sender, line, this.#reactions, this.#replies, this.#failures);
-    const properties = { class: `message ${item.mine ? "mine" : "theirs"}`, tabindex: -1, testid: "message" };
+    const properties = {
+      class: `message ${item.fromApp ? "from-app" : item.mine ? "mine" : "theirs"}`,
+      tabindex: -1,
+      testid: item.isStreaming ? "stream" : "message",
+      "aria-busy": item.isStreaming && "true",
+    };
     this.element = h(
       "article",
       { ...properties, "aria-labelledby": `${this.#id}-sender ${this.#id}` },
@@ -72,6 +77,7 @@ export class MessageView {
       ...[
         JSON.stringify(item.reactions),
         item.failures.length,
+        item.delayed?.delayedUntilMs,
         conversation.isGroup,
         conversation.isMember,
         conversation.settings,
@@ -92,24 +98,31 @@ export class MessageView {
     this.#drawReactions(item);
     this.#drawReplies(item);
     const failed = item.failures.map(({ data }) => data.temp_id);
-    redraw(this.#failures, failed, () => item.failures.map((failure) => failureLine(app.client, failure)));
+    redraw(this.#failures, [failed, item.delayed?.delayedUntilMs], () => [
+      ...item.failures.map((failure) => failureLine(app.client, failure)),
+      item.delayed && delayLine(app.client, item.delayed),
+    ]);
   }
 
-  #drawFrame(/** @type {MessageItem} */ { event, sender, mine, state, startsGroup, endsGroup }) {
+  #drawFrame(/** @type {MessageItem} */ { event, sender, mine, fromApp, state, startsGroup, endsGroup }) {
     const { app, conversation } = this.#in;
     const { classList, dataset } = this.element;
     const name = mine ? "You" : nameOf(app.client, sender);
-    const isNamed = conversation.isGroup && !mine;
+    const isNamed = conversation.isGroup && !mine && !fromApp;
     classList.toggle("starts-run", startsGroup);
     classList.toggle("ends-run", endsGroup);
     classList.toggle("named", isNamed);
-    classList.toggle("mentions-me", event !== null && mentionsMe(event, app.client.userId));
+    classList.toggle("mentions-me", event !== null && mentionsUser(event, app.client.userId));
     Object.assign(dataset, { state }, event && { id: event.id, seq: event.seq });
     // Screen readers always hear who wrote it; the eye needs that once for each run in a group.
-    const isShown = isNamed && startsGroup;
-    redraw(this.#avatar, [isShown, name], () => [isShown && avatar(sender, name)]);
+    const isShown = (isNamed || fromApp) && startsGroup;
+    redraw(this.#avatar, [isShown, name], () => [isShown && !fromApp && avatar(sender, name)]);
     redraw(this.#sender, [isShown, name], () => [
-      isShown ? h("span", { class: `sender ${hueOf(sender)}` }, name) : spoken(`${name}:`),
+      fromApp && startsGroup
+        ? h("span", { class: "sender" }, icons.shield(), name)
+        : isShown
+          ? h("span", { class: `sender ${hueOf(sender)}` }, name)
+          : spoken(`${name}:`),
     ]);
   }
 
@@ -150,14 +163,14 @@ export class MessageView {
     this.#bubble.classList.toggle("tucked", endsInProse && !this.#bubble.matches(".lone-emoji"));
   }
 
-  #drawMeta(/** @type {MessageItem} */ { event, atMs, progress, isEdited, isDeleted }) {
+  #drawMeta(/** @type {MessageItem} */ { event, atMs, progress, isEdited, isDeleted, isStreaming }) {
     const pinned = event !== null && isPinned(this.#in.conversation, event);
     const timer = event?.timer && `Disappears after ${durationText(event.timer.after_s)}`;
     redraw(this.#meta, [atMs, progress, isEdited, isDeleted, pinned, timer], () => [
       timer && h("span", { role: "img", "aria-label": timer, title: timer, testid: "timer" }, icons.timer()),
       pinned && h("span", { role: "img", "aria-label": "Pinned", title: "Pinned" }, icons.pin()),
       isEdited && !isDeleted && h("span", {}, "edited"),
-      h("time", { title: exactTime(atMs) }, clockTime(atMs)),
+      isStreaming ? h("span", { class: "accent" }, "writing…") : h("time", { title: exactTime(atMs) }, clockTime(atMs)),
       progress && tick(progress),
     ]);
     // The last line of the text leaves room for it: see `.tucked`.
@@ -168,11 +181,11 @@ export class MessageView {
 
   #drawActions(/** @type {MessageItem} */ { event, isDeleted }) {
     const isOffered = event !== null && !isDeleted;
-    const { isMember } = this.#in.conversation;
+    const { isActive } = this.#in.conversation;
     const opening = (/** @type {typeof openMessageMenu} */ open) => (/** @type {Event} */ click) =>
       open(this.#in, this.#item, /** @type {Element} */ (click.currentTarget));
-    redraw(this.#actions, [isOffered, isMember], () => [
-      isOffered && isMember && iconButton("React", icons.smile, { onclick: opening(openReactionMenu) }),
+    redraw(this.#actions, [isOffered, isActive], () => [
+      isOffered && isActive && iconButton("React", icons.smile, { onclick: opening(openReactionMenu) }),
       isOffered &&
         iconButton("Message menu", icons.more, { testid: "message-more", onclick: opening(openMessageMenu) }),
     ]);
@@ -180,9 +193,10 @@ export class MessageView {
 
   #drawReactions(/** @type {MessageItem} */ { reactions }) {
     const had = this.#reactions.contains(document.activeElement) && document.activeElement?.firstChild?.textContent;
-    redraw(this.#reactions, reactions, () =>
+    const disabled = !this.#in.conversation.isActive;
+    redraw(this.#reactions, [reactions, disabled], () =>
       reactions.map(({ emoji, count, mine }) => {
-        const properties = { class: "reaction", "aria-pressed": String(mine), testid: "reaction" };
+        const properties = { class: "reaction", "aria-pressed": String(mine), disabled, testid: "reaction" };
         return button(
           { ...properties, onclick: () => toggleReaction(this.#in, this.#item, emoji) },
           emoji,

@@ -6,7 +6,7 @@ import { openModal } from "../ui/dialog.js";
 import { composes, h, iconButton, setText } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
 import { Listbox } from "../ui/listbox.js";
-import { isolated, nameOf, titleOf } from "../words/names.js";
+import { fullTitleOf, isolated, nameOf, titleOf } from "../words/names.js";
 import { refusalText } from "../words/refusals.js";
 import { counted } from "../words/summaries.js";
 import { shortTime } from "../words/time.js";
@@ -50,7 +50,10 @@ class Palette {
     this.#app = app;
     this.#mode = mode;
     const within = mode.within && `Search in ${isolated(titleOf(app.client, mode.within))}`;
-    const label = within ?? mode.choose?.title ?? "Find people, conversations and messages";
+    const label =
+      within ??
+      mode.choose?.title ??
+      `Find ${app.client.features.opensDirect ? "people, " : ""}conversations and messages`;
     const field = {
       type: "text",
       placeholder: label,
@@ -78,6 +81,10 @@ class Palette {
     this.#show();
   }
 
+  get #findsPeople() {
+    return !this.#mode.within && this.#app.client.features.opensDirect;
+  }
+
   #nothing() {
     const none = () => /** @type {Option[]} */ ([]);
     return { people: none(), messages: none(), more: none(), waiting: 0, note: "", choosesOnlyOne: false };
@@ -88,7 +95,7 @@ class Palette {
     const text = this.#input.value.trim();
     const found = (this.#found = this.#nothing());
     if (text) {
-      const searches = [!this.#mode.within && this.#findPeople, !this.#mode.choose && this.#findMessages].filter(
+      const searches = [this.#findsPeople && this.#findPeople, !this.#mode.choose && this.#findMessages].filter(
         (it) => it !== false,
       );
       found.waiting = searches.length;
@@ -116,7 +123,7 @@ class Palette {
    */
   async #findPeople(found, text) {
     const { client, people } = this.#app;
-    const listed = new Set(this.#conversations().map(({ peerId }) => peerId));
+    const listed = new Set(this.#conversations().map(({ peerId, settings }) => !settings.key && peerId));
     const users = (await people.find(text)).filter((user) => !listed.has(user.user_id));
     found.people = users.map((user) => ({
       key: user.user_id,
@@ -186,7 +193,7 @@ class Palette {
   #conversations() {
     const { client } = this.#app;
     const isOffered = (/** @type {Conversation} */ it) =>
-      (it.isMember || !this.#mode.choose) && matches(titleOf(client, it), this.#input.value);
+      (it.isActive || !this.#mode.choose) && matches(fullTitleOf(client, it), this.#input.value);
     return this.#mode.within ? [] : client.list().filter(isOffered).slice(0, CONVERSATIONS_MAX);
   }
 
@@ -197,7 +204,7 @@ class Palette {
       setAvatar(picture, conversation.peerId ?? conversation.id, title, conversation);
       const content = [
         picture,
-        h("span", { class: "titles" }, h("span", {}, title)),
+        h("span", { class: "titles" }, h("span", {}, fullTitleOf(this.#app.client, conversation))),
         conversation.kept.archived && h("small", {}, "Archived"),
       ];
       return { key: conversation.id, group: "Conversations", content, choose: () => this.#open(conversation) };
@@ -209,9 +216,9 @@ class Palette {
 
   #summary(/** @type {number} */ count) {
     if (!this.#input.value.trim())
-      return this.#mode.within ? "Type a word, or a part of one." : "Type a name to find somebody.";
+      return !this.#findsPeople ? "Type a word, or a part of one." : "Type a name to find somebody.";
     if (count > 0) return counted(count, "result");
-    return this.#mode.within ? "Nothing found." : "Nothing found. People can be found once they have signed in.";
+    return !this.#findsPeople ? "Nothing found." : "Nothing found. People can be found once they have signed in.";
   }
 
   #key(/** @type {KeyboardEvent} */ event) {

@@ -18,6 +18,8 @@ export class Sidebar {
   #name = h("strong", { testid: "me" });
   #connection = h("span", { class: "connection", testid: "connection" });
   #search;
+  #searchLabel = h("span");
+  #newGroup;
   #shelf;
   #list;
   #showsArchive = false;
@@ -31,19 +33,18 @@ export class Sidebar {
     this.#list = new ConversationList(app);
     const shortcut = h("kbd", { "aria-hidden": "true" }, /Mac|iP/.test(navigator.platform) ? "⌘ K" : "Ctrl K");
     const search = { class: "search-button", "aria-keyshortcuts": "Control+K Meta+K", testid: "search" };
-    this.#search = button(
-      { ...search, onclick: () => openPalette(app) },
-      icons.search(),
-      h("span", {}, "Search or start a chat"),
-      shortcut,
-    );
+    this.#search = button({ ...search, onclick: () => openPalette(app) }, icons.search(), this.#searchLabel, shortcut);
     this.#shelf = button({ class: "shelf", testid: "archive", onclick: () => this.#switchShelf() });
+    this.#newGroup = iconButton("New group", icons.people, {
+      testid: "new-group",
+      onclick: () => openGroupDialog(app),
+    });
     const bar = h(
       "div",
       { class: "bar" },
       this.#avatar,
       h("div", { class: "titles" }, this.#name, this.#connection),
-      iconButton("New group", icons.people, { testid: "new-group", onclick: () => openGroupDialog(app) }),
+      this.#newGroup,
       iconButton("Settings", icons.sliders, { testid: "settings", onclick: () => openSettingsDialog(app, signOut) }),
     );
     this.element = h(
@@ -57,7 +58,9 @@ export class Sidebar {
   }
 
   render(/** @type {Conversation[]} */ conversations) {
-    const { userId, state } = this.#client;
+    const { userId, state, features } = this.#client;
+    this.#newGroup.hidden = !features.createsGroups;
+    setText(this.#searchLabel, features.opensDirect ? "Search or start a chat" : "Search");
     const name = nameOf(this.#client, userId);
     setAvatar(this.#avatar, userId, name);
     setText(this.#name, name);
@@ -65,7 +68,7 @@ export class Sidebar {
     this.#connection.dataset.state = state;
     const { inbox, archive } = shelves(conversations);
     this.#showsArchive &&= archive.length > 0;
-    const unread = archive.reduce((sum, conversation) => sum + conversation.unread, 0);
+    const unread = archive.reduce((sum, conversation) => sum + conversation.unreadVisible, 0);
     redraw(this.#shelf, [this.#showsArchive, archive.length, unread], () => {
       if (this.#showsArchive) return [icons.back(), h("span", {}, "Back from the archive")];
       const count = unread > 0 ? `${unread} unread` : String(archive.length);

@@ -58,6 +58,7 @@ export class ThreadPanel {
   render() {
     const { events } = this.#excerpt;
     const items = this.#client.excerpt(this.#conversation, events, { thread: this.#id, dayOf });
+    items.push(...this.#client.streams.in(this.#conversation, this.#id));
     this.#composer.render();
     showExcerpt(this.#client, this.#list, this.#excerpt, items, this.#oldestReply?.seq);
     if (this.#lacksUnread) this.#excerpt.loadOlder(this.#oldestReply?.seq ?? 0);

@@ -14,6 +14,7 @@ export class Welcome {
   #title = h("h2");
   #text = h("p", { class: "quiet" });
   #meet;
+  #find;
   #hasSamples = false;
 
   /**
@@ -24,9 +25,9 @@ export class Welcome {
     this.#app = app;
     this.#end = end;
     this.#meet = button({ class: "primary", testid: "meet-samples", onclick: () => this.#introduce() });
-    const find = button({ class: "link", onclick: () => openPalette(app) }, "Find somebody to write to");
+    this.#find = button({ class: "link", onclick: () => openPalette(app) }, "Find somebody to write to");
     const logo = h("img", { src: "/favicon.svg", alt: "", width: 56, height: 56 });
-    this.element = h("div", { class: "centred welcome" }, logo, this.#title, this.#text, this.#meet, find);
+    this.element = h("div", { class: "centred welcome" }, logo, this.#title, this.#text, this.#meet, this.#find);
   }
 
   /**
@@ -34,18 +35,24 @@ export class Welcome {
    * @param {boolean} isShown
    */
   render(conversations, isShown) {
-    const { isDevelopment } = this.#app;
-    if (isDevelopment && !this.#hasSamples && conversations.some(isSample)) attempt(this.#samples());
+    const { client, isDevelopment } = this.#app;
+    const { opensDirect, createsGroups } = client.features;
+    const offersSamples = isDevelopment && opensDirect && createsGroups;
+    if (offersSamples) for (const it of conversations) if (it.isGroup) client.watchSettings(it);
+    this.#find.hidden = !opensDirect;
+    if (offersSamples && !this.#hasSamples && conversations.some(isSample)) attempt(this.#samples());
     const isNew = conversations.length === 0;
     this.element.hidden = !isShown;
-    this.#meet.hidden = !isDevelopment || (this.#hasSamples && !this.#meet.ariaBusy);
+    this.#meet.hidden = !offersSamples || (this.#hasSamples && !this.#meet.ariaBusy);
     setText(this.#meet, this.#meet.ariaBusy ? "They are coming…" : "Meet the sample people");
     setText(this.#title, isNew ? "Welcome to Tertulia" : "Choose a conversation");
     setText(
       this.#text,
-      isNew && isDevelopment
+      isNew && offersSamples
         ? "Three scripted people can show you around, in a group with pictures, code and a thread."
-        : "",
+        : isNew && !opensDirect
+          ? "Your conversations will appear here."
+          : "",
     );
   }
 

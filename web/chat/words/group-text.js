@@ -1,11 +1,11 @@
 // What happened to a group, as a sentence. Pure.
 
-import { isolated } from "./names.js";
+import { APP_ID } from "../tertulia-client/model/ids.js";
+import { APP_NAME, isolated } from "./names.js";
 
 /** `nameOf` gives the name of anybody but `me`. @typedef {{ me: string, nameOf: (userId: string) => string }} Naming */
 /** @typedef {NonNullable<ChatEvent["members"]>} Members */
 
-const NOBODY = "0".repeat(26);
 /** More names than this become a number. */
 const NAMES_MAX = 4;
 const ROLES = { member: "a plain member", admin: "an admin", owner: "an owner" };
@@ -19,7 +19,7 @@ const idsOf = (/** @type {Members} */ members) => members.map((member) => member
  */
 export function groupText({ kind, name = "", sender_id: sender, members = [], settings, merged }, naming) {
   const { me, nameOf } = naming;
-  const who = sender === NOBODY ? "Tertulia" : sender === me ? "You" : nameOf(sender);
+  const who = sender === APP_ID ? APP_NAME : sender === me ? "You" : nameOf(sender);
   const list = (/** @type {Members} */ some) => names(idsOf(some), me, nameOf);
   if (merged)
     return `Another account was merged into ${merged.into === me ? "yours" : `that of ${nameOf(merged.into)}`}`;

@@ -1,10 +1,16 @@
 // What people and conversations are called here, even before their names are known.
 
+import { APP_ID, isDirectId } from "../tertulia-client/model/ids.js";
+
+/** The sender of the app's own messages and changes. */
+export const APP_NAME = "Tertulia";
+
 /**
  * @param {Client} client
  * @param {string} userId
  */
 export function nameOf(client, userId) {
+  if (userId === APP_ID) return APP_NAME;
   const known = client.nameOf(userId);
   if (known) return known;
   return userId === client.userId ? "you" : `user ${shortId(userId)}`;
@@ -34,5 +40,16 @@ export function isolated(/** @type {string} */ name) {
 export function titleOf(client, conversation) {
   if (conversation.isNotes) return "Notes to myself";
   if (conversation.peerId) return nameOf(client, conversation.peerId);
+  if (isDirectId(conversation.id)) return "New conversation";
   return conversation.name ?? `Group ${shortId(conversation.id)}`;
+}
+
+/**
+ * The title, with the key that tells a pair's conversations apart.
+ * @param {Client} client
+ * @param {Conversation} conversation
+ */
+export function fullTitleOf(client, conversation) {
+  const [title, { key }] = [titleOf(client, conversation), conversation.settings];
+  return key ? `${isolated(title)} · ${isolated(key)}` : title;
 }

@@ -43,7 +43,8 @@ export function previewText(client, conversation, item) {
   if (!item) return "";
   if (item.type === "line") return lineText(client, item.event);
   if (item.type === "change") return changeText(client, item.outgoing);
-  const sender = conversation.isGroup && !item.mine ? `${isolated(nameOf(client, item.sender))}: ` : "";
+  const sender =
+    item.fromApp || (conversation.isGroup && !item.mine) ? `${isolated(nameOf(client, item.sender))}: ` : "";
   return sender + messageText(item);
 }
 

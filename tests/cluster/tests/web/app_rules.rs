@@ -1,0 +1,16 @@
+//! The chat page under an app's rules. The cases are in `tests/browser/app.test.mjs`.
+
+use tertulia_test_support::{Cluster, browser};
+
+use crate::messaging::cache::{API_KEY, API_KEY_HASH};
+
+#[tokio::test]
+async fn the_page_shows_what_the_app_decides() {
+    let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(4).patient();
+    let builder = builder.set("conversations.users_open_direct", false).set("conversations.users_create_groups", false);
+    let cluster = builder.set("auth.api_keys.test", API_KEY_HASH).start().await;
+    cluster.wait_for_level().await;
+    let url = cluster.router_url(1);
+    browser::run_tests("app.test.mjs", &[("TERTULIA_URL", url.as_str()), ("TERTULIA_API_KEY", API_KEY)]).await;
+    cluster.assert_no_errors();
+}
