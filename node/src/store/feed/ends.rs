@@ -1,0 +1,72 @@
+//! Remembers where the slots' feeds end, so that a consumer who is there causes no query.
+
+use std::{
+    collections::HashMap,
+    sync::{
+        Mutex, PoisonError,
+        atomic::{AtomicU32, Ordering},
+    },
+};
+
+use tertulia_shard_map::{Epoch, Slot, SlotCount};
+use tertulia_wire::cluster::FeedPosition;
+
+/// An end holds until the slot's next write or epoch.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct SlotVersion {
+    epoch: Epoch,
+    writes: u32,
+}
+
+pub struct FeedEnds {
+    /// By slot.
+    writes: Box<[AtomicU32]>,
+    ends: Mutex<HashMap<Slot, (SlotVersion, FeedPosition)>>,
+}
+
+impl Default for FeedEnds {
+    fn default() -> Self {
+        Self { writes: (0..SlotCount::MAX).map(|_| AtomicU32::new(0)).collect(), ends: Mutex::default() }
+    }
+}
+
+impl FeedEnds {
+    /// Call it after a write that may have added an event or a note, whatever its outcome.
+    pub fn written(&self, slot: Slot) {
+        self.writes[slot.index()].fetch_add(1, Ordering::Release);
+    }
+
+    /// Whether nothing follows the position. False if that is not known.
+    pub fn is_end(&self, slot: Slot, epoch: Epoch, position: FeedPosition) -> bool {
+        let end = (self.version(slot, epoch), position);
+        self.ends.lock().unwrap_or_else(PoisonError::into_inner).get(&slot) == Some(&end)
+    }
+
+    pub(super) fn version(&self, slot: Slot, epoch: Epoch) -> SlotVersion {
+        SlotVersion { epoch, writes: self.writes[slot.index()].load(Ordering::Acquire) }
+    }
+
+    /// `version` is from before the query that found the end.
+    pub(super) fn found(&self, slot: Slot, version: SlotVersion, end: FeedPosition) {
+        self.ends.lock().unwrap_or_else(PoisonError::into_inner).insert(slot, (version, end));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_end_holds_until_a_write_or_another_epoch() {
+        let (ends, slot, epoch, end) = (FeedEnds::default(), Slot::new(3), Epoch::new(1), FeedPosition::before(5));
+        let version = ends.version(slot, epoch);
+        ends.found(slot, version, end);
+        ends.written(Slot::new(4));
+        assert!(ends.is_end(slot, epoch, end));
+        assert!(!ends.is_end(slot, epoch, FeedPosition::before(4)));
+        assert!(!ends.is_end(slot, Epoch::new(2), end));
+        ends.written(slot);
+        ends.found(slot, version, end);
+        assert!(!ends.is_end(slot, epoch, end), "the write came during the query");
+    }
+}

@@ -1,0 +1,145 @@
+//! One request's reads of a part: asks the owners which slots have changed, reads those, and otherwise waits.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
+
+use futures_util::future::{join_all, select_all};
+use rand::seq::SliceRandom;
+use tertulia_cluster_client::{Key, Verdict};
+use tertulia_shard_map::Slot;
+use tertulia_wire::{
+    cluster::{Answer, Call, FEED_WAIT_MS_MAX, FeedAnswer, FeedCall, FeedPosition, FeedRead},
+    limits::HISTORY_PAGE_BYTES,
+};
+use tokio::time::{Instant, sleep, timeout_at};
+
+use super::{
+    cursor::{FeedCursor, Timeline},
+    record::{FeedRecord, RecordType},
+};
+use crate::rest::{
+    Problem,
+    cluster::{Ask, unexpected},
+};
+
+/// They share the page's limits.
+const SLOTS_AT_ONCE: usize = 8;
+/// With the longest wait, these two stay within the client port's limit for a request.
+const CHANGED_WITHIN: Duration = Duration::from_millis(500);
+const READ_WITHIN: Duration = Duration::from_secs(3);
+/// How long a request that does not wait looks for its first record.
+const SCAN: Duration = Duration::from_secs(1);
+/// Before each wait, which may end at once.
+const PAUSE: Duration = Duration::from_millis(50);
+
+pub struct Poll<'a> {
+    pub ask: Ask<'a>,
+    pub cursor: FeedCursor,
+    pub types: Option<Vec<RecordType>>,
+    pub limit: u32,
+}
+
+pub enum Polled {
+    Page { records: Vec<FeedRecord>, has_more: bool },
+    Reset,
+}
+
+impl Poll<'_> {
+    /// Advances the cursor. A slot that cannot be read fails the request only if no other slot has anything.
+    pub async fn run(&mut self, wait: Duration) -> Result<Polled, Problem> {
+        let (started, before) = (Instant::now(), self.cursor.clone());
+        let (mut failed, mut failure) = (BTreeSet::new(), None);
+        loop {
+            if self.ask.routes.map().is_some_and(|map| Timeline::of(&map) != self.cursor.timeline) {
+                return Ok(Polled::Reset);
+            }
+            let asked: Vec<_> = self.by_owner().into_iter().map(|slots| self.changed(slots, 0)).collect();
+            let mut slots = join_all(asked).await.concat();
+            slots.retain(|slot| !failed.contains(slot));
+            // No busy slot keeps another waiting.
+            slots.shuffle(&mut rand::rng());
+            let at_once = SLOTS_AT_ONCE.min(self.limit as usize);
+            let mut has_more = slots.len() > at_once;
+            slots.truncate(at_once);
+
+            self.ask.deadline = Instant::now() + READ_WITHIN;
+            let reads: Vec<_> = slots.iter().map(|slot| self.read(*slot, slots.len() as u32)).collect();
+            let answers = join_all(reads).await;
+            let mut records = Vec::new();
+            for (slot, answer) in slots.into_iter().zip(answers) {
+                match answer {
+                    Ok(FeedAnswer::Page { entries, next, has_more: slot_has_more }) => {
+                        records.extend(entries.into_iter().map(FeedRecord::from));
+                        self.cursor.positions.insert(slot, next);
+                        has_more |= slot_has_more;
+                    }
+                    Ok(FeedAnswer::Reset) => return Ok(Polled::Reset),
+                    Ok(FeedAnswer::Changed(_)) => return Err(unexpected()),
+                    Err(problem) => {
+                        failed.insert(slot);
+                        failure = Some(problem);
+                    }
+                }
+            }
+            records.retain(|record| self.types.as_ref().is_none_or(|types| types.contains(&record.kind)));
+
+            if records.is_empty() && has_more && started.elapsed() < wait.max(SCAN) {
+                continue;
+            }
+            match failure.take() {
+                Some(problem) if self.cursor == before => return Err(problem),
+                Some(_) => has_more = true,
+                None => {}
+            }
+            if !records.is_empty() || has_more || started.elapsed() >= wait {
+                return Ok(Polled::Page { records, has_more });
+            }
+            let _late = timeout_at(started + wait, self.wait_for_change()).await;
+        }
+    }
+
+    async fn wait_for_change(&self) {
+        sleep(PAUSE).await;
+        let waits: Vec<_> =
+            self.by_owner().into_iter().map(|slots| Box::pin(self.changed(slots, FEED_WAIT_MS_MAX))).collect();
+        select_all(waits).await;
+    }
+
+    /// Neither the list nor one of its groups is empty.
+    fn by_owner(&self) -> Vec<Vec<(Slot, FeedPosition)>> {
+        let map = self.ask.routes.map();
+        let mut groups = BTreeMap::<_, Vec<_>>::new();
+        for (&slot, &position) in &self.cursor.positions {
+            let owner = map.as_ref().and_then(|map| map.owner(slot)).map(|owner| owner.node);
+            groups.entry(owner).or_default().push((slot, position));
+        }
+        groups.into_values().collect()
+    }
+
+    /// Those of one owner's slots that may have something new: all, if it does not say.
+    async fn changed(&self, slots: Vec<(Slot, FeedPosition)>, wait_ms: u32) -> Vec<Slot> {
+        let all: Vec<Slot> = slots.iter().map(|(slot, _)| *slot).collect();
+        let deadline = Instant::now() + Duration::from_millis(wait_ms.into()) + CHANGED_WITHIN;
+        let call = move |_| Call::Feed(Box::new(FeedCall::Changed { slots, wait_ms }));
+        let (verdict, _) = self.ask.routes.attempt(Key::Slot(all[0]), call, deadline, None).await;
+        let Verdict::Answered(Answer::Feed(answer)) = verdict else { return all };
+        let FeedAnswer::Changed(changed) = *answer else { return all };
+        changed
+    }
+
+    async fn read(&self, slot: Slot, shares: u32) -> Result<FeedAnswer, Problem> {
+        let read = FeedRead {
+            slot,
+            after: *self.cursor.positions.get(&slot).ok_or_else(unexpected)?,
+            complete_from_ms: self.cursor.complete_from_ms,
+            limit: self.limit / shares,
+            bytes: HISTORY_PAGE_BYTES as u32 / shares,
+        };
+        match self.ask.call(Key::Slot(slot), |_| Call::Feed(Box::new(FeedCall::Read(read)))).await? {
+            Answer::Feed(answer) => Ok(*answer),
+            _ => Err(unexpected()),
+        }
+    }
+}
