@@ -54,6 +54,8 @@ pub struct SlotCount(u16);
 impl SlotCount {
     pub const MAX: u32 = 16_384;
     pub const DEFAULT: Self = Self(256);
+    /// Keys that share a slot with this count share one with every count.
+    pub(crate) const FINEST: Self = Self(Self::MAX as u16);
 
     pub const fn get(self) -> u16 {
         self.0

@@ -90,6 +90,9 @@ pub fn judge(outcome: Result<Answer, CallError>, epoch: Epoch) -> Verdict {
             | Refusal::Conflict
             | Refusal::Blocked
             | Refusal::Withheld
+            | Refusal::SlowMode { .. }
+            | Refusal::ConditionFailed { .. }
+            | Refusal::StreamGap
             | Refusal::NotAllowed(_)
             | Refusal::NoChange(_)
             | Refusal::LimitReached(_)

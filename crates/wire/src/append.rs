@@ -1,13 +1,19 @@
 //! A request to add an event to a conversation. Routers send it; scheduled and held messages store it.
 
 mod action;
+mod open_direct;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{ConversationId, EventId, Level, SessionId, UserId};
+use tertulia_shard_map::{ConversationId, EventId, Level, MessageNo, SessionId, UserId};
 
 pub use self::action::{Action, HandOver};
-use crate::{Open, level::SAFETY};
+pub use self::open_direct::{OPENED, OpenDirect};
+use crate::{
+    Open,
+    level::SAFETY,
+    settings::{HistoryAccess, SettingsChange},
+};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Append {
@@ -34,8 +40,17 @@ impl Append {
         self.terms.get()?.thread
     }
 
+    /// For a group's creation.
+    pub fn first_settings(&self) -> Option<&SettingsChange> {
+        self.terms.get()?.settings.get()
+    }
+
     pub fn mentions_all(&self) -> bool {
         self.terms.get().is_some_and(|terms| terms.mentions_all)
+    }
+
+    pub fn is_silent(&self) -> bool {
+        self.terms.get().is_some_and(|terms| terms.silent)
     }
 
     /// Sets what moderation has decided, which needs the cluster's level for it.
@@ -98,6 +113,18 @@ pub struct Terms {
     /// The server acts in the sender's name. The owner sets it, since level 7.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub on_behalf: bool,
+    /// The message takes no `message_no`. Since level 8, as the next.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub silent: bool,
+    /// The message is committed only while this is the conversation's `message_no`. It is not part of the payload.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub if_last_message_no: Option<MessageNo>,
+    /// The settings that a group begins with. Since level 8.
+    #[serde(skip_serializing_if = "Open::is_empty")]
+    pub settings: Open<SettingsChange>,
+    /// The cluster's `history` for a new group. The owner sets it.
+    #[serde(skip)]
+    pub default_history: HistoryAccess,
     /// The timer that an imported message came with.
     #[serde(skip)]
     pub imported_timer: Option<crate::timer::Timer>,

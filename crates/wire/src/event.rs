@@ -64,7 +64,7 @@ impl EventKind {
         }
     }
 
-    /// Whether it advances `message_no`, and so `unread`.
+    /// Whether it advances `message_no`, and so `unread`, unless it is silent.
     pub const fn counts_as_message(self) -> bool {
         matches!(self, Self::Message)
     }
@@ -138,13 +138,16 @@ pub struct Since {
     /// For an event of any kind that the server made in its sender's name. Since level 7.
     #[serde(default)]
     pub on_behalf: bool,
+    /// For a message that has taken no `message_no`. Since level 8.
+    #[serde(default)]
+    pub silent: bool,
 }
 
 /// Fields are positional between processes, so only those at the end can be left out.
 impl Serialize for Since {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let Self { edited_at_ms, deleted_at_ms, reactions, replies, timer, on_behalf } = self;
-        let optional = [replies.is_some(), timer.is_some(), *on_behalf]
+        let Self { edited_at_ms, deleted_at_ms, reactions, replies, timer, on_behalf, silent } = self;
+        let optional = [replies.is_some(), timer.is_some(), *on_behalf, *silent]
             .iter()
             .rposition(|is_set| *is_set)
             .map_or(0, |last| last + 1);
@@ -160,6 +163,9 @@ impl Serialize for Since {
         }
         if optional >= 3 {
             fields.serialize_field("on_behalf", on_behalf)?;
+        }
+        if optional >= 4 {
+            fields.serialize_field("silent", silent)?;
         }
         fields.end()
     }
@@ -177,6 +183,20 @@ impl EventRecord {
 
     pub fn is_on_behalf(&self) -> bool {
         self.since.as_ref().is_some_and(|it| it.on_behalf)
+    }
+
+    pub fn is_silent(&self) -> bool {
+        self.since.as_ref().is_some_and(|it| it.silent)
+    }
+
+    /// Whether it has advanced `message_no`, and so `unread`.
+    pub fn counts_as_message(&self) -> bool {
+        self.kind.counts_as_message() && !self.is_silent()
+    }
+
+    /// Whether it is the deletion of its conversation.
+    pub fn ends_conversation(&self) -> bool {
+        self.kind == EventKind::Left && decode_group(&self.body).is_ok_and(|body| body.deleted)
     }
 
     /// Whether it has the content of a message before `first_seq`, which a reader who begins there must not get.
@@ -220,7 +240,9 @@ mod tests {
     }
 
     #[test]
-    fn on_behalf_is_sent_last() {
+    fn on_behalf_and_silent_are_sent_last() {
+        let silent = Since { silent: true, ..Since::default() };
+        assert_eq!(rmp_serde::to_vec(&silent).unwrap(), b"\x97\xc0\xc0\x90\xc0\xc0\xc2\xc3");
         let (since, sent) = (Since { on_behalf: true, ..Since::default() }, b"\x96\xc0\xc0\x90\xc0\xc0\xc3");
         assert_eq!(rmp_serde::to_vec(&since).unwrap(), sent);
         assert_eq!(rmp_serde::from_slice::<Since>(sent).unwrap(), since);

@@ -54,7 +54,7 @@ macro_rules! fields {
 
             pub fn validate(&self) -> Result<(), $crate::errors::ErrorReply> {
                 $($( if let Some(value) = &self.$name {
-                    $check(concat!($path, stringify!($name)), value)?;
+                    $check(&concat!($path, stringify!($name)).replace("r#", ""), value)?;
                 } )?)*
                 Ok(())
             }
@@ -64,7 +64,7 @@ macro_rules! fields {
                 let mut changed = Vec::new();
                 $( if let Some(value) = self.$name.as_ref().filter(|value| **value != state.$name) {
                     state.$name.clone_from(value);
-                    changed.push(stringify!($name));
+                    changed.push(stringify!($name).trim_start_matches("r#"));
                 } )*
                 changed
             }

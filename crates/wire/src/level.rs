@@ -11,7 +11,8 @@ use tertulia_shard_map::Level;
 /// - 5: [`SAFETY`].
 /// - 6: [`MERGES`].
 /// - 7: [`ON_BEHALF`] and [`UNICODE_FOLDING`].
-pub const LEVEL: Level = ON_BEHALF;
+/// - 8: [`APP_RULES`].
+pub const LEVEL: Level = APP_RULES;
 
 /// The level of settings, kept state, threads, forwarding, mentions of all, scheduled messages, and `custom`.
 pub const OPEN_FIELDS: Level = Level::new(2);
@@ -33,3 +34,6 @@ pub const ON_BEHALF: Level = Level::new(7);
 
 /// The level at which search indexes have fully folded words.
 pub const UNICODE_FOLDING: Level = Level::new(7);
+
+/// The level of the app's rules for conversations, of previews, the feed, signals and streamed messages.
+pub const APP_RULES: Level = Level::new(8);

@@ -27,6 +27,7 @@ mod settings;
 mod shadow;
 mod sign_outs;
 mod timer;
+mod topics;
 mod trace;
 mod unix_ms;
 pub mod words;
@@ -43,4 +44,5 @@ pub use jobs::{JobError, PushJob, ScreenedMessage, WebhookEvent, WebhookJob, dec
 pub use open::Open;
 pub use role::Role;
 pub use sign_outs::{Renewal, SignIn, SignOuts};
+pub use topics::Topic;
 pub use trace::{InvalidTrace, SpanId, Trace, TraceId};

@@ -27,6 +27,12 @@ client_limits! {
     TEMP_ID_BYTES: usize = 64;
     /// Longest display name, in bytes of UTF-8.
     NAME_BYTES: usize = 128;
+    /// Longest `type` of a conversation, in bytes.
+    CONVERSATION_TYPE_BYTES: usize = 64;
+    /// Longest `closed_reason`, in bytes.
+    CLOSED_REASON_BYTES: usize = 1024;
+    /// Longest wait of slow mode, in seconds.
+    SLOW_MODE_S_MAX: u32 = 21_600;
     /// Longest token, in bytes.
     TOKEN_BYTES: usize = 16 * 1024;
     /// Longest client platform or version text in `hello`, in bytes.
@@ -71,6 +77,17 @@ client_limits! {
     PRESENCE_USERS_MAX: usize = 200;
     /// How long a `dm:typing` lasts unless it is repeated, in milliseconds.
     TYPING_EXPIRES_MS: u64 = 6000;
+    /// Longest `name` of a signal, and its largest `data` as JSON without spaces, in bytes. A WebRTC offer must fit.
+    SIGNAL_NAME_BYTES: usize = 64;
+    SIGNAL_DATA_BYTES: usize = 16 * 1024;
+    /// Most `user_ids` of a signal.
+    SIGNAL_USERS_MAX: usize = 50;
+    /// How long a stream lasts after its last `stream:append`, in milliseconds.
+    STREAM_EXPIRES_MS: u64 = 15_000;
+    /// Most open streams of users in one conversation. The back end may have as many.
+    STREAMS_MAX: usize = 16;
+    /// Most of them that are from one user.
+    STREAMS_PER_USER_MAX: usize = 4;
     /// Longest URL of an avatar, in bytes.
     AVATAR_URL_BYTES: usize = 2048;
     /// Most devices of one user that are pushed to; the one that was registered first makes room for one more.
@@ -119,6 +136,8 @@ client_limits! {
     CUSTOM_DEPTH_MAX: usize = 8;
     /// Longest description of a group, in bytes of UTF-8.
     DESCRIPTION_BYTES: usize = 2048;
+    /// Longest key of a direct conversation, in bytes of UTF-8.
+    DIRECT_KEY_BYTES: usize = 128;
     /// Longest draft, in bytes of UTF-8.
     DRAFT_BYTES: usize = 4096;
     /// Most pinned messages of a conversation.
@@ -173,6 +192,7 @@ const _: () = assert!(
         && KEYS_QUERY_USERS_MAX * KEY_DEVICES_MAX * (4 * KEY_BYTES) / 2 < CLUSTER_FRAME_BYTES,
     "what is asked of one owner must fit into a cluster frame"
 );
+const _: () = assert!(2 * STREAMS_MAX * CONTENT_BYTES <= HISTORY_PAGE_BYTES, "a list of streams must fit into a page");
 const _: () = assert!(TOKEN_BYTES < CLIENT_FRAME_BYTES, "a hello must fit into a frame");
 const _: () = assert!(
     SYNC_PAGE_MAX as usize * (2 * DRAFT_BYTES + CUSTOM_BYTES + 80 * THREADS_MAX + 2048) < SERVER_FRAME_BYTES,

@@ -9,16 +9,19 @@ use crate::{
     checks::{bad, check_custom, check_lines, check_name, check_text, check_url},
     errors::ErrorReply,
     fields::fields,
-    level::{OPEN_FIELDS, SAFETY},
-    limits::{DESCRIPTION_BYTES, INVITATION_CODE_BYTES, INVITATION_CODE_BYTES_MIN},
+    level::{APP_RULES, OPEN_FIELDS, SAFETY},
+    limits::{
+        CLOSED_REASON_BYTES, CONVERSATION_TYPE_BYTES, DESCRIPTION_BYTES, INVITATION_CODE_BYTES,
+        INVITATION_CODE_BYTES_MIN, SLOW_MODE_S_MAX,
+    },
     role::RoleName,
     timer::{Timer, TimerStart, check_after_s, check_days},
     unix_ms::UnixMs,
 };
 
 fields! {
-    /// A conversation's settings, shared by all members. A direct conversation uses only `pinned`, `custom`, its timer and its
-    /// retention.
+    /// A conversation's settings, shared by all members. A direct conversation uses only `pinned`, `custom`, its timer, its
+    /// retention, `type`, `closed` and `closed_reason`.
     state ConversationSettings {
         /// The event that last changed the settings. Of two copies, the one with the higher `seq` is newer.
         seq: Seq,
@@ -30,6 +33,9 @@ fields! {
         /// Set if a merge of accounts has closed this direct conversation.
         #[serde(skip_serializing_if = "Option::is_none")]
         continued_in: Option<Continuation>,
+        /// The key with which the back end has opened this direct conversation.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        key: Option<String>,
     }
     /// A change to a conversation's settings. Omitted fields keep their values.
     change SettingsChange at "change.settings.";
@@ -57,6 +63,28 @@ fields! {
     retention_days: u32 = 0, since SAFETY, checked by check_days;
     /// The server keeps this many of the newest messages. 0: as many as the cluster does.
     retention_messages: u32 = 0, since SAFETY;
+    /// What the conversation is to the app, such as `match` or `order`. Only the back end sets it.
+    r#type: String = String::new(), since APP_RULES, checked by check_type;
+    /// Members can read, and do nothing else. Only the back end sets it.
+    closed: bool = false, since APP_RULES;
+    /// The text that members see while it is closed. Only the back end sets it.
+    closed_reason: String = String::new(), since APP_RULES, checked by check_reason;
+    /// The seconds that a member who is no admin must wait between messages, at most 21,600.
+    slow_mode_s: u32 = 0, since APP_RULES, checked by check_slow_mode;
+    /// What those who join from now on can read.
+    history: HistoryAccess = HistoryAccess::Joined, since APP_RULES;
+}
+
+/// What a new member of a group can read.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(rename_all = "snake_case")]
+pub enum HistoryAccess {
+    /// The events since they joined.
+    #[default]
+    Joined,
+    /// All that the server has.
+    All,
 }
 
 impl ConversationSettings {
@@ -80,6 +108,11 @@ impl SettingsChange {
             open,
             retention_days,
             retention_messages,
+            slow_mode_s,
+            history,
+            r#type: _,
+            closed: _,
+            closed_reason: _,
             disappear_after_s: _,
             disappear_from: _,
             description: _,
@@ -93,7 +126,29 @@ impl SettingsChange {
             || open.is_some()
             || retention_days.is_some()
             || retention_messages.is_some()
+            || slow_mode_s.is_some()
+            || history.is_some()
     }
+
+    /// Whether only the app's back end may make the change.
+    pub const fn needs_back_end(&self) -> bool {
+        self.r#type.is_some() || self.closed.is_some() || self.closed_reason.is_some()
+    }
+}
+
+fn check_type(field: &str, text: &str) -> Result<(), ErrorReply> {
+    if text.is_empty() { Ok(()) } else { check_text(field, text, CONVERSATION_TYPE_BYTES) }
+}
+
+fn check_reason(field: &str, text: &str) -> Result<(), ErrorReply> {
+    check_lines(field, text, CLOSED_REASON_BYTES)
+}
+
+fn check_slow_mode(field: &str, seconds: &u32) -> Result<(), ErrorReply> {
+    if *seconds > SLOW_MODE_S_MAX {
+        return Err(bad(format!("`data.{field}`: expected at most {SLOW_MODE_S_MAX} seconds, got {seconds}")));
+    }
+    Ok(())
 }
 
 fn check_description(field: &str, text: &str) -> Result<(), ErrorReply> {
@@ -111,9 +166,10 @@ pub struct Continuation {
 }
 
 impl Continuation {
-    pub fn between(one: UserId, other: UserId) -> Self {
+    pub fn between(one: UserId, other: UserId, key: Option<&str>) -> Self {
         let pair = DirectPair::new(one, other);
-        Self { conversation_id: pair.conversation_id(), user_ids: [pair.lo(), pair.hi()] }
+        // Notes to oneself have no key.
+        Self { conversation_id: pair.id(key.filter(|_| one != other)), user_ids: [pair.lo(), pair.hi()] }
     }
 
     /// `None` for a user who is neither of the two.

@@ -3,6 +3,7 @@
 mod auth;
 mod desk;
 mod moderation;
+mod webhooks;
 
 use std::{collections::BTreeMap, fmt::Display, ops::RangeInclusive};
 
@@ -47,7 +48,7 @@ impl Config {
         self.check_attachments(&check)?;
         self.check_queue(&check)?;
         self.check_push(&check)?;
-        self.check_webhooks(&check)?;
+        webhooks::check(self, &check)?;
         self.check_retention(&check)?;
         moderation::check(self, &check)?;
         self.check_cache(&check)?;
@@ -191,26 +192,6 @@ impl Config {
         Ok(())
     }
 
-    fn check_webhooks(&self, check: &Check<'_>) -> Result<(), ConfigError> {
-        let webhooks = &self.webhooks;
-        let Some(url) = &webhooks.url else { return Ok(()) };
-        // The owner is asked for what is to be told within the rest of the job's time.
-        let longest_ms = self.queue.job_timeout_ms * 2 / 3;
-        check.range("webhooks.request_timeout_ms", webhooks.request_timeout_ms, 100..=longest_ms)?;
-        if !["https://", "http://"].iter().any(|scheme| url.strip_prefix(scheme).is_some_and(|rest| !rest.is_empty())) {
-            // Not what was found: it may have a password.
-            return check.refuse_because("webhooks.url", "invalid value", "an https:// or http:// URL");
-        }
-        if webhooks.secret.is_none() {
-            return check.refuse_because(
-                "webhooks.secret",
-                "not set",
-                "whsec_ followed by a base64 key when webhooks.url is set",
-            );
-        }
-        Ok(())
-    }
-
     fn check_retention(&self, check: &Check<'_>) -> Result<(), ConfigError> {
         let it = &self.retention;
         for (key, days) in [
@@ -258,6 +239,7 @@ impl Config {
             ("limits.uploads_per_day", limits.uploads_per_day),
             ("limits.keys", limits.keys),
             ("limits.searches", limits.searches),
+            ("limits.signals", limits.signals),
             ("limits.reports", limits.reports),
             ("limits.requests_per_address", limits.requests_per_address),
         ];

@@ -15,6 +15,7 @@ pub enum Resource {
     Moderation,
     PersonalData,
     Audit,
+    Feed,
 }
 
 /// Writing does not include reading.
@@ -39,10 +40,10 @@ pub struct InvalidScope(String);
 impl Scope {
     pub fn all() -> impl Iterator<Item = Self> {
         use Resource::*;
-        [Conversations, Messages, Attachments, Users, Moderation, PersonalData, Audit]
+        [Conversations, Messages, Attachments, Users, Moderation, PersonalData, Audit, Feed]
             .into_iter()
             .flat_map(|resource| [Access::Read, Access::Write].map(|access| Self { resource, access }))
-            .filter(|scope| (scope.resource, scope.access) != (Audit, Access::Write))
+            .filter(|scope| !matches!((scope.resource, scope.access), (Audit | Feed, Access::Write)))
     }
 }
 
@@ -56,6 +57,7 @@ impl fmt::Display for Scope {
             Resource::Moderation => "moderation",
             Resource::PersonalData => "personal-data",
             Resource::Audit => "audit",
+            Resource::Feed => "feed",
         };
         let access = match self.access {
             Access::Read => "read",

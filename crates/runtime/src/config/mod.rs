@@ -41,9 +41,10 @@ pub use sections::{
     RedisConfig, ReportsConfig, RouterConfig, RouterTuning, SearchConfig, ServerSideEncryption, StoreConfig, TlsConfig,
     TokenKeyConfig, TracesConfig, WebhooksConfig, WorkerConfig, WorkerTuning,
 };
-pub use sections::{DeskConfig, RoleHolders};
+pub use sections::{ConversationsConfig, DeskConfig, RoleHolders};
 pub use sections::{HookConfig, ListAction, ListConfig, ModerationConfig, NewUserRule, NewUsersConfig, Unanswered};
 pub use sections::{KindRetention, RetentionConfig};
+pub use sections::{ReceiverConfig, WebhookReceiver};
 pub use tree::Place;
 pub use values::{
     Address, Domain, InvalidAddress, InvalidDomain, InvalidHash, InvalidMediaRange, InvalidNetwork,
@@ -125,6 +126,8 @@ pub struct Config {
     pub reports: ReportsConfig,
     #[serde(default)]
     pub search: SearchConfig,
+    #[serde(default)]
+    pub conversations: ConversationsConfig,
     #[serde(default)]
     pub retention: RetentionConfig,
     #[serde(default)]
@@ -225,7 +228,12 @@ impl Config {
 
     /// Whether webhooks are sent for this event.
     pub fn tells_of(&self, event: WebhookEvent) -> bool {
-        self.queue.enabled && self.webhooks.url.is_some() && self.webhooks.events.contains(&event)
+        self.webhook_receivers().any(|receiver| receiver.events.contains(&event))
+    }
+
+    /// None if the queue is turned off.
+    pub fn webhook_receivers(&self) -> impl Iterator<Item = WebhookReceiver<'_>> {
+        self.webhooks.all_receivers().filter(move |_| self.queue.enabled)
     }
 
     fn resolve_paths(&mut self, folder: &Path) {

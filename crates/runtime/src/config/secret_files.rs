@@ -17,7 +17,7 @@ use super::{
 };
 
 /// `*` is any id or name.
-const SECRETS: [&str; 12] = [
+const SECRETS: [&str; 13] = [
     "attachments.receipt_key",
     "attachments.secret_access_key",
     "auth.issuers.*.keys.*.secret",
@@ -29,6 +29,7 @@ const SECRETS: [&str; 12] = [
     "redis.url",
     "stores.*.dsn",
     "stores.*.replication_dsn",
+    "webhooks.receivers.*.secret",
     "webhooks.secret",
 ];
 const FILE_BYTES_MAX: u64 = 64 * 1024;

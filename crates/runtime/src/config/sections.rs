@@ -1,18 +1,21 @@
 //! The sections of `cluster.toml`. The file in the repository shows every key with its default.
 
 mod auth;
+mod conversations;
 mod desk;
 mod features;
 mod moderation;
 mod processes;
 mod retention;
 mod telemetry;
+mod webhooks;
 
 pub use auth::{ApiKeyConfig, AuthConfig, IssuerConfig, TokenKeyConfig};
+pub use conversations::ConversationsConfig;
 pub use desk::{DeskConfig, RoleHolders};
 pub use features::{
     AndroidMessages, AttachmentsConfig, BucketUrlStyle, CacheConfig, LimitsConfig, PushConfig, QueueConfig,
-    ReportsConfig, SearchConfig, ServerSideEncryption, WebhooksConfig,
+    ReportsConfig, SearchConfig, ServerSideEncryption,
 };
 pub use moderation::{HookConfig, ListAction, ListConfig, ModerationConfig, NewUserRule, NewUsersConfig, Unanswered};
 pub use processes::{
@@ -21,3 +24,4 @@ pub use processes::{
 };
 pub use retention::{KindRetention, RetentionConfig};
 pub use telemetry::{LogConfig, LogFormat, MetricsConfig, TracesConfig};
+pub use webhooks::{ReceiverConfig, WebhookReceiver, WebhooksConfig};

@@ -6,7 +6,7 @@ use tertulia_shard_map::{EventId, Level, Seq, UserId};
 
 use crate::{
     EventKind, Open, ReactionChange, Role,
-    level::{MERGES, OPEN_FIELDS},
+    level::{APP_RULES, MERGES, OPEN_FIELDS},
     settings::ConversationChange,
 };
 
@@ -54,6 +54,9 @@ pub enum Action {
     },
     /// A step of a merge. It ends with the event of its `temp_id`; in a group that follows one of another.
     HandOver(Box<HandOver>),
+    OpenDirect(Box<super::OpenDirect>),
+    /// Ends all memberships, and removes the content. Only for the app.
+    DeleteConversation,
 }
 
 impl Action {
@@ -73,6 +76,8 @@ impl Action {
             Self::Update(_) => ("conversation:update", EventKind::Updated, OPEN_FIELDS),
             Self::Join { .. } => ("conversation:join", EventKind::Joined, OPEN_FIELDS),
             Self::HandOver(_) => ("merge", EventKind::Updated, MERGES),
+            Self::DeleteConversation => ("conversation:delete", EventKind::Left, APP_RULES),
+            Self::OpenDirect(_) => ("direct:open", EventKind::Updated, APP_RULES),
         }
     }
 
@@ -131,7 +136,8 @@ impl Action {
             Self::Update(change) => take(change.bytes().unwrap_or_default()),
             Self::Join { code } => take(code.as_deref().unwrap_or_default().as_bytes()),
             Self::HandOver(it) => take(&[it.from.to_bytes(), it.into.to_bytes()].concat()),
-            Self::Delete { .. } | Self::Add { .. } | Self::Remove { .. } | Self::Leave => {}
+            Self::OpenDirect(it) => take(it.settings.bytes().unwrap_or_default()),
+            Self::Delete { .. } | Self::Add { .. } | Self::Remove { .. } | Self::Leave | Self::DeleteConversation => {}
         }
     }
 

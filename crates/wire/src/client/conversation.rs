@@ -7,7 +7,7 @@ use crate::{
     checks::check_temp_id,
     errors::ErrorReply,
     role::RoleName,
-    settings::{ConversationChange, ConversationSettings, check_code},
+    settings::{ConversationChange, ConversationSettings, SettingsChange, check_code},
 };
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -41,6 +41,9 @@ pub struct CreateConversation {
     /// The initial members besides the creator.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub user_ids: Vec<UserId>,
+    /// The settings that it begins with. Omitted ones have their defaults.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub settings: Option<SettingsChange>,
 }
 
 /// `conversation:rename`: renames a group. By default only admins may.

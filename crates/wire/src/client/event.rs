@@ -81,7 +81,7 @@ pub struct Event {
     /// For a thread's first message: its replies at the time of the read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replies: Option<Box<Replies>>,
-    /// For an update: all settings after the change.
+    /// For an update, and a creation with settings: all settings after the change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settings: Option<Box<ConversationSettings>>,
     /// For an update: the names of the changed settings, and `name` if the name changed.
@@ -96,6 +96,15 @@ pub struct Event {
     /// Whether the server made the event in its sender's name: on schedule, after a review, or for the app's back end.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub on_behalf: bool,
+    /// Whether the message is silent: it has the `message_no` of the one before, and is never unread.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub silent: bool,
+    /// For `joined`: the first event that the new members may read, if they may read the past.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub first_seq: Option<Seq>,
+    /// For `left`: the conversation is deleted. All memberships end, and devices drop what they have of it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub deleted: bool,
 }
 
 /// The user `into` takes the place of the user `from`.
@@ -213,6 +222,7 @@ impl Event {
                 event.became_large = group.became_large;
                 event.settings = group.settings.get().cloned().map(Box::new);
                 event.changed = group.changed;
+                (event.first_seq, event.deleted) = (group.first_seq, group.deleted);
                 event.merged = group
                     .succession
                     .map(|it| Box::new(Merged { from: it.from, into: it.into, joined_seq: it.joined_seq }));
@@ -236,6 +246,7 @@ impl Event {
         let mut event = Self::new(head);
         event.timer = record.timer();
         event.on_behalf = record.is_on_behalf();
+        event.silent = record.is_silent();
         if let Some(target) = record.target {
             let target = (Some(target.id), Some(target.seq));
             match record.kind {
@@ -287,7 +298,10 @@ impl Event {
             changed: Vec::new(),
             timer: None,
             merged: None,
+            first_seq: None,
+            deleted: false,
             on_behalf: false,
+            silent: false,
         }
     }
 

@@ -8,7 +8,7 @@ use crate::{
     Custom,
     checks::{bad, check_custom, check_lines},
     fields::fields,
-    level::OPEN_FIELDS,
+    level::{APP_RULES, OPEN_FIELDS},
     limits::{DRAFT_BYTES, THREADS_MAX},
 };
 
@@ -33,6 +33,8 @@ fields! {
     /// The user's unsent text. Empty if there is none.
     draft: String = String::new(), since OPEN_FIELDS, checked by check_draft;
     custom: Custom = Custom::default(), since OPEN_FIELDS, checked by check_custom;
+    /// The user has cleared the history up to this `seq`, which also marks it as read. It only grows.
+    cleared_seq: Seq = Seq::ZERO, since APP_RULES, checked by check_seq;
 }
 
 fn check_seq(field: &str, seq: &Seq) -> Result<(), ErrorReply> {
@@ -104,7 +106,9 @@ impl KeepConversation {
 impl Kept {
     /// Applies a change. It does not touch `version`, which the server sets.
     pub fn apply(&mut self, change: &KeptChange, threads_read: &[ThreadMark]) {
+        let cleared_seq = self.cleared_seq;
         change.apply(self);
+        self.cleared_seq = self.cleared_seq.max(cleared_seq);
         ThreadMark::merge(&mut self.threads_read, threads_read);
     }
 

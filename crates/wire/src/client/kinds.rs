@@ -215,8 +215,22 @@ commands! {
         CancelSchedule(CancelSchedule) = "schedule:cancel",
         /// → `schedule`
         Schedule(ListSchedule) = "schedule:list",
+        /// → `badge`
+        Badge(BadgeQuery) = "badge:get",
+        /// → `reaction:page`
+        Reactions(ReactionsQuery) = "reaction:list",
+        /// → `online`
+        Online(ConversationQuery) = "conversation:online",
         /// → `renewed`
         Renew(RenewSession) = "session:renew",
+        /// → `ok`
+        Signal(SendSignal) = "signal:send",
+        /// → `ok`
+        AppendStream(AppendStream) = "stream:append",
+        /// → `ok`
+        CancelStream(CancelStream) = "stream:cancel",
+        /// → `streams`
+        Streams(ConversationQuery) = "stream:list",
     }
     relayed {
         SearchMessages = "search:messages" -> SearchPage {
@@ -266,11 +280,15 @@ replies! {
         ThreadPage(ThreadPage) = "thread:page",
         Threads(ThreadList) = "threads",
         Schedule(Schedule) = "schedule",
+        Badge(Badge) = "badge",
+        ReactionPage(ReactionPage) = "reaction:page",
+        Online(OnlineMembers) = "online",
         SearchPage(SearchPage) = "search:page",
         Sessions(SessionList) = "sessions",
         SignedOut(SignedOut) = "signed_out",
         Reported(Reported) = "reported",
         Renewed(Renewed) = "renewed",
+        Streams(StreamList) = "streams",
         /// The reply to any command that failed.
         Error(ErrorReply) = "error",
     }
@@ -305,6 +323,10 @@ kinds! {
         BlockChanged(BlockChanged) = "block:changed",
         /// Another session of this user changed the user's own state of a conversation.
         Kept(KeptConversation) = "conversation:kept",
+        /// An event of the app's own. Ephemeral.
+        Signal(Signal) = "signal",
+        /// More of a message that is being written. Ephemeral.
+        StreamDelta(StreamDelta) = "stream:delta",
         /// Pushes for this session may have been dropped. Call `sync` from the last `rev`.
         Resync(Resync) = "resync",
         /// The router is about to stop. Reconnect after a random wait of up to `retry_after_ms`.

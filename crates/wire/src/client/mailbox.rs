@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Rev, Seq, UserId};
 
-use super::{ConversationKind, Event, Kept};
+use super::{ConversationKind, ConversationPreview, Event, Kept};
 
 /// `sync`: returns the conversations that changed after `rev`. With 0 it returns all.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -12,6 +12,9 @@ pub struct SyncQuery {
     pub rev: Rev,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<u32>,
+    /// Whether to add each row's `preview`, and `badge`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub previews: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -28,6 +31,9 @@ pub struct SyncPage {
     pub reset: bool,
     /// The user's unread messages in all conversations, as of this page.
     pub unread_total: u64,
+    /// With `previews`, on the last page: the number for the app's icon.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub badge: Option<u64>,
 }
 
 /// One row of the conversation list.
@@ -47,6 +53,9 @@ pub struct ConversationRow {
     /// The event that ended the user's membership. Absent while the user is a member.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub left_seq: Option<Seq>,
+    /// The event that deleted the conversation. Drop all events up to it, and the conversation while it equals `left_seq`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub deleted_seq: Option<Seq>,
     pub last_seq: Seq,
     pub last_event_id: EventId,
     pub last_at_ms: i64,
@@ -65,6 +74,9 @@ pub struct ConversationRow {
     /// The user's own state of the conversation. Absent until it is first changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kept: Option<Kept>,
+    /// With `previews`. Absent if the user has left, the conversation's owner did not answer, or the page is full.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub preview: Option<Box<ConversationPreview>>,
 }
 
 /// `history`: returns a conversation's events in `seq` order. Give at most one of `after_seq` and `before_seq`. With

@@ -1,7 +1,7 @@
 //! The commands that write messages, and their acknowledgements and pushes.
 
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{ConversationId, EventId, UserId};
+use tertulia_shard_map::{ConversationId, EventId, MessageNo, UserId};
 
 use super::Event;
 use crate::{Attachment, Custom, MessageBody, ReactionChange, event::ForwardedFrom};
@@ -49,6 +49,12 @@ pub struct SendMessage {
     /// The first message of the thread that this message replies in.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub thread: Option<EventId>,
+    /// Send only if this is still the conversation's newest `message_no`. Otherwise the error is `conflict`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub if_last_message_no: Option<MessageNo>,
+    /// For the back end: the message causes no notification, and takes no `message_no`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub silent: bool,
 }
 
 /// Copies only the content.
@@ -114,6 +120,8 @@ impl EditMessage {
         let SendMessage {
             conversation_id: _,
             to: _,
+            if_last_message_no: _,
+            silent: _,
             temp_id,
             content,
             ciphertext,
@@ -172,6 +180,8 @@ impl EditMessage {
         SendMessage {
             conversation_id: Some(conversation_id),
             to: None,
+            if_last_message_no: None,
+            silent: false,
             temp_id,
             content,
             ciphertext,

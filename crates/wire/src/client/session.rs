@@ -1,7 +1,7 @@
 //! The start, limits and end of a session.
 
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{Rev, SessionId, SlotCount};
+use tertulia_shard_map::{Level, Rev, SessionId, SlotCount};
 
 use super::Profile;
 
@@ -47,6 +47,15 @@ pub struct Welcome {
     /// The time until the token expires. A server without [`RenewSession`] omits it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub token_expires_in_ms: Option<u64>,
+    /// `false` if only the back end opens direct conversations; otherwise absent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub users_open_direct: Option<bool>,
+    /// `false` if only the back end creates groups; otherwise absent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub users_create_groups: Option<bool>,
+    /// The cluster's level, which says what commands and fields it accepts. Servers up to 0.2.0 omit it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub level: Option<Level>,
 }
 
 /// Replaces the session's token with another of the same user.

@@ -106,6 +106,9 @@ impl CreateConversation {
     pub fn validate(&self) -> Result<(), ErrorReply> {
         check_temp_id(&self.temp_id)?;
         check_name("name", &self.name)?;
+        if let Some(settings) = &self.settings {
+            settings.validate().map_err(|error| bad(error.message.replace("`data.change.", "`data.")))?;
+        }
         if self.conversation_id.is_some_and(ConversationId::is_direct) {
             return Err(bad(
                 "`data.conversation_id`: this id is reserved for direct conversations; choose another for a group",

@@ -25,6 +25,13 @@ pub struct Mark {
     pub delivered: Seq,
     /// A value above `delivered` raises that too.
     pub read: Seq,
+    /// The user no longer gets the events up to here. At most `read`. Since level 8.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub cleared: Seq,
+}
+
+fn is_zero(seq: &Seq) -> bool {
+    *seq == Seq::ZERO
 }
 
 /// The committed watermarks.

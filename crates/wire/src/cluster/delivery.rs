@@ -170,6 +170,8 @@ pub enum PushItem {
         conversation: ConversationId,
         kept: Open<Kept>,
     },
+    /// Ephemeral. Since level 8.
+    Live(Box<super::LivePush>),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -20,6 +20,7 @@ impl Call {
             Self::Reports(call) => call.mapped_users(),
             Self::Block(block) => mapped([block.user, block.peer]),
             Self::Attach(attach) => mapped([attach.user]),
+            Self::Live(live) => mapped([live.user]),
             Self::SetProfile(change) => mapped([change.user]),
             Self::Sanction(change) => mapped([change.user]),
             // It makes the profile of a user who has never signed in.
@@ -43,6 +44,7 @@ impl Append {
             (Action::Create { users: members, .. } | Action::Add { users: members }, None) => {
                 users.extend(mapped(members.iter().copied()));
             }
+            (Action::OpenDirect(it), None) => users.extend(mapped([it.pair.lo(), it.pair.hi()])),
             _ => {}
         }
         users

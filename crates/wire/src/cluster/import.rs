@@ -12,7 +12,7 @@ use super::{Action, Append, SetProfile};
 use crate::{
     EventKind, EventRecord, Open, ReactionChange,
     client::{ConversationChange, ProfileFields, Timer},
-    level::{APP_USERS, ON_BEHALF},
+    level::{APP_RULES, APP_USERS, ON_BEHALF},
     limits::TEMP_ID_BYTES,
     sanctions::{Sanction, SanctionStep},
 };
@@ -111,6 +111,12 @@ pub struct ImportEntry {
 pub struct ImportedEventFields {
     pub timer: Option<Timer>,
     pub on_behalf: bool,
+    /// Since level 8.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub silent: bool,
+    /// For a mark: the user has also cleared what it covers. Since level 8.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub clears: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -175,6 +181,14 @@ impl ImportEntry {
     /// The lowest level that takes it.
     pub fn level(&self) -> Level {
         match &self.what {
+            Imported::Event { action: ImportAction::Group(it @ Action::OpenDirect(_)), .. } => it.level(),
+            _ if self.fields.get().is_some_and(|it| it.clears) => APP_RULES,
+            _ if self.fields.get().is_some_and(|it| it.silent) => APP_RULES,
+            Imported::Event { action: ImportAction::Update { change, .. }, .. }
+                if Action::Update(change.clone()).level() == APP_RULES =>
+            {
+                APP_RULES
+            }
             _ if !self.fields.is_empty() || self.is_of_start() => ON_BEHALF,
             Imported::Event { action: ImportAction::Group(Action::HandOver(_)), .. } => ON_BEHALF,
             Imported::Event { action: ImportAction::Update { change, .. }, .. } => {

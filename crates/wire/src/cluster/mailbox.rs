@@ -105,6 +105,16 @@ pub struct InboxRow {
 }
 
 impl InboxRow {
+    /// Whether the conversation is deleted, and has not begun again.
+    pub fn is_deleted(&self) -> bool {
+        self.left_seq.is_some() && self.fields.get().is_some_and(|it| it.deleted_seq == self.left_seq)
+    }
+
+    /// The first event that the user may read and has not cleared.
+    pub fn first_seq(&self) -> Seq {
+        self.fields.get().map_or(self.joined_seq, |it| it.first_seq(self.joined_seq))
+    }
+
     /// The unread count, derived from log positions. It is 0 for a former member.
     pub const fn unread(&self) -> u64 {
         match self.left_seq {
@@ -126,9 +136,23 @@ pub struct RowFields {
     /// The newest messages after `read_seq` that were sent on the user's behalf. `read_message_no` counts them as read.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub sent_on_behalf: Vec<Seq>,
+    /// It is a direct conversation with a key. Since level 8, as the next.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_key: bool,
+    /// It is a direct conversation that is closed.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub hides_presence: bool,
+    /// The conversation's latest deletion. Since level 8.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub deleted_seq: Option<Seq>,
 }
 
 impl RowFields {
+    /// The first event from `joined_seq` on that the user has not cleared.
+    pub fn first_seq(&self, joined_seq: Seq) -> Seq {
+        self.kept.as_ref().map_or(joined_seq, |kept| joined_seq.max(kept.cleared_seq.next()))
+    }
+
     pub fn muted_until_ms(&self) -> Option<i64> {
         self.decides_mute.then(|| self.kept.as_ref().map_or(0, |kept| kept.muted_until_ms))
     }

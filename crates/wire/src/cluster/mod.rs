@@ -7,9 +7,13 @@
 mod codec;
 mod conversation;
 mod delivery;
+mod direct;
 mod external_ids;
+mod feed;
 mod import;
 mod keys;
+mod lists;
+mod live;
 mod mailbox;
 mod merge;
 mod moves;
@@ -27,9 +31,13 @@ mod written_setting;
 pub use codec::{CodecError, UnknownFrame, decode_frame, encode_frame};
 pub use conversation::*;
 pub use delivery::*;
+pub use direct::*;
 pub use external_ids::EXTERNAL_IDS_MAX;
+pub use feed::*;
 pub use import::*;
 pub use keys::*;
+pub use lists::*;
+pub use live::*;
 pub use mailbox::*;
 pub use merge::*;
 pub use moves::*;
@@ -45,6 +53,6 @@ pub use version::{ALPN, Introduction, Outdated, Version};
 pub use written_setting::*;
 
 pub use crate::{
-    append::{Action, Append, Authority, HandOver, Terms, Treatment, server_temp_id},
+    append::{Action, Append, Authority, HandOver, OPENED, OpenDirect, Terms, Treatment, server_temp_id},
     level::*,
 };

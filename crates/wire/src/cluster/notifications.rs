@@ -145,6 +145,25 @@ pub enum Unneeded {
     Blocked,
 }
 
+/// Asks whether the webhook `message.unread` is still needed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UnreadCheck {
+    pub user: UserId,
+    pub conversation: ConversationId,
+    pub seq: Seq,
+    pub sender: UserId,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum StillUnread {
+    Yes {
+        unread: u64,
+    },
+    No(Unneeded),
+    /// The message has not reached the mailbox yet.
+    NotDelivered,
+}
+
 impl Unneeded {
     pub const fn as_str(self) -> &'static str {
         match self {

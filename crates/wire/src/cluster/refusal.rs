@@ -1,7 +1,7 @@
 //! Why a node refuses a call, and what a client is told.
 
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{MapVersion, NodeId};
+use tertulia_shard_map::{MapVersion, MessageNo, NodeId};
 
 use crate::errors::ErrorCode;
 
@@ -45,6 +45,13 @@ pub enum Refusal {
     /// The answer to [`Treatment::Withheld`]. Since level 5.
     #[error("withheld by moderation")]
     Withheld,
+    /// Since level 8, as the next.
+    #[error("the group is in slow mode")]
+    SlowMode { retry_after_ms: u64 },
+    #[error("`if_last_message_no` does not match: the newest `message_no` is {message_no}")]
+    ConditionFailed { message_no: MessageNo },
+    #[error("the stream lacks the text before this offset")]
+    StreamGap,
 }
 
 impl Refusal {
@@ -52,7 +59,8 @@ impl Refusal {
     pub const fn code(&self) -> ErrorCode {
         match self {
             Self::NotFound => ErrorCode::NotFound,
-            Self::Conflict => ErrorCode::Conflict,
+            Self::Conflict | Self::ConditionFailed { .. } | Self::StreamGap => ErrorCode::Conflict,
+            Self::SlowMode { .. } => ErrorCode::RateLimited,
             Self::Blocked => ErrorCode::Blocked,
             Self::NotAllowed(_) | Self::Withheld => ErrorCode::Forbidden,
             Self::NoChange(_) => ErrorCode::NoChange,

@@ -167,6 +167,19 @@ pub enum Call {
     Personal(Box<PersonalCall>),
     /// From a router to the owner of the user's slot. Answered like `SetProfile`. Since level 5.
     Sanction(Box<crate::sanctions::SanctionChange>),
+    /// From a worker to the owner of the user's slot. Since level 8.
+    CheckUnread(UnreadCheck),
+    /// From a router to the owner of the user's slot. Since level 8.
+    Strangers(StrangersRead),
+    /// Since level 8.
+    List(Box<ListCall>),
+    /// A signal or a stream, from a router to the owner of the conversation's slot. Answered by `Live`, or by `Streams`
+    /// for a list. Since level 8, as the next.
+    Live(Box<LiveCall>),
+    /// Between nodes, like `DeliverTyping`. Answered by `Live`.
+    DeliverLive(Box<DeliverLive>),
+    /// Since level 8.
+    Feed(Box<FeedCall>),
 }
 
 /// How long an interest in a large conversation holds, in milliseconds.
@@ -236,6 +249,12 @@ pub enum Answer {
     Reports(Box<ReportAnswer>),
     Retention(RetentionAnswer),
     Personal(PersonalAnswer),
+    CheckUnread(StillUnread),
+    Strangers(Vec<UserId>),
+    Feed(Box<FeedAnswer>),
+    List(Box<ListAnswer>),
+    Live,
+    Streams(Vec<crate::client::StreamDelta>),
 }
 
 /// A node that takes part in Raft.

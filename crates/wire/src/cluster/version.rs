@@ -10,7 +10,7 @@ use tertulia_shard_map::Level;
 use super::{
     Announcement, Answer, Call, Deliver, DeliverEntry, DeliverEvent, Frame, Notice, PushBatch, ScheduleChange,
 };
-use crate::level::{APP_USERS, OPEN_FIELDS, SAFETY};
+use crate::level::{APP_RULES, APP_USERS, OPEN_FIELDS, SAFETY};
 
 impl Call {
     /// The lowest cluster level at which a router makes this call for a client.
@@ -18,6 +18,7 @@ impl Call {
         match self {
             Self::Append(append) => append.action.level().max(append.terms.get().map_or(Level::ZERO, |it| it.level)),
             Self::SetProfile(change) => change.fields.get().map_or(Level::ZERO, |it| it.level()),
+            Self::Mark(mark) if mark.cleared.get() > 0 => APP_RULES,
             Self::Keep(keep) => keep.change.get().map_or(OPEN_FIELDS, |it| it.level()),
             Self::Personal(call) => call.level(),
             Self::ChangeSchedule(change) => match &**change {
@@ -31,10 +32,15 @@ impl Call {
             }
             Self::Reports(_) => SAFETY,
             Self::Sanction(_) => SAFETY,
+            Self::Strangers(_) => APP_RULES,
             Self::Relay { command, .. } => command.0.description().level,
             Self::StoreUserTexts { .. } | Self::UserTexts { .. } => APP_USERS,
+            Self::List(_) => APP_RULES,
             Self::Audit(_) => SAFETY,
             Self::Retention(_) => SAFETY,
+            Self::CheckUnread(_) => APP_RULES,
+            Self::Feed(_) => APP_RULES,
+            Self::Live(_) => APP_RULES,
             _ => Level::ZERO,
         }
     }

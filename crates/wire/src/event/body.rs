@@ -109,7 +109,7 @@ pub struct GroupBody {
     /// With this event the group has become larger than `fanout_limit`, for good.
     #[serde(rename = "l", default, skip_serializing_if = "std::ops::Not::not")]
     pub became_large: bool,
-    /// For an update: all settings. `changed` names those that changed.
+    /// For an update, and a creation with settings: all settings. `changed` names those that changed.
     #[serde(rename = "s", default, skip_serializing_if = "Open::is_empty")]
     pub settings: Open<ConversationSettings>,
     #[serde(rename = "c", default, skip_serializing_if = "Vec::is_empty")]
@@ -120,6 +120,12 @@ pub struct GroupBody {
     /// Set if a merge of two accounts has made this change. Since level 6.
     #[serde(rename = "m", default, skip_serializing_if = "Option::is_none")]
     pub succession: Option<Succession>,
+    /// For joining members who may read the past: their first event. Since level 8, as the next.
+    #[serde(rename = "f", default, skip_serializing_if = "Option::is_none")]
+    pub first_seq: Option<Seq>,
+    /// With this `Left` the conversation is deleted, and all memberships end.
+    #[serde(rename = "d", default, skip_serializing_if = "std::ops::Not::not")]
+    pub deleted: bool,
 }
 
 /// One user takes another's place in a conversation. The positions are those of `into` from now on.
@@ -254,6 +260,13 @@ mod tests {
         assert!(matches!(decode_message(b"\x02\x81\xa1c\xa2hi"), Err(BodyError::UnknownFormat(2))));
         assert!(matches!(decode_message(b"\x01"), Err(BodyError::Malformed(_))));
         assert!(matches!(decode_message(b"\x01\x81\xa1c\xa2h"), Err(BodyError::Malformed(_))));
+    }
+
+    #[test]
+    fn a_deletion_a_first_seq_and_a_purged_change_are_stored_like_this() {
+        let body = GroupBody { first_seq: Some(Seq::new(1)), deleted: true, ..GroupBody::default() };
+        assert_eq!(&encode_group(&body)[..], b"\x01\x82\xa1f\x01\xa1d\xc3");
+        assert_eq!(decode_group(b"\x01\x80").unwrap(), GroupBody::default());
     }
 
     #[test]

@@ -3,9 +3,8 @@
 use std::path::PathBuf;
 
 use serde::Deserialize;
-use tertulia_wire::WebhookEvent;
 
-use crate::config::{Domain, MediaRange, Secret, WebhookSecret};
+use crate::config::{Domain, MediaRange, Secret};
 
 /// `[limits]`: rate limits per user or address, across all routers. 0 means unlimited.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
@@ -32,6 +31,8 @@ pub struct LimitsConfig {
     pub keys: u32,
     /// `search:messages`
     pub searches: u32,
+    /// `signal:send`, `stream:cancel`, and `stream:append` after offset 0.
+    pub signals: u32,
     /// `report:create`
     pub reports: u32,
     /// Pages of history, members, conversations and blocks. Each router counts these separately.
@@ -56,6 +57,7 @@ impl Default for LimitsConfig {
             uploads_per_day: 500,
             keys: 300,
             searches: 120,
+            signals: 1_200,
             reports: 10,
             reads: 6_000,
             requests_per_address: 6_000,
@@ -237,25 +239,6 @@ pub enum AndroidMessages {
     Notification,
     /// The app, from the message's data.
     Data,
-}
-
-/// `[webhooks]`: requests to the app's back end.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-#[serde(deny_unknown_fields, default)]
-pub struct WebhooksConfig {
-    /// The receiver's URL. Without it, no webhooks are sent.
-    pub url: Option<String>,
-    /// The signing secret. Set it together with `url`.
-    pub secret: Option<WebhookSecret>,
-    pub events: Vec<WebhookEvent>,
-    /// The timeout of one request to the receiver.
-    pub request_timeout_ms: u64,
-}
-
-impl Default for WebhooksConfig {
-    fn default() -> Self {
-        Self { url: None, secret: None, events: WebhookEvent::DEFAULT.to_vec(), request_timeout_ms: 10_000 }
-    }
 }
 
 /// `[cache]`: the nodes' read cache in Redis.

@@ -16,6 +16,8 @@ pub struct ModerationConfig {
     pub lists: BTreeMap<String, ListConfig>,
     pub new_users: NewUsersConfig,
     pub hook: HookConfig,
+    /// Other members see a user's message only when it is committed, even without lists or a hook.
+    pub hide_user_streams: bool,
 }
 
 impl ModerationConfig {

@@ -48,8 +48,11 @@ fn a_command() -> impl Strategy<Value = Command> {
         hello.prop_map(Command::Hello),
         Just(Command::Ping),
         a_send().prop_map(Command::Send),
-        (any::<u64>(), option::of(any::<u32>()))
-            .prop_map(|(rev, limit)| Command::Sync(SyncQuery { rev: Rev::new(rev), limit })),
+        (any::<u64>(), option::of(any::<u32>())).prop_map(|(rev, limit)| Command::Sync(SyncQuery {
+            rev: Rev::new(rev),
+            limit,
+            previews: false
+        })),
         history.prop_map(Command::History),
         prop::collection::vec(user(), 0..5).prop_map(|user_ids| Command::Profiles(ProfileQuery { user_ids })),
         prop::sample::select(super::samples::commands()),
@@ -83,18 +86,22 @@ fn a_reply() -> impl Strategy<Value = Reply> {
             commands_in_flight: 6,
         };
         Reply::Welcome(Welcome {
+            level: None,
             user,
             session_id: SessionId::from_u128(session),
             rev: Rev::new(rev),
             in_large_group: false,
             ping_interval_ms: 25_000,
             token_expires_in_ms: None,
+            users_open_direct: None,
+            users_create_groups: None,
             slots: None,
             limits,
         })
     });
     let row = (conversation(), option::of(user()), seq(), any::<u128>(), any::<i64>(), any::<u64>()).prop_map(
         |(conversation_id, peer_id, last_seq, event, last_at_ms, unread)| ConversationRow {
+            preview: None,
             conversation_id,
             kind: ConversationKind::Direct,
             peer_id,
@@ -111,6 +118,7 @@ fn a_reply() -> impl Strategy<Value = Reply> {
             others_read_seq: last_seq,
             settings_seq: None,
             kept: None,
+            deleted_seq: None,
         },
     );
     prop_oneof![
@@ -119,6 +127,7 @@ fn a_reply() -> impl Strategy<Value = Reply> {
         (text(), an_event()).prop_map(|(temp_id, message)| Reply::Ack(Ack { temp_id, message })),
         (prop::collection::vec(row, 0..4), any::<u64>(), any::<[bool; 2]>()).prop_map(|(conversations, rev, flags)| {
             Reply::SyncPage(SyncPage {
+                badge: None,
                 conversations,
                 rev: Rev::new(rev),
                 has_more: flags[0],

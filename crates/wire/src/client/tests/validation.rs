@@ -61,9 +61,9 @@ fn queries_have_defaults_and_limits() {
     assert!(both.validate().is_err());
     for limit in [0, 201, u32::MAX] {
         assert!(HistoryQuery { limit: Some(limit), ..history.clone() }.validate().is_err());
-        assert!(SyncQuery { rev: Rev::ZERO, limit: Some(limit) }.validate().is_err());
+        assert!(SyncQuery { rev: Rev::ZERO, limit: Some(limit), previews: false }.validate().is_err());
     }
-    assert!(SyncQuery { rev: Rev::new(u64::MAX), limit: None }.validate().is_err());
+    assert!(SyncQuery { rev: Rev::new(u64::MAX), limit: None, previews: false }.validate().is_err());
     assert!(ProfileQuery { user_ids: vec![] }.validate().is_err());
     assert!(ProfileQuery { user_ids: vec![ANA.parse().unwrap(); 101] }.validate().is_err());
 }

@@ -17,8 +17,8 @@ use crate::{
         MembersRead, MembershipChange, Mute, NewDevice, NewDeviceMessage, NodeLoad, NodeStatus, Notification,
         NotificationDevice, NotificationRead, NotificationSettings, Platform, Presence, ProcessLevel, ProfileRecord,
         PushItem, PutKeyDevice, QuietHours, RaftMember, Reader, Refusal, SentToDevice, SetNotifications, SetProfile,
-        SignedKey, SlotLoad, Standing, StoreLoad, StoreSeen, StreamResult, SyncRead, SyncRows, Typing, Unneeded,
-        UnwatchPresence, WatchPresence,
+        SignedKey, SlotLoad, Standing, StillUnread, StoreLoad, StoreSeen, StreamResult, SyncRead, SyncRows, Typing,
+        Unneeded, UnreadCheck, UnwatchPresence, WatchPresence,
     },
 };
 
@@ -221,6 +221,7 @@ pub fn calls() -> Vec<Call> {
             origin: Some(SESSION),
             delivered: Seq::new(2),
             read: Seq::new(1),
+            cleared: Seq::ZERO,
         }),
         Call::Block(Block {
             conversation: CONVERSATION,
@@ -263,6 +264,12 @@ pub fn calls() -> Vec<Call> {
         Call::ChangeDevice(DeviceChange { user: ANA, change: DeviceWork::Deactivate(DEVICE) }),
         Call::NotificationSettings { user: ANA },
         Call::SetNotifications(SetNotifications { user: ANA, mute: Some(mute()), quiet: Some(quiet()) }),
+        Call::CheckUnread(UnreadCheck {
+            user: UserId::from_u128(1),
+            conversation: ConversationId::from_u128(2),
+            seq: Seq::new(3),
+            sender: UserId::from_u128(4),
+        }),
         Call::Notification(NotificationRead {
             user: ANA,
             conversation: CONVERSATION,
@@ -404,6 +411,7 @@ pub fn answers() -> Vec<Answer> {
         Answer::NotificationSettings(NotificationSettings { quiet: quiet(), mutes: vec![mute()] }),
         Answer::SetNotifications,
         Answer::Notification(Notification::Unneeded(Unneeded::QuietHours)),
+        Answer::CheckUnread(StillUnread::Yes { unread: 3 }),
         Answer::Notification(Notification::Wanted {
             devices: vec![NotificationDevice { device: DEVICE, platform: Platform::Ios, token: "t".into() }],
             badge: 3,
