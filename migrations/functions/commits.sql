@@ -37,7 +37,8 @@ BEGIN
         INSERT INTO member (slot, conversation_id, user_id, role, joined_seq, left_seq)
             SELECT * FROM unnest(m_slot, m_conversation, m_user, m_role, m_joined, m_left)
             ON CONFLICT (slot, conversation_id, user_id) DO UPDATE SET
-                role = excluded.role, joined_seq = excluded.joined_seq, left_seq = excluded.left_seq;
+                role = excluded.role, joined_seq = excluded.joined_seq, left_seq = excluded.left_seq,
+                first_seq = CASE WHEN member.joined_seq = excluded.joined_seq THEN member.first_seq END;
     END IF;
     IF cardinality(e_slot) > 0 THEN
         INSERT INTO event (slot, conversation_id, seq, id, message_no, kind, sender_id, created_at_ms, temp_id, payload_hash,
@@ -120,15 +121,14 @@ BEGIN
     END IF;
 END $$;
 
--- Follows commit_events in its statement, if the server made some of the events in their senders' names.
-CREATE OR REPLACE FUNCTION mark_on_behalf(e_slot integer[], e_conversation uuid[], e_seq bigint[], e_on_behalf boolean[])
+-- Follows commit_events in its statement, if some of the events have flags: 1 for on_behalf, 2 for silent.
+CREATE OR REPLACE FUNCTION flag_events(e_slot integer[], e_conversation uuid[], e_seq bigint[], e_flags smallint[])
 RETURNS void LANGUAGE plpgsql AS $$
-DECLARE
-    i integer;
 BEGIN
-    FOREACH i IN ARRAY array_positions(e_on_behalf, true) LOOP
-        EXECUTE format('UPDATE event_s%s SET on_behalf = true WHERE conversation_id = $1 AND seq = $2', e_slot[i])
-            USING e_conversation[i], e_seq[i];
+    FOR i IN 1..cardinality(e_flags) LOOP
+        CONTINUE WHEN e_flags[i] = 0;
+        EXECUTE format('UPDATE event_s%s SET on_behalf = $3, silent = $4 WHERE conversation_id = $1 AND seq = $2', e_slot[i])
+            USING e_conversation[i], e_seq[i], e_flags[i] & 1 > 0, e_flags[i] & 2 > 0;
     END LOOP;
 END $$;
 

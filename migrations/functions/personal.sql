@@ -79,6 +79,9 @@ BEGIN
         UPDATE personal_job_s%1$s SET progress = $5, due_at_ms = $6, ended_at_ms = CASE WHEN $6 IS NULL THEN coalesce(ended_at_ms, $1) END
         WHERE slot = %1$s AND user_id = $2 AND kind = $3 AND lease = $4 AND (ended_at_ms IS NULL OR $6 IS NULL) RETURNING *
     $q$, p_slot) USING p_now, p_user, p_kind, p_lease, p_progress, p_due;
+    IF FOUND AND p_due IS NULL THEN
+        PERFORM note_job_ended(p_slot, p_user, p_kind, p_now);
+    END IF;
 END $$;
 
 -- Starts, and returns, the listed erasures that this store does not have. Also those that ran in the hour before p_lost_at: another
@@ -165,6 +168,7 @@ BEGIN
         WHERE e.slot = p_slot AND e.conversation_id = p_conversation AND e.seq = ANY (seqs) AND e.kind > 128 AND e.body <> '';
     GET DIAGNOSTICS shadowed = ROW_COUNT;
     RETURN QUERY SELECT 'event'::text, shadowed + empty_events(p_slot, p_conversation, seqs, p_now);
+    PERFORM note_expired(p_slot, p_conversation, seqs, p_now);
     UPDATE event e SET payload_hash = 0
         WHERE e.slot = p_slot AND e.conversation_id = p_conversation AND e.seq = ANY (seqs) AND e.payload_hash <> 0;
     PERFORM note_emptied(p_slot, p_conversation, seqs);
@@ -184,7 +188,7 @@ BEGIN
     PERFORM lock_content(p_slot);
     place := 'event';
     UPDATE event e SET body = p_body, payload_hash = CASE WHEN e.sender_id = p_user THEN 0 ELSE e.payload_hash END
-        WHERE e.slot = p_slot AND e.conversation_id = p_conversation AND e.seq = p_seq AND e.kind = 10 AND e.body <> p_body;
+        WHERE e.slot = p_slot AND e.conversation_id = p_conversation AND e.seq = p_seq AND e.kind IN (5, 10) AND e.body NOT IN (p_body, '\x0180');
     GET DIAGNOSTICS removed = ROW_COUNT;
     UPDATE conversation c SET emptyings = c.emptyings + 1 WHERE c.slot = p_slot AND c.id = p_conversation;
     PERFORM note_emptied(p_slot, p_conversation, ARRAY[p_seq]);

@@ -128,6 +128,12 @@ DECLARE
     is_cut_short boolean := false;
     new_removed  bigint := c.removed_seq;
 BEGIN
+    IF c.purged_seq IS NOT NULL THEN
+        expired := purge_conversation(c, p_now, p_limit);
+        removed := 0;
+        due_at_ms := p_now;
+        RETURN;
+    END IF;
     SELECT e.seq, e.message_no INTO newest FROM event e WHERE e.slot = c.slot AND e.conversation_id = c.id ORDER BY e.seq DESC LIMIT 1;
     FOR x IN SELECT e.id, e.seq, e.created_at_ms, e.kind IN (1, 129) AND e.deleted_at_ms IS NULL AS has_content,
                     e.created_at_ms <= p_now - p_keep_ms OR e.timer_s IS NOT NULL AND e.deleted_at_ms IS NOT NULL
@@ -158,7 +164,14 @@ BEGIN
     END IF;
     expired := new_floor - c.floor_seq;
     removed := new_removed - c.removed_seq;
+    IF expired > 0 THEN
+        PERFORM note_trimmed(c.slot, c.id, new_floor, p_now);
+    END IF;
+    IF cut > new_floor THEN
+        PERFORM note_expired(c.slot, c.id, ARRAY[cut], p_now);
+    END IF;
     IF removed > 0 THEN
+        PERFORM note_removed(c.slot, c.id, new_removed);
         DELETE FROM event e WHERE e.slot = c.slot AND e.conversation_id = c.id AND e.seq > c.removed_seq AND e.seq <= new_removed;
         PERFORM note_emptied(c.slot, c.id, ARRAY(SELECT generate_series(c.removed_seq + 1, new_removed)));
     END IF;
@@ -198,6 +211,7 @@ BEGIN
              GROUP BY 1 ORDER BY min(t.due_at_ms) LIMIT p_limit / visit + 1
     LOOP
         PERFORM empty_events(p_slot, x.conversation_id, x.seqs, p_now);
+        PERFORM note_expired(p_slot, x.conversation_id, x.seqs, p_now);
         DELETE FROM expiry y WHERE y.slot = p_slot AND y.conversation_id = x.conversation_id AND y.kind IN (2, 3) AND y.seq = ANY (x.seqs);
         INSERT INTO expiry AS y (slot, conversation_id, kind, due_at_ms) VALUES (p_slot, x.conversation_id, 1, p_now + p_pause_ms)
             ON CONFLICT (slot, conversation_id, kind, seq, file) DO UPDATE SET due_at_ms = excluded.due_at_ms

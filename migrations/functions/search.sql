@@ -12,6 +12,11 @@ CREATE OR REPLACE FUNCTION slot_is_here(p_slot integer) RETURNS boolean LANGUAGE
     SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = p_slot AND f.node <> 0 AND NOT f.sealed)
 $$;
 
+-- The first event that a member may read and has not cleared.
+CREATE OR REPLACE FUNCTION first_seq_of(m member) RETURNS bigint LANGUAGE sql IMMUTABLE AS $$
+    SELECT greatest(coalesce(m.first_seq, m.joined_seq), m.cleared_seq + 1)
+$$;
+
 -- Those of the conversations that the user is a member of. One whose slot is not here has no first_seq.
 CREATE OR REPLACE FUNCTION search_scope(p_user uuid, p_slots integer[], p_ids uuid[], p_folding integer)
 RETURNS TABLE (slot integer, id uuid, first_seq bigint, is_indexed boolean) LANGUAGE plpgsql STABLE SET plan_cache_mode = force_custom_plan AS $$
@@ -23,9 +28,9 @@ BEGIN
             RETURN QUERY SELECT want.slot, unnest(want.ids), NULL::bigint, false;
             CONTINUE;
         END IF;
-        RETURN QUERY SELECT m.slot, m.conversation_id, m.joined_seq, EXISTS (
+        RETURN QUERY SELECT m.slot, m.conversation_id, first_seq_of(m), EXISTS (
                 SELECT 1 FROM search_conversation c
-                WHERE c.id = m.conversation_id AND c.from_seq < m.joined_seq AND c.searched_at > now() - interval '1 day' AND c.folding = p_folding
+                WHERE c.id = m.conversation_id AND c.from_seq < first_seq_of(m) AND c.searched_at > now() - interval '1 day' AND c.folding = p_folding
                   AND NOT EXISTS (SELECT 1 FROM event e WHERE e.slot = want.slot AND e.conversation_id = c.id AND e.seq > c.to_seq) OFFSET 0)
             FROM member m WHERE m.slot = want.slot AND m.conversation_id = ANY (want.ids) AND m.user_id = p_user AND m.left_seq IS NULL;
     END LOOP;
@@ -101,7 +106,7 @@ BEGIN
     LOOP
         RETURN QUERY SELECT hit.score, e FROM event e JOIN member m USING (slot, conversation_id)
             WHERE e.slot = p_slots[hit.place] AND e.conversation_id = hit.conversation_id AND e.seq = hit.seq
-              AND m.user_id = p_user AND m.left_seq IS NULL AND m.joined_seq <= e.seq;
+              AND m.user_id = p_user AND m.left_seq IS NULL AND first_seq_of(m) <= e.seq;
     END LOOP;
 END $$;
 

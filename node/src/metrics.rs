@@ -201,7 +201,7 @@ fn describe_mailboxes() {
     describe_counter!(
         EPHEMERAL_DROPPED_TOTAL,
         Unit::Count,
-        "Typing and presence updates dropped under load: harmless, but a sign of overload"
+        "Typing, presence, signals and deltas dropped under load: a sign of overload"
     );
     describe_gauge!(ATTACHED_SESSIONS, Unit::Count, "Sessions attached to mailboxes of this node");
     describe_counter!(PRESENCE_FAILURES_TOTAL, Unit::Count, "Failed presence writes to Redis");
@@ -223,7 +223,7 @@ fn describe_mailboxes() {
     describe_gauge!(
         WEBHOOKS_WAITING,
         Unit::Count,
-        "Messages and new users with a pending webhook, counting only those held in memory"
+        "Pending webhooks of conversations' events, for all receivers, counting only those held in memory"
     );
     describe_counter!(WEBHOOKS_OFFERED_TOTAL, Unit::Count, "Webhooks submitted to the queue, including retries");
     describe_counter!(

@@ -24,7 +24,7 @@ use crate::{
     log::lanes::Lanes,
     mailbox::MailboxHandle,
     metrics as names,
-    store::{Consumer, Stamp, Store, StoreError, TakenSlot, Writer},
+    store::{Stamp, Store, StoreError, StoredCursors, TakenSlot, Writer},
 };
 
 /// Slots of a store that are taken over together. They serve while the next ones are taken, and however many there are, each step fits into
@@ -141,7 +141,7 @@ impl Ownership {
             .collect();
         let mut complete = true;
         while let Some(Portion { store, wanted, taken, rest }) = takes.next().await {
-            let taken = match taken {
+            let (taken, cursors) = match taken {
                 Ok(taken) => taken,
                 Err(error @ (StoreError::Foreign(_) | StoreError::Migration(_))) => {
                     return Err(anyhow::Error::new(error).context(format!("store {store} cannot be used")));
@@ -160,11 +160,11 @@ impl Ownership {
             for taken in taken {
                 self.mailboxes.open(taken.slot, taken.epoch, store);
                 self.fanout.open(taken, store);
-                let begin = self.webhooks.open(&taken, store);
+                let new_consumers = self.webhooks.open(&taken, store, &cursors);
                 if let Some(lane) = self.lanes.of(store, taken.slot) {
                     lane.open(taken);
-                    if let Some(begin) = begin {
-                        lane.begin_cursor(taken.slot, taken.epoch, Consumer::Webhook, begin);
+                    for consumer in new_consumers {
+                        lane.begin_cursor(taken.slot, taken.epoch, consumer, taken.last_entry);
                     }
                 }
                 held.insert(taken.slot, Serving { store, epoch: taken.epoch });
@@ -188,7 +188,9 @@ impl Ownership {
             if let Some(stamp) = stamp {
                 store.prepare(stamp).await?;
             }
-            store.take_slots(now).await
+            let taken = store.take_slots(now).await?;
+            let cursors = self.webhooks.cursors(store, &taken).await?;
+            Ok((taken, cursors))
         };
         // A store that hangs must not keep the others' slots closed for ever.
         let taken = timeout(TAKE_TIMEOUT, taking).await.unwrap_or(Err(StoreError::Unavailable(None)));
@@ -200,6 +202,6 @@ impl Ownership {
 struct Portion<'a> {
     store: StoreId,
     wanted: usize,
-    taken: Result<Vec<TakenSlot>, StoreError>,
+    taken: Result<(Vec<TakenSlot>, StoredCursors), StoreError>,
     rest: &'a [(Slot, Epoch)],
 }

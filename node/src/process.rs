@@ -4,6 +4,7 @@ use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use anyhow::Context;
 use tertulia_connect::redis_client;
+use tertulia_queue::{BestEffort, WebhookQueues};
 use tertulia_runtime::{
     PeerName,
     cli::Start,
@@ -14,7 +15,7 @@ use tertulia_runtime::{
     tls::Identity,
 };
 use tertulia_shard_map::{Change, StoreId};
-use tertulia_wire::{WebhookEvent, cluster::LEVEL};
+use tertulia_wire::cluster::LEVEL;
 use tokio::{net::TcpListener, sync::mpsc};
 
 use crate::{
@@ -35,15 +36,15 @@ use crate::{
         store_probe::StoreProbe,
         stored_level,
     },
-    fanout::{self, Backlog, COMMITTED_CHANNEL, Fanout, FanoutHandle, TYPING_CHANNEL},
+    fanout::{self, Backlog, COMMITTED_CHANNEL, Fanout, FanoutHandle, LIVE_CHANNEL, TYPING_CHANNEL},
     features::{
-        audit, external_ids, keys, personal, reports,
+        audit, external_ids, keys, personal, personal_webhooks, reports,
         retention::{self, RetentionParts},
         schedule, search,
     },
     jobs::{
         notify::{self, NotifyParts, PendingSettings},
-        webhooks::{self, LedgerSettings, Wanted, WebhookParts},
+        webhooks::{self, RowWebhooks, WebhookParts},
     },
     log::{
         append::{self, LaneHandle, LaneSettings, Outlets},
@@ -60,13 +61,6 @@ use crate::{
 
 /// The most pending notifications on one node. Further ones are read from the stores later.
 const NOTIFICATIONS_MAX: usize = 200_000;
-/// The most pending message webhooks per slot, and per node. Further ones wait in the logs.
-const WEBHOOKS_PER_SLOT: usize = 1_000;
-const WEBHOOKS_MAX: usize = 50_000;
-/// New users of whom it is still to be told; beyond, they are forgotten.
-const WEBHOOK_USERS_MAX: usize = 10_000;
-/// After which a node asks what became of a webhook. Most are told by then.
-const WEBHOOK_ASK_AFTER_MS: i64 = 1_000;
 
 /// Lets each store take a new user and password. A store that refuses them does not hold up the others.
 fn follow_logins(config: &Config, stores: Arc<BTreeMap<StoreId, Store>>, supervisor: &Supervisor) {
@@ -147,6 +141,7 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
     let token = supervisor.token();
     let (committed, committed_receiver) = mpsc::channel(COMMITTED_CHANNEL);
     let (typing, typing_receiver) = mpsc::channel(TYPING_CHANNEL);
+    let (live, live_receiver) = mpsc::channel(LIVE_CHANNEL);
     let (losses, found) = Losses::new();
     supervisor.spawn(TaskSpec::fatal("losses"), losses::run(raft.clone(), found, token.clone()));
     let meter = Meter::new(stores.keys().copied());
@@ -159,10 +154,11 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
                 let (handle, inputs) = LaneHandle::new(tuning.append_queue_bytes);
                 let lane = Lane::new(store.clone(), LaneId::append(index as u8));
                 let (batch_max, fanout_limit) = (tuning.append_batch_max, tuning.fanout_limit);
-                let settings = LaneSettings { batch_max, fanout_limit };
+                let settings = LaneSettings { batch_max, fanout_limit, conversations: config.conversations };
                 let outlets = Outlets {
                     committed: committed.clone(),
                     typing: typing.clone(),
+                    live: live.clone(),
                     meter: meter.clone(),
                     losses: losses.clone(),
                     expiring: expiring.clone(),
@@ -174,7 +170,7 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
             .collect();
         lanes.insert(id, of_store);
     }
-    drop((committed, typing));
+    drop((committed, typing, live));
     let backlog = Backlog::default();
     let load = Load { meter, lanes: lanes.clone(), backlog: backlog.clone() };
     let lanes = Lanes::new(lanes);
@@ -189,21 +185,20 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
         },
         &supervisor,
     );
+    let webhook_queues = WebhookQueues::new(&config, &redis);
+    let row_webhooks = RowWebhooks::new(webhook_queues.clone(), Duration::from_millis(config.queue.resweep_ms));
     let webhooks = webhooks::start(
+        &config,
         WebhookParts {
             stores: stores.clone(),
             lanes: lanes.clone(),
             redis: redis.clone(),
-            settings: ledger_settings(&config),
-            wanted: Wanted {
-                messages: config.tells_of(WebhookEvent::MessageCreated),
-                users: config.tells_of(WebhookEvent::UserFirstSeen),
-            },
+            map: raft.map(),
+            best_effort: BestEffort::start(webhook_queues, &supervisor),
         },
         &supervisor,
     );
     let cache = cache::start(config.cache, redis.clone(), &supervisor);
-    let reports_redis = redis.clone();
     let console_redis = config.queue.enabled.then(|| redis.clone());
     let parts = MailboxParts {
         stores: stores.clone(),
@@ -232,7 +227,7 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
         map: raft.map(),
         backlog,
     };
-    let task = fanout::run(parts, fanout_inputs, committed_receiver, typing_receiver, token.clone());
+    let task = fanout::run(parts, fanout_inputs, committed_receiver, typing_receiver, live_receiver, token.clone());
     supervisor.spawn(TaskSpec::fatal("fan-out"), task);
 
     let table = SlotTable::default();
@@ -278,7 +273,8 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
     supervisor.spawn(TaskSpec::fatal("moves"), mover.run(token.clone()));
 
     let retention = RetentionParts { stores: stores.clone(), table: table.clone(), map: raft.map(), expiring };
-    let reports = reports::start(&config, &stores, &table, &peers, reports_redis, &supervisor);
+    let reports = reports::start(&stores, &table, &peers, &row_webhooks, &supervisor);
+    let personal_webhooks = personal_webhooks::start(&stores, &table, row_webhooks, &supervisor);
     let parts = Parts {
         node,
         config: config.clone(),
@@ -291,7 +287,7 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
         notify,
         keys,
         retention: retention::start(&config, retention, &supervisor),
-        personal: personal::start(&stores, &reports, &supervisor),
+        personal: personal::start(&stores, &reports, &personal_webhooks, &supervisor),
         reports,
         schedule: schedule::start(&stores, &table, &peers, &supervisor),
         external_ids: external_ids::start(&stores, &supervisor),
@@ -356,15 +352,5 @@ fn pending_settings(config: &Config) -> PendingSettings {
         offer_every_ms: ms(config.queue.resweep_ms),
         expires_ms: ms(config.push.expires_ms),
         items_max: NOTIFICATIONS_MAX,
-    }
-}
-
-fn ledger_settings(config: &Config) -> LedgerSettings {
-    LedgerSettings {
-        ask_after_ms: WEBHOOK_ASK_AFTER_MS,
-        offer_every_ms: i64::try_from(config.queue.resweep_ms).unwrap_or(i64::MAX),
-        slot_max: WEBHOOKS_PER_SLOT,
-        messages_max: WEBHOOKS_MAX,
-        users_max: WEBHOOK_USERS_MAX,
     }
 }

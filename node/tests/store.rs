@@ -382,7 +382,11 @@ async fn cursors_only_grow() {
         owner.lane.append(&batch).await.expect("a cursor alone is a batch");
     }
     let taken = owner.store.take_slots(&[(SLOT, Epoch::new(2))]).await.expect("the store answers");
-    assert_eq!((taken[0].mailbox_cursor, taken[0].webhook_cursor), (EventId::from_u128(20), None));
+    let cursors = owner.store.cursors(&taken).await.expect("the store answers");
+    assert_eq!(
+        (taken[0].mailbox_cursor, cursors.get(SLOT, Consumer::Webhook("webhook"))),
+        (EventId::from_u128(20), None)
+    );
 }
 
 #[tokio::test]
@@ -392,12 +396,15 @@ async fn the_reader_of_messages_has_a_cursor_of_its_own_and_sees_where_the_log_e
     let mut batch = owner.batch([1, 2, 3]);
     // What is no message is read over.
     batch.events[2].record.kind = EventKind::Renamed;
-    batch.cursors = vec![(SLOT, Consumer::Webhook, EventId::from_u128(0))];
+    batch.cursors = vec![(SLOT, Consumer::Webhook("webhook"), EventId::from_u128(0))];
     owner.lane.append(&batch).await.expect("the owner writes");
     let page = async |after, limit| {
-        let page = owner.store.message_page(SLOT, owner.epoch, EventId::from_u128(after), limit).await;
+        let page = owner
+            .store
+            .topic_page((SLOT, owner.epoch), EventId::from_u128(after), limit, &[tertulia_wire::Topic::MessageCreated])
+            .await;
         let page = page.expect("the store answers");
-        let seqs: Vec<u64> = page.messages.iter().map(|message| message.seq.get()).collect();
+        let seqs: Vec<u64> = page.items.iter().map(|message| message.seq.get()).collect();
         (seqs, page.read_to, page.reach)
     };
     assert_eq!(page(0, 2).await, (vec![1, 2], EventId::from_u128(1002), PageReach::Part));
@@ -405,8 +412,9 @@ async fn the_reader_of_messages_has_a_cursor_of_its_own_and_sees_where_the_log_e
     assert_eq!(page(1003, 2).await, (vec![], EventId::from_u128(1003), PageReach::End));
 
     let taken = owner.store.take_slots(&[(SLOT, Epoch::new(2))]).await.expect("the store answers");
-    assert_eq!(taken[0].webhook_cursor, Some(EventId::from_u128(0)));
-    let old = owner.store.message_page(SLOT, owner.epoch, EventId::from_u128(0), 2).await;
+    let cursors = owner.store.cursors(&taken).await.expect("the store answers");
+    assert_eq!(cursors.get(SLOT, Consumer::Webhook("webhook")), Some(EventId::from_u128(0)));
+    let old = owner.store.topic_page((SLOT, owner.epoch), EventId::from_u128(0), 2, &[]).await;
     assert!(matches!(old, Err(StoreError::NotOwner)));
 }
 

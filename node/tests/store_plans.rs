@@ -2,7 +2,8 @@
 
 use tertulia_node::store::{
     HOT_CONVERSATION_STATEMENTS, HOT_DUPLICATE_STATEMENTS, HOT_HISTORY_STATEMENTS, HOT_INBOX_STATEMENTS,
-    HOT_KEY_STATEMENTS, HOT_LOAD_STATEMENTS, HOT_NOTICE_STATEMENTS, HOT_THREAD_STATEMENTS, PLANNING, of_slot,
+    HOT_KEY_STATEMENTS, HOT_LIST_STATEMENTS, HOT_LOAD_STATEMENTS, HOT_NOTICE_STATEMENTS, HOT_THREAD_STATEMENTS,
+    PLANNING, of_slot,
 };
 use tertulia_test_support::Cluster;
 use tokio_postgres::Client;
@@ -44,6 +45,7 @@ async fn whatever_is_asked_of_a_slot() {
         &HOT_INBOX_STATEMENTS,
         &HOT_NOTICE_STATEMENTS,
         &HOT_KEY_STATEMENTS,
+        &HOT_LIST_STATEMENTS,
         &HOT_THREAD_STATEMENTS,
     ];
     let loads = [&HOT_CONVERSATION_STATEMENTS[..], &HOT_DUPLICATE_STATEMENTS, &HOT_LOAD_STATEMENTS];
@@ -53,6 +55,10 @@ async fn whatever_is_asked_of_a_slot() {
             "history batch" => &[IDS, ID, "0", "'{7}'", "50", "1000"],
             "thread" => &[ID, ID, "0", "7", "50", ID],
             "threads" => &[ID, ID, "0", "'{1}'", "'{2}'", "0", "100", "50"],
+            "previews" => &[IDS, ID, "0", "'{1}'", "'{7}'", "1000", "true"],
+            "unread" => &[ID, "10"],
+            "reactions" => &[ID, ID, "0", ID, ID, "'+'", "50"],
+            "show presence" => &[IDS, ID],
             "sync" => &[ID, "1", "10"],
             "inbox from the top" => &[ID, "10"],
             "inbox below" => &[ID, "1", ID, "10"],

@@ -181,7 +181,8 @@ async fn a_backlog_goes_in_bounded_steps_behind_the_cursors_and_the_next_owner_g
     talk.say_many(2_500).await;
     let by_count = rules(None, Some(2));
     let now_ms = 2 * HOUR_MS;
-    let with_webhooks = RetentionRules { consumers: vec![Consumer::Mailbox, Consumer::Webhook], ..by_count.clone() };
+    let with_webhooks =
+        RetentionRules { consumers: vec![Consumer::Mailbox, Consumer::Webhook("webhook")], ..by_count.clone() };
     talk.expire(now_ms - 1_000, &with_webhooks).await;
     assert_eq!(talk.count("event WHERE body <> ''").await, 2_500, "no webhook was sent yet");
     let first = talk.step(now_ms, &by_count).await;

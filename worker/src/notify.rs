@@ -13,7 +13,7 @@ use tertulia_queue::{Consumer, Taken};
 use tertulia_runtime::config::Domain;
 use tertulia_shard_map::{DeviceId, Seq, Slot, UserId};
 use tertulia_wire::{
-    EventKind, EventRecord, MessageBody, PushJob, Trace,
+    EventRecord, MessageBody, PushJob, Trace,
     client::is_blank,
     cluster::{
         Answer, Call, DeviceChange, DeviceWork, HistoryRange, HistoryRead, Notification, NotificationDevice,
@@ -113,8 +113,8 @@ impl Notifier {
         };
         let message = page.events.into_iter().next().filter(|event| event.id == job.event);
         // After a take-over, a node offers the newest event in the row of a large group without reading it.
-        let message = message
-            .filter(|event| event.kind == EventKind::Message && !event.is_imported() && event.sender != job.user);
+        let message =
+            message.filter(|event| event.counts_as_message() && !event.is_imported() && event.sender != job.user);
         let message = message.ok_or(finished("not_visible"))?;
         match message.since.as_ref().and_then(|since| since.deleted_at_ms) {
             Some(_) => Err(finished("deleted")),

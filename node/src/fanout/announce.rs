@@ -1,5 +1,5 @@
-//! Best-effort announcements: new events of large groups for interested nodes, and typing indicators. They are dropped
-//! when too many are in flight; a missed event shows as a gap in seq.
+//! Best-effort announcements: new events of large groups for interested nodes, typing, signals and deltas. They are
+//! dropped when too many are in flight; a missed event shows as a gap in seq.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -9,17 +9,20 @@ use std::{
 use futures_util::{FutureExt, future::BoxFuture};
 use tertulia_runtime::rpc::CallOptions;
 use tertulia_shard_map::{ConversationId, NodeId, ShardMap, UserId};
-use tertulia_wire::cluster::{Announcement, Call, DeliverEntry, DeliverTyping, Membership};
+use tertulia_wire::cluster::{Announcement, Call, DeliverEntry, DeliverLive, DeliverTyping, Membership};
 
 use super::interest::Interest;
 use crate::{
     cluster::peers::Peers,
     mailbox::MailboxHandle,
+    metrics::EPHEMERAL_DROPPED_TOTAL,
     store::entry::{LogEntry, Reach},
 };
 
 /// Calls of a kind under way to one node; beyond, nothing more of it is told there until some are through.
 const CALLS_MAX: usize = 64;
+/// Signals come in bursts, and are not repeated as typing is.
+const LIVE_CALLS_MAX: usize = 256;
 /// An announcement grows no further once it has so many bytes.
 const ANNOUNCE_BYTES_MAX: usize = 1024 * 1024;
 /// What an event and a user add to it beyond the body, in bytes.
@@ -46,6 +49,7 @@ pub struct AnnounceCall {
 enum What {
     Event,
     Typing,
+    Live,
 }
 
 impl Announcer {
@@ -87,12 +91,7 @@ impl Announcer {
     }
 
     pub fn typing(&mut self, typing: &DeliverTyping, map: &ShardMap) -> Vec<BoxFuture<'static, AnnounceCall>> {
-        let mut by_node: BTreeMap<NodeId, Vec<UserId>> = BTreeMap::new();
-        for user in &typing.recipients {
-            if let Some(owner) = map.owner(map.slot_of_user(*user)) {
-                by_node.entry(owner.node).or_default().push(*user);
-            }
-        }
+        let mut by_node = by_owner(&typing.recipients, map);
         let of_node = |recipients| DeliverTyping { typing: typing.typing.clone(), recipients };
         if let Some(own) = by_node.remove(&self.node) {
             self.mailboxes.typing(of_node(own));
@@ -101,6 +100,21 @@ impl Announcer {
             .into_iter()
             .filter_map(|(node, users)| self.call(node, What::Typing, Call::DeliverTyping(of_node(users))));
         calls.collect()
+    }
+
+    pub fn live(&mut self, live: &DeliverLive, map: &ShardMap) -> Vec<BoxFuture<'static, AnnounceCall>> {
+        let mut calls = Vec::new();
+        for (node, recipients) in by_owner(&live.recipients, map) {
+            let part = Box::new(DeliverLive { push: live.push.clone(), origin: live.origin, recipients });
+            if node == self.node {
+                self.mailboxes.live(part);
+            } else if let Some(call) = self.call(node, What::Live, Call::DeliverLive(part)) {
+                calls.push(call);
+            } else {
+                metrics::counter!(EPHEMERAL_DROPPED_TOTAL).increment(1);
+            }
+        }
+        calls
     }
 
     pub fn finished(&mut self, sent: AnnounceCall) {
@@ -112,7 +126,8 @@ impl Announcer {
     /// Only over a connection that is up.
     fn call(&mut self, node: NodeId, what: What, call: Call) -> Option<BoxFuture<'static, AnnounceCall>> {
         let sent = AnnounceCall { node, what };
-        if self.under_way.get(&sent).is_some_and(|under_way| *under_way >= CALLS_MAX) {
+        let calls_max = if what == What::Live { LIVE_CALLS_MAX } else { CALLS_MAX };
+        if self.under_way.get(&sent).is_some_and(|under_way| *under_way >= calls_max) {
             return None;
         }
         let client = self.peers.data(node).filter(|client| client.generation().is_some())?;
@@ -124,6 +139,16 @@ impl Announcer {
         };
         Some(calling.boxed())
     }
+}
+
+fn by_owner(users: &[UserId], map: &ShardMap) -> BTreeMap<NodeId, Vec<UserId>> {
+    let mut by_node: BTreeMap<NodeId, Vec<UserId>> = BTreeMap::new();
+    for user in users {
+        if let Some(owner) = map.owner(map.slot_of_user(*user)) {
+            by_node.entry(owner.node).or_default().push(*user);
+        }
+    }
+    by_node
 }
 
 /// In parts that fit into a frame many times over.

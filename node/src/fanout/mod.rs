@@ -22,7 +22,7 @@ use tertulia_runtime::{
     telemetry::traces::{Step, Traces},
 };
 use tertulia_shard_map::{ConversationId, Epoch, NodeId, ShardMap, Slot, StoreId};
-use tertulia_wire::cluster::{Answer, Call, Deliver, DeliverEntry, DeliverTyping, StreamResult};
+use tertulia_wire::cluster::{Answer, Call, Deliver, DeliverEntry, DeliverLive, DeliverTyping, StreamResult};
 use tokio::{
     sync::{Semaphore, mpsc, watch},
     time::{MissedTickBehavior, interval, sleep},
@@ -62,6 +62,9 @@ const LOOK_EVERY: Duration = Duration::from_secs(1);
 const INTERESTS_WAITING_MAX: usize = 1024;
 /// What waits of typing; beyond, it is dropped.
 pub const TYPING_CHANNEL: usize = 256;
+/// Signals and deltas that wait; beyond, their senders get `overloaded`.
+pub const LIVE_CHANNEL: usize = 1024;
+const LIVE_AT_ONCE: usize = 16;
 
 enum Control {
     Open { taken: TakenSlot, store: StoreId },
@@ -158,6 +161,7 @@ pub async fn run(
     inputs: FanoutInputs,
     mut committed: mpsc::Receiver<Committed>,
     mut typing: mpsc::Receiver<DeliverTyping>,
+    mut live: mpsc::Receiver<Box<DeliverLive>>,
     stop: CancellationToken,
 ) -> anyhow::Result<()> {
     let FanoutInputs { mut control, mut interest } = inputs;
@@ -207,6 +211,7 @@ pub async fn run(
             Some(done) = driver.under_way.next() => driver.done(done, &mut effects),
             Some(Declared { node, conversations }) = interest.recv() => driver.announcer.declare(node, &conversations),
             Some(typing) = typing.recv() => driver.tell_typing(&typing),
+            Some(live) = live.recv() => driver.deliver_live(&live),
         }
         // Commits that do not cease keep neither waiting.
         for _ in 0..DECLARED_AT_ONCE {
@@ -215,6 +220,10 @@ pub async fn run(
         }
         if let Ok(typing) = typing.try_recv() {
             driver.tell_typing(&typing);
+        }
+        for _ in 0..LIVE_AT_ONCE {
+            let Ok(live) = live.try_recv() else { break };
+            driver.deliver_live(&live);
         }
         // Sends start when they are polled: none of them waits for the commits to cease.
         for _ in 0..DONE_AT_ONCE {
@@ -258,6 +267,12 @@ impl Driver {
     fn tell_typing(&mut self, typing: &DeliverTyping) {
         let Some(map) = &self.current_map else { return };
         let sent = self.announcer.typing(typing, map);
+        self.under_way.extend(sent.into_iter().map(|sent| sent.map(Done::Announced).boxed()));
+    }
+
+    fn deliver_live(&mut self, live: &DeliverLive) {
+        let Some(map) = &self.current_map else { return };
+        let sent = self.announcer.live(live, map);
         self.under_way.extend(sent.into_iter().map(|sent| sent.map(Done::Announced).boxed()));
     }
 

@@ -95,13 +95,7 @@ struct World {
 impl World {
     fn new() -> Self {
         let zero = EventId::from_u128(0);
-        let taken = TakenSlot {
-            slot: SLOT,
-            epoch: Epoch::new(1),
-            last_entry: zero,
-            mailbox_cursor: zero,
-            webhook_cursor: None,
-        };
+        let taken = TakenSlot { slot: SLOT, epoch: Epoch::new(1), last_entry: zero, mailbox_cursor: zero };
         let tail = Tail::new(&taken, slots(), &mut Vec::new());
         Self {
             tail,
@@ -307,7 +301,6 @@ fn after_a_take_over_the_log_is_read_from_the_cursor() {
         epoch: Epoch::new(2),
         last_entry: EventId::from_u128(50),
         mailbox_cursor: EventId::from_u128(20),
-        webhook_cursor: None,
     };
     Tail::new(&taken, slots(), &mut effects);
     assert_eq!(effects, [Effect::Read { slot: SLOT, purpose: Purpose::Head, after: EventId::from_u128(20) }]);

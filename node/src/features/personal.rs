@@ -23,7 +23,7 @@ use tokio::time::timeout;
 use crate::{
     clock,
     cluster::slots::{Serving, SlotTable},
-    features::reports::ReportsHandle,
+    features::{personal_webhooks::PersonalWebhooks, reports::ReportsHandle},
     jobs::batch_writer::{self, BatchWriterHandle, Writer},
     store::{Lane, LaneId, Store, StoreError},
 };
@@ -59,11 +59,17 @@ struct Agenda {
 }
 
 /// Starts the tasks.
-pub fn start(stores: &BTreeMap<StoreId, Store>, reports: &ReportsHandle, supervisor: &Supervisor) -> PersonalHandle {
+pub fn start(
+    stores: &BTreeMap<StoreId, Store>,
+    reports: &ReportsHandle,
+    webhooks: &PersonalWebhooks,
+    supervisor: &Supervisor,
+) -> PersonalHandle {
     let written = Arc::<Written>::default();
     let writes = batch_writer::start(stores, supervisor, || PersonalWriter {
         written: written.clone(),
         reports: reports.clone(),
+        webhooks: webhooks.clone(),
     });
     let agendas = stores.values().map(|store| (store.clone(), tokio::sync::Mutex::default())).collect();
     PersonalHandle { writes, written, agendas }
@@ -131,6 +137,7 @@ impl Written {
 struct PersonalWriter {
     written: Arc<Written>,
     reports: ReportsHandle,
+    webhooks: PersonalWebhooks,
 }
 
 impl Writer for PersonalWriter {
@@ -149,7 +156,11 @@ impl Writer for PersonalWriter {
         writes: &[(Slot, &PersonalCall)],
     ) -> Result<Vec<Answer>, StoreError> {
         let (owned, call, now_ms) = (slots[0], writes[0].1, clock::unix_ms());
+        if let Err(refusal) = self.webhooks.before(lane.store_id(), owned, call).await {
+            return Ok(vec![Answer::Refused(refusal)]);
+        }
         let answer = lane.write_personal(owned, now_ms, call).await;
+        lane.store().feed_ends().written(owned.0);
         match *call {
             PersonalCall::EraseRows { user, rows: ErasedRows::Own } => {
                 user.forget_text();

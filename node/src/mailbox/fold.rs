@@ -3,12 +3,14 @@
 
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 use tertulia_wire::{
-    EventKind, EventRecord, Open, Succession, Trace,
+    EventKind, EventRecord, GroupBody, Open, Succession, Trace,
     cluster::{
         ConversationView, DeliverEvent, DeliverStanding, GroupSize, InboxRow, Keep, Membership, RowFields, Standing,
     },
     decode_group,
 };
+
+use super::deletion;
 
 /// Messages on a user's behalf that a row remembers. Older ones may count as unread while the user has read only a part.
 const SENT_ON_BEHALF_MAX: usize = 32;
@@ -25,9 +27,16 @@ pub struct EventFacts {
     pub kind: EventKind,
     pub is_imported: bool,
     pub is_on_behalf: bool,
+    pub counts_as_message: bool,
     pub view: ConversationView,
     /// The newest update of the conversation, where the event is one, or tells newcomers of it.
     pub settings_seq: Option<Seq>,
+    /// Where newcomers begin to read, if not at this event.
+    pub first_seq: Option<Seq>,
+    pub ends_conversation: bool,
+    /// For an update of a direct conversation: as in [`RowFields`].
+    pub has_key: bool,
+    pub hides_presence: bool,
     /// Set where a merge gives a user another's place.
     pub inheritance: Option<Box<Inheritance>>,
     /// Not used by the row; it is passed on to later steps.
@@ -54,17 +63,24 @@ impl EventFacts {
             kind: record.kind,
             is_imported: record.is_imported(),
             is_on_behalf: record.is_on_behalf(),
+            counts_as_message: false,
             view,
             settings_seq: None,
+            first_seq: None,
+            ends_conversation: false,
+            has_key: false,
+            hides_presence: false,
             inheritance: None,
             trace: None,
         };
         match record.kind {
+            EventKind::Message => facts.counts_as_message = !record.is_silent(),
+            EventKind::Left => facts.ends_conversation = record.ends_conversation(),
             EventKind::Updated => {
                 facts.read_body(record);
                 facts.settings_seq = Some(record.seq);
             }
-            EventKind::Joined => facts.read_body(record),
+            EventKind::Created | EventKind::Joined => facts.read_body(record),
             _ => {}
         }
         facts
@@ -72,7 +88,12 @@ impl EventFacts {
 
     fn read_body(&mut self, record: &EventRecord) {
         let Ok(body) = decode_group(&record.body) else { return };
-        self.settings_seq = body.settings_seq;
+        self.settings_seq = body.settings_seq.or(body.settings.get().map(|it| it.seq));
+        self.first_seq = body.first_seq;
+        if let Some(settings) = body.settings.get().filter(|_| record.conversation.is_direct()) {
+            self.has_key = settings.key.is_some();
+            self.hides_presence = settings.closed || self.has_key && settings.continued_in.is_some();
+        }
         self.inheritance = body.succession.map(|succession| {
             let peer = body.settings.get().and_then(|it| it.continued_in?.peer_of(succession.into));
             Box::new(Inheritance { succession, peer })
@@ -133,6 +154,7 @@ pub fn fold(row: Option<&InboxRow>, user: UserId, membership: Membership, event:
         return Folded::Unchanged;
     }
     match (row, membership) {
+        _ if event.ends_conversation => Folded::Changed(deletion::tombstone(row, user, event)),
         (_, Membership::Joins) => Folded::Changed(begin(row, user, event)),
         (Some(row), _) if row.left_seq.is_some() => Folded::Unchanged,
         // Of a large group only what concerns the user comes here.
@@ -155,8 +177,16 @@ fn has_gone_back(row: &InboxRow, event: &EventFacts) -> bool {
 /// The row as of what is before the event, as far as that can be told.
 fn before(row: &InboxRow, event: &EventFacts) -> InboxRow {
     let (end, messages) = (Seq::new(event.seq.get().saturating_sub(1)), event.message_no.get());
-    let message_no = MessageNo::new(messages.saturating_sub(u64::from(event.kind.counts_as_message())));
+    let message_no = MessageNo::new(messages.saturating_sub(u64::from(event.counts_as_message)));
+    let mut fields = row.fields.clone();
+    fields.change(|it| {
+        it.deleted_seq = it.deleted_seq.filter(|deleted| *deleted <= end);
+        if let Some(kept) = it.kept.as_mut().filter(|kept| kept.cleared_seq > end) {
+            (kept.cleared_seq, kept.version) = (end, kept.version + 1);
+        }
+    });
     InboxRow {
+        fields,
         joined_seq: row.joined_seq.min(event.seq),
         left_seq: row.left_seq.filter(|left| *left <= end),
         last_seq: end,
@@ -182,7 +212,9 @@ pub fn fill(
         let event = EventFacts::new(record, view.clone());
         let follows = filled.as_ref().map_or(Seq::ZERO, |row| row.last_seq).next() == event.seq;
         // What a user sees has no hole: where one is, the user was away and came back.
-        let membership = match follows && (filled.is_some() || event.conversation.is_direct()) {
+        let names_user = |body: GroupBody| body.members.iter().any(|it| it.user == user);
+        let joins = record.kind == EventKind::Joined && decode_group(&record.body).is_ok_and(names_user);
+        let membership = match follows && !joins && (filled.is_some() || event.conversation.is_direct()) {
             true => Membership::Stays,
             false => Membership::Joins,
         };
@@ -210,12 +242,18 @@ fn begin(row: Option<&InboxRow>, user: UserId, event: &EventFacts) -> InboxRow {
         ConversationView::Direct { .. } => (None, true),
         ConversationView::Group { name, .. } => (Some(name.clone()), false),
     };
+    // Users join a direct conversation only after its deletion.
+    let meets_again = is_direct && event.kind == EventKind::Joined;
+    let fields = match meets_again {
+        true => deletion::fields_after(row, Seq::new(event.seq.get().saturating_sub(1))),
+        false => row.map(|row| row.fields.clone()).unwrap_or_default(),
+    };
     let mut begun = InboxRow {
         conversation: event.conversation,
         peer: peer_of(&event.view, user),
         name,
         size: size_of(&event.view),
-        joined_seq: if is_direct { Seq::ZERO.next() } else { event.seq },
+        joined_seq: if is_direct && !meets_again { Seq::ZERO.next() } else { event.first_seq.unwrap_or(event.seq) },
         left_seq: None,
         last_seq: event.seq,
         last_event_id: event.id,
@@ -225,10 +263,10 @@ fn begin(row: Option<&InboxRow>, user: UserId, event: &EventFacts) -> InboxRow {
         read_message_no: MessageNo::ZERO,
         others_delivered_seq: row.map_or(Seq::ZERO, |row| row.others_delivered_seq),
         others_read_seq: row.map_or(Seq::ZERO, |row| row.others_read_seq),
-        fields: with_settings(row.map(|row| row.fields.clone()).unwrap_or_default(), event.settings_seq),
+        fields: with_settings(fields, event),
     };
     // A new member of a group has read what was before; in a direct conversation there was nothing before.
-    if !is_direct {
+    if !is_direct || meets_again {
         read_up_to(&mut begun, event.seq, event.message_no);
     } else if event.sender == user {
         fold_own(&mut begun, event);
@@ -251,8 +289,10 @@ fn inherit(row: &mut InboxRow, before: Option<&InboxRow>, user: UserId, event: &
     }
 }
 
-fn with_settings(mut fields: Open<RowFields>, seq: Option<Seq>) -> Open<RowFields> {
-    fields.change(|fields| fields.settings_seq = seq);
+fn with_settings(mut fields: Open<RowFields>, event: &EventFacts) -> Open<RowFields> {
+    fields.change(|it| {
+        (it.settings_seq, it.has_key, it.hides_presence) = (event.settings_seq, event.has_key, event.hides_presence);
+    });
     fields
 }
 
@@ -279,7 +319,7 @@ fn advance(row: &InboxRow, user: UserId, membership: Membership, event: &EventFa
         ..row.clone()
     };
     if event.settings_seq.is_some() {
-        changed.fields = with_settings(changed.fields, event.settings_seq);
+        changed.fields = with_settings(changed.fields, event);
     }
     if event.sender == user {
         fold_own(&mut changed, event);
@@ -292,7 +332,7 @@ fn advance(row: &InboxRow, user: UserId, membership: Membership, event: &EventFa
 fn fold_own(row: &mut InboxRow, event: &EventFacts) {
     if !event.is_on_behalf {
         read_up_to(row, event.seq, event.message_no);
-    } else if event.kind.counts_as_message() && event.seq > row.read_seq {
+    } else if event.counts_as_message && event.seq > row.read_seq {
         row.read_message_no = row.read_message_no.next().min(event.message_no);
         row.fields.change(|RowFields { sent_on_behalf, .. }| {
             sent_on_behalf.push(event.seq);
@@ -327,10 +367,15 @@ pub fn stand(row: &InboxRow, user: UserId, standing: &Standing) -> Option<InboxR
 
 /// The row as the user keeps it from now on; `None` where that changes nothing.
 pub fn keep(row: &InboxRow, keep: &Keep) -> Option<InboxRow> {
+    if row.is_deleted() {
+        return None;
+    }
     let (mut fields, change) = (row.fields.value(), keep.change.value());
     let before = fields.kept.clone().unwrap_or_default();
     let mut kept = before.clone();
     kept.apply(&change, &keep.threads_read);
+    // The conversation's owner checks this only for members.
+    kept.cleared_seq = kept.cleared_seq.min(row.left_seq.unwrap_or(kept.cleared_seq));
     if kept != before {
         kept.version += 1;
         fields.kept = Some(kept);

@@ -4,8 +4,9 @@ use bytes::Bytes;
 use proptest::prelude::*;
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, MessageNo, Seq, UserId};
 use tertulia_wire::{
-    EventKind, EventRecord,
+    EventKind, EventRecord, GroupBody, GroupMember, Role,
     cluster::{ConversationView, DeliverStanding, GroupSize, InboxRow, Membership, Standing},
+    encode_group,
 };
 
 use super::fold::*;
@@ -336,4 +337,28 @@ proptest! {
             prop_assert_eq!(row.read_message_no, at_read.unwrap_or(MessageNo::ZERO));
         }
     }
+}
+
+#[test]
+fn a_lost_row_is_refilled_without_counting_a_shared_past_as_unread_and_learns_of_a_deletion() {
+    let joined = |conversation, first_seq| {
+        let body = GroupBody {
+            members: vec![GroupMember { user: ANA, role: Role::Member }],
+            first_seq,
+            ..GroupBody::default()
+        };
+        EventRecord { kind: EventKind::Joined, body: encode_group(&body), ..record(conversation, BEA, 3, 2) }
+    };
+    let log = [
+        record(GROUP, BEA, 1, 1),
+        record(GROUP, BEA, 2, 2),
+        joined(GROUP, Some(Seq::new(1))),
+        record(GROUP, BEA, 4, 3),
+    ];
+    let row = fill(None, ANA, &log, &group("us", GroupSize::Small)).expect("a row");
+    assert_eq!((row.joined_seq, row.unread()), (Seq::new(1), 1));
+
+    let old = folded(None, Membership::Stays, &event(direct(), BEA, 1));
+    let row = fill(Some(&old), ANA, &[joined(pair().conversation_id(), None)], &direct()).expect("a row");
+    assert_eq!((row.joined_seq, row.fields.value().deleted_seq, row.unread()), (Seq::new(3), Some(Seq::new(2)), 0));
 }

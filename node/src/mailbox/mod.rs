@@ -10,6 +10,7 @@
 //! Ephemeral pushes are dropped under load: typing is lost, and presence is sent again soon. If a router's connection
 //! cannot take any other push, it is closed, so that its clients resync.
 
+mod deletion;
 mod delivery;
 pub mod fold;
 #[cfg(test)]
@@ -38,8 +39,8 @@ use tertulia_runtime::{
 use tertulia_shard_map::{Epoch, KeyDeviceId, SessionId, ShardMap, Slot, StoreId, UserId};
 use tertulia_wire::{
     cluster::{
-        Announcement, Answer, Attach, Deliver, DeliverTyping, ImportProfile, Keep, MergedProfile, Notice, Refusal,
-        SessionDetails, SetProfile, StreamResult, UnwatchPresence, WatchPresence,
+        Announcement, Answer, Attach, Deliver, DeliverLive, DeliverTyping, ImportProfile, Keep, MergedProfile, Notice,
+        Refusal, SessionDetails, SetProfile, StreamResult, UnwatchPresence, WatchPresence,
     },
     sanctions::SanctionChange,
 };
@@ -205,6 +206,10 @@ impl MailboxHandle {
         self.pass(Passing::KeysWaiting { slot, user, device });
     }
 
+    pub fn live(&self, live: Box<DeliverLive>) {
+        self.pass(Passing::Live(live));
+    }
+
     fn pass(&self, passing: Passing) {
         if self.passing.try_send(passing).is_err() {
             metrics::counter!(names::EPHEMERAL_DROPPED_TOTAL).increment(1);
@@ -319,6 +324,11 @@ impl MailboxHandle {
 
     pub fn watch(&self, watch: WatchPresence, connection: Connection, reply: Responder) {
         self.presence.watch(watch, connection, reply);
+    }
+
+    /// Those of the users who are online, in slots of this node.
+    pub async fn online(&self, users: Vec<UserId>) -> Vec<UserId> {
+        self.presence.online(users).await
     }
 
     pub fn unwatch(&self, unwatch: UnwatchPresence, connection: &Connection, reply: Responder) {

@@ -10,6 +10,8 @@ use tertulia_wire::{
     cluster::{PushBatch, PushItem, PushTarget, Reader},
 };
 
+use super::deletion;
+
 /// A notice grows no further once it has so many bytes.
 const BATCH_BYTES_MAX: usize = 1024 * 1024;
 /// What an item and a session add to it beyond the body, in bytes.
@@ -82,6 +84,9 @@ impl Pushes {
             own.reveal(Reader::Member(user));
             return self.add(connection, vec![session], PushItem::Event(own));
         }
+        if record.body.len() <= deletion::BODY_BYTES_MAX && record.ends_conversation() {
+            return self.add(connection, vec![session], PushItem::Event(deletion::pushed_to(user, record)));
+        }
         if joined_seq.is_some_and(|seq| record.edits_before(seq)) {
             let emptied = || PushItem::Event(EventRecord { body: Bytes::new(), ..record.clone() });
             return self.add_form(connection, session, (record.id, Form::Emptied), trace, emptied);
@@ -135,6 +140,7 @@ fn item_bytes(item: &PushItem) -> usize {
             PushItem::Event(record) => record.body.len(),
             PushItem::Profile(profile) => profile.avatar_url.as_ref().map_or(0, String::len) + profile.fields.len(),
             PushItem::Kept { kept, .. } => kept.len(),
+            PushItem::Live(push) => push.content_bytes(),
             PushItem::Receipt { .. }
             | PushItem::Blocked { .. }
             | PushItem::Typing(_)

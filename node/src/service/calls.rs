@@ -9,10 +9,12 @@ pub enum Part {
     Cluster,
     Audit,
     Conversations,
+    Feed,
     Import,
     Mailboxes,
     Notifications,
     Keys,
+    Lists,
     Reports,
     Retention,
     Personal,
@@ -68,6 +70,7 @@ pub const fn place(call: &Call) -> (Callers, Part) {
         | Call::HistoryBatch(_)
         | Call::Threads(_)
         | Call::HasWritten { .. }
+        | Call::Live(_)
         | Call::Typing(_) => (ROUTERS, Part::Conversations),
         // Nodes gather the evidence of reports.
         Call::Conversation(_) | Call::Thread(_) => (NODES_AND_ROUTERS, Part::Conversations),
@@ -84,12 +87,15 @@ pub const fn place(call: &Call) -> (Callers, Part) {
         | Call::Sanction(_)
         | Call::Keep(_)
         | Call::WhoAdds(_)
+        | Call::Strangers(_)
         | Call::WatchPresence(_)
         | Call::UnwatchPresence(_) => (ROUTERS, Part::Mailboxes),
         Call::NotificationSettings { .. } | Call::SetNotifications(_) => (ROUTERS, Part::Notifications),
         Call::ReadKeys(_) | Call::WriteKeys(_) => (ROUTERS, Part::Keys),
         Call::Reports(call) if matches!(**call, ReportCall::Written(_)) => (NODES, Part::Reports),
         Call::Reports(_) => (ROUTERS, Part::Reports),
+        Call::List(_) => (ROUTERS, Part::Lists),
+        Call::Feed(_) => (ROUTERS, Part::Feed),
         Call::Retention(_) => (ROUTERS, Part::Retention),
         // Each has its own callers: see `personal::may_make`.
         Call::Personal(_) => (ALL_BUT_NODES, Part::Personal),
@@ -98,8 +104,10 @@ pub const fn place(call: &Call) -> (Callers, Part) {
         Call::Relay { .. } => (ROUTERS, Part::Relayed),
         Call::Profiles { .. } => (ALL_BUT_OPERATORS, Part::Mailboxes),
         Call::Devices { .. } | Call::ChangeDevice(_) => (ROUTERS_AND_WORKERS, Part::Notifications),
-        Call::Notification(_) => (WORKERS, Part::Notifications),
-        Call::Deliver(_) | Call::DeliverTyping(_) | Call::Announce(_) => (NODES, Part::Mailboxes),
+        Call::Notification(_) | Call::CheckUnread(_) => (WORKERS, Part::Notifications),
+        Call::Deliver(_) | Call::DeliverLive(_) | Call::DeliverTyping(_) | Call::Announce(_) => {
+            (NODES, Part::Mailboxes)
+        }
     }
 }
 

@@ -10,7 +10,10 @@ use tertulia_runtime::{
 use tertulia_shard_map::{ConversationId, Slot};
 use tertulia_wire::{
     Trace,
-    cluster::{Answer, Append, Authority, Call, ConversationRead, Head, HistoryRead, MembersRead, ON_BEHALF, Refusal},
+    cluster::{
+        APP_RULES, Action, Answer, Append, Authority, Call, ConversationRead, Head, HistoryRead, MembersRead,
+        ON_BEHALF, Refusal,
+    },
     limits::{HISTORY_PAGE_MAX, MEMBERS_PAGE_MAX},
 };
 
@@ -31,11 +34,15 @@ impl NodeService {
                 if is_on_behalf(from.peer(), &append) && self.shared.peers.level() >= ON_BEHALF {
                     append.terms.change(|terms| terms.on_behalf = true);
                 }
+                if matches!(append.action, Action::Create { .. }) && self.shared.peers.level() >= APP_RULES {
+                    append.terms.change(|terms| terms.default_history = self.shared.config.conversations.history);
+                }
                 self.write(Request::Append(append), trace, reply);
             }
             Call::Mark(mark) => self.write(Request::Mark(mark), trace, reply),
             Call::Block(block) => self.write(Request::Block(block), trace, reply),
             Call::Typing(typing) => self.write(Request::Typing(typing), trace, reply),
+            Call::Live(live) => self.write(Request::Live(live), trace, reply),
             Call::History(read) => match self.slot(|map| map.slot_of_conversation(read.conversation)) {
                 Ok((slot, serving)) => {
                     self.read_for(from.peer(), serving, trace, reply, |shared| history(shared, slot, serving, read));

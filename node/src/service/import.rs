@@ -69,7 +69,7 @@ fn is_sound(entry: &ImportEntry) -> bool {
     let is_key = |key: &ImportKey| ImportKey::id_in(key.as_temp_id()).is_some() && !key.as_temp_id().contains('\0');
     let is_own_sound = match &entry.what {
         Imported::Event { action: ImportAction::Group(action), .. }
-            if !action.kind().is_of_groups() && !matches!(action, Action::HandOver(_)) =>
+            if !action.kind().is_of_groups() && !matches!(action, Action::HandOver(_) | Action::OpenDirect(_)) =>
         {
             false
         }

@@ -34,6 +34,10 @@ impl NodeService {
                 mailboxes.typing(typing);
                 reply.send(Answer::DeliverTyping);
             }
+            Call::DeliverLive(live) => {
+                mailboxes.live(live);
+                reply.send(Answer::Live);
+            }
             Call::Announce(announcements) => {
                 mailboxes.announce(announcements);
                 reply.send(Answer::Announce);
@@ -77,6 +81,12 @@ impl NodeService {
             },
             Call::Keep(keep) => match self.slot(|map| map.slot_of_user(keep.user)) {
                 Ok((slot, serving)) => mailboxes.keep(slot, serving.epoch, serving.store, keep, reply),
+                Err(refusal) => reply.refuse(refusal),
+            },
+            Call::Strangers(read) => match self.slot(|map| map.slot_of_user(read.user)) {
+                Ok((slot, serving)) => {
+                    self.read(serving, trace, reply, |shared| super::strangers::find(shared, slot, serving, read));
+                }
                 Err(refusal) => reply.refuse(refusal),
             },
             Call::WhoAdds(read) => match self.slot(|_| read.slot) {

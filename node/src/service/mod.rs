@@ -4,9 +4,11 @@ mod audit;
 mod calls;
 mod conversations;
 mod external_ids;
+mod feed;
 mod genesis;
 mod import;
 mod keys;
+mod lists;
 mod mailboxes;
 mod notifications;
 mod own;
@@ -17,6 +19,8 @@ mod reports;
 mod retention;
 mod schedule;
 mod sign_ins;
+mod strangers;
+mod unread;
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -111,6 +115,7 @@ struct Shared {
     map: watch::Receiver<Option<Arc<ShardMap>>>,
     reads: BTreeMap<StoreId, Reads>,
     head_reads: Arc<Semaphore>,
+    feed_waits: Arc<Semaphore>,
     failed_reads: Recurring,
 }
 
@@ -211,6 +216,7 @@ impl NodeService {
             map,
             reads,
             head_reads: Arc::new(Semaphore::new(HEAD_READS_MAX)),
+            feed_waits: Arc::new(Semaphore::new(feed::WAITS_MAX)),
             failed_reads: Recurring::default(),
         };
         let shared = Arc::new(shared);
@@ -271,10 +277,12 @@ impl Service for NodeService {
         match part {
             Part::Audit => self.audit_call(from.peer(), trace, call, reply),
             Part::Conversations => self.conversation_call(from, trace, call, reply),
+            Part::Feed => self.feed_call(trace, call, reply),
             Part::Import => self.import_call(trace, call, reply),
             Part::Mailboxes => self.mailbox_call(from, trace, call, reply),
             Part::Notifications => self.notification_call(from, trace, call, reply),
             Part::Keys => self.keys_call(trace, call, reply),
+            Part::Lists => self.list_call(trace, call, reply),
             Part::Reports => self.reports_call(from.peer(), trace, call, reply),
             Part::Retention => self.retention_call(trace, call, reply),
             Part::Personal => self.personal_call(from.peer(), trace, call, reply),

@@ -66,6 +66,12 @@ impl NodeService {
                 },
                 Err(refusal) => reply.refuse(refusal),
             },
+            Call::CheckUnread(check) => match self.slot(|map| map.slot_of_user(check.user)) {
+                Ok((slot, serving)) => {
+                    self.read(serving, trace, reply, |shared| super::unread::check(shared, slot, serving, check))
+                }
+                Err(refusal) => reply.refuse(refusal),
+            },
             Call::Notification(read) => match self.slot(|map| map.slot_of_user(read.user)) {
                 Ok((slot, serving)) => {
                     self.read(serving, trace, reply, |shared| notification(shared, slot, serving, read))

@@ -67,6 +67,9 @@ impl Asker {
         if !self.shared.config.search.people {
             return Err(Refusal::NotAllowed("people search is disabled: see `search.people`".into()));
         }
+        if !self.shared.config.conversations.users_open_direct {
+            return Err(Refusal::NotAllowed("people search is disabled: see `conversations.users_open_direct`".into()));
+        }
         self.shared.search.people(&self.map, self.user, command).await.map_err(|error| self.shared.refusal(&error))
     }
 }

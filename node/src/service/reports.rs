@@ -7,7 +7,7 @@ use tertulia_runtime::{PeerName, rpc::Responder};
 use tertulia_shard_map::{ReportId, Slot, StoreId};
 use tertulia_wire::{
     Trace,
-    client::{CreateReport, Reply, Reported},
+    client::{CreateReport, Reply, ReportTarget, Reported},
     cluster::{
         Answer, Append, Call, Refusal, Remove, ReportAnswer, ReportCall, ReportOrder, ReportPosition, ReportsRead,
         Resolve,
@@ -58,10 +58,20 @@ impl Asker {
         // Without the disclosure: a retry may come when the client can no longer make it.
         let payload_hash = hash(&(target, command.reason, &command.comment));
         if reports.earlier(id, payload_hash).await?.is_none() {
-            let (report, conversation) = evidence::of_report(&self.shared.peers, user, target, command).await?;
+            let (target, config) = (self.with_keyed_conversation(target).await?, self.shared.config.conversations);
+            let (report, conversation) = evidence::of_report(&self.shared.peers, config, user, target, command).await?;
             reports.file(Filing { id, user, conversation, payload_hash, what: Filed::Report(report) }).await?;
         }
         Ok(Reply::Reported(Reported { report_id: id }))
+    }
+
+    /// The evidence against a user is from the newest direct conversation with them, which may have a key.
+    async fn with_keyed_conversation(&self, target: ReportTarget) -> Result<ReportTarget, Refusal> {
+        let ReportTarget::User { user, conversation: None } = target else { return Ok(target) };
+        let store = self.shared.store(self.serving)?;
+        let found = store.candidates((self.slot, self.serving.epoch), self.user, &[user]).await;
+        let newest = found.map_err(|error| self.shared.refusal(&error))?.into_iter().next();
+        Ok(ReportTarget::User { user, conversation: newest.filter(|it| it.has_key).map(|it| it.conversation) })
     }
 }
 

@@ -28,7 +28,8 @@ const WHO_ADDS: &str = concat!(
 const HAS_WRITTEN: &str = concat!(
     "SELECT ",
     owner!(),
-    ", EXISTS (SELECT 1 FROM event e WHERE e.slot = $1 AND e.conversation_id = $5 AND e.sender_id = $6)"
+    ", EXISTS (SELECT 1 FROM event e WHERE e.slot = $1 AND e.conversation_id = $5 AND e.sender_id = $6 \
+               AND e.seq + 0 > (SELECT c.deleted_seq FROM conversation c WHERE c.slot = $1 AND c.id = $5))"
 );
 
 impl Store {

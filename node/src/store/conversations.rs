@@ -9,21 +9,23 @@ use tokio_postgres::{Row, types::ToSql};
 use uuid::Uuid;
 
 use super::{
-    DIRECT, GROUP, Store, StoreError, WrittenKind, conversation_column, conversation_from, counter,
+    DIRECT, GROUP, MemberPast, Store, StoreError, WrittenKind, conversation_column, conversation_from, counter,
     look_up::places_by_slot, planned::planned, record::open, slot_column, user_from,
 };
 
 /// Conversations of one slot by primary key.
-const LOAD: &str = "SELECT c.id, c.kind, c.direct_lo, c.direct_hi, c.name, c.large, c.members, c.created_by, c.created_at_ms, c.settings \
+const LOAD: &str = "SELECT c.id, c.kind, c.direct_lo, c.direct_hi, c.name, c.large, c.members, c.created_by, c.created_at_ms, c.settings, \
+            c.deleted_seq \
      FROM conversation c WHERE c.slot = $1 AND c.id = ANY ($2)";
 /// The ends of their logs, newest first, by the leaf's (conversation_id, seq).
 const NEWEST: &str = "SELECT want.id, e.seq, e.message_no, e.kind, e.sender_id FROM unnest($2::uuid[]) AS want (id) \
      CROSS JOIN LATERAL (SELECT * FROM event x WHERE x.slot = $1 AND x.conversation_id = want.id \
                          ORDER BY x.seq DESC LIMIT $3) e";
-/// All present members of those that are not large, by primary key.
+/// All present members of those that are not large, by primary key. A deleted direct conversation needs its last ones for blocks.
 const MEMBERS: &str = "SELECT m.conversation_id, m.user_id, m.role, m.joined_seq, m.delivered_seq, m.read_seq, m.read_message_no, \
-            m.blocks_peer \
-     FROM conversation c JOIN member m ON m.slot = $1 AND m.conversation_id = c.id AND m.left_seq IS NULL \
+            m.blocks_peer, m.first_seq, m.cleared_seq \
+     FROM conversation c JOIN member m ON m.slot = $1 AND m.conversation_id = c.id \
+         AND (m.left_seq IS NULL OR c.kind = 1 AND m.left_seq = c.deleted_seq) \
      WHERE c.slot = $1 AND c.id = ANY ($2) AND NOT c.large";
 
 /// What is asked for each conversation that is not remembered: a test explains each.
@@ -51,6 +53,8 @@ pub struct StoredConversation {
     /// All current members; empty for a large group.
     pub members: Vec<StoredMember>,
     pub settings: Open<ConversationSettings>,
+    /// Its latest deletion; zero if there was none.
+    pub deleted_seq: Seq,
 }
 
 /// An event's position and sender.
@@ -71,6 +75,7 @@ pub struct StoredMember {
     pub read_seq: Seq,
     pub read_message_no: MessageNo,
     pub blocks_peer: bool,
+    pub past: MemberPast,
 }
 
 impl Store {
@@ -140,6 +145,7 @@ fn conversation(row: &Row) -> Result<StoredConversation, StoreError> {
         created_by: user_from(row.try_get(7)?),
         created_at_ms: row.try_get(8)?,
         settings: open(row, 9)?,
+        deleted_seq: Seq::new(counter(row.try_get("deleted_seq")?)),
         newest: Vec::new(),
         members: Vec::new(),
     })
@@ -155,7 +161,8 @@ fn position(row: &Row, first: usize) -> Result<StoredPosition, StoreError> {
     })
 }
 
-/// Reads the columns from `first` on: user_id, role, joined_seq, delivered_seq, read_seq, read_message_no, blocks_peer.
+/// Reads the columns from `first` on: user_id, role, joined_seq, delivered_seq, read_seq, read_message_no, blocks_peer,
+/// first_seq, cleared_seq.
 pub(super) fn member(row: &Row, first: usize) -> Result<StoredMember, StoreError> {
     Ok(StoredMember {
         user: user_from(row.try_get(first)?),
@@ -165,6 +172,10 @@ pub(super) fn member(row: &Row, first: usize) -> Result<StoredMember, StoreError
         read_seq: Seq::new(counter(row.try_get(first + 4)?)),
         read_message_no: MessageNo::new(counter(row.try_get(first + 5)?)),
         blocks_peer: row.try_get(first + 6)?,
+        past: MemberPast {
+            reads_all: row.try_get::<_, Option<i64>>(first + 7)?.is_some(),
+            cleared_seq: Seq::new(counter(row.try_get(first + 8)?)),
+        },
     })
 }
 

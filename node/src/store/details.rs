@@ -1,6 +1,8 @@
 //! Look-ups that individual commands need before they are decided: target messages, members of large groups, and log
 //! positions.
 
+use std::collections::HashMap;
+
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, Slot, UserId};
 use tertulia_wire::{EventKind, Role, client::Timer, limits::REACTIONS_PER_MESSAGE_MAX};
 use tokio_postgres::Row;
@@ -45,11 +47,12 @@ const TARGETS: &str = concat!(
                    LIMIT 1) e ON true"
 );
 /// Reads current members in one slot, by primary key.
-const MEMBERS_OF: &str = "SELECT want.ord, m.user_id, m.role, m.joined_seq, m.delivered_seq, m.read_seq, m.read_message_no, m.blocks_peer \
+const MEMBERS_OF: &str = "SELECT want.ord, m.user_id, m.role, m.joined_seq, m.delivered_seq, m.read_seq, m.read_message_no, m.blocks_peer, \
+            m.first_seq, m.cleared_seq \
      FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (conversation, user_id, ord) \
      JOIN member m ON m.slot = $1 AND m.conversation_id = want.conversation AND m.user_id = want.user_id AND m.left_seq IS NULL";
 /// Reads one slot, by the leaf's (conversation_id, seq). A position whose row retention has deleted counts as the last such one.
-const POSITIONS: &str = "SELECT want.ord, e.message_no - (e.seq > want.seq AND e.kind = 1)::int \
+const POSITIONS: &str = "SELECT want.ord, e.message_no - (e.seq > want.seq AND e.kind = 1 AND NOT e.silent)::int \
      FROM unnest($2::uuid[], $3::bigint[]) WITH ORDINALITY AS want (conversation, seq, ord) \
      JOIN LATERAL (SELECT * FROM event x WHERE x.slot = $1 AND x.conversation_id = want.conversation AND x.seq >= want.seq \
                    ORDER BY x.seq LIMIT 1) e ON true";
@@ -59,6 +62,15 @@ const SENIORITY: &str = "SELECT m.user_id, m.role, m.joined_seq FROM member m WH
 /// By primary key.
 const EVERYBODY: &str =
     "SELECT m.user_id FROM member m WHERE m.slot = $1 AND m.conversation_id = $2 AND m.left_seq IS NULL";
+/// By primary key.
+const MEMBERS_EVER: &str = "SELECT m.user_id FROM member m WHERE m.slot = $1 AND m.conversation_id = $2";
+/// By the leaf's (conversation_id, seq). 129 is a shadowed message, and an imported one's key begins with U+0001.
+const LAST_MESSAGES: &str = "SELECT e.sender_id, max(e.created_at_ms) \
+     FROM (SELECT * FROM event x WHERE x.slot = $1 AND x.conversation_id = $2 ORDER BY x.seq DESC LIMIT $3) e \
+     WHERE e.kind IN (1, 129) AND ascii(e.temp_id) <> 1 GROUP BY 1";
+
+/// The newest events that [`Store::load_last_messages`] reads. A member whose last message is older need not wait.
+const LAST_MESSAGES_EVENTS_MAX: i64 = 5_000;
 
 /// Members that [`Store::load_seniority`] lists at most: more than one command can remove.
 pub const SENIORITY_MAX: i64 = 1_100;
@@ -178,12 +190,33 @@ impl Store {
         rows.iter().map(senior).collect()
     }
 
+    /// When each recent sender of a conversation last wrote.
+    pub async fn load_last_messages(&self, slot: Slot, id: ConversationId) -> Result<HashMap<UserId, i64>, StoreError> {
+        let (client, slot) = (self.loader().await?, slot_column(slot));
+        let statement = planned(&client, LAST_MESSAGES, slot).await?;
+        let rows = client.query(&statement, &[&slot, &conversation_column(id), &LAST_MESSAGES_EVENTS_MAX]).await?;
+        rows.iter().map(|row| Ok((user_from(row.try_get(0)?), row.try_get(1)?))).collect()
+    }
+
     /// All present members of a group.
     pub async fn load_everybody(&self, slot: Slot, conversation: ConversationId) -> Result<Vec<UserId>, StoreError> {
+        self.load_users(EVERYBODY, slot, conversation).await
+    }
+
+    /// All present and former members.
+    pub async fn load_members_ever(&self, slot: Slot, conversation: ConversationId) -> Result<Vec<UserId>, StoreError> {
+        self.load_users(MEMBERS_EVER, slot, conversation).await
+    }
+
+    async fn load_users(
+        &self,
+        sql: &'static str,
+        slot: Slot,
+        conversation: ConversationId,
+    ) -> Result<Vec<UserId>, StoreError> {
         let (client, slot) = (self.loader().await?, slot_column(slot));
-        let rows = client
-            .query(&planned(&client, EVERYBODY, slot).await?, &[&slot, &conversation_column(conversation)])
-            .await?;
+        let rows =
+            client.query(&planned(&client, sql, slot).await?, &[&slot, &conversation_column(conversation)]).await?;
         rows.iter().map(|row| Ok(user_from(row.try_get(0)?))).collect()
     }
 }

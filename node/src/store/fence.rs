@@ -18,8 +18,7 @@ const END_BACKENDS: &str = "SELECT count(pg_terminate_backend(pid)) FROM pg_stat
      WHERE application_name LIKE $1 AND application_name LIKE '% lane %' AND pid <> pg_backend_pid() \
        AND datname = current_database()";
 /// By the leaves' indexes on (id) and on (standing_id), and by primary key of slot_cursor.
-const ENDS: &str = "SELECT e.slot, e.last_entry, e.mailbox_cursor, \
-        (SELECT k.event_id FROM slot_cursor k WHERE k.slot = e.slot AND k.consumer = 'webhook') FROM slot_ends($1) e";
+const ENDS: &str = "SELECT e.slot, e.last_entry, e.mailbox_cursor FROM slot_ends($1) e";
 
 /// The log ends of the slots that are still in this store.
 const LOG_ENDS: &str = "SELECT slot, last_entry FROM slot_ends( \
@@ -33,8 +32,6 @@ pub struct TakenSlot {
     /// The newest entry of the log, event or standing; zero where it is empty.
     pub last_entry: EventId,
     pub mailbox_cursor: EventId,
-    /// `None` where webhooks were never on.
-    pub webhook_cursor: Option<EventId>,
 }
 
 impl Store {
@@ -109,8 +106,7 @@ async fn ends(client: &Client, wanted: &[(Slot, Epoch)], taken: &[Slot]) -> Resu
         };
         let epoch = wanted.iter().find(|(s, _)| *s == slot).map(|&(_, epoch)| epoch);
         let epoch = epoch.ok_or(StoreError::Unreadable("slot"))?;
-        let webhook_cursor = row.try_get::<_, Option<Uuid>>(3)?.map(event_from);
-        Ok(TakenSlot { slot, epoch, last_entry: position(1)?, mailbox_cursor: position(2)?, webhook_cursor })
+        Ok(TakenSlot { slot, epoch, last_entry: position(1)?, mailbox_cursor: position(2)? })
     };
     rows.iter().map(of_slot).collect()
 }

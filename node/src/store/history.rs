@@ -33,7 +33,8 @@ macro_rules! sight {
             "(SELECT ",
             owner!(),
             " AS owner, CASE WHEN $7 = 2 THEN coalesce(c.floor_seq, 0) + 1 \
-                             WHEN m.joined_seq IS NOT NULL AND ($7 = 1 OR m.left_seq IS NULL) THEN greatest(m.joined_seq, c.floor_seq + 1) \
+                             WHEN m.joined_seq IS NOT NULL AND ($7 = 1 OR m.left_seq IS NULL) \
+                             THEN greatest(coalesce(m.first_seq, m.joined_seq), c.floor_seq + 1, CASE WHEN $7 = 0 THEN m.cleared_seq + 1 END) \
                         END AS first_seq, \
                     least(CASE WHEN $7 < 2 THEN m.left_seq END, l.seq) AS last_seq, l.seq AS log_seq, l.id AS log_id, c.emptyings \
                FROM (VALUES (1)) one LEFT JOIN conversation c ON c.slot = $1 AND c.id = ",
@@ -350,7 +351,7 @@ pub(super) fn shown(row: &Row, first: usize) -> Result<EventRecord, StoreError> 
     Ok(record)
 }
 
-pub(super) fn page_bytes(record: &EventRecord) -> usize {
+pub fn page_bytes(record: &EventRecord) -> usize {
     let reactions = record.since.iter().flat_map(|since| &since.reactions);
     record.body.len() + reactions.map(|it| it.emoji.len() + REACTION_BYTES).sum::<usize>()
 }

@@ -4,7 +4,10 @@
 //! Their newest event is out of date, and the caller derives the current one.
 
 use tertulia_shard_map::{ConversationId, Epoch, EventId, MessageNo, Rev, Seq, Slot, UserId};
-use tertulia_wire::cluster::{GroupSize, InboxPosition, InboxRow};
+use tertulia_wire::{
+    Open,
+    cluster::{GroupSize, InboxPosition, InboxRow, RowFields},
+};
 use tokio_postgres::Row;
 use uuid::Uuid;
 
@@ -18,6 +21,7 @@ macro_rules! row_columns {
          i.last_message_no, i.last_at_ms, i.read_seq, i.read_message_no, i.others_delivered_seq, i.others_read_seq, i.rev, i.fields"
     };
 }
+pub(super) use row_columns;
 
 /// Reads one slot, by primary key.
 const ROWS: &str = concat!(
@@ -27,11 +31,12 @@ const ROWS: &str = concat!(
      JOIN inbox i ON i.slot = $1 AND i.user_id = want.user_id AND i.conversation_id = want.conversation_id"
 );
 /// Reads one slot, by the primary key's (slot, user_id). It reads all of a user's rows, once per loaded mailbox.
-const MAILBOXES: &str = "SELECT want.ord, m.rev, m.large, m.joined \
+const MAILBOXES: &str = "SELECT want.ord, m.rev, m.large, m.joined, m.fields \
      FROM unnest($2::uuid[]) WITH ORDINALITY AS want (user_id, ord) \
      JOIN LATERAL (SELECT max(x.rev) AS rev, \
                           array_agg(x.conversation_id) FILTER (WHERE x.large AND x.left_seq IS NULL) AS large, \
-                          array_agg(x.joined_seq) FILTER (WHERE x.large AND x.left_seq IS NULL) AS joined \
+                          array_agg(x.joined_seq) FILTER (WHERE x.large AND x.left_seq IS NULL) AS joined, \
+                          array_agg(x.fields) FILTER (WHERE x.large AND x.left_seq IS NULL) AS fields \
                    FROM inbox x WHERE x.slot = $1 AND x.user_id = want.user_id) m ON true";
 
 /// One snapshot decides that this node owns the slot and what there is. By the primary key's (slot, user_id). The columns
@@ -125,10 +130,13 @@ impl Store {
         let read = |row: &Row| {
             let large: Option<Vec<Uuid>> = row.try_get(2)?;
             let joined: Option<Vec<i64>> = row.try_get(3)?;
-            let large = large.unwrap_or_default().into_iter().zip(joined.unwrap_or_default());
+            let fields: Option<Vec<Option<&[u8]>>> = row.try_get(4)?;
+            let firsts = joined.into_iter().flatten().zip(fields.into_iter().flatten()).map(|(joined, fields)| {
+                Open::<RowFields>::from_bytes(fields).unwrap_or_default().value().first_seq(Seq::new(counter(joined)))
+            });
             Ok(MailboxHead {
                 rev: rev(row.try_get(1)?),
-                large: large.map(|(id, seq)| (conversation(id), Seq::new(counter(seq)))).collect(),
+                large: large.into_iter().flatten().map(conversation).zip(firsts).collect(),
             })
         };
         let found = self.look_up(MAILBOXES, users, |(slot, _)| *slot, columns, read).await?;
@@ -214,7 +222,7 @@ fn conversation(id: Uuid) -> ConversationId {
 }
 
 /// Reads [`row_columns`] from column `first` on.
-fn inbox_row(row: &Row, first: usize) -> Result<StoredInboxRow, StoreError> {
+pub(super) fn inbox_row(row: &Row, first: usize) -> Result<StoredInboxRow, StoreError> {
     let number = |place| -> Result<u64, StoreError> { Ok(counter(row.try_get(first + place)?)) };
     let seq = |place| number(place).map(Seq::new);
     let left: Option<i64> = row.try_get(first + 5)?;

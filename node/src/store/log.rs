@@ -19,7 +19,9 @@ use uuid::Uuid;
 use super::{
     DIRECT, LOG_READ_TIMEOUT, Store, StoreError, conversation_column, conversation_from,
     conversations::NEWEST_EVENTS,
-    counter, event_column, event_from,
+    counter,
+    direct::pair_blocks,
+    event_column, event_from,
     history::size,
     planned::planned,
     record::{RECORD_COLUMNS, record, record_columns},
@@ -28,31 +30,33 @@ use super::{
 use crate::store::entry::{LogEntry, Mentions, Reach, mentions, staying};
 
 /// One snapshot of both, so that neither hides an entry of the other: by the leaves' (id) and (standing_id); conversations
-/// and blocks by primary key. Only a merge makes a user leave a direct conversation, which then counts as blocked.
+/// and blocks by primary key. Only a merge or a deletion makes a user leave a direct conversation, which then counts as blocked.
 const LOG: &str = concat!(
     "SELECT e.standing, e.user_id, e.delivered_seq, e.read_seq, e.read_message_no, e.blocks_peer, \
             c.kind, c.direct_lo, c.direct_hi, c.name, c.large, \
-            c.kind = 1 AND EXISTS (SELECT 1 FROM member b WHERE b.slot = $1 AND b.conversation_id = c.id \
+            ",
+    pair_blocks!(),
+    " OR c.kind = 1 AND EXISTS (SELECT 1 FROM member b WHERE b.slot = $1 AND b.conversation_id = c.id \
                                    AND (b.blocks_peer OR b.left_seq IS NOT NULL)), \
             c.large AND EXISTS (SELECT 1 FROM member s WHERE s.slot = $1 AND s.conversation_id = c.id AND s.user_id = e.sender_id \
                                 AND e.seq BETWEEN s.joined_seq AND coalesce(s.left_seq, e.seq)), ",
     record_columns!(),
-    " FROM ((SELECT false AS standing, NULL::uuid AS user_id, 0::bigint AS delivered_seq, 0::bigint AS read_seq, \
+    ", c.deleted_seq FROM ((SELECT false AS standing, NULL::uuid AS user_id, 0::bigint AS delivered_seq, 0::bigint AS read_seq, \
                     0::bigint AS read_message_no, false AS blocks_peer, x.id, x.conversation_id, x.seq, x.message_no, x.kind, \
                     x.sender_id, x.created_at_ms, x.temp_id, x.body, x.target_seq, x.target_id, x.edited_at_ms, x.deleted_at_ms, \
-                    x.timer_s, x.on_behalf \
+                    x.timer_s, x.on_behalf, x.silent \
              FROM event x WHERE x.slot = $1 AND x.id > $2 ORDER BY x.id LIMIT $3) \
             UNION ALL \
             (SELECT true, m.user_id, m.delivered_seq, m.read_seq, m.read_message_no, m.blocks_peer, \
-                    m.standing_id, m.conversation_id, 0, 0, 0::smallint, m.user_id, 0, '', ''::bytea, NULL, NULL, NULL, NULL, NULL, false \
+                    m.standing_id, m.conversation_id, 0, 0, 0::smallint, m.user_id, 0, '', ''::bytea, NULL, NULL, NULL, NULL, NULL, false, false \
              FROM member m WHERE m.slot = $1 AND m.standing_id > $2 ORDER BY m.standing_id LIMIT $3)) e \
      JOIN conversation c ON c.slot = $1 AND c.id = e.conversation_id ORDER BY e.id LIMIT $3"
 );
 /// Every member that groups have now or had, by primary key.
-const MEMBERS: &str = "SELECT m.conversation_id, m.user_id, m.joined_seq, m.left_seq FROM member m \
+const MEMBERS: &str = "SELECT m.conversation_id, m.user_id, m.joined_seq, m.left_seq, first_seq_of(m) FROM member m \
      WHERE m.slot = $1 AND m.conversation_id = ANY ($2)";
 /// Those of these users who are or were members of the large groups, by primary key.
-const MENTIONED: &str = "SELECT m.conversation_id, m.user_id, m.joined_seq, m.left_seq \
+const MENTIONED: &str = "SELECT m.conversation_id, m.user_id, m.joined_seq, m.left_seq, first_seq_of(m) \
      FROM unnest($2::uuid[], $3::uuid[]) AS want (id, user_id) \
      JOIN member m ON m.slot = $1 AND m.conversation_id = want.id AND m.user_id = want.user_id";
 /// Members who wrote in groups lately, by the leaf's (conversation_id, seq) and by primary key.
@@ -61,6 +65,9 @@ const SENDERS: &str = "SELECT DISTINCT want.id, e.sender_id FROM unnest($2::uuid
                          ORDER BY x.seq DESC LIMIT $3) e \
      JOIN member m ON m.slot = $1 AND m.conversation_id = want.id AND m.user_id = e.sender_id AND m.left_seq IS NULL \
      WHERE e.kind = 1";
+
+/// A user, when they joined, the first event that they get, and when they left.
+type MemberSpan = (UserId, Seq, Seq, Option<Seq>);
 
 /// A row of the log, its recipients still open.
 struct Found {
@@ -72,6 +79,8 @@ struct Found {
     sender_is_member: bool,
     /// By a message of a large group, members or not.
     mentioned: Mentions,
+    /// The conversation's latest deletion; zero if there was none.
+    deleted_seq: Seq,
 }
 
 impl Store {
@@ -110,7 +119,7 @@ impl Store {
             .map(|(conversation, user)| (conversation_column(conversation), user_column(user)))
             .filter(|(conversation, _)| !to_all.contains(conversation))
             .collect();
-        let mut members: HashMap<ConversationId, Vec<(UserId, Seq, Option<Seq>)>> = HashMap::new();
+        let mut members: HashMap<ConversationId, Vec<MemberSpan>> = HashMap::new();
         let mut senders: HashMap<ConversationId, Vec<UserId>> = HashMap::new();
         let mut member_rows = Vec::new();
         if !to_all.is_empty() {
@@ -124,7 +133,12 @@ impl Store {
         }
         for row in member_rows {
             let left = row.try_get::<_, Option<i64>>(3)?.map(|seq| Seq::new(counter(seq)));
-            let member = (user_from(row.try_get(1)?), Seq::new(counter(row.try_get(2)?)), left);
+            let member = (
+                user_from(row.try_get(1)?),
+                Seq::new(counter(row.try_get(2)?)),
+                Seq::new(counter(row.try_get(4)?)),
+                left,
+            );
             members.entry(conversation_from(row.try_get(0)?)).or_default().push(member);
         }
         if !to_senders.is_empty() {
@@ -142,8 +156,11 @@ impl Store {
 impl Found {
     fn concerns_all_members(&self) -> bool {
         match &self.entry {
+            DeliverEntry::Event(event) if event.record.seq <= self.deleted_seq => event.record.seq == self.deleted_seq,
             DeliverEntry::Event(event) => match event.view {
-                ConversationView::Direct { blocked, .. } => blocked,
+                ConversationView::Direct { blocked, .. } => {
+                    blocked || matches!(event.record.kind, EventKind::Edit | EventKind::Joined)
+                }
                 ConversationView::Group { size: GroupSize::Small, .. } => true,
                 ConversationView::Group { size: GroupSize::Large, .. } => {
                     self.mentioned.all || self.change.as_ref().is_some_and(|change| change.became_large)
@@ -163,16 +180,23 @@ impl Found {
         )
     }
 
-    fn addressed<'a>(
-        self,
-        of: impl Fn(ConversationId) -> (&'a [(UserId, Seq, Option<Seq>)], &'a [UserId]),
-    ) -> LogEntry {
+    fn addressed<'a>(self, of: impl Fn(ConversationId) -> (&'a [MemberSpan], &'a [UserId])) -> LogEntry {
         let (members, senders) = of(self.conversation);
         let to_all = self.concerns_all_members();
         let has_lost_members = members.iter().any(|(.., left)| left.is_some());
         let (recipients, reach): (Arc<[Recipient]>, Reach) = match &self.entry {
-            DeliverEntry::Event(DeliverEvent { view: ConversationView::Direct { pair, .. }, .. })
-            | DeliverEntry::Standing(DeliverStanding { view: ConversationView::Direct { pair, .. }, .. })
+            // A deletion goes to all who ever were members, and what was before it to nobody.
+            DeliverEntry::Event(event) if event.record.seq <= self.deleted_seq => {
+                let users = if to_all { members } else { &[] };
+                (
+                    users.iter().map(|&(user, ..)| Recipient { user, membership: Membership::Leaves }).collect(),
+                    Reach::Recipients,
+                )
+            }
+            DeliverEntry::Event(DeliverEvent { view: ConversationView::Direct { pair, .. }, .. }) if !to_all => {
+                (both(*pair), Reach::Recipients)
+            }
+            DeliverEntry::Standing(DeliverStanding { view: ConversationView::Direct { pair, .. }, .. })
                 if !has_lost_members =>
             {
                 (both(*pair), Reach::Recipients)
@@ -188,10 +212,10 @@ impl Found {
                     ConversationView::Group { size: GroupSize::Large, .. } => (GroupSize::Large, Reach::Interested),
                     _ => (GroupSize::Small, Reach::Recipients),
                 };
-                let then = members.iter().filter(|(_, joined, left)| has(*joined, *left));
-                let then = then.map(|&(user, joined, _)| Recipient {
+                let then = members.iter().filter(|(_, joined, _, left)| has(*joined, *left));
+                let then = then.map(|&(user, _, first, _)| Recipient {
                     user,
-                    membership: Membership::of_member(joined, &event.record, size),
+                    membership: Membership::of_member(first, &event.record, size),
                 });
                 let now: Vec<Recipient> = if to_all {
                     then.collect()
@@ -247,6 +271,7 @@ fn changing(record: &EventRecord, change: Option<&GroupBody>) -> Vec<Recipient> 
 fn found(row: &Row) -> Result<Found, StoreError> {
     let view = view(row, 6)?;
     let first = 13;
+    let deleted_seq = Seq::new(counter(row.try_get(first + RECORD_COLUMNS)?));
     if !row.try_get::<_, bool>(0)? {
         let record = record(row, first)?;
         let conversation = record.conversation;
@@ -262,7 +287,7 @@ fn found(row: &Row) -> Result<Found, StoreError> {
             _ => Mentions::default(),
         };
         let entry = DeliverEntry::Event(DeliverEvent { record, view, origin: None, trace: None });
-        return Ok(Found { entry, conversation, change, sender_is_member: row.try_get(12)?, mentioned });
+        return Ok(Found { entry, conversation, change, sender_is_member: row.try_get(12)?, mentioned, deleted_seq });
     }
     let conversation = conversation_from(row.try_get(first + 1)?);
     let seq = |place| -> Result<Seq, StoreError> { Ok(Seq::new(counter(row.try_get(place)?))) };
@@ -280,7 +305,14 @@ fn found(row: &Row) -> Result<Found, StoreError> {
         origin: None,
     };
     let entry = DeliverEntry::Standing(standing);
-    Ok(Found { entry, conversation, change: None, sender_is_member: false, mentioned: Mentions::default() })
+    Ok(Found {
+        entry,
+        conversation,
+        change: None,
+        sender_is_member: false,
+        mentioned: Mentions::default(),
+        deleted_seq,
+    })
 }
 
 /// Reads the columns from `first` on: kind, direct_lo, direct_hi, name, large, blocked.
@@ -295,4 +327,4 @@ fn view(row: &Row, first: usize) -> Result<ConversationView, StoreError> {
     Ok(ConversationView::Group { name: row.try_get(first + 3)?, size: size(row.try_get(first + 4)?) })
 }
 
-const _: () = assert!(RECORD_COLUMNS == 15, "LOG names the same columns");
+const _: () = assert!(RECORD_COLUMNS == 16, "LOG names the same columns");

@@ -13,15 +13,18 @@ mod consent;
 mod conversations;
 mod cursors;
 mod details;
+mod direct;
 mod duplicates;
 pub mod entry;
 mod external_ids;
+mod feed;
 mod fence;
 mod history;
 mod imported;
 mod inbox;
 mod keys;
 mod lane;
+mod lists;
 mod log;
 mod look_up;
 mod meter;
@@ -31,6 +34,7 @@ mod overview;
 mod partitions;
 mod personal;
 mod planned;
+mod previews;
 mod profiles;
 mod record;
 mod reports;
@@ -44,6 +48,7 @@ mod size;
 mod standby;
 mod threads;
 mod turns;
+mod unread;
 
 use std::{sync::Arc, time::Duration};
 
@@ -67,19 +72,23 @@ pub use blocks::{BlockKey, Sight, StoredBlock};
 pub use conversations::{
     ConversationKey, HOT_CONVERSATION_STATEMENTS, NEWEST_EVENTS, StoredConversation, StoredMember, StoredPosition,
 };
-pub use cursors::{Consumer, LoggedMessage, MessagePage, PageReach};
+pub use cursors::{Consumer, PageReach, StoredCursors, WebhookItem, WebhookPage, WebhookSubject};
 pub use details::{MemberKey, PositionKey, Senior, StoredTarget, TargetKey};
+pub use direct::Candidate;
 pub use duplicates::{DuplicateKey, HOT_DUPLICATE_STATEMENTS, StoredEvent};
+pub use feed::FeedEnds;
 pub use fence::TakenSlot;
-pub use history::{FoundHistory, HOT_HISTORY_STATEMENTS, OwnReaction, Sight as ReaderSight};
+pub use history::{FoundHistory, HOT_HISTORY_STATEMENTS, OwnReaction, Sight as ReaderSight, page_bytes};
 pub use imported::{FoundEvent, SoughtEvent, SoughtReaction};
 pub use inbox::{HOT_INBOX_STATEMENTS, HOT_LOAD_STATEMENTS, InboxKey, InboxPage, MailboxHead, StoredInboxRow};
 pub use keys::HOT_KEY_STATEMENTS;
 pub use lane::{
-    AppendBatch, Claimed, DIRECT, ExpiryStep, Filed, Filing, FoldBatch, GROUP, KeyWriteRefused, KeysKept, Lane, LaneId,
-    Milestones, NewEvent, NewReport, NoticeBatch, Recovery, RetentionRules, Settled, Superseded, WorkEnd,
-    WrittenConversation, WrittenExpiry, WrittenKind, WrittenMember, WrittenReaction, WrittenStanding,
+    AppendBatch, Claimed, DIRECT, EndingJob, ExpiryStep, Filed, Filing, FoldBatch, GROUP, JobWebhooks, KeyWriteRefused,
+    KeysKept, Lane, LaneId, MemberPast, Milestones, NewEvent, NewReport, NoticeBatch, PastChange, Recovery,
+    RetentionRules, Settled, Superseded, WorkEnd, WrittenConversation, WrittenExpiry, WrittenKind, WrittenMember,
+    WrittenPast, WrittenReaction, WrittenStanding,
 };
+pub use lists::HOT_LIST_STATEMENTS;
 pub use log::both;
 pub use meter::{PoolUse, StoreMeter};
 pub use moves::{Copied, Differing, Drained, Filling, Mark, MoveEnd, Position, ReplicationLag};
@@ -87,6 +96,7 @@ pub use notices::{
     DeviceState, HOT_NOTICE_STATEMENTS, NoticeFacts, StoredDevice, StoredNotice, Untold, UntoldEvent, WrittenNotice,
 };
 pub use planned::{PLANNING, of_slot};
+pub use previews::PreviewDetail;
 pub use profiles::{NameFrom, StoredProfile};
 pub use reports::{Case, RemovalCursor};
 pub use retention::{FileLookup, SLOTS_AT_ONCE as EXPIRY_SLOTS_AT_ONCE};
@@ -222,6 +232,7 @@ pub struct Store {
     /// `None` where the store has one machine, or others are not to be read from.
     standbys: Option<Arc<Standbys>>,
     meter: Arc<StoreMeter>,
+    feed_ends: Arc<FeedEnds>,
 }
 
 impl Store {
@@ -265,6 +276,7 @@ impl Store {
             loads,
             standbys,
             meter,
+            feed_ends: Arc::default(),
         })
     }
 

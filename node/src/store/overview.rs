@@ -16,6 +16,7 @@ use super::{
     conversations::role,
     counter,
     details::has_expired,
+    direct::pair_blocks,
     event_from,
     history::{owned, owner, size},
     meter::Query,
@@ -28,8 +29,10 @@ const CONVERSATION: &str = concat!(
     "SELECT ",
     owner!(),
     ", c.kind, c.direct_lo, c.direct_hi, c.name, c.large, c.members, c.created_by, c.created_at_ms, m.role, \
-       (SELECT x.seq FROM event x WHERE x.slot = $1 AND x.conversation_id = $5 ORDER BY x.seq DESC LIMIT 1), \
-       c.kind = 1 AND EXISTS (SELECT 1 FROM member b WHERE b.slot = $1 AND b.conversation_id = $5 \
+       nullif((SELECT x.seq FROM event x WHERE x.slot = $1 AND x.conversation_id = $5 ORDER BY x.seq DESC LIMIT 1), c.deleted_seq), \
+       ",
+    pair_blocks!(),
+    " OR c.kind = 1 AND EXISTS (SELECT 1 FROM member b WHERE b.slot = $1 AND b.conversation_id = $5 \
                               AND (b.blocks_peer OR b.left_seq IS NOT NULL)), c.settings \
      FROM (VALUES (1)) one \
      LEFT JOIN member m ON m.slot = $1 AND m.conversation_id = $5 AND m.user_id = $6 AND (m.left_seq IS NULL OR $7 = 1) \
@@ -44,7 +47,9 @@ const MEMBERS: &str = concat!(
     " AS owner, ($7 = 2 OR EXISTS (SELECT 1 FROM member x WHERE x.slot = $1 AND x.conversation_id = $5 AND x.user_id = $6 \
                                    AND x.left_seq IS NULL)) \
             AND EXISTS (SELECT 1 FROM event x WHERE x.slot = $1 AND x.conversation_id = $5) AS may, \
-            $7 < 2 AND EXISTS (SELECT 1 FROM conversation c WHERE c.slot = $1 AND c.id = $5 AND (c.large OR c.kind = 1 \
+            $7 < 2 AND EXISTS (SELECT 1 FROM conversation c WHERE c.slot = $1 AND c.id = $5 AND (c.large OR ",
+    pair_blocks!(),
+    " OR c.kind = 1 \
                 AND EXISTS (SELECT 1 FROM member b WHERE b.slot = $1 AND b.conversation_id = $5 \
                             AND (b.blocks_peer OR b.left_seq IS NOT NULL)))) AS hidden) head \
      LEFT JOIN LATERAL (SELECT * FROM member x WHERE x.slot = $1 AND x.conversation_id = $5 AND x.user_id > $8 \
@@ -71,7 +76,7 @@ const UNEXPIRED: &str = concat!(
 );
 
 impl Store {
-    /// The conversation as the reader sees it. `None` where the reader may not, or nothing was ever written in it.
+    /// The conversation as the reader sees it. `None` where the reader may not, it is deleted, or nothing was ever written in it.
     pub async fn conversation(
         &self,
         slot: Slot,

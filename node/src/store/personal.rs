@@ -41,9 +41,10 @@ const CONVERSATIONS: &str = concat!(
          CASE WHEN NOT m.blocks_peer THEN NULL WHEN c.direct_lo = m.user_id THEN c.direct_hi \
               WHEN c.direct_hi = m.user_id THEN c.direct_lo END \
      FROM (VALUES (1)) one \
-     LEFT JOIN (SELECT c.id, c.direct_lo, c.direct_hi FROM conversation c WHERE c.slot = $1 AND c.id >= $6 \
+     LEFT JOIN (SELECT c.id, c.direct_lo, c.direct_hi, c.deleted_seq FROM conversation c WHERE c.slot = $1 AND c.id >= $6 \
                 ORDER BY c.id LIMIT $7) c ON true \
-     LEFT JOIN member m ON m.slot = $1 AND m.conversation_id = c.id AND m.user_id = $5 AND m.left_seq IS NULL \
+     LEFT JOIN member m ON m.slot = $1 AND m.conversation_id = c.id AND m.user_id = $5 \
+         AND (m.left_seq IS NULL OR c.direct_lo IS NOT NULL AND m.left_seq = c.deleted_seq) \
      ORDER BY c.id"
 );
 /// By the leaf's (conversation_id, seq).
@@ -53,7 +54,7 @@ const EVENTS: &str = concat!(
     ", (SELECT l.seq FROM event l WHERE l.slot = $1 AND l.conversation_id = $6 ORDER BY l.seq DESC LIMIT 1), ",
     record_columns!(),
     " FROM (VALUES (1)) one LEFT JOIN (SELECT * FROM event e WHERE e.slot = $1 AND e.conversation_id = $6 \
-         AND e.seq > $7 AND e.seq <= $8 AND coalesce(e.sender_id = $5, e.kind = 10) \
+         AND e.seq > $7 AND e.seq <= $8 AND coalesce(e.sender_id = $5, e.kind IN (5, 10)) \
          ORDER BY e.seq LIMIT $9) e ON true ORDER BY e.seq"
 );
 /// By primary key.
@@ -68,11 +69,12 @@ const PARTIES: &str = concat!(
     "SELECT ",
     owner!(),
     ", m.user_id, m.blocks_peer FROM (VALUES (1)) one LEFT JOIN (SELECT x.user_id, x.blocks_peer FROM member x \
-         WHERE x.slot = $1 AND x.conversation_id = $5 AND x.left_seq IS NULL LIMIT 2) m ON true"
+         WHERE x.slot = $1 AND x.conversation_id = $5 AND (x.left_seq IS NULL \
+             OR x.left_seq = (SELECT c.deleted_seq FROM conversation c WHERE c.slot = $1 AND c.id = $5)) LIMIT 2) m ON true"
 );
 
 impl Store {
-    /// The present members of a direct conversation.
+    /// The present members of a direct conversation, or its last ones if it is deleted.
     pub async fn parties(
         &self,
         (slot, epoch): (Slot, Epoch),

@@ -23,6 +23,7 @@ const MIGRATIONS: &[(&str, &str)] = &migrations!(
     "V16__personal_jobs"
     "V17__merges"
     "V18__level_7"
+    "V19__app_rules"
 );
 
 macro_rules! functions {
@@ -36,7 +37,7 @@ macro_rules! functions {
 /// The files of `migrations/functions/` as one script. A function in the language `sql` must follow those that it calls.
 const FUNCTIONS: &str = functions!(
     "partitions" "fences" "commits" "moves" "comparison" "keys" "external_ids" "personal"
-    "audit" "schedule" "reports" "emptying" "retention" "search"
+    "audit" "schedule" "reports" "webhooks" "emptying" "past" "retention" "feed" "search"
 );
 
 /// The store's newest migration, and the hash of the script that its functions are from.
@@ -166,6 +167,6 @@ mod tests {
     #[test]
     fn other_functions_come_with_a_new_migration() {
         let hash = format!("{:016x}", xxh3_64(FUNCTIONS.as_bytes()));
-        assert_eq!((MIGRATIONS.len(), &*hash), (18, "06ddb0ac539cf311"), "the hash may change only with the number");
+        assert_eq!((MIGRATIONS.len(), &*hash), (19, "0752b6f6bad1d070"), "the hash may change only with the number");
     }
 }

@@ -125,8 +125,12 @@ enum ChangeAnswer {
 impl Console {
     pub fn new(parts: ConsoleParts) -> reqwest::Result<Self> {
         let ConsoleParts { node, raft, own, auditor, peers, redis, config, metrics } = parts;
-        let of_redis =
-            |client: RedisClient| QueueName::ALL.map(|queue| (queue, Operator::new(client.clone(), queue))).into();
+        let of_redis = |client: RedisClient| {
+            QueueName::all(&config)
+                .into_iter()
+                .map(|queue| (queue, Operator::new(client.clone(), queue)))
+                .collect::<Vec<_>>()
+        };
         let queues = redis.map(of_redis).unwrap_or_default();
         let sources = Sources { node, own, peers, queues };
         let recorded = Recorded {

@@ -1,15 +1,11 @@
 //! Does the work of claimed rows: sends released messages, continues removals and offers webhooks.
 
-use std::sync::Arc;
-
 use futures_util::future::join_all;
-use tertulia_queue::{Job, JobStatus, Producer};
-use tertulia_runtime::config::Config;
+use tertulia_queue::JobStage;
 use tertulia_shard_map::{Epoch, Slot};
 use tertulia_wire::{
     WebhookJob,
     client::ErrorCode,
-    encode_job,
     reports::{ReportKind, ReportRecord, ReportState, ReportSummary},
 };
 
@@ -18,7 +14,7 @@ use crate::{
     clock,
     cluster::peers::Peers,
     features::sanctions,
-    metrics as names,
+    jobs::webhooks::RowWebhooks,
     store::{Case, Claimed, Milestones, Settled, Store, WorkEnd},
 };
 
@@ -28,10 +24,9 @@ const PAUSE_MS: i64 = 1_000;
 /// Cheap to clone.
 #[derive(Clone)]
 pub(super) struct Clerk {
-    pub config: Arc<Config>,
     pub store: Store,
     pub peers: Peers,
-    pub webhooks: Arc<Producer>,
+    pub webhooks: RowWebhooks,
 }
 
 impl Clerk {
@@ -49,12 +44,10 @@ impl Clerk {
                 (untold.ended, Some(ended(&case)), &mut settled.told.ended),
             ] {
                 if let Some(job) = job.filter(|_| is_untold) {
-                    *is_told = self.offer(&job).await;
+                    *is_told = self.webhooks.offer(job).await != JobStage::ToDo;
                 }
             }
-            // The longer a webhook has failed, the less often it is asked about.
-            let (now_ms, longest) = (clock::unix_ms(), i64::try_from(self.config.queue.resweep_ms).unwrap_or(i64::MAX));
-            settled.next_ms = now_ms + (now_ms - changed_at_ms(&case)).min(longest).max(PAUSE_MS);
+            settled.next_ms = self.webhooks.next_offer_ms(changed_at_ms(&case));
             return settled;
         }
         let has_moved = match case {
@@ -87,24 +80,6 @@ impl Clerk {
         match self.peers.append(append).await {
             Ok(appended) => Some(WorkEnd::Sent(appended.id)),
             Err(refusal) => refusal.final_code().map(WorkEnd::Refused),
-        }
-    }
-
-    /// Returns whether the webhook is final, or not wanted.
-    async fn offer(&self, job: &WebhookJob) -> bool {
-        if !self.config.tells_of(job.event()) {
-            return true;
-        }
-        match self.webhooks.offer(&[Job { id: job.id(), payload: encode_job(job) }]).await {
-            Ok(statuses) => {
-                metrics::counter!(names::WEBHOOKS_OFFERED_TOTAL).increment(1);
-                statuses == [JobStatus::Final]
-            }
-            Err(error) => {
-                metrics::counter!(names::WEBHOOK_OFFER_FAILURES_TOTAL).increment(1);
-                tracing::debug!(error = %clock::chain(&error), "failed to enqueue a report's webhook; will retry");
-                false
-            }
         }
     }
 }

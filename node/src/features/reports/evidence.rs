@@ -2,6 +2,7 @@
 //!
 //! Everything is read with the reporter's rights, so a report reveals nothing that its reporter could not read.
 
+use tertulia_runtime::config::ConversationsConfig;
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, Seq, UserId};
 use tertulia_wire::{
     EventKind, EventRecord, Open,
@@ -30,6 +31,7 @@ const CONTEXT_BYTES: usize = 32 * 1024;
 /// Returns the report, and the conversation that its evidence is from. A former member may report what it read as a member.
 pub async fn of_report(
     peers: &Peers,
+    config: ConversationsConfig,
     reporter: UserId,
     target: ReportTarget,
     command: CreateReport,
@@ -57,7 +59,8 @@ pub async fn of_report(
                 Err(Refusal::NotFound) if named.is_none() => None,
                 found => Some(found?),
             };
-            must_have_profile = !found.iter().flatten().any(|it| it.sender == user);
+            // The refusal would tell a stranger who has an account.
+            must_have_profile = config.users_open_direct && !found.iter().flatten().any(|it| it.sender == user);
             (ReportKind::User, Some(user), found.is_some().then_some(conversation), found.unwrap_or_default())
         }
         ReportTarget::Conversation(conversation) => {

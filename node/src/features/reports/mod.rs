@@ -13,12 +13,7 @@ mod removal;
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use tertulia_connect::RedisClient;
-use tertulia_queue::{Producer, QueueName};
-use tertulia_runtime::{
-    config::Config,
-    tasks::{Supervisor, TaskSpec},
-};
+use tertulia_runtime::tasks::{Supervisor, TaskSpec};
 use tertulia_shard_map::{Slot, StoreId};
 use tertulia_wire::cluster::{Refusal, Resolve};
 use tokio::{
@@ -32,7 +27,10 @@ use crate::{
         peers::Peers,
         slots::{Serving, SlotTable},
     },
-    jobs::scheduler::{Owned, Scheduler, Work},
+    jobs::{
+        scheduler::{Owned, Scheduler, Work},
+        webhooks::RowWebhooks,
+    },
     store::{Filing, Store},
 };
 
@@ -61,18 +59,15 @@ pub struct ReportsHandle {
 
 /// Starts the tasks.
 pub fn start(
-    config: &Arc<Config>,
     stores: &BTreeMap<StoreId, Store>,
     table: &SlotTable,
     peers: &Peers,
-    redis: RedisClient,
+    webhooks: &RowWebhooks,
     supervisor: &Supervisor,
 ) -> ReportsHandle {
-    let webhooks = Arc::new(Producer::new(redis, QueueName::Webhook));
     let start = |(&id, store): (&StoreId, &Store)| {
         let (sender, inputs) = mpsc::channel(CHANNEL);
-        let clerk =
-            Clerk { config: config.clone(), store: store.clone(), peers: peers.clone(), webhooks: webhooks.clone() };
+        let clerk = Clerk { store: store.clone(), peers: peers.clone(), webhooks: webhooks.clone() };
         let scheduler = Scheduler::new(Reports(clerk), store.clone(), table.clone(), inputs);
         supervisor.spawn(TaskSpec::fatal(format!("reports of store {id}")).abort_last(), scheduler.run());
         (id, sender)

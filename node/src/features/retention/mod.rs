@@ -17,12 +17,12 @@ use tertulia_runtime::{
     tasks::{Supervisor, TaskSpec},
 };
 use tertulia_shard_map::{ShardMap, StoreId};
-use tertulia_wire::WebhookEvent;
 use tokio::sync::{Semaphore, mpsc, watch};
 
 use self::sweeper::{Settlement, Sweeper};
 use crate::{
     cluster::slots::SlotTable,
+    jobs::webhooks,
     log::expiring::Expiring,
     store::{Consumer, Lane, LaneId, RetentionRules, Store},
 };
@@ -52,13 +52,12 @@ pub struct RetentionHandle {
 /// Starts the tasks.
 pub fn start(config: &Config, parts: RetentionParts, supervisor: &Supervisor) -> RetentionHandle {
     let ms = |value: u64| i64::try_from(value).unwrap_or(i64::MAX);
-    let webhooks = config.tells_of(WebhookEvent::MessageCreated).then_some(Consumer::Webhook);
     let rules = RetentionRules {
         keep_ms: config.retention.keep_ms(),
         keep_messages: config.retention.keep_messages(),
         retry_window_ms: ms(config.retention.retry_window_ms),
         interval_ms: ms(config.retention.interval_ms),
-        consumers: [Consumer::Mailbox].into_iter().chain(webhooks).collect(),
+        consumers: [Consumer::Mailbox].into_iter().chain(webhooks::event_consumers(config)).collect(),
     };
     let start = |(&id, store): (&StoreId, &Store)| {
         let (sender, settlements) = mpsc::channel(CHANNEL);

@@ -73,7 +73,9 @@ impl Sweeper {
             .set(late_ms as f64 / 1000.0);
         let Some((_, owned)) = due else { return Ok(Instant::now() + TICK) };
         let started = Instant::now();
-        match self.lane.expire(owned, now_ms, &self.rules).await {
+        let outcome = self.lane.expire(owned, now_ms, &self.rules).await;
+        self.lane.store().feed_ends().written(owned.0);
+        match outcome {
             Ok(step) => {
                 count(&step);
                 // New events are found by looking, if the configuration has rules.

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 use tertulia_shard_map::{Slot, UserId};
-use tertulia_wire::{EventKind, cluster::Reader};
+use tertulia_wire::cluster::Reader;
 use tokio::time::sleep;
 
 use super::pending::{Due, Item};
@@ -83,7 +83,7 @@ async fn ask_once(peers: &Peers, slot: Slot, untold: Untold) -> anyhow::Result<V
     let events = peers.latest_events(conversation, Reader::Mailbox(user), MESSAGES_MAX).await;
     let events = events.ok_or_else(|| anyhow::anyhow!("no response from the owner of {conversation}"))?;
     let told = events.into_iter().filter(|event| {
-        let is_news = event.kind == EventKind::Message && !event.is_imported();
+        let is_news = event.counts_as_message() && !event.is_imported();
         is_news && event.sender != user && event.seq > after && !event.body.is_empty()
     });
     Ok(told

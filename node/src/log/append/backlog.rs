@@ -26,7 +26,7 @@ impl Command {
     pub fn append(&self) -> Option<&Append> {
         match &self.request {
             Request::Append(append) => Some(append),
-            Request::Mark(_) | Request::Block(_) | Request::Typing(_) | Request::Import(_) => None,
+            Request::Mark(_) | Request::Block(_) | Request::Typing(_) | Request::Live(_) | Request::Import(_) => None,
         }
     }
 

@@ -36,6 +36,8 @@ pub(super) enum Audience {
     Usual,
     /// All of them, although the group is large: it has only just become so, or all are mentioned.
     Everybody,
+    /// Only those whose membership it changes.
+    Changing,
 }
 
 /// Takes the next seq for an event, and drafts it.
@@ -51,7 +53,9 @@ pub(super) fn commit(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
     let NewEvent { kind, body, target, changing, audience } = new;
     let conversation = &mut *scene.conversation;
     let seq = conversation.last_seq.next();
-    let message_no = if kind.counts_as_message() { conversation.message_no.next() } else { conversation.message_no };
+    let (on_behalf, silent) = append.terms.get().map_or((false, false), |terms| (terms.on_behalf, terms.silent));
+    let message_no =
+        if kind.counts_as_message() && !silent { conversation.message_no.next() } else { conversation.message_no };
     conversation.appended(StoredPosition { seq, message_no, kind, sender: append.sender });
     let timer = match (kind.behind_shadow().unwrap_or(kind), target) {
         // Counted from its own time, today's timer would remove old history at once.
@@ -60,7 +64,6 @@ pub(super) fn commit(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
         (EventKind::Edit, Some(target)) => scene.details.target(scene.id, target.id).and_then(|message| message.timer),
         _ => None,
     };
-    let on_behalf = append.terms.get().is_some_and(|terms| terms.on_behalf);
     let record = EventRecord {
         id,
         conversation: scene.id,
@@ -72,10 +75,12 @@ pub(super) fn commit(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
         temp_id: append.temp_id.clone(),
         body,
         target,
-        since: (timer.is_some() || on_behalf).then(|| Box::new(Since { timer, on_behalf, ..Since::default() })),
+        since: (timer.is_some() || on_behalf || silent)
+            .then(|| Box::new(Since { timer, on_behalf, silent, ..Since::default() })),
     };
     let event = DeliverEvent { record: record.clone(), view: conversation.view(), origin: append.origin, trace: None };
-    let reach = if conversation.is_large() { Reach::Interested } else { Reach::Recipients };
+    let reach =
+        if conversation.is_large() && audience != Audience::Changing { Reach::Interested } else { Reach::Recipients };
     let recipients = recipients(scene, &record, &changing, audience);
     let entry = LogEntry { entry: DeliverEntry::Event(event), recipients, reach };
     scene.draft.event(scene.slot, record, payload_hash, entry);
@@ -89,9 +94,12 @@ fn recipients(
     changing: &[Recipient],
     audience: Audience,
 ) -> Arc<[Recipient]> {
+    if audience == Audience::Changing {
+        return changing.into();
+    }
     let conversation = &mut *scene.conversation;
     let size = if conversation.is_large() { GroupSize::Large } else { GroupSize::Small };
-    let may_be_withheld = record.kind == EventKind::Edit && !scene.id.is_direct();
+    let may_be_withheld = record.kind == EventKind::Edit;
     if changing.is_empty() && size == GroupSize::Small && !may_be_withheld {
         return conversation.everybody();
     }
@@ -106,7 +114,7 @@ fn recipients(
         concerned.filter(|user| conversation.member(*user).is_some()).collect()
     };
     let stays = stays.into_iter().filter(|user| !changing.iter().any(|it| it.user == *user)).map(|user| {
-        let membership = conversation.member(user).map(|it| Membership::of_member(it.joined_seq, record, size));
+        let membership = conversation.member(user).map(|it| Membership::of_member(it.first_seq(), record, size));
         Recipient { user, membership: membership.unwrap_or(Membership::Stays) }
     });
     stays.chain(changing.iter().copied()).collect()

@@ -12,9 +12,10 @@ use tertulia_wire::{
     cluster::{Appended, ConversationView, GroupSize, Recipient, Refusal, Standing},
 };
 
+use super::slow_mode::LastMessages;
 use crate::store::{
-    NEWEST_EVENTS, StoredConversation, StoredMember, StoredPosition, WrittenConversation, WrittenKind, both,
-    entry::staying,
+    MemberPast, NEWEST_EVENTS, StoredConversation, StoredMember, StoredPosition, WrittenConversation, WrittenKind,
+    both, entry::staying,
 };
 
 /// Positions at the end of a direct conversation's log that are remembered; of a group's, all that are loaded.
@@ -37,9 +38,14 @@ pub struct Conversation {
     pub created_at_ms: i64,
     pub member_count: u64,
     pub last_seq: Seq,
+    /// Its latest deletion; zero if there was none.
+    pub deleted_seq: Seq,
     pub message_no: MessageNo,
     pub existence: Existence,
+    /// If it has a key: whether its pair's plain conversation is blocked. Set before each decision.
+    pub pair_is_blocked: bool,
     pub settings: Open<ConversationSettings>,
+    pub(super) last_messages: Option<Box<LastMessages>>,
     /// Present members, and who is known to be none.
     members: HashMap<UserId, Option<Member>>,
     completeness: Completeness,
@@ -77,6 +83,7 @@ pub struct Member {
     pub role: Role,
     pub joined_seq: Seq,
     pub standing: Standing,
+    pub past: MemberPast,
 }
 
 /// A commit that may be retried.
@@ -97,9 +104,12 @@ impl Conversation {
             created_at_ms,
             member_count: 0,
             last_seq: Seq::ZERO,
+            deleted_seq: Seq::ZERO,
             message_no: MessageNo::ZERO,
             existence: Existence::Imagined,
+            pair_is_blocked: false,
             settings: Open::default(),
+            last_messages: None,
             members: HashMap::new(),
             completeness: Completeness::Complete,
             everybody: None,
@@ -136,10 +146,13 @@ impl Conversation {
             member_count,
             last_seq: end.map_or(Seq::ZERO, |end| end.seq),
             message_no: end.map_or(MessageNo::ZERO, |end| end.message_no),
+            deleted_seq: stored.deleted_seq,
             existence: Existence::Stored,
+            pair_is_blocked: false,
             settings,
             members: members.into_iter().map(|member| (member.user, Some(member.into()))).collect(),
             completeness,
+            last_messages: None,
             everybody: None,
             newest: newest.into_iter().take(remembered).rev().collect(),
             recent: VecDeque::new(),
@@ -170,6 +183,11 @@ impl Conversation {
 
     pub fn is_large(&self) -> bool {
         matches!(self.kind, Kind::Group { size: GroupSize::Large, .. })
+    }
+
+    /// Whether the app has closed it.
+    pub fn is_closed(&self) -> bool {
+        self.settings.get().is_some_and(|settings| settings.closed)
     }
 
     // --- members ---
@@ -261,7 +279,9 @@ impl Conversation {
     /// Whether one of the two users of a direct conversation blocks the other. One that a merge has closed counts as blocked.
     pub fn is_blocked(&self) -> bool {
         matches!(self.kind, Kind::Direct(_))
-            && (self.continuation().is_some() || self.present().any(|(_, member)| member.standing.blocks_peer))
+            && (self.pair_is_blocked
+                || self.continuation().is_some()
+                || self.present().any(|(_, member)| member.standing.blocks_peer))
     }
 
     /// Set if a merge has closed it.
@@ -277,7 +297,9 @@ impl Conversation {
 
     pub fn view(&self) -> ConversationView {
         match &self.kind {
-            Kind::Direct(pair) => ConversationView::Direct { pair: *pair, blocked: self.is_blocked() },
+            Kind::Direct(pair) => {
+                ConversationView::Direct { pair: *pair, blocked: self.is_blocked() || self.is_deleted() }
+            }
             Kind::Group { name, size } => ConversationView::Group { name: name.clone(), size: *size },
         }
     }
@@ -346,14 +368,15 @@ impl Member {
             read_message_no: MessageNo::ZERO,
             blocks_peer: false,
         };
-        Self { role, joined_seq, standing }
+        Self { role, joined_seq, standing, past: MemberPast::default() }
     }
 }
 
 impl From<StoredMember> for Member {
     fn from(stored: StoredMember) -> Self {
-        let StoredMember { user, role, joined_seq, delivered_seq, read_seq, read_message_no, blocks_peer } = stored;
+        let StoredMember { user, role, joined_seq, delivered_seq, read_seq, read_message_no, blocks_peer, past } =
+            stored;
         let standing = Standing { user, delivered_seq, read_seq, read_message_no, blocks_peer };
-        Self { role, joined_seq, standing }
+        Self { role, joined_seq, standing, past }
     }
 }

@@ -55,6 +55,7 @@ mod tests {
     const SLOT: Slot = Slot::new(1);
     const EPOCH: Epoch = Epoch::new(7);
     const MAILBOX: Consumer = Consumer::Mailbox;
+    const WEBHOOK: Consumer = Consumer::Webhook("webhook");
 
     fn event(number: u128) -> EventId {
         EventId::from_u128(number)
@@ -107,13 +108,13 @@ mod tests {
     fn consumers_come_forward_each_for_itself() {
         let mut cursors = Cursors::default();
         cursors.advance(SLOT, EPOCH, MAILBOX, event(9));
-        cursors.advance(SLOT, EPOCH, Consumer::Webhook, event(2));
+        cursors.advance(SLOT, EPOCH, WEBHOOK, event(2));
         let refused = sent(&mut cursors);
         assert_eq!(refused.slots, [(SLOT, EPOCH)]);
-        assert_eq!(refused.cursors, [(SLOT, MAILBOX, event(9)), (SLOT, Consumer::Webhook, event(2))]);
-        cursors.advance(SLOT, EPOCH, Consumer::Webhook, event(3));
+        assert_eq!(refused.cursors, [(SLOT, MAILBOX, event(9)), (SLOT, WEBHOOK, event(2))]);
+        cursors.advance(SLOT, EPOCH, WEBHOOK, event(3));
         cursors.take_back(&refused);
-        assert_eq!(sent(&mut cursors).cursors, [(SLOT, MAILBOX, event(9)), (SLOT, Consumer::Webhook, event(3))]);
+        assert_eq!(sent(&mut cursors).cursors, [(SLOT, MAILBOX, event(9)), (SLOT, WEBHOOK, event(3))]);
         cursors.take_back(&refused);
         cursors.close(SLOT);
         assert!(cursors.is_empty());

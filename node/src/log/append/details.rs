@@ -57,6 +57,8 @@ pub struct TargetMessage {
 pub struct Details {
     /// For the batch's import.
     pub(super) past: Past,
+    /// The present and former members of the conversations that the batch deletes.
+    pub(super) members_ever: HashMap<ConversationId, Vec<UserId>>,
     targets: HashMap<(ConversationId, EventId), TargetMessage>,
     positions: HashMap<(ConversationId, Seq), MessageNo>,
     seniority: HashMap<ConversationId, Vec<Senior>>,

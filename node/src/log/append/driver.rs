@@ -21,7 +21,7 @@ use super::{
     cursors::Cursors,
     details::{Details, Wanted},
     draft::Draft,
-    handle::{Control, Queued},
+    handle::{Control, Queued, RETRY_AFTER_MS},
     import::Past,
     log::{Decision, Due, Log, Moment, appended},
     settle::{Refused, Settler, answer_known},
@@ -45,6 +45,7 @@ pub struct LaneSettings {
     pub batch_max: usize,
     /// A group with more members than this becomes large, permanently.
     pub fanout_limit: u64,
+    pub conversations: tertulia_runtime::config::ConversationsConfig,
 }
 
 /// A command that was decided together with the batch: what it is told is true once that is committed.
@@ -100,7 +101,7 @@ pub async fn run(
     let settler = Settler::new(lane.store().clone(), queued_bytes);
     let mut committer = Committer {
         lane,
-        log: Log::new(settings.fanout_limit),
+        log: Log::new(settings.fanout_limit).configured(settings.conversations),
         backlog: Backlog::new(settings.batch_max),
         cursors: Cursors::default(),
         settler,
@@ -251,6 +252,11 @@ impl Committer {
                     self.tell(command, typing);
                     continue;
                 }
+                Decision::Deliver(live) => {
+                    let passed = self.outlets.live.try_send(live).map(|()| Answer::Live);
+                    self.answer(command, passed.map_err(|_| Refusal::Overloaded { retry_after_ms: RETRY_AFTER_MS }));
+                    continue;
+                }
                 Decision::Later => {
                     later.push(command);
                     continue;
@@ -295,6 +301,12 @@ impl Committer {
                 self.log.load(slots[&conversation.id], conversation);
             }
         }
+        let plain = self.log.missing_pairs(pairs.iter().copied());
+        if !plain.is_empty() {
+            let keys = Vec::from_iter(plain.keys().copied());
+            let stored = self.lane.store().load_conversations(&keys).await?;
+            self.log.load_pairs(plain, stored);
+        }
         let wanted = self.log.wanted(pairs.iter().copied());
         let store = self.lane.store();
         if !wanted.is_empty() {
@@ -306,8 +318,15 @@ impl Committer {
         for key in self.log.wanted_seniority(pairs.iter().copied()) {
             details.add_seniority(key.id, self.lane.store().load_seniority(key.slot, key.id).await?);
         }
+        for key in self.log.wanted_last_messages(pairs.iter().copied()) {
+            self.log.learn_last_messages(key.id, self.lane.store().load_last_messages(key.slot, key.id).await?);
+        }
         for key in self.log.wanted_everybody(pairs.iter().copied()) {
             details.add_everybody(key.id, self.lane.store().load_everybody(key.slot, key.id).await?);
+        }
+        for (slot, request) in pairs.iter().filter(|(_, request)| request.deletes_conversation()) {
+            let id = request.conversation();
+            details.members_ever.insert(id, self.lane.store().load_members_ever(*slot, id).await?);
         }
         Ok(details)
     }
@@ -387,6 +406,7 @@ impl Committer {
         }
         self.lane.store().meter().appended(batch.events.len(), started.elapsed());
         // Whatever the outcome: an earlier attempt may have been committed.
+        batch.events.iter().for_each(|event| self.lane.store().feed_ends().written(event.slot));
         batch.expiries.iter().for_each(|expiry| self.outlets.expiring.note(expiry.slot));
         let error = match outcome {
             Ok(()) => {

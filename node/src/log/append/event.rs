@@ -13,6 +13,7 @@ use tertulia_wire::{
 
 use super::{
     commit::{Audience, NewEvent, commit},
+    deletion,
     details::TargetMessage,
     log::{Decision, Scene},
     rights::Right,
@@ -31,6 +32,12 @@ pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
         Action::Message { body } => {
             scene.conversation.require_open()?;
             allow_writing(scene, append)?;
+            check_condition(scene, append)?;
+            match wait_ms(scene, append) {
+                None => return Ok(Decision::Later),
+                Some(0) => {}
+                Some(retry_after_ms) => return Err(Refusal::SlowMode { retry_after_ms }),
+            }
             let target = append.thread().map(|first| thread(scene, append, first)).transpose()?;
             let audience = if append.mentions_all() && !is_shadowed { Audience::Everybody } else { Audience::Usual };
             if audience == Audience::Everybody
@@ -70,11 +77,15 @@ pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
     if append.is(Treatment::Withheld) {
         return Err(Refusal::Withheld);
     }
+    if scene.conversation.last_messages.is_some() && new.kind == EventKind::Message && !append.is_imported() {
+        scene.conversation.note_message(append.sender, scene.at_ms);
+    }
     if is_shadowed {
         new.kind = new.kind.shadowed();
     } else if let Action::Edit { message, .. } = append.action {
         target(scene, append, message)?.edited_at_ms = Some(scene.at_ms);
     }
+    deletion::reopen(scene, append.sender);
     Ok(commit(scene, append, payload_hash, new))
 }
 
@@ -97,6 +108,25 @@ fn allow_writing(scene: &Scene<'_, '_>, append: &Append) -> Result<(), Refusal> 
     if append.mentions_all() { scene.conversation.allow(append, Right::MentionAll) } else { Ok(()) }
 }
 
+fn check_condition(scene: &Scene<'_, '_>, append: &Append) -> Result<(), Refusal> {
+    let message_no = scene.conversation.message_no;
+    match append.terms.get().and_then(|terms| terms.if_last_message_no) {
+        Some(expected) if expected != message_no => Err(Refusal::ConditionFailed { message_no }),
+        _ => Ok(()),
+    }
+}
+
+/// Slow mode holds up neither the back end nor what a moderator has released.
+fn wait_ms(scene: &Scene<'_, '_>, append: &Append) -> Option<u64> {
+    if scene.conversation.settings.is_empty()
+        || append.authority == Authority::App
+        || append.terms.get().is_some_and(|terms| terms.held_at_ms.is_some())
+    {
+        return Some(0);
+    }
+    scene.conversation.slow_mode_left_ms(append.sender, scene.moment.now_ms)
+}
+
 /// An edit that was held keeps the time at which it was written, and does not replace one that was written later.
 fn edit(scene: &mut Scene<'_, '_>, append: &Append, message: EventId, body: &Bytes) -> Result<NewEvent, Refusal> {
     allow_writing(scene, append)?;
@@ -114,7 +144,11 @@ fn edit(scene: &mut Scene<'_, '_>, append: &Append, message: EventId, body: &Byt
 
 /// A thread goes on without its first message, which may be deleted, expired, or from before the sender joined.
 fn thread(scene: &mut Scene<'_, '_>, append: &Append, id: EventId) -> Result<Target, Refusal> {
-    if let Some(first) = scene.details.target(scene.id, id).filter(|first| first.has_replies) {
+    if let Some(first) = scene
+        .details
+        .target(scene.id, id)
+        .filter(|first| first.has_replies && first.seq > scene.conversation.deleted_seq)
+    {
         return Ok(Target { id, seq: first.seq });
     }
     let first = found(scene, append, id)?;
@@ -206,9 +240,10 @@ fn found<'a>(
     append: &Append,
     message: EventId,
 ) -> Result<&'a mut TargetMessage, Refusal> {
-    let joined = scene.conversation.member(append.sender).map(|member| member.joined_seq);
-    let found = scene.details.target(scene.id, message).ok_or(Refusal::NotFound)?;
-    let is_visible = append.authority == Authority::App || joined.is_some_and(|joined| joined <= found.seq);
+    let first = scene.conversation.member(append.sender).map(|member| member.first_seq());
+    let deleted_seq = scene.conversation.deleted_seq;
+    let found = scene.details.target(scene.id, message).filter(|it| it.seq > deleted_seq).ok_or(Refusal::NotFound)?;
+    let is_visible = append.authority == Authority::App || first.is_some_and(|first| first <= found.seq);
     let sees_shadow = append.authority == Authority::App || found.sender == append.sender;
     let kind = found.kind.behind_shadow().filter(|_| sees_shadow).unwrap_or(found.kind);
     if is_visible && kind == EventKind::Message { Ok(found) } else { Err(Refusal::NotFound) }

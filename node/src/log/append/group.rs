@@ -14,9 +14,11 @@ use super::{
     commit::{Audience, NewEvent, commit},
     conversation::{Kind, Member},
     log::{Decision, Scene},
+    past,
     rights::{APP, Right},
+    update,
 };
-use crate::store::{Senior, WrittenMember};
+use crate::store::{MemberPast, Senior, WrittenMember};
 
 /// Why a change is not made now.
 enum Not {
@@ -77,7 +79,7 @@ fn create(scene: &mut Scene<'_, '_>, append: &Append, name: &str, users: &[UserI
     if members.is_empty() {
         return Err(Refusal::Invalid("a group needs at least one member".into()));
     }
-    let body = GroupBody { name: Some(name.to_owned()), members, ..GroupBody::default() };
+    let body = GroupBody { name: Some(name.to_owned()), members, ..update::begin(scene, append)? };
     Ok(join(scene, EventKind::Created, body))
 }
 
@@ -127,14 +129,16 @@ fn grow(scene: &mut Scene<'_, '_>, members: Vec<GroupMember>) -> Result<NewEvent
         return Err(Refusal::LimitReached(format!("a group can have at most {GROUP_MEMBERS_MAX} members")));
     }
     let settings_seq = scene.conversation.settings.get().map(|settings| settings.seq);
-    Ok(join(scene, EventKind::Joined, GroupBody { members, settings_seq, ..GroupBody::default() }))
+    let first_seq = scene.conversation.first_seq_of_newcomers();
+    Ok(join(scene, EventKind::Joined, GroupBody { members, settings_seq, first_seq, ..GroupBody::default() }))
 }
 
 /// Makes members of them, with the next event.
 fn join(scene: &mut Scene<'_, '_>, kind: EventKind, mut body: GroupBody) -> NewEvent {
     let joined_seq = scene.conversation.last_seq.next();
+    let past = MemberPast { reads_all: body.first_seq.is_some(), ..MemberPast::default() };
     for member in &body.members {
-        scene.conversation.set_member(member.user, Some(Member::new(member.user, member.role, joined_seq)));
+        past::set_member(scene, member.user, Member { past, ..Member::new(member.user, member.role, joined_seq) });
         write(scene, member.user, member.role, joined_seq, None);
     }
     scene.conversation.member_count += body.members.len() as u64;

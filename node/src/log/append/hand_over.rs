@@ -15,9 +15,10 @@ use super::{
     conversation::Member,
     group::{change, write},
     log::{Decision, Scene},
+    past,
     standing::stamp,
 };
-use crate::store::entry::staying;
+use crate::store::{MemberPast, entry::staying};
 
 pub(super) fn decide(
     scene: &mut Scene<'_, '_>,
@@ -29,7 +30,7 @@ pub(super) fn decide(
     let gone = *scene.conversation.member(from).ok_or_else(|| Refusal::NoChange("the user is not a member".into()))?;
     let heir = heir(scene, it, &gone)?;
     let Standing { read_seq, read_message_no, .. } = heir.standing;
-    let succession = Succession { from, into, joined_seq: heir.joined_seq, read_seq, read_message_no };
+    let succession = Succession { from, into, joined_seq: heir.granted_seq(), read_seq, read_message_no };
     let blockers: Vec<Standing> =
         scene.conversation.present().map(|(_, member)| member.standing).filter(|own| own.blocks_peer).collect();
     if blockers.iter().any(|own| !it.blocks_carried.contains(&own.user)) {
@@ -39,7 +40,7 @@ pub(super) fn decide(
     let was_member = scene.conversation.member(into).is_some();
     let everybody_before = scene.id.is_direct().then(|| scene.conversation.everybody());
     scene.conversation.member_count -= u64::from(was_member);
-    scene.conversation.set_member(into, Some(heir));
+    past::set_member(scene, into, heir);
     write(scene, into, heir.role, heir.joined_seq, None);
     let decision = match scene.id.is_direct() {
         true => close(scene, append, payload_hash, (&gone, succession)),
@@ -75,6 +76,7 @@ fn heir(scene: &Scene<'_, '_>, it: &HandOver, gone: &Member) -> Result<Member, R
     Ok(Member {
         role: gone.role.max(own.role),
         joined_seq: gone.joined_seq.min(own.joined_seq),
+        past: MemberPast { reads_all: gone.past.reads_all || own.past.reads_all, ..own.past },
         standing: Standing { user: it.into, delivered_seq, read_seq, read_message_no, blocks_peer: false },
     })
 }
@@ -114,7 +116,10 @@ fn close(
     // There is no other in the conversation of the two merged users, or in a user's notes.
     let peer = scene.conversation.present().map(|(user, _)| user).find(|user| *user != into).unwrap_or(into);
     let seq = scene.conversation.last_seq.next();
-    scene.conversation.settings.change(|it| (it.seq, it.continued_in) = (seq, Some(Continuation::between(into, peer))));
+    scene
+        .conversation
+        .settings
+        .change(|it| (it.seq, it.continued_in) = (seq, Some(Continuation::between(into, peer, it.key.as_deref()))));
     let body = GroupBody {
         settings: scene.conversation.settings.clone(),
         changed: vec!["continued_in".to_owned()],

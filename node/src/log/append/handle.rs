@@ -7,7 +7,7 @@ use std::sync::{
 
 use tertulia_runtime::{rpc::Responder, telemetry::traces::Step};
 use tertulia_shard_map::{ConversationId, Epoch, EventId, Slot, UserId};
-use tertulia_wire::cluster::{Answer, Append, Block, Import, ImportEntry, Mark, Refusal, Typing};
+use tertulia_wire::cluster::{Answer, Append, Block, Import, ImportEntry, LiveCall, Mark, Refusal, Typing};
 use tokio::sync::mpsc;
 
 use crate::store::{Consumer, TakenSlot};
@@ -19,7 +19,7 @@ const TYPING_COMMANDS_MAX: usize = 256;
 /// Cursors that wait in a lane's control channel.
 const CURSORS_WAITING_MAX: usize = 64 * 1024;
 /// What an overloaded lane asks senders to wait.
-const RETRY_AFTER_MS: u64 = 250;
+pub(super) const RETRY_AFTER_MS: u64 = 250;
 /// What a queued command costs beyond its content, in bytes.
 const COMMAND_BYTES: usize = 256;
 /// What a user in a command's list costs, in bytes: a row here, and one in a mailbox.
@@ -33,6 +33,8 @@ pub enum Request {
     Block(Block),
     /// Writes nothing; in here because the lane knows who the members are.
     Typing(Typing),
+    /// Writes nothing either.
+    Live(Box<LiveCall>),
     /// Has at least one entry.
     Import(Box<Import>),
 }
@@ -45,6 +47,7 @@ impl Request {
             Self::Mark(_) => "mark",
             Self::Block(_) => "block",
             Self::Typing(_) => "typing",
+            Self::Live(_) => "live",
             Self::Import(_) => "import",
         }
     }
@@ -56,6 +59,7 @@ impl Request {
             Self::Mark(mark) => mark.conversation,
             Self::Block(block) => block.conversation,
             Self::Typing(typing) => typing.conversation,
+            Self::Live(live) => live.conversation,
             Self::Import(import) => import.entries[0].conversation,
         }
     }
@@ -67,6 +71,7 @@ impl Request {
             Self::Mark(mark) => mark.user,
             Self::Block(block) => block.user,
             Self::Typing(typing) => typing.user,
+            Self::Live(live) => live.user,
             Self::Import(import) => import.entries[0].user,
         }
     }
@@ -74,6 +79,9 @@ impl Request {
     pub(super) fn cost(&self) -> usize {
         if let Self::Import(import) = self {
             return import.entries.iter().map(ImportEntry::weight).sum();
+        }
+        if let Self::Live(live) = self {
+            return COMMAND_BYTES + live.action.content_bytes() + USER_BYTES * live.action.users().len();
         }
         let Self::Append(append) = self else { return COMMAND_BYTES };
         let content = append.action.payload_bytes() + USER_BYTES * append.action.users().len();
@@ -134,8 +142,10 @@ impl LaneHandle {
         if matches!(request, Request::Typing(_)) && self.waiting() > TYPING_COMMANDS_MAX {
             return reply.send(Answer::Typing);
         }
-        // Imports leave most of the queue to live senders.
-        if matches!(request, Request::Import(_)) && self.queued_bytes() > self.max_bytes / 4 {
+        // Imports, signals and streams leave most of the queue to messages.
+        if matches!(request, Request::Import(_) | Request::Live(_))
+            && (self.queued_bytes() > self.max_bytes / 4 || self.waiting() > CHANNEL_COMMANDS / 2)
+        {
             step.fail("overloaded");
             return reply.refuse(Refusal::Overloaded { retry_after_ms: RETRY_AFTER_MS });
         }

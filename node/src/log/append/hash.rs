@@ -21,6 +21,12 @@ pub fn payload_hash(append: &Append) -> i64 {
     if let Some(thread) = append.thread() {
         hash.update(&thread.to_bytes());
     }
+    if let Some(settings) = append.terms.get().and_then(|terms| terms.settings.bytes()) {
+        hash.update(settings);
+    }
+    if append.is_silent() {
+        hash.update(b"silent");
+    }
     hash.digest() as i64
 }
 
@@ -59,6 +65,12 @@ pub fn check(append: &Append) -> Result<(), Refusal> {
         Action::HandOver(it) if it.from == it.into || append.authority != Authority::App => {
             invalid("only the app can merge users, and the two users must differ")
         }
+        Action::OpenDirect(it)
+            if append.authority != Authority::App || !it.pair.owns(append.conversation, it.key.as_deref()) =>
+        {
+            invalid("only the app can open a direct conversation, under the id of its users and key")
+        }
+        Action::OpenDirect(it) => it.validate().map_err(|error| Refusal::Invalid(error.message)),
         Action::Update(change) => change.value().validate().map_err(|error| Refusal::Invalid(error.message)),
         _ => Ok(()),
     }

@@ -3,24 +3,32 @@
 //! The cache may safely be stale. The fence rejects an old epoch, and a unique index rejects a used seq or a duplicate.
 //! Stale entries are dropped and reloaded.
 
+mod pairs;
 mod wanted;
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
+use tertulia_runtime::config::ConversationsConfig;
 use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, Generations, Slot};
 use tertulia_wire::{
     EventKind, EventRecord,
-    cluster::{Action, Answer, Append, Appended, Authority, DeliverTyping, GroupSize, Reader, Refusal, Treatment},
+    cluster::{
+        Action, Answer, Append, Appended, Authority, DeliverLive, DeliverTyping, GroupSize, Reader, Refusal, Treatment,
+    },
 };
 
 use super::{
     Request,
     conversation::{Conversation, Existence, Kind, Recent},
+    deletion,
     details::Details,
+    direct,
     draft::Draft,
     event, group, hand_over,
     hash::{check, payload_hash},
-    standing, update,
+    live, standing,
+    streams::Streams,
+    update,
 };
 use crate::store::{AppendBatch, ConversationKey, StoredConversation, StoredEvent, TakenSlot};
 
@@ -42,6 +50,8 @@ pub enum Decision {
     Later,
     /// Nothing is to be written: these are to be told.
     Tell(DeliverTyping),
+    /// Nothing is to be written: a signal or a delta is passed on.
+    Deliver(Box<DeliverLive>),
 }
 
 #[derive(Debug, Clone, PartialEq)]
@@ -66,6 +76,10 @@ pub struct Log {
     fanout_limit: u64,
     /// The events of the batch under way whose bodies are not what their senders wrote.
     masked: Vec<EventId>,
+    /// Whether a conversation with a key was ever here. Until then no command is looked at for its pair.
+    has_keyed: bool,
+    config: ConversationsConfig,
+    streams: Streams,
 }
 
 /// The clock and the dice, handed in by the driver.
@@ -86,6 +100,7 @@ pub(super) struct Scene<'a, 'm> {
     /// The time of its event: now, unless it is imported.
     pub at_ms: i64,
     pub fanout_limit: u64,
+    config: ConversationsConfig,
     owned: &'a mut OwnedSlot,
 }
 
@@ -110,7 +125,16 @@ impl Log {
             conversations: Generations::in_rounds(CONVERSATIONS),
             fanout_limit,
             masked: Vec::new(),
+            has_keyed: false,
+            config: ConversationsConfig::default(),
+            streams: Streams::default(),
         }
+    }
+
+    /// Sets which conversations users may start.
+    #[must_use]
+    pub fn configured(self, config: ConversationsConfig) -> Self {
+        Self { config, ..self }
     }
 
     pub fn open_slot(&mut self, taken: &TakenSlot) {
@@ -125,6 +149,7 @@ impl Log {
         // Of a slot that is not open nothing is remembered.
         if self.slots.remove(&slot).is_some() {
             self.conversations.retain(|_, conversation| conversation.slot != slot);
+            self.streams.close_slot(slot);
         }
     }
 
@@ -172,6 +197,7 @@ impl Log {
         let id = stored.id;
         let conversation = Conversation::stored(slot, stored);
         let weight = conversation.weight();
+        self.has_keyed |= conversation.keyed_pair().is_some();
         self.conversations.insert_weighed(id, conversation, weight);
     }
 
@@ -184,6 +210,7 @@ impl Log {
         mut moment: Moment<'_>,
     ) -> (Vec<Decision>, Draft) {
         self.masked.clear();
+        self.streams.sweep(moment.now_ms);
         let mut draft = Draft::default();
         let decisions = commands
             .iter()
@@ -223,7 +250,16 @@ impl Log {
             let conversation = Conversation::imagined(slot, kind, request.user(), at_ms);
             self.conversations.insert(id, conversation);
         }
-        let conversation = self.conversations.get_mut(&id).ok_or(Refusal::Internal)?;
+        let mut conversation = self.conversations.get_mut(&id).ok_or(Refusal::Internal)?;
+        if let Some(pair) = conversation.keyed_pair() {
+            let Some(keyed) = pairs::with_block(&mut self.conversations, id, pair) else { return Ok(Decision::Later) };
+            conversation = keyed;
+        }
+        if conversation.is_deleted()
+            && let Some(decision) = deletion::guard(request)
+        {
+            return Ok(decision);
+        }
         let mut scene = Scene {
             slot,
             id,
@@ -233,6 +269,7 @@ impl Log {
             moment,
             at_ms,
             fanout_limit: self.fanout_limit,
+            config: self.config,
             owned,
         };
         let decision = match request {
@@ -240,6 +277,7 @@ impl Log {
             Request::Mark(mark) => standing::mark(&mut scene, mark),
             Request::Block(block) => standing::block(&mut scene, block),
             Request::Typing(typing) => Ok(standing::typing(&mut scene, typing)),
+            Request::Live(call) => live::decide(&scene, &mut self.streams, call),
             Request::Import(_) => Err(Refusal::Internal),
         };
         // What nothing came of was never there.
@@ -267,10 +305,15 @@ impl Log {
         for written in &batch.conversations {
             if let Some(conversation) = self.conversations.get_mut(&written.id) {
                 conversation.existence = Existence::Stored;
+                self.has_keyed |= conversation.keyed_pair().is_some();
+                if conversation.is_deleted() {
+                    self.streams.end_all(written.id);
+                }
             }
             self.conversations.reweigh(&written.id, Conversation::weight);
         }
         for event in &batch.events {
+            self.streams.end(event.record.conversation, event.record.sender, &event.record.temp_id);
             let Some(conversation) = self.conversations.get_mut(&event.record.conversation) else { continue };
             conversation.trim();
             let answer = if self.masked.contains(&event.record.id) { appended_whole } else { appended };
@@ -314,11 +357,12 @@ impl Scene<'_, '_> {
                 Err(Refusal::Conflict)
             };
         }
+        direct::allow_start(self.config, self.conversation, append)?;
         let may_create = self.conversation.existence == Existence::Imagined && self.conversation.last_seq.get() == 0;
         match &append.action {
             // The id is taken, unless the store knows this very command.
             Action::Create { .. } if !may_create => return Err(Refusal::Conflict),
-            Action::Create { .. } => {}
+            Action::Create { .. } | Action::OpenDirect(_) => {}
             // That it is there because of a block is nobody's business.
             _ if self.id.is_direct() && self.conversation.last_seq.get() == 0 && append.direct_peer.is_none() => {
                 return Err(Refusal::NotFound);
@@ -328,6 +372,9 @@ impl Scene<'_, '_> {
             _ if self.conversation.member(append.sender).is_none() => return Err(Refusal::NotFound),
             _ => {}
         }
+        if append.authority == Authority::Member && self.conversation.is_closed() {
+            return Err(Refusal::NotAllowed("the conversation is closed".into()));
+        }
         match &append.action {
             // Messages and edits are withheld last, when all their rights are checked: a held one is sent later.
             action
@@ -336,6 +383,8 @@ impl Scene<'_, '_> {
             {
                 Err(Refusal::Withheld)
             }
+            Action::OpenDirect(it) => direct::decide(self, append, it, payload_hash),
+            Action::DeleteConversation => deletion::decide(self, append, payload_hash),
             Action::HandOver(it) => hand_over::decide(self, append, it, payload_hash),
             Action::Update(change) => update::decide(self, append, &change.value(), payload_hash),
             action if action.kind().is_of_groups() => group::decide(self, append, payload_hash),
@@ -348,6 +397,7 @@ impl Scene<'_, '_> {
 fn imagined(request: &Request) -> Result<Option<Kind>, Refusal> {
     match request {
         Request::Append(append) => match (&append.action, append.direct_peer) {
+            (Action::OpenDirect(it), _) => Ok(Some(Kind::Direct(it.pair))),
             (_, Some(peer)) => Ok(Some(Kind::Direct(DirectPair::new(append.sender, peer)))),
             (Action::Create { name, .. }, None) => Ok(Some(Kind::Group { name: name.clone(), size: GroupSize::Small })),
             (_, None) => Ok(None),
@@ -359,7 +409,7 @@ fn imagined(request: &Request) -> Result<Option<Kind>, Refusal> {
             }
             Ok(Some(Kind::Direct(pair)))
         }
-        Request::Mark(_) | Request::Typing(_) | Request::Import(_) => Ok(None),
+        Request::Mark(_) | Request::Live(_) | Request::Typing(_) | Request::Import(_) => Ok(None),
     }
 }
 
@@ -394,6 +444,7 @@ pub fn appended(record: &EventRecord) -> Appended {
         record: (record.kind != EventKind::Message
             || record.target.is_some()
             || record.timer().is_some()
+            || record.is_silent()
             || record.is_on_behalf())
         .then(|| as_its_sender_sees_it(record)),
     }

@@ -9,7 +9,9 @@ mod backlog;
 mod commit;
 mod conversation;
 mod cursors;
+mod deletion;
 mod details;
+mod direct;
 mod draft;
 mod driver;
 mod event;
@@ -19,16 +21,20 @@ mod hand_over;
 mod handle;
 mod hash;
 mod import;
+mod live;
 mod log;
+mod past;
 mod rights;
 mod settle;
+mod slow_mode;
 mod standing;
+mod streams;
 #[cfg(test)]
 mod tests;
 mod update;
 
 use tertulia_shard_map::{Epoch, EventId, Slot};
-use tertulia_wire::cluster::DeliverTyping;
+use tertulia_wire::cluster::{DeliverLive, DeliverTyping};
 
 pub use cursors::Cursors;
 pub use details::{Details, Wanted};
@@ -50,6 +56,7 @@ pub struct Outlets {
     pub committed: tokio::sync::mpsc::Sender<Committed>,
     /// Ephemeral: dropped where it is full.
     pub typing: tokio::sync::mpsc::Sender<DeliverTyping>,
+    pub live: tokio::sync::mpsc::Sender<Box<DeliverLive>>,
     pub meter: Meter,
     pub losses: Losses,
     pub expiring: Expiring,

@@ -22,7 +22,7 @@ pub enum Right {
 }
 
 impl Conversation {
-    fn lowest_role(&self, right: Right) -> Role {
+    pub fn lowest_role(&self, right: Right) -> Role {
         let of = |settings: &ConversationSettings| match right {
             Right::Write => settings.who_writes.into(),
             Right::Add => settings.who_adds.into(),

@@ -13,6 +13,8 @@ use super::{
     conversation::Kind,
     expiry::{self, Cause},
     log::{Decision, Due, Scene},
+    past,
+    rights::APP,
 };
 use crate::store::entry::{LogEntry, Reach, staying};
 
@@ -35,9 +37,11 @@ pub(super) fn mark(scene: &mut Scene<'_, '_>, mark: &Mark) -> Result<Decision, R
     }
     new.delivered_seq = old.delivered_seq.max(mark.delivered).max(new.read_seq);
     let answer = Answer::Mark(Marked { delivered: new.delivered_seq, read: new.read_seq });
-    if new == old {
+    let has_cleared = past::clear(scene, mark);
+    if new == old && !has_cleared {
         return Ok(Decision::Known(answer));
     }
+    let conversation = &mut *scene.conversation;
     let news_after = if new.read_seq > old.read_seq { old.read_seq } else { old.delivered_seq };
     let recipients = match &conversation.kind {
         Kind::Direct(_) => conversation.everybody(),
@@ -100,13 +104,14 @@ pub(super) fn stamp(
     scene.draft.standing(scene.slot, LogEntry { entry, recipients, reach: Reach::Recipients });
 }
 
-/// Told to the other members of a conversation that is neither blocked nor large.
+/// Told to the other members of a conversation that is not blocked, closed or large.
 pub(super) fn typing(scene: &mut Scene<'_, '_>, typing: &Typing) -> Decision {
     let conversation = &mut *scene.conversation;
     let is_told = conversation.last_seq.get() > 0
         && !conversation.is_large()
         && !conversation.is_blocked()
-        && conversation.member(typing.user).is_some();
+        && !conversation.is_closed()
+        && (typing.user == APP || conversation.member(typing.user).is_some());
     if !is_told {
         return Decision::Known(Answer::Typing);
     }

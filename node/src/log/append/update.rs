@@ -3,13 +3,14 @@
 use tertulia_wire::{
     EventKind, GroupBody, Open, Role,
     client::{ConversationChange, Invitation, Pin, SettingsChange, TimerStart},
-    cluster::{Append, Authority, Refusal},
+    cluster::{Append, Authority, OPENED, Refusal},
     limits::{INVITATIONS_MAX, PINS_MAX},
 };
 
 use super::{
     commit::{Audience, commit},
     conversation::{Conversation, Kind},
+    direct,
     event::target,
     expiry::{self, Cause},
     group,
@@ -23,10 +24,12 @@ pub(super) fn decide(
     change: &ConversationChange,
     payload_hash: i64,
 ) -> Result<Decision, Refusal> {
+    change.settings.iter().try_for_each(|settings| allow_settings(append, settings))?;
     match scene.conversation.kind {
         Kind::Direct(_) => allow_in_direct(scene.conversation, append, change)?,
         Kind::Group { .. } => allow_in_group(scene.conversation, append, change)?,
     }
+    let opens = direct::open(scene, append);
     let mut before = scene.conversation.settings.value();
     // A message that has expired is no longer pinned. A client may not know that, and unpin it.
     before.pinned.retain(|pin| {
@@ -35,6 +38,9 @@ pub(super) fn decide(
     });
     let mut settings = before.clone();
     let mut changed = change.settings.as_ref().map(|it| it.apply(&mut settings)).unwrap_or_default();
+    if opens {
+        changed.insert(0, OPENED);
+    }
     change_pins(scene, append, change, &mut settings.pinned)?;
     change_invitations(scene, append, change, &mut settings.invitations)?;
     changed.extend((settings.pinned != before.pinned).then_some("pinned"));
@@ -63,6 +69,13 @@ pub(super) fn decide(
     Ok(commit(scene, append, payload_hash, group::change(EventKind::Updated, &body, Vec::new(), Audience::Usual)))
 }
 
+fn allow_settings(append: &Append, change: &SettingsChange) -> Result<(), Refusal> {
+    if append.authority == Authority::Member && change.needs_back_end() {
+        return Err(Refusal::NotAllowed("only the app's back end sets `type`, `closed` and `closed_reason`".into()));
+    }
+    Ok(())
+}
+
 fn allow_in_direct(conversation: &Conversation, append: &Append, change: &ConversationChange) -> Result<(), Refusal> {
     let ConversationChange { name, settings, invite, withdraw, pin: _, unpin: _ } = change;
     let settings = settings.clone().unwrap_or_default();
@@ -70,9 +83,12 @@ fn allow_in_direct(conversation: &Conversation, append: &Append, change: &Conver
     // Neither of the two may remove what the other has written before.
     if append.authority == Authority::App {
         (others.retention_days, others.retention_messages) = (None, None);
+        (others.r#type, others.closed, others.closed_reason) = (None, None, None);
     }
     if name.is_some() || invite.is_some() || withdraw.is_some() || !others.is_empty() {
-        return Err(Refusal::NotAllowed("a direct conversation supports only pins, a timer and `custom`".into()));
+        return Err(Refusal::NotAllowed(
+            "a direct conversation supports only pins, a timer, `custom` and the app's own settings".into(),
+        ));
     }
     if append.authority == Authority::Member && conversation.is_blocked() {
         conversation.require_open()?;
@@ -93,6 +109,25 @@ fn allow_in_group(conversation: &Conversation, append: &Append, change: &Convers
         conversation.allow(append, Right::Add)?;
     }
     Ok(())
+}
+
+/// Gives a new group its settings, and returns their part of its first event.
+pub(super) fn begin(scene: &mut Scene<'_, '_>, append: &Append) -> Result<GroupBody, Refusal> {
+    let mut change = append.first_settings().cloned().unwrap_or_default();
+    allow_settings(append, &change)?;
+    change.history = change.history.or(append.terms.get().map(|terms| terms.default_history));
+    let mut settings = scene.conversation.settings.value();
+    let changed = Vec::from_iter(change.apply(&mut settings).into_iter().map(str::to_owned));
+    if !changed.is_empty() {
+        settings.seq = scene.conversation.last_seq.next();
+        settings.had_read_timers = settings.timer().is_some_and(|timer| timer.from == TimerStart::Reading);
+        let has_rules = expiry::rules(&settings) != (None, None);
+        scene.conversation.settings = Open::new(settings);
+        if has_rules {
+            expiry::note(scene, Cause::NewRules);
+        }
+    }
+    Ok(GroupBody { settings: scene.conversation.settings.clone(), changed, ..GroupBody::default() })
 }
 
 fn change_pins(

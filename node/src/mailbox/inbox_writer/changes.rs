@@ -18,7 +18,7 @@ pub(super) struct Changes {
     pub rows: BTreeMap<RowKey, (Slot, InboxRow)>,
     pub blocks: BTreeMap<BlockKey, ChangedBlock>,
     pub profiles: BTreeMap<UserId, (Slot, ChangedProfile)>,
-    /// Direct conversations of which the user has the first row.
+    /// Direct conversations that have begun, or were closed, deleted or opened again.
     pub begun: Vec<(Slot, Sight)>,
     /// What notifications are to know, in order.
     pub facts: Vec<Fact>,

@@ -2,11 +2,8 @@
 
 use std::time::Duration;
 
-use tertulia_shard_map::{Slot, UserId};
-use tertulia_wire::{
-    EventKind,
-    cluster::{DeliverStanding, InboxRow, Membership, Reader},
-};
+use tertulia_shard_map::{DirectPair, Slot, UserId};
+use tertulia_wire::cluster::{DeliverStanding, InboxRow, Membership, Reader};
 use tokio::time::timeout;
 
 use super::{
@@ -70,7 +67,7 @@ impl InboxWriter {
     ) -> bool {
         let key = (user, event.conversation);
         let Some(row) = self.row(changes, &key) else { return false };
-        let is_new = row.is_none();
+        let sight_before = row.map(sight_of);
         let (changed, whole) = match fold(row, user, membership, event) {
             Folded::Unchanged => return true,
             Folded::Changed(changed) => (changed, true),
@@ -88,12 +85,14 @@ impl InboxWriter {
             let item = Item { slot, user, conversation: event.conversation, seq: event.seq };
             if event.sender == user {
                 changes.facts.extend((!event.is_on_behalf).then_some(Fact::Seen(item)));
-            } else if event.kind == EventKind::Message {
+            } else if event.counts_as_message {
                 let (created_at_ms, trace) = (event.created_at_ms, event.trace);
                 changes.facts.push(Fact::Message { item, event: event.id, created_at_ms, trace });
             }
         }
-        if is_new && let Some(watcher) = changed.peer {
+        if let Some(watcher) = changed.peer
+            && sight_before != Some(sight_of(&changed))
+        {
             changes.begun.push((slot, Sight { user, watcher }));
         }
         changes.rows.insert(key, (slot, changed));
@@ -163,6 +162,11 @@ impl InboxWriter {
         if !is_own && peer_of(&told.view, item.user) != Some(told.standing.user) {
             return true;
         }
+        // A conversation with a key has no blocks of its own. Its id is derived only where that matters.
+        let blocks = if is_own { change.now.by_user } else { change.now.by_other };
+        if blocks && !DirectPair::new(key.user, key.other).owns(told.conversation, None) {
+            return true;
+        }
         let seen = if is_own { &mut change.seen.by_user } else { &mut change.seen.by_other };
         if *seen >= Some(told.id) {
             return true;
@@ -178,6 +182,12 @@ impl InboxWriter {
         }
         true
     }
+}
+
+/// What presence depends on in a direct conversation's row.
+fn sight_of(row: &InboxRow) -> [bool; 3] {
+    let (has_key, hides_presence) = row.fields.get().map_or((false, false), |it| (it.has_key, it.hides_presence));
+    [row.left_seq.is_some(), has_key, hides_presence]
 }
 
 enum Filled {

@@ -172,7 +172,7 @@ impl Memory {
                 head.rev = head.rev.max(stored.rev);
                 head.large.retain(|(conversation, _)| *conversation != row.conversation);
                 if row.size == GroupSize::Large && row.left_seq.is_none() {
-                    head.large.push((row.conversation, row.joined_seq));
+                    head.large.push((row.conversation, row.first_seq()));
                 }
             }
             self.remember_row((user, row.conversation), slot, Some(row));

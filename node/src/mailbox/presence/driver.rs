@@ -153,6 +153,10 @@ impl Driver {
                 self.board.watch(ticket, watch, id, now(), effects);
             }
             Request::Unwatch { unwatch, connection } => self.board.unwatch(&unwatch, connection),
+            Request::Online { mut users, reply } => {
+                users.retain(|user| self.board.is_online(*user));
+                let _ = reply.send(users);
+            }
             Request::ConnectionClosed(connection) => {
                 self.board.connection_closed(connection);
                 self.connections.remove(&connection);

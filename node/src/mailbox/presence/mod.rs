@@ -16,7 +16,7 @@ use std::sync::Arc;
 use tertulia_runtime::rpc::{Connection, ConnectionId, Responder};
 use tertulia_shard_map::{Epoch, Slot, StoreId, UserId};
 use tertulia_wire::cluster::{Refusal, UnwatchPresence, WatchPresence};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 
 use super::RETRY_AFTER_MS;
 use crate::store::Sight;
@@ -65,6 +65,11 @@ enum Request {
         connection: ConnectionId,
     },
     ConnectionClosed(ConnectionId),
+    /// Bounded by the node's reads.
+    Online {
+        users: Vec<UserId>,
+        reply: oneshot::Sender<Vec<UserId>>,
+    },
 }
 
 /// Reports changes of users. It never waits: attachments and commits bound the reports, and they are consumed at once.
@@ -127,6 +132,13 @@ impl PresenceHandle {
         {
             reply.refuse(Refusal::NotServing);
         }
+    }
+
+    pub(super) async fn online(&self, users: Vec<UserId>) -> Vec<UserId> {
+        let (reply, online) = oneshot::channel();
+        // Nobody is online at a node that stops.
+        let _ = self.requests.send(Request::Online { users, reply });
+        online.await.unwrap_or_default()
     }
 
     /// After the watches that were asked for before.

@@ -114,7 +114,9 @@ impl Sessions {
         let is_pushed = !is_mention && !event.record.is_imported();
         let joined_seq = match to.membership {
             Membership::StaysSince(seq) => Some(seq),
-            Membership::Joins => Some(facts.inheritance.as_ref().map_or(facts.seq, |it| it.succession.joined_seq)),
+            Membership::Joins => Some(
+                facts.inheritance.as_ref().map_or(facts.first_seq.unwrap_or(facts.seq), |it| it.succession.joined_seq),
+            ),
             Membership::Stays | Membership::Leaves => None,
         };
         for attached in self.sessions_of(slot, to.user) {

@@ -20,7 +20,7 @@ use tertulia_runtime::{
 };
 use tertulia_shard_map::{Epoch, EventId, KeyDeviceId, SessionId, Slot, StoreId, UserId};
 use tertulia_wire::cluster::{
-    Announcement, Answer, Attach, Deliver, DeliverTyping, Notice, PushItem, Refusal, SessionDetails,
+    Announcement, Answer, Attach, Deliver, DeliverLive, DeliverTyping, Notice, PushItem, Refusal, SessionDetails,
 };
 use tokio::sync::{OwnedSemaphorePermit, mpsc, oneshot};
 use tokio_util::sync::CancellationToken;
@@ -49,6 +49,7 @@ pub(super) enum Input {
 
 /// What promises nothing.
 pub(super) enum Passing {
+    Live(Box<DeliverLive>),
     Typing(DeliverTyping),
     KeysWaiting { slot: Slot, user: UserId, device: KeyDeviceId },
 }
@@ -192,6 +193,9 @@ impl Sessions {
                 self.tell(slot, record.user, origin, PushItem::Profile(record), pushes);
             }
             News::Kept { slot, user, conversation, kept, origin } => {
+                if let (Some(kept), Some(first_seq)) = (kept.get(), self.large.joined_seq(user, conversation)) {
+                    self.large.set_joined_seq(user, conversation, first_seq.max(kept.cleared_seq.next()));
+                }
                 self.tell(slot, user, origin, PushItem::Kept { conversation, kept }, pushes);
             }
             News::Heads(heads) => self.heads(heads),
@@ -214,6 +218,7 @@ impl Sessions {
 
     fn passing(&self, passing: Passing, pushes: &mut Pushes) {
         match passing {
+            Passing::Live(deliver) => self.live(&deliver, pushes),
             Passing::Typing(deliver) => self.typing(&deliver, pushes),
             Passing::KeysWaiting { slot, user, device } => {
                 self.tell(slot, user, None, PushItem::KeysWaiting(device), pushes);
@@ -226,6 +231,20 @@ impl Sessions {
             if let Some(slot) = self.slot_of.get(user) {
                 self.tell(*slot, *user, deliver.typing.origin, PushItem::Typing(deliver.typing.clone()), pushes);
             }
+        }
+    }
+
+    /// Each router gets the content once.
+    fn live(&self, deliver: &DeliverLive, pushes: &mut Pushes) {
+        let mut by_connection: BTreeMap<ConnectionId, Vec<SessionId>> = BTreeMap::new();
+        for user in &deliver.recipients {
+            let Some(slot) = self.slot_of.get(user) else { continue };
+            for attached in self.sessions_of(*slot, *user).iter().filter(|it| Some(it.session) != deliver.origin) {
+                by_connection.entry(attached.connection).or_default().push(attached.session);
+            }
+        }
+        for (connection, sessions) in by_connection {
+            pushes.add(connection, sessions, PushItem::Live(Box::new(deliver.push.clone())));
         }
     }
 

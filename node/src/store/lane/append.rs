@@ -4,13 +4,13 @@ use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, Seq, Slot, 
 use tertulia_wire::{EventRecord, Open, Role, client::ConversationSettings, cluster::Standing};
 use tokio_postgres::{error::SqlState, types::ToSql};
 
-use super::{Lane, StoreError, WrittenExpiry, collect, fence_columns};
+use super::{Lane, StoreError, WrittenExpiry, WrittenPast, collect, fence_columns};
 use crate::store::{Consumer, column, conversation_column, event_column, slot_column, user_column};
 
 pub(super) const STATEMENT: &str = "SELECT commit_events($1,$2,$3,$4,$5,$6, $7,$8,$9,$10,$11,$12,$13,$14,$15,$16, \
      $17,$18,$19,$20,$21,$22, $23,$24,$25,$26,$27,$28,$29,$30,$31,$32,$33,$34,$35, $36,$37,$38,$39,$40,$41, \
      $42,$43,$44,$45,$46,$47,$48,$49, $50,$51,$52, $53), \
-     CASE WHEN true = ANY ($54) THEN mark_on_behalf($23, $24, $25, $54) END";
+     CASE WHEN 0 < ANY ($54::smallint[]) THEN flag_events($23, $24, $25, $54) END";
 
 /// New messages and nothing else, as most batches are. A unique index stops what is there already.
 pub(super) const MESSAGES: &str = "INSERT INTO event (slot, conversation_id, seq, id, message_no, kind, sender_id, created_at_ms, \
@@ -90,6 +90,7 @@ pub struct AppendBatch {
     pub cursors: Vec<(Slot, Consumer, EventId)>,
     /// One for each conversation that has rules of its own, or an event with a timer.
     pub expiries: Vec<WrittenExpiry>,
+    pub pasts: Vec<WrittenPast>,
 }
 
 impl AppendBatch {
@@ -100,14 +101,17 @@ impl AppendBatch {
 
     /// Whether [`MESSAGES`] writes all of it.
     fn has_messages_alone(&self) -> bool {
-        let Self { slots: _, conversations, members, events, reactions, standings, cursors, expiries } = self;
+        let Self { slots: _, conversations, members, events, reactions, standings, cursors, expiries, pasts } = self;
         let has_others = !conversations.is_empty()
             || !members.is_empty()
             || !reactions.is_empty()
             || !standings.is_empty()
             || !cursors.is_empty()
+            || !pasts.is_empty()
             || !expiries.is_empty();
-        !has_others && !events.is_empty() && events.iter().all(|event| event.record.target.is_none())
+        !has_others
+            && !events.is_empty()
+            && events.iter().all(|event| event.record.target.is_none() && !event.record.is_silent())
     }
 }
 
@@ -186,9 +190,9 @@ impl Lane {
             &collect(cursors, |k| k.1.as_str()),
             &collect(cursors, |k| event_column(k.2)),
             &collect(conversations, |c| c.settings.bytes()),
-            &collect(events, |e| e.record.is_on_behalf()),
+            &collect(events, |e| i16::from(e.record.is_on_behalf()) + 2 * i16::from(e.record.is_silent())),
         ];
-        if !batch.expiries.is_empty() {
+        if !batch.expiries.is_empty() || !batch.pasts.is_empty() {
             // Boxed: the size of this future is paid for every batch.
             return Box::pin(self.append_expiring(batch, &params)).await;
         }

@@ -7,11 +7,13 @@ mod external_ids;
 mod fold;
 mod keys;
 mod notices;
+mod past;
 mod personal;
 mod recovery;
 mod reports;
 mod retention;
 mod schedule;
+mod webhooks;
 
 use std::{collections::HashMap, time::Instant};
 
@@ -28,9 +30,11 @@ pub use append::{
 pub use fold::FoldBatch;
 pub use keys::{KeyWriteRefused, KeysKept};
 pub use notices::NoticeBatch;
+pub use past::{MemberPast, PastChange, WrittenPast};
 pub use recovery::{Recovery, Superseded};
 pub use reports::{Claimed, Filed, Filing, Milestones, NewReport, Settled, WorkEnd};
 pub use retention::{ExpiryStep, RetentionRules, WrittenExpiry};
+pub use webhooks::{EndingJob, JobWebhooks};
 
 use crate::clock;
 
@@ -81,6 +85,9 @@ impl LaneId {
 
     /// The lane that keeps reports and removals.
     pub const REPORTS: Self = Self(1006);
+
+    /// The webhooks of exports, erasures and merges.
+    pub const PERSONAL_WEBHOOKS: Self = Self(1007);
 }
 
 /// A lane of this process, opened and re-opened under a growing token.

@@ -30,7 +30,8 @@ const ERASE_OWN: &str = "SELECT * FROM erase_own_rows($1,$2,$3,$4,$5,$6,$7, $8)"
 const ERASE_OF_OTHERS: &str = "SELECT * FROM erase_rows_of_others($1,$2,$3,$4,$5,$6,$7, $8)";
 const ERASE_DERIVED: &str = "SELECT * FROM erase_derived_rows($1,$2,$3,$4,$5,$6,$7, $8,$9,$10,$11)";
 /// By the leaf's (conversation_id, seq).
-const UPDATE_BODY: &str = "SELECT body FROM event WHERE slot = $1 AND conversation_id = $2 AND seq = $3 AND kind = 10";
+const UPDATE_BODY: &str =
+    "SELECT body FROM event WHERE slot = $1 AND conversation_id = $2 AND seq = $3 AND kind IN (5, 10)";
 const REWRITE_UPDATE: &str = "SELECT * FROM rewrite_update($1,$2,$3,$4,$5,$6,$7, $8,$9,$10,$11)";
 
 /// The lease of a claim, until its router saves for the first time.

@@ -130,7 +130,11 @@ impl Lane {
             &collect(expiries, |it| it.due_at_ms),
             &collect(expiries, |it| it.read_at_ms),
         ];
-        self.ask(APPEND.as_str(), &[of_batch, &params].concat()).await.map(drop)
+        let params = [of_batch, &params].concat();
+        if !batch.pasts.is_empty() {
+            return self.append_with_past(&batch.pasts, &APPEND, &params).await;
+        }
+        self.ask(APPEND.as_str(), &params).await.map(drop)
     }
 
     async fn ask_for_slot(

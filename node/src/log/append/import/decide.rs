@@ -150,7 +150,8 @@ impl Importer<'_, '_> {
         let why = match (refusal, &entry.what) {
             (Refusal::NoChange(_), _) => return ImportOutcome::Known,
             (Refusal::NotFound, _) if !exists && entry.conversation.is_direct() => {
-                "a direct conversation must start with a message from one of its two users"
+                "a direct conversation must start with a message from one of its two users, or with an update that `opens` it; \
+                 with a `key`, only the update will do"
             }
             (Refusal::NotFound, _) if !exists => {
                 "no such conversation: put its line first (for a direct conversation, in every import that uses it)"

@@ -64,7 +64,8 @@ impl<'a> Names<'a> {
             Imported::Mark { delivered, read } => {
                 let [delivered, read] =
                     [delivered, read].map(|it| it.as_ref().map_or(Seq::ZERO, |it| self.needed(it).1));
-                Request::Mark(Mark { conversation, user, origin: None, delivered, read })
+                let cleared = if entry.fields.value().clears { read } else { Seq::ZERO };
+                Request::Mark(Mark { conversation, user, origin: None, delivered, read, cleared })
             }
             Imported::Block { peer } => {
                 Request::Block(Block { conversation, user, peer: *peer, origin: None, change: BlockChange::Block })
@@ -73,8 +74,8 @@ impl<'a> Names<'a> {
     }
 
     fn append(&mut self, entry: &ImportEntry, key: &ImportKey, action: &ImportAction) -> Append {
-        let ImportedEventFields { timer, on_behalf } = entry.fields.value();
-        let (mut terms, mut peer) = (Terms { imported_timer: timer, on_behalf, ..Terms::default() }, None);
+        let ImportedEventFields { clears: _, timer, on_behalf, silent } = entry.fields.value();
+        let (mut terms, mut peer) = (Terms { imported_timer: timer, on_behalf, silent, ..Terms::default() }, None);
         let action = match action {
             ImportAction::Message { content, direct_peer, thread } => {
                 (terms.mentions_all, peer) = (content.mentions_all, *direct_peer);

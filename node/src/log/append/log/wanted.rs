@@ -1,8 +1,8 @@
 //! What must be looked up in the store before a batch's commands can be decided, once their conversations are loaded.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
-use tertulia_shard_map::{Slot, UserId};
+use tertulia_shard_map::{ConversationId, Slot, UserId};
 use tertulia_wire::{
     EventKind, Role,
     cluster::{Action, Append},
@@ -45,13 +45,15 @@ impl Log {
                     if !conversation.is_complete() {
                         concerned(conversation, append).into_iter().for_each(member);
                     }
-                    let settings = conversation.settings.get().filter(|_| matches!(append.action, Action::Update(_)));
+                    let is_update = matches!(append.action, Action::Update(_) | Action::OpenDirect(_));
+                    let settings = conversation.settings.get().filter(|_| is_update);
                     let pinned = settings.into_iter().flat_map(|it| &it.pinned).map(|pin| pin.message_id);
                     for message in pinned.chain(append.action.message().or(append.thread())) {
                         wanted.targets.push(TargetKey { slot, conversation: id, message, user: append.sender });
                     }
                 }
                 Request::Mark(mark) => position(mark.read),
+                Request::Live(live) => live.action.users().iter().copied().for_each(member),
                 Request::Block(_) | Request::Typing(_) | Request::Import(_) => {}
             }
         }
@@ -88,6 +90,25 @@ impl Log {
             }
         }
         wanted
+    }
+
+    /// The groups in slow mode of which it must be known who wrote when; the senders are known.
+    pub fn wanted_last_messages<'a>(
+        &self,
+        commands: impl Iterator<Item = (Slot, &'a Request)>,
+    ) -> HashSet<ConversationKey> {
+        let wanted = |(slot, request): (Slot, &Request)| {
+            let id = Some(request.conversation()).filter(|id| !id.is_direct())?;
+            let is_known = self.conversations.peek(&id)?.slow_mode_left_ms(request.user(), 0).is_some();
+            (!is_known).then_some(ConversationKey { slot, id })
+        };
+        commands.filter_map(wanted).collect()
+    }
+
+    pub fn learn_last_messages(&mut self, id: ConversationId, sent_at_ms: HashMap<UserId, i64>) {
+        if let Some(conversation) = self.conversations.get_mut(&id) {
+            conversation.learn_last_messages(sent_at_ms);
+        }
     }
 
     /// The large groups of which all members must be known, because all are mentioned; the senders are known. Each once.

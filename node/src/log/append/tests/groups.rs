@@ -182,6 +182,7 @@ fn members_of_a_large_group_are_looked_up_when_they_matter() {
             newest: vec![position],
             members: Vec::new(),
             settings: Default::default(),
+            deleted_seq: Seq::ZERO,
         },
     );
     let request = Request::Append(Box::new(remove("r", ANA, &[BEA])));
@@ -223,6 +224,7 @@ fn the_last_owner_of_a_large_group_goes_when_it_is_known_who_follows() {
             newest: vec![position],
             members: Vec::new(),
             settings: Default::default(),
+            deleted_seq: Seq::ZERO,
         },
     );
     let key = |user| MemberKey { slot: SLOT, conversation: GROUP, user };

@@ -58,7 +58,14 @@ fn in_a_group_the_heir_joins_with_role_start_and_read_position_and_the_other_lea
 fn two_members_become_one_with_the_higher_role_and_read_position() {
     let mut lane = group();
     let (delivered, read) = (Seq::new(3), Seq::new(3));
-    lane.commit(vec![Request::Mark(Mark { conversation: GROUP, user: BEA, origin: None, delivered, read })]);
+    lane.commit(vec![Request::Mark(Mark {
+        conversation: GROUP,
+        user: BEA,
+        origin: None,
+        delivered,
+        read,
+        cleared: Seq::ZERO,
+    })]);
     let (entries, draft) = entries(&mut lane, hand_over(GROUP, "m", (ANA, BEA), 2));
     let bea = draft.batch.members.iter().find(|it| it.user == BEA).unwrap();
     assert_eq!((bea.role, draft.batch.conversations[0].members), (Role::Owner, 1));

@@ -1,8 +1,12 @@
 //! What a lane decides, without a store: a scripted log, and look-ups that are answered by hand.
 
+mod direct;
 mod groups;
 mod hand_overs;
+mod live;
 mod messages;
+mod past;
+mod rules;
 mod settings;
 mod standings;
 
@@ -38,7 +42,6 @@ fn log() -> Log {
         epoch: Epoch::new(7),
         last_entry: EventId::from_u128(0),
         mailbox_cursor: EventId::from_u128(0),
-        webhook_cursor: None,
     });
     log
 }
@@ -169,6 +172,7 @@ fn stored_direct(id: ConversationId, pair: DirectPair, last_seq: u64) -> StoredC
         newest: (1..=last_seq).rev().take(1).map(position).collect(),
         members: [pair.lo(), pair.hi()].map(stored_member).into(),
         settings: Default::default(),
+        deleted_seq: Seq::ZERO,
     }
 }
 
@@ -181,6 +185,7 @@ fn stored_member(user: UserId) -> crate::store::StoredMember {
         read_seq: Seq::ZERO,
         read_message_no: MessageNo::ZERO,
         blocks_peer: false,
+        past: Default::default(),
     }
 }
 

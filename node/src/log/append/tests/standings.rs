@@ -10,7 +10,7 @@ use crate::store::{PositionKey, StoredMember};
 
 fn mark(user: UserId, delivered: u64, read: u64) -> Request {
     let (delivered, read) = (Seq::new(delivered), Seq::new(read));
-    Request::Mark(Mark { conversation: direct(), user, origin: None, delivered, read })
+    Request::Mark(Mark { conversation: direct(), user, origin: None, delivered, read, cleared: Seq::ZERO })
 }
 
 fn block(user: UserId, peer: UserId, change: BlockChange) -> Request {
@@ -110,7 +110,14 @@ fn in_a_group_the_senders_of_what_was_read_are_told() {
     lane.made(append(GROUP, ANA, "m", message("one")));
     lane.made(append(GROUP, BEA, "m", message("two")));
     let mut read = |seq: u64| {
-        let mark = Mark { conversation: GROUP, user: EVE, origin: None, delivered: Seq::ZERO, read: Seq::new(seq) };
+        let mark = Mark {
+            conversation: GROUP,
+            user: EVE,
+            origin: None,
+            delivered: Seq::ZERO,
+            read: Seq::new(seq),
+            cleared: Seq::ZERO,
+        };
         let (_, draft) = lane.commit(vec![Request::Mark(mark)]);
         recipients(&draft.entries[&SLOT][0]).into_iter().map(|(user, _)| user).collect::<Vec<_>>()
     };

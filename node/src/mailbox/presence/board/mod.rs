@@ -210,6 +210,10 @@ impl<C: Copy + Eq + Hash> Board<C> {
         }
     }
 
+    pub fn is_online(&self, user: UserId) -> bool {
+        self.here.contains_key(&user)
+    }
+
     /// Time has passed.
     pub fn tick(&mut self, now: Now, effects: &mut Vec<Effect<C>>) {
         while let Some(&(until, user)) = self.leaving.front()

@@ -1,0 +1,88 @@
+//! The app's rules: closed conversations, slow mode, and silent and conditional messages.
+
+use serde_json::{Value, json};
+use tertulia_wire::{Open, cluster::Terms};
+
+use super::*;
+use crate::log::append::APP;
+
+fn set(sender: UserId, settings: Value) -> Append {
+    let change = serde_json::from_value(json!({ "settings": settings })).unwrap();
+    let authority = if sender == APP { Authority::App } else { Authority::Member };
+    Append { authority, ..append(GROUP, sender, &settings.to_string(), Action::Update(Open::new(change))) }
+}
+
+fn say(sender: UserId, text: &str) -> Append {
+    append(GROUP, sender, text, message(text))
+}
+
+fn say_if(sender: UserId, text: &str, last: u64) -> Append {
+    let terms = Terms { if_last_message_no: Some(MessageNo::new(last)), ..Terms::default() };
+    Append { terms: Open::new(terms), ..say(sender, text) }
+}
+
+fn group() -> Lane {
+    let mut lane = Lane::new();
+    lane.made(append(GROUP, ANA, "create", Action::Create { name: "us".into(), users: vec![BEA] }));
+    lane
+}
+
+fn together(lane: &mut Lane, appends: [Append; 2]) -> Vec<Decision> {
+    lane.commit(appends.map(|it| Request::Append(Box::new(it))).into()).0
+}
+
+#[test]
+fn only_the_back_end_closes_and_then_only_it_makes_events() {
+    let mut lane = group();
+    for settings in [json!({ "closed": true }), json!({ "closed_reason": "mine" }), json!({ "type": "official" })] {
+        assert!(matches!(lane.refusal(set(ANA, settings)), Refusal::NotAllowed(_)));
+    }
+    let before = event_of(&lane.made(say(ANA, "before"))).id;
+    lane.knows_message(GROUP, before, ANA, ANA, 2);
+    lane.made(set(APP, json!({ "closed": true, "open": true })));
+    let closed = Refusal::NotAllowed("the conversation is closed".into());
+    for action in
+        [message("after"), Action::Delete { message: before }, Action::Add { users: vec![EVE] }, Action::Leave]
+    {
+        assert_eq!(lane.refusal(append(GROUP, ANA, "after", action)), closed);
+    }
+    assert_eq!(lane.refusal(append(GROUP, EVE, "join", Action::Join { code: None })), closed);
+    assert_eq!(lane.refusal(say(EVE, "a stranger learns nothing")), Refusal::NotFound);
+    known(&lane.append(say(ANA, "before")).0);
+
+    lane.made(Append { authority: Authority::App, ..say(APP, "goodbye") });
+    lane.made(set(APP, json!({ "closed": false })));
+    lane.made(say(ANA, "after"));
+}
+
+#[test]
+fn slow_mode_counts_from_a_members_last_message_in_the_log_and_spares_admins() {
+    let mut lane = group();
+    lane.made(set(ANA, json!({ "slow_mode_s": 30 })));
+    assert_eq!(lane.append(say(BEA, "one")).0, Decision::Later);
+    lane.log.learn_last_messages(GROUP, [(BEA, NOW_MS - 29_000)].into());
+    assert_eq!(lane.refusal(say(BEA, "one")), Refusal::SlowMode { retry_after_ms: 1_000 });
+
+    lane.made(set(ANA, json!({ "slow_mode_s": 29 })));
+    assert_eq!(
+        together(&mut lane, [say(BEA, "one"), say(BEA, "two")]),
+        [Decision::Commit(Due::Event(0)), Decision::Refuse(Refusal::SlowMode { retry_after_ms: 29_000 })]
+    );
+    known(&lane.append(say(BEA, "one")).0);
+    lane.made(say(ANA, "one"));
+    lane.made(say(ANA, "two"));
+}
+
+#[test]
+fn of_two_conditional_messages_the_first_wins_and_a_silent_one_does_not_count() {
+    let mut lane = group();
+    lane.made(say(ANA, "who takes it?"));
+    let terms = Open::new(Terms { silent: true, ..Terms::default() });
+    let note = lane.made(Append { authority: Authority::App, terms, ..say(APP, "a note") });
+    assert_eq!((event_of(&note).message_no.get(), event_of(&note).is_silent()), (1, true));
+    assert_eq!(
+        together(&mut lane, [say_if(BEA, "me", 1), say_if(ANA, "me", 1)]),
+        [Decision::Commit(Due::Event(0)), Decision::Refuse(Refusal::ConditionFailed { message_no: MessageNo::new(2) })]
+    );
+    known(&lane.append(say_if(BEA, "me", 1)).0);
+}
