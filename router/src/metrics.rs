@@ -21,6 +21,7 @@ pub const ERASURES_REPEATED: &str = "tertulia_router_erasures_repeated_total";
 pub const JWKS_FETCHES: &str = "tertulia_router_jwks_fetches_total";
 pub const SANCTIONS: &str = "tertulia_router_sanctions_total";
 pub const SCREENED: &str = "tertulia_router_screened_total";
+pub const STRANGERS: &str = "tertulia_router_strangers_total";
 pub const HOOK_CALLS: &str = "tertulia_router_hook_calls_total";
 pub const HOOK_LATENCY: &str = "tertulia_router_hook_seconds";
 pub const MODERATION_WEBHOOKS_DROPPED: &str = "tertulia_router_moderation_webhooks_dropped_total";
@@ -35,6 +36,8 @@ pub const LIMITS_ALONE: &str = "tertulia_router_limits_alone_total";
 pub const ERRORS: &str = "tertulia_router_errors_total";
 pub const REST_REQUESTS: &str = "tertulia_router_rest_requests_total";
 pub const REST_LATENCY: &str = "tertulia_router_rest_latency_seconds";
+pub const FEED_RECORDS: &str = "tertulia_router_feed_records_total";
+pub const FEED_RESETS: &str = "tertulia_router_feed_resets_total";
 pub const HELD_BYTES: &str = "tertulia_router_held_bytes";
 pub const PUSHES: &str = "tertulia_router_pushes_total";
 pub const PUSHES_DROPPED: &str = "tertulia_router_pushes_dropped_total";
@@ -89,15 +92,18 @@ pub fn describe() {
         Unit::Seconds,
         "Time from receiving a REST request's headers to responding, by {method} and {path}"
     );
+    describe_counter!(FEED_RECORDS, "Records returned by the feed");
+    describe_counter!(FEED_RESETS, "Feed requests answered with a reset, after a restore or behind retention");
     describe_gauge!(HELD_BYTES, Unit::Bytes, "Total size of commands awaiting a reply");
     describe_counter!(PUSHES, "Pushes queued for sessions");
     describe_counter!(PUSHES_DROPPED, "Pushes dropped because a session's queue was full; the client must resync");
-    describe_counter!(EPHEMERAL_DROPPED, "Typing and presence updates dropped for slow clients, by {what}");
+    describe_counter!(EPHEMERAL_DROPPED, "Typing, presence, signals and deltas dropped for slow clients, by {what}");
     describe_counter!(PUSHES_UNREADABLE, "Events whose body this version cannot read");
     describe_counter!(
         RESYNCS,
         "Resync requests sent to sessions, by {reason}: overflow (slow client) or owner_changed"
     );
+    describe_counter!(STRANGERS, "Strangers left out of requests, by {approach}: look_up or reach");
     describe_counter!(SANCTIONS, "Sanctions, by {kind} and {change}: imposed or lifted");
     describe_counter!(
         SCREENED,

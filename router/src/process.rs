@@ -113,6 +113,7 @@ pub async fn start(
         device_owners,
         moderation,
         stored_texts: routes.stored_texts().clone(),
+        routes: routes.clone(),
         held,
         meter,
         traces: traces.clone(),

@@ -3,7 +3,7 @@
 use tertulia_runtime::config::Secret;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
-    client::{ErrorReply, Event, FileAttachment, HistoryPages, Reply},
+    client::{ConversationRow, ErrorReply, Event, FileAttachment, HistoryPages, Reply},
     limits::{ATTACHMENT_RECEIPT_BYTES, ATTACHMENTS_MAX, CONTENT_TYPE_BYTES},
 };
 
@@ -109,6 +109,7 @@ impl Receipts {
             Reply::HistoryPages(HistoryPages { pages }) => {
                 pages.iter_mut().flat_map(|page| &mut page.events).for_each(|event| self.add_to(event));
             }
+            Reply::SyncPage(page) => self.add_to_previews(&mut page.conversations),
             Reply::ThreadPage(page) => page.messages.iter_mut().for_each(|event| self.add_to(event)),
             Reply::Schedule(all) => {
                 all.messages.iter_mut().for_each(|it| self.add_to_files(all.sender_id, &mut it.message.attachments));
@@ -116,6 +117,10 @@ impl Receipts {
             Reply::Threads(list) => list.threads.iter_mut().for_each(|it| self.add_to(&mut it.message)),
             _ => {}
         }
+    }
+
+    pub fn add_to_previews(&self, rows: &mut [ConversationRow]) {
+        rows.iter_mut().filter_map(|row| row.preview.as_mut()?.last_message.as_mut()).for_each(|it| self.add_to(it));
     }
 
     /// Whether a forwarded message may name this file: only those who could read a message with it have its receipt.

@@ -7,11 +7,13 @@ use tertulia_wire::{
     MessageBody, Open,
     client::{
         Ack, BlockQuery, ClientEventKind, ConversationChange, CreateConversation, DeleteMessage, EditMessage,
-        ErrorReply, Event, EventHead, JoinConversation, KeepConversation, KeptConversation, LeaveConversation,
-        MembersChange, ReactToMessage, RenameConversation, Reply, RoleChange, SendMessage, SendTarget,
-        UpdateConversation, ValidSend,
+        ErrorCode, ErrorReply, Event, EventHead, JoinConversation, KeepConversation, KeptConversation,
+        LeaveConversation, MembersChange, ReactToMessage, RenameConversation, Reply, RoleChange, SendMessage,
+        SendTarget, UpdateConversation, ValidSend,
     },
-    cluster::{Action, Answer, Append, Appended, Block, BlockChange, Call, Keep, OPEN_FIELDS, Terms},
+    cluster::{
+        APP_RULES, Action, Answer, Append, Appended, Authority, Block, BlockChange, Call, Keep, OPEN_FIELDS, Terms,
+    },
     decode_message, encode_message,
 };
 
@@ -149,23 +151,31 @@ pub(super) fn message(
     receipts: Option<&Receipts>,
     command: SendMessage,
 ) -> Result<(Append, MessageBody), ErrorReply> {
+    let SendMessage { silent, if_last_message_no, .. } = command;
+    if silent && caller.authority != Authority::App {
+        return Err(ErrorReply::new(ErrorCode::Forbidden, "only the app's back end sends `silent` messages"));
+    }
     let valid = validate(caller, receipts, command)?;
+    let mut terms = terms(&valid.body, valid.thread);
+    if silent || if_last_message_no.is_some() {
+        terms.change(|it| (it.level, it.silent, it.if_last_message_no) = (APP_RULES, silent, if_last_message_no));
+    }
     let (conversation, direct_peer) = match valid.target {
         SendTarget::Conversation(conversation) => (conversation, None),
         SendTarget::User(peer) => (DirectPair::new(caller.user, peer).conversation_id(), Some(peer)),
     };
     let action = Action::Message { body: encode_message(&valid.body) };
-    let append = Append {
-        direct_peer,
-        terms: terms(&valid.body, valid.thread),
-        ..append(caller, conversation, valid.temp_id, action)
-    };
+    let append = Append { direct_peer, terms, ..append(caller, conversation, valid.temp_id, action) };
     Ok((append, valid.body))
 }
 
 pub(super) fn edit(caller: &Caller, receipts: Option<&Receipts>, command: EditMessage) -> Result<Planned, ErrorReply> {
     let EditMessage { conversation_id, message_id: message, .. } = command;
-    let ValidSend { body, temp_id, .. } = validate(caller, receipts, command.into_message())?;
+    let ValidSend { body, temp_id, .. } = match (caller.authority, receipts) {
+        // The message may be another sender's, so its files need their proof.
+        (Authority::App, Some(receipts)) => validate_seen(receipts, command.into_message())?,
+        _ => validate(caller, receipts, command.into_message())?,
+    };
     let action = Action::Edit { message, body: encode_message(&body) };
     let append = Append { terms: terms(&body, None), ..append(caller, conversation_id, temp_id, action) };
     Ok(Planned::Ordered(Ordered::Event { append, body: None }))
@@ -178,6 +188,10 @@ fn validate(caller: &Caller, receipts: Option<&Receipts>, message: SendMessage) 
         receipts.check(caller.user, &message.attachments)?;
         return message.validate();
     }
+    validate_seen(receipts, message)
+}
+
+fn validate_seen(receipts: &Receipts, message: SendMessage) -> Result<ValidSend, ErrorReply> {
     let files = message.attachments.clone();
     let mut valid = message.validate()?;
     for (file, stored) in files.into_iter().zip(&mut valid.body.attachments) {
@@ -208,7 +222,12 @@ pub(super) fn create(caller: &Caller, command: CreateConversation) -> Result<Pla
     command.validate()?;
     let conversation = command.conversation_id.unwrap_or_else(|| derived_group_id(caller.user, &command.temp_id));
     let action = Action::Create { name: command.name, users: command.user_ids };
-    Ok(event(caller, conversation, command.temp_id, action))
+    let settings = Open::new(command.settings.unwrap_or_default());
+    let mut append = append(caller, conversation, command.temp_id, action);
+    if !settings.is_empty() {
+        append.terms = Open::new(Terms { level: APP_RULES, settings, ..Terms::default() });
+    }
+    Ok(Planned::Ordered(Ordered::Event { append, body: None }))
 }
 
 pub(super) fn rename(caller: &Caller, command: RenameConversation) -> Result<Planned, ErrorReply> {

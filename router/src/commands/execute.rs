@@ -8,14 +8,14 @@ use tertulia_shard_map::UserId;
 use tertulia_wire::{
     Trace,
     client::{Command, Reply},
-    cluster::{Answer, Call, HistoryBatchRead, HistoryFrom, ProfileRecord, Reader},
+    cluster::{Answer, Approach, Call, HistoryBatchRead, HistoryFrom, ProfileRecord, Reader, StrangersRead},
     limits::HISTORY_PAGE_BYTES,
 };
 use tokio::time::Instant;
 
 use super::{
     Asked, Caller, Failure, Outcome, Planned, Query, Routed, TYPING_DEADLINE, Work, plan, plan::not_expected,
-    steps::Steps,
+    steps::Steps, strangers::strangers,
 };
 use crate::{
     attachments::Receipts,
@@ -99,6 +99,7 @@ async fn run(
             (Reply::Ok, None)
         }
         Planned::Query(Query { work, asked }) => {
+            let work = work.without_strangers(&asked, screen);
             let (outcome, left) = carry_out(routes, limits, &screened(work), deadline, trace).await;
             (asked.reply(outcome), left)
         }
@@ -133,6 +134,25 @@ pub async fn carry_out(
             (Box::pin(screened.carry_out(&Steps { routes, deadline, trace })).await, left)
         }
         Work::Profiles(users) => (profiles(routes, users, deadline, trace).await, None),
+        Work::Barred(error) => (Outcome::Failed(Failure::Stopped(error.clone())), None),
+        Work::List { reader, work } => {
+            match admit(limits, Deed::read(*reader).filter(|deed| limits.counts(*deed))).await {
+                Ok(left) => (Box::pin(Steps { routes, deadline, trace }.list(*reader, work)).await, left),
+                Err(limited) => (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
+            }
+        }
+        Work::KnownProfiles { reader, users } => {
+            let left = match admit(limits, Deed::read(Reader::Member(*reader)).filter(|it| limits.counts(*it))).await {
+                Ok(left) => left,
+                Err(limited) => return (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
+            };
+            let read = StrangersRead { user: *reader, others: users.clone(), approach: Approach::LookUp };
+            let known: Vec<UserId> = match Box::pin(strangers(routes, read, deadline, trace)).await {
+                Ok(strangers) => users.iter().copied().filter(|user| !strangers.contains(user)).collect(),
+                Err(failure) => return (Outcome::Failed(failure), left),
+            };
+            (profiles(routes, &known, deadline, trace).await, left)
+        }
         Work::Texts(users) => {
             let fetched = Box::pin(routes.fetch_texts(users, trace)).await;
             (fetched.map_or_else(Outcome::from, |()| Outcome::Answered(Answer::UserTexts(Vec::new()))), None)

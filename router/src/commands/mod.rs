@@ -8,6 +8,8 @@
 
 mod event;
 mod execute;
+mod lists;
+mod live;
 mod outcome;
 mod plan;
 mod query;
@@ -16,6 +18,7 @@ mod reply;
 mod schedule;
 mod screened;
 mod steps;
+mod strangers;
 #[cfg(test)]
 mod tests;
 
@@ -33,6 +36,8 @@ pub use self::{
     reply::{Asked, conversation_row, presence_state, profile},
     schedule::listed as schedule_of,
     screened::Screened,
+    steps::Steps,
+    strangers::strangers,
 };
 
 /// Typing that has not reached its owner by then is not interesting any more.

@@ -7,7 +7,7 @@ use tertulia_wire::{
     cluster::{Call, HistoryFrom, Mark, Reader, Typing},
 };
 
-use super::{Asked, Caller, Ordered, Screened, event, query, schedule};
+use super::{Asked, Caller, Ordered, Screened, event, lists::ListWork, live, query, schedule};
 use crate::attachments::Receipts;
 
 /// What a command asks for, by how it may be carried out.
@@ -46,8 +46,20 @@ pub enum Work {
     Call(Routed),
     /// A write that moderation changes, stops, or has yet to ask about.
     Screened(Box<Screened>),
+    /// A signal or a delta that a sanction forbids. No owner is called.
+    Barred(Box<ErrorReply>),
+    /// Answered with the whole reply, as a relayed command is.
+    List {
+        reader: Reader,
+        work: Box<ListWork>,
+    },
     /// Profiles of users in any slots, answered as one `Answer::Profiles`.
     Profiles(Vec<UserId>),
+    /// The same, without those who are strangers to the reader.
+    KnownProfiles {
+        reader: UserId,
+        users: Vec<UserId>,
+    },
     /// Fetches the texts of these users' ids, for this router to remember. Answered as an empty `Answer::UserTexts`.
     Texts(Vec<UserId>),
     /// History of conversations in any slots, answered as one `Answer::HistoryBatch` from the owners that answered.
@@ -81,9 +93,16 @@ pub fn plan(caller: &Caller, receipts: Option<&Receipts>, command: Command) -> R
         Command::Delivered(it) => query::delivered(caller, &it),
         Command::Read(it) => query::read(caller, &it),
         Command::Typing(it) => Ok(query::typing(caller, &it)),
+        Command::Signal(it) => live::signal(caller, it),
+        Command::AppendStream(it) => live::append(caller, it),
+        Command::CancelStream(it) => live::cancel(caller, it),
+        Command::Streams(it) => Ok(live::list(caller, &it)),
         Command::Conversation(it) => Ok(query::conversation(caller, &it)),
         Command::Members(it) => query::members(caller, &it),
         Command::Sync(it) => query::sync(caller, &it),
+        Command::Badge(_) => Ok(ListWork::Badge(caller.user).planned(caller)),
+        Command::Reactions(it) => Ok(ListWork::reactions(caller, it)?.planned(caller)),
+        Command::Online(it) => Ok(ListWork::Online(it.conversation_id).planned(caller)),
         Command::History(it) => query::history(caller, &it),
         Command::HistoryBatch(it) => query::history_batch(caller, &it),
         Command::Thread(it) => query::thread(caller, &it),

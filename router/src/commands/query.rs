@@ -14,7 +14,7 @@ use tertulia_wire::{
     },
 };
 
-use super::{Asked, Caller, Planned, Query, Routed, Work, plan::not_expected};
+use super::{Asked, Caller, Planned, Query, Routed, Work, lists::ListWork, plan::not_expected};
 
 pub(super) fn delivered(caller: &Caller, command: &client::Mark) -> Result<Planned, ErrorReply> {
     mark(caller, command, command.seq, Seq::ZERO)
@@ -28,7 +28,14 @@ pub(super) fn read(caller: &Caller, command: &client::Mark) -> Result<Planned, E
 fn mark(caller: &Caller, command: &client::Mark, delivered: Seq, read: Seq) -> Result<Planned, ErrorReply> {
     command.validate()?;
     let conversation = command.conversation_id;
-    Ok(Planned::Mark(Mark { conversation, user: caller.user, origin: caller.session, delivered, read }))
+    Ok(Planned::Mark(Mark {
+        conversation,
+        user: caller.user,
+        origin: caller.session,
+        delivered,
+        read,
+        cleared: Seq::ZERO,
+    }))
 }
 
 pub(super) fn typing(caller: &Caller, command: &SetTyping) -> Planned {
@@ -53,6 +60,9 @@ pub(super) fn members(caller: &Caller, command: &MembersQuery) -> Result<Planned
 pub(super) fn sync(caller: &Caller, command: &SyncQuery) -> Result<Planned, ErrorReply> {
     let valid = command.validate()?;
     let read = SyncRead { user: caller.user, after: valid.rev, limit: valid.limit };
+    if command.previews {
+        return Ok(ListWork::Sync(read).planned(caller));
+    }
     Ok(call(Key::User(caller.user), Call::Sync(read), Asked::Sync))
 }
 

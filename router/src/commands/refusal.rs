@@ -28,10 +28,15 @@ fn refused(refusal: Refusal) -> ErrorReply {
         Refusal::Conflict => "this id was already used with a different payload or for another group",
         Refusal::Blocked => "one of the two users has blocked the other",
         Refusal::Withheld => "this action is currently not allowed",
+        Refusal::StreamGap => "the server lacks the text before `offset`; send the whole text at offset 0",
         Refusal::NotAllowed(why) | Refusal::NoChange(why) | Refusal::LimitReached(why) | Refusal::Invalid(why) => why,
         Refusal::Overloaded { retry_after_ms } => {
             return overloaded("a server queue is full; retry later", *retry_after_ms);
         }
+        Refusal::SlowMode { retry_after_ms } => {
+            return ErrorReply::new(refusal.code(), refusal.to_string()).with_retry_after_ms(*retry_after_ms);
+        }
+        Refusal::ConditionFailed { .. } => &refusal.to_string(),
         _ if refusal.is_transient() => "the shard is temporarily unavailable; try again",
         _ => return internal(),
     };

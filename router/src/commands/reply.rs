@@ -5,8 +5,8 @@ use tertulia_wire::{
     EventRecord,
     client::{
         BlockList, ConversationInfo, ConversationKind, ConversationRow, Event, HistoryPage, HistoryPages, Marked,
-        Member, MemberPage, PresenceList, PresenceState, Profile, ProfileFields, ProfileList, Reply, SyncPage,
-        ThreadList, ThreadPage, ThreadSummary, WhoAddsMe,
+        Member, MemberPage, PresenceList, PresenceState, Profile, ProfileFields, ProfileList, Reply, StreamList,
+        SyncPage, ThreadList, ThreadPage, ThreadSummary, WhoAddsMe,
     },
     cluster::{
         Answer, ConversationRecord, ConversationView, GroupSize, HistoryEvents, InboxRow, MemberRecord, MembersPage,
@@ -39,6 +39,9 @@ pub enum Asked {
     Blocks,
     Presence(Vec<UserId>),
     NoPresence,
+    /// A signal, or a change to a stream.
+    Live,
+    Streams,
     Relayed,
     /// The texts of the user ids in this reply.
     Texts(Box<Reply>),
@@ -57,6 +60,8 @@ impl Asked {
                 Reply::Marked(Marked { conversation_id, delivered_seq: marked.delivered, read_seq: marked.read })
             }
             (Self::NoPresence, Answer::UnwatchPresence) => Reply::Ok,
+            (Self::Live, Answer::Live) => Reply::Ok,
+            (Self::Streams, Answer::Streams(streams)) => Reply::Streams(StreamList { streams }),
             (Self::Conversation { conversation, reader }, Answer::Conversation(record)) => {
                 Reply::Conversation(conversation_info(conversation, reader, record))
             }
@@ -139,20 +144,29 @@ fn member_page(conversation_id: ConversationId, page: MembersPage) -> MemberPage
     MemberPage { conversation_id, members: page.members.into_iter().map(member).collect(), has_more: page.has_more }
 }
 
-fn sync_page(rows: SyncRows) -> SyncPage {
+pub(super) fn sync_page(rows: SyncRows) -> SyncPage {
     SyncPage {
         conversations: rows.rows.into_iter().map(conversation_row).collect(),
         rev: rows.rev,
         has_more: rows.has_more,
         reset: rows.reset,
         unread_total: rows.unread_total,
+        badge: None,
     }
 }
 
 /// A mailbox's row as clients see it.
 pub fn conversation_row(row: InboxRow) -> ConversationRow {
     let kind = if row.peer.is_some() { ConversationKind::Direct } else { group_kind(row.size) };
-    let RowFields { settings_seq, kept, decides_mute: _, sent_on_behalf: _ } = row.fields.value();
+    let RowFields {
+        settings_seq,
+        kept,
+        deleted_seq,
+        decides_mute: _,
+        has_key: _,
+        hides_presence: _,
+        sent_on_behalf: _,
+    } = row.fields.value();
     ConversationRow {
         unread: row.unread(),
         conversation_id: row.conversation,
@@ -161,6 +175,7 @@ pub fn conversation_row(row: InboxRow) -> ConversationRow {
         name: row.name,
         joined_seq: row.joined_seq,
         left_seq: row.left_seq,
+        deleted_seq,
         last_seq: row.last_seq,
         last_event_id: row.last_event_id,
         last_at_ms: row.last_at_ms,
@@ -170,10 +185,11 @@ pub fn conversation_row(row: InboxRow) -> ConversationRow {
         others_read_seq: row.others_read_seq,
         settings_seq,
         kept,
+        preview: None,
     }
 }
 
-fn shown(record: &EventRecord) -> Event {
+pub(super) fn shown(record: &EventRecord) -> Event {
     let (event, unreadable) = Event::of_record(record);
     if let Some(error) = unreadable {
         tracing::warn!(conversation_id = %record.conversation, event = %event.id, %error, "failed to decode a stored event");

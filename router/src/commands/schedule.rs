@@ -46,6 +46,7 @@ fn shown(ScheduledAppend { append, send_at_ms, failed }: ScheduledAppend) -> Sch
         conversation_id: append.direct_peer.is_none().then_some(append.conversation),
         to: append.direct_peer,
         thread: append.thread(),
+        if_last_message_no: append.terms.get().and_then(|terms| terms.if_last_message_no),
         temp_id: append.temp_id,
         ..body.map(SendMessage::from).unwrap_or_default()
     };

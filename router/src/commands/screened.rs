@@ -9,14 +9,18 @@ use tertulia_shard_map::EventId;
 use tertulia_wire::{
     MessageBody, ScreenedMessage, WebhookJob,
     client::{ErrorCode, ErrorReply, Moderation, ModerationKind},
-    cluster::{Action, Answer, Append, Call, Refusal, ReportAnswer, ReportCall, SAFETY, ScheduleChange, Treatment},
+    cluster::{
+        Action, Answer, Append, Approach, Call, Refusal, ReportAnswer, ReportCall, SAFETY, ScheduleChange,
+        StrangersRead, Treatment,
+    },
     decode_message, encode_message,
     reports::ReportOutcome,
 };
 
 use super::{
     Failure, Outcome, Routed, Work,
-    steps::{OTHER_ANSWER, Steps},
+    steps::{OTHER_ANSWER, Steps, newcomers},
+    strangers::strangers,
 };
 use crate::{
     limits::{self, Deed},
@@ -38,7 +42,13 @@ pub struct Screened {
 impl Work {
     /// The same work, past moderation if it writes.
     #[must_use]
-    pub fn screened(self, screen: Screen<'_>) -> Self {
+    pub fn screened(mut self, screen: Screen<'_>) -> Self {
+        if let Self::Call(Routed { call: Call::Live(live), .. }) = &mut self {
+            match screen.hides(live) {
+                Ok(is_private) => live.is_private = is_private,
+                Err(error) => return Self::Barred(Box::new(error)),
+            }
+        }
         let (append, send_at_ms) = match &self {
             Self::Call(Routed { call: Call::Append(append), .. }) => (&**append, None),
             Self::Call(Routed { call: Call::ChangeSchedule(change), .. }) => match &**change {
@@ -70,6 +80,14 @@ impl Screened {
         let mut append = self.append.clone();
         if !self.finding.former_ids.is_empty() {
             append.terms.change(|terms| terms.former_ids.clone_from(&self.finding.former_ids));
+        }
+        if !self.finding.moderation.conversations().users_open_direct && !newcomers(&append).is_empty() {
+            let read =
+                StrangersRead { user: append.sender, others: newcomers(&append).to_vec(), approach: Approach::Reach };
+            match strangers(steps.routes, read, steps.deadline, steps.trace).await {
+                Ok(strangers) => append.terms.change(|terms| terms.unwilling = strangers),
+                Err(failure) => return Outcome::Failed(failure),
+            }
         }
         if let Some(masked) = &masked {
             append.mask(encode_message(&masked.body));

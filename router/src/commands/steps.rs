@@ -7,7 +7,7 @@ use tertulia_wire::{
     Open, Trace,
     client::{Invitation, KeptChange, WhoAddsMe},
     cluster::{
-        Action, Answer, Append, Authority, Call, ConversationRead, Keep, Mute, OPEN_FIELDS, Reader, Refusal,
+        Action, Answer, Append, Authority, Call, ConversationRead, Keep, Mark, Mute, OPEN_FIELDS, Reader, Refusal,
         ScheduleChange, SetNotifications, ThreadRead, ThreadsRead, WhoAdds, WhoAddsRead,
     },
     sanctions::Writing,
@@ -34,7 +34,7 @@ pub(super) fn invitation_code(append: &Append) -> Option<&str> {
 }
 
 /// Each step is held and retried until the one `deadline`, and is harmless to repeat.
-pub(super) struct Steps<'a> {
+pub struct Steps<'a> {
     pub routes: &'a Routes,
     pub deadline: Instant,
     pub trace: Option<Trace>,
@@ -75,7 +75,7 @@ impl Steps<'_> {
         // A command that needs the level is held until the cluster has it.
         if self.routes.level().max(append.action.level()) >= OPEN_FIELDS {
             let unwilling = self.unwilling(append.sender, newcomers(&append)).await?;
-            append.terms.change(|terms| terms.unwilling = unwilling);
+            append.terms.change(|terms| terms.unwilling.extend(unwilling));
         }
         self.ask(Key::Conversation(append.conversation), &Call::Append(append)).await
     }
@@ -138,6 +138,14 @@ impl Steps<'_> {
     /// The row of a conversation follows its first event: for a member it is waited for.
     async fn keep(&self, keep: Keep) -> Result<Answer, Failure> {
         let Keep { user, conversation, .. } = keep;
+        // The conversation's owner withholds what is cleared, and the row tells the devices. A former member has only the row.
+        if let Some(cleared) = keep.change.get().and_then(|it| it.cleared_seq).filter(|seq| seq.get() > 0) {
+            let mark = Mark { conversation, user, origin: None, delivered: cleared, read: cleared, cleared };
+            match self.ask(Key::Conversation(conversation), &Call::Mark(mark)).await {
+                Ok(_) | Err(Failure::Refused(Refusal::NotFound)) => {}
+                Err(failure) => return Err(failure),
+            }
+        }
         let membership = Call::Conversation(ConversationRead { conversation, reader: Reader::Member(user) });
         let (call, mut failures) = (Call::Keep(Box::new(keep)), 0);
         loop {

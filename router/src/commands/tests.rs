@@ -96,6 +96,7 @@ fn commands_that_make_an_event_become_its_action() {
         temp_id: temp_id.clone(),
         name: name.clone(),
         user_ids: vec![OTHER],
+        settings: None,
     };
     assert_eq!(action(Command::Create(create)), Action::Create { name: name.clone(), users: vec![OTHER] });
     let rename = RenameConversation { conversation_id, temp_id: temp_id.clone(), name: name.clone() };
@@ -124,7 +125,13 @@ fn a_message_to_a_user_names_the_derived_conversation() {
 
 #[test]
 fn a_group_without_an_id_gets_the_same_one_at_every_retry() {
-    let create = CreateConversation { conversation_id: None, temp_id: "t".into(), name: "us".into(), user_ids: vec![] };
+    let create = CreateConversation {
+        conversation_id: None,
+        temp_id: "t".into(),
+        name: "us".into(),
+        user_ids: vec![],
+        settings: None,
+    };
     let Planned::Ordered(ordered) = planned(Command::Create(create)) else { panic!() };
     assert_eq!(ordered.conversation(), derived_group_id(ME, "t"));
 }
@@ -177,6 +184,7 @@ fn marks_say_what_they_raise() {
         origin: Some(SESSION),
         delivered: Seq::new(delivered),
         read: Seq::new(read),
+        cleared: Seq::ZERO,
     };
     let command = client::Mark { conversation_id: GROUP, seq: Seq::new(7) };
     assert_eq!(planned(Command::Delivered(command.clone())), Planned::Mark(mark(7, 0)));
@@ -207,7 +215,7 @@ fn queries_go_to_the_owner_of_what_they_ask_about() {
         assert_eq!((key, call), (of_group, Call::History(read)));
     }
 
-    let (key, call, _) = query(Command::Sync(SyncQuery { rev: Rev::new(3), limit: Some(2) }));
+    let (key, call, _) = query(Command::Sync(SyncQuery { rev: Rev::new(3), limit: Some(2), previews: false }));
     assert_eq!((key, call), (of_me, Call::Sync(SyncRead { user: ME, after: Rev::new(3), limit: 2 })));
 
     let (key, call, _) = query(Command::Blocks(ListBlocks { after: None, limit: Some(5) }));
@@ -257,7 +265,7 @@ fn what_is_beyond_a_limit_is_not_planned() {
         Command::Send(SendMessage { temp_id: String::new(), ..send() }),
         Command::AddMembers(members_change(vec![])),
         Command::RemoveMembers(members_change(vec![OTHER; 1001])),
-        Command::Sync(SyncQuery { rev: Rev::ZERO, limit: Some(0) }),
+        Command::Sync(SyncQuery { rev: Rev::ZERO, limit: Some(0), previews: false }),
         Command::Members(MembersQuery { conversation_id: GROUP, after: None, limit: Some(501) }),
         Command::Blocks(ListBlocks { after: None, limit: Some(501) }),
         Command::Profiles(ProfileQuery { user_ids: vec![] }),

@@ -6,7 +6,7 @@ use tertulia_shard_map::{SignInId, UserId};
 use tertulia_wire::{
     EventKind,
     client::RateClass,
-    cluster::{Append, Authority, Call, Reader, ScheduleChange},
+    cluster::{Append, Authority, Call, LiveAction, Reader, ScheduleChange},
 };
 
 use crate::origin::Origin;
@@ -34,6 +34,8 @@ pub enum Action {
     Read,
     /// `search:messages`
     Search,
+    /// `signal:send`, `stream:cancel`, and `stream:append` after offset 0
+    Signal,
     /// `report:create`
     Report,
     /// A request over HTTP, or the handshake of a session
@@ -54,6 +56,7 @@ impl Action {
             Self::Keys => "keys",
             Self::Read => "reads",
             Self::Search => "searches",
+            Self::Signal => "signals",
             Self::Report => "reports",
             Self::Request => "requests_per_address",
         }
@@ -126,6 +129,13 @@ impl Deed {
             Call::Thread(read) => return Self::read(read.history.reader),
             Call::Threads(read) => (read.user, Action::Read),
             Call::Schedule { user, .. } => (*user, Action::Read),
+            Call::Live(live) => match &live.action {
+                _ if live.authority == Authority::App => return None,
+                LiveAction::List => (live.user, Action::Read),
+                // It looks like a new message to its readers.
+                LiveAction::Append(part) if part.offset == 0 => (live.user, Action::Send),
+                _ => (live.user, Action::Signal),
+            },
             Call::ChangeSchedule(change) => match **change {
                 ScheduleChange::Set { .. } => (change.user(), Action::Send),
                 ScheduleChange::Cancel { user, .. } => (user, Action::Change),
@@ -157,9 +167,11 @@ impl Deed {
             | Call::Status
             | Call::Load
             | Call::Moves
+            | Call::Feed(_)
             | Call::Mark(_)
             | Call::Typing(_)
             | Call::HistoryBatch(_)
+            | Call::List(_)
             | Call::Attach(_)
             | Call::Detach { .. }
             | Call::Profiles { .. }
@@ -168,6 +180,7 @@ impl Deed {
             | Call::Devices { .. }
             | Call::NotificationSettings { .. }
             | Call::Notification(_)
+            | Call::CheckUnread(_)
             | Call::Reports(_)
             | Call::ReadKeys(_)
             | Call::WriteKeys(_)
@@ -177,6 +190,7 @@ impl Deed {
             | Call::Deliver(_)
             | Call::Personal(_)
             | Call::DeliverTyping(_)
+            | Call::DeliverLive(_)
             | Call::Retention(_)
             | Call::Interest(_)
             | Call::Announce(_)
@@ -184,6 +198,7 @@ impl Deed {
             | Call::Heartbeat { .. }
             | Call::Audit(_)
             | Call::Introduce(_)
+            | Call::Strangers(_)
             | Call::HasWritten { .. }
             | Call::StoreUserTexts { .. }
             | Call::UserTexts { .. }

@@ -168,6 +168,7 @@ impl Inner {
             Action::Keys => limits.keys,
             Action::Read => limits.reads,
             Action::Search => limits.searches,
+            Action::Signal => limits.signals,
             Action::Report => limits.reports,
             Action::Request => limits.requests_per_address,
         };

@@ -3,6 +3,7 @@
 use std::{cmp::Reverse, io, path::Path, sync::Arc};
 
 use tertulia_connect::RedisClient;
+use tertulia_queue::{BestEffort, WebhookQueues};
 use tertulia_runtime::{
     config::{Config, ListAction, ModerationConfig, NewUsersConfig, Unusable},
     reload,
@@ -11,7 +12,6 @@ use tertulia_runtime::{
 
 use super::{
     Inner, Screener,
-    announcer::Announcer,
     hook::Hook,
     list_file,
     lists::{List, doubt_about_pattern, doubt_about_word},
@@ -26,6 +26,7 @@ pub(super) struct Rules {
     pub lists: Vec<NamedList>,
     pub new_users: NewUsersConfig,
     pub hook: Option<Arc<Hook>>,
+    pub hides_user_streams: bool,
 }
 
 pub(super) struct NamedList {
@@ -50,15 +51,15 @@ impl Rules {
             lists.push(NamedList { rule: format!("list:{name}"), action: it.action, reason: it.reason.clone(), list });
         }
         lists.sort_by_key(|it| Reverse(it.action));
-        Ok(Self { lists, new_users: config.new_users, hook })
+        Ok(Self { lists, new_users: config.new_users, hook, hides_user_streams: config.hide_user_streams })
     }
 }
 
 /// Fails if the rules cannot be used. A later mistake leaves the old rules in force.
 pub fn start(config: &Config, redis: RedisClient, supervisor: &Supervisor) -> Result<Screener, Unusable> {
     config.require_secrets("moderation")?;
-    let moderation =
-        Screener(Arc::new(Inner { announcer: Announcer::start(config, redis, supervisor), ..Inner::default() }));
+    let webhooks = BestEffort::start(WebhookQueues::new(config, &redis), supervisor);
+    let moderation = Screener(Arc::new(Inner { webhooks, conversations: config.conversations, ..Inner::default() }));
     let mut loader = Loader { moderation: moderation.clone(), loaded: ModerationConfig::default() };
     loader.load(&config.moderation)?;
     reload::follow(config, "moderation", supervisor, move |config| loader.load(&config.moderation));

@@ -4,14 +4,13 @@
 //! - `screen`: the decision on one write, as far as it needs no IO
 //! - `lists`, `text`: finding and masking words and patterns
 //! - `hook`: asking the app's back end
-//! - `load`, `list_file`, `announcer`: the rules from `[moderation]`, again at each change; webhooks
+//! - `load`, `list_file`: the rules from `[moderation]`, again at each change
 //!
 //! Invariants: without rules and sanctions a write costs three comparisons here. The app's back end is never screened. What users wrote
 //! is never logged.
 //!
 //! Not here: carrying a decision out (`commands::screened`).
 
-mod announcer;
 mod hook;
 mod list_file;
 mod lists;
@@ -28,10 +27,11 @@ use std::{
     },
 };
 
-use tertulia_runtime::reload::Live;
+use tertulia_queue::BestEffort;
+use tertulia_runtime::{config::ConversationsConfig, reload::Live};
 use tertulia_wire::WebhookJob;
 
-use self::{announcer::Announcer, load::Rules};
+use self::load::Rules;
 pub use self::{
     hook::{HookVerdict, Question},
     load::start,
@@ -48,7 +48,8 @@ struct Inner {
     /// Spares a write the lock of `rules`.
     has_rules: AtomicBool,
     rules: Live<Rules>,
-    announcer: Announcer,
+    conversations: ConversationsConfig,
+    webhooks: BestEffort,
 }
 
 impl Screener {
@@ -59,7 +60,13 @@ impl Screener {
 
     /// Has a webhook sent, if its event is enabled. Never waits.
     pub fn announce(&self, job: WebhookJob) {
-        self.0.announcer.announce(&job);
+        if !self.0.webhooks.send(job) {
+            metrics::counter!(crate::metrics::MODERATION_WEBHOOKS_DROPPED).increment(1);
+        }
+    }
+
+    pub fn conversations(&self) -> ConversationsConfig {
+        self.0.conversations
     }
 
     fn has_rules(&self) -> bool {

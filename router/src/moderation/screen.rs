@@ -9,7 +9,7 @@ use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
     MessageBody, ReactionChange, Trace,
     client::{ErrorCode, ErrorReply, Moderation, ModerationKind},
-    cluster::{Action, Append},
+    cluster::{Action, Append, LiveAction, LiveCall},
     decode_message,
     sanctions::Writing,
 };
@@ -77,11 +77,35 @@ impl Screen<'_> {
         self.restraints.writing(conversation, self.now_ms) == Writing::Free
     }
 
+    /// Whether only its sender may see a signal or a delta. Rules judge whole messages, so a stream is hidden if any
+    /// rule applies to its message.
+    pub fn hides(&self, live: &LiveCall) -> Result<bool, ErrorReply> {
+        match (&live.action, self.restraints.writing(live.conversation, self.now_ms)) {
+            (LiveAction::List, _) => Ok(false),
+            (_, Writing::Barred(sanction)) => Err(sanction.error()),
+            (LiveAction::Append(_), Writing::Free) => {
+                let rules = self.moderation.0.rules.get();
+                let is_new = self.restraints.new_until_ms(rules.new_users.period_ms, self.now_ms).is_some();
+                Ok(is_new || rules.hides_user_streams || rules.hook.is_some() || !rules.lists.is_empty())
+            }
+            (_, writing) => Ok(writing != Writing::Free),
+        }
+    }
+
+    pub fn hides_strangers(&self) -> bool {
+        !self.moderation.conversations().users_open_direct
+    }
+
+    fn may_add_strangers(&self, append: &Append) -> bool {
+        self.hides_strangers() && matches!(append.action, Action::Create { .. } | Action::Add { .. })
+    }
+
     /// `None` for what goes its usual way.
     #[inline]
     pub fn examine(&self, append: &Append) -> Option<Box<Finding>> {
         let is_special = self.moderation.has_rules()
             || self.restraints.has_sanctions()
+            || self.may_add_strangers(append)
             || !self.restraints.former_ids(&append.action).is_empty();
         if is_special { self.examine_closely(append) } else { None }
     }
@@ -123,17 +147,34 @@ impl Screen<'_> {
             (Action::Create { .. } | Action::Add { .. }, _) if new_until_ms.is_some() && !rules.new_users.groups => {
                 finding.stop = Some(refuse_new_user(new_until_ms));
             }
-            (Action::Create { name, .. } | Action::Rename { name }, _) => finding.stop = refuse_any(&rules, [name]),
+            (Action::Create { name, .. } | Action::Rename { name }, _) => {
+                let description = append.first_settings().and_then(|it| it.description.as_ref());
+                finding.stop = refuse_any(&rules, [name].into_iter().chain(description));
+            }
             (Action::Update(change), _) => {
                 let change = change.value();
                 let description = change.settings.as_ref().and_then(|it| it.description.as_ref());
                 finding.stop = refuse_any(&rules, change.name.iter().chain(description));
             }
-            (Action::Add { .. } | Action::Remove { .. } | Action::SetRole { .. } | Action::HandOver(_), _) => {}
+            (
+                Action::Add { .. }
+                | Action::Remove { .. }
+                | Action::SetRole { .. }
+                | Action::HandOver(_)
+                | Action::OpenDirect(_)
+                | Action::DeleteConversation,
+                _,
+            ) => {}
         }
         let Finding { stop, masked, is_shadowed, is_new_user, asks_hook, former_ids, .. } = &finding;
-        (stop.is_some() || masked.is_some() || *is_shadowed || *is_new_user || *asks_hook || !former_ids.is_empty())
-            .then(|| Box::new(finding))
+        (stop.is_some()
+            || masked.is_some()
+            || *is_shadowed
+            || *is_new_user
+            || *asks_hook
+            || !former_ids.is_empty()
+            || self.may_add_strangers(append))
+        .then(|| Box::new(finding))
     }
 }
 

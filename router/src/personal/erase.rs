@@ -84,7 +84,9 @@ impl Attempt {
         }
         self.count(
             removed::DEAD_LETTERS,
-            redis::drop_dead_letters(&means.redis, user).await.context("failed to delete dead letters")?,
+            redis::drop_dead_letters(&means.redis, &means.queues, user)
+                .await
+                .context("failed to delete dead letters")?,
         );
         self.count(
             removed::REDIS_KEYS,
@@ -240,6 +242,7 @@ fn forgetting() -> KeptChange {
         muted_until_ms: Some(0),
         draft: Some(String::new()),
         custom: Some(Custom::default()),
+        cleared_seq: None,
     }
 }
 

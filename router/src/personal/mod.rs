@@ -20,13 +20,12 @@ use std::{sync::Arc, time::Duration};
 use rand::seq::SliceRandom;
 use tertulia_cluster_client::Key;
 use tertulia_connect::{RedisClient, redis_client};
-use tertulia_queue::{Job, Producer, QueueName};
+use tertulia_queue::QueueName;
 use tertulia_runtime::{audit::Auditor, config::Config, tasks::Supervisor};
 use tertulia_shard_map::{Slot, UserId};
 use tertulia_wire::{
-    Open, WebhookEvent, WebhookJob,
-    cluster::{AfterSave, JobProgress, PersonalAnswer, PersonalCall, PersonalJob, PersonalJobKind},
-    encode_job,
+    Open, WebhookJob,
+    cluster::{APP_RULES, AfterSave, JobProgress, PersonalAnswer, PersonalCall, PersonalJob, PersonalJobKind},
 };
 use tokio::{
     sync::{Semaphore, watch},
@@ -35,7 +34,10 @@ use tokio::{
 };
 
 use self::calls::Calls;
-use crate::{attachments::Attachments, background::spawn, clock::unix_ms, metrics::PERSONAL_JOBS, session::Sessions};
+use crate::{
+    attachments::Attachments, background::spawn, clock::unix_ms, metrics::PERSONAL_JOBS, moderation::Screener,
+    session::Sessions,
+};
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);
 const SAVE_EVERY: Duration = Duration::from_secs(2);
@@ -43,7 +45,6 @@ const LEASE_MS: u32 = 10_000;
 /// A job is tried again after a quarter of its age, within these bounds: each attempt goes through all slots.
 const RETRY_AFTER_MIN_MS: i64 = 10_000;
 const RETRY_AFTER_MAX_MS: i64 = 600_000;
-const WEBHOOK_OFFERS: usize = 15;
 /// On one router. The others wait in their rows.
 const JOBS_MAX: usize = 16;
 /// Each holds a part and a file in memory.
@@ -62,10 +63,10 @@ struct Means {
     /// How long a command can still arrive after its user was disabled.
     commands_linger: Duration,
     export_ttl: Duration,
+    users_open_direct: bool,
     exports: Semaphore,
-    webhooks: Producer,
-    /// Those that the app wants.
-    webhook_events: Vec<WebhookEvent>,
+    queues: Vec<QueueName>,
+    moderation: Screener,
 }
 
 /// One router's attempt at a job.
@@ -89,11 +90,12 @@ pub fn start(config: &Config, sessions: &Sessions, supervisor: &Supervisor) -> a
     redis.follow(config, supervisor);
     let means = Arc::new(Means {
         calls: Calls(sessions.routes.clone()),
-        webhooks: Producer::new(redis.clone(), QueueName::Webhook),
-        webhook_events: config.webhooks.events.iter().copied().filter(|event| config.tells_of(*event)).collect(),
+        queues: QueueName::all(config),
+        moderation: sessions.shared.moderation.clone(),
         auditor: sessions.routes.auditor(supervisor),
         redis,
         bucket: sessions.shared.attachments.clone(),
+        users_open_direct: config.conversations.users_open_direct,
         // REST goes by a profile that is up to a second old, and the rest is a margin.
         commands_linger: Duration::from_millis(config.router.hold_ms) + Duration::from_secs(2),
         export_ttl: Duration::from_millis(config.attachments.export_ttl_ms),
@@ -186,34 +188,14 @@ impl Attempt {
         if !self.save(next).await.unwrap_or(false) {
             return "lost";
         }
-        if next == AfterSave::Ended {
-            self.offer_webhook().await;
+        // The slot's owner sends the webhook, unless it is of an earlier release.
+        if next == AfterSave::Ended
+            && self.means.calls.0.level() < APP_RULES
+            && let Some(job) = WebhookJob::of_personal_job(user, self.kind, self.started_at_ms, &self.progress.borrow())
+        {
+            self.means.moderation.announce(job);
         }
         outcome
-    }
-
-    /// After the end, so that the receiver finds the job ended. Nothing durable remembers it: it can be lost.
-    async fn offer_webhook(&self) {
-        let Self { user, started_at_ms, .. } = *self;
-        let job = match self.kind {
-            PersonalJobKind::Erasure => WebhookJob::UserErased { user, started_at_ms },
-            PersonalJobKind::Export => WebhookJob::UserExported { user, started_at_ms },
-            PersonalJobKind::Merge => {
-                let Some(into) = self.committed_into() else { return };
-                WebhookJob::UserMerged { user, into, started_at_ms }
-            }
-        };
-        if !self.means.webhook_events.contains(&job.event()) {
-            return;
-        }
-        let jobs = [Job { id: job.id(), payload: encode_job(&job) }];
-        for _ in 0..WEBHOOK_OFFERS {
-            if self.means.webhooks.offer(&jobs).await.is_ok() {
-                return;
-            }
-            sleep(SAVE_EVERY).await;
-        }
-        tracing::warn!(%user, kind = self.kind.as_str(), "failed to enqueue a webhook in Redis; the webhook is lost");
     }
 
     /// Ends when the job is another router's, or was removed. While its slot is away, nobody else can claim it either.

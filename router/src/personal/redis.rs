@@ -20,9 +20,13 @@ enum Treatment {
 }
 
 /// Returns how many there were. The id of a job has that of its user.
-pub(super) async fn drop_dead_letters(redis: &RedisClient, user: UserId) -> Result<u64, QueueError> {
+pub(super) async fn drop_dead_letters(
+    redis: &RedisClient,
+    queues: &[QueueName],
+    user: UserId,
+) -> Result<u64, QueueError> {
     let (user, mut dropped) = (user.to_string(), 0);
-    for queue in QueueName::ALL {
+    for &queue in queues {
         let operator = Operator::new(redis.clone(), queue);
         let mut ids = operator.dead_ids().await?;
         ids.retain(|id| id.contains(&user));

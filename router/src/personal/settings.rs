@@ -37,7 +37,8 @@ impl OwnSetting {
 }
 
 fn changes(event: &EventRecord, setting: WrittenSetting) -> bool {
-    event.kind == EventKind::Updated && decode_group(&event.body).is_ok_and(|body| setting.is_among(&body.changed))
+    matches!(event.kind, EventKind::Created | EventKind::Updated)
+        && decode_group(&event.body).is_ok_and(|body| setting.is_among(&body.changed))
 }
 
 impl Attempt {

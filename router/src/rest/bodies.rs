@@ -1,12 +1,13 @@
 //! Request bodies: the protocol's commands without the fields that are in the path.
 
 use serde::Deserialize;
-use tertulia_shard_map::{ConversationId, EventId, Seq, UserId};
+use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 use tertulia_wire::{
     Custom, ReactionChange,
     client::{
-        Command, ConversationChange, CreateConversation, EditMessage, FileAttachment, ForwardedFrom, Mark,
-        MembersChange, ReactToMessage, RenameConversation, RoleChange, RoleName, SendMessage, UpdateConversation,
+        Command, ConversationChange, CreateConversation, EditMessage, ErrorCode, FileAttachment, ForwardedFrom, Mark,
+        MembersChange, ReactToMessage, RenameConversation, RoleChange, RoleName, SendMessage, SettingsChange,
+        UpdateConversation,
     },
 };
 use utoipa::{
@@ -14,7 +15,7 @@ use utoipa::{
     openapi::{RefOr, Schema},
 };
 
-use super::schemas;
+use super::{Problem, schemas};
 
 /// A message. It has `content`, the five fields of an encrypted message, or attachments.
 #[derive(Debug, Deserialize)]
@@ -37,6 +38,9 @@ pub struct NewMessage {
     forwarded_from: Option<ForwardedFrom>,
     custom: Option<Custom>,
     thread: Option<EventId>,
+    if_last_message_no: Option<MessageNo>,
+    #[serde(default)]
+    silent: bool,
 }
 
 impl PartialSchema for NewMessage {
@@ -82,6 +86,8 @@ pub struct NewConversation {
     #[serde(default)]
     #[schema(schema_with = schemas::first_members)]
     user_ids: Vec<UserId>,
+    /// The settings that it begins with.
+    settings: Option<SettingsChange>,
 }
 
 /// The new name of a group.
@@ -147,8 +153,11 @@ impl NewMessage {
     }
 
     /// Builds the edit that replaces all content of that message with this one's.
-    pub fn in_place_of(self, conversation_id: ConversationId, message_id: EventId) -> Command {
-        Command::Edit(EditMessage::to(conversation_id, message_id, self.message()))
+    pub fn in_place_of(self, conversation_id: ConversationId, message_id: EventId) -> Result<Command, Problem> {
+        if self.if_last_message_no.is_some() {
+            return Err(Problem::new(ErrorCode::Forbidden, "an edit cannot have `if_last_message_no`"));
+        }
+        Ok(Command::Edit(EditMessage::to(conversation_id, message_id, self.message())))
     }
 
     fn message(self) -> SendMessage {
@@ -167,6 +176,8 @@ impl NewMessage {
             forwarded_from,
             custom,
             thread,
+            if_last_message_no,
+            silent,
         } = self;
         SendMessage {
             conversation_id: None,
@@ -185,6 +196,8 @@ impl NewMessage {
             forwarded_from,
             custom,
             thread,
+            if_last_message_no,
+            silent,
         }
     }
 }
@@ -204,8 +217,8 @@ impl NewReaction {
 
 impl NewConversation {
     pub fn command(self) -> Command {
-        let Self { temp_id, name, conversation_id, user_ids } = self;
-        Command::Create(CreateConversation { conversation_id, temp_id, name, user_ids })
+        let Self { temp_id, name, conversation_id, user_ids, settings } = self;
+        Command::Create(CreateConversation { conversation_id, temp_id, name, user_ids, settings })
     }
 }
 

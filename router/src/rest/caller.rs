@@ -6,7 +6,7 @@ use axum::{
     http::{HeaderMap, header, request::Parts},
 };
 use sha2::{Digest, Sha256};
-use tertulia_runtime::config::Access;
+use tertulia_runtime::config::{Access, Resource, Scope};
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     Trace,
@@ -47,6 +47,7 @@ pub struct AsUser {
 /// The app's back end, or one of the desk's staff on a route that their role may call.
 pub struct AsApp {
     staff: Option<StaffRole>,
+    reads_messages: bool,
     presented: Presented,
     api: Api,
     trace: Option<Trace>,
@@ -82,6 +83,11 @@ impl AsApp {
         self.api.ask(self.trace, self.left.as_ref())
     }
 
+    /// Whether the caller is an API key with the scope `messages:read`.
+    pub const fn reads_messages(&self) -> bool {
+        self.reads_messages
+    }
+
     /// The caller's role at the desk. `None` for an API key.
     pub const fn staff(&self) -> Option<StaffRole> {
         self.staff
@@ -95,6 +101,11 @@ impl AsApp {
         let origin = RelayOrigin { at_ms: unix_ms(), sign_in: None };
         let caller = Caller { user: sender.unwrap_or(APP), session: None, authority: Authority::App, origin };
         self.ask().command(&caller, command).await
+    }
+
+    /// Gives the audit log a conversation that the path does not name.
+    pub fn concerns(&self, conversation: tertulia_shard_map::ConversationId) {
+        self.presented.act().iter_mut().for_each(|act| act.conversation = Some(conversation));
     }
 
     /// The caller, as the audit log names it.
@@ -133,7 +144,10 @@ impl FromRequestParts<Api> for AsApp {
     async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Self, Problem> {
         let admitted = api.admission.admit()?;
         let shown = bearer(&parts.headers)?;
-        let (presented, account, staff) = if let Some(key) = api.keys.find(shown) {
+        let (key, scope) = (api.keys.find(shown), Scope { resource: Resource::Messages, access: Access::Read });
+        let from = key.as_ref().zip(parts.extensions.get::<ClientAddress>());
+        let reads_messages = from.is_some_and(|(key, address)| key.permits(scope, address.0, unix_ms()).is_ok());
+        let (presented, account, staff) = if let Some(key) = key {
             (authorise(&key, parts).await?, Account::ApiKey(key.hash()), None)
         } else if let Some(staff) = api.desk.verify(shown, unix_ms()).transpose()? {
             let account = Account::Staff(Sha256::digest(&staff.id).into());
@@ -143,7 +157,7 @@ impl FromRequestParts<Api> for AsApp {
         };
         placed(parts)?.put(api.admission.place(admitted, account)?);
         let (trace, left) = (parts.extensions.get::<Trace>().copied(), parts.extensions.get::<Left>().cloned());
-        Ok(Self { staff, presented, api: api.clone(), trace, left })
+        Ok(Self { staff, reads_messages, presented, api: api.clone(), trace, left })
     }
 }
 

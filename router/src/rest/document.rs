@@ -19,7 +19,7 @@ use utoipa_axum::{router::OpenApiRouter, routes};
 use super::{
     Api,
     app::{
-        attachments as app_attachments, audit as app_audit, conversations as app_conversations,
+        attachments as app_attachments, audit as app_audit, conversations as app_conversations, live as app_live,
         messages as app_messages, personal as app_personal, reports as app_reports, sanctions as app_sanctions,
         sessions as app_sessions, users as app_users,
     },
@@ -29,7 +29,7 @@ use super::{
     user::{
         attachments, blocks, conversations, devices,
         keys::{backup, devices as key_devices, messages as device_messages},
-        members, messages, profiles, relayed, schedule, settings, sync, threads,
+        live, members, messages, profiles, relayed, schedule, settings, sync, threads,
     },
 };
 
@@ -53,6 +53,7 @@ const TAGS: &[(&str, &str)] = &[
     ("App: attachments", "For the app's back end, with an API key: upload and download attachments."),
     ("App: reports", "For moderators and the app's back end: reports, held messages, and removing a user's messages."),
     ("App: users", "For the app's back end, with an API key: names, pictures, who may sign in."),
+    ("App: feed", "For the app's back end, with an API key: every event of every conversation."),
     ("App: audit", "For the app's back end, with an API key: what operators, staff and API keys did."),
 ];
 
@@ -105,9 +106,15 @@ pub fn routes() -> (axum::Router<Api>, openapi::OpenApi) {
         .routes(routes!(messages::edit_message, messages::delete_message))
         .routes(routes!(messages::react))
         .routes(routes!(threads::list_threads))
+        .routes(routes!(super::user::lists::get_badge))
+        .routes(routes!(super::user::lists::list_reactions))
+        .routes(routes!(super::user::lists::list_online))
         .routes(routes!(schedule::schedule_message, schedule::list_scheduled))
         .routes(routes!(schedule::cancel_scheduled))
         .routes(routes!(threads::get_thread))
+        .routes(routes!(live::send_signal))
+        .routes(routes!(live::append_stream, live::list_streams))
+        .routes(routes!(live::cancel_stream))
         .routes(routes!(attachments::announce_attachment))
         .routes(routes!(attachments::complete_attachment))
         .routes(routes!(attachments::get_attachment))
@@ -137,7 +144,12 @@ pub fn routes() -> (axum::Router<Api>, openapi::OpenApi) {
         .routes(routes!(backup::get_backup, backup::put_backup, backup::empty_backup))
         .routes(routes!(backup::put_backup_entries, backup::list_backup_entries))
         .routes(routes!(app_conversations::create_conversation_as_app))
-        .routes(routes!(app_conversations::get_conversation_as_app, app_conversations::rename_conversation_as_app))
+        .routes(routes!(
+            app_conversations::get_conversation_as_app,
+            app_conversations::rename_conversation_as_app,
+            super::app::deletion::delete_conversation_as_app
+        ))
+        .routes(routes!(super::app::direct::open_direct_as_app))
         .routes(routes!(app_conversations::update_conversation_as_app))
         .routes(routes!(app_conversations::list_members_as_app, app_conversations::add_members_as_app))
         .routes(routes!(app_conversations::remove_members_as_app))
@@ -145,12 +157,29 @@ pub fn routes() -> (axum::Router<Api>, openapi::OpenApi) {
         .routes(routes!(app_messages::list_messages_as_app, app_messages::send_message_as_app))
         .routes(routes!(app_messages::delete_message_as_app))
         .routes(routes!(app_messages::send_direct_message_as_app))
+        .routes(routes!(app_live::send_signal_as_app))
+        .routes(routes!(app_live::append_stream_as_app, app_live::list_streams_as_app))
+        .routes(routes!(app_live::cancel_stream_as_app))
+        .routes(routes!(super::app::lists::get_badge_as_app))
+        .routes(routes!(super::app::lists::list_reactions_as_app))
+        .routes(routes!(super::app::lists::list_online_as_app))
+        .routes(routes!(super::app::messages::get_thread_as_app))
+        .routes(routes!(super::app::messages::edit_message_as_app))
+        .routes(routes!(super::app::messages::react_as_app))
+        .routes(routes!(super::app::members::set_typing_as_app))
+        .routes(routes!(super::app::members::mark_delivered_as_app))
+        .routes(routes!(super::app::members::mark_read_as_app))
+        .routes(routes!(super::app::members::keep_conversation_as_app))
+        .routes(routes!(super::app::members::list_blocks_as_app))
+        .routes(routes!(super::app::members::block_as_app))
+        .routes(routes!(super::app::members::unblock_as_app))
         .routes(routes!(super::app::lookups::get_users_as_app))
         .routes(routes!(super::app::lookups::list_devices_as_app))
         .routes(routes!(super::app::lookups::list_conversations_as_app))
         .routes(routes!(app_attachments::announce_attachment_as_app))
         .routes(routes!(app_attachments::complete_attachment_as_app))
         .routes(routes!(app_attachments::get_attachment_as_app))
+        .routes(routes!(super::app::feed::read_feed_as_app))
         .routes(routes!(app_audit::list_audit_as_app))
         .routes(routes!(app_reports::list_reports_as_app))
         .routes(routes!(app_reports::get_report_as_app))
@@ -283,7 +312,8 @@ fn add_problems(method: &HttpMethod, operation: &mut Operation) {
         operation.responses.responses.insert(name.to_owned(), Ref::from_response_name(name).into());
     }
     if let Some(RefOr::T(body)) = &mut operation.request_body {
-        body.required = Some(Required::True);
+        let is_optional = operation.operation_id.as_deref() == Some("open_direct_as_app");
+        body.required = Some(if is_optional { Required::False } else { Required::True });
     }
 }
 

@@ -77,6 +77,17 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for Body<T> {
     }
 }
 
+impl<S: Send + Sync, T: DeserializeOwned> axum::extract::OptionalFromRequest<S> for Body<T> {
+    type Rejection = Problem;
+
+    async fn from_request(request: Request, state: &S) -> Result<Option<Self>, Problem> {
+        if axum::body::HttpBody::size_hint(request.body()).exact() == Some(0) {
+            return Ok(None);
+        }
+        <Self as FromRequest<S>>::from_request(request, state).await.map(Some)
+    }
+}
+
 /// A user id's length in bytes is a limit, which no schema can state: like other limits it gets 422, not 400. Serde's errors are only
 /// text.
 pub fn wrong_value(detail: String) -> Problem {

@@ -7,7 +7,7 @@ use tertulia_cluster_client::{HoldReason, Key};
 use tertulia_shard_map::{Level, Slot, UserId};
 use tertulia_wire::{
     client::ErrorCode,
-    cluster::{Answer, Call, InvalidKeys, KeysFound, KeysRead, KeysWrite, KeysWritten},
+    cluster::{Answer, Approach, Call, InvalidKeys, KeysFound, KeysRead, KeysWrite, KeysWritten, StrangersRead},
 };
 
 use super::{
@@ -39,6 +39,16 @@ impl Ask<'_> {
         self.count(Deed::of_user(user, Action::Keys)).await
     }
 
+    /// Those of `others` who are to be treated as if they had no devices.
+    pub async fn strangers(&self, user: UserId, others: &[UserId], approach: Approach) -> Result<Vec<UserId>, Problem> {
+        if !self.screen.is_some_and(|it| it.hides_strangers()) {
+            return Ok(Vec::new());
+        }
+        let read = StrangersRead { user, others: others.to_vec(), approach };
+        let found = commands::strangers(self.routes, read, self.deadline, self.trace).await;
+        found.map_err(|failure| commands::error_of(failure).into())
+    }
+
     /// Reads key data of one user.
     pub async fn read_keys(&self, user: UserId, read: KeysRead) -> Result<KeysFound, Problem> {
         read.validate().map_err(not_allowed)?;
@@ -62,13 +72,19 @@ impl Ask<'_> {
         Ok(self.ask_each(calls.collect(), found).await)
     }
 
-    /// Writes key data of several users. The write is validated as a whole.
+    /// Writes key data of several users. The write is validated as a whole. Strangers to the writer are in no part.
     pub async fn write_keys_of(
         &self,
+        writer: UserId,
         users: &[UserId],
         write: impl Fn(Slot, &[usize]) -> KeysWrite,
     ) -> Result<Vec<Part<KeysWritten>>, Problem> {
-        let asked = self.by_slot(users).await?;
+        let strangers = self.strangers(writer, users, Approach::Reach).await?;
+        let mut asked = self.by_slot(users).await?;
+        asked.retain(|_, places| {
+            places.retain(|&place| !strangers.contains(&users[place]));
+            !places.is_empty()
+        });
         let calls = asked.into_iter().map(|(slot, places)| {
             let write = write(slot, &places);
             (slot, Call::WriteKeys(Box::new(write)), places)

@@ -77,6 +77,7 @@ pub struct Api {
     auditor: Auditor,
     admission: Admission,
     sign_ins: Arc<SignIns>,
+    feed_readers: Arc<app::feed::FeedReaders>,
 }
 
 impl Api {
@@ -89,6 +90,7 @@ impl Api {
             auditor,
             admission: Admission::new(),
             sign_ins: Arc::default(),
+            feed_readers: Arc::default(),
         }
     }
 
@@ -179,7 +181,10 @@ async fn accompany(State(api): State<Api>, mut request: Request, next: Next) -> 
     step.note("status", &status);
     tracing::debug!(trace_id = step.id(), method, path, status, "request completed");
     let after = started.elapsed().as_secs_f64();
-    metrics::histogram!(REST_LATENCY, "method" => method.clone(), "path" => path.clone()).record(after);
+    // A long poll is slow on purpose, and must not raise the alert on latency.
+    if path != app::feed::PATH {
+        metrics::histogram!(REST_LATENCY, "method" => method.clone(), "path" => path.clone()).record(after);
+    }
     metrics::counter!(REST_REQUESTS, "method" => method, "path" => path, "status" => status).increment(1);
     response
 }

@@ -79,6 +79,16 @@ pub struct UserPath {
 pub struct ListParams {
     pub limit: Option<u32>,
     pub cursor: Option<Cursor>,
+    #[serde(default)]
+    pub previews: bool,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ReactionsParams {
+    pub emoji: Option<String>,
+    pub after: Option<UserId>,
+    pub limit: Option<u32>,
 }
 
 #[derive(Deserialize)]
@@ -108,6 +118,8 @@ pub struct HistoryParams {
 #[serde(deny_unknown_fields)]
 pub struct SyncParams {
     pub rev: Option<Rev>,
+    #[serde(default)]
+    pub previews: bool,
     pub limit: Option<u32>,
 }
 
@@ -173,9 +185,14 @@ macro_rules! described {
 // By hand: what derives would say of a field with a schema of its own is that it is optional.
 described! {
     ListParams:
+        previews(),
         optional("limit", schemas::sync_limit()),
         optional("cursor", cursor::schema()).description(Some("`next_cursor` from the previous page."));
     MembersParams: after(), optional("limit", schemas::members_limit());
+    ReactionsParams:
+        optional("emoji", schemas::emoji()).description(Some("Returns only users who reacted with this.")),
+        after(),
+        optional("limit", schemas::members_limit());
     BlocksParams: after(), optional("limit", schemas::blocks_limit());
     HistoryParams:
         optional("after_seq", schemas::seq())
@@ -184,6 +201,7 @@ described! {
             .description(Some("Returns the events right before this one. The default is the newest page.")),
         optional("limit", schemas::history_limit());
     SyncParams:
+        previews(),
         optional("rev", schemas::rev()).description(Some("`rev` from the previous page. Omit it or use 0 for a full sync.")),
         optional("limit", schemas::sync_limit());
     UsersParams:
@@ -213,6 +231,11 @@ fn required(name: &str, schema: impl Into<RefOr<Schema>>) -> ParameterBuilder {
 
 fn after() -> ParameterBuilder {
     optional("after", schemas::user_id()).description(Some("The last id of the previous page."))
+}
+
+fn previews() -> ParameterBuilder {
+    optional("previews", <bool as utoipa::PartialSchema>::schema())
+        .description(Some("Adds each row's `preview`, and `badge`."))
 }
 
 fn once() -> ParameterBuilder {

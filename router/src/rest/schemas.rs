@@ -2,7 +2,7 @@
 //! bytes, so a value that the schema rejects is also invalid in the protocol. Violations that a schema cannot express
 //! are answered with 422.
 
-use tertulia_shard_map::{EventId, QueuePosition, Rev, Seq, UserId};
+use tertulia_shard_map::{EventId, MessageNo, QueuePosition, Rev, Seq, UserId};
 use tertulia_wire::{
     Custom,
     client::{FileAttachment, ForwardedFrom},
@@ -68,6 +68,12 @@ pub fn temp_id() -> ObjectBuilder {
 
 pub fn name() -> ObjectBuilder {
     line(limits::NAME_BYTES)
+}
+
+pub fn direct_key() -> ObjectBuilder {
+    or_null(line(limits::DIRECT_KEY_BYTES), Type::String).description(Some(
+        "Names a further conversation of the pair, such as that of an order. Both users can read it.",
+    ))
 }
 
 pub fn optional_name() -> ObjectBuilder {
@@ -159,6 +165,9 @@ pub fn message() -> OneOf {
         let optional =
             |schema: Ref, about: &str| OneOfBuilder::new().item(schema).item(null()).description(Some(about));
         let all = or_null(ObjectBuilder::new(), Type::Boolean).description(Some("Mentions every member."));
+        let silent = or_null(ObjectBuilder::new(), Type::Boolean)
+            .description(Some("For the back end: no notification and no `message_no`. Ignored in an edit."));
+        let condition = "Send only if this is still the newest `message_no`; otherwise 409. Not for an edit.";
         form.property(
             "reply_to",
             optional(reference::<EventId>(), "The event that this replies to. The server does not check it."),
@@ -166,6 +175,8 @@ pub fn message() -> OneOf {
         .property("thread", optional(reference::<EventId>(), "The first message of the thread. Ignored in an edit."))
         .property("mentions", mentions())
         .property("mentions_all", all)
+        .property("silent", silent)
+        .property("if_last_message_no", optional(reference::<MessageNo>(), condition))
         .property("forwarded_from", optional(reference::<ForwardedFrom>(), "The server does not check it."))
         .property("custom", optional(reference::<Custom>(), "Your own data, stored and delivered unchanged."))
     };
@@ -201,6 +212,30 @@ pub fn group_id() -> ObjectBuilder {
 
 pub fn mentions() -> ArrayBuilder {
     list_or_null(users(limits::MENTIONS_MAX)).min_items(None).description(Some("The users to notify."))
+}
+
+pub fn signal_name() -> ObjectBuilder {
+    line(limits::SIGNAL_NAME_BYTES).examples(["call.offer"])
+}
+
+pub fn signal_data() -> ObjectBuilder {
+    let (bytes, depth) = (limits::SIGNAL_DATA_BYTES, limits::CUSTOM_DEPTH_MAX);
+    or_null(ObjectBuilder::new(), Type::Object)
+        .additional_properties(Some(AdditionalProperties::FreeForm(true)))
+        .description(Some(format!("The app's own JSON object: up to {bytes} bytes, nested up to {depth} deep.")))
+}
+
+pub fn signal_users() -> ArrayBuilder {
+    list_or_null(users(limits::SIGNAL_USERS_MAX)).description(Some("Only these members receive it."))
+}
+
+pub fn stream_offset() -> ObjectBuilder {
+    let number = ObjectBuilder::new().schema_type(Type::Integer).minimum(Some(0)).maximum(Some(limits::CONTENT_BYTES));
+    number.description(Some("The number of Unicode code points before `text`."))
+}
+
+pub fn stream_text() -> ObjectBuilder {
+    text(limits::CONTENT_BYTES).min_length(None).description(Some("Empty text keeps the stream from expiring."))
 }
 
 pub fn group_users() -> ArrayBuilder {

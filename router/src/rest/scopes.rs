@@ -10,12 +10,16 @@ pub fn required(route: &str, access: Access) -> Option<Scope> {
     let resource = match steps[..] {
         ["attachments", ..] | ["conversations", _, "messages", _, "attachments", ..] => Resource::Attachments,
         ["conversations" | "users", _, "messages", ..] => Resource::Messages,
-        ["users", _, "conversations"] => Resource::Conversations,
+        ["users", _, "conversations" | "badge"] | ["conversations", _, "online"] => Resource::Conversations,
         ["conversations"] | ["conversations", _] | ["conversations", _, "members" | "settings", ..] => {
             Resource::Conversations
         }
+        ["conversations", _, "threads" | "typing", ..] => Resource::Messages,
         ["reports", ..] | ["users", _, "sanctions" | "removals", ..] => Resource::Moderation,
         ["users", _, "exports" | "erasure" | "merge", ..] => Resource::PersonalData,
+        ["conversations", _, "signals" | "streams", ..] => Resource::Messages,
+        ["feed"] => Resource::Feed,
+        ["direct", _, _] => Resource::Conversations,
         ["audit"] => Resource::Audit,
         ["users", ..] => Resource::Users,
         _ => return None,

@@ -23,7 +23,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use tertulia_cluster_client::StoredExternalIds;
+use tertulia_cluster_client::{Routes, StoredExternalIds};
 use tertulia_runtime::telemetry::traces::Traces;
 use tertulia_shard_map::{SessionId, SlotCount, UserId};
 use tertulia_wire::{
@@ -82,6 +82,8 @@ pub struct Shared {
     pub device_owners: Option<DeviceOwners>,
     pub moderation: Screener,
     pub stored_texts: Arc<StoredExternalIds>,
+    /// Only for the cluster's level.
+    pub routes: Arc<Routes>,
     pub held: HeldBytes,
     pub meter: Meter,
     pub traces: Traces,

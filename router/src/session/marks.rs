@@ -150,6 +150,7 @@ mod tests {
                 origin: None,
                 delivered: Seq::new(delivered),
                 read: Seq::new(read),
+                cleared: Seq::ZERO,
             };
             let deadline = self.start + Duration::from_secs(ticket.into());
             let (id, kind, received) = (Some(ticket.into()), "dm:delivered", self.start);

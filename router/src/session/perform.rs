@@ -82,8 +82,10 @@ fn name(job: &Job) -> &'static str {
         Job::Renew { .. } => "session:renew",
         Job::Watch(_) => "presence:subscribe",
         Job::Unwatch(_) => "presence:unsubscribe",
-        Job::Hold(Work::Profiles(_)) => "profile:get",
+        Job::Hold(Work::Profiles(_) | Work::KnownProfiles { .. }) => "profile:get",
         Job::Hold(Work::Screened(screened)) => screened.append.action.command(),
+        Job::Hold(Work::Barred(_)) => CallKind::Live.as_str(),
+        Job::Hold(Work::List { work, .. }) => work.command(),
         Job::Hold(Work::Texts(_)) => CallKind::UserTexts.as_str(),
         Job::Hold(Work::HistoryBatch { .. }) => "history:batch",
         Job::Attempt { routed: Routed { call, .. }, .. } | Job::Hold(Work::Call(Routed { call, .. })) => match call {

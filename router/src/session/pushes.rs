@@ -17,7 +17,7 @@ use tertulia_wire::{
         BlockChanged, Event, EventPush, Format, KeptConversation, KeysWaiting, NewMessage, Push, Receipt, ResyncReason,
         TypingState, encode_push,
     },
-    cluster::{BlockChange, Notice, PushBatch, PushItem},
+    cluster::{BlockChange, LivePush, Notice, PushBatch, PushItem},
     limits::TYPING_EXPIRES_MS,
 };
 use tokio::sync::mpsc;
@@ -113,7 +113,10 @@ impl RouterInbox {
     /// Drops a push that cannot wait, or has waited in vain.
     pub(super) fn give_up(&self, push: DeferredPush) {
         for push_queue in push.sessions {
-            if matches!(push.item, PushItem::Presence(_) | PushItem::Typing(_) | PushItem::KeysWaiting(_)) {
+            if matches!(
+                push.item,
+                PushItem::Presence(_) | PushItem::Typing(_) | PushItem::KeysWaiting(_) | PushItem::Live(_)
+            ) {
                 self.ephemeral_dropped.increment(1);
             } else {
                 self.dropped.increment(1);
@@ -150,7 +153,7 @@ impl RouterInbox {
     fn hand_over(&self, item: &PushItem, envelope: Bytes, push_queue: &PushQueue, now_ms: i64) {
         let (pushed, dropped) = match item {
             PushItem::Presence(presence) => (push_queue.push_presence(presence, envelope), &self.ephemeral_dropped),
-            PushItem::Typing(_) | PushItem::KeysWaiting(_) => {
+            PushItem::Typing(_) | PushItem::KeysWaiting(_) | PushItem::Live(_) => {
                 (push_queue.push_ephemeral(envelope), &self.ephemeral_dropped)
             }
             _ => (push_queue.push(envelope), &self.dropped),
@@ -234,6 +237,10 @@ fn push_of(item: &PushItem, receipts: Option<&Receipts>) -> Push {
             expires_in_ms: if typing.typing { TYPING_EXPIRES_MS } else { 0 },
         }),
         PushItem::Presence(presence) => Push::Presence(presence_state(*presence)),
+        PushItem::Live(push) => match &**push {
+            LivePush::Signal(signal) => Push::Signal(signal.clone()),
+            LivePush::Delta(delta) => Push::StreamDelta(delta.clone()),
+        },
         PushItem::KeysWaiting(device) => Push::KeysWaiting(KeysWaiting { device_id: *device }),
     }
 }

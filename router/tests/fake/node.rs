@@ -367,7 +367,9 @@ fn body_of(append: &Append) -> bytes::Bytes {
         Action::Rename { name } => group(Some(name), &[], Role::Member),
         Action::Add { users } | Action::Remove { users } => group(None, users, Role::Member),
         Action::SetRole { user, role } => group(None, &[*user], *role),
-        Action::Update(_) | Action::HandOver(_) => group(None, &[], Role::Member),
+        Action::Update(_) | Action::HandOver(_) | Action::OpenDirect(_) | Action::DeleteConversation => {
+            group(None, &[], Role::Member)
+        }
         Action::Leave | Action::Join { .. } => group(None, &[append.sender], Role::Member),
     }
 }

@@ -52,7 +52,19 @@ impl Merge<'_> {
         // What stood between the two accounts themselves ends.
         let peer = parties.iter().find(|it| it.user != from && it.user != into);
         if let Some((own, peer)) = own.zip(peer) {
-            self.carry_bars([*own, *peer]).await?;
+            let record = self.direct(conversation).await?;
+            let key = record.as_ref().and_then(|it| it.settings.value().key);
+            self.carry_bars([*own, *peer], key.as_deref()).await?;
+            if let Some(record) = record {
+                // The pair's blocks are in its plain conversation, and must apply before this one opens.
+                if key.is_some()
+                    && let [one, other] = self.parties(DirectPair::new(from, peer.user).conversation_id()).await?[..]
+                    && let Some(plain) = [[one, other], [other, one]].into_iter().find(|it| it[0].user == from)
+                {
+                    self.carry_bars(plain, None).await?;
+                }
+                self.open_continuation(&record, peer.user).await?;
+            }
         }
         let blocks_carried = parties.iter().filter(|it| it.blocks_peer).map(|it| it.user).collect();
         let step = HandOver { from, into, read: read.get(&conversation).copied().unwrap_or_default(), blocks_carried };
@@ -96,9 +108,9 @@ impl Merge<'_> {
 
     /// Gives the blocks and sanctions between `from` and a peer to the conversation that continues theirs. Either of its users may
     /// have been merged meanwhile, by a job that has already passed it: then they go on to the next one.
-    async fn carry_bars(&self, parties: [Party; 2]) -> anyhow::Result<()> {
+    async fn carry_bars(&self, parties: [Party; 2], key: Option<&str>) -> anyhow::Result<()> {
         let calls = &self.attempt.means.calls;
-        let old = DirectPair::new(parties[0].user, parties[1].user).conversation_id();
+        let old = DirectPair::new(parties[0].user, parties[1].user).id(key);
         let mut sanctions = [Vec::new(), Vec::new()];
         for (party, sanctions) in parties.iter().zip(&mut sanctions) {
             let all = calls.profile_fields(party.user).await?.sanctions.in_force(unix_ms());
@@ -111,7 +123,7 @@ impl Merge<'_> {
         while users[0] != users[1] {
             for (side, (party, sanctions)) in parties.iter().zip(&sanctions).enumerate() {
                 let (user, peer) = (users[side], users[1 - side]);
-                let conversation = DirectPair::new(user, peer).conversation_id();
+                let conversation = DirectPair::new(user, peer).id(key);
                 if party.blocks_peer {
                     self.block(Block { conversation, user, peer, origin: None, change: BlockChange::Block }).await?;
                 }
@@ -194,7 +206,7 @@ impl Merge<'_> {
     }
 }
 
-fn found(answer: anyhow::Result<Answer>) -> anyhow::Result<Option<Answer>> {
+pub(super) fn found(answer: anyhow::Result<Answer>) -> anyhow::Result<Option<Answer>> {
     match answer {
         Err(error) if matches!(error.downcast_ref(), Some(Refusal::NotFound)) => Ok(None),
         other => other.map(Some),

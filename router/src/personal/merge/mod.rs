@@ -5,6 +5,7 @@
 //! Two jobs that concern the same user take no lock. Each writes first and then looks for the other, so at least one of them sees
 //! the other's work, and either is refused or completes it.
 
+mod continuation;
 mod conversations;
 mod rules;
 mod schedule;

@@ -75,6 +75,8 @@ pub(super) fn inherited(own: &Kept, theirs: &Kept) -> KeptChange {
         muted_until_ms: field(&own.muted_until_ms, &theirs.muted_until_ms),
         draft: field(&own.draft, &theirs.draft),
         custom: field(&own.custom, &theirs.custom),
+        // It is handed over with the membership.
+        cleared_seq: None,
     }
 }
 

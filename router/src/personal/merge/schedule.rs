@@ -2,7 +2,7 @@
 
 use sha2::{Digest, Sha256};
 use tertulia_cluster_client::Key;
-use tertulia_shard_map::{DirectPair, UserId};
+use tertulia_shard_map::UserId;
 use tertulia_wire::{
     cluster::{Action, Answer, Append, Call, Refusal, ScheduleChange, ScheduledAppend},
     decode_message, encode_message,
@@ -65,8 +65,8 @@ impl Merge<'_> {
                 None => self.peer_in(append.conversation).await?,
             };
             let peer = self.attempt.means.calls.profile_fields(peer).await?.merged_into.unwrap_or(peer);
-            (append.conversation, append.direct_peer) =
-                (DirectPair::new(self.into, peer).conversation_id(), Some(peer));
+            let key = self.direct(append.conversation).await?.and_then(|it| it.settings.value().key);
+            append.readdress(peer, key.as_deref());
             append.terms.change(|terms| terms.thread = None);
         }
         Ok(append)

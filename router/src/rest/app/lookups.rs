@@ -2,8 +2,8 @@
 
 use tertulia_cluster_client::Key;
 use tertulia_wire::{
-    client::{Command, ProfileList, ProfileQuery},
-    cluster::{Answer, Call, InboxRead},
+    client::{Command, ErrorCode, ProfileList, ProfileQuery},
+    cluster::{Answer, Call},
 };
 
 use crate::rest::{
@@ -38,7 +38,8 @@ pub async fn list_devices_as_app(app: AsApp, Path(path): Path<UserPath>) -> Resu
 
 /// List a user's conversations
 ///
-/// Returns the user's conversation list, newest first, without `kept`, which holds the user's drafts.
+/// Returns the user's conversation list, newest first, without `kept`, which holds the user's drafts. With `previews`
+/// the key also needs the scope `messages:read`.
 #[utoipa::path(get, path = "/v1/app/users/{user_id}/conversations", tag = "App: conversations",
     params(UserPath, ListParams), responses((status = 200, description = "A page of results", body = ConversationList)))]
 pub async fn list_conversations_as_app(
@@ -46,11 +47,14 @@ pub async fn list_conversations_as_app(
     Path(path): Path<UserPath>,
     Query(params): Query<ListParams>,
 ) -> Result<Json<ConversationList>, Problem> {
-    let InboxRead { user, before, limit } = read_of(path.user_id, params)?;
+    if params.previews && !app.reads_messages() {
+        return Err(Problem::new(ErrorCode::Forbidden, "`previews` needs an API key with the scope `messages:read`"));
+    }
+    let (ask, read) = (app.ask(), read_of(path.user_id, &params)?);
     // Not within the user's rate limit, which the user could use up to hide the list.
-    let call = |_| Call::Inbox(InboxRead { user, before, limit });
-    let Answer::Inbox(page) = app.ask().call(Key::User(user), call).await? else { return Err(unexpected()) };
-    let mut list = list_of(page, limit);
+    let call = |_| Call::Inbox(read.clone());
+    let Answer::Inbox(page) = ask.call(Key::User(read.user), call).await? else { return Err(unexpected()) };
+    let mut list = list_of(&ask, &read, &params, page).await;
     list.conversations.iter_mut().for_each(|row| row.kept = None);
     Ok(Json(list))
 }

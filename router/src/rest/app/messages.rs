@@ -1,11 +1,11 @@
 //! Message routes for the app's back end.
 
 use axum::http::StatusCode;
-use tertulia_wire::client::{Ack, HistoryPage};
+use tertulia_wire::client::{Ack, Command, HistoryPage, ThreadPage, ThreadQuery};
 
 use crate::rest::{
     Json, Problem,
-    bodies::NewMessage,
+    bodies::{NewMessage, NewReaction},
     caller::AsApp,
     desk,
     extract::{Body, Path, Query},
@@ -58,6 +58,44 @@ pub async fn send_direct_message_as_app(
     Body(body): Body<NewMessage>,
 ) -> Result<(StatusCode, Json<Ack>), Problem> {
     Ok((StatusCode::CREATED, Json(app.command(acting.as_user, body.for_user(path.user_id)).await?)))
+}
+
+/// Read a thread
+#[utoipa::path(get, path = "/v1/app/conversations/{conversation_id}/threads/{message_id}", tag = "App: messages",
+    params(MessagePath, HistoryParams), responses((status = 200, description = "A page of results", body = ThreadPage)))]
+pub async fn get_thread_as_app(
+    app: AsApp,
+    Path(MessagePath { conversation_id, message_id }): Path<MessagePath>,
+    Query(HistoryParams { after_seq, before_seq, limit }): Query<HistoryParams>,
+) -> Result<Json<ThreadPage>, Problem> {
+    let query = ThreadQuery { conversation_id, message_id, after_seq, before_seq, limit };
+    app.command(None, Command::Thread(query)).await.map(Json)
+}
+
+/// Edit a message
+///
+/// Replaces the whole content of a message of any sender. To keep its files, repeat them with their receipts.
+#[utoipa::path(put, path = "/v1/app/conversations/{conversation_id}/messages/{message_id}", tag = "App: messages",
+    params(MessagePath, ActingParams), request_body = NewMessage, responses((status = 200, description = "The event", body = Ack)))]
+pub async fn edit_message_as_app(
+    app: AsApp,
+    Path(path): Path<MessagePath>,
+    Query(acting): Query<ActingParams>,
+    Body(body): Body<NewMessage>,
+) -> Result<Json<Ack>, Problem> {
+    app.command(acting.as_user, body.in_place_of(path.conversation_id, path.message_id)?).await.map(Json)
+}
+
+/// React to a message
+#[utoipa::path(post, path = "/v1/app/conversations/{conversation_id}/messages/{message_id}/reactions", tag = "App: messages",
+    params(MessagePath, ActingParams), request_body = NewReaction, responses((status = 200, description = "The event", body = Ack)))]
+pub async fn react_as_app(
+    app: AsApp,
+    Path(path): Path<MessagePath>,
+    Query(acting): Query<ActingParams>,
+    Body(body): Body<NewReaction>,
+) -> Result<Json<Ack>, Problem> {
+    app.command(acting.as_user, body.to(path.conversation_id, path.message_id)).await.map(Json)
 }
 
 /// Delete a message

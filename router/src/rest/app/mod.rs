@@ -3,7 +3,13 @@
 pub mod attachments;
 pub mod audit;
 pub mod conversations;
+pub mod deletion;
+pub mod direct;
+pub mod feed;
+pub mod lists;
+pub mod live;
 pub mod lookups;
+pub mod members;
 pub mod messages;
 pub mod personal;
 pub mod reports;

@@ -1,6 +1,7 @@
 //! Routes for the conversation list and for groups.
 
 use axum::http::StatusCode;
+use futures_util::future::OptionFuture;
 use serde::Serialize;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
@@ -11,11 +12,12 @@ use tertulia_wire::{
 use utoipa::ToSchema;
 
 use crate::{
-    commands::conversation_row,
+    commands::{Steps, conversation_row},
     rest::{
         Json, Problem,
         bodies::{IdempotencyKey, NewConversation, NewName},
         caller::AsUser,
+        cluster::Ask,
         cursor::Cursor,
         extract::{Body, Path, Query},
         params::{ConversationPath, ListParams},
@@ -29,6 +31,9 @@ pub struct ConversationList {
     pagination: Pagination,
     /// The user's unread messages in all conversations.
     unread_total: u64,
+    /// With `previews`, on the first page: the number for the app's icon.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    badge: Option<u64>,
 }
 
 /// How to get the next page.
@@ -52,27 +57,37 @@ pub async fn list_conversations(
     user: AsUser,
     Query(params): Query<ListParams>,
 ) -> Result<Json<ConversationList>, Problem> {
-    let read = read_of(user.id(), params)?;
-    let limit = read.limit;
-    Ok(Json(list_of(user.ask().inbox(read.user, read.before, limit).await?, limit)))
+    let (ask, read) = (user.ask(), read_of(user.id(), &params)?);
+    let page = ask.inbox(read.user, read.before, read.limit).await?;
+    Ok(Json(list_of(&ask, &read, &params, page).await))
 }
 
 /// Shared with the app's view of a user, as is [`list_of`].
-pub fn read_of(user: UserId, params: ListParams) -> Result<InboxRead, Problem> {
+pub fn read_of(user: UserId, params: &ListParams) -> Result<InboxRead, Problem> {
     let limit = params.limit.unwrap_or(SYNC_PAGE_DEFAULT);
     if !(1..=SYNC_PAGE_MAX).contains(&limit) {
         let detail = format!("`limit`: expected 1 to {SYNC_PAGE_MAX}, got {limit}");
         return Err(Problem::new(ErrorCode::BadRequest, detail));
     }
-    Ok(InboxRead { user, before: params.cursor.map(|cursor| cursor.0), limit })
+    Ok(InboxRead { user, before: params.cursor.as_ref().map(|cursor| cursor.0), limit })
 }
 
-pub fn list_of(page: InboxRows, limit: u32) -> ConversationList {
+pub async fn list_of(ask: &Ask<'_>, read: &InboxRead, params: &ListParams, page: InboxRows) -> ConversationList {
+    let InboxRead { user, before, limit } = *read;
     let last = page.rows.last().filter(|_| page.has_more);
     let end = last.map(|row| Cursor(InboxPosition { last_at_ms: row.last_at_ms, conversation: row.conversation }));
     let pagination = Pagination { has_more: end.is_some(), next_cursor: end.map(|cursor| cursor.to_string()), limit };
-    let conversations = page.rows.into_iter().map(conversation_row).collect();
-    ConversationList { conversations, pagination, unread_total: page.unread_total }
+    let (mut conversations, badge) = if params.previews {
+        let steps = Steps { routes: ask.routes, deadline: ask.deadline, trace: ask.trace };
+        let badge = OptionFuture::from(before.is_none().then(|| steps.badge_of_page(user)));
+        tokio::join!(steps.previewed(user, page.rows), badge)
+    } else {
+        (page.rows.into_iter().map(conversation_row).collect(), None)
+    };
+    if let Some(attachments) = ask.attachments {
+        attachments.receipts().add_to_previews(&mut conversations);
+    }
+    ConversationList { conversations, pagination, unread_total: page.unread_total, badge: badge.flatten() }
 }
 
 /// Create a group

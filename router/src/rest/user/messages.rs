@@ -68,7 +68,7 @@ pub async fn edit_message(
     Path(path): Path<MessagePath>,
     Body(body): Body<NewMessage>,
 ) -> Result<Json<Ack>, Problem> {
-    user.command(body.in_place_of(path.conversation_id, path.message_id)).await.map(Json)
+    user.command(body.in_place_of(path.conversation_id, path.message_id)?).await.map(Json)
 }
 
 /// Delete a message

@@ -5,6 +5,8 @@ pub mod blocks;
 pub mod conversations;
 pub mod devices;
 pub mod keys;
+pub mod lists;
+pub mod live;
 pub mod members;
 pub mod messages;
 pub mod profiles;

@@ -1,6 +1,7 @@
 //! Routes to update a conversation, join a group, and change the user's own state of a conversation.
 
 use serde::Deserialize;
+use tertulia_shard_map::ConversationId;
 use tertulia_wire::client::{
     Ack, Command, JoinConversation, KeepConversation, KeptChange, KeptConversation, ThreadMark,
 };
@@ -31,6 +32,13 @@ pub struct JoinRequest {
 pub struct KeptUpdate {
     change: Option<KeptChange>,
     threads_read: Option<Vec<ThreadMark>>,
+}
+
+impl KeptUpdate {
+    pub fn of(self, conversation_id: ConversationId) -> Command {
+        let (change, threads_read) = (self.change.unwrap_or_default(), self.threads_read.unwrap_or_default());
+        Command::Keep(KeepConversation { conversation_id, change, threads_read })
+    }
 }
 
 /// Update a conversation
@@ -70,6 +78,5 @@ pub async fn keep_conversation(
     Path(ConversationPath { conversation_id }): Path<ConversationPath>,
     Body(body): Body<KeptUpdate>,
 ) -> Result<Json<KeptConversation>, Problem> {
-    let (change, threads_read) = (body.change.unwrap_or_default(), body.threads_read.unwrap_or_default());
-    user.command(Command::Keep(KeepConversation { conversation_id, change, threads_read })).await.map(Json)
+    user.command(body.of(conversation_id)).await.map(Json)
 }

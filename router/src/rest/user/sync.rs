@@ -11,6 +11,6 @@ use crate::rest::{Json, Problem, caller::AsUser, extract::Query, params::SyncPar
 #[utoipa::path(get, path = "/v1/sync", tag = "Sync", params(SyncParams),
     responses((status = 200, description = "A page of results", body = SyncPage)))]
 pub async fn sync(user: AsUser, Query(params): Query<SyncParams>) -> Result<Json<SyncPage>, Problem> {
-    let query = SyncQuery { rev: params.rev.unwrap_or_default(), limit: params.limit };
+    let query = SyncQuery { rev: params.rev.unwrap_or_default(), limit: params.limit, previews: params.previews };
     user.command(Command::Sync(query)).await.map(Json)
 }

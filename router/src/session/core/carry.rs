@@ -80,7 +80,8 @@ impl Core {
                 Ok(())
             }
             Ok(Planned::Query(Query { work, asked })) => {
-                let work = work.screened(self.shared.moderation.screen(&self.restraints, now.unix_ms));
+                let screen = self.shared.moderation.screen(&self.restraints, now.unix_ms);
+                let work = work.without_strangers(&asked, Some(screen)).screened(screen);
                 self.query(id, kind, asked, Job::Hold(work), now, effects);
                 Ok(())
             }
@@ -330,6 +331,8 @@ enum Weight {
     Large,
     /// One after another: a late end must not undo a new beginning.
     InTurn,
+    /// Signals and deltas keep their order, without waiting for other queries.
+    Live,
 }
 
 impl Weight {
@@ -341,10 +344,12 @@ impl Weight {
             | Asked::Members(_)
             | Asked::Thread(_)
             | Asked::Threads(_)
+            | Asked::Streams
             | Asked::Schedule(_)
             | Asked::Texts(_)
             | Asked::Relayed => Self::Large,
             Asked::Presence(_) | Asked::NoPresence | Asked::ScheduleChange => Self::InTurn,
+            Asked::Live => Self::Live,
             Asked::Mark(_)
             | Asked::Conversation { .. }
             | Asked::Profiles { .. }
@@ -358,7 +363,7 @@ impl Weight {
         match self {
             Self::Small => QUERIES_AT_ONCE,
             Self::Large => LARGE_QUERIES_AT_ONCE,
-            Self::InTurn => 1,
+            Self::InTurn | Self::Live => 1,
         }
     }
 }

@@ -148,13 +148,17 @@ impl Core {
         let shares_presence = attached.profile.shares_presence;
         let mut user = profile(attached.profile, identity.user);
         user.name = user.name.or_else(|| identity.name.clone());
+        let conversations = self.shared.moderation.conversations();
         let welcome = Welcome {
             user,
             session_id: self.id,
             rev: attached.rev,
             in_large_group: attached.in_large_group,
             ping_interval_ms: policy.ping_interval.as_millis() as u64,
+            level: Some(self.shared.routes.level()),
             slots: Some(policy.slots),
+            users_open_direct: (!conversations.users_open_direct).then_some(false),
+            users_create_groups: (!conversations.users_create_groups).then_some(false),
             token_expires_in_ms: Some(identity.expires_in_ms(now.unix_ms)),
             limits: SessionLimits {
                 frame_bytes: limits::CLIENT_FRAME_BYTES as u64,

@@ -8,7 +8,7 @@ use tertulia_shard_map::{KeyDeviceId, Level, UserId};
 use tertulia_wire::{
     client::ErrorCode,
     cluster::{
-        ClaimedKey, ClaimedKind, DeviceAddress, KeyDeviceRecord, KeysFound, KeysRead, KeysWrite, KeysWritten,
+        Approach, ClaimedKey, ClaimedKind, DeviceAddress, KeyDeviceRecord, KeysFound, KeysRead, KeysWrite, KeysWritten,
         PutKeyDevice, SignedKey,
     },
     limits::KEYS_QUERY_USERS_MAX,
@@ -202,13 +202,15 @@ pub async fn remove_key_device(user: AsUser, Path(path): Path<KeyDevicePath>) ->
 #[utoipa::path(post, path = "/v1/keys/query", tag = "Keys", request_body = KeysQuery,
     responses((status = 200, description = "The devices", body = KeyDevices)))]
 pub async fn query_keys(user: AsUser, Body(body): Body<KeysQuery>) -> Result<Json<KeyDevices>, Problem> {
-    let users: Vec<UserId> = BTreeSet::from_iter(body.user_ids).into_iter().collect();
+    let mut users: Vec<UserId> = BTreeSet::from_iter(body.user_ids).into_iter().collect();
     if !(1..=KEYS_QUERY_USERS_MAX).contains(&users.len()) {
         let detail = format!("`user_ids`: expected 1 to {KEYS_QUERY_USERS_MAX} users, got {}", users.len());
         return Err(Problem::new(ErrorCode::BadRequest, detail));
     }
     let ask = user.ask();
     ask.count_keys(user.id()).await?;
+    let strangers = ask.strangers(user.id(), &users, Approach::LookUp).await?;
+    users.retain(|user| !strangers.contains(user));
     let of = |places: &[usize]| places.iter().map(|&place| users[place]).collect();
     let parts = ask.read_keys_of(&users, |slot, places| KeysRead::Devices { slot, users: of(places) });
     let mut devices = Vec::new();
@@ -244,7 +246,7 @@ pub async fn claim_keys(user: AsUser, Body(body): Body<KeysClaim>) -> Result<Jso
     valid(&claim(tertulia_shard_map::Slot::new(0), &Vec::from_iter(0..devices.len())))?;
     ask.count_keys(claimer).await?;
     let (mut keys, mut unavailable) = (Vec::new(), Vec::new());
-    for part in ask.write_keys_of(&users, claim).await? {
+    for part in ask.write_keys_of(claimer, &users, claim).await? {
         match part.outcome {
             Ok(KeysWritten::Claim(claimed)) => keys.extend(claimed.into_iter().map(KeyForDevice::from)),
             Ok(_) => return Err(unexpected()),

@@ -106,9 +106,10 @@ pub async fn send_device_messages(
         let messages = places.iter().map(|&place| messages[place].clone()).collect();
         KeysWrite::Send { slot, sender: user.id(), messages }
     };
-    let result = |message: &NewDeviceMessage| SentMessage { id: message.id, status: SendStatus::Unavailable };
+    let result = |message: &NewDeviceMessage| SentMessage { id: message.id, status: SendStatus::NotFound };
     let mut results: Vec<SentMessage> = messages.iter().map(result).collect();
-    for part in ask.write_keys_of(&users, send).await? {
+    for part in ask.write_keys_of(user.id(), &users, send).await? {
+        part.places.iter().for_each(|&place| results[place].status = SendStatus::Unavailable);
         let Ok(written) = part.outcome else { continue };
         let KeysWritten::Send(sent) = written else { return Err(unexpected()) };
         for (place, sent) in part.places.into_iter().zip(sent) {

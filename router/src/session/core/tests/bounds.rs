@@ -71,7 +71,7 @@ fn what_waits_for_the_welcome_counts_as_held() {
 #[test]
 fn only_few_pages_are_read_at_once_and_other_queries_pass() {
     let mut it = Fixture::attached();
-    let sync = Command::Sync(SyncQuery { rev: Rev::ZERO, limit: None });
+    let sync = Command::Sync(SyncQuery { rev: Rev::ZERO, limit: None, previews: false });
     let started: Vec<_> = (0..4).map(|id| it.command(id, &sync)).filter(|effects| !effects.is_empty()).collect();
     assert_eq!(started.len(), LARGE_QUERIES_AT_ONCE);
     let blocks = it.command(4, &Command::Blocks(ListBlocks { after: None, limit: None }));
@@ -110,7 +110,7 @@ fn a_session_is_small() {
 #[test]
 fn a_query_that_waits_keeps_its_deadline() {
     let mut it = Fixture::attached();
-    let sync = Command::Sync(SyncQuery { rev: Rev::ZERO, limit: None });
+    let sync = Command::Sync(SyncQuery { rev: Rev::ZERO, limit: None, previews: false });
     let first = it.command(1, &sync);
     (2..6).for_each(|id| drop(it.command(id, &sync)));
     it.pass(Duration::from_secs(4));

@@ -50,7 +50,7 @@ fn commands_about_presence_are_carried_out_one_after_another() {
 #[test]
 fn a_page_is_answered_and_the_next_one_read() {
     let mut it = Fixture::attached();
-    let sync = Command::Sync(SyncQuery { rev: Rev::ZERO, limit: None });
+    let sync = Command::Sync(SyncQuery { rev: Rev::ZERO, limit: None, previews: false });
     let started: Vec<_> = (0..6).map(|id| it.command(id, &sync)).filter(|effects| !effects.is_empty()).collect();
     let rows = SyncRows { rows: vec![], rev: Rev::new(1), has_more: false, reset: false, unread_total: 0 };
     let effects = it.done(ticket(&started[0]), Outcome::Answered(Answer::Sync(rows)));

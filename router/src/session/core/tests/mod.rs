@@ -71,6 +71,7 @@ impl Fixture {
             device_owners: None,
             moderation: Default::default(),
             stored_texts: Arc::default(),
+            routes: tertulia_cluster_client::Routes::new(),
             held,
             meter,
             traces,
