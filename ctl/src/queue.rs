@@ -26,7 +26,7 @@ pub enum QueueCommand {
 
 #[derive(Debug, Args)]
 pub struct ListArgs {
-    /// push or webhook; both if omitted
+    /// push, webhook or webhook-NAME; all if omitted
     queue: Option<QueueName>,
     /// The maximum number of pending jobs, and of dead letters, to show per queue
     #[arg(long, value_name = "COUNT", default_value_t = 20)]
@@ -38,7 +38,7 @@ pub struct ListArgs {
 
 #[derive(Debug, Args)]
 pub struct JobArgs {
-    /// push or webhook
+    /// push, webhook or webhook-NAME
     queue: QueueName,
     /// The job's id, as list shows it
     id: String,
@@ -49,7 +49,7 @@ pub struct JobArgs {
 
 #[derive(Debug, Args)]
 pub struct SomeArgs {
-    /// push or webhook
+    /// push, webhook or webhook-NAME
     queue: QueueName,
     /// The jobs' ids, as list shows them
     #[arg(required_unless_present = "all", conflicts_with = "all")]
@@ -112,7 +112,7 @@ pub async fn run(config: &Config, command: &QueueCommand) -> anyhow::Result<()> 
 
 async fn list(config: &Config, args: &ListArgs) -> anyhow::Result<()> {
     let mut all = Vec::new();
-    for queue in QueueName::ALL.into_iter().filter(|queue| args.queue.is_none_or(|wanted| wanted == *queue)) {
+    for queue in args.queue.map_or_else(|| QueueName::all(config), |queue| vec![queue]) {
         let operator = operator(config, queue)?;
         let depth = operator.depth().await.context("the queue cannot be read")?;
         let to_do = operator.to_do(args.limit).await.context("the queue cannot be read")?;
@@ -175,6 +175,9 @@ where
 }
 
 fn operator(config: &Config, queue: QueueName) -> anyhow::Result<Operator> {
+    if !QueueName::all(config).contains(&queue) {
+        bail!("unknown queue {queue}: [webhooks.receivers] has no such receiver");
+    }
     Ok(Operator::new(redis_client(&config.redis)?, queue))
 }
 

@@ -4,7 +4,8 @@ use anyhow::{Context as _, bail};
 use tertulia_shard_map::{ConversationId, EventId};
 use tertulia_wire::{
     EventKind, GroupBody, GroupMember, MessageBody, ReactionChange, Role,
-    client::{SendMessage, Timer, TimerStart},
+    client::{HistoryAccess, SendMessage, SettingsChange, Timer, TimerStart},
+    cluster::OPENED,
     decode_group, decode_message, decode_reaction,
 };
 use tokio_postgres::Row;
@@ -24,10 +25,11 @@ use crate::{
     verify::store::{conversation, event, seq, user},
 };
 
-/// By the leaf's (conversation_id, seq). A store of the release before has no `on_behalf`, and may have the reactions of a deleted message.
+/// By the leaf's (conversation_id, seq). A store of the release before has no `on_behalf` or `silent`, and may have the reactions of a deleted message.
 pub const EVENTS: &str = "SELECT e.conversation_id, e.id, e.temp_id, e.kind, e.sender_id, e.created_at_ms, e.target_id, \
         CASE WHEN e.kind = 4 AND (SELECT t.deleted_at_ms IS NOT NULL FROM event_s{slot} t WHERE t.id = e.target_id) THEN '' ELSE e.body END, \
-        e.seq, {is_exported}, e.timer_s, (SELECT (SELECT on_behalf FROM (SELECT e.*) own) FROM (SELECT false AS on_behalf) absent) \
+        e.seq, {is_exported}, e.timer_s, (SELECT (SELECT on_behalf FROM (SELECT e.*) own) FROM (SELECT false AS on_behalf) absent), \
+        (SELECT (SELECT silent FROM (SELECT e.*) own) FROM (SELECT false AS silent) absent) \
      FROM event_s{slot} e JOIN conversation_s{slot} c ON c.id = e.conversation_id \
      WHERE e.seq > c.floor_seq ORDER BY e.conversation_id, e.seq";
 
@@ -47,6 +49,11 @@ struct Event<'a> {
 /// The event's lines, after those that begin its conversation if it is the first.
 pub fn lines(row: &Row, starts: &Starts, names: &mut Names, so_far: &mut SoFar) -> anyhow::Result<Vec<Line>> {
     let (of, id, sender) = (conversation(row, 0)?, event(row, 1)?.context("an event has no id")?, user(row, 4)?);
+    let is_leaving = row.try_get::<_, i16>(3)? == i16::from(u8::from(EventKind::Left));
+    if is_leaving && decode_group(row.try_get(7)?)?.deleted {
+        so_far.left_out.add("deletions of conversations", 1);
+        return Ok(Vec::new());
+    }
     let (start, mut lines) = (starts.of(of)?, Vec::new());
     if so_far.written.conversation != Some(of) {
         so_far.written = Written::at(start);
@@ -89,7 +96,8 @@ fn own(row: &Row, it: Event<'_>, start: &Start, names: &mut Names, so_far: &mut 
                 after_s: seconds.unsigned_abs(),
                 from: if seconds < 0 { TimerStart::Reading } else { TimerStart::Sending },
             });
-            Some(Line::Message(MessageLine { thread, timer, ..message(it, names)? }))
+            let silent = row.try_get::<_, bool>(12)?.then_some(true);
+            Some(Line::Message(MessageLine { thread, timer, silent, ..message(it, names)? }))
         }
         EventKind::Edit => {
             let line = MessageLine { message: target, ..message(it, names)? };
@@ -133,9 +141,14 @@ fn change(
     names: &mut Names,
     written: &mut Written,
 ) -> anyhow::Result<Vec<Line>> {
-    let GroupBody { name, members, settings, changed, succession, .. } = decode_group(it.body)?;
+    let GroupBody { name, members, settings, changed, succession, first_seq, .. } = decode_group(it.body)?;
     let Event { conversation, id, sender, at, on_behalf, .. } = it.clone();
     let new_name = written.rename(name.clone());
+    let first_settings = match kind {
+        EventKind::Created => written.set(&settings.value(), &changed, &start.settings_now)?,
+        _ => None,
+    };
+    let following = first_settings.map(|settings| settings_of(&it, settings));
     let line = match (kind, succession) {
         // The `Left` that follows has the line.
         (EventKind::Joined, Some(_)) => return Ok(Vec::new()),
@@ -146,7 +159,7 @@ fn change(
             let members = names.users(members.iter().map(|member| member.user));
             let creator = Some(sender).filter(|sender| *sender != names.user(APP));
             let (id, kind, at) = (conversation, ConversationKind::Group, Some(at));
-            Line::Conversation(ConversationLine { id, kind, members, name, creator, at })
+            Line::Conversation(ConversationLine { id, kind, key: None, members, name, creator, at })
         }
         (EventKind::Renamed, _) => Line::Rename(RenameLine {
             conversation,
@@ -156,7 +169,11 @@ fn change(
             sender: Some(sender),
             on_behalf,
         }),
-        (EventKind::Joined, _) => member(MemberChange::Join, it, &members, names),
+        (EventKind::Joined, _) => {
+            let history = if first_seq.is_some() { HistoryAccess::All } else { HistoryAccess::Joined };
+            let before = written.admit_with(history).map(|settings| settings_of(&it, settings));
+            return Ok(before.into_iter().chain([member(MemberChange::Join, it, &members, names)]).collect());
+        }
         (EventKind::RoleChanged, _) => member(MemberChange::Role, it, &members, names),
         (EventKind::Left, _) => {
             let (gone, successor): (Vec<_>, Vec<_>) = members.into_iter().partition(|it| it.role == Role::Member);
@@ -171,7 +188,8 @@ fn change(
             let after = settings.value();
             let pins = after.pinned.iter().filter_map(|pin| names.message(it.of, Some(pin.message_id))).collect();
             let ([pin, unpin], settings) = (written.pin(pins), written.set(&after, &changed, &start.settings_now)?);
-            if new_name.is_none() && settings.is_none() && pin.is_none() && unpin.is_none() {
+            let opens = changed.iter().any(|it| it == OPENED).then_some(true);
+            if opens.is_none() && new_name.is_none() && settings.is_none() && pin.is_none() && unpin.is_none() {
                 return Ok(Vec::new());
             }
             Line::Update(UpdateLine {
@@ -183,11 +201,19 @@ fn change(
                 settings,
                 pin,
                 unpin,
+                opens,
                 on_behalf,
             })
         }
     };
-    Ok(vec![line])
+    Ok([line].into_iter().chain(following).collect())
+}
+
+/// A second line of an event, with settings.
+fn settings_of(event: &Event<'_>, settings: SettingsChange) -> Line {
+    let Event { conversation, at, sender, on_behalf, event_id, .. } = event.clone();
+    let (id, sender, settings) = (Some(Id(format!("{event_id}:settings"))), Some(sender), Some(settings));
+    Line::Update(UpdateLine { conversation, at, id, sender, settings, on_behalf, ..UpdateLine::default() })
 }
 
 /// A message's row has its newest content, and none after its deletion.
@@ -195,6 +221,8 @@ fn message(event: Event<'_>, names: &mut Names) -> anyhow::Result<MessageLine> {
     let body = if event.body.is_empty() { MessageBody::default() } else { decode_message(event.body)? };
     let erased = (body == MessageBody::default()).then_some(true);
     let SendMessage {
+        if_last_message_no: _,
+        silent: _,
         conversation_id: _,
         to: _,
         temp_id: _,
@@ -234,6 +262,7 @@ fn message(event: Event<'_>, names: &mut Names) -> anyhow::Result<MessageLine> {
         custom,
         erased,
         timer: None,
+        silent: None,
         on_behalf: event.on_behalf,
     })
 }

@@ -10,7 +10,11 @@ use crate::{
 
 /// What is left out, its table, and which rows of that.
 const ROWS: [(&str, &str, &str); 10] = [
-    ("expired starts of conversations", "conversation", "floor_seq > 0"),
+    (
+        "expired starts of conversations",
+        "conversation",
+        "floor_seq > 0 AND floor_seq + 1 IS DISTINCT FROM (to_jsonb(t) ->> 'deleted_seq')::bigint",
+    ),
     ("scheduled messages", "schedule", "state IN ('waiting', 'sending', 'failed')"),
     ("held messages", "report", "kind = 'held' AND (state = 'open' OR is_pending)"),
     ("reports and removals", "report", "kind <> 'held' OR NOT (state = 'open' OR is_pending)"),
@@ -34,7 +38,7 @@ impl LeftOut {
     }
 
     pub async fn count_rows(&mut self, snapshot: &Snapshot<'_>) -> anyhow::Result<()> {
-        let counts = ROWS.map(|(_, table, rows)| format!("(SELECT count(*) FROM {table}_s{{slot}} WHERE {rows})"));
+        let counts = ROWS.map(|(_, table, rows)| format!("(SELECT count(*) FROM {table}_s{{slot}} t WHERE {rows})"));
         let statement = of_slot(&format!("SELECT {}", counts.join(", ")), snapshot.slot);
         let row = snapshot.client.query_one(&statement, &[]).await?;
         for (column, (what, ..)) in ROWS.into_iter().enumerate() {

@@ -14,12 +14,14 @@ use crate::{
 };
 
 pub const USERS: &str = "SELECT user_id, name, own_name, avatar_url, shares_presence, disabled, fields FROM profile_s{slot} ORDER BY user_id";
-/// Each mark as the last message that it covers, by the leaf's (conversation_id, seq).
+/// Each mark as the last message that it covers, by the leaf's (conversation_id, seq). A store of the release before has no `cleared_seq`.
 pub const MARKS: &str = "SELECT m.conversation_id, m.user_id, \
         (SELECT e.id FROM event_s{slot} e WHERE e.conversation_id = m.conversation_id AND e.seq <= m.read_seq \
             AND {is_exported} ORDER BY e.seq DESC LIMIT 1), \
         (SELECT e.id FROM event_s{slot} e WHERE e.conversation_id = m.conversation_id AND e.seq <= m.delivered_seq \
-            AND {is_exported} ORDER BY e.seq DESC LIMIT 1) \
+            AND {is_exported} ORDER BY e.seq DESC LIMIT 1), \
+        (SELECT e.id FROM event_s{slot} e WHERE e.conversation_id = m.conversation_id \
+            AND e.seq <= (to_jsonb(m) ->> 'cleared_seq')::bigint AND {is_exported} ORDER BY e.seq DESC LIMIT 1) \
      FROM member_s{slot} m WHERE m.left_seq IS NULL AND m.delivered_seq > 0 \
      ORDER BY m.conversation_id, m.user_id";
 pub const BLOCKS: &str = "SELECT m.user_id, CASE m.user_id WHEN c.direct_lo THEN c.direct_hi ELSE c.direct_lo END \
@@ -69,6 +71,7 @@ pub fn mark(row: &Row, names: &mut Names) -> anyhow::Result<Option<Line>> {
         user: names.user(store::user(row, 1)?),
         read: names.message(id, read),
         delivered: names.message(id, delivered.filter(|_| delivered != read)),
+        cleared: names.message(id, event(row, 4)?),
     };
     Ok(delivered.map(|_| Line::Mark(line)))
 }

@@ -5,13 +5,13 @@ use std::mem;
 use anyhow::bail;
 use serde_json::Value;
 use tertulia_shard_map::ConversationId;
-use tertulia_wire::client::{ConversationSettings, SettingsChange};
+use tertulia_wire::client::{ConversationSettings, HistoryAccess, SettingsChange};
 
 use super::start::Start;
 use crate::lines::Id;
 
 /// The fields that no `SettingsChange` has.
-const NOT_SETTABLE: [&str; 5] = ["seq", "pinned", "invitations", "had_read_timers", "continued_in"];
+const NOT_SETTABLE: [&str; 6] = ["key", "seq", "pinned", "invitations", "had_read_timers", "continued_in"];
 
 /// The conversation that is being exported, as an import of the lines so far leaves it.
 #[derive(Debug, Clone, Default)]
@@ -45,6 +45,12 @@ impl Written {
             [None, None] if self.pins != before => [self.pins.last().cloned(), self.pins.last().cloned()],
             change => change,
         }
+    }
+
+    /// The change after which newcomers read this much, if one is needed: a rebuilt start lacks a setting that changes later.
+    pub fn admit_with(&mut self, history: HistoryAccess) -> Option<SettingsChange> {
+        let differs = mem::replace(&mut self.settings.history, history) != history;
+        differs.then(|| SettingsChange { history: Some(history), ..SettingsChange::default() })
     }
 
     /// Leaves out a retention rule that does not hold `now`: an import would apply it, and remove history for good.

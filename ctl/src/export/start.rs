@@ -11,7 +11,7 @@ use tertulia_shard_map::{ConversationId, EventId, Seq, UserId};
 use tertulia_wire::{
     EventKind, GroupMember, Open, Role,
     client::{ConversationSettings, SettingsChange, Timer, TimerStart},
-    cluster::{ImportKey, START_ID_PREFIX},
+    cluster::{ImportKey, OPENED, START_ID_PREFIX},
     decode_group,
     limits::GROUP_CHANGE_USERS_MAX,
 };
@@ -33,11 +33,12 @@ use crate::{
     verify::store::{Snapshot, conversation, event, seq, user, uuid},
 };
 
-/// By primary key. The `seq` is that of the last event that has expired, is a creation, or comes from a start line.
+/// By primary key. The `seq` is that of the last event that has expired, is a creation, or comes from a start line,
+/// or with which a deleted direct conversation began again.
 const CONVERSATIONS: &str = "SELECT c.id, array_remove(ARRAY[c.direct_lo, c.direct_hi], NULL), c.name, c.created_by, c.created_at_ms, \
         c.settings, c.floor_seq, coalesce( \
             (SELECT e.seq - 1 FROM event_s{slot} e WHERE e.conversation_id = c.id AND e.seq > c.floor_seq \
-                AND e.kind <> 5 AND NOT {is_of_start} ORDER BY e.seq LIMIT 1), \
+                AND e.kind <> 5 AND NOT (c.kind = 1 AND e.kind IN (7, 8)) AND NOT {is_of_start} ORDER BY e.seq LIMIT 1), \
             (SELECT max(e.seq) FROM event_s{slot} e WHERE e.conversation_id = c.id)) \
      FROM conversation_s{slot} c WHERE c.slot = {slot} AND c.id = ANY ($1)";
 /// The first reply of each thread whose first message gets no line, by the leaf's (conversation_id, target_seq).
@@ -65,6 +66,8 @@ pub struct Start {
     /// Those that no later event changes.
     pub settings: SettingsChange,
     creator: UserId,
+    /// The app has opened it by an event that gets no line.
+    lacks_opening: bool,
     at: Time,
     members: Vec<GroupMember>,
     /// Who was no member at the start, and has to leave: a user of the pair who was merged, or the founder of a group that was empty.
@@ -105,6 +108,7 @@ impl Starts {
                 at: Time::of_ms(row.try_get(4)?),
                 members: Vec::new(),
                 gone: Vec::new(),
+                lacks_opening: false,
                 threads: threads.remove(&id).unwrap_or_default(),
             };
             if floor > Seq::ZERO || last.get() > u64::from(!id.is_direct()) || !start.threads.is_empty() {
@@ -132,6 +136,7 @@ impl Start {
         self.settings = difference(&ConversationSettings::default(), &self.settings_now, stays)?;
         (self.seq, self.members) = (seq, members::at(seq, &now, &changes));
         if self.id.is_direct() {
+            self.lacks_opening = self.creator == APP && !self.pair.contains(&APP) && stays(OPENED);
             let is_merged_later =
                 |user: UserId| changes.iter().any(|(_, body)| body.succession.is_some_and(|it| it.from == user));
             self.gone = former
@@ -160,7 +165,9 @@ impl Start {
         }
         let (members, app) = (names.users(self.members.iter().map(|it| it.user)), names.user(APP));
         let (mut lines, readers) = match self.id.is_direct() {
-            true => (Vec::new(), names.users(self.pair.iter().copied())),
+            true => {
+                (Vec::from_iter(self.lacks_opening.then(|| self.opening())), names.users(self.pair.iter().copied()))
+            }
             false => (self.group(&members, names), members),
         };
         if !self.settings.is_empty() {
@@ -198,7 +205,8 @@ impl Start {
         let creator = Some(names.user(self.creator)).filter(|creator| founders.first() == Some(creator));
         let (id, kind, name, at) =
             (self.conversation(), ConversationKind::Group, self.name.clone(), Some(self.at.clone()));
-        let creation = Line::Conversation(ConversationLine { id, kind, members: founders, name, creator, at });
+        let creation =
+            Line::Conversation(ConversationLine { id, kind, key: None, members: founders, name, creator, at });
         let joins = parts.map(|users| (MemberChange::Join, users.to_vec(), None));
         let roles = self.members.iter().zip(members).skip(1).filter(|(it, _)| it.role != Role::Member);
         let roles = roles.map(|(it, user)| (MemberChange::Role, vec![user.clone()], Some(it.role.into())));
@@ -218,19 +226,27 @@ impl Start {
         [creation].into_iter().chain(changes).collect()
     }
 
-    /// What comes before the `first` line of a direct conversation, which has to begin with a message of one of its users.
+    /// What comes before the `first` line of a direct conversation, which has to begin with its opening or a message of one of its users.
     pub fn open_direct(&self, pair: &[Id], first: &Line) -> Vec<Line> {
         let (at, opening) = match first {
+            Line::Update(update) if update.opens.is_some() => (update.at.clone(), Vec::new()),
+            _ if self.settings_now.key.is_some() => (self.at.clone(), vec![self.opening()]),
             Line::Message(message) if pair.contains(&message.sender) => (message.at.clone(), Vec::new()),
             _ => (self.at.clone(), self.placeholders(&[line_id("first")], &pair[0], pair)),
         };
         let line = ConversationLine {
             id: self.conversation(),
             members: pair.to_vec(),
+            key: self.settings_now.key.clone(),
             at: Some(at),
             ..ConversationLine::default()
         };
         [vec![Line::Conversation(line)], opening].concat()
+    }
+
+    fn opening(&self) -> Line {
+        let (conversation, at, id) = (self.conversation(), self.at.clone(), Some(line_id("open")));
+        Line::Update(UpdateLine { conversation, at, id, opens: Some(true), ..UpdateLine::default() })
     }
 
     /// Messages that have disappeared, and that everybody has read.
@@ -251,6 +267,7 @@ impl Start {
             user: user.clone(),
             read: ids.last().cloned(),
             delivered: None,
+            cleared: None,
         };
         lines.extend(readers.iter().filter(|_| !ids.is_empty()).map(mark).map(Line::Mark));
         lines

@@ -17,7 +17,7 @@ use crate::lines::{
 };
 
 impl Translator {
-    /// A direct conversation makes no entry: it begins with its first message.
+    /// A direct conversation makes no entry: it begins with its first message, or an update that opens it.
     pub(super) fn declare(&mut self, line: &ConversationLine) -> Result<Vec<ImportEntry>, String> {
         let members = self.users("members", &line.members)?;
         let at_ms = line.at.as_ref().map(|at| self.ms("at", at)).transpose()?;
@@ -31,7 +31,11 @@ impl Translator {
                     );
                 }
             };
-            return self.note(&line.id, Declared::Direct(pair.conversation_id(), pair)).map(|()| Vec::new());
+            let declared = self.direct(line, pair)?;
+            return self.note(&line.id, declared).map(|()| Vec::new());
+        }
+        if line.key.is_some() {
+            return Err("`key`: allowed only in a direct conversation".to_owned());
         }
         let (name, at_ms) = (line.name.clone().ok_or("a group needs a `name`")?, at_ms.ok_or("a group needs `at`")?);
         check_name(&name)?;

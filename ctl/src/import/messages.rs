@@ -22,6 +22,7 @@ impl Translator {
         }
         let header = self.header(&line.conversation, &line.at, Some(&line.sender), Some(&id))?;
         let direct_peer = match self.conversations.get(line.conversation.0.as_str()) {
+            _ if self.direct_keys.contains_key(&header.conversation) => None,
             Some(Declared::Direct(_, pair)) if pair.lo() == header.sender => Some(pair.hi()),
             Some(Declared::Direct(_, pair)) if pair.hi() == header.sender => Some(pair.lo()),
             _ => None,
@@ -29,7 +30,7 @@ impl Translator {
         // Some schemas give the first message of a thread its own id there.
         let thread =
             line.thread.take().filter(|first| *first != id).map(|first| self.name(header.conversation, &first));
-        let (timer, is_erased) = (line.timer, line.erased == Some(true));
+        let (timer, silent, is_erased) = (line.timer, line.silent == Some(true), line.erased == Some(true));
         let setting = SettingsChange { disappear_after_s: timer.map(|it| it.after_s), ..SettingsChange::default() };
         if setting.disappear_after_s == Some(0) || setting.validate().is_err() {
             return Err("`timer.after_s`: expected from a second to a year".to_owned());
@@ -43,7 +44,7 @@ impl Translator {
             self.undeleted.insert((header.conversation, id.0.clone()), deletion);
         }
         let mut entry = header.entry(EventKind::Message, &[], ImportAction::Message { content, direct_peer, thread });
-        entry.fields.change(|it| it.timer = timer);
+        entry.fields.change(|it| (it.timer, it.silent) = (timer, silent));
         Ok(entry)
     }
 
@@ -97,6 +98,8 @@ impl Translator {
         let attachments = line.attachments.unwrap_or_default();
         let receipts: Vec<Option<String>> = attachments.iter().map(|file| file.receipt.clone()).collect();
         let send = SendMessage {
+            if_last_message_no: None,
+            silent: false,
             conversation_id: Some(conversation),
             to: None,
             temp_id: ANY_TEMP_ID.to_owned(),

@@ -3,6 +3,7 @@
 //! A thread [reads](read) the files and [translates](translate) their lines while the portion before is [sent](send).
 //! There is no state: every event is stored under its id in the file, so a repeated import finds it there.
 
+mod direct;
 mod groups;
 mod messages;
 mod read;

@@ -46,6 +46,7 @@ pub struct Translator {
     pub(super) locale: Locale,
     now_ms: i64,
     pub(super) conversations: HashMap<Box<str>, Declared>,
+    pub(super) direct_keys: HashMap<ConversationId, String>,
     /// By two hashes of the conversation and the message's key.
     senders: Generations<[u64; 2], UserId>,
     hashers: [RandomState; 2],
@@ -87,6 +88,7 @@ impl Translator {
             locale,
             now_ms,
             conversations: HashMap::new(),
+            direct_keys: HashMap::new(),
             senders: Generations::new(SENDERS_KNOWN),
             hashers: Default::default(),
             users: HashSet::new(),
@@ -108,13 +110,14 @@ impl Translator {
             }
             Line::Member(line) => self.member(line)?,
             Line::Rename(line) => vec![self.rename(line)?],
+            Line::Update(line) if line.opens == Some(true) => vec![self.opening(line)?],
             Line::Update(line) => vec![self.update(line)?],
             Line::Message(line) => vec![self.message(line)?],
             Line::Edit(line) => vec![self.edit(line)?],
             Line::Delete(line) => vec![self.delete(&line)?],
             Line::Reaction(line) => vec![self.reaction(line)?],
             Line::Merge(line) => vec![self.merge(&line)?],
-            Line::Mark(line) => vec![self.mark(line)?],
+            Line::Mark(line) => self.mark(line)?,
             Line::Block(line) => vec![self.block(&line)?],
         };
         if is_on_behalf {
@@ -123,13 +126,23 @@ impl Translator {
         Ok(Translated { entries, ..Translated::default() })
     }
 
-    fn mark(&mut self, line: MarkLine) -> Result<ImportEntry, String> {
-        let conversation = self.conversation(&line.conversation)?;
-        let [delivered, read] = [line.delivered, line.read].map(|id| id.map(|id| self.name(conversation, &id)));
-        if delivered.is_none() && read.is_none() {
+    fn mark(&mut self, line: MarkLine) -> Result<Vec<ImportEntry>, String> {
+        let (conversation, user) = (self.conversation(&line.conversation)?, self.user("user", &line.user)?);
+        let [delivered, read, cleared] =
+            [line.delivered, line.read, line.cleared].map(|id| id.map(|id| self.name(conversation, &id)));
+        let mut entries = Vec::new();
+        if delivered.is_some() || read.is_some() {
+            entries.push(ImportEntry::new(conversation, user, Imported::Mark { delivered, read }));
+        }
+        if cleared.is_some() {
+            let mut entry = ImportEntry::new(conversation, user, Imported::Mark { delivered: None, read: cleared });
+            entry.fields.change(|it| it.clears = true);
+            entries.push(entry);
+        }
+        if entries.is_empty() {
             return Err("expected `read` or `delivered`, the id of a message".to_owned());
         }
-        Ok(ImportEntry::new(conversation, self.user("user", &line.user)?, Imported::Mark { delivered, read }))
+        Ok(entries)
     }
 
     fn block(&mut self, line: &BlockLine) -> Result<ImportEntry, String> {

@@ -65,12 +65,12 @@ line_structs! {
         name: String, name_from_token: bool, avatar_url: String, shares_presence: bool, who_adds_me: WhoAddsMe, disabled: bool,
         custom: Custom, sanctions: Vec<UserSanction>, merged_into: Id, former_ids: Vec<Id>,
     }
-    ConversationLine { id: Id, kind: ConversationKind, members: Vec<Id>,; name: String, creator: Id, at: Time, }
+    ConversationLine { id: Id, kind: ConversationKind, members: Vec<Id>,; name: String, creator: Id, at: Time, key: String, }
     MemberLine {
         conversation: Id, at: Time,; id: Id, sender: Id, change: MemberChange, user: Id, users: Vec<Id>, role: RoleName, on_behalf: bool,
     }
     RenameLine { conversation: Id, at: Time, name: String,; id: Id, sender: Id, on_behalf: bool, }
-    UpdateLine { conversation: Id, at: Time,; id: Id, sender: Id, name: String, settings: SettingsChange, pin: Id, unpin: Id, on_behalf: bool, }
+    UpdateLine { conversation: Id, at: Time,; id: Id, sender: Id, name: String, settings: SettingsChange, pin: Id, unpin: Id, opens: bool, on_behalf: bool, }
     /// A message, which has an `id`, or an edit, which has a `message`.
     MessageLine {
         conversation: Id, at: Time, sender: Id,;
@@ -79,13 +79,13 @@ line_structs! {
         forwarded_from: Forwarded, custom: Custom,
         /// Its content is gone. A message is deleted even if no `delete` line follows.
         erased: bool,
-        timer: Timer, on_behalf: bool,
+        timer: Timer, on_behalf: bool, silent: bool,
     }
     Forwarded { sender: Id, at: Time,; }
     DeleteLine { conversation: Id, at: Time, sender: Id, message: Id,; id: Id, on_behalf: bool, }
     ReactionLine { conversation: Id, at: Time, sender: Id, message: Id, emoji: String,; id: Id, change: ReactionChange, on_behalf: bool, }
     MergeLine { conversation: Id, at: Time, from: Id, into: Id,; id: Id, }
-    MarkLine { conversation: Id, user: Id,; read: Id, delivered: Id, }
+    MarkLine { conversation: Id, user: Id,; read: Id, delivered: Id, cleared: Id, }
     BlockLine { user: Id, blocked: Id,; }
 }
 

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, pin::pin};
 
 use futures_util::TryStreamExt as _;
 use tertulia_shard_map::{DirectPair, SlotCount, StoreId};
-use tertulia_wire::{BodyError, ReactionBody, ReactionChange, decode_reaction};
+use tertulia_wire::{BodyError, Open, ReactionBody, ReactionChange, client::ConversationSettings, decode_reaction};
 use tokio_postgres::Row;
 
 use super::{
@@ -19,12 +19,13 @@ const COUNTS: &str = "SELECT (SELECT count(*) FROM conversation_s{slot}), e.tota
      FROM (SELECT count(*) AS total, count(*) FILTER (WHERE kind <= 4) AS contents FROM event_s{slot}) e";
 
 /// Each gives the conversation, the user, and what is wrong.
-const CHECKS: [(Check, &str); 12] = [
+const CHECKS: [(Check, &str); 13] = [
     (Check::TempIds, TEMP_IDS),
     (Check::Seqs, SEQS),
     (Check::Origins, WITHOUT_CONVERSATION),
     (Check::Origins, KINDS),
     (Check::Contents, FLOORS),
+    (Check::Contents, DELETIONS),
     (Check::Contents, TARGETS),
     (Check::Contents, MESSAGES),
     (Check::Contents, REACTIONS),
@@ -44,10 +45,12 @@ const SEQS: &str = "SELECT conversation_id, NULL::uuid, CASE \
         WHEN id_falls THEN format('the id of seq %s is not above the one before', seq) \
         ELSE format('message_no of seq %s is %s where %s is due', seq, message_no, due_no) END \
      FROM (SELECT conversation_id, seq, message_no, coalesce(lag(seq) OVER w, r.removed_seq, 0) + 1 AS due, \
-                  coalesce(lag(message_no) OVER w + (kind = 1)::int, \
-                           CASE WHEN r.removed_seq > 0 THEN message_no ELSE (kind = 1)::int END) AS due_no, \
+                  coalesce(lag(message_no) OVER w + counted, \
+                           CASE WHEN r.removed_seq > 0 THEN message_no ELSE counted END) AS due_no, \
                   coalesce(e.id <= lag(e.id) OVER w, false) AS id_falls \
-           FROM event_s{slot} e LEFT JOIN {retention} r ON r.id = e.conversation_id WINDOW w AS (PARTITION BY conversation_id ORDER BY seq)) log \
+           FROM (SELECT false AS silent) before_v19 \
+           CROSS JOIN LATERAL (SELECT x.*, (kind = 1 AND NOT silent)::int AS counted FROM event_s{slot} x) e \
+           LEFT JOIN {retention} r ON r.id = e.conversation_id WINDOW w AS (PARTITION BY conversation_id ORDER BY seq)) log \
      WHERE seq <> due OR message_no <> due_no OR id_falls";
 
 const WITHOUT_CONVERSATION: &str = "SELECT x.conversation_id, NULL::uuid, format('%s rows of %s, and no conversation', count(*), x.name) \
@@ -58,18 +61,30 @@ const WITHOUT_CONVERSATION: &str = "SELECT x.conversation_id, NULL::uuid, format
      WHERE c.id IS NULL GROUP BY x.conversation_id, x.name";
 
 /// Only groups have changes of groups, and 5 is a group's first event; what unknown kinds are is for a later release to say. The
-/// sender need be no member: the app speaks in anybody's name.
+/// sender need be no member: the app speaks in anybody's name. A deleted direct conversation is left (8) and joined again (7).
 const KINDS: &str = "SELECT e.conversation_id, e.sender_id, \
         format('seq %s has kind %s in a conversation of kind %s', e.seq, e.kind, c.kind) \
      FROM event_s{slot} e JOIN conversation_s{slot} c ON c.id = e.conversation_id \
+     LEFT JOIN {retention} r ON r.id = c.id \
      WHERE e.kind NOT BETWEEN 1 AND 255 \
-        OR (c.kind = 1 AND e.kind IN ({kinds of groups})) OR (c.kind = 2 AND (e.kind = 5) <> (e.seq = 1))";
+        OR (c.kind = 1 AND e.kind IN ({kinds of groups}) AND NOT (e.kind IN (7, 8) AND e.seq <= coalesce(r.deleted_seq + 1, 0))) \
+        OR (c.kind = 2 AND (e.kind = 5) <> (e.seq = 1))";
 
-/// Below a floor no content is left, and above it at least the newest event.
+/// Below a floor no content is left once a deletion is purged, and above it at least the newest event.
 const FLOORS: &str = "SELECT r.id, NULL::uuid, format('the floor is at seq %s, and %s', r.floor_seq, CASE \
         WHEN max(e.seq) > r.floor_seq THEN 'an event up to there has a content' ELSE 'no event is above it' END) \
      FROM {retention} r LEFT JOIN event_s{slot} e ON e.conversation_id = r.id GROUP BY r.id, r.floor_seq \
-     HAVING coalesce(max(e.seq), 0) <= r.floor_seq OR bool_or(e.seq <= r.floor_seq AND e.kind <= 4 AND length(e.body) > 0)";
+     HAVING coalesce(max(e.seq), 0) <= r.floor_seq OR bool_or(e.seq <= coalesce(r.purged_seq, r.floor_seq) AND e.kind <= 4 AND length(e.body) > 0)";
+
+/// A deletion hides all that was before it, ends every membership, and leaves no name and no settings in the log.
+const DELETIONS: &str = "SELECT id, NULL::uuid, format('it was deleted at seq %s, and %s', deleted_seq, what) FROM ( \
+        SELECT r.id, r.deleted_seq, CASE \
+            WHEN r.floor_seq < r.deleted_seq - 1 THEN 'earlier events can be read' \
+            WHEN EXISTS (SELECT 1 FROM member_s{slot} m WHERE m.slot = {slot} AND m.conversation_id = r.id AND m.left_seq IS NULL \
+                         AND m.joined_seq <= r.deleted_seq) THEN 'a membership has not ended' \
+            WHEN EXISTS (SELECT 1 FROM event_s{slot} e WHERE e.conversation_id = r.id AND e.seq <= coalesce(r.purged_seq, r.deleted_seq) \
+                         AND e.kind IN (5, 6, 10) AND length(e.body) > 2) THEN 'an earlier event has its name or settings' END AS what \
+        FROM {retention} r WHERE r.deleted_seq IS NOT NULL) found WHERE what IS NOT NULL";
 
 /// Edits (2), deletions (3) and reactions (4) are about an earlier message, and a reply is under the first of its thread. Nothing else
 /// that is known is about anything. Only messages are edited and deleted.
@@ -165,7 +180,8 @@ const CURSORS: &str = "SELECT NULL::uuid, NULL::uuid, format('the cursor of %L i
 const REVS: &str = "SELECT NULL::uuid, user_id, format('%s of the user''s rows have rev %s', count(*), rev) \
      FROM inbox_s{slot} GROUP BY user_id, rev HAVING count(*) > 1";
 
-const CONVERSATIONS: &str = "SELECT id, direct_lo, direct_hi FROM conversation_s{slot}";
+const CONVERSATIONS: &str = "SELECT id, direct_lo, direct_hi, \
+        (SELECT (SELECT settings FROM (SELECT c.*) own) FROM (SELECT NULL::bytea AS settings) absent), members = 0 FROM conversation_s{slot} c";
 const USERS: &str = "SELECT user_id FROM inbox_s{slot} UNION SELECT user_id FROM block_s{slot} \
      UNION SELECT user_id FROM profile_s{slot}";
 
@@ -274,8 +290,13 @@ async fn places(
             findings.add(Violation { conversation: Some(id), ..wrong(what) });
         }
         let is_direct = row.try_get::<_, Option<uuid::Uuid>>(1)?.is_some();
+        let key = Open::<ConversationSettings>::from_bytes(row.try_get(3)?).ok().and_then(|it| it.value().key);
         if id.is_direct() != is_direct
-            || is_direct && DirectPair::new(user(&row, 1)?, user(&row, 2)?).conversation_id() != id
+            || is_direct && {
+                let derived = DirectPair::new(user(&row, 1)?, user(&row, 2)?).id(key.as_deref());
+                // A deleted one has lost its key.
+                if row.try_get(4)? { slots.of_conversation(derived) != belongs } else { derived != id }
+            }
         {
             let what = "the id is not that of a conversation of its two users".to_owned();
             findings.add(Violation { conversation: Some(id), ..wrong(what) });

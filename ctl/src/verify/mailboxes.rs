@@ -38,7 +38,8 @@ const PAUSES: [Duration; 7] = [
 /// What each member's row must be. The rule is that of `node/src/mailbox/fold.rs`, and the tests' of
 /// `tests/invariants/src/inbox.rs`: who writes has read, a new member of a group has read what was before, who has left stays
 /// where that was. Conversations without an event have no rows. Of the two members of a direct one, the other's marks are the
-/// sum's rest, unless a merge has closed it; in a group nobody's are above the highest.
+/// sum's rest, unless a merge has closed it or it has a key; in a group nobody's are above the highest. A deletion moves the rows of all
+/// present and former members to its own event.
 macro_rules! dues {
     ($of_events:literal, $of_members:literal) => {
         concat!(
@@ -54,10 +55,15 @@ macro_rules! dues {
                 WHERE m.slot = {slot} AND ",
             $of_members,
             " GROUP BY m.conversation_id, m.user_id), \
-             due AS (SELECT m.user_id, m.conversation_id, c.large, m.joined_seq, m.left_seq, own.on_behalf, \
-                    coalesce(m.left_seq, n.seq) AS last_seq, \
-                    greatest(m.read_seq, own.seq, CASE c.kind WHEN 2 THEN m.joined_seq END) AS read_seq, \
-                    c.kind = 1 AND NOT bool_or(m.blocks_peer OR m.left_seq IS NOT NULL) OVER w AS exact, \
+             due AS (SELECT m.user_id, m.conversation_id, c.large, own.on_behalf, \
+                    greatest(coalesce((to_jsonb(m) ->> 'first_seq')::bigint, m.joined_seq), gone.deleted_seq) AS joined_seq, \
+                    CASE WHEN m.left_seq IS NOT NULL THEN greatest(m.left_seq, gone.deleted_seq) END AS left_seq, \
+                    greatest(coalesce(m.left_seq, n.seq), gone.deleted_seq) AS last_seq, \
+                    greatest(m.read_seq, own.seq, gone.deleted_seq, \
+                        CASE WHEN c.kind = 2 OR gone.deleted_seq IS NOT NULL THEN m.joined_seq END) AS read_seq, \
+                    c.kind = 1 AND NOT bool_or(m.blocks_peer OR m.left_seq IS NOT NULL) OVER w AND gone.deleted_seq IS NULL \
+                        AND substring(uuid_send(c.id) FROM 2) = substring(sha256('tertulia/direct/v1'::bytea \
+                            || uuid_send(c.direct_lo) || uuid_send(c.direct_hi)) FROM 2 FOR 15) AS exact, \
                     CASE c.kind WHEN 1 THEN (sum(m.delivered_seq) OVER w)::bigint - m.delivered_seq \
                         ELSE max(m.delivered_seq) OVER w END AS others_delivered_seq, \
                     CASE c.kind WHEN 1 THEN (sum(m.read_seq) OVER w)::bigint - m.read_seq \
@@ -65,6 +71,7 @@ macro_rules! dues {
                 FROM member_s{slot} m \
                 JOIN conversation_s{slot} c ON c.slot = {slot} AND c.id = m.conversation_id \
                 JOIN newest n ON n.conversation_id = m.conversation_id \
+                LEFT JOIN {retention} gone ON gone.id = m.conversation_id \
                 LEFT JOIN own ON own.conversation_id = m.conversation_id AND own.user_id = m.user_id \
                 WHERE m.slot = {slot} AND ",
             $of_members,

@@ -207,7 +207,8 @@ async fn fence(client: &Client, slot: Slot) -> anyhow::Result<Option<StoredFence
 /// The tables that the checks of a snapshot read.
 const CHECKED: [&str; 7] = ["conversation", "member", "event", "reaction", "inbox", "block", "profile"];
 
-const RETENTION: &str = "(SELECT id, (j ->> 'floor_seq')::bigint AS floor_seq, (j ->> 'removed_seq')::bigint AS removed_seq \
+const RETENTION: &str = "(SELECT id, (j ->> 'floor_seq')::bigint AS floor_seq, (j ->> 'removed_seq')::bigint AS removed_seq, \
+            nullif((j ->> 'deleted_seq')::bigint, 0) AS deleted_seq, (j ->> 'purged_seq')::bigint AS purged_seq \
      FROM (SELECT c.id, to_jsonb(c) AS j FROM conversation_s{slot} c OFFSET 0) c WHERE (j ->> 'emptyings')::bigint > 0)";
 
 pub fn leaf(parent: &str, slot: Slot) -> String {
