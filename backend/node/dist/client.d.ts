@@ -1,103 +1,10 @@
-/** @import { Attachment, ChangeOptions, ClientOptions, Conversation, ConversationChange, Event } from "./types.js" */
-/** @import { HistoryPage, Member, NewMessage, Role, Session, User, UserId } from "./types.js" */
-/** @import { Removal, ReportDetails, ReportOutcome, ReportSummary } from "./types.js" */
-/** @import { ListedSanction, NewSanction } from "./types.js" */
+/** @import { Attachment, ClientOptions, Session, User, UserId } from "./types.js" */
+/** @import { Removal, ReportDetails, ReportOutcome, ReportSummary, ListedSanction } from "./types.js" */
+/** @import { NewSanction } from "./types.js" */
 /** A cluster, as the app's back end sees it. Every change to a conversation returns its event. */
-export class Tertulia {
+export class Tertulia extends ConversationCalls {
     /** @param {ClientOptions} options */
     constructor(options: ClientOptions);
-    /**
-     * Sends `to` a user, or in a conversation.
-     * @param {NewMessage} message
-     */
-    send(message: NewMessage): Promise<Event>;
-    /**
-     * @param {string} conversationId
-     * @param {string} messageId
-     * @param {ChangeOptions} [options]
-     */
-    deleteMessage(conversationId: string, messageId: string, options?: ChangeOptions): Promise<Event>;
-    /**
-     * One page, oldest event first. Without `after_seq` and `before_seq`, it is the newest page.
-     * @param {string} conversationId
-     * @param {{ after_seq?: number, before_seq?: number, limit?: number }} [query]
-     * @returns {Promise<HistoryPage>}
-     */
-    historyPage(conversationId: string, query?: {
-        after_seq?: number;
-        before_seq?: number;
-        limit?: number;
-    }): Promise<HistoryPage>;
-    /**
-     * All events after `after_seq`, oldest first. Pages are fetched as you iterate.
-     * @param {string} conversationId
-     * @param {{ after_seq?: number, page_size?: number }} [options]
-     * @returns {AsyncGenerator<Event, void>}
-     */
-    history(conversationId: string, { after_seq, page_size }?: {
-        after_seq?: number;
-        page_size?: number;
-    }): AsyncGenerator<Event, void>;
-    /**
-     * `as_user` owns the group, or else the first of `users`. The event has its `conversation_id`.
-     * @param {string} name
-     * @param {readonly UserId[]} [users]
-     * @param {ChangeOptions & { conversation_id?: string }} [options]
-     */
-    createGroup(name: string, users?: readonly UserId[], { conversation_id, ...options }?: ChangeOptions & {
-        conversation_id?: string;
-    }): Promise<Event>;
-    /**
-     * @param {string} conversationId
-     * @returns {Promise<Conversation>}
-     */
-    getConversation(conversationId: string): Promise<Conversation>;
-    /**
-     * @param {string} conversationId
-     * @param {string} name
-     * @param {ChangeOptions} [options]
-     */
-    renameGroup(conversationId: string, name: string, options?: ChangeOptions): Promise<Event>;
-    /**
-     * @param {string} conversationId
-     * @param {ConversationChange} change
-     * @param {ChangeOptions} [options]
-     */
-    updateConversation(conversationId: string, change: ConversationChange, options?: ChangeOptions): Promise<Event>;
-    /**
-     * All members. Pages are fetched as you iterate.
-     * @param {string} conversationId
-     * @param {{ page_size?: number }} [options]
-     * @returns {AsyncGenerator<Member, void>}
-     */
-    members(conversationId: string, { page_size }?: {
-        page_size?: number;
-    }): AsyncGenerator<Member, void>;
-    /**
-     * @param {string} conversationId
-     * @param {readonly UserId[]} users
-     * @param {ChangeOptions} [options]
-     */
-    addMembers(conversationId: string, users: readonly UserId[], options?: ChangeOptions): Promise<Event>;
-    /**
-     * @param {string} conversationId
-     * @param {readonly UserId[]} users
-     * @param {ChangeOptions} [options]
-     */
-    removeMembers(conversationId: string, users: readonly UserId[], options?: ChangeOptions): Promise<Event>;
-    /**
-     * @param {string} conversationId
-     * @param {UserId} user
-     * @param {ChangeOptions} [options]
-     */
-    removeMember(conversationId: string, user: UserId, options?: ChangeOptions): Promise<Event>;
-    /**
-     * @param {string} conversationId
-     * @param {UserId} user
-     * @param {Role} role
-     * @param {ChangeOptions} [options]
-     */
-    setRole(conversationId: string, user: UserId, role: Role, options?: ChangeOptions): Promise<Event>;
     /**
      * @param {UserId} user
      * @returns {Promise<User>}
@@ -110,6 +17,29 @@ export class Tertulia {
      */
     getUsers(users: readonly UserId[]): Promise<Pick<User, "user_id" | "name" | "avatar_url" | "custom">[]>;
     /**
+     * Makes `user` block `other`.
+     * @param {UserId} user
+     * @param {UserId} other
+     */
+    block(user: UserId, other: UserId): Promise<void>;
+    /**
+     * @param {UserId} user
+     * @param {UserId} other
+     */
+    unblock(user: UserId, other: UserId): Promise<void>;
+    /**
+     * Those whom the user blocks. Pages are fetched as you iterate.
+     * @param {UserId} user
+     * @returns {AsyncGenerator<string, void>}
+     */
+    blocks(user: UserId): AsyncGenerator<string, void>;
+    /**
+     * The user's unread messages, without those that are muted, deleted or expired.
+     * @param {UserId} user
+     * @returns {Promise<number>}
+     */
+    badge(user: UserId): Promise<number>;
+    /**
      * The user's devices that receive push notifications.
      * @param {UserId} user
      * @returns {Promise<import("./types.js").Device[]>}
@@ -118,11 +48,12 @@ export class Tertulia {
     /**
      * The user's conversations, newest first. Pages are fetched as you iterate.
      * @param {UserId} user
-     * @param {{ page_size?: number }} [options]
+     * @param {{ page_size?: number, previews?: boolean }} [options]
      * @returns {AsyncGenerator<import("./types.js").ConversationRow, void>}
      */
-    conversations(user: UserId, { page_size }?: {
+    conversations(user: UserId, { page_size, previews }?: {
         page_size?: number;
+        previews?: boolean;
     }): AsyncGenerator<import("./types.js").ConversationRow, void>;
     /**
      * Changes the fields that are given. The user need not have signed in before.
@@ -291,15 +222,8 @@ export class Tertulia {
     }>;
     #private;
 }
-import type { NewMessage } from "./types.js";
-import type { Event } from "./types.js";
-import type { ChangeOptions } from "./types.js";
-import type { HistoryPage } from "./types.js";
+import { ConversationCalls } from "./conversations.js";
 import type { UserId } from "./types.js";
-import type { Conversation } from "./types.js";
-import type { ConversationChange } from "./types.js";
-import type { Member } from "./types.js";
-import type { Role } from "./types.js";
 import type { User } from "./types.js";
 import type { Session } from "./types.js";
 import type { ReportSummary } from "./types.js";

@@ -119,8 +119,11 @@ export type Recipient = {
     conversation_id: string;
     to?: undefined;
 };
-export type NewMessage = Recipient & Content & ChangeOptions & {
+export type NewMessage = Recipient & Content & ChangeOptions & SendOptions;
+export type SendOptions = {
     mentions?: readonly UserId[];
+    silent?: boolean;
+    if_last_message_no?: number;
 };
 export type EventFields = {
     id: string;
@@ -167,6 +170,15 @@ export type EventFields = {
     }[] | undefined;
     became_large?: boolean | undefined;
     on_behalf?: boolean | undefined;
+    silent?: boolean | undefined;
+    /**
+     * the first event that those who join can read
+     */
+    first_seq?: number | undefined;
+    /**
+     * the conversation ends with this event
+     */
+    deleted?: boolean | undefined;
     settings?: Settings | undefined;
     changed?: string[] | undefined;
 };
@@ -176,6 +188,72 @@ export type HistoryPage = {
     events: Event[];
     has_more: boolean;
     last_seq: number;
+};
+export type FeedRecord = {
+    timestamp: number;
+} & ({
+    type: `message.${"created" | "edited" | "deleted"}` | `conversation.${"created" | "updated" | "deleted"}` | `member.${"joined" | "left" | "role_changed"}` | "reaction.changed" | "event.hidden";
+    data: Event;
+} | {
+    type: "message.expired";
+    data: {
+        conversation_id: string;
+        message_id: string;
+        message_seq: number;
+    };
+} | {
+    type: "conversation.trimmed";
+    data: {
+        conversation_id: string;
+        floor_seq: number;
+    };
+} | {
+    type: "user.erased";
+    data: {
+        pseudonym: string;
+        started_at_ms: number;
+    };
+} | {
+    type: "user.merged";
+    data: {
+        user_id: string;
+        into: string;
+        started_at_ms: number;
+    };
+} | {
+    type: "reset";
+    data: Record<string, never>;
+});
+export type FeedOptions = {
+    /**
+     * continue from what `save` was given
+     */
+    cursor?: string | null | undefined;
+    /**
+     * called, and awaited, when all records so far were handled
+     */
+    save?: ((cursor: string) => unknown) | undefined;
+    types?: readonly ("message.created" | "message.edited" | "message.deleted" | "conversation.created" | "conversation.deleted" | "conversation.updated" | "member.joined" | "member.left" | "member.role_changed" | "reaction.changed" | "event.hidden" | "message.expired" | "conversation.trimmed" | "user.erased" | "user.merged")[] | undefined;
+    /**
+     * without a cursor: begin at this time instead of at the oldest event
+     */
+    since_ms?: number | undefined;
+    /**
+     * this consumer's index, and the number of consumers
+     */
+    share?: readonly [number, number] | undefined;
+    /**
+     * false ends the feed once it has caught up
+     */
+    follow?: boolean | undefined;
+    /**
+     * the length of a long poll, 1 to 10
+     */
+    wait_s?: number | undefined;
+    /**
+     * ends the wait for records
+     */
+    signal?: AbortSignal | undefined;
 };
 export type Settings = {
     seq: number;
@@ -209,10 +287,46 @@ export type Settings = {
      * how many of the newest messages it keeps; 0: as many as the cluster does
      */
     retention_messages: number;
+    /**
+     * what the conversation is to the app
+     */
+    type: string;
+    /**
+     * members can only read
+     */
+    closed: boolean;
+    closed_reason: string;
+    /**
+     * the wait between a member's messages
+     */
+    slow_mode_s: number;
+    /**
+     * what newcomers can read
+     */
+    history: "joined" | "all";
+    /**
+     * of a direct conversation that was opened with one
+     */
+    key?: string | undefined;
+};
+export type KeptChange = Partial<{
+    pinned: boolean;
+    archived: boolean;
+    hidden_seq: number;
+    cleared_seq: number;
+    marked_unread: boolean;
+    muted_until_ms: number;
+    draft: string;
+    custom: Custom;
+}>;
+export type Preview = Partial<Pick<Settings, "type" | "picture_url" | "key" | "closed">> & {
+    last_message?: Event;
+    unread_visible: number;
+    unread_mentions: number;
 };
 export type ConversationChange = {
     name?: string | undefined;
-    settings?: Partial<Omit<Settings, "seq" | "pinned" | "invitations">> | undefined;
+    settings?: Partial<Omit<Settings, "key" | "seq" | "pinned" | "invitations">> | undefined;
     /**
      * the id of a message
      */
@@ -246,6 +360,8 @@ export type ConversationRow = Pick<Conversation, "conversation_id" | "kind" | "l
     last_at_ms: number;
     unread: number;
     left_seq?: number;
+    deleted_seq?: number;
+    preview?: Preview;
 };
 export type Device = {
     device_id: string;
@@ -427,6 +543,36 @@ export type ModerationWebhook = {
 } | {
     type: "message.refused" | "message.masked";
     data: ScreenedMessage;
+});
+/**
+ * `message` is the first of a run of unread messages, and `unread` the user's count in the conversation.
+ */
+export type UnreadMessage = {
+    user_id: string;
+    conversation_id: string;
+    unread: number;
+    message: Event;
+};
+/**
+ * Sent only to receivers that list them, so `Webhook` lacks them: call `verify<Webhook | ConversationWebhook>`.
+ */
+export type ConversationWebhook = {
+    id: string;
+    timestampMs: number;
+} & ({
+    type: "message.edited" | "message.deleted" | "reaction.changed";
+    data: Event & {
+        message_id: string;
+    };
+} | {
+    type: "conversation.created" | "conversation.updated" | "conversation.deleted";
+    data: Event;
+} | {
+    type: "member.joined" | "member.left" | "member.role_changed";
+    data: Event;
+} | {
+    type: "message.unread";
+    data: UnreadMessage;
 });
 /**
  * What the moderation hook is asked about: the fields of a send, and these.

@@ -1,168 +1,23 @@
-// The routes under `/v1/app`.
+// The client, with its calls about users, moderation and files.
 
 import { randomUUID } from "node:crypto";
-import { TertuliaError } from "./errors.js";
+import { Api, acting, conversationPath, texts, userPath } from "./api.js";
+import { ConversationCalls } from "./conversations.js";
 import { segment, userSegment, userText } from "./ids.js";
-import { Transport } from "./transport.js";
 
-/** @import { Attachment, ChangeOptions, ClientOptions, Conversation, ConversationChange, Event } from "./types.js" */
-/** @import { HistoryPage, Member, NewMessage, Role, Session, User, UserId } from "./types.js" */
-/** @import { Removal, ReportDetails, ReportOutcome, ReportSummary } from "./types.js" */
-/** @import { ListedSanction, NewSanction } from "./types.js" */
+/** @import { Attachment, ClientOptions, Session, User, UserId } from "./types.js" */
+/** @import { Removal, ReportDetails, ReportOutcome, ReportSummary, ListedSanction } from "./types.js" */
+/** @import { NewSanction } from "./types.js" */
 
 /** A cluster, as the app's back end sees it. Every change to a conversation returns its event. */
-export class Tertulia {
-  #base;
-  #headers;
-  #transport;
+export class Tertulia extends ConversationCalls {
+  #api;
 
   /** @param {ClientOptions} options */
   constructor(options) {
-    const url = String(options.url);
-    const key = options.apiKey?.trim() ?? "";
-    if (!/^https?:\/\/[^?#@]+$/i.test(url) || !URL.canParse(url)) {
-      throw new RangeError("url must be the address of a router or its balancer, such as https://chat.example.org");
-    }
-    if (!/^[ -~]+$/.test(key))
-      throw new RangeError("apiKey must be one line of ASCII, as `tertuliactl api-key` prints it");
-    this.#base = `${url.replace(/\/+$/, "")}/v1/app`;
-    this.#headers = { authorization: `Bearer ${key}`, "content-type": "application/json" };
-    this.#transport = new Transport(options);
-  }
-
-  /**
-   * Sends `to` a user, or in a conversation.
-   * @param {NewMessage} message
-   */
-  async send(message) {
-    const { to, conversation_id, as_user, temp_id, mentions, ...content } = message;
-    if ((to == null) === (conversation_id == null)) throw new TypeError("pass either to or conversation_id");
-    const path = to == null ? conversationPath(conversation_id) : userPath(to);
-    const body = { ...content, mentions: mentions && texts(mentions) };
-    return this.#change("POST", `${path}/messages`, body, { as_user, temp_id });
-  }
-
-  /**
-   * @param {string} conversationId
-   * @param {string} messageId
-   * @param {ChangeOptions} [options]
-   */
-  async deleteMessage(conversationId, messageId, options) {
-    return this.#change("DELETE", `${conversationPath(conversationId)}/messages/${segment(messageId)}`, {}, options);
-  }
-
-  /**
-   * One page, oldest event first. Without `after_seq` and `before_seq`, it is the newest page.
-   * @param {string} conversationId
-   * @param {{ after_seq?: number, before_seq?: number, limit?: number }} [query]
-   * @returns {Promise<HistoryPage>}
-   */
-  async historyPage(conversationId, query) {
-    return this.#call("GET", `${conversationPath(conversationId)}/messages`, query);
-  }
-
-  /**
-   * All events after `after_seq`, oldest first. Pages are fetched as you iterate.
-   * @param {string} conversationId
-   * @param {{ after_seq?: number, page_size?: number }} [options]
-   * @returns {AsyncGenerator<Event, void>}
-   */
-  async *history(conversationId, { after_seq = 0, page_size = 200 } = {}) {
-    for (;;) {
-      const { events, has_more } = await this.historyPage(conversationId, { after_seq, limit: page_size });
-      yield* events;
-      if (!has_more || !events.length) return;
-      after_seq = events[events.length - 1].seq;
-    }
-  }
-
-  /**
-   * `as_user` owns the group, or else the first of `users`. The event has its `conversation_id`.
-   * @param {string} name
-   * @param {readonly UserId[]} [users]
-   * @param {ChangeOptions & { conversation_id?: string }} [options]
-   */
-  async createGroup(name, users = [], { conversation_id, ...options } = {}) {
-    return this.#change("POST", "/conversations", { name, user_ids: texts(users), conversation_id }, options);
-  }
-
-  /**
-   * @param {string} conversationId
-   * @returns {Promise<Conversation>}
-   */
-  async getConversation(conversationId) {
-    return this.#call("GET", conversationPath(conversationId));
-  }
-
-  /**
-   * @param {string} conversationId
-   * @param {string} name
-   * @param {ChangeOptions} [options]
-   */
-  async renameGroup(conversationId, name, options) {
-    return this.#change("PATCH", conversationPath(conversationId), { name }, options);
-  }
-
-  /**
-   * @param {string} conversationId
-   * @param {ConversationChange} change
-   * @param {ChangeOptions} [options]
-   */
-  async updateConversation(conversationId, change, options) {
-    return this.#change("PATCH", `${conversationPath(conversationId)}/settings`, { change }, options);
-  }
-
-  /**
-   * All members. Pages are fetched as you iterate.
-   * @param {string} conversationId
-   * @param {{ page_size?: number }} [options]
-   * @returns {AsyncGenerator<Member, void>}
-   */
-  async *members(conversationId, { page_size = 500 } = {}) {
-    for (let after; ;) {
-      /** @type {{ members: Member[], has_more: boolean }} */
-      const { members, has_more } = await this.#call("GET", membersPath(conversationId), { after, limit: page_size });
-      yield* members;
-      if (!has_more || !members.length) return;
-      after = members[members.length - 1].user_id;
-    }
-  }
-
-  /**
-   * @param {string} conversationId
-   * @param {readonly UserId[]} users
-   * @param {ChangeOptions} [options]
-   */
-  async addMembers(conversationId, users, options) {
-    return this.#change("POST", membersPath(conversationId), { user_ids: texts(users) }, options);
-  }
-
-  /**
-   * @param {string} conversationId
-   * @param {readonly UserId[]} users
-   * @param {ChangeOptions} [options]
-   */
-  async removeMembers(conversationId, users, options) {
-    return this.#change("POST", `${membersPath(conversationId)}/remove`, { user_ids: texts(users) }, options);
-  }
-
-  /**
-   * @param {string} conversationId
-   * @param {UserId} user
-   * @param {ChangeOptions} [options]
-   */
-  async removeMember(conversationId, user, options) {
-    return this.#change("DELETE", `${membersPath(conversationId)}/${userSegment(user)}`, {}, options);
-  }
-
-  /**
-   * @param {string} conversationId
-   * @param {UserId} user
-   * @param {Role} role
-   * @param {ChangeOptions} [options]
-   */
-  async setRole(conversationId, user, role, options) {
-    return this.#change("PATCH", `${membersPath(conversationId)}/${userSegment(user)}`, { role }, options);
+    const api = new Api(options);
+    super(api);
+    this.#api = api;
   }
 
   /**
@@ -170,7 +25,7 @@ export class Tertulia {
    * @returns {Promise<User>}
    */
   async getUser(user) {
-    return this.#call("GET", userPath(user));
+    return this.#api.call("GET", userPath(user));
   }
 
   /**
@@ -180,7 +35,42 @@ export class Tertulia {
    */
   async getUsers(users) {
     const ids = texts(users).map((id) => id.replace(/[\\,]/g, "\\$&"));
-    return ids.length ? (await this.#call("GET", "/users", { user_ids: ids.join() })).users : [];
+    return ids.length ? (await this.#api.call("GET", "/users", { user_ids: ids.join() })).users : [];
+  }
+
+  /**
+   * Makes `user` block `other`.
+   * @param {UserId} user
+   * @param {UserId} other
+   */
+  async block(user, other) {
+    await this.#api.call("PUT", `${userPath(user)}/blocks/${userSegment(other)}`);
+  }
+
+  /**
+   * @param {UserId} user
+   * @param {UserId} other
+   */
+  async unblock(user, other) {
+    await this.#api.call("DELETE", `${userPath(user)}/blocks/${userSegment(other)}`);
+  }
+
+  /**
+   * Those whom the user blocks. Pages are fetched as you iterate.
+   * @param {UserId} user
+   * @returns {AsyncGenerator<string, void>}
+   */
+  async *blocks(user) {
+    yield* this.#api.pages(`${userPath(user)}/blocks`, {}, "user_ids", (after) => ({ after }));
+  }
+
+  /**
+   * The user's unread messages, without those that are muted, deleted or expired.
+   * @param {UserId} user
+   * @returns {Promise<number>}
+   */
+  async badge(user) {
+    return (await this.#api.call("GET", `${userPath(user)}/badge`)).count;
   }
 
   /**
@@ -189,19 +79,20 @@ export class Tertulia {
    * @returns {Promise<import("./types.js").Device[]>}
    */
   async devices(user) {
-    return (await this.#call("GET", `${userPath(user)}/devices`)).devices;
+    return (await this.#api.call("GET", `${userPath(user)}/devices`)).devices;
   }
 
   /**
    * The user's conversations, newest first. Pages are fetched as you iterate.
    * @param {UserId} user
-   * @param {{ page_size?: number }} [options]
+   * @param {{ page_size?: number, previews?: boolean }} [options]
    * @returns {AsyncGenerator<import("./types.js").ConversationRow, void>}
    */
-  async *conversations(user, { page_size = 100 } = {}) {
+  async *conversations(user, { page_size = 100, previews } = {}) {
+    const query = { limit: page_size, previews: previews ? "true" : undefined };
     for (let cursor; ;) {
       /** @type {{ conversations: import("./types.js").ConversationRow[], pagination: { next_cursor?: string } }} */
-      const page = await this.#call("GET", `${userPath(user)}/conversations`, { cursor, limit: page_size });
+      const page = await this.#api.call("GET", `${userPath(user)}/conversations`, { cursor, ...query });
       yield* page.conversations;
       cursor = page.pagination.next_cursor;
       if (!cursor) return;
@@ -215,7 +106,7 @@ export class Tertulia {
    * @returns {Promise<User>}
    */
   async updateUser(user, change) {
-    return this.#call("PATCH", userPath(user), {}, change);
+    return this.#api.call("PATCH", userPath(user), {}, change);
   }
 
   /**
@@ -224,7 +115,7 @@ export class Tertulia {
    * @returns {Promise<Session[]>}
    */
   async sessions(user) {
-    return (await this.#call("GET", `${userPath(user)}/sessions`)).sessions;
+    return (await this.#api.call("GET", `${userPath(user)}/sessions`)).sessions;
   }
 
   /**
@@ -233,7 +124,7 @@ export class Tertulia {
    * @param {{ sign_in_id?: string }} [which]
    */
   async signOut(user, which = {}) {
-    await this.#call("POST", `${userPath(user)}/sign-out`, {}, which);
+    await this.#api.call("POST", `${userPath(user)}/sign-out`, {}, which);
   }
 
   /**
@@ -242,7 +133,7 @@ export class Tertulia {
    * @returns {Promise<import("./types.js").AuditPage>}
    */
   async auditLog({ user, ...filter } = {}) {
-    return this.#call("GET", "/audit", { ...filter, user_id: user == null ? undefined : userText(user) });
+    return this.#api.call("GET", "/audit", { ...filter, user_id: user == null ? undefined : userText(user) });
   }
 
   /**
@@ -251,7 +142,7 @@ export class Tertulia {
    * @returns {Promise<import("./types.js").UserExport>}
    */
   async exportUser(user) {
-    return this.#call("POST", `${userPath(user)}/exports`);
+    return this.#api.call("POST", `${userPath(user)}/exports`);
   }
 
   /**
@@ -260,7 +151,7 @@ export class Tertulia {
    * @returns {Promise<import("./types.js").UserExport>}
    */
   async getExport(user) {
-    return this.#call("GET", `${userPath(user)}/exports/latest`);
+    return this.#api.call("GET", `${userPath(user)}/exports/latest`);
   }
 
   /**
@@ -269,7 +160,7 @@ export class Tertulia {
    * @returns {Promise<import("./types.js").Erasure>}
    */
   async eraseUser(user) {
-    return this.#call("POST", `${userPath(user)}/erasure`);
+    return this.#api.call("POST", `${userPath(user)}/erasure`);
   }
 
   /**
@@ -278,7 +169,7 @@ export class Tertulia {
    * @returns {Promise<import("./types.js").Erasure>}
    */
   async getErasure(user) {
-    return this.#call("GET", `${userPath(user)}/erasure`);
+    return this.#api.call("GET", `${userPath(user)}/erasure`);
   }
 
   /**
@@ -288,7 +179,7 @@ export class Tertulia {
    * @returns {Promise<import("./types.js").UserMerge>}
    */
   async mergeUser(user, { into }) {
-    return this.#call("POST", `${userPath(user)}/merge`, {}, { into: userText(into) });
+    return this.#api.call("POST", `${userPath(user)}/merge`, {}, { into: userText(into) });
   }
 
   /**
@@ -297,7 +188,7 @@ export class Tertulia {
    * @returns {Promise<import("./types.js").UserMerge>}
    */
   async getMerge(user) {
-    return this.#call("GET", `${userPath(user)}/merge`);
+    return this.#api.call("GET", `${userPath(user)}/merge`);
   }
 
   /**
@@ -309,7 +200,7 @@ export class Tertulia {
     const query = { state, user_id: user == null ? undefined : userText(user), order };
     let cursor;
     do {
-      const page = await this.#call("GET", "/reports", { ...query, cursor });
+      const page = await this.#api.call("GET", "/reports", { ...query, cursor });
       yield* page.reports;
       cursor = page.next_cursor;
     } while (cursor);
@@ -321,7 +212,7 @@ export class Tertulia {
    * @returns {Promise<ReportDetails>}
    */
   async getReport(reportId) {
-    return this.#call("GET", `/reports/${segment(reportId)}`);
+    return this.#api.call("GET", `/reports/${segment(reportId)}`);
   }
 
   /**
@@ -330,7 +221,7 @@ export class Tertulia {
    * @returns {Promise<{ url: string, expires_at_ms?: number }>}
    */
   async reportAttachmentLink(reportId, index = 0) {
-    return this.#call("GET", `/reports/${segment(reportId)}/attachments/${segment(index)}`);
+    return this.#api.call("GET", `/reports/${segment(reportId)}/attachments/${segment(index)}`);
   }
 
   /**
@@ -341,7 +232,7 @@ export class Tertulia {
    * @returns {Promise<ReportSummary>}
    */
   async resolveReport(reportId, outcome, options = {}) {
-    return this.#call("POST", `/reports/${segment(reportId)}/resolution`, {}, { ...options, outcome });
+    return this.#api.call("POST", `/reports/${segment(reportId)}/resolution`, {}, { ...options, outcome });
   }
 
   /**
@@ -351,7 +242,7 @@ export class Tertulia {
    * @returns {Promise<Removal>}
    */
   async removeMessages(user, { temp_id = randomUUID(), ...which } = {}) {
-    return this.#call("POST", `${userPath(user)}/removals`, {}, { ...which, temp_id });
+    return this.#api.call("POST", `${userPath(user)}/removals`, {}, { ...which, temp_id });
   }
 
   /**
@@ -360,7 +251,7 @@ export class Tertulia {
    * @returns {Promise<Removal[]>}
    */
   async removals(user) {
-    return (await this.#call("GET", `${userPath(user)}/removals`)).removals;
+    return (await this.#api.call("GET", `${userPath(user)}/removals`)).removals;
   }
 
   /**
@@ -369,7 +260,7 @@ export class Tertulia {
    * @returns {Promise<ListedSanction[]>}
    */
   async sanctions(user) {
-    return (await this.#call("GET", `${userPath(user)}/sanctions`)).sanctions;
+    return (await this.#api.call("GET", `${userPath(user)}/sanctions`)).sanctions;
   }
 
   /**
@@ -379,7 +270,7 @@ export class Tertulia {
    * @returns {Promise<ListedSanction>}
    */
   async imposeSanction(user, { temp_id = randomUUID(), ...sanction }) {
-    return this.#call("POST", `${userPath(user)}/sanctions`, {}, { ...sanction, temp_id });
+    return this.#api.call("POST", `${userPath(user)}/sanctions`, {}, { ...sanction, temp_id });
   }
 
   /**
@@ -388,7 +279,7 @@ export class Tertulia {
    * @returns {Promise<ListedSanction>}
    */
   async liftSanction(user, sanctionId) {
-    return this.#call("DELETE", `${userPath(user)}/sanctions/${segment(sanctionId)}`);
+    return this.#api.call("DELETE", `${userPath(user)}/sanctions/${segment(sanctionId)}`);
   }
 
   /**
@@ -399,14 +290,17 @@ export class Tertulia {
    */
   async upload(data, { filename, content_type, as_user }) {
     const file = { filename, content_type, size_bytes: data.byteLength };
-    const { attachment_id, upload_url, headers, ticket } = await this.#call(
+    const { attachment_id, upload_url, headers, ticket } = await this.#api.call(
       "POST",
       "/attachments",
       acting(as_user),
       file,
     );
-    await this.#transport.request(upload_url, { method: "PUT", headers, body: data });
-    return this.#call("POST", `/attachments/${segment(attachment_id)}/complete`, acting(as_user), { filename, ticket });
+    await this.#api.transport.request(upload_url, { method: "PUT", headers, body: data });
+    return this.#api.call("POST", `/attachments/${segment(attachment_id)}/complete`, acting(as_user), {
+      filename,
+      ticket,
+    });
   }
 
   /**
@@ -416,73 +310,9 @@ export class Tertulia {
    * @returns {Promise<{ url: string, expires_at_ms?: number }>}
    */
   async attachmentLink(conversationId, seq, index = 0) {
-    return this.#call(
+    return this.#api.call(
       "GET",
       `${conversationPath(conversationId)}/messages/${segment(seq)}/attachments/${segment(index)}`,
     );
   }
-
-  /**
-   * @param {string} method
-   * @param {string} path
-   * @param {object} body
-   * @param {ChangeOptions} [options]
-   * @returns {Promise<Event>}
-   */
-  async #change(method, path, body, { as_user, temp_id = randomUUID(), ...unknown } = {}) {
-    // A misspelt option would act as the app, or send twice.
-    for (const name of Object.keys(unknown)) throw new TypeError(`unknown option ${name}: expected as_user or temp_id`);
-    try {
-      const ack = await (method === "DELETE"
-        ? this.#call(method, path, { ...acting(as_user), temp_id })
-        : this.#call(method, path, acting(as_user), { ...body, temp_id }));
-      return ack.message;
-    } catch (error) {
-      if (error instanceof TertuliaError) error.tempId = temp_id;
-      throw error;
-    }
-  }
-
-  /**
-   * @param {string} method
-   * @param {string} path
-   * @param {Record<string, string | number | undefined>} [query]
-   * @param {object} [body]
-   */
-  async #call(method, path, query = {}, body) {
-    const url = new URL(this.#base + path);
-    for (const [name, value] of Object.entries(query)) if (value != null) url.searchParams.set(name, String(value));
-    const response = await this.#transport.request(url.href, {
-      method,
-      headers: this.#headers,
-      body: JSON.stringify(body),
-    });
-    try {
-      return JSON.parse(response);
-    } catch (cause) {
-      const detail = "the response is not JSON: is url the address of a router?";
-      throw new TertuliaError(detail, { code: "unexpected_response", status: 200, cause });
-    }
-  }
-}
-
-function acting(/** @type {UserId | undefined} */ user) {
-  return { as_user: user == null ? undefined : userText(user) };
-}
-
-function texts(/** @type {readonly UserId[]} */ users) {
-  if (!Array.isArray(users)) throw new TypeError("expected an array of user ids");
-  return users.map(userText);
-}
-
-function userPath(/** @type {UserId} */ user) {
-  return `/users/${userSegment(user)}`;
-}
-
-function conversationPath(/** @type {string} */ conversationId) {
-  return `/conversations/${segment(conversationId)}`;
-}
-
-function membersPath(/** @type {string} */ conversationId) {
-  return `${conversationPath(conversationId)}/members`;
 }

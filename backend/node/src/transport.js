@@ -19,7 +19,7 @@ export class Transport {
     this.#options = { attempts, timeoutMs, deadlineMs, fetch };
   }
 
-  /** The body of a successful response. Throws the last error once attempts or time run out. */
+  /** The body of a successful response, `null` for 204. Throws the last error once attempts or time run out. */
   async request(/** @type {string} */ url, /** @type {Request} */ request) {
     const { attempts, timeoutMs, deadlineMs } = this.#options;
     const deadline = performance.now() + deadlineMs;
@@ -49,7 +49,7 @@ export class Transport {
       const reason = cause instanceof Error ? (cause.cause ?? cause) : cause;
       throw new UnavailableError(`no response: ${reason}`, { code: "unavailable", retryable: true, cause });
     }
-    if (response.ok) return body;
+    if (response.ok) return response.status === 204 ? "null" : body;
     const { status, headers } = response;
     const traceId = headers.get("x-trace-id") ?? undefined;
     throw errorOf(body, { status, retryAfterMs: retryAfterMs(headers.get("retry-after") ?? ""), traceId });

@@ -69,7 +69,8 @@
  */
 
 /** @typedef {{ to: UserId, conversation_id?: undefined } | { conversation_id: string, to?: undefined }} Recipient */
-/** @typedef {Recipient & Content & ChangeOptions & { mentions?: readonly UserId[] }} NewMessage */
+/** @typedef {Recipient & Content & ChangeOptions & SendOptions} NewMessage */
+/** @typedef {{ mentions?: readonly UserId[], silent?: boolean, if_last_message_no?: number }} SendOptions */
 
 /**
  * @typedef {object} EventFields
@@ -96,12 +97,39 @@
  * @property {{ user_id: string, role: Role }[]} [members]
  * @property {boolean} [became_large]
  * @property {boolean} [on_behalf]
+ * @property {boolean} [silent]
+ * @property {number} [first_seq] the first event that those who join can read
+ * @property {boolean} [deleted] the conversation ends with this event
  * @property {Settings} [settings]
  * @property {string[]} [changed]
  */
 
 /** @typedef {EventFields & Content} Event */
 /** @typedef {{ conversation_id: string, events: Event[], has_more: boolean, last_seq: number }} HistoryPage */
+
+/**
+ * @typedef {{ timestamp: number } & (
+ *   | { type: `message.${"created" | "edited" | "deleted"}` | `conversation.${"created" | "updated" | "deleted"}`
+ *       | `member.${"joined" | "left" | "role_changed"}` | "reaction.changed" | "event.hidden", data: Event }
+ *   | { type: "message.expired", data: { conversation_id: string, message_id: string, message_seq: number } }
+ *   | { type: "conversation.trimmed", data: { conversation_id: string, floor_seq: number } }
+ *   | { type: "user.erased", data: { pseudonym: string, started_at_ms: number } }
+ *   | { type: "user.merged", data: { user_id: string, into: string, started_at_ms: number } }
+ *   | { type: "reset", data: Record<string, never> }
+ * )} FeedRecord
+ */
+
+/**
+ * @typedef {object} FeedOptions
+ * @property {string | null} [cursor] continue from what `save` was given
+ * @property {(cursor: string) => unknown} [save] called, and awaited, when all records so far were handled
+ * @property {readonly Exclude<FeedRecord["type"], "reset">[]} [types]
+ * @property {number} [since_ms] without a cursor: begin at this time instead of at the oldest event
+ * @property {readonly [number, number]} [share] this consumer's index, and the number of consumers
+ * @property {boolean} [follow] false ends the feed once it has caught up
+ * @property {number} [wait_s] the length of a long poll, 1 to 10
+ * @property {AbortSignal} [signal] ends the wait for records
+ */
 
 /**
  * @typedef {object} Settings
@@ -120,12 +148,28 @@
  * @property {"sending" | "reading"} disappear_from
  * @property {number} retention_days how long the server keeps events; 0: as long as the cluster does
  * @property {number} retention_messages how many of the newest messages it keeps; 0: as many as the cluster does
+ * @property {string} type what the conversation is to the app
+ * @property {boolean} closed members can only read
+ * @property {string} closed_reason
+ * @property {number} slow_mode_s the wait between a member's messages
+ * @property {"joined" | "all"} history what newcomers can read
+ * @property {string} [key] of a direct conversation that was opened with one
+ */
+
+/**
+ * @typedef {Partial<{ pinned: boolean, archived: boolean, hidden_seq: number, cleared_seq: number,
+ *   marked_unread: boolean, muted_until_ms: number, draft: string, custom: Custom }>} KeptChange
+ */
+
+/**
+ * @typedef {Partial<Pick<Settings, "type" | "picture_url" | "key" | "closed">>
+ *   & { last_message?: Event, unread_visible: number, unread_mentions: number }} Preview
  */
 
 /**
  * @typedef {object} ConversationChange
  * @property {string} [name]
- * @property {Partial<Omit<Settings, "seq" | "pinned" | "invitations">>} [settings]
+ * @property {Partial<Omit<Settings, "seq" | "pinned" | "invitations" | "key">>} [settings]
  * @property {string} [pin] the id of a message
  * @property {string} [unpin]
  * @property {{ code: string, expires_at_ms: number }} [invite]
@@ -149,7 +193,7 @@
 /**
  * A conversation in a user's list. `left_seq` is there if the user has left it.
  * @typedef {Pick<Conversation, "conversation_id" | "kind" | "last_seq" | "name" | "peer_id">
- *   & { last_at_ms: number, unread: number, left_seq?: number }} ConversationRow
+ *   & { last_at_ms: number, unread: number, left_seq?: number, deleted_seq?: number, preview?: Preview }} ConversationRow
  */
 
 /** @typedef {{ device_id: string, platform: string, app_version: string, registered_at: number }} Device */
@@ -280,6 +324,21 @@
  *   | { type: "sanction.imposed" | "sanction.lifted", data: Sanction & { user_id: string } }
  *   | { type: "message.refused" | "message.masked", data: ScreenedMessage }
  * )} ModerationWebhook
+ */
+
+/**
+ * `message` is the first of a run of unread messages, and `unread` the user's count in the conversation.
+ * @typedef {{ user_id: string, conversation_id: string, unread: number, message: Event }} UnreadMessage
+ */
+
+/**
+ * Sent only to receivers that list them, so `Webhook` lacks them: call `verify<Webhook | ConversationWebhook>`.
+ * @typedef {{ id: string, timestampMs: number } & (
+ *   | { type: "message.edited" | "message.deleted" | "reaction.changed", data: Event & { message_id: string } }
+ *   | { type: "conversation.created" | "conversation.updated" | "conversation.deleted", data: Event }
+ *   | { type: "member.joined" | "member.left" | "member.role_changed", data: Event }
+ *   | { type: "message.unread", data: UnreadMessage }
+ * )} ConversationWebhook
  */
 
 /**

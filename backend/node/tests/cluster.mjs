@@ -77,8 +77,13 @@ test("the package has every app route of the OpenAPI document", async (t) => {
   await manageUsers(recorded);
   await signOut(recorded);
   await readTheAuditLog(recorded);
+  const sent = await recorded.send({ to: "reader", content: "for the feed" });
+  const records = await all(recorded.feed({ types: ["message.created"], follow: false }));
+  assert.deepEqual(records.find((it) => it.data.id === sent.id).data, sent);
   await handleAReport(recorded);
+  await stream(recorded);
   await sanction(recorded);
+  await actForAPair(recorded);
   await writeAndRead(recorded, await manageAGroup(recorded));
 
   const { paths } = await (await fetch(`${url}/v1/openapi.json`)).json();
@@ -91,6 +96,53 @@ test("the package has every app route of the OpenAPI document", async (t) => {
     [],
   );
 });
+
+async function actForAPair(chat) {
+  const { conversation_id: order } = await chat.openDirect("buyer", "seller", {
+    key: "17",
+    settings: { type: "order" },
+  });
+  const asked = await chat.send({ content: "Wen?", conversation_id: order, as_user: "buyer" });
+  await chat.editMessage(order, asked.id, { content: "When?" });
+  await chat.react(order, asked.id, "👍", { as_user: "seller" });
+  await chat.typing(order);
+  const note = await chat.send({ content: "Shipped", conversation_id: order, thread: asked.id, silent: true });
+  assert.equal((await all(chat.thread(order, asked.id))).map((it) => it.content).join(), "When?,Shipped");
+  assert.deepEqual(await all(chat.reactions(order, asked.id)), [{ user_id: "seller", emojis: ["👍"] }]);
+  assert.deepEqual(await chat.online(order), []);
+
+  const list = () => all(chat.conversations("seller", { previews: true }));
+  const row = await eventually(async () => (await list()).find((it) => it.last_seq === note.seq));
+  assert.deepEqual([row.unread, row.preview.type, await chat.badge("seller")], [1, "order", 1]);
+  await chat.keep(order, "seller", { muted_until_ms: 4_102_444_800_000 });
+  assert.equal(await chat.badge("seller"), 0);
+  await chat.markDelivered(order, "seller", note.seq);
+  await chat.markRead(order, "seller", asked.seq);
+  const seller = (await all(chat.members(order))).find((it) => it.user_id === "seller");
+  assert.deepEqual([seller.delivered_seq, seller.read_seq], [note.seq, asked.seq]);
+
+  await chat.block("seller", "buyer");
+  await eventually(async () => (await all(chat.blocks("seller"))).join() === "buyer");
+  await chat.unblock("seller", "buyer");
+  await eventually(async () => !(await all(chat.blocks("seller"))).length);
+  await chat.deleteConversation(order);
+  await assert.rejects(chat.getConversation(order), { code: "not_found" });
+}
+
+async function stream(chat) {
+  const { conversation_id: id, message_no } = await chat.send({ to: "bot", content: "Well?", as_user: "asker" });
+  await chat.signal(id, "thinking", { step: 1 }, { user_ids: ["asker"] });
+  async function* chunks() {
+    yield "Sí 😀";
+    await eventually(async () => (await chat.streams(id))[0]?.text === "Sí 😀");
+    yield "!";
+  }
+  const options = { as_user: "bot", if_last_message_no: message_no };
+  assert.equal((await chat.stream(id, chunks(), options)).content, "Sí 😀!");
+  await assert.rejects(chat.stream(id, ["Late"], options), { code: "conflict" });
+  await assert.rejects(chat.stream(id, []), { code: "bad_request" });
+  assert.deepEqual(await chat.streams(id), []);
+}
 
 async function manageUsers(chat) {
   await chat.updateUser(1, { name: "Bea", custom: { dog: "Rex" } });
@@ -255,4 +307,37 @@ test("refusals have their classes", async () => {
     BadRequestError: () => chat.send({ conversation_id, content: "hello", colour: "red" }),
   };
   for (const [name, call] of Object.entries(cases)) await assert.rejects(call, { name, detail: /./, traceId: /./ });
+});
+
+/** Runs the page's one JavaScript block that contains the text, with these variables. */
+function runExample(page, containing, names) {
+  const text = readFileSync(new URL(`../../../docs/build/${page}`, import.meta.url), "utf8");
+  const blocks = text.match(/(?<=```js\n).*?(?=```)/gs).filter((block) => block.includes(containing));
+  assert.equal(blocks.length, 1);
+  return new Function(...Object.keys(names), `return (async () => {${blocks[0]}})()`)(...Object.values(names));
+}
+
+test("the example bot streams its answer", async () => {
+  const question = await chat.send({ to: "help-bot", content: "Why?", as_user: "curious" });
+  const [conversationId, model] = [question.conversation_id, { answer: () => ["Be", "cause"] }];
+  await runExample("bots.md", "chat.stream", { chat, conversationId, model, question });
+  const [, answer] = await all(chat.history(conversationId));
+  assert.deepEqual([answer.sender_id, answer.content], ["help-bot", "Because"]);
+});
+
+test("the example follows the feed from its cursor", async () => {
+  const [cursors, printed] = [[], new Map()];
+  const old = await chat.send({ to: "follower", content: "old" });
+  await all(chat.feed({ save: (cursor) => cursors.push(cursor), follow: false }));
+  const sent = await chat.send({ to: "follower", content: "new" });
+  const running = runExample("feed.md", "chat.feed", {
+    chat,
+    console: { log: (type, data) => printed.set(data.id, type) },
+    loadCursor: async () => cursors.pop(),
+    storeCursor() {
+      if (printed.has(sent.id)) throw new Error("enough");
+    },
+  });
+  await assert.rejects(running, { message: "enough" });
+  assert.deepEqual([printed.get(old.id), printed.get(sent.id)], [undefined, "message.created"]);
 });

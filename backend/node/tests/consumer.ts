@@ -17,3 +17,11 @@ export async function use(chat: Tertulia, tokens: TokenSigner, webhooks: Webhook
   if (webhook.type === "message.created") return webhook.data.conversation_id;
   return webhook.type === "user.first_seen" ? webhook.data.name : null;
 }
+
+type ConversationWebhook = import("tertulia-backend").ConversationWebhook;
+
+export function unread(webhooks: WebhookVerifier): number | string {
+  const webhook = webhooks.verify<ConversationWebhook>("", {});
+  if (webhook.type === "message.deleted") return webhook.data.message_id;
+  return webhook.type === "message.unread" ? webhook.data.unread : webhook.data.seq;
+}

@@ -1,14 +1,15 @@
 """The package and the Flask example against a real cluster. tests/cluster/tests/clients/backend.rs runs this file."""
 
+import contextlib
 import json
 import re
 import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator
-from contextlib import suppress
 from os import environ
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any, TypeVar
 
 import pytest
@@ -40,7 +41,7 @@ def ask(method: str, url: str, token: str, body: Any = None) -> urllib3.BaseHTTP
 def eventually(find: Callable[[], T | None]) -> T:
     deadline = time.monotonic() + 90
     while time.monotonic() < deadline:
-        with suppress(tertulia.NotFoundError, urllib3.exceptions.HTTPError):
+        with contextlib.suppress(tertulia.NotFoundError, urllib3.exceptions.HTTPError):
             if found := find():
                 return found
         time.sleep(0.05)
@@ -101,8 +102,12 @@ def test_the_package_has_every_app_route_of_the_openapi_document(serve: Serve) -
     manage_users(recorded)
     sign_out(recorded)
     read_the_audit_log(recorded)
+    sent = recorded.send("for the feed", to="reader")
+    assert dict(sent) in [it["data"] for it in recorded.feed(types=["message.created"], follow=False)]
     handle_a_report(recorded)
+    stream(recorded)
     sanction(recorded)
+    act_for_a_pair(recorded)
     write_and_read(recorded, manage_a_group(recorded))
 
     paths = urllib3.request("GET", f"{URL}/v1/openapi.json").json()["paths"]
@@ -110,6 +115,49 @@ def test_the_package_has_every_app_route_of_the_openapi_document(serve: Serve) -
     patterns = {route: re.compile(re.sub(r"\{\w+\}", "[^/]+", route)) for route in routes}
     assert len(routes) > 15
     assert [route for route in routes if not any(map(patterns[route].fullmatch, succeeded))] == []
+
+
+def act_for_a_pair(chat: Tertulia) -> None:
+    order = chat.open_direct("buyer", "seller", key="17", settings={"type": "order"})["conversation_id"]
+    asked = chat.send("Wen?", conversation_id=order, as_user="buyer")
+    chat.edit_message(order, asked["id"], "When?")
+    chat.react(order, asked["id"], "👍", as_user="seller")
+    chat.typing(order)
+    note = chat.send("Shipped", conversation_id=order, thread=asked["id"], silent=True)
+    assert (note["silent"], note["message_no"]) == (True, asked["message_no"])
+    assert [message["content"] for message in chat.thread(order, asked["id"])] == ["When?", "Shipped"]
+    assert list(chat.reactions(order, asked["id"])) == [{"user_id": "seller", "emojis": ["👍"]}]
+    assert chat.online(order) == []
+
+    [row] = eventually(
+        lambda: [it for it in chat.conversations("seller", previews=True) if it["last_seq"] == note["seq"]]
+    )
+    assert (row["unread"], row["preview"]["type"], chat.badge("seller")) == (1, "order", 1)
+    chat.keep(order, "seller", {"muted_until_ms": 4_102_444_800_000})
+    assert chat.badge("seller") == 0
+    chat.mark_delivered(order, "seller", note["seq"])
+    chat.mark_read(order, "seller", asked["seq"])
+    [seller] = [member for member in chat.members(order) if member["user_id"] == "seller"]
+    assert (seller["delivered_seq"], seller["read_seq"]) == (note["seq"], asked["seq"])
+
+    chat.block("seller", "buyer")
+    eventually(lambda: list(chat.blocks("seller")) == ["buyer"])
+    chat.unblock("seller", "buyer")
+    eventually(lambda: not list(chat.blocks("seller")))
+    chat.delete_conversation(order)
+    with pytest.raises(tertulia.NotFoundError):
+        chat.get_conversation(order)
+
+
+def stream(chat: Tertulia) -> None:
+    asked = chat.send("Well?", to="bot", as_user="asker")
+    pair, last = asked["conversation_id"], asked["message_no"]
+    chat.signal(pair, "thinking", {"step": 1}, user_ids=["asker"])
+    writers = (it["sender_id"] for _ in range(2) for it in chat.streams(pair))
+    assert chat.stream(pair, writers, as_user="bot", if_last_message_no=last)["content"] == "botbot"
+    with pytest.raises(tertulia.ConflictError):
+        chat.stream(pair, ["Late"], as_user="bot", if_last_message_no=last)
+    assert chat.streams(pair) == []
 
 
 def manage_users(chat: Tertulia) -> None:
@@ -256,3 +304,77 @@ def test_refusals_have_their_classes() -> None:
             call()
         assert raised.value.detail
         assert raised.value.trace_id
+
+
+def run_example(page: str, containing: str, **names: Any) -> dict[str, Any]:
+    """Runs the page's one Python block that contains the text, and returns its variables."""
+    blocks = re.findall(r"```python\n(.*?)```", (PACKAGE / "../../docs/build" / page).read_text(), re.DOTALL)
+    [code] = (block for block in blocks if containing in block)
+    names = {"chat": chat, "contextlib": contextlib, "ConflictError": tertulia.ConflictError, **names}
+    exec(code, names)
+    return names
+
+
+def test_the_examples_close_a_conversation_and_send_silently() -> None:
+    order = chat.send("When?", to="shop", as_user="shopper")["conversation_id"]
+    run_example("conversations.md", "closed", conversation=order)
+    late = {"temp_id": "late", "content": "Hello?"}
+    assert ask("POST", f"{URL}/v1/conversations/{order}/messages", tokens.sign("shopper"), late).status == 403
+    assert chat.get_conversation(order)["settings"]["closed_reason"] == "This order is complete."
+    run_example("conversations.md", "silent", conversation=order)
+    *_, note = chat.history(order)
+    assert (note["content"], note["silent"], note["message_no"]) == ("The order has shipped.", True, 1)
+
+
+def test_the_example_bot_streams_unless_somebody_has_written() -> None:
+    question = chat.send("Why?", to="help-bot", as_user="curious")
+    ticket, model = question["conversation_id"], SimpleNamespace(answer=lambda _: iter(["Be", "cause"]))
+    message = run_example("bots.md", "message =", conversation_id=ticket, model=model, question=question)["message"]
+    assert (message["sender_id"], message["content"]) == ("help-bot", "Because")
+    newest = chat.send("But why?", to="help-bot", as_user="curious")
+    for asked, last in ((question, "But why?"), (newest, "Because")):
+        run_example("bots.md", "suppress", ticket=ticket, model=model, question=asked)
+        assert list(chat.history(ticket))[-1]["content"] == last
+
+
+def test_the_example_gives_a_job_to_the_first_driver() -> None:
+    job = chat.create_group("Job", ["quick", "slow"])["conversation_id"]
+    offer = chat.send("Who takes it?", conversation_id=job)
+    late: list[str] = []
+    for driver in ("quick", "slow"):
+        run_example("bots.md", "show_too_late", job=job, offer=offer, driver=driver, show_too_late=late.append)
+    assert ([it["sender_id"] for it in chat.history(job, after_seq=offer["seq"])], late) == (["quick"], ["slow"])
+
+
+def test_the_example_follows_the_feed_from_its_cursor(capsys: pytest.CaptureFixture[str]) -> None:
+    old = chat.send("old", to="follower")
+    cursors: list[str] = []
+    list(chat.feed(save=cursors.append, follow=False))
+    new = chat.send("new", to="follower")
+
+    def stop_after_the_new_one(_cursor: str) -> None:
+        printed = capsys.readouterr().out
+        assert old["id"] not in printed
+        if re.search(f"message.created .*{new['id']}", printed):
+            raise InterruptedError
+
+    with pytest.raises(InterruptedError):
+        run_example("feed.md", "chat.feed", load_cursor=cursors.pop, store_cursor=stop_after_the_new_one)
+
+
+def test_the_example_signal_reaches_the_customer() -> None:
+    order = chat.send("Where?", to="courier", as_user="customer")["conversation_id"]
+    token = tokens.sign("customer")
+    session = f"{URL}/v1/poll?sid={ask('POST', f'{URL}/v1/poll', token).json()['sid']}"
+    hello = {"id": 1, "type": "hello", "data": {"client": {"platform": "test", "version": "1"}}}
+    ask("POST", f"{session}&seq=1", token, hello)
+    polled = ask("GET", f"{session}&ack=0", token).json()
+
+    def signal_and_poll() -> list[Any]:
+        run_example("bots.md", "chat.signal", conversation_id=order, customer_id="customer")
+        polled.update(ask("GET", f"{session}&ack={polled['ack']}", token).json())
+        return [frame["data"] for frame in polled["frames"] if frame["type"] == "signal"]
+
+    heard = eventually(signal_and_poll)[0]
+    assert (heard["sender_id"], heard["name"], heard["data"]) == (APP, "order.status", {"minutes_left": 4})
+    ask("DELETE", session, token)

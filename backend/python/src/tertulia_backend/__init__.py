@@ -14,14 +14,16 @@ from .errors import (
     UnauthorizedError,
     UnavailableError,
 )
+from .feed import FeedRecord
 from .ids import APP, UserId, direct_conversation_id, internal_user_id
 from .tokens import TokenSigner
-from .webhooks import Webhook, WebhookVerifier
+from .webhooks import UnreadMessage, Webhook, WebhookVerifier
 
 __all__ = [
     "APP",
     "BadRequestError",
     "ConflictError",
+    "FeedRecord",
     "ForbiddenError",
     "InvalidWebhookError",
     "LimitReachedError",
@@ -33,6 +35,7 @@ __all__ = [
     "TokenSigner",
     "UnauthorizedError",
     "UnavailableError",
+    "UnreadMessage",
     "UserId",
     "Webhook",
     "WebhookVerifier",

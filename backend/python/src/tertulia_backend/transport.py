@@ -22,7 +22,7 @@ class Transport:
         self._attempts, self._timeout_s, self._deadline_s = attempts, timeout_s, deadline_s
 
     def request(self, method: str, url: str, headers: Mapping[str, str], body: bytes | None) -> bytes:
-        """The body of a successful response. Raises the last error once attempts or time run out."""
+        """The body of a successful response, `null` for 204. Raises the last error once attempts or time run out."""
         deadline = time.monotonic() + self._deadline_s
         attempts_left, backoff_s, left_s = self._attempts, _FIRST_WAIT_S, self._deadline_s
         while True:
@@ -47,7 +47,7 @@ class Transport:
         except HTTPError as cause:
             raise UnavailableError(f"no response: {cause}", retryable=True) from cause
         if 200 <= response.status < 300:
-            return response.data
+            return b"null" if response.status == 204 else response.data
         retry_after_ms = _retry_after_ms(response.headers.get("retry-after", ""))
         raise error_of(response.status, response.data, retry_after_ms, response.headers.get("x-trace-id"))
 

@@ -68,6 +68,9 @@ class Event(_Event, total=False):
     members: list[dict[str, Any]]
     became_large: bool
     on_behalf: bool
+    silent: bool
+    first_seq: int
+    deleted: bool
     settings: dict[str, Any]
     changed: list[str]
 
@@ -109,6 +112,13 @@ class ConversationRow(_ConversationRow, total=False):
     name: str
     peer_id: str
     left_seq: int
+    deleted_seq: int
+    preview: dict[str, Any]
+
+
+class UserReactions(TypedDict):
+    user_id: str
+    emojis: list[str]
 
 
 class Device(TypedDict):

@@ -1,0 +1,42 @@
+export function acting(user: UserId | undefined): {
+    as_user: string | undefined;
+};
+export function texts(users: readonly UserId[]): string[];
+export function userPath(user: UserId): string;
+export function conversationPath(conversationId: string): string;
+export function messagePath(conversationId: string, messageId: string): string;
+export function membersPath(conversationId: string): string;
+/** @import { ChangeOptions, ClientOptions, Event, UserId } from "./types.js" */
+export class Api {
+    /** @param {ClientOptions} options */
+    constructor(options: ClientOptions);
+    transport: Transport;
+    /**
+     * @param {string} path
+     * @param {Record<string, string | number>} query
+     * @param {string} items the field of a page that has them
+     * @param {(last: any) => Record<string, string | number>} after
+     */
+    pages(path: string, query: Record<string, string | number>, items: string, after: (last: any) => Record<string, string | number>): AsyncGenerator<any, void, any>;
+    /**
+     * @param {string} method
+     * @param {string} path
+     * @param {object} body
+     * @param {ChangeOptions} [options]
+     * @returns {Promise<Event>}
+     */
+    change(method: string, path: string, body: object, { as_user, temp_id, ...unknown }?: ChangeOptions): Promise<Event>;
+    /**
+     * @param {string} method
+     * @param {string} path
+     * @param {Record<string, string | number | undefined>} [query]
+     * @param {object} [body]
+     */
+    call(method: string, path: string, query?: Record<string, string | number | undefined>, body?: object): Promise<any>;
+    #private;
+}
+import type { UserId } from "./types.js";
+import { Transport } from "./transport.js";
+import type { ChangeOptions } from "./types.js";
+import type { Event } from "./types.js";
+import type { ClientOptions } from "./types.js";

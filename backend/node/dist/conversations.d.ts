@@ -1,0 +1,220 @@
+/** @import { ChangeOptions, Conversation, ConversationChange, Event, HistoryPage } from "./types.js" */
+/** @import { Member, NewMessage, Role, UserId } from "./types.js" */
+export class ConversationCalls {
+    /** @param {import("./api.js").Api} api */
+    constructor(api: import("./api.js").Api);
+    /**
+     * Sends `to` a user, or in a conversation.
+     * @param {NewMessage} message
+     */
+    send(message: NewMessage): Promise<Event>;
+    /**
+     * @param {string} conversationId
+     * @param {string} messageId
+     * @param {ChangeOptions} [options]
+     */
+    deleteMessage(conversationId: string, messageId: string, options?: ChangeOptions): Promise<Event>;
+    /** Every event of every conversation. After a `reset`, drop what you have: the feed goes on from its start. */
+    feed(options?: import("./types.js").FeedOptions): AsyncGenerator<import("./types.js").FeedRecord, void, any>;
+    /**
+     * Reaches the members who are online, and is not stored. It may be lost or arrive twice.
+     * @param {string} conversationId
+     * @param {string} name
+     * @param {object} [data]
+     * @param {{ user_ids?: readonly UserId[], as_user?: UserId }} [options]
+     */
+    signal(conversationId: string, name: string, data?: object, { user_ids, as_user, ...unknown }?: {
+        user_ids?: readonly UserId[];
+        as_user?: UserId;
+    }): Promise<void>;
+    /**
+     * Shows `chunks` as they come, then sends them as one message. An error cancels the stream.
+     * @param {string} conversationId
+     * @param {import("./streams.js").Chunks} chunks
+     * @param {Omit<NewMessage, "to" | "conversation_id" | "content">} [options]
+     */
+    stream(conversationId: string, chunks: import("./streams.js").Chunks, options?: Omit<NewMessage, "to" | "conversation_id" | "content">): Promise<Event>;
+    /**
+     * The text so far of each open stream.
+     * @param {string} conversationId
+     * @returns {Promise<import("./streams.js").Stream[]>}
+     */
+    streams(conversationId: string): Promise<import("./streams.js").Stream[]>;
+    /**
+     * One page, oldest event first. Without `after_seq` and `before_seq`, it is the newest page.
+     * @param {string} conversationId
+     * @param {{ after_seq?: number, before_seq?: number, limit?: number }} [query]
+     * @returns {Promise<HistoryPage>}
+     */
+    historyPage(conversationId: string, query?: {
+        after_seq?: number;
+        before_seq?: number;
+        limit?: number;
+    }): Promise<HistoryPage>;
+    /**
+     * All events after `after_seq`, oldest first. Pages are fetched as you iterate.
+     * @param {string} conversationId
+     * @param {{ after_seq?: number, page_size?: number }} [options]
+     * @returns {AsyncGenerator<Event, void>}
+     */
+    history(conversationId: string, { after_seq, page_size }?: {
+        after_seq?: number;
+        page_size?: number;
+    }): AsyncGenerator<Event, void>;
+    /**
+     * Replaces the message's whole content.
+     * @param {string} conversationId
+     * @param {string} messageId
+     * @param {import("./types.js").Content & ChangeOptions & { mentions?: readonly UserId[] }} message
+     */
+    editMessage(conversationId: string, messageId: string, { as_user, temp_id, mentions, ...content }: import("./types.js").Content & ChangeOptions & {
+        mentions?: readonly UserId[];
+    }): Promise<Event>;
+    /**
+     * @param {string} conversationId
+     * @param {string} messageId
+     * @param {string} emoji
+     * @param {ChangeOptions & { change?: "add" | "remove" }} [options]
+     */
+    react(conversationId: string, messageId: string, emoji: string, { change, ...options }?: ChangeOptions & {
+        change?: "add" | "remove";
+    }): Promise<Event>;
+    /**
+     * Who has reacted, and how. Pages are fetched as you iterate.
+     * @param {string} conversationId
+     * @param {string} messageId
+     * @returns {AsyncGenerator<{ user_id: string, emojis: string[] }, void>}
+     */
+    reactions(conversationId: string, messageId: string): AsyncGenerator<{
+        user_id: string;
+        emojis: string[];
+    }, void>;
+    /**
+     * A message and its replies, oldest first. Pages are fetched as you iterate.
+     * @param {string} conversationId
+     * @param {string} messageId
+     * @returns {AsyncGenerator<Event, void>}
+     */
+    thread(conversationId: string, messageId: string): AsyncGenerator<Event, void>;
+    /**
+     * @param {string} conversationId
+     * @param {UserId} user
+     * @param {number} seq
+     */
+    markDelivered(conversationId: string, user: UserId, seq: number): Promise<void>;
+    /**
+     * @param {string} conversationId
+     * @param {UserId} user
+     * @param {number} seq
+     */
+    markRead(conversationId: string, user: UserId, seq: number): Promise<void>;
+    /**
+     * Changes the user's own state of a conversation.
+     * @param {string} conversationId
+     * @param {UserId} user
+     * @param {import("./types.js").KeptChange} change
+     */
+    keep(conversationId: string, user: UserId, change: import("./types.js").KeptChange): Promise<void>;
+    /**
+     * Lasts six seconds unless it is repeated.
+     * @param {string} conversationId
+     * @param {{ as_user?: UserId, typing?: boolean }} [options]
+     */
+    typing(conversationId: string, { as_user, ...body }?: {
+        as_user?: UserId;
+        typing?: boolean;
+    }): Promise<void>;
+    /**
+     * Creates the two users' conversation if need be, and applies `settings`. Each `key` has one of its own.
+     * @param {UserId} user
+     * @param {UserId} other
+     * @param {{ key?: string, settings?: ConversationChange["settings"] }} [options]
+     * @returns {Promise<Conversation>}
+     */
+    openDirect(user: UserId, other: UserId, options?: {
+        key?: string;
+        settings?: ConversationChange["settings"];
+    }): Promise<Conversation>;
+    /**
+     * Ends all memberships, and removes the content from stores and devices. This cannot be undone.
+     * @param {string} conversationId
+     */
+    deleteConversation(conversationId: string): Promise<void>;
+    /**
+     * The members who are online. Not for large groups.
+     * @param {string} conversationId
+     * @returns {Promise<string[]>}
+     */
+    online(conversationId: string): Promise<string[]>;
+    /**
+     * `as_user` owns the group, or else the first of `users`. The event has its `conversation_id`.
+     * @param {string} name
+     * @param {readonly UserId[]} [users]
+     * @param {ChangeOptions & { conversation_id?: string, settings?: ConversationChange["settings"] }} [options]
+     */
+    createGroup(name: string, users?: readonly UserId[], { conversation_id, settings, ...options }?: ChangeOptions & {
+        conversation_id?: string;
+        settings?: ConversationChange["settings"];
+    }): Promise<Event>;
+    /**
+     * @param {string} conversationId
+     * @returns {Promise<Conversation>}
+     */
+    getConversation(conversationId: string): Promise<Conversation>;
+    /**
+     * @param {string} conversationId
+     * @param {string} name
+     * @param {ChangeOptions} [options]
+     */
+    renameGroup(conversationId: string, name: string, options?: ChangeOptions): Promise<Event>;
+    /**
+     * @param {string} conversationId
+     * @param {ConversationChange} change
+     * @param {ChangeOptions} [options]
+     */
+    updateConversation(conversationId: string, change: ConversationChange, options?: ChangeOptions): Promise<Event>;
+    /**
+     * All members. Pages are fetched as you iterate.
+     * @param {string} conversationId
+     * @param {{ page_size?: number }} [options]
+     * @returns {AsyncGenerator<Member, void>}
+     */
+    members(conversationId: string, { page_size }?: {
+        page_size?: number;
+    }): AsyncGenerator<Member, void>;
+    /**
+     * @param {string} conversationId
+     * @param {readonly UserId[]} users
+     * @param {ChangeOptions} [options]
+     */
+    addMembers(conversationId: string, users: readonly UserId[], options?: ChangeOptions): Promise<Event>;
+    /**
+     * @param {string} conversationId
+     * @param {readonly UserId[]} users
+     * @param {ChangeOptions} [options]
+     */
+    removeMembers(conversationId: string, users: readonly UserId[], options?: ChangeOptions): Promise<Event>;
+    /**
+     * @param {string} conversationId
+     * @param {UserId} user
+     * @param {ChangeOptions} [options]
+     */
+    removeMember(conversationId: string, user: UserId, options?: ChangeOptions): Promise<Event>;
+    /**
+     * @param {string} conversationId
+     * @param {UserId} user
+     * @param {Role} role
+     * @param {ChangeOptions} [options]
+     */
+    setRole(conversationId: string, user: UserId, role: Role, options?: ChangeOptions): Promise<Event>;
+    #private;
+}
+import type { NewMessage } from "./types.js";
+import type { Event } from "./types.js";
+import type { ChangeOptions } from "./types.js";
+import type { UserId } from "./types.js";
+import type { HistoryPage } from "./types.js";
+import type { ConversationChange } from "./types.js";
+import type { Conversation } from "./types.js";
+import type { Member } from "./types.js";
+import type { Role } from "./types.js";

@@ -1,0 +1,110 @@
+// Requests to the routes under `/v1/app`, and their paths.
+
+import { randomUUID } from "node:crypto";
+import { TertuliaError } from "./errors.js";
+import { segment, userSegment, userText } from "./ids.js";
+import { Transport } from "./transport.js";
+
+/** @import { ChangeOptions, ClientOptions, Event, UserId } from "./types.js" */
+
+export class Api {
+  #base;
+  #headers;
+
+  /** @param {ClientOptions} options */
+  constructor(options) {
+    const url = String(options.url);
+    const key = options.apiKey?.trim() ?? "";
+    if (!/^https?:\/\/[^?#@]+$/i.test(url) || !URL.canParse(url)) {
+      throw new RangeError("url must be the address of a router or its balancer, such as https://chat.example.org");
+    }
+    if (!/^[ -~]+$/.test(key))
+      throw new RangeError("apiKey must be one line of ASCII, as `tertuliactl api-key` prints it");
+    this.#base = `${url.replace(/\/+$/, "")}/v1/app`;
+    this.#headers = { authorization: `Bearer ${key}`, "content-type": "application/json" };
+    this.transport = new Transport(options);
+  }
+
+  /**
+   * @param {string} path
+   * @param {Record<string, string | number>} query
+   * @param {string} items the field of a page that has them
+   * @param {(last: any) => Record<string, string | number>} after
+   */
+  async *pages(path, query, items, after) {
+    for (;;) {
+      const page = await this.call("GET", path, query);
+      yield* page[items];
+      if (!page.has_more || !page[items].length) return;
+      query = { ...query, ...after(page[items].at(-1)) };
+    }
+  }
+
+  /**
+   * @param {string} method
+   * @param {string} path
+   * @param {object} body
+   * @param {ChangeOptions} [options]
+   * @returns {Promise<Event>}
+   */
+  async change(method, path, body, { as_user, temp_id = randomUUID(), ...unknown } = {}) {
+    // A misspelt option would act as the app, or send twice.
+    for (const name of Object.keys(unknown)) throw new TypeError(`unknown option ${name}: expected as_user or temp_id`);
+    try {
+      const ack = await (method === "DELETE"
+        ? this.call(method, path, { ...acting(as_user), temp_id })
+        : this.call(method, path, acting(as_user), { ...body, temp_id }));
+      return ack.message;
+    } catch (error) {
+      if (error instanceof TertuliaError) error.tempId = temp_id;
+      throw error;
+    }
+  }
+
+  /**
+   * @param {string} method
+   * @param {string} path
+   * @param {Record<string, string | number | undefined>} [query]
+   * @param {object} [body]
+   */
+  async call(method, path, query = {}, body) {
+    const url = new URL(this.#base + path);
+    for (const [name, value] of Object.entries(query)) if (value != null) url.searchParams.set(name, String(value));
+    const response = await this.transport.request(url.href, {
+      method,
+      headers: this.#headers,
+      body: JSON.stringify(body),
+    });
+    try {
+      return JSON.parse(response);
+    } catch (cause) {
+      const detail = "the response is not JSON: is url the address of a router?";
+      throw new TertuliaError(detail, { code: "unexpected_response", status: 200, cause });
+    }
+  }
+}
+
+export function acting(/** @type {UserId | undefined} */ user) {
+  return { as_user: user == null ? undefined : userText(user) };
+}
+
+export function texts(/** @type {readonly UserId[]} */ users) {
+  if (!Array.isArray(users)) throw new TypeError("expected an array of user ids");
+  return users.map(userText);
+}
+
+export function userPath(/** @type {UserId} */ user) {
+  return `/users/${userSegment(user)}`;
+}
+
+export function conversationPath(/** @type {string} */ conversationId) {
+  return `/conversations/${segment(conversationId)}`;
+}
+
+export function messagePath(/** @type {string} */ conversationId, /** @type {string} */ messageId) {
+  return `${conversationPath(conversationId)}/messages/${segment(messageId)}`;
+}
+
+export function membersPath(/** @type {string} */ conversationId) {
+  return `${conversationPath(conversationId)}/members`;
+}

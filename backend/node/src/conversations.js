@@ -1,0 +1,316 @@
+// The calls of `Tertulia` about conversations and messages.
+
+import { randomUUID } from "node:crypto";
+import { acting, conversationPath, membersPath, messagePath, texts, userPath } from "./api.js";
+import { readFeed } from "./feed.js";
+import { segment, userSegment } from "./ids.js";
+import { StreamWriter } from "./streams.js";
+
+/** @import { ChangeOptions, Conversation, ConversationChange, Event, HistoryPage } from "./types.js" */
+/** @import { Member, NewMessage, Role, UserId } from "./types.js" */
+
+export class ConversationCalls {
+  #api;
+
+  /** @param {import("./api.js").Api} api */
+  constructor(api) {
+    this.#api = api;
+  }
+
+  /**
+   * Sends `to` a user, or in a conversation.
+   * @param {NewMessage} message
+   */
+  async send(message) {
+    const { to, conversation_id, as_user, temp_id, mentions, ...content } = message;
+    if ((to == null) === (conversation_id == null)) throw new TypeError("pass either to or conversation_id");
+    const path = to == null ? conversationPath(conversation_id) : userPath(to);
+    const body = { ...content, mentions: mentions && texts(mentions) };
+    return this.#api.change("POST", `${path}/messages`, body, { as_user, temp_id });
+  }
+
+  /**
+   * @param {string} conversationId
+   * @param {string} messageId
+   * @param {ChangeOptions} [options]
+   */
+  async deleteMessage(conversationId, messageId, options) {
+    return this.#api.change("DELETE", messagePath(conversationId, messageId), {}, options);
+  }
+
+  /** Every event of every conversation. After a `reset`, drop what you have: the feed goes on from its start. */
+  feed(/** @type {import("./types.js").FeedOptions} */ options = {}) {
+    return readFeed((query) => this.#api.call("GET", "/feed", query), options);
+  }
+
+  /**
+   * Reaches the members who are online, and is not stored. It may be lost or arrive twice.
+   * @param {string} conversationId
+   * @param {string} name
+   * @param {object} [data]
+   * @param {{ user_ids?: readonly UserId[], as_user?: UserId }} [options]
+   */
+  async signal(conversationId, name, data, { user_ids, as_user, ...unknown } = {}) {
+    // A misspelt option would reach all members.
+    for (const key of Object.keys(unknown)) throw new TypeError(`unknown option ${key}: expected user_ids or as_user`);
+    const body = { name, data, user_ids: user_ids && texts(user_ids) };
+    await this.#api.call("POST", `${conversationPath(conversationId)}/signals`, acting(as_user), body);
+  }
+
+  /**
+   * Shows `chunks` as they come, then sends them as one message. An error cancels the stream.
+   * @param {string} conversationId
+   * @param {import("./streams.js").Chunks} chunks
+   * @param {Omit<NewMessage, "to" | "conversation_id" | "content">} [options]
+   */
+  async stream(conversationId, chunks, options = {}) {
+    const { as_user, temp_id = randomUUID(), thread, if_last_message_no } = options;
+    const [path, query] = [`${conversationPath(conversationId)}/streams`, acting(as_user)];
+    const head = { temp_id, thread, if_last_message_no };
+    const writer = new StreamWriter((offset, text) => this.#api.call("POST", path, query, { ...head, offset, text }));
+    try {
+      const content = await writer.write(chunks);
+      return await this.send({ ...options, conversation_id: conversationId, temp_id, content });
+    } catch (error) {
+      // URLs resolve dots in a path. Such a stream is left to expire.
+      if (/[^.]/.test(temp_id)) {
+        await this.#api.call("DELETE", `${path}/${encodeURIComponent(temp_id)}`, query).catch(() => {});
+      }
+      throw error;
+    }
+  }
+
+  /**
+   * The text so far of each open stream.
+   * @param {string} conversationId
+   * @returns {Promise<import("./streams.js").Stream[]>}
+   */
+  async streams(conversationId) {
+    return (await this.#api.call("GET", `${conversationPath(conversationId)}/streams`)).streams;
+  }
+
+  /**
+   * One page, oldest event first. Without `after_seq` and `before_seq`, it is the newest page.
+   * @param {string} conversationId
+   * @param {{ after_seq?: number, before_seq?: number, limit?: number }} [query]
+   * @returns {Promise<HistoryPage>}
+   */
+  async historyPage(conversationId, query) {
+    return this.#api.call("GET", `${conversationPath(conversationId)}/messages`, query);
+  }
+
+  /**
+   * All events after `after_seq`, oldest first. Pages are fetched as you iterate.
+   * @param {string} conversationId
+   * @param {{ after_seq?: number, page_size?: number }} [options]
+   * @returns {AsyncGenerator<Event, void>}
+   */
+  async *history(conversationId, { after_seq = 0, page_size = 200 } = {}) {
+    for (;;) {
+      const { events, has_more } = await this.historyPage(conversationId, { after_seq, limit: page_size });
+      yield* events;
+      if (!has_more || !events.length) return;
+      after_seq = events[events.length - 1].seq;
+    }
+  }
+
+  /**
+   * Replaces the message's whole content.
+   * @param {string} conversationId
+   * @param {string} messageId
+   * @param {import("./types.js").Content & ChangeOptions & { mentions?: readonly UserId[] }} message
+   */
+  async editMessage(conversationId, messageId, { as_user, temp_id, mentions, ...content }) {
+    const body = { ...content, mentions: mentions && texts(mentions) };
+    return this.#api.change("PUT", messagePath(conversationId, messageId), body, { as_user, temp_id });
+  }
+
+  /**
+   * @param {string} conversationId
+   * @param {string} messageId
+   * @param {string} emoji
+   * @param {ChangeOptions & { change?: "add" | "remove" }} [options]
+   */
+  async react(conversationId, messageId, emoji, { change, ...options } = {}) {
+    return this.#api.change("POST", `${messagePath(conversationId, messageId)}/reactions`, { emoji, change }, options);
+  }
+
+  /**
+   * Who has reacted, and how. Pages are fetched as you iterate.
+   * @param {string} conversationId
+   * @param {string} messageId
+   * @returns {AsyncGenerator<{ user_id: string, emojis: string[] }, void>}
+   */
+  async *reactions(conversationId, messageId) {
+    const path = `${messagePath(conversationId, messageId)}/reactions`;
+    yield* this.#api.pages(path, {}, "users", (last) => ({ after: last.user_id }));
+  }
+
+  /**
+   * A message and its replies, oldest first. Pages are fetched as you iterate.
+   * @param {string} conversationId
+   * @param {string} messageId
+   * @returns {AsyncGenerator<Event, void>}
+   */
+  async *thread(conversationId, messageId) {
+    const path = `${conversationPath(conversationId)}/threads/${segment(messageId)}`;
+    yield* this.#api.pages(path, { after_seq: 0 }, "messages", (last) => ({ after_seq: last.seq }));
+  }
+
+  /**
+   * @param {string} conversationId
+   * @param {UserId} user
+   * @param {number} seq
+   */
+  async markDelivered(conversationId, user, seq) {
+    await this.#api.call("PUT", `${membersPath(conversationId)}/${userSegment(user)}/delivered`, {}, { seq });
+  }
+
+  /**
+   * @param {string} conversationId
+   * @param {UserId} user
+   * @param {number} seq
+   */
+  async markRead(conversationId, user, seq) {
+    await this.#api.call("PUT", `${membersPath(conversationId)}/${userSegment(user)}/read`, {}, { seq });
+  }
+
+  /**
+   * Changes the user's own state of a conversation.
+   * @param {string} conversationId
+   * @param {UserId} user
+   * @param {import("./types.js").KeptChange} change
+   */
+  async keep(conversationId, user, change) {
+    await this.#api.call("PATCH", `${membersPath(conversationId)}/${userSegment(user)}/kept`, {}, { change });
+  }
+
+  /**
+   * Lasts six seconds unless it is repeated.
+   * @param {string} conversationId
+   * @param {{ as_user?: UserId, typing?: boolean }} [options]
+   */
+  async typing(conversationId, { as_user, ...body } = {}) {
+    await this.#api.call("PUT", `${conversationPath(conversationId)}/typing`, acting(as_user), {
+      typing: true,
+      ...body,
+    });
+  }
+
+  /**
+   * Creates the two users' conversation if need be, and applies `settings`. Each `key` has one of its own.
+   * @param {UserId} user
+   * @param {UserId} other
+   * @param {{ key?: string, settings?: ConversationChange["settings"] }} [options]
+   * @returns {Promise<Conversation>}
+   */
+  async openDirect(user, other, options = {}) {
+    return this.#api.call("PUT", `/direct/${userSegment(user)}/${userSegment(other)}`, {}, options);
+  }
+
+  /**
+   * Ends all memberships, and removes the content from stores and devices. This cannot be undone.
+   * @param {string} conversationId
+   */
+  async deleteConversation(conversationId) {
+    await this.#api.call("DELETE", conversationPath(conversationId));
+  }
+
+  /**
+   * The members who are online. Not for large groups.
+   * @param {string} conversationId
+   * @returns {Promise<string[]>}
+   */
+  async online(conversationId) {
+    return (await this.#api.call("GET", `${conversationPath(conversationId)}/online`)).user_ids;
+  }
+
+  /**
+   * `as_user` owns the group, or else the first of `users`. The event has its `conversation_id`.
+   * @param {string} name
+   * @param {readonly UserId[]} [users]
+   * @param {ChangeOptions & { conversation_id?: string, settings?: ConversationChange["settings"] }} [options]
+   */
+  async createGroup(name, users = [], { conversation_id, settings, ...options } = {}) {
+    return this.#api.change(
+      "POST",
+      "/conversations",
+      { name, user_ids: texts(users), conversation_id, settings },
+      options,
+    );
+  }
+
+  /**
+   * @param {string} conversationId
+   * @returns {Promise<Conversation>}
+   */
+  async getConversation(conversationId) {
+    return this.#api.call("GET", conversationPath(conversationId));
+  }
+
+  /**
+   * @param {string} conversationId
+   * @param {string} name
+   * @param {ChangeOptions} [options]
+   */
+  async renameGroup(conversationId, name, options) {
+    return this.#api.change("PATCH", conversationPath(conversationId), { name }, options);
+  }
+
+  /**
+   * @param {string} conversationId
+   * @param {ConversationChange} change
+   * @param {ChangeOptions} [options]
+   */
+  async updateConversation(conversationId, change, options) {
+    return this.#api.change("PATCH", `${conversationPath(conversationId)}/settings`, { change }, options);
+  }
+
+  /**
+   * All members. Pages are fetched as you iterate.
+   * @param {string} conversationId
+   * @param {{ page_size?: number }} [options]
+   * @returns {AsyncGenerator<Member, void>}
+   */
+  async *members(conversationId, { page_size = 500 } = {}) {
+    const query = { limit: page_size };
+    yield* this.#api.pages(membersPath(conversationId), query, "members", (last) => ({ after: last.user_id }));
+  }
+
+  /**
+   * @param {string} conversationId
+   * @param {readonly UserId[]} users
+   * @param {ChangeOptions} [options]
+   */
+  async addMembers(conversationId, users, options) {
+    return this.#api.change("POST", membersPath(conversationId), { user_ids: texts(users) }, options);
+  }
+
+  /**
+   * @param {string} conversationId
+   * @param {readonly UserId[]} users
+   * @param {ChangeOptions} [options]
+   */
+  async removeMembers(conversationId, users, options) {
+    return this.#api.change("POST", `${membersPath(conversationId)}/remove`, { user_ids: texts(users) }, options);
+  }
+
+  /**
+   * @param {string} conversationId
+   * @param {UserId} user
+   * @param {ChangeOptions} [options]
+   */
+  async removeMember(conversationId, user, options) {
+    return this.#api.change("DELETE", `${membersPath(conversationId)}/${userSegment(user)}`, {}, options);
+  }
+
+  /**
+   * @param {string} conversationId
+   * @param {UserId} user
+   * @param {Role} role
+   * @param {ChangeOptions} [options]
+   */
+  async setRole(conversationId, user, role, options) {
+    return this.#api.change("PATCH", `${membersPath(conversationId)}/${userSegment(user)}`, { role }, options);
+  }
+}

@@ -1,0 +1,271 @@
+"""The calls of `Tertulia` about conversations and messages."""
+
+import uuid
+from collections.abc import Callable, Iterable, Iterator
+from contextlib import suppress
+from functools import partial
+from typing import Any, Literal, cast
+from urllib.parse import quote
+
+from .api import Api, Fields, acting, conversation_path, members_path, message_path, texts, user_path
+from .errors import TertuliaError
+from .feed import FeedRecord, read_feed
+from .ids import UserId, segment, user_segment
+from .streams import Stream, StreamWriter
+from .types import (
+    Conversation,
+    Event,
+    HistoryPage,
+    Member,
+    Role,
+    UserReactions,
+)
+
+
+class ConversationCalls(Api):
+    def send(
+        self,
+        content: str | None = None,
+        *,
+        to: UserId | None = None,
+        conversation_id: str | None = None,
+        as_user: UserId | None = None,
+        temp_id: str | None = None,
+        mentions: Iterable[UserId] | None = None,
+        **fields: Any,
+    ) -> Event:
+        """Sends `to` a user or in a conversation. `fields` are a message's others: `attachments`, `custom`, …"""
+        if to is not None and conversation_id is None:
+            path = user_path(to)
+        elif conversation_id is not None and to is None:
+            path = conversation_path(conversation_id)
+        else:
+            raise ValueError("pass either to or conversation_id")
+        body = {"content": content, "mentions": None if mentions is None else texts(mentions), **fields}
+        return self._change("POST", f"{path}/messages", body, as_user, temp_id)
+
+    def edit_message(
+        self,
+        conversation_id: str,
+        message_id: str,
+        content: str | None = None,
+        *,
+        as_user: UserId | None = None,
+        temp_id: str | None = None,
+        mentions: Iterable[UserId] | None = None,
+        **fields: Any,
+    ) -> Event:
+        """Replaces the message's whole content."""
+        body = {"content": content, "mentions": None if mentions is None else texts(mentions), **fields}
+        return self._change("PUT", message_path(conversation_id, message_id), body, as_user, temp_id)
+
+    def react(
+        self,
+        conversation_id: str,
+        message_id: str,
+        emoji: str,
+        *,
+        change: Literal["add", "remove"] = "add",
+        as_user: UserId | None = None,
+        temp_id: str | None = None,
+    ) -> Event:
+        path = f"{message_path(conversation_id, message_id)}/reactions"
+        return self._change("POST", path, {"emoji": emoji, "change": change}, as_user, temp_id)
+
+    def reactions(self, conversation_id: str, message_id: str) -> Iterator[UserReactions]:
+        """Who has reacted, and how. Pages are fetched as you iterate."""
+        path = f"{message_path(conversation_id, message_id)}/reactions"
+        return self._pages(path, {}, "users", lambda last: {"after": last["user_id"]})
+
+    def thread(self, conversation_id: str, message_id: str) -> Iterator[Event]:
+        """A message and its replies, oldest first. Pages are fetched as you iterate."""
+        path = f"{conversation_path(conversation_id)}/threads/{segment(message_id)}"
+        return self._pages(path, {"after_seq": 0}, "messages", lambda last: {"after_seq": last["seq"]})
+
+    def mark_delivered(self, conversation_id: str, user: UserId, seq: int) -> None:
+        self._call("PUT", f"{members_path(conversation_id)}/{user_segment(user)}/delivered", body={"seq": seq})
+
+    def mark_read(self, conversation_id: str, user: UserId, seq: int) -> None:
+        self._call("PUT", f"{members_path(conversation_id)}/{user_segment(user)}/read", body={"seq": seq})
+
+    def keep(self, conversation_id: str, user: UserId, change: Fields) -> None:
+        """Changes the user's own state of a conversation: `archived`, `muted_until_ms`, `cleared_seq`, …"""
+        self._call("PATCH", f"{members_path(conversation_id)}/{user_segment(user)}/kept", body={"change": dict(change)})
+
+    def typing(self, conversation_id: str, *, as_user: UserId | None = None, typing: bool = True) -> None:
+        """Lasts six seconds unless it is repeated."""
+        self._call("PUT", f"{conversation_path(conversation_id)}/typing", acting(as_user), {"typing": typing})
+
+    def signal(
+        self,
+        conversation_id: str,
+        name: str,
+        data: Fields | None = None,
+        *,
+        user_ids: Iterable[UserId] | None = None,
+        as_user: UserId | None = None,
+    ) -> None:
+        """Reaches the members who are online, and is not stored. It may be lost or arrive twice."""
+        body = {"name": name, "data": data, "user_ids": None if user_ids is None else texts(user_ids)}
+        self._call("POST", f"{conversation_path(conversation_id)}/signals", acting(as_user), body)
+
+    def stream(
+        self,
+        conversation_id: str,
+        chunks: Iterable[str | None],
+        *,
+        as_user: UserId | None = None,
+        temp_id: str | None = None,
+        **fields: Any,
+    ) -> Event:
+        """Shows `chunks` as they come, then sends them as one message with `fields`. An error cancels the stream."""
+        path, sender = f"{conversation_path(conversation_id)}/streams", acting(as_user)
+        temp_id = uuid.uuid4().hex if temp_id is None else temp_id
+        head = {"temp_id": temp_id} | {name: fields.get(name) for name in ("thread", "if_last_message_no")}
+        writer = StreamWriter(lambda at, text: self._call("POST", path, sender, {**head, "offset": at, "text": text}))
+        try:
+            content = writer.write(chunks)
+            return self.send(content, conversation_id=conversation_id, as_user=as_user, temp_id=temp_id, **fields)
+        except Exception:
+            # HTTP libraries resolve dots in a path. Such a stream is left to expire.
+            if temp_id.strip("."):
+                with suppress(TertuliaError):
+                    self._call("DELETE", f"{path}/{quote(temp_id, safe='')}", sender)
+            raise
+
+    def streams(self, conversation_id: str) -> list[Stream]:
+        """The text so far of each open stream."""
+        return cast(list[Stream], self._call("GET", f"{conversation_path(conversation_id)}/streams")["streams"])
+
+    def delete_message(
+        self, conversation_id: str, message_id: str, *, as_user: UserId | None = None, temp_id: str | None = None
+    ) -> Event:
+        return self._change("DELETE", message_path(conversation_id, message_id), {}, as_user, temp_id)
+
+    def history_page(
+        self,
+        conversation_id: str,
+        *,
+        after_seq: int | None = None,
+        before_seq: int | None = None,
+        limit: int | None = None,
+    ) -> HistoryPage:
+        """One page, oldest event first. Without `after_seq` and `before_seq`, it is the newest page."""
+        query = {"after_seq": after_seq, "before_seq": before_seq, "limit": limit}
+        return cast(HistoryPage, self._call("GET", f"{conversation_path(conversation_id)}/messages", query))
+
+    def history(self, conversation_id: str, *, after_seq: int = 0, page_size: int = 200) -> Iterator[Event]:
+        """All events after `after_seq`, oldest first. Pages are fetched as you iterate."""
+        while True:
+            page = self.history_page(conversation_id, after_seq=after_seq, limit=page_size)
+            yield from page["events"]
+            if not (page["has_more"] and page["events"]):
+                return
+            after_seq = page["events"][-1]["seq"]
+
+    def feed(
+        self,
+        cursor: str | None = None,
+        *,
+        save: Callable[[str], object] | None = None,
+        types: Iterable[str] | None = None,
+        since_ms: int | None = None,
+        share: tuple[int, int] = (0, 1),
+        follow: bool = True,
+        wait_s: int = 10,
+    ) -> Iterator[FeedRecord]:
+        """Every event of every conversation. `save` gets a `cursor` whenever all records before it were handled.
+
+        After a record of the type `reset`, drop what you have: the feed goes on from its start.
+        """
+        get = partial(self._call, "GET", "/feed")
+        return read_feed(
+            get, cursor, save=save, types=types, since_ms=since_ms, share=share, follow=follow, wait_s=wait_s
+        )
+
+    def create_group(
+        self,
+        name: str,
+        users: Iterable[UserId] = (),
+        *,
+        settings: Fields | None = None,
+        conversation_id: str | None = None,
+        as_user: UserId | None = None,
+        temp_id: str | None = None,
+    ) -> Event:
+        """`as_user` owns the group, or else the first of `users`. The event has its `conversation_id`."""
+        body = {"name": name, "user_ids": texts(users), "conversation_id": conversation_id}
+        return self._change("POST", "/conversations", {**body, "settings": settings}, as_user, temp_id)
+
+    def open_direct(
+        self, user: UserId, other: UserId, *, key: str | None = None, settings: Fields | None = None
+    ) -> Conversation:
+        """Creates the two users' conversation if need be, and applies `settings`. Each `key` has one of its own."""
+        path = f"/direct/{user_segment(user)}/{user_segment(other)}"
+        return cast(Conversation, self._call("PUT", path, body={"key": key, "settings": settings}))
+
+    def delete_conversation(self, conversation_id: str) -> None:
+        """Ends all memberships, and removes the content from stores and devices. This cannot be undone."""
+        self._call("DELETE", conversation_path(conversation_id))
+
+    def online(self, conversation_id: str) -> list[str]:
+        """The members who are online. Not for large groups."""
+        return cast(list[str], self._call("GET", f"{conversation_path(conversation_id)}/online")["user_ids"])
+
+    def get_conversation(self, conversation_id: str) -> Conversation:
+        return cast(Conversation, self._call("GET", conversation_path(conversation_id)))
+
+    def rename_group(
+        self, conversation_id: str, name: str, *, as_user: UserId | None = None, temp_id: str | None = None
+    ) -> Event:
+        return self._change("PATCH", conversation_path(conversation_id), {"name": name}, as_user, temp_id)
+
+    def update_conversation(
+        self, conversation_id: str, change: Fields, *, as_user: UserId | None = None, temp_id: str | None = None
+    ) -> Event:
+        """`change` has any of `name`, `settings`, `pin`, `unpin`, `invite` and `withdraw`."""
+        path = f"{conversation_path(conversation_id)}/settings"
+        return self._change("PATCH", path, {"change": dict(change)}, as_user, temp_id)
+
+    def members(self, conversation_id: str, *, page_size: int = 500) -> Iterator[Member]:
+        """All members. Pages are fetched as you iterate."""
+        query = {"limit": page_size}
+        return self._pages(members_path(conversation_id), query, "members", lambda last: {"after": last["user_id"]})
+
+    def add_members(
+        self,
+        conversation_id: str,
+        users: Iterable[UserId],
+        *,
+        as_user: UserId | None = None,
+        temp_id: str | None = None,
+    ) -> Event:
+        return self._change("POST", members_path(conversation_id), {"user_ids": texts(users)}, as_user, temp_id)
+
+    def remove_members(
+        self,
+        conversation_id: str,
+        users: Iterable[UserId],
+        *,
+        as_user: UserId | None = None,
+        temp_id: str | None = None,
+    ) -> Event:
+        path = f"{members_path(conversation_id)}/remove"
+        return self._change("POST", path, {"user_ids": texts(users)}, as_user, temp_id)
+
+    def remove_member(
+        self, conversation_id: str, user: UserId, *, as_user: UserId | None = None, temp_id: str | None = None
+    ) -> Event:
+        return self._change("DELETE", f"{members_path(conversation_id)}/{user_segment(user)}", {}, as_user, temp_id)
+
+    def set_role(
+        self,
+        conversation_id: str,
+        user: UserId,
+        role: Role,
+        *,
+        as_user: UserId | None = None,
+        temp_id: str | None = None,
+    ) -> Event:
+        path = f"{members_path(conversation_id)}/{user_segment(user)}"
+        return self._change("PATCH", path, {"role": role}, as_user, temp_id)
