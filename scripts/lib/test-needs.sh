@@ -20,7 +20,7 @@ NEEDS=(
     'socketio_clients' '::docs (run|readme|bucket)::| (scenarios|edge|clients::five_clients|encryption::keys|messaging::user_ids|safety::moderation|operations::packages)::'
     'browser' ' (web|clients::five_clients|edge::polling|encryption::web)::|::harness .*(click|browser)'
     'web_encryption' ' encryption::web::'
-    'backend' ' clients::backend::| releases::old_clients::'
+    'backend' ' clients::backend::| app::feed::the_sql_copy| releases::old_clients::'
     'bindings' ' (clients::(bindings|client_guide|five_clients)|operations::packages)::| releases::.*python'
     'schemathesis' ' edge::openapi::'
     'sandbox' ' operations::packages::'
