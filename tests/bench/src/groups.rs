@@ -37,6 +37,7 @@ pub async fn create(session: &mut Session, peer: UserId, name: &str, members: u3
         temp_id: name.to_owned(),
         name: name.to_owned(),
         user_ids: vec![peer],
+        settings: None,
     };
     let mut group = acked(session, Command::Create(create)).await?;
     for (user_ids, number) in others.chunks(GROUP_CHANGE_USERS_MAX).zip(0..) {

@@ -215,7 +215,7 @@ impl Reader {
     }
 
     async fn mailbox(&mut self) -> anyhow::Result<()> {
-        self.session.send(&Command::Sync(SyncQuery { rev: Rev::ZERO, limit: None })).await?;
+        self.session.send(&Command::Sync(SyncQuery { rev: Rev::ZERO, limit: None, previews: false })).await?;
         match answers(&mut self.session).await?.as_slice() {
             [Reply::SyncPage(SyncPage { conversations, .. })] if conversations.len() == 1 => Ok(()),
             others => bail!("expected one conversation, got {others:?}"),

@@ -13,9 +13,9 @@ const FLAGS = [
   "--disable-sync",
 ];
 
-export function launch() {
+export function launch(/** @type {string[]} */ moreFlags = []) {
   const onPath = process.env.PATH?.split(delimiter).map((folder) => join(folder, "chromium"));
   const executablePath = process.env.CHROMIUM ?? onPath?.find(existsSync);
   if (!executablePath) throw new Error("there is no chromium on PATH: install it, or set CHROMIUM");
-  return chromium.launch({ executablePath, args: FLAGS });
+  return chromium.launch({ executablePath, args: [...FLAGS, ...moreFlags] });
 }

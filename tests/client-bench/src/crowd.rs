@@ -94,7 +94,13 @@ impl Crowd {
                     Command::Send(SendMessage { to: Some(reader), temp_id, content, ..SendMessage::default() })
                 } else {
                     let (name, user_ids) = (format!("group {number}"), vec![reader]);
-                    Command::Create(CreateConversation { conversation_id: None, temp_id, name, user_ids })
+                    Command::Create(CreateConversation {
+                        conversation_id: None,
+                        temp_id,
+                        name,
+                        user_ids,
+                        settings: None,
+                    })
                 };
                 let event = event_of(&mut session, command).await?;
                 writer.conversations.push(Conversation { id: event.conversation_id, last: event.seq, messages: 0 });
@@ -134,7 +140,7 @@ impl Crowd {
             self.writers.iter().flat_map(|it| &it.conversations).map(|it| (it.id, it.last)).collect();
         let mut rev = Rev::ZERO;
         loop {
-            let query = SyncQuery { rev, limit: Some(SYNC_PAGE_MAX) };
+            let query = SyncQuery { rev, limit: Some(SYNC_PAGE_MAX), previews: false };
             let Reply::SyncPage(page) = reply_of(&mut session, Command::Sync(query)).await? else {
                 bail!("expected a sync page");
             };

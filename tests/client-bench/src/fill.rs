@@ -54,6 +54,7 @@ impl Conversation {
     fn row(&self, number: u64) -> ConversationRow {
         let is_direct = self.id.is_direct();
         ConversationRow {
+            preview: None,
             conversation_id: self.id,
             kind: if is_direct { ConversationKind::Direct } else { ConversationKind::Group },
             peer_id: is_direct.then_some(self.other),
@@ -70,6 +71,7 @@ impl Conversation {
             others_read_seq: Seq::ZERO,
             settings_seq: None,
             kept: None,
+            deleted_seq: None,
         }
     }
 

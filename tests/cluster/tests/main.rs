@@ -4,6 +4,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a test may panic")]
 
+mod app;
 mod clients;
 mod edge;
 mod encryption;

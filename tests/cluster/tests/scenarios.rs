@@ -3,10 +3,14 @@
 
 mod conversations;
 mod fields;
+mod lists;
+mod live;
 mod mailboxes;
 mod messages;
+mod past;
 mod people;
 mod reports;
+mod rules;
 mod schedule;
 mod search;
 mod sessions;
@@ -53,9 +57,18 @@ scenarios![
     Anything settings::settings_decide_who_writes_and_who_mentions_all,
     Anything settings::strangers_join_an_open_group_or_by_invitation,
     Anything settings::users_decide_who_adds_them_to_groups,
+    Anything rules::the_first_conditional_message_wins_and_its_retry_still_succeeds,
+    Anything rules::slow_mode_holds_members_back_and_nobody_takes_the_apps_rights,
     Anything fields::a_thread_has_pages_a_count_and_unread_replies,
     Anything fields::custom_fields_and_the_origin_of_a_forward_pass_through,
     Anything fields::kept_state_reaches_the_users_devices_and_nobody_else,
+    Anything lists::a_list_has_previews_mentions_and_a_badge,
+    Anything lists::members_see_who_reacted,
+    Live lists::members_see_who_is_online_unless_hidden_or_blocked,
+    Anything live::signals_reach_all_members_or_the_named_ones,
+    Anything live::a_stream_is_shown_until_it_is_committed_or_cancelled,
+    Anything past::newcomers_read_the_past_if_the_group_allowed_it_when_they_joined,
+    Anything past::a_user_clears_a_history_for_themselves,
     Anything reports::members_report_what_they_could_read_once_each,
     Anything schedule::scheduled_messages_are_listed_changed_cancelled_and_sent,
     Anything search::members_find_what_they_may_read_as_it_is_now,

@@ -119,7 +119,7 @@ fn decide_batch(times: u32) {
     let mut log = Log::new(100);
     for slot in (0..SLOTS as u16).map(Slot::new) {
         let (nothing, epoch) = (EventId::from_u128(0), Epoch::new(1));
-        log.open_slot(&TakenSlot { slot, epoch, last_entry: nothing, mailbox_cursor: nothing, webhook_cursor: None });
+        log.open_slot(&TakenSlot { slot, epoch, last_entry: nothing, mailbox_cursor: nothing });
     }
     let body = encode_message(&MessageBody { content: Some(TEXT.to_owned()), ..MessageBody::default() });
     let mut entropy = || 5;

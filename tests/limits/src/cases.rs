@@ -122,6 +122,12 @@ pub const CASES: &[Case] = cases! {
         "temp_id": TEMP_ID_BYTES, Text;
         "custom": CUSTOM_DEPTH_MAX, Nested;
     }
+    "signal:send" {
+        "name": SIGNAL_NAME_BYTES, Text;
+        "data": SIGNAL_DATA_BYTES, Custom;
+        "data": CUSTOM_DEPTH_MAX, Nested;
+        "user_ids": SIGNAL_USERS_MAX, Users;
+    }
     "dm:react" {
         "emoji": EMOJI_BYTES, Text;
         "temp_id": TEMP_ID_BYTES, Text;
@@ -143,6 +149,7 @@ pub const CASES: &[Case] = cases! {
         "change.settings.custom": CUSTOM_DEPTH_MAX, Nested;
         "change.settings.disappear_after_s": DISAPPEAR_AFTER_S_MAX, Number;
         "change.settings.retention_days": RETENTION_DAYS_MAX, Number;
+        "change.settings.slow_mode_s": SLOW_MODE_S_MAX, Number;
     }
     "conversation:keep" {
         "change.draft": DRAFT_BYTES, Text;
@@ -235,6 +242,11 @@ pub const CASES: &[Case] = cases! {
     }
     "POST /v1/app/users/{user_id}/removals" { "temp_id": TEMP_ID_BYTES, Text; }
     "POST /v1/app/reports/{report_id}/resolution" { "note": REPORT_COMMENT_BYTES, Text; }
+    "PUT /v1/app/direct/{user_id}/{other_id}" {
+        "key": DIRECT_KEY_BYTES, Text;
+        "settings.type": CONVERSATION_TYPE_BYTES, Text;
+        "settings.closed_reason": CLOSED_REASON_BYTES, Text;
+    }
     "GET /v1/app/reports" { "limit": REPORTS_PAGE_MAX, Number; }
     "GET /v1/app/audit" { "limit": AUDIT_PAGE_MAX, Number; }
 };

@@ -75,9 +75,15 @@ impl Scene {
             "conversation:update" => in_group(json!({ "temp_id": temp_id, "change": { "name": text(16) } })),
             "conversation:join" | "conversation:leave" | "schedule:cancel" => in_group(json!({ "temp_id": temp_id })),
             "conversation:keep" => in_group(json!({ "change": { "draft": text(16) } })),
-            "conversation:get" | "conversation:members" | "history" | "thread:list" => in_group(json!({})),
+            "conversation:get" | "conversation:members" | "conversation:online" | "history" | "thread:list" => {
+                in_group(json!({}))
+            }
             "history:batch" => json!({ "conversations": [in_group(json!({}))] }),
-            "thread:get" => in_group(json!({ "message_id": message })),
+            "signal:send" => in_group(json!({ "name": "ring" })),
+            "stream:append" => in_group(json!({ "temp_id": temp_id, "offset": 0, "text": "hello" })),
+            "stream:cancel" => in_group(json!({ "temp_id": temp_id })),
+            "stream:list" => in_group(json!({})),
+            "thread:get" | "reaction:list" => in_group(json!({ "message_id": message })),
             "sync" => json!({ "rev": 0 }),
             "profile:get" | "presence:subscribe" | "presence:unsubscribe" | "POST /v1/keys/query" => {
                 json!({ "user_ids": [id] })
@@ -111,6 +117,7 @@ impl Scene {
             "POST /v1/app/users/{user_id}/removals" => {
                 json!({ "user_id": user, "temp_id": temp_id, "conversation_id": id })
             }
+            "PUT /v1/app/direct/{user_id}/{other_id}" => json!({ "user_id": id, "other_id": new_id() }),
             "GET /v1/app/reports/{report_id}" => json!({ "report_id": report }),
             "POST /v1/app/reports/{report_id}/resolution" => json!({ "report_id": report, "outcome": "dismissed" }),
             _ => json!({}),

@@ -163,7 +163,7 @@ impl World {
         let request = match newest {
             Some(newest) => {
                 let read = Seq::new(self.dice.within(1..newest.get() + 1));
-                Request::Mark(Mark { conversation, user, origin: None, delivered: newest, read })
+                Request::Mark(Mark { conversation, user, origin: None, delivered: newest, read, cleared: Seq::ZERO })
             }
             None => Request::Append(Box::new(Append {
                 conversation,

@@ -159,7 +159,7 @@ impl Client {
 
     pub async fn sync_page(&mut self, rev: Option<Rev>, limit: Option<u32>) -> SyncPage {
         let rev = rev.unwrap_or_default();
-        match self.call(Command::Sync(SyncQuery { rev, limit })).await {
+        match self.call(Command::Sync(SyncQuery { rev, limit, previews: false })).await {
             Reply::SyncPage(page) => page,
             other => panic!("no page, but {other:?}"),
         }

@@ -12,9 +12,9 @@ use tertulia_shard_map::UserId;
 use tertulia_test_support::{Cluster, Login, PortBlock, within};
 use tokio::process::Command;
 
-const API_KEY: &str = "tertulia_test";
+pub const API_KEY: &str = "tertulia_test";
 /// SHA-256 of the key.
-const API_KEY_HASH: &str = "6a9196215dd36ed3eb98ba41a7faac81930f0fdb29786149d1f3df1c6101de67";
+pub const API_KEY_HASH: &str = "6a9196215dd36ed3eb98ba41a7faac81930f0fdb29786149d1f3df1c6101de67";
 const WEBHOOK_SECRET: &str = "whsec_dGhlIHNlY3JldCBvZiB0aGUgYmFjayBlbmQncyB0ZXN0cw==";
 const TOKEN_SECRET: &str = "the secret with which the back end signs tokens";
 const ISSUER: &str = "tertulia-test";
@@ -67,14 +67,19 @@ struct Stage {
     package: PathBuf,
     cluster: Cluster,
     webhook_port: u16,
+    smtp_port: u16,
     keys: TempDir,
     _ports: PortBlock,
 }
 
 impl Stage {
     async fn start(package: &str) -> Self {
+        Self::start_with(package, &[]).await
+    }
+
+    async fn start_with(package: &str, settings: &[(&str, &str)]) -> Self {
         let mut ports = PortBlock::reserve();
-        let webhook_port = ports.take();
+        let (webhook_port, smtp_port) = (ports.take(), ports.take());
         let mut builder = (Cluster::builder().nodes(1).routers(1).workers(1).stores(1).with_bucket().patient())
             .set("auth.api_keys.test", API_KEY_HASH)
             .set("auth.issuers.app.issuer", "my-app")
@@ -87,9 +92,9 @@ impl Stage {
             let file = keys.path().join(format!("{kid}.pub"));
             builder = builder.set(&format!("auth.issuers.app.keys.{kid}.public_key_file"), file.display());
         }
-        let cluster = builder.start().await;
+        let cluster = settings.iter().fold(builder, |builder, (key, value)| builder.set(key, value)).start().await;
         cluster.wait_for_level().await;
-        Self { package: root().join("backend").join(package), cluster, webhook_port, keys, _ports: ports }
+        Self { package: root().join("backend").join(package), cluster, webhook_port, smtp_port, keys, _ports: ports }
     }
 
     /// Runs a program in the package's folder, and returns its output.
@@ -107,6 +112,7 @@ impl Stage {
             ("TERTULIA_TOKEN_SECRET", TOKEN_SECRET),
             ("TERTULIA_WEBHOOK_SECRET", WEBHOOK_SECRET),
             ("KEYS", &self.keys.path().to_string_lossy()),
+            ("SMTP_PORT", &self.smtp_port.to_string()),
             ("WEBHOOK_PORT", &self.webhook_port.to_string()),
         ]);
         let output = within("the program to end", LIMIT, command.output()).await.expect("scripts/test installs it");
@@ -136,5 +142,19 @@ async fn the_node_package_works_against_a_cluster() {
     let (stage, node) = (Stage::start("node").await, Path::new("node"));
     stage.run(node, &["tests/cluster.mjs"]).await;
     assert_eq!(stage.run(node, &["--input-type=module", "--eval", &stage.readme_program("js")]).await, README_OUTPUT);
+    stage.cluster.assert_no_errors();
+}
+
+#[tokio::test]
+async fn the_matching_app_plays_its_story() {
+    let settings = [
+        ("conversations.users_open_direct", "false"),
+        ("conversations.users_create_groups", "false"),
+        ("webhooks.events", "message.unread"),
+        ("webhooks.unread_after_ms", "1000"),
+    ];
+    let stage = Stage::start_with("python", &settings).await;
+    let pytest = ["-m", "pytest", "--quiet", "--tb=short", "-p", "no:cacheprovider", "../../examples/matching/tests"];
+    stage.run(&root().join("target/backend-tools/venv/bin/python3"), &pytest).await;
     stage.cluster.assert_no_errors();
 }

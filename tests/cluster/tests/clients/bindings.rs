@@ -15,6 +15,8 @@ use tertulia_test_support::{
     within,
 };
 
+use super::backend::{API_KEY, API_KEY_HASH};
+
 const PYTEST_LIMIT: Duration = Duration::from_secs(180);
 
 #[test]
@@ -71,7 +73,8 @@ fn the_api_list_has_every_call_type_and_field_that_swift_has() {
 
 #[tokio::test]
 async fn the_python_package_holds_against_a_cluster() {
-    let cluster = Cluster::builder().nodes(2).set("search.people", true).start().await;
+    let cluster =
+        Cluster::builder().nodes(2).set("search.people", true).set("auth.api_keys.test", API_KEY_HASH).start().await;
     cluster.wait_for_level().await;
     let mut tests = Command::new(python_with_the_package(cluster.folder()));
     // What tries it is there already.
@@ -83,6 +86,7 @@ async fn the_python_package_holds_against_a_cluster() {
         .arg(PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../client/python/tests"))
         .env("PYTHONPATH", packages)
         .env("PYTHONDONTWRITEBYTECODE", "1")
+        .env("API_KEY", API_KEY)
         .env("ROUTERS", format!("{} {}", cluster.ws_url(1), cluster.ws_url(2)))
         .env("LOGIN", format!("{}/v1/dev/login", cluster.router_url(1)));
     within("pytest to finish", PYTEST_LIMIT, tokio::task::spawn_blocking(move || run(&mut tests)))

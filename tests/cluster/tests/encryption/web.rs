@@ -112,6 +112,7 @@ async fn a_browser_and_the_rust_client_share_encrypted_conversations() {
     files_go_both_ways(&page, &ana, direct, &mut texts).await;
     shows(&tab, direct, &texts).await;
     reports_are_verified(&cluster, &page).await;
+    a_keyed_conversation_is_encrypted(&cluster, &page, &ana).await;
     let group = a_group_is_confirmed(&page, &ana, login.user).await;
 
     // A second browser is another device. The first approves it, so Ana need not compare numbers again.
@@ -178,6 +179,18 @@ async fn reports_are_verified(cluster: &Cluster, page: &Page) {
     let report = cluster.ask_as(API_KEY, Member::Router(1), "GET", &path, None).await.unwrap().json();
     assert_eq!(report["evidence"]["franking"], "verified", "{report}");
     assert_eq!(report["evidence"]["disclosure"]["files"][0]["name"], "passport.jpg");
+}
+
+async fn a_keyed_conversation_is_encrypted(cluster: &Cluster, page: &Page, ana: &Phone) {
+    let (path, body) = (format!("/v1/app/direct/{WANDA}/{}", ana.user()), r#"{"key":"pedido ñ"}"#);
+    let opened = cluster.ask_as(API_KEY, Member::Router(1), "PUT", &path, Some(body)).await.unwrap().json();
+    let keyed: ConversationId = serde_json::from_value(opened["conversation_id"].clone()).unwrap();
+    shows(page, keyed, &[]).await;
+    run(page, "await encryption.setEncrypted(client.shown, true)").await;
+    write(page, "a secret order").await;
+    ana.shows(keyed, &["a secret order"]).await;
+    ana.client.send(keyed, "a secret receipt").unwrap();
+    shows(page, keyed, &["a secret order", "a secret receipt"]).await;
 }
 
 /// The two compare their number, and the page creates a group for verified devices only.

@@ -57,7 +57,7 @@ const STEPS: [(Member, As); 8] = [
     (Member::Router(2), As::Today),
 ];
 
-const LEVEL: u64 = 7;
+const LEVEL: u64 = 8;
 
 /// Ana, Bea and Caro, who have a group, and Dora, who is away and has a phone.
 struct Friends {
@@ -83,6 +83,7 @@ impl Friends {
             temp_id: "group".into(),
             name: "friends".into(),
             user_ids: vec![bea.user(), caro.user()],
+            settings: None,
         }));
         ana.catch_up().await;
         Self { ana, bea, caro, dora, group, rounds: 0, for_dora: Vec::new() }
@@ -220,7 +221,7 @@ async fn first_release_is_rejected(cluster: &Cluster) {
     let reasons = [
         (Member::Router(2), too_old.as_str()),
         (Member::Worker(1), too_old.as_str()),
-        (Member::Node(3), "format version 8, this build reads version 1"),
+        (Member::Node(3), "format version 9, this build reads version 1"),
     ];
     for (member, reason) in reasons {
         assert!(cluster.terminate(member).await.success(), "{member}");

@@ -262,6 +262,7 @@ pub async fn creating_twice_makes_one_group(stage: &Stage<'_>) {
             temp_id: temp_id.into(),
             name: name.into(),
             user_ids: Vec::new(),
+            settings: None,
         })
     };
     assert_eq!(ana.make(chosen("c", "mine")).await.conversation_id, id);

@@ -61,6 +61,7 @@ pub fn event_of(record: &EventRecord) -> ClientEvent {
 
 fn conversation_row(row: &InboxRow) -> ConversationRow {
     ConversationRow {
+        preview: None,
         unread: row.unread(),
         conversation_id: row.conversation,
         kind: ConversationKind::Direct,
@@ -77,6 +78,7 @@ fn conversation_row(row: &InboxRow) -> ConversationRow {
         others_read_seq: row.others_read_seq,
         settings_seq: None,
         kept: None,
+        deleted_seq: None,
     }
 }
 
@@ -90,12 +92,15 @@ fn welcome(user: UserId, rev: Rev, slots: SlotCount) -> Welcome {
         commands_in_flight: 64,
     };
     Welcome {
+        level: None,
         user: Profile::bare(user),
         session_id: SessionId::from_u128(1),
         rev,
         in_large_group: false,
         ping_interval_ms: 25_000,
         token_expires_in_ms: None,
+        users_open_direct: None,
+        users_create_groups: None,
         slots: Some(slots),
         limits,
     }
@@ -171,7 +176,7 @@ impl World {
         user: UserId,
         (delivered, read): (Seq, Seq),
     ) {
-        let mark = Mark { conversation, user, origin: None, delivered, read };
+        let mark = Mark { conversation, user, origin: None, delivered, read, cleared: Seq::ZERO };
         self.device_asks(origin, conversation, Request::Mark(mark));
     }
 
@@ -238,7 +243,7 @@ impl World {
         rows.truncate(PAGE);
         let rev = if has_more { rows.last().map_or(newest, |(rev, _)| *rev) } else { newest };
         let conversations = rows.into_iter().map(|(_, row)| conversation_row(row)).collect();
-        let page = SyncPage { conversations, rev, has_more, reset: query.rev > newest, unread_total: 0 };
+        let page = SyncPage { conversations, rev, has_more, reset: query.rev > newest, unread_total: 0, badge: None };
         self.answer_device(origin, ClientReply::SyncPage(page));
     }
 

@@ -96,7 +96,7 @@ impl Store {
 
     fn taken(&self, slot: Slot, epoch: Epoch) -> TakenSlot {
         let last_entry = self.partition(slot).map_or(EventId::from_u128(0), |partition| partition.last_entry());
-        TakenSlot { slot, epoch, last_entry, mailbox_cursor: self.cursor(slot), webhook_cursor: None }
+        TakenSlot { slot, epoch, last_entry, mailbox_cursor: self.cursor(slot) }
     }
 }
 

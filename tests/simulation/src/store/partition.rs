@@ -153,6 +153,7 @@ impl Partition {
             newest: newest.collect(),
             members: self.members_of(id).map(stored_member).collect(),
             settings: Default::default(),
+            deleted_seq: Seq::ZERO,
         })
     }
 
@@ -263,7 +264,16 @@ fn stored_member(member: &Member) -> StoredMember {
     };
     let Standing { delivered_seq, read_seq, read_message_no, blocks_peer, .. } =
         member.standing.map_or(none, |(_, standing)| standing);
-    StoredMember { user, role, joined_seq, delivered_seq, read_seq, read_message_no, blocks_peer }
+    StoredMember {
+        user,
+        role,
+        joined_seq,
+        delivered_seq,
+        read_seq,
+        read_message_no,
+        blocks_peer,
+        past: Default::default(),
+    }
 }
 
 /// The rows of a batch by their slots, in the order in which they are written.

@@ -40,10 +40,11 @@ impl Reader {
     pub async fn rows(&mut self) -> anyhow::Result<Vec<InboxRow>> {
         let (mut rows, mut rev) = (Vec::new(), Rev::ZERO);
         loop {
-            let page = match self.ask(&Command::Sync(SyncQuery { rev, limit: Some(SYNC_PAGE_MAX) })).await? {
-                Reply::SyncPage(page) => page,
-                other => bail!("expected rows, got {other:?}"),
-            };
+            let page =
+                match self.ask(&Command::Sync(SyncQuery { rev, limit: Some(SYNC_PAGE_MAX), previews: false })).await? {
+                    Reply::SyncPage(page) => page,
+                    other => bail!("expected rows, got {other:?}"),
+                };
             rows.extend(page.conversations.iter().map(row));
             rev = page.rev;
             if !page.has_more {

@@ -169,7 +169,7 @@ impl Stay<'_> {
 
     async fn sync(&mut self) -> Result<(), Ended> {
         add(&self.world.tally.syncs);
-        self.send(&Command::Sync(SyncQuery { rev: self.memory.rev, limit: None }), Flying::Sync).await
+        self.send(&Command::Sync(SyncQuery { rev: self.memory.rev, limit: None, previews: false }), Flying::Sync).await
     }
 
     async fn mark(&mut self) -> Result<(), Ended> {

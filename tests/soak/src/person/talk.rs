@@ -130,6 +130,7 @@ impl Talk {
                 temp_id,
                 name: format!("group {}", record.conversation),
                 user_ids: users(&conversation.members[1..]),
+                settings: None,
             }),
             What::Rename => {
                 let name = format!("group {}, as of {number}", record.conversation);

@@ -153,6 +153,7 @@ impl Actor {
             temp_id: temp_id.into(),
             name: name.into(),
             user_ids: users.to_vec(),
+            settings: None,
         };
         self.make(Command::Create(create)).await
     }
@@ -165,7 +166,7 @@ impl Actor {
     }
 
     pub async fn sync_page(&mut self, rev: Rev, limit: Option<u32>) -> SyncPage {
-        match self.call(Command::Sync(SyncQuery { rev, limit })).await {
+        match self.call(Command::Sync(SyncQuery { rev, limit, previews: false })).await {
             Reply::SyncPage(page) => page,
             other => panic!("no page, but {other:?}"),
         }
@@ -248,7 +249,7 @@ impl Actor {
             }
             Device::SocketIo(mut bridge) => bridge.last_word().await,
             Device::Rest(mut rest) => {
-                let sync = Command::Sync(SyncQuery { rev: Rev::ZERO, limit: None });
+                let sync = Command::Sync(SyncQuery { rev: Rev::ZERO, limit: None, previews: false });
                 let refusal = async || Some(rest.call(sync.clone()).await).filter(|it| matches!(it, Reply::Error(_)));
                 crate::eventually("the token to be refused", refusal).await
             }

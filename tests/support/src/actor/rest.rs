@@ -219,6 +219,28 @@ fn request(command: Command) -> Request {
             let query = [("conversation_id", it.conversation_id.map(|id| id.to_string()))];
             bare("GET", with_query("/v1/schedule".into(), &query), |it| Reply::Schedule(read(it)))
         }
+        Command::Badge(_) => bare("GET", "/v1/badge".into(), |it| Reply::Badge(read(it))),
+        Command::Online(it) => {
+            bare("GET", format!("/v1/conversations/{}/online", it.conversation_id), |it| Reply::Online(read(it)))
+        }
+        Command::Reactions(it) => {
+            let path = format!("/v1/conversations/{}/messages/{}/reactions", it.conversation_id, it.message_id);
+            let query =
+                [("emoji", it.emoji), ("after", it.after.map(|id| id.to_string())), ("limit", number(it.limit))];
+            bare("GET", with_query(path, &query), |it| Reply::ReactionPage(read(it)))
+        }
+        Command::Signal(it) => {
+            with_body("POST", format!("/v1/conversations/{}/signals", it.conversation_id), body(&it), empty)
+        }
+        Command::AppendStream(it) => {
+            with_body("POST", format!("/v1/conversations/{}/streams", it.conversation_id), body(&it), empty)
+        }
+        Command::CancelStream(it) => {
+            bare("DELETE", format!("/v1/conversations/{}/streams/{}", it.conversation_id, encoded(&it.temp_id)), empty)
+        }
+        Command::Streams(it) => {
+            bare("GET", format!("/v1/conversations/{}/streams", it.conversation_id), |it| Reply::Streams(read(it)))
+        }
         Command::Threads(it) => {
             bare("GET", format!("/v1/conversations/{}/threads", it.conversation_id), |it| Reply::Threads(read(it)))
         }
@@ -247,7 +269,11 @@ fn request(command: Command) -> Request {
             bare("GET", paged(path, it.after_seq, it.before_seq, it.limit), |it| Reply::HistoryPage(read(it)))
         }
         Command::Sync(it) => {
-            let query = [("rev", Some(it.rev.to_string())), ("limit", number(it.limit))];
+            let query = [
+                ("rev", Some(it.rev.to_string())),
+                ("previews", it.previews.then(|| "true".into())),
+                ("limit", number(it.limit)),
+            ];
             bare("GET", with_query("/v1/sync".into(), &query), |it| Reply::SyncPage(read(it)))
         }
         Command::Profiles(it) => {

@@ -15,14 +15,18 @@ use Untried::{Because, Tested};
 const DEFAULT: Untried = Because("a default, which no request can exceed");
 const WINDOW: Untried = Because("how far back the server looks: nothing is refused");
 const TIME: Untried = Because("a setting of the rate limits, and no limit");
+const STREAMS: Untried = Tested("streams_are_bounded_and_expire", "node/src/log/append/tests/live.rs");
 
 /// Constants of `crates/wire/src/limits.rs` and keys of `[limits]`.
-const UNTRIED: [(&str, Untried); 19] = [
+const UNTRIED: [(&str, Untried); 22] = [
     ("CLIENT_LIMITS", Because("the list of the others")),
     ("SERVER_FRAME_BYTES", Because("bounds what the server sends; asserted at compile time")),
     ("HISTORY_PAGE_BYTES", Because("ends a page of history early: nothing is refused")),
     ("ERROR_MESSAGE_BYTES", Because("cuts the server's own texts")),
     ("TYPING_EXPIRES_MS", Because("a time that the server tells clients")),
+    ("STREAM_EXPIRES_MS", STREAMS),
+    ("STREAMS_MAX", STREAMS),
+    ("STREAMS_PER_USER_MAX", STREAMS),
     ("HISTORY_PAGE_DEFAULT", DEFAULT),
     ("SYNC_PAGE_DEFAULT", DEFAULT),
     ("MEMBERS_PAGE_DEFAULT", DEFAULT),

@@ -16,7 +16,9 @@ const PER_ADDRESS: &str = "requests_per_address";
 /// What a key counts, as docs/reference/protocol.md has it. The first can succeed any number of times.
 fn counted(key: &str) -> &'static [&'static str] {
     match key {
-        "sends" | "new_user_sends" => &["dm:send", "schedule:set"],
+        "sends" => &["dm:send", "schedule:set", "stream:append"],
+        "signals" => &["signal:send", "stream:cancel"],
+        "new_user_sends" => &["dm:send", "schedule:set"],
         "changes" => &["dm:react", "dm:edit", "dm:delete", "schedule:cancel"],
         "groups" => &[
             "conversation:rename",
@@ -40,6 +42,10 @@ fn counted(key: &str) -> &'static [&'static str] {
             "block:list",
             "thread:get",
             "thread:list",
+            "stream:list",
+            "badge:get",
+            "reaction:list",
+            "conversation:online",
             "schedule:list",
             "conversation:keep",
             "search:people",

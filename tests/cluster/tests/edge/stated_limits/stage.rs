@@ -20,7 +20,7 @@ pub const NARROW: u32 = 3;
 pub const PACED: u32 = 4;
 
 /// Keys of `[limits]`. Each has another value, so that none can pass for another.
-pub const RATES: [(&str, usize); 10] = [
+pub const RATES: [(&str, usize); 11] = [
     ("sends", 2),
     ("changes", 3),
     ("groups", 4),
@@ -31,6 +31,7 @@ pub const RATES: [(&str, usize); 10] = [
     ("uploads", 8),
     ("keys", 9),
     ("requests_per_address", 10),
+    ("signals", 11),
 ];
 /// Those that one of [`RATES`] would hide.
 pub const FURTHER_RATES: [(&str, usize); 2] = [("new_user_sends", 3), ("uploads_per_day", 2)];

@@ -12,8 +12,19 @@ use super::{
 };
 
 const ADDRESS: &str = "address";
-const OF_USERS: [&str; 10] =
-    ["sends", "changes", "groups", "account", "uploads", "uploads_per_day", "keys", "searches", "reports", "reads"];
+const OF_USERS: [&str; 11] = [
+    "sends",
+    "changes",
+    "groups",
+    "account",
+    "uploads",
+    "uploads_per_day",
+    "keys",
+    "searches",
+    "signals",
+    "reports",
+    "reads",
+];
 /// Health and the pages' files.
 const UNCOUNTED: [&str; 9] = [
     "GET /",

@@ -34,15 +34,15 @@ const MODERATOR_CHANGES: &str = "POST /v1/app/reports/{report_id}/resolution, \
     POST /v1/app/users/{user_id}/removals, DELETE /v1/app/conversations/{conversation_id}/messages/{message_id}";
 
 const EVERY_PROCESS: &str = "Ping, Introduce, WatchMap, Status, Audit::Append";
-const ROUTERS: &str = "Append, Mark, Block, Conversation, Members, Typing, History, HistoryBatch, Thread, Threads, \
-    HasWritten, Attach, Detach, Sync, Inbox, Blocks, Profiles, SetProfile, Sanction, Keep, WhoAdds, WatchPresence, \
+const ROUTERS: &str = "Append, Mark, Block, Conversation, Members, Typing, Live, History, HistoryBatch, Thread, Threads, \
+    HasWritten, List, Attach, Detach, Sync, Inbox, Blocks, Profiles, SetProfile, Sanction, Keep, WhoAdds, Strangers, WatchPresence, \
     UnwatchPresence, Devices, ChangeDevice, NotificationSettings, SetNotifications, ReadKeys, WriteKeys, ChangeSchedule, \
-    Schedule, Relay, StoreUserTexts, UserTexts, Retention, Audit::Read, Personal::*, Reports::Hold, Reports::List, \
+    Schedule, Relay, StoreUserTexts, UserTexts, Retention, Feed, Audit::Read, Personal::*, Reports::Hold, Reports::List, \
     Reports::Get, Reports::Resolve, Reports::Remove, Reports::Removals";
-const NODES: &str = "Raft, Heartbeat, Propose, Load, Moves, Deliver, DeliverTyping, Announce, Interest, Heads, Append, \
+const NODES: &str = "Raft, Heartbeat, Propose, Load, Moves, Deliver, DeliverTyping, DeliverLive, Announce, Interest, Heads, Append, \
     Conversation, Members, History, Thread, Profiles, Reports::Written";
 const WORKERS: &str =
-    "History, Profiles, Devices, ChangeDevice, Notification, StoreUserTexts, UserTexts, Personal::Erased";
+    "History, Profiles, Devices, ChangeDevice, Notification, CheckUnread, StoreUserTexts, UserTexts, Personal::Erased";
 const OPERATORS: &str = "Propose, Load, Moves, ChangeMembership, Initialise, Adopt, Import, ImportProfile, \
     StoreUserTexts, UserTexts, Audit::Read, Audit::Trim, Audit::Note, Personal::Start, Personal::Job, \
     Personal::Erasures, Personal::StartMerge";
