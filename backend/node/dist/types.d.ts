@@ -251,9 +251,11 @@ export type FeedOptions = {
      */
     wait_s?: number | undefined;
     /**
-     * ends the wait for records
+     * an `AbortSignal` that ends the wait for records
      */
-    signal?: AbortSignal | undefined;
+    signal?: {
+        readonly aborted: boolean;
+    } | undefined;
 };
 export type Settings = {
     seq: number;

@@ -79,7 +79,7 @@ function parse(/** @type {string} */ cursor, /** @type {readonly number[]} */ sh
  */
 async function* pages(get, { parts, since_ms }, { follow, signal }) {
   const requests = new EventEmitter();
-  const settled = on(requests, "settled", { signal });
+  const settled = on(requests, "settled", { signal: /** @type {AbortSignal | undefined} */ (signal) });
   const ask = (/** @type {Query} */ query) => {
     const request = get(query);
     const tell = () => requests.emit("settled", request);

@@ -128,7 +128,7 @@
  * @property {readonly [number, number]} [share] this consumer's index, and the number of consumers
  * @property {boolean} [follow] false ends the feed once it has caught up
  * @property {number} [wait_s] the length of a long poll, 1 to 10
- * @property {AbortSignal} [signal] ends the wait for records
+ * @property {{ readonly aborted: boolean }} [signal] an `AbortSignal` that ends the wait for records
  */
 
 /**
