@@ -208,7 +208,7 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
         notify: notify.clone(),
         webhooks: webhooks.clone(),
         cache: cache.clone(),
-        losses,
+        losses: losses.clone(),
         traces: traces.clone(),
         settings,
     };
@@ -244,7 +244,7 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
 
     let peer_versions = PeerVersions::default();
     let levels = Levels { peer_versions: peer_versions.clone(), max: config.cluster.level_max.unwrap_or(LEVEL) };
-    let store_probe = StoreProbe::start(&stores, &config.stores, &raft.map(), &supervisor);
+    let store_probe = StoreProbe::start(&stores, &config.stores, &raft.map(), table.clone(), losses, &supervisor);
     stored_level::start(&stores, &raft.map(), &supervisor);
     let node_timeout = Duration::from_millis(tuning.node_timeout_ms);
     let controller = Controller::new(node, raft.clone(), node_timeout, levels, store_probe.clone());

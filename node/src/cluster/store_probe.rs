@@ -21,6 +21,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     clock,
+    cluster::{losses::Losses, slots::SlotTable},
     metrics::STORE_COPIES_MISSING,
     store::{SignOfLife, Store},
 };
@@ -34,6 +35,8 @@ pub struct StoreProbe {
     /// `None` before the first answer, or its absence.
     answers: Arc<Mutex<BTreeMap<StoreId, Option<StoreSeen>>>>,
     stores: Arc<BTreeMap<StoreId, Store>>,
+    table: SlotTable,
+    losses: Losses,
 }
 
 impl StoreProbe {
@@ -41,10 +44,13 @@ impl StoreProbe {
         stores: &BTreeMap<StoreId, Store>,
         config: &BTreeMap<StoreId, StoreConfig>,
         map: &watch::Receiver<Option<Arc<ShardMap>>>,
+        table: SlotTable,
+        losses: Losses,
         supervisor: &Supervisor,
     ) -> Self {
         let answers = stores.keys().map(|store| (*store, None)).collect();
-        let store_probe = Self { answers: Arc::new(Mutex::new(answers)), stores: Arc::new(stores.clone()) };
+        let store_probe =
+            Self { answers: Arc::new(Mutex::new(answers)), stores: Arc::new(stores.clone()), table, losses };
         for (id, store) in stores {
             let wanted = config.get(id).map_or(1, |store| store.copies.get());
             let watching = store_probe.clone().watch(store.clone(), wanted, map.clone(), supervisor.token());
@@ -123,6 +129,11 @@ impl StoreProbe {
                     }
                 }
                 Err(_) => {}
+            }
+            // Its fence would refuse this owner for good. A lane notices only lost events, and only when it writes.
+            if let Some((slot, epoch)) = sign.lost_take_over(|| self.table.of_store(store.id()), ANSWER_WITHIN).await {
+                tracing::error!(store = %store.id(), %slot, "the store has lost a slot's take-over, and perhaps messages; check whether a lagging standby was promoted or a backup restored");
+                self.losses.found(slot, epoch);
             }
             tokio::select! {
                 () = stop.cancelled() => return Ok(()),

@@ -1,24 +1,30 @@
 //! Probes a store: whether it is reachable and writable even while other connections are busy, and how many machines
 //! have a commit.
 
-use std::time::Duration;
+use std::{collections::HashSet, time::Duration};
 
+use tertulia_shard_map::{Epoch, Slot};
 use tokio::time::timeout;
 use tokio_postgres::{Client, SimpleQueryMessage};
 
-use super::{Store, StoreError};
+use super::{Store, StoreError, column, slot_column};
 
 const STANDBYS: &str = "SHOW synchronous_standby_names";
+/// By primary key. A slot that had no owner here may not be whole: that is for the operator to restore.
+const BEHIND: &str = "SELECT f.slot FROM unnest($1::int[], $2::bigint[]) AS served (slot, epoch) \
+     JOIN slot_fence f ON f.slot = served.slot AND f.epoch < served.epoch AND f.node <> 0 AND NOT f.sealed LIMIT 1";
 
 /// Keeps a connection for nothing else.
 pub struct SignOfLife {
     store: Store,
     connection: Option<Client>,
+    /// Whether the fences were compared on this connection. A store cannot go back without ending it.
+    has_compared: bool,
 }
 
 impl SignOfLife {
     pub fn new(store: Store) -> Self {
-        Self { store, connection: None }
+        Self { store, connection: None, has_compared: false }
     }
 
     /// On how many machines a commit is before it is answered. Fails where the store does not answer within that time.
@@ -31,6 +37,7 @@ impl SignOfLife {
             {
                 return Ok((client, copies));
             }
+            self.has_compared = false;
             let client = self.store.connect("watch").await?;
             let copies = copies(&client).await?;
             Ok((client, copies))
@@ -38,6 +45,22 @@ impl SignOfLife {
         let (client, copies) = timeout(within, asking).await.unwrap_or(Err(StoreError::Unavailable(None)))?;
         self.connection = Some(client);
         Ok(copies)
+    }
+
+    /// One of the served slots whose take-over the store has lost. It looks once for each connection, and again after a failure.
+    pub async fn lost_take_over(
+        &mut self,
+        served: impl FnOnce() -> HashSet<(Slot, Epoch)>,
+        within: Duration,
+    ) -> Option<(Slot, Epoch)> {
+        let client = self.connection.as_ref().filter(|_| !self.has_compared)?;
+        let served = Some(served()).filter(|served| !served.is_empty())?;
+        let (slots, epochs): (Vec<i32>, Vec<i64>) =
+            served.iter().map(|&(slot, epoch)| (slot_column(slot), column(epoch.get()))).unzip();
+        let row = timeout(within, client.query_opt(BEHIND, &[&slots, &epochs])).await.ok()?.ok()?;
+        self.has_compared = true;
+        let behind: i32 = row?.try_get(0).ok()?;
+        served.into_iter().find(|(slot, _)| slot_column(*slot) == behind)
     }
 }
 

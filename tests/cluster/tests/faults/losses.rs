@@ -43,3 +43,24 @@ async fn where_a_store_has_lost_its_end_everybody_forgets_what_is_lost_and_chats
     let verified = cluster.ctl(&["verify", "--no-rest"]);
     assert!(verified.status.success(), "{}", String::from_utf8_lossy(&verified.stdout));
 }
+
+#[tokio::test]
+async fn slots_whose_take_over_a_store_has_lost_serve_again_without_a_write() {
+    let (cluster, node) = (Cluster::builder().nodes(1).routers(1).stores(1).slots(4).start().await, Member::Node(1));
+    cluster.wait_for_level().await;
+    let mut ana = cluster.connect(1, "ana").await;
+    let note = ana.send(ana.user(), "1", "a note").await;
+    ana.close().await;
+    let epoch = async || -> i64 {
+        cluster.sql(1).await.query_one("SELECT min(epoch) FROM slot_fence", &[]).await.unwrap().get(0)
+    };
+    let (copy, copied) = (cluster.copy_stores().await, epoch().await);
+    cluster.restart(node).await;
+    let taken = eventually("a take-over", async || Some(epoch().await).filter(|epoch| *epoch > copied)).await;
+    cluster.wait_ready(node).await;
+
+    cluster.put_stores_back(copy).await;
+    eventually("another take-over", async || (epoch().await > taken).then_some(())).await;
+    assert_eq!(cluster.connect(1, "ana").await.history(note.conversation_id).await, [note]);
+    assert!(cluster.log(node).contains("has lost a slot's take-over"));
+}
