@@ -20,10 +20,10 @@ fn in_checkout(path: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(path)
 }
 
-/// The page's only block in this language.
+/// The page's only block in this language that is marked as tested here.
 fn program(page: &str, language: &str) -> String {
     let text = fs::read_to_string(in_checkout(page)).unwrap();
-    let blocks: Vec<_> = text.split(&format!("```{language}\n")).skip(1).collect();
+    let blocks: Vec<_> = text.split(&format!("client_guide.rs -->\n```{language}\n")).skip(1).collect();
     assert_eq!(blocks.len(), 1, "blocks of {language} in {page}");
     blocks[0].split_once("```").expect("the block ends").0.to_owned()
 }

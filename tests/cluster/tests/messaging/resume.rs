@@ -16,8 +16,8 @@ use tertulia_test_support::{
 use tertulia_wire::{
     ReactionChange,
     client::{
-        ClientEventKind, Command, DeleteMessage, EditMessage, ErrorCode, MembersChange, ReactToMessage,
-        RenameConversation,
+        ClientEventKind, Command, ConversationRow, DeleteMessage, EditMessage, ErrorCode, MembersChange,
+        ReactToMessage, RenameConversation,
     },
 };
 use tokio::{sync::watch, task::JoinHandle, time::Instant};
@@ -174,7 +174,8 @@ fn expected(code: ErrorCode) {
 fn holdings(device: &Device) -> String {
     let mut text = String::new();
     for (id, row) in device.rows() {
-        text += &format!("{row:?}\n");
+        // A preview is as old as the sync that asked for it.
+        text += &format!("{:?}\n", ConversationRow { preview: None, ..row.clone() });
         let events = device.events(*id);
         for event in events.iter().filter(|event| row.left_seq.is_none() && event.seq >= row.joined_seq) {
             text += &format!("    {event:?}\n");
