@@ -44,7 +44,8 @@ def match_id(one: str, other: str) -> int | None:
 @app.post("/chat/token")
 def chat_token() -> dict[str, str]:
     sql("REPLACE INTO person VALUES (?, ?)", me(), get_jwt()["email"])
-    return {"token": tokens.sign(me(), name=get_jwt()["name"])}
+    chat.update_user(me(), name=get_jwt()["name"])
+    return {"token": tokens.sign(me())}
 
 
 @app.put("/likes/<other>")

@@ -39,7 +39,6 @@ class Person:
     def __init__(self, name):
         self.sign_in = jwt.encode({"sub": name, "name": name, "email": f"{name}@example.org"}, SECRET)
         self.token = self.app("POST", "/chat/token")["token"]
-        self.read("/profile")
 
     def app(self, method, path):
         return ask(method, APP_URL + path, self.sign_in)
