@@ -8,7 +8,7 @@
 # `cargo nextest list --message-format oneline` prints it.
 NEEDS=(
     'servers' '^tertulia-(test-cluster|test-model|test-support|node|router|worker|queue)::'
-    'program curl' '::docs | (web::reference|safety::(retention|combinations)|faults::recovery|operations::(operator|packages))::'
+    'program curl' '::docs | (app::past|web::reference|safety::(retention|combinations)|faults::recovery|operations::(operator|packages))::'
     'program jq' '::docs | (faults::recovery|operations::(operator|packages))::'
     'program git' '::docs | operations::packages::'
     'program zstd' ' releases::'
