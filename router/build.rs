@@ -12,6 +12,9 @@ use flate2::{Compression, write::GzEncoder};
 
 const WEB: &str = "../web";
 const PAGES: [&str; 2] = ["../web/chat", "../web/desk"];
+/// Entry points of the client that the chat page does not import.
+const NOT_IMPORTED: [&str; 4] =
+    ["tertulia-client/files", "tertulia-client/push", "tertulia-client/sqlite", "tertulia-client/views"];
 
 fn main() -> io::Result<()> {
     // The chat page has the client as a link.
@@ -49,6 +52,9 @@ fn files_below(folder: &Path) -> io::Result<Vec<PathBuf>> {
         let entry = entry?;
         let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
         if name.starts_with('.') || name.ends_with(".d.ts") || name == "tsconfig.json" || name == "tests" {
+            continue;
+        }
+        if NOT_IMPORTED.iter().any(|entry_point| path.ends_with(entry_point)) {
             continue;
         }
         if path.is_dir() {

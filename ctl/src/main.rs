@@ -23,6 +23,7 @@ mod nodes;
 mod output;
 mod personal;
 mod progress;
+mod push;
 mod queue;
 mod restore_point;
 mod status;
@@ -114,6 +115,9 @@ enum ClusterCommand {
     /// Inspect the workers' pending jobs, and retry or drop dead letters
     #[command(subcommand)]
     Queue(queue::QueueCommand),
+    /// Send a test notification, or show why a user got none
+    #[command(subcommand)]
+    Push(push::PushCommand),
     /// Show one message's log lines from all processes, in time order
     Trace(trace::TraceArgs),
     /// Show or change the Raft members
@@ -235,6 +239,7 @@ async fn run(command: ClusterCommand, config: &Config) -> anyhow::Result<ExitCod
         ClusterCommand::User(command) => personal::run(config, &command).await?,
         ClusterCommand::RestorePoint(args) => restore_point::run(config, &args).await?,
         ClusterCommand::Queue(command) => queue::run(config, &command).await?,
+        ClusterCommand::Push(command) => return push::run(config, &command).await,
         ClusterCommand::Trace(args) => trace::run(config, &args)?,
         ClusterCommand::Raft(command) => return members::raft(config, &command).await,
         ClusterCommand::Pki => make_pki(config)?,

@@ -11,7 +11,7 @@ use tertulia_runtime::{
     tasks::Supervisor,
     tls::Identity,
 };
-use tertulia_shard_map::{Change, ChangeRefused, MapVersion, MoveStep, NodeId, ShardMap};
+use tertulia_shard_map::{Change, ChangeRefused, MapVersion, MoveStep, NodeId, ShardMap, Slot};
 use tertulia_wire::cluster::{Answer, Call, MembershipChange, MoveProgress, NodeLoad, NodeStatus, Refusal};
 use tokio::time::{Instant, sleep};
 
@@ -25,6 +25,11 @@ const LEADER_LIMIT: Duration = Duration::from_secs(5);
 const LEADER_POLL: Duration = Duration::from_millis(100);
 /// Longer than a restart of the nodes.
 const SILENCE_LIMIT: Duration = Duration::from_secs(30);
+/// For a call that reads or writes a store.
+const OWNER_CALL_LIMIT: Duration = Duration::from_secs(10);
+/// For how long a slot may be without an owner.
+const OWNER_LIMIT: Duration = Duration::from_secs(60);
+const OWNER_POLL: Duration = Duration::from_millis(500);
 
 /// Clients of all configured nodes.
 pub struct Nodes {
@@ -56,6 +61,26 @@ impl Nodes {
         match client {
             Some(client) => client.call(call, CallOptions::within(limit)).await,
             None => Err(CallError::Unreachable),
+        }
+    }
+
+    /// Follows the slot from owner to owner until one answers, and keeps `map` up to date on the way.
+    pub async fn ask_owner(&self, map: &mut ShardMap, slot: Slot, call: Call) -> anyhow::Result<Answer> {
+        let deadline = Instant::now() + OWNER_LIMIT;
+        loop {
+            let answer = match map.owner(slot) {
+                Some(owner) => self.call(owner.node, call.clone(), OWNER_CALL_LIMIT).await,
+                None => Err(CallError::Unreachable),
+            };
+            match answer {
+                Ok(answer) => return Ok(answer),
+                Err(CallError::Refused(refusal)) if !refusal.is_transient() => return Err(refusal.into()),
+                Err(error) if Instant::now() > deadline => return Err(error).with_context(|| format!("slot {slot}")),
+                Err(_) => sleep(OWNER_POLL).await,
+            }
+            if let Ok(newest) = self.newest_map().await {
+                *map = *newest;
+            }
         }
     }
 

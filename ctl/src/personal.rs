@@ -11,12 +11,12 @@ use std::{
 use anyhow::{Context as _, bail, ensure};
 use clap::{Args, Subcommand};
 use serde_json::{Value, json};
-use tertulia_runtime::{config::Config, rpc::CallError};
+use tertulia_runtime::config::Config;
 use tertulia_shard_map::{ShardMap, Slot, UserId};
 use tertulia_wire::cluster::{
     Answer, ERASURES_PAGE_MAX, ExportPart, JobProgress, PersonalAnswer, PersonalCall, PersonalJob, PersonalJobKind,
 };
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 
 use crate::{
     OutputArgs,
@@ -26,8 +26,6 @@ use crate::{
 };
 
 const CALL_LIMIT: Duration = Duration::from_secs(10);
-/// For how long a slot may be without an owner.
-const PATIENCE: Duration = Duration::from_secs(60);
 const POLL: Duration = Duration::from_millis(500);
 const DOWNLOAD_SILENCE: Duration = Duration::from_secs(60);
 
@@ -221,24 +219,10 @@ impl Jobs<'_> {
         self.ask(slot, call).await?.pop().context("job not found: the user was erased, or the store has lost data")
     }
 
-    /// Follows the slot from owner to owner until one answers.
     async fn ask(&mut self, slot: Slot, call: PersonalCall) -> anyhow::Result<Vec<PersonalJob>> {
-        let deadline = Instant::now() + PATIENCE;
-        loop {
-            let answer = match self.map.owner(slot) {
-                Some(owner) => self.nodes.call(owner.node, call.clone().into(), CALL_LIMIT).await,
-                None => Err(CallError::Unreachable),
-            };
-            match answer {
-                Ok(Answer::Personal(PersonalAnswer::Jobs(jobs))) => return Ok(jobs),
-                Ok(_) => bail!("unexpected response from the owner of slot {slot}"),
-                Err(CallError::Refused(refusal)) if !refusal.is_transient() => return Err(refusal.into()),
-                Err(error) if Instant::now() > deadline => return Err(error).with_context(|| format!("slot {slot}")),
-                Err(_) => sleep(POLL).await,
-            }
-            if let Ok(map) = self.nodes.newest_map().await {
-                self.map = map;
-            }
+        match self.nodes.ask_owner(&mut self.map, slot, call.into()).await? {
+            Answer::Personal(PersonalAnswer::Jobs(jobs)) => Ok(jobs),
+            _ => bail!("unexpected response from the owner of slot {slot}"),
         }
     }
 }

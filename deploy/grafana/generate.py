@@ -207,6 +207,9 @@ QUEUE = Dashboard("queue", "Queue and push", [
           {"{{queue}}": or_none(quantile(95, "tertulia_worker_job_age_seconds", "queue"), "queue")}, limit=5),
     Panel("Push services", "How do push services respond?", PER_SECOND,
           {"{{platform}}, {{outcome}}": or_none(rate("tertulia_worker_pushes_total", "platform, outcome"), "platform")}),
+    Panel("Push providers", "Do each app's credentials work?", PER_SECOND,
+          {"{{provider}}, {{push_app}}, {{outcome}}":
+           or_none(rate("tertulia_worker_push_results_total", "provider, push_app, outcome"), "provider")}),
     Panel("Request latency", "Are push services or webhook receivers slow? The 95th percentile.", "s", {
         "push service ({{platform}})": or_none(quantile(95, "tertulia_worker_push_seconds", "platform"), "platform"),
         "the app's receiver": quantile(95, "tertulia_worker_webhook_seconds") + " or vector(0)",

@@ -211,6 +211,18 @@ groups:
           description: "Workers have given up on these jobs. Retry or drop them."
           runbook: docs/operate/recovery.md#alerts
 
+      # A refused notification leaves no dead letter.
+      - alert: TertuliaPushRefused
+        expr: >-
+          sum by (provider, push_app) (rate(tertulia_worker_push_results_total{outcome="refused"}[2m]))
+          > 0.25 * sum by (provider, push_app) (rate(tertulia_worker_push_results_total{outcome=~"sent|refused"}[2m]))
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.provider }} refuses notifications of the app {{ $labels.push_app }}"
+          description: "More than a quarter are refused, and are not retried. Check the app's credentials."
+          runbook: docs/operate/recovery.md#alerts
+
   - name: tertulia-slow
     rules:
       - alert: TertuliaDeliverySlow

@@ -600,6 +600,24 @@ tests:
               description: The 95th percentile of query time is 75ms. The target is 50 ms.
               runbook: docs/operate/recovery.md#alerts
 
+  - name: a few refused notifications, then half
+    interval: 15s
+    input_series:
+      - series: tertulia_worker_push_results_total{job="tertulia-worker", provider="expo", push_app="default", outcome="sent"}
+        values: 0+10x80
+      - series: tertulia_worker_push_results_total{job="tertulia-worker", provider="expo", push_app="default", outcome="refused"}
+        values: 0+1x39 40+10x40
+    alert_rule_test:
+      - {alertname: TertuliaPushRefused, eval_time: 9m}
+      - alertname: TertuliaPushRefused
+        eval_time: 18m
+        exp_alerts:
+          - exp_labels: {severity: warning, provider: expo, push_app: default}
+            exp_annotations:
+              summary: expo refuses notifications of the app default
+              description: More than a quarter are refused, and are not retried. Check the app's credentials.
+              runbook: docs/operate/recovery.md#alerts
+
   - name: notifications; webhooks do not count
     interval: 15s
     input_series:

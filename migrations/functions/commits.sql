@@ -178,6 +178,58 @@ END $$;
 
 -- One commit of notifications: devices as they are from now on, and notices, merged: the mark only grows, and what is NULL
 -- stays as it is.
+CREATE OR REPLACE FUNCTION commit_notifications(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
+    d_slot integer[], d_user uuid[], d_id uuid[], d_platform smallint[], d_state smallint[], d_token text[],
+    d_app_version text[], d_at bigint[],
+    n_slot integer[], n_user uuid[], n_conversation uuid[], n_handled bigint[], n_muted bigint[],
+    n_quiet_from smallint[], n_quiet_to smallint[], n_utc_offset smallint[],
+    d_sign_in bytea[], d_options bytea[], n_shown bigint[], n_time_zone text[], n_previews boolean[],
+    a_slot integer[], a_user uuid[], a_attempt bytea[], p_attempts_kept integer
+) RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+    s integer;
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
+    IF cardinality(d_slot) > 0 THEN
+        INSERT INTO device AS d (slot, user_id, device_id, platform, state, token, app_version, registered_at_ms,
+                                 sign_in, options, active_since_ms)
+            SELECT x.*, x.at FROM unnest(d_slot, d_user, d_id, d_platform, d_state, d_token, d_app_version, d_at, d_sign_in, d_options)
+                AS x (slot, user_id, device_id, platform, state, token, app_version, at, sign_in, options)
+            ON CONFLICT (slot, user_id, device_id) DO UPDATE SET
+                state = excluded.state, token = excluded.token, app_version = excluded.app_version,
+                registered_at_ms = excluded.registered_at_ms, sign_in = excluded.sign_in, options = excluded.options,
+                active_since_ms = CASE WHEN d.state = 1 THEN d.active_since_ms ELSE excluded.active_since_ms END;
+    END IF;
+    IF cardinality(n_slot) > 0 THEN
+        INSERT INTO notice AS n (slot, user_id, conversation_id, handled_seq, muted_until_ms, quiet_from, quiet_to,
+                                 utc_offset, shown_seq, time_zone, previews)
+            SELECT * FROM unnest(n_slot, n_user, n_conversation, n_handled, n_muted, n_quiet_from, n_quiet_to, n_utc_offset,
+                                 n_shown, n_time_zone, n_previews)
+            ON CONFLICT (slot, user_id, conversation_id) DO UPDATE SET
+                handled_seq = greatest(n.handled_seq, excluded.handled_seq),
+                muted_until_ms = coalesce(excluded.muted_until_ms, n.muted_until_ms),
+                quiet_from = coalesce(excluded.quiet_from, n.quiet_from),
+                quiet_to = coalesce(excluded.quiet_to, n.quiet_to),
+                utc_offset = coalesce(excluded.utc_offset, n.utc_offset),
+                shown_seq = greatest(n.shown_seq, excluded.shown_seq),
+                time_zone = CASE WHEN excluded.quiet_from IS NULL THEN n.time_zone ELSE excluded.time_zone END,
+                previews = coalesce(excluded.previews, n.previews);
+    END IF;
+    -- Only for users with a row in device: an attempt that ends after an erasure leaves nothing.
+    FOR s IN SELECT DISTINCT unnest(a_slot) LOOP
+        EXECUTE format($q$
+            INSERT INTO notice_s%1$s AS n (slot, user_id, conversation_id, handled_seq, attempts)
+                SELECT %1$s, a.user_id, '00000000-0000-0000-0000-000000000000'::uuid, 0, (array_agg(a.attempt ORDER BY a.nth DESC))[1:$4]
+                FROM unnest($1, $2, $3) WITH ORDINALITY AS a (slot, user_id, attempt, nth)
+                WHERE a.slot = %1$s AND EXISTS (SELECT 1 FROM device_s%1$s d WHERE d.slot = %1$s AND d.user_id = a.user_id)
+                GROUP BY a.user_id
+            ON CONFLICT (slot, user_id, conversation_id) DO UPDATE SET attempts = (excluded.attempts || n.attempts)[1:$4]
+        $q$, s) USING a_slot, a_user, a_attempt, p_attempts_kept;
+    END LOOP;
+END $$;
+
+-- For nodes of the release before.
 CREATE OR REPLACE FUNCTION commit_notices(
     p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[],
     d_slot integer[], d_user uuid[], d_id uuid[], d_platform smallint[], d_state smallint[], d_token text[],
@@ -185,28 +237,7 @@ CREATE OR REPLACE FUNCTION commit_notices(
     n_slot integer[], n_user uuid[], n_conversation uuid[], n_handled bigint[], n_muted bigint[],
     n_quiet_from smallint[], n_quiet_to smallint[], n_utc_offset smallint[],
     d_sign_in bytea[]
-) RETURNS void LANGUAGE plpgsql AS $$
-BEGIN
-    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
-    IF cardinality(d_slot) > 0 THEN
-        INSERT INTO device AS d (slot, user_id, device_id, platform, state, token, app_version, registered_at_ms,
-                                 sign_in, active_since_ms)
-            SELECT x.*, x.at FROM unnest(d_slot, d_user, d_id, d_platform, d_state, d_token, d_app_version, d_at, d_sign_in)
-                AS x (slot, user_id, device_id, platform, state, token, app_version, at, sign_in)
-            ON CONFLICT (slot, user_id, device_id) DO UPDATE SET
-                state = excluded.state, token = excluded.token, app_version = excluded.app_version,
-                registered_at_ms = excluded.registered_at_ms, sign_in = excluded.sign_in,
-                active_since_ms = CASE WHEN d.state = 1 THEN d.active_since_ms ELSE excluded.active_since_ms END;
-    END IF;
-    IF cardinality(n_slot) > 0 THEN
-        INSERT INTO notice AS n (slot, user_id, conversation_id, handled_seq, muted_until_ms, quiet_from, quiet_to,
-                                 utc_offset)
-            SELECT * FROM unnest(n_slot, n_user, n_conversation, n_handled, n_muted, n_quiet_from, n_quiet_to, n_utc_offset)
-            ON CONFLICT (slot, user_id, conversation_id) DO UPDATE SET
-                handled_seq = greatest(n.handled_seq, excluded.handled_seq),
-                muted_until_ms = coalesce(excluded.muted_until_ms, n.muted_until_ms),
-                quiet_from = coalesce(excluded.quiet_from, n.quiet_from),
-                quiet_to = coalesce(excluded.quiet_to, n.quiet_to),
-                utc_offset = coalesce(excluded.utc_offset, n.utc_offset);
-    END IF;
-END $$;
+) RETURNS void LANGUAGE sql AS $$
+    SELECT commit_notifications($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19, $20, $21, $22, $23,
+                                NULL, NULL, NULL, NULL, NULL, NULL, NULL, 0)
+$$;

@@ -28,3 +28,4 @@ mod ownership;
 pub mod process;
 pub mod service;
 pub mod store;
+mod time_zones;

@@ -251,6 +251,7 @@ async fn a_deposed_owner_reads_no_mailbox_and_writes_none() {
 fn device(number: u128, state: DeviceState) -> StoredDevice {
     StoredDevice {
         sign_in: None,
+        options: Default::default(),
         user: ANA,
         device: DeviceId::from_u128(number),
         platform: Platform::Ios,
@@ -263,7 +264,7 @@ fn device(number: u128, state: DeviceState) -> StoredDevice {
 
 async fn keep_device(lane: &mut Lane, user: UserId, state: DeviceState, registered_at_ms: i64) {
     let device = StoredDevice { user, registered_at_ms, ..device(1, state) };
-    let batch = NoticeBatch { slots: vec![(SLOT, EPOCH)], devices: vec![(SLOT, device)], notices: vec![] };
+    let batch = NoticeBatch { slots: vec![(SLOT, EPOCH)], devices: vec![(SLOT, device)], ..NoticeBatch::default() };
     lane.keep_notices(&batch).await.expect("it is kept");
 }
 
@@ -277,6 +278,7 @@ async fn devices_and_notices_are_merged_and_only_the_owner_writes_and_reads_them
         slots: vec![(SLOT, EPOCH)],
         devices: devices.into_iter().map(|it| (SLOT, it)).collect(),
         notices: notices.into_iter().map(|it| (SLOT, it)).collect(),
+        attempts: vec![],
     };
     let kept = [device(1, DeviceState::Active), device(2, DeviceState::Active)];
     let mute = Mute { conversation: talk, until_ms: 100 };

@@ -256,6 +256,7 @@ async fn a_file_is_released_with_its_message_and_in_use_while_another_names_it()
             height: None,
             duration_ms: None,
             receipt: None,
+            placeholder: None,
         };
         MessageBody { attachments: keys.iter().map(file).collect(), ..MessageBody::default() }
     };

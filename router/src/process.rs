@@ -111,6 +111,7 @@ pub async fn start(
         limits: limits.clone(),
         attachments: attachments.clone(),
         device_owners,
+        push: config.push.clone(),
         moderation,
         stored_texts: routes.stored_texts().clone(),
         routes: routes.clone(),
@@ -186,7 +187,8 @@ pub async fn start(
         }
         None => app = app.merge(scraping),
     }
-    let port = Port::new(app, Cors::new(&tuning.allowed_origins)).with_routers(polling.routes_for_routers(), hops);
+    let cors = Cors::new(&tuning.allowed_origins, &tuning.dev_origins);
+    let port = Port::new(app, cors).with_routers(polling.routes_for_routers(), hops);
     let port = edge::serve(listener, port, (admission, limits.clone()), closing.clone(), tasks.clone());
     let stop = stop(closing, (registry, polling), tasks, drain, tuning.handshakes_per_second);
     supervisor.spawn(TaskSpec::fatal("client port"), async move {

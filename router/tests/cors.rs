@@ -103,3 +103,14 @@ async fn with_a_list_other_pages_get_no_session_but_the_own_page_and_apps_do() {
     assert_eq!(raw(cluster.router.address, "POST", "/v1/poll", &behind_a_proxy, "").await.status, 200);
     cluster.stop().await;
 }
+
+#[tokio::test]
+async fn a_development_origin_gets_rest_and_other_pages_keep_their_sockets() {
+    let cluster = Cluster::start(&[&format!("router.dev_origins={APP}")]).await;
+    assert_eq!(sockets(&cluster, Some(OTHER)).await, [101, 101]);
+    for (method, path) in [("GET", "/v1/profile"), ("OPTIONS", "/v1/dev/login")] {
+        assert_eq!(ask(&cluster, APP, method, path).await.header(ALLOW_ORIGIN), Some(APP));
+        assert_eq!(ask(&cluster, OTHER, method, path).await.header(ALLOW_ORIGIN), None);
+    }
+    cluster.stop().await;
+}

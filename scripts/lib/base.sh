@@ -16,6 +16,8 @@ misuse() { usage >&2; exit 2; }
 source "$ROOT/scripts/lib/install.sh"
 # shellcheck source=scripts/lib/cluster.sh
 source "$ROOT/scripts/lib/cluster.sh"
+# shellcheck source=scripts/lib/lan.sh
+source "$ROOT/scripts/lib/lan.sh"
 # shellcheck source=scripts/lib/backups.sh
 source "$ROOT/scripts/lib/backups.sh"
 

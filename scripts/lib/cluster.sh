@@ -230,6 +230,7 @@ start() {
             tune_for_this_machine
             (
                 use_own_bucket
+                use_app_settings
                 spawn "$1" "$BIN/tertulia-${1%-*}" --config "$CONFIG" --id "${1#*-}"
             )
             ;;
@@ -249,8 +250,8 @@ tune_for_this_machine() {
     export TERTULIA__{NODE,ROUTER,WORKER}__WORKER_THREADS TERTULIA__ROUTER__HANDSHAKES_PER_SECOND TERTULIA__LIMITS__ENABLED
     # The chat page suggests people by name. A release whose configuration has no [search] section would reject the key.
     if grep -q '^\[search\]' "$CONFIG"; then export TERTULIA__SEARCH__PEOPLE=${TERTULIA__SEARCH__PEOPLE-true}; fi
-    # Where anybody can sign in to the chat, anybody can try the desk.
-    if [[ -n ${TERTULIA__AUTH__DEV_SIGNING_KEY_FILE:-} ]] && grep -q '^\[desk\]' "$CONFIG"; then
+    # Where anybody can sign in to the chat, anybody can try the desk, unless that is a whole network.
+    if [[ -n ${TERTULIA__AUTH__DEV_SIGNING_KEY_FILE:-} && -z $(lan_address) ]] && grep -q '^\[desk\]' "$CONFIG"; then
         export TERTULIA__DESK__DEV_SIGN_IN=${TERTULIA__DESK__DEV_SIGN_IN-true}
     fi
 }

@@ -2,7 +2,6 @@
 # The packages of the libraries: wheels and npm packages. Sourced by scripts/package; do not run it.
 
 PYTHON=$ROOT/target/package-tools/venv/bin/python3
-NPM_PACKAGES=(client/typescript backend/node)
 
 # finish_wheel WHEEL [CRATE]: strips the wheel's library, and adds the licences and the list of what is inside.
 finish_wheel() {
@@ -35,12 +34,24 @@ make_wheel() {
     finish_wheel "$WORK"/backend/*.whl
 }
 
-make_npm() {
+make_npm() { pack_npm client/typescript backend/node; }
+
+make_react() {
+    # Packing compiles into the checkout, so two runs take turns.
+    {
+        flock 9
+        install_node_tools client/react
+        pack_npm client/typescript client/react/{hooks,native}
+    } 9<client/react/package.json
+}
+
+# pack_npm FOLDER…
+pack_npm() {
     local package folder name npm=(npm --silent --offline --no-update-notifier)
-    for package in "${NPM_PACKAGES[@]}"; do
+    for package in "$@"; do
         folder=$(mktemp -d -p "$WORK")
         # npm chooses the files.
-        name=$("${npm[@]}" pack --pack-destination "$folder" "./$package")
+        name=$("${npm[@]}" pack --pack-destination "$folder" "./$package") || die "could not pack $package: $name"
         tar -xzf "$folder/$name" -C "$folder"
         install -m 644 LICENSE "$folder/package"
         # Without `files`, npm packs all that is there now. The rest concerns only the checkout.

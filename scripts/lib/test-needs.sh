@@ -11,6 +11,7 @@ NEEDS=(
     'program curl' '::docs | (app::past|web::reference|safety::(retention|combinations)|faults::recovery|operations::(operator|packages))::'
     'program jq' '::docs | (faults::recovery|operations::(operator|packages))::'
     'program git' '::docs | operations::packages::'
+    'relays' '::docs lan::'
     'program zstd' ' releases::'
     'program tmux' ' (clients::(terminal|five_clients)|encryption::terminal)::'
     'program haproxy' ' edge::(balancer|polling)::'
@@ -19,8 +20,9 @@ NEEDS=(
     'typescript' ' (clients|releases|edge::polling)::'
     'socketio_clients' '::docs (run|readme|bucket)::| (scenarios|edge|clients::five_clients|encryption::keys|messaging::user_ids|safety::moderation|operations::packages)::'
     'browser' ' (web|clients::five_clients|edge::polling|encryption::web)::|::harness .*(click|browser)'
+    'react' ' (web::(mobile|screens)|clients::hermes)::'
     'web_encryption' ' encryption::web::'
-    'backend' ' clients::backend::| app::feed::the_sql_copy| releases::old_clients::'
+    'backend' ' clients::backend::| web::mobile::the_provider| app::feed::the_sql_copy| releases::old_clients::'
     'bindings' ' (clients::(bindings|client_guide|five_clients)|operations::packages)::| releases::.*python'
     'schemathesis' ' edge::openapi::'
     'sandbox' ' operations::packages::'
@@ -37,6 +39,7 @@ NEEDS=(
 UNAVAILABLE=77
 
 need_program() { want "$1" "$1" && install_wanted; }
+need_relays() { want socat socat && want ss iproute2 && install_wanted; }
 need_servers() { want_servers && install_wanted; }
 need_schemathesis() { install_schemathesis; }
 need_web_encryption() { "$ROOT/scripts/web-encryption"; }
@@ -50,6 +53,16 @@ need_bindings() {
 need_typescript() {
     want_node && install_wanted
     install_node_tools client/typescript
+}
+
+need_sqlite() {
+    want_node && install_wanted
+    install_sqlite
+}
+
+need_react() {
+    need_sqlite
+    install_node_tools client/typescript client/react
 }
 
 need_socketio_clients() {

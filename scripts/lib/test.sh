@@ -12,8 +12,10 @@ start_lints() {
     want shellcheck shellcheck
     install_wanted
     install_node_tools client/typescript web tests/browser
+    install_sqlite
     beside "dependencies, scripts and deployment files" check_repository
     beside "the web pages and the TypeScript client" test_web
+    beside "the React packages" test_react
     beside "encryption for the web, and the back-end packages" test_packages
 }
 
@@ -58,6 +60,15 @@ test_web() {
     if_changed lint_web client/typescript web tests/browser
     npm --prefix client/typescript test --silent
     npm --prefix web test --silent
+}
+
+# Checks the types of the React packages and their examples, and runs their tests that need no cluster.
+test_react() { if_changed check_react client/{react,typescript} examples tests/sqlite web/chat; }
+
+check_react() {
+    install_node_tools client/react
+    npm --prefix client/react run --silent check
+    npm --prefix client/react test --silent
 }
 
 # Checks the format, lints and types of the packages in backend/, and runs their tests that need no cluster.

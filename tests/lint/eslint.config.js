@@ -2,6 +2,7 @@
 
 import js from "@eslint/js";
 import { defineConfig } from "eslint/config";
+import reactHooks from "eslint-plugin-react-hooks";
 import globals from "globals";
 import typescript from "typescript-eslint";
 
@@ -12,4 +13,11 @@ export default defineConfig(
   { rules: { eqeqeq: ["error", "smart"], "no-var": "error", "prefer-const": "error" } },
   { ignores: ["web/**/*.js"], languageOptions: { globals: globals.nodeBuiltin } },
   { files: ["{web,client,tests/browser}/**"], languageOptions: { globals: globals.browser } },
+  {
+    files: ["client/react/**", "examples/**/*.{jsx,tsx}"],
+    plugins: { "react-hooks": reactHooks },
+    rules: { "react-hooks/rules-of-hooks": "error", "react-hooks/exhaustive-deps": "error" },
+  },
+  { files: ["**/*.cjs", "**/{metro,babel}.config.js"], languageOptions: { globals: globals.node } },
+  { files: ["client/react/native/tests/**"], languageOptions: { globals: { ...globals.jest, ...globals.node } } },
 );

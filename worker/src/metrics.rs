@@ -10,6 +10,7 @@ pub const AGE_SECONDS: &str = "tertulia_worker_job_age_seconds";
 pub const DEAD_FORGOTTEN: &str = "tertulia_worker_dead_letters_forgotten_total";
 pub const QUEUE_FAILURES: &str = "tertulia_worker_queue_failures_total";
 pub const PUSHES: &str = "tertulia_worker_pushes_total";
+pub const PUSH_RESULTS: &str = "tertulia_worker_push_results_total";
 pub const PUSH_SECONDS: &str = "tertulia_worker_push_seconds";
 pub const WEBHOOK_SECONDS: &str = "tertulia_worker_webhook_seconds";
 pub const QUEUE_UP: &str = "tertulia_worker_queue_up";
@@ -31,6 +32,10 @@ pub fn describe() {
     describe_counter!(DEAD_FORGOTTEN, "Dead letters evicted to make room for newer ones, by {queue}");
     describe_counter!(QUEUE_FAILURES, "Failed Redis queue operations, by {queue}");
     describe_counter!(PUSHES, "Requests to push services, by {platform} and {outcome}");
+    describe_counter!(
+        PUSH_RESULTS,
+        "Results of pushes, by {provider}, {push_app} and {outcome}. Expo counts a ticket, and later its receipt"
+    );
     describe_histogram!(PUSH_SECONDS, Unit::Seconds, "Duration of push service requests, by {platform}");
     describe_histogram!(WEBHOOK_SECONDS, Unit::Seconds, "Duration of webhook requests");
     describe_gauge!(QUEUE_UP, "1 if this worker can reach the {queue} in Redis, otherwise 0");

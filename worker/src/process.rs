@@ -1,6 +1,6 @@
 //! Assembles a worker, and shuts it down in order: it stops taking jobs, then ends the running ones.
 
-use std::{fs, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use anyhow::{Context, bail};
 use tertulia_cluster_client::{Follower, Offers, Routes, Seed};
@@ -24,11 +24,8 @@ use crate::{
     device_owners::DeviceOwners,
     jobs::{self, Health, JobSettings, Source, Will},
     metrics,
-    notify::{self, Notifier},
-    push::{
-        fcm::{Fcm, FcmSettings},
-        webpush::{PrivateHosts, WebPush, WebPushSettings},
-    },
+    notify::{self, Notifier, SilentBudget, Texts},
+    push::{Services, receipts::Receipts},
     recent::Recent,
     webhook::{self, WebhookSettings, Webhooks},
 };
@@ -45,14 +42,13 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
     let identity = Identity::load(name, &config.tls)?;
     let redis = redis_client(&config.redis)?;
     redis.follow(&config, &supervisor);
-    let (fcm, webpush) = (fcm(&config)?, webpush(&config)?);
+    let services = Arc::new(Services::new(&config)?);
+    let renewed = services.clone();
+    reload::follow(&config, "push", &supervisor, move |config| renewed.renew(config));
     if !config.queue.enabled {
         tracing::warn!("queue.enabled is false: this worker has nothing to do");
-    } else if fcm.is_none() {
-        tracing::warn!("push.fcm_service_account_file is not set: Android and iOS devices are not notified");
-    }
-    if let Some(webpush) = &webpush {
-        tracing::info!(public_key = webpush.public_key(), "Web Push is enabled");
+    } else if !services.reaches_phones() {
+        tracing::warn!("[push] has no FCM, APNs, Expo or webhook: Android and iOS devices are not notified");
     }
     let listener = TcpListener::bind(own.admin_address.resolve()?)
         .await
@@ -101,14 +97,27 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
             step: "notification",
             trace: notify::trace_of,
         };
+        let receipts_after = Duration::from_millis(config.push.expo_receipts_after_ms);
+        let receipts = Arc::new(Receipts::new(redis.clone(), receipts_after));
         let notifier = Arc::new(Notifier {
             routes: routes.clone(),
             consumer: pushes.consumer.clone(),
             device_owners: DeviceOwners::new(redis.clone()),
-            fcm,
-            webpush,
+            services: services.clone(),
+            receipts: receipts.clone(),
+            texts: Texts::new(&config.push),
+            budget: SilentBudget::new(redis.clone()),
             picture_hosts: config.push.picture_hosts.clone(),
             recent: Recent::default(),
+        });
+        let settler = notifier.clone();
+        supervisor.spawn(TaskSpec::fatal("push receipts").abort_last(), async move {
+            let settle = move |awaited, outcome| {
+                let notifier = settler.clone();
+                async move { notifier.receipt(&awaited, outcome).await }
+            };
+            receipts.run(services, settle).await;
+            Ok(())
         });
         let work = move |job: Arc<Taken>, trace| {
             let notifier = notifier.clone();
@@ -163,40 +172,4 @@ fn webhooks(config: &Config, receiver: WebhookReceiver<'_>, routes: &Arc<Routes>
         timeout: Duration::from_millis(config.webhooks.request_timeout_ms),
     };
     Webhooks::new(settings, routes.clone()).map_err(|error| Unusable::value(receiver.key("url"), error).into())
-}
-
-/// `None` where no service account is configured.
-fn fcm(config: &Config) -> anyhow::Result<Option<Fcm>> {
-    const KEY: &str = "push.fcm_service_account_file";
-    let Some(file) = &config.push.fcm_service_account_file else { return Ok(None) };
-    let service_account_json = fs::read_to_string(file).map_err(|error| Unusable::file(KEY, file, error))?;
-    let settings = FcmSettings {
-        endpoint: config.push.fcm_endpoint.clone(),
-        service_account_json,
-        project: config.push.fcm_project.clone(),
-        app_scheme: config.push.link_scheme.clone(),
-        page_url: config.push.page_url.clone(),
-        android: config.push.android_messages,
-        timeout: Duration::from_millis(config.push.request_timeout_ms),
-    };
-    Fcm::new(settings).map(Some).map_err(|error| Unusable::file(KEY, file, error).into())
-}
-
-/// `None` where no key is configured.
-fn webpush(config: &Config) -> anyhow::Result<Option<WebPush>> {
-    const KEY: &str = "push.vapid_private_key_file";
-    let Some(file) = &config.push.vapid_private_key_file else { return Ok(None) };
-    let vapid_private_key_pem = fs::read_to_string(file).map_err(|error| Unusable::file(KEY, file, error))?;
-    let settings = WebPushSettings {
-        vapid_private_key_pem,
-        contact: config.push.vapid_contact.clone().unwrap_or_default(),
-        app_scheme: config.push.link_scheme.clone(),
-        timeout: Duration::from_millis(config.push.request_timeout_ms),
-        // A subscription is the user's word: it must not have this process ask its own network.
-        private_hosts: PrivateHosts::Refuse,
-        services: config.push.browser_services.clone(),
-        // What is left is for services that the operator has chosen.
-        at_once: config.worker.jobs_at_once.div_ceil(2),
-    };
-    WebPush::new(settings).map(Some).map_err(|error| Unusable::file(KEY, file, error).into())
 }

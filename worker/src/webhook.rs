@@ -14,7 +14,7 @@ use std::{
 use aws_lc_rs::hmac;
 use base64::{Engine, engine::general_purpose::STANDARD as BASE64};
 use reqwest::{
-    Client, StatusCode, Url,
+    Client, RequestBuilder, StatusCode, Url,
     header::{CONTENT_TYPE, HeaderName},
     redirect,
 };
@@ -248,15 +248,7 @@ impl Webhooks {
 
     async fn post(&self, id: &str, trace: Option<Trace>, body: Vec<u8>) -> Done {
         let started = Instant::now();
-        let seconds = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
-        let mut request = self
-            .http
-            .post(self.url.clone())
-            .header(CONTENT_TYPE, "application/json")
-            .header(ID, id)
-            .header(TIMESTAMP, seconds)
-            .header(SIGNATURE, signature(&self.key(), id, seconds, &body))
-            .body(body);
+        let mut request = signed(self.http.post(self.url.clone()), &self.key(), id, body);
         if let Some(trace) = trace {
             request = request.header(TRACEPARENT, trace.traceparent());
         }
@@ -288,6 +280,17 @@ fn judge(status: StatusCode, retry_after: Option<Duration>) -> Done {
         StatusCode::TOO_MANY_REQUESTS => Done::Again { why: said, not_before: retry_after.unwrap_or(TOO_MANY_WAIT) },
         _ => Done::Again { why: said, not_before: retry_after.unwrap_or_default() },
     }
+}
+
+/// Gives a request its JSON body, and the headers that sign it.
+pub(crate) fn signed(request: RequestBuilder, key: &hmac::Key, id: &str, body: Vec<u8>) -> RequestBuilder {
+    let seconds = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
+    request
+        .header(CONTENT_TYPE, "application/json")
+        .header(ID, id)
+        .header(TIMESTAMP, seconds)
+        .header(SIGNATURE, signature(key, id, seconds, &body))
+        .body(body)
 }
 
 fn signature(key: &hmac::Key, id: &str, seconds: u64, body: &[u8]) -> String {

@@ -42,7 +42,7 @@ async fn patient() -> (FakeFcm, Fcm) {
 }
 
 fn target(platform: Platform, token: &str) -> Target {
-    Target { device: "device-1".to_owned(), platform, token: token.to_owned() }
+    Target { device: "device-1".to_owned(), platform, token: token.to_owned(), route: Default::default() }
 }
 
 fn phone(token: &str) -> Target {
@@ -59,6 +59,10 @@ fn notification() -> Notification {
         image: Some("https://cdn.test/ana.png".to_owned()),
         badge: 3,
         is_direct: true,
+        user: "bea".to_owned(),
+        carried: None,
+        is_test: false,
+        expires_in: None,
     }
 }
 

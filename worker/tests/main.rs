@@ -3,4 +3,5 @@
 //! One program for all of this crate's tests: each would link everything for itself.
 
 mod fcm;
+mod services;
 mod webpush;

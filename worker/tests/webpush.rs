@@ -64,7 +64,12 @@ async fn service(status: StatusCode, retry_after: Option<&'static str>) -> (Sock
 
 fn browser(endpoint: &str) -> Target {
     let token = json!({"endpoint": endpoint, "expirationTime": null, "keys": {"p256dh": BROWSER_KEY, "auth": AUTH}});
-    Target { device: "browser-1".to_owned(), platform: Platform::Web, token: token.to_string() }
+    Target {
+        device: "browser-1".to_owned(),
+        platform: Platform::Web,
+        token: token.to_string(),
+        route: Default::default(),
+    }
 }
 
 fn notification() -> Notification {
@@ -77,6 +82,10 @@ fn notification() -> Notification {
         image: None,
         badge: 3,
         is_direct: true,
+        user: "bea".to_owned(),
+        carried: None,
+        is_test: false,
+        expires_in: None,
     }
 }
 
@@ -198,7 +207,12 @@ async fn what_is_no_subscription_is_an_invalid_token() {
     let client = client(PrivateHosts::Refuse);
     let off_curve = browser("https://push.test/1").token.replace(&BROWSER_KEY[1..40], &"A".repeat(39));
     for token in ["token-1", "{}", &off_curve] {
-        let target = Target { device: "d".to_owned(), platform: Platform::Web, token: token.to_owned() };
+        let target = Target {
+            device: "d".to_owned(),
+            platform: Platform::Web,
+            token: token.to_owned(),
+            route: Default::default(),
+        };
         assert_eq!(client.send(&target, &notification()).await, PushOutcome::InvalidToken, "{token}");
     }
 }

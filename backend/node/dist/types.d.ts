@@ -97,6 +97,10 @@ export type Content = {
     key_version?: string | undefined;
     algorithm?: string | undefined;
     attachments?: Attachment[] | undefined;
+    /**
+     * A base64 ThumbHash for each attachment, to show while it loads.
+     */
+    placeholders?: (string | null)[] | undefined;
     mentions_all?: boolean | undefined;
     /**
      * the id of a message
@@ -370,6 +374,12 @@ export type Device = {
     platform: string;
     app_version: string;
     registered_at: number;
+    provider?: string | undefined;
+    app?: string | undefined;
+    sandbox?: boolean | undefined;
+    language?: string | undefined;
+    events?: boolean | undefined;
+    withdraw?: boolean | undefined;
 };
 export type Member = {
     user_id: string;

@@ -61,6 +61,7 @@
  * @property {string} [key_version]
  * @property {string} [algorithm]
  * @property {Attachment[]} [attachments]
+ * @property {(string | null)[]} [placeholders] A base64 ThumbHash for each attachment, to show while it loads.
  * @property {boolean} [mentions_all]
  * @property {string} [reply_to] the id of a message
  * @property {string} [thread] the id of the thread's first message
@@ -196,7 +197,19 @@
  *   & { last_at_ms: number, unread: number, left_seq?: number, deleted_seq?: number, preview?: Preview }} ConversationRow
  */
 
-/** @typedef {{ device_id: string, platform: string, app_version: string, registered_at: number }} Device */
+/**
+ * @typedef {object} Device
+ * @property {string} device_id
+ * @property {string} platform
+ * @property {string} app_version
+ * @property {number} registered_at
+ * @property {string} [provider]
+ * @property {string} [app]
+ * @property {boolean} [sandbox]
+ * @property {string} [language]
+ * @property {boolean} [events]
+ * @property {boolean} [withdraw]
+ */
 
 /** @typedef {{ user_id: string, role: Role, joined_seq: number, delivered_seq: number, read_seq: number }} Member */
 

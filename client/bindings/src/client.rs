@@ -256,7 +256,8 @@ impl TertuliaClient {
         Ok(self.0.retry(Order(order))?)
     }
 
-    /// Discards a failed command and its message. Returns false if there is no such failed command.
+    /// Discards a failed command and its message, or cancels a message that has files left to upload. Returns false if
+    /// it is neither.
     pub fn withdraw(&self, order: i64) -> Fallible<bool> {
         Ok(self.0.withdraw(Order(order))?)
     }

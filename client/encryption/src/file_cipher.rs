@@ -4,12 +4,13 @@
 //! The message carries the key and the SHA-256 of each ciphertext. GCM alone would not do: every member has the key,
 //! and could make another file that it accepts.
 
-use std::{fmt, ops::Range};
+use std::ops::Range;
 
 use aws_lc_rs::{
     aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey},
     digest::{SHA256, digest},
 };
+pub use tertulia_client_store::{NewFile, NewThumbnail};
 use tertulia_wire::franking::{EncryptedFile, EncryptedPart};
 use vodozemac::{base64_decode, base64_encode};
 
@@ -17,31 +18,6 @@ use crate::pickle::random;
 
 const LABEL: &[u8] = b"tertulia/file/v1";
 const TAG_BYTES: u64 = 16;
-
-/// A file to send.
-#[derive(Clone, Default, PartialEq, Eq)]
-pub struct NewFile {
-    pub name: String,
-    /// The media type, such as `image/jpeg`.
-    pub content_type: String,
-    pub bytes: Vec<u8>,
-    /// Of an image or a video, in pixels.
-    pub width: Option<u32>,
-    pub height: Option<u32>,
-    /// Of a video or a recording.
-    pub duration_ms: Option<u64>,
-    /// A small preview that the app has made. Only encrypted files have one.
-    pub thumbnail: Option<NewThumbnail>,
-}
-
-/// The preview of a file to send.
-#[derive(Clone, Default, PartialEq, Eq)]
-pub struct NewThumbnail {
-    pub content_type: String,
-    pub bytes: Vec<u8>,
-    pub width: u32,
-    pub height: u32,
-}
 
 /// Selects a file's own bytes or its thumbnail.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -119,18 +95,4 @@ pub fn decrypt_file(file: &EncryptedFile, part: FilePart, mut object: Vec<u8>) -
     let size = key.open_in_place(part.nonce(), Aad::from(LABEL), &mut object).map_err(|_| Tampered)?.len();
     object.truncate(size);
     Ok(object)
-}
-
-/// Without the name and the bytes.
-impl fmt::Debug for NewFile {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("NewFile").field("size_bytes", &self.bytes.len()).finish_non_exhaustive()
-    }
-}
-
-/// Without the bytes.
-impl fmt::Debug for NewThumbnail {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("NewThumbnail").field("size_bytes", &self.bytes.len()).finish_non_exhaustive()
-    }
 }

@@ -238,12 +238,26 @@ impl Sealed {
         let (tag, key_version) = (Some(self.device), Some(self.session_id));
         let (content, algorithm) = (None, Some(ALGORITHM.to_owned()));
         match command {
-            Command::Send(it) => {
-                Command::Send(SendMessage { content, ciphertext, nonce, tag, key_version, algorithm, ..it })
-            }
-            Command::Edit(it) => {
-                Command::Edit(EditMessage { content, ciphertext, nonce, tag, key_version, algorithm, ..it })
-            }
+            Command::Send(it) => Command::Send(SendMessage {
+                content,
+                ciphertext,
+                nonce,
+                tag,
+                key_version,
+                algorithm,
+                placeholders: Vec::new(),
+                ..it
+            }),
+            Command::Edit(it) => Command::Edit(EditMessage {
+                content,
+                ciphertext,
+                nonce,
+                tag,
+                key_version,
+                algorithm,
+                placeholders: Vec::new(),
+                ..it
+            }),
             other => other,
         }
     }

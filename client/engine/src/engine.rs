@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use tertulia_shard_map::{ConversationId, UserId};
+use tertulia_shard_map::{ConversationId, Level, UserId};
 use tertulia_wire::client::{ClientInfo, Command, CommandId, ErrorReply, Event, Outbound, Push, Reply};
 
 use crate::{
@@ -77,6 +77,7 @@ pub struct Engine {
     pub(crate) streams: Streams,
     /// Whether the cluster has previews, streams and slow mode.
     pub(crate) has_app_rules: bool,
+    pub(crate) level: Level,
     pub(crate) permissions: Option<Permissions>,
     /// Something is done about keys that a flush waits for.
     keys_underway: bool,
@@ -116,6 +117,7 @@ impl Engine {
             renewal: Renewal::default(),
             streams: Streams::default(),
             has_app_rules: false,
+            level: Level::ZERO,
             permissions: None,
             keys_underway: false,
             windows,
@@ -254,7 +256,12 @@ impl Engine {
         self.next_id += 1;
         self.asked.insert(id, asked);
         self.link.asked(step.now);
-        step.effects.push(Effect::Send(id, command));
+        step.effects.push(Effect::Send(id, command.lowered_to(self.level)));
+    }
+
+    /// The level in the last `welcome`. Clusters before 0.3.0 name none.
+    pub const fn level(&self) -> Level {
+        self.level
     }
 
     fn answered(&mut self, asked: Asked, reply: Reply, step: &mut Step<'_>) {

@@ -260,6 +260,7 @@ impl Engine {
                 self.owner_may_have_changed(step);
                 self.inbox.welcomed(welcome.rev, welcome.in_large_group, step.now);
                 self.watch_again(step);
+                self.level = welcome.level.unwrap_or_default();
                 self.has_app_rules = welcome.level >= Some(APP_RULES);
                 self.permissions = Some(Permissions {
                     users_open_direct: welcome.users_open_direct.unwrap_or(true),

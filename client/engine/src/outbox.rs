@@ -33,7 +33,7 @@ pub struct OutboxCommand {
 pub enum Payload {
     /// As it is sent, each time.
     Ready(Box<Command>),
-    /// To be made, once, when its turn comes: an encrypted message.
+    /// To be made, once, when its turn comes: an encrypted message, or one with files to upload.
     Unsealed,
 }
 

@@ -5,11 +5,13 @@ mod asks;
 mod error;
 mod files;
 mod live;
+mod push;
 mod reads;
 mod reports;
 mod says;
 mod schedule;
 mod sessions;
+mod uploads;
 
 use std::{
     collections::HashMap,
@@ -38,6 +40,8 @@ pub use asks::{ASK_LIMIT, GroupMember};
 pub use error::ClientError;
 pub use files::{FILE_BYTES_MAX, MessageFile, THUMBNAIL_BYTES_MAX};
 pub use live::StreamWriter;
+pub use push::DeviceRegistration;
+pub use uploads::Upload;
 
 /// Supplies the user's tokens. It is called on a thread that may block.
 pub trait TokenSource: Send + Sync + 'static {

@@ -6,9 +6,11 @@
 //! once, and the app's wishes are passed to the next engine. A panic is handled like a failed commit.
 
 mod connection;
+mod push;
 mod requests;
 mod storage;
 mod timers;
+mod uploads;
 
 use std::{
     any::Any,
@@ -106,6 +108,8 @@ struct Driver {
     announcer: Announcer,
     engine: Engine,
     encrypter: Encrypter,
+    uploads: uploads::Uploads,
+    registrar: push::Registrar,
     began: Instant,
     starts: u64,
     wishes: Wishes,
@@ -155,6 +159,8 @@ impl Driver {
             setup,
             tokens,
             announcer,
+            uploads: uploads::Uploads::default(),
+            registrar: push::Registrar::default(),
             began: Instant::now(),
             starts: 0,
             wishes: Wishes::default(),
@@ -202,6 +208,8 @@ impl Driver {
                 }
                 Some(came) = self.encrypter.came_next() => self.came(came),
                 Some(ended) = self.connections.join_next() => drop(fault::passed_on(ended)),
+                Some(ended) = self.uploads.tasks.join_next_with_id() => self.upload_ended(fault::passed_on(ended)),
+                Some(ended) = self.registrar.task.join_next() => self.push_answered(fault::passed_on(ended).flatten()),
                 () = sleep => self.woken(&mut effects),
             }
             // Whatever else is there already.
@@ -213,7 +221,7 @@ impl Driver {
                 }
             }
             self.carry_out(effects);
-            self.go_on_with_keys();
+            self.go_on();
         }
     }
 
@@ -243,18 +251,22 @@ impl Driver {
         }
     }
 
-    /// Runs a turn of encryption, and passes its results to the engine.
-    fn go_on_with_keys(&mut self) {
+    /// Runs a turn of uploads, push registration and encryption, and passes the results to the engine.
+    fn go_on(&mut self) {
         loop {
             if self.loads_at.is_some() {
                 return self.announce();
             }
+            let mut inputs = self.go_on_with_uploads();
+            self.go_on_with_push();
             if let Err(error) = self.encrypter.go_on(&mut self.store) {
                 self.keys_failed(&error);
             }
-            let (mut inputs, touched) = self.encrypter.take();
+            let (sealed, touched) = self.encrypter.take();
+            inputs.extend(sealed);
             self.touched.merge(touched);
-            let keys_underway = self.encrypter.is_underway();
+            // A flush waits for the registration too.
+            let keys_underway = self.encrypter.is_underway() || !self.registrar.task.is_empty();
             if self.keys_underway != keys_underway {
                 self.keys_underway = keys_underway;
                 inputs.push(Input::KeysUnderway(keys_underway));
@@ -352,7 +364,7 @@ impl Driver {
             }
             Effect::Open => self.open(),
             Effect::Close => self.hang_up(),
-            Effect::Seal(order) => self.encrypter.seal(order, &self.store),
+            Effect::Seal(order) => self.prepare(order),
             Effect::Tell(notice) => self.tell(notice),
             Effect::Commit(_) | Effect::Send(..) => {}
         }
@@ -368,6 +380,8 @@ impl Driver {
                     self.encrypter.online(&self.router, self.engine.token().unwrap_or_default());
                 } else {
                     self.encrypter.offline();
+                    self.uploads.offline();
+                    self.registrar = push::Registrar::default();
                 }
                 if let Some(ban) = self.engine.ban() {
                     self.setup.problem.set(Some(ban.to_owned()));

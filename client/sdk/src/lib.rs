@@ -21,7 +21,7 @@
 //! All calls are synchronous and short: a read is one query, and a write is one transaction. Calls that need the
 //! server, such as [`Client::members`], wait for at most [`ASK_LIMIT`]. The client's own thread does the rest.
 //!
-//! Left to the app: showing files and making their thumbnails, notifications and user accounts.
+//! Left to the app: showing files and making their thumbnails, showing notifications, and user accounts.
 
 mod address;
 mod changes;
@@ -41,7 +41,7 @@ mod wishes;
 
 pub use changes::{Changes, ClientEvent};
 pub use client::{ASK_LIMIT, Client, ClientError, GroupMember, Options, TokenSource};
-pub use client::{FILE_BYTES_MAX, MessageFile, StreamWriter, THUMBNAIL_BYTES_MAX};
+pub use client::{DeviceRegistration, FILE_BYTES_MAX, MessageFile, StreamWriter, THUMBNAIL_BYTES_MAX, Upload};
 pub use live::Signals;
 pub use tertulia_client_encryption::{
     Authorship, DeviceAddress, DeviceState, EncryptionError, FilePart, KnownDevice, NewFile, NewThumbnail, NotTheSame,
@@ -49,7 +49,8 @@ pub use tertulia_client_encryption::{
 };
 pub use tertulia_client_engine::{Connection, Order, Permissions, Reachability, Stage, StopReason, StreamedMessage};
 pub use tertulia_client_store::{
-    Content, ConversationSummary, DecryptState, FailedCommand, Hit, Message, MessageId, MessageStatus, StoreError,
+    Content, ConversationSummary, DecryptState, FailedCommand, Hit, Message, MessageId, MessageStatus,
+    OUTBOX_FILE_BYTES_MAX, PushStatus, StoreError,
 };
 pub use tertulia_shard_map::{ConversationId, EventId, KeyDeviceId, MessageNo, ReportId, Seq, UserId};
 pub use tertulia_wire::{
@@ -61,5 +62,6 @@ pub use tertulia_wire::{
         ScheduledMessage, SendMessage, SendSignal, SettingsChange, Signal, ThreadMark, ThreadSummary, Timer,
         TimerStart, UserReactions, WhoAddsMe,
     },
+    cluster::{Platform as DevicePlatform, PushProvider},
 };
 pub use tls::Trust;

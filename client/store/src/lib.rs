@@ -16,10 +16,12 @@ mod apply;
 mod badge;
 mod commit;
 mod disappear;
+mod files;
 mod kept;
 mod load;
 mod message;
 mod outbox;
+mod push;
 mod query;
 mod removal;
 mod schema;
@@ -35,11 +37,13 @@ use rusqlite::{Connection, OpenFlags};
 use tertulia_shard_map::UserId;
 
 pub use commit::Touched;
+pub use files::{NewFile, NewThumbnail, OUTBOX_FILE_BYTES_MAX, QueuedFile, Uploaded, Uploading};
 pub use message::{Content, DecryptState, Message, MessageId, MessageStatus};
 pub use outbox::{
     Draft, ENCRYPTED_FILE_TYPE, FailedCommand, OUTBOX_MAX, SaidError, is_encrypted_file, keep_sealed,
     remember_encrypted,
 };
+pub use push::{PushChange, PushStatus};
 pub use query::{ConversationSummary, PAGE_MAX, membership};
 pub use search::Hit;
 pub use sql::Id;

@@ -113,6 +113,8 @@ pub struct Extra {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub attachments: Vec<FileAttachment>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub placeholders: Vec<Option<String>>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub mentions: Vec<UserId>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub reactions: Vec<Reactions>,
@@ -142,6 +144,7 @@ impl Extra {
     pub fn of(event: &Event) -> Self {
         Self {
             attachments: event.attachments.clone(),
+            placeholders: event.placeholders.clone(),
             mentions: event.mentions.clone(),
             reactions: event.reactions.clone(),
             emoji: event.emoji.clone(),

@@ -14,6 +14,7 @@ use tertulia_wire::{
 use crate::{
     Store, StoreError, Touched,
     commit::kind_column as conversation_kind_column,
+    files::{self, NewFile, Uploading},
     kept::Drafts,
     message::{DecryptState, Extra, MessageId, PENDING, kind_column},
     sql::{Count, Id},
@@ -42,7 +43,7 @@ pub enum SaidError {
     /// Nothing that is kept in an outbox: it makes no event.
     #[error("the command {0} does not create an event")]
     NotAnEvent(&'static str),
-    #[error("the outbox is full: {OUTBOX_MAX} commands are pending")]
+    #[error("the outbox is full: {OUTBOX_MAX} commands, or too many bytes of files, are pending")]
     Full,
     #[error(transparent)]
     Store(#[from] StoreError),
@@ -95,7 +96,21 @@ impl Store {
         temp_id: &str,
         now_ms: i64,
     ) -> Result<(OutboxCommand, Option<MessageId>), SaidError> {
-        let said = self.keep(draft, temp_id, now_ms);
+        self.say_with_files(draft, &[], temp_id, now_ms)
+    }
+
+    /// Like [`say`](Self::say), for a message with files to upload. They follow the attachments that it has.
+    ///
+    /// # Errors
+    /// As for [`say`](Self::say).
+    pub fn say_with_files(
+        &mut self,
+        draft: Draft,
+        files: &[NewFile],
+        temp_id: &str,
+        now_ms: i64,
+    ) -> Result<(OutboxCommand, Option<MessageId>), SaidError> {
+        let said = self.keep(draft, files, temp_id, now_ms);
         if matches!(said, Err(SaidError::Store(_))) {
             self.bury();
         }
@@ -105,6 +120,7 @@ impl Store {
     fn keep(
         &mut self,
         draft: Draft,
+        files: &[NewFile],
         temp_id: &str,
         now_ms: i64,
     ) -> Result<(OutboxCommand, Option<MessageId>), SaidError> {
@@ -113,6 +129,9 @@ impl Store {
             let drafts = if encrypts { Drafts::ThisDevice } else { Drafts::AllDevices };
             return Ok((self.change_kept(keep, drafts)?, None));
         }
+        if let Command::Send(message) = &mut command {
+            message.attachments.extend(files.iter().map(NewFile::stand_in));
+        }
         command.name_event(temp_id).ok_or(SaidError::NotAnEvent(command.type_name()))?.map_err(SaidError::Invalid)?;
         let user = self.user;
         let transaction = self.connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
@@ -120,7 +139,8 @@ impl Store {
         if waiting.0 >= OUTBOX_MAX {
             return Err(SaidError::Full);
         }
-        let sealed = !(encrypts && has_content(&command) || has_encrypted_file(&command));
+        let encrypts = encrypts && (has_content(&command) || !files.is_empty()) || has_encrypted_file(&command);
+        let sealed = !encrypts && files.is_empty();
         let text = to_text(&command);
         transaction.prepare_cached(SAY)?.execute((
             Id(conversation),
@@ -132,9 +152,15 @@ impl Store {
         let order = Order(transaction.last_insert_rowid());
         begin(&transaction, conversation, &command, now_ms)?;
         let message = match &command {
-            Command::Send(message) => Some(show(&transaction, conversation, message, user, sealed, now_ms)?),
+            Command::Send(message) => Some(show(&transaction, conversation, message, user, encrypts, now_ms)?),
             _ => None,
         };
+        if let Command::Send(message) = &command
+            && !files.is_empty()
+        {
+            let first = message.attachments.len() - files.len();
+            files::queue(&transaction, order, first, files, Uploading { encrypts, done: Vec::new() })?;
+        }
         transaction.commit()?;
         let payload = if sealed { Payload::Ready(Box::new(command)) } else { Payload::Unsealed };
         Ok((OutboxCommand { order, conversation, temp_id: temp_id.to_owned(), payload }, message))
@@ -165,7 +191,7 @@ impl Store {
     /// # Errors
     /// If the database fails.
     pub fn unsealed(&self, Order(order): Order) -> Result<Option<(ConversationId, Command)>, StoreError> {
-        let find = "SELECT conversation_id, command FROM outbox WHERE place = ?1 AND NOT sealed AND NOT failed";
+        let find = "SELECT conversation_id, command FROM outbox WHERE place = ?1 AND NOT sealed AND NOT failed AND uploading IS NULL";
         let read = |row: &rusqlite::Row<'_>| Ok((row.get::<_, Id<ConversationId>>(0)?, row.get::<_, String>(1)?));
         let found = self.connection.prepare_cached(find)?.query_row([order], read).optional()?;
         found.map(|(Id(conversation), text)| Ok((conversation, from_text(&text)?))).transpose()
@@ -206,7 +232,7 @@ impl Store {
         Ok(Some(OutboxCommand { order: Order(order), conversation, temp_id, payload }))
     }
 
-    /// Removes a command that failed or was never sent, together with its message.
+    /// Removes a command that failed or has files left to upload, together with its message.
     ///
     /// # Errors
     /// If the database fails.
@@ -220,7 +246,7 @@ impl Store {
 
     fn take_back(&mut self, Order(order): Order) -> Result<Option<Touched>, StoreError> {
         let transaction = self.connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
-        let take = "DELETE FROM outbox WHERE place = ?1 AND failed RETURNING conversation_id, temp_id";
+        let take = "DELETE FROM outbox WHERE place = ?1 AND (failed OR uploading IS NOT NULL) RETURNING conversation_id, temp_id";
         let read = |row: &rusqlite::Row<'_>| Ok((row.get::<_, Id<ConversationId>>(0)?.0, row.get::<_, String>(1)?));
         let Some((conversation, temp_id)) = transaction.query_row(take, [order], read).optional()? else {
             return Ok(None);
@@ -307,11 +333,12 @@ fn show(
     conversation: ConversationId,
     message: &SendMessage,
     user: UserId,
-    sealed: bool,
+    encrypts: bool,
     now_ms: i64,
 ) -> Result<MessageId, StoreError> {
     let extra = Extra {
         attachments: message.attachments.clone(),
+        placeholders: message.placeholders.clone(),
         mentions: message.mentions.clone(),
         mentions_all: message.mentions_all,
         forwarded_from: message.forwarded_from,
@@ -319,7 +346,7 @@ fn show(
         thread: message.thread,
         ..Extra::default()
     };
-    let decrypt_state = if sealed { DecryptState::NotEncrypted } else { DecryptState::Decrypted };
+    let decrypt_state = if encrypts { DecryptState::Decrypted } else { DecryptState::NotEncrypted };
     transaction.prepare_cached(SHOW)?.execute(named_params! {
         ":conversation_id": Id(conversation), ":kind": kind_column(ClientEventKind::Message), ":sender_id": Id(user),
         ":temp_id": message.temp_id, ":now_ms": now_ms, ":status": PENDING, ":content": message.content,

@@ -7,7 +7,7 @@ use tertulia_wire::words::folded;
 use crate::{BUSY, StoreError, sql::Id};
 
 /// Each brings a file from the version of its place to the next one. What was released is never changed.
-pub const MIGRATIONS: [&str; 8] = [
+pub const MIGRATIONS: [&str; 9] = [
     include_str!("../migrations/1.sql"),
     include_str!("../migrations/2.sql"),
     include_str!("../migrations/3.sql"),
@@ -16,6 +16,7 @@ pub const MIGRATIONS: [&str; 8] = [
     include_str!("../migrations/6.sql"),
     include_str!("../migrations/7.sql"),
     include_str!("../migrations/8.sql"),
+    include_str!("../migrations/9.sql"),
 ];
 
 /// Applies the settings that every connection needs.

@@ -5,7 +5,9 @@ use rusqlite::{
     types::{FromSql, FromSqlError, FromSqlResult, ToSqlOutput, ValueRef},
 };
 use serde::{Serialize, de::DeserializeOwned};
-use tertulia_shard_map::{ConversationId, DeviceMessageId, EventId, KeyDeviceId, MessageNo, Rev, Seq, UserId};
+use tertulia_shard_map::{
+    ConversationId, DeviceId, DeviceMessageId, EventId, KeyDeviceId, MessageNo, Rev, Seq, UserId,
+};
 
 /// A ULID in a column: its 16 bytes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -29,7 +31,7 @@ macro_rules! ids {
     )*};
 }
 
-ids!(ConversationId, DeviceMessageId, EventId, KeyDeviceId, UserId);
+ids!(ConversationId, DeviceId, DeviceMessageId, EventId, KeyDeviceId, UserId);
 
 /// A counter in a column. Below 2^63, as the protocol has it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

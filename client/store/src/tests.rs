@@ -2,6 +2,7 @@
 
 mod app_rules;
 mod disappear;
+mod files;
 mod full;
 mod vectors;
 

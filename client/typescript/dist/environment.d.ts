@@ -32,6 +32,7 @@ export type WebSocketClass = new (url: string, protocols: string[]) => WebSocket
  */
 export type Fetch = (url: string, init: {
     method: string;
+    headers?: Record<string, string>;
     body?: string;
     signal?: any;
 }) => Promise<{

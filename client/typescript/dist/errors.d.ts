@@ -25,4 +25,6 @@ export class StorageError extends Error {
      * @param {unknown} cause
      */
     constructor(what: string, cause: unknown);
+    /** @type {"full" | "corrupt" | "newer" | undefined} with SQLite, where the cause is one of these */
+    code: "full" | "corrupt" | "newer" | undefined;
 }

@@ -38,6 +38,10 @@ export type Attachment = {
     height?: number | undefined;
     duration_ms?: number | undefined;
     /**
+     * a ThumbHash in base64. Timeline items have it here, and events in `placeholders`
+     */
+    placeholder?: string | undefined;
+    /**
      * sent again in an edit, or to forward the file
      */
     receipt?: string | undefined;
@@ -62,6 +66,10 @@ export type Content = {
     key_version?: string | undefined;
     algorithm?: string | undefined;
     attachments?: Attachment[] | undefined;
+    /**
+     * one for each attachment
+     */
+    placeholders?: (string | null)[] | undefined;
     /**
      * ids of users
      */

@@ -16,7 +16,8 @@
 
 /**
  * What of `fetch` is used.
- * @typedef {(url: string, init: { method: string, body?: string, signal?: any }) => Promise<{ ok: boolean, status: number,
+ * @typedef {(url: string, init: { method: string, headers?: Record<string, string>, body?: string,
+ *   signal?: any }) => Promise<{ ok: boolean, status: number,
  *   headers: { get(name: string): string | null }, text(): Promise<string> }>} Fetch
  */
 

@@ -38,6 +38,8 @@ export class StorageError extends Error {
   constructor(what, cause) {
     super(`${what}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });
     this.name = "StorageError";
+    /** @type {"full" | "corrupt" | "newer" | undefined} with SQLite, where the cause is one of these */
+    this.code = cause instanceof StorageError ? cause.code : undefined;
   }
 }
 

@@ -19,6 +19,8 @@ export { asyncStorage, memoryStorage, webStorage } from "./storage/storage.js";
 /** @typedef {import("./client/search.js").FoundMessage} FoundMessage */
 /** @typedef {import("./environment.js").WebSocketClass} WebSocketClass */
 /** @typedef {import("./environment.js").WebSocketLike} WebSocketLike */
+/** @typedef {import("./files/types.js").NewFile} NewFile */
+/** @typedef {import("./files/types.js").Upload} Upload */
 /** @typedef {import("./model/ids.js").UserId} UserId */
 /** @typedef {import("./model/timeline.js").DecryptState} DecryptState */
 /** @typedef {import("./model/timeline.js").MessageFile} MessageFile */

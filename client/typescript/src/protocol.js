@@ -24,6 +24,7 @@
  * @property {number} [width]
  * @property {number} [height]
  * @property {number} [duration_ms]
+ * @property {string} [placeholder] a ThumbHash in base64. Timeline items have it here, and events in `placeholders`
  * @property {string} [receipt] sent again in an edit, or to forward the file
  */
 
@@ -46,6 +47,7 @@
  * @property {string} [key_version]
  * @property {string} [algorithm]
  * @property {Attachment[]} [attachments]
+ * @property {(string | null)[]} [placeholders] one for each attachment
  * @property {string[]} [mentions] ids of users
  * @property {string} [reply_to] id of an event
  * @property {boolean} [mentions_all]

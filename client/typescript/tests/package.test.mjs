@@ -28,8 +28,8 @@ test("a strict program in TypeScript compiles against the installed package, and
   }
 
   const files = packed.files.map(({ path }) => path);
-  assert.ok(["README.md", "src/index.js", "dist/index.d.ts"].every((path) => files.includes(path)), files.join());
-  assert.deepEqual(files.filter((path) => !/^(src|dist)\/|^(README\.md|package\.json)$/.test(path)), []);
+  assert.ok(["LICENSE", "README.md", "src/index.js", "dist/index.d.ts"].every((path) => files.includes(path)), files.join());
+  assert.deepEqual(files.filter((path) => !/^(src|dist)\/|^(LICENSE|README\.md|package\.json)$/.test(path)), []);
   const manifest = JSON.parse(readFileSync(join(folder, "node_modules/tertulia-client/package.json"), "utf8"));
   assert.equal(manifest.dependencies, undefined, "it needs nothing");
 

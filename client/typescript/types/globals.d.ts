@@ -5,3 +5,12 @@ declare function setTimeout(action: () => void, delayMs: number): { readonly tim
 declare function clearTimeout(timer: ReturnType<typeof setTimeout> | undefined): void;
 declare function queueMicrotask(action: () => void): void;
 declare const console: { warn(...parts: unknown[]): void; error(...parts: unknown[]): void };
+
+// For `files/node.js` only.
+declare module "node:fs";
+declare module "node:fs/promises";
+declare module "node:http";
+declare module "node:https";
+declare module "node:path";
+declare module "node:stream/promises";
+declare module "node:url";

@@ -108,7 +108,7 @@ impl Role {
         let sections: &[&str] = match self {
             Self::Node => &["stores", "redis", "node"],
             Self::Router => &["auth", "redis", "attachments"],
-            Self::Worker => &["redis", "webhooks"],
+            Self::Worker => &["redis", "webhooks", "push"],
         };
         sections.iter().try_for_each(|section| config.require_secrets(section))
     }

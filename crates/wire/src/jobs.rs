@@ -33,6 +33,31 @@ impl PushJob {
     }
 }
 
+/// The other jobs of the push queue. None decodes as a [`PushJob`], or the other way round. Since level 9.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum DeviceJob {
+    Withdraw(WithdrawalJob),
+    Test { user: UserId, at_ms: i64 },
+}
+
+/// Withdraws the notification of the `deleted` message, or else all of the conversation up to `seq`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WithdrawalJob {
+    pub user: UserId,
+    pub conversation: ConversationId,
+    pub seq: Seq,
+    pub deleted: Option<EventId>,
+}
+
+impl WithdrawalJob {
+    pub fn id(&self) -> String {
+        match self.deleted {
+            Some(event) => format!("{}:deleted:{event}", self.user),
+            None => format!("{}:read:{}:{}", self.user, self.conversation, self.seq),
+        }
+    }
+}
+
 /// The events that cause webhooks. The configuration and the requests use the same names.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum WebhookEvent {

@@ -12,7 +12,8 @@ use tertulia_shard_map::Level;
 /// - 6: [`MERGES`].
 /// - 7: [`ON_BEHALF`] and [`UNICODE_FOLDING`].
 /// - 8: [`APP_RULES`].
-pub const LEVEL: Level = APP_RULES;
+/// - 9: [`MOBILE`].
+pub const LEVEL: Level = MOBILE;
 
 /// The level of settings, kept state, threads, forwarding, mentions of all, scheduled messages, and `custom`.
 pub const OPEN_FIELDS: Level = Level::new(2);
@@ -37,3 +38,6 @@ pub const UNICODE_FOLDING: Level = Level::new(7);
 
 /// The level of the app's rules for conversations, of previews, the feed, signals and streamed messages.
 pub const APP_RULES: Level = Level::new(8);
+
+/// The level of push providers, of notifications' preferences, withdrawals and outcomes, and of files' placeholders.
+pub const MOBILE: Level = Level::new(9);

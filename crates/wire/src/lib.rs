@@ -37,10 +37,12 @@ pub use encoding::BodyError;
 pub use event::{
     Attachment, Encrypted, EventKind, EventRecord, GroupBody, GroupMember, LaterKind, MessageBody, ReactionBody,
     ReactionChange, ReactionCount, Since, Succession, Target, decode_group, decode_message, decode_reaction,
-    encode_group, encode_message, encode_reaction,
+    encode_group, encode_message, encode_reaction, without_placeholders,
 };
 pub use invariant::Invariant;
-pub use jobs::{JobError, PushJob, ScreenedMessage, WebhookEvent, WebhookJob, decode_job, encode_job};
+pub use jobs::{
+    DeviceJob, JobError, PushJob, ScreenedMessage, WebhookEvent, WebhookJob, WithdrawalJob, decode_job, encode_job,
+};
 pub use open::Open;
 pub use role::Role;
 pub use sign_outs::{Renewal, SignIn, SignOuts};

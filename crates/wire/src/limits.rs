@@ -61,6 +61,8 @@ client_limits! {
     CONTENT_TYPE_BYTES: usize = 127;
     /// Longest `receipt` and `ticket` of an attachment, in bytes.
     ATTACHMENT_RECEIPT_BYTES: usize = 256;
+    /// Longest placeholder of an attachment, in bytes.
+    PLACEHOLDER_BYTES: usize = 64;
     /// Most users that one message mentions.
     MENTIONS_MAX: usize = 50;
     /// Most users that one command adds to a group or removes from it.

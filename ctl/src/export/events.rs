@@ -235,6 +235,7 @@ fn message(event: Event<'_>, names: &mut Names) -> anyhow::Result<MessageLine> {
         algorithm,
         reply_to,
         attachments,
+        placeholders,
         mentions,
         mentions_all,
         forwarded_from,
@@ -255,6 +256,7 @@ fn message(event: Event<'_>, names: &mut Names) -> anyhow::Result<MessageLine> {
         reply_to: names.message(event.of, reply_to),
         thread: None,
         attachments: Some(attachments).filter(|files| !files.is_empty()),
+        placeholders: Some(placeholders).filter(|it| !it.is_empty()),
         mentions: Some(names.users(mentions)).filter(|users| !users.is_empty()),
         mentions_all: mentions_all.then_some(true),
         forwarded_from: forwarded_from

@@ -111,6 +111,7 @@ impl Translator {
             algorithm,
             reply_to: None,
             attachments,
+            placeholders: line.placeholders.unwrap_or_default(),
             mentions: self.users("mentions", &line.mentions.unwrap_or_default())?,
             mentions_all: line.mentions_all == Some(true),
             forwarded_from: None,

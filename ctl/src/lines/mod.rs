@@ -75,8 +75,8 @@ line_structs! {
     MessageLine {
         conversation: Id, at: Time, sender: Id,;
         id: Id, message: Id, content: String, ciphertext: String, nonce: String, tag: String, key_version: String, algorithm: String,
-        reply_to: Id, thread: Id, attachments: Vec<FileAttachment>, mentions: Vec<Id>, mentions_all: bool,
-        forwarded_from: Forwarded, custom: Custom,
+        reply_to: Id, thread: Id, attachments: Vec<FileAttachment>, placeholders: Vec<Option<String>>,
+        mentions: Vec<Id>, mentions_all: bool, forwarded_from: Forwarded, custom: Custom,
         /// Its content is gone. A message is deleted even if no `delete` line follows.
         erased: bool,
         timer: Timer, on_behalf: bool, silent: bool,

@@ -3,7 +3,7 @@
 
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 use tertulia_wire::{
-    EventKind, EventRecord, GroupBody, Open, Succession, Trace,
+    EventKind, EventRecord, GroupBody, Open, Succession, Target, Trace,
     cluster::{
         ConversationView, DeliverEvent, DeliverStanding, GroupSize, InboxRow, Keep, Membership, RowFields, Standing,
     },
@@ -41,6 +41,8 @@ pub struct EventFacts {
     pub inheritance: Option<Box<Inheritance>>,
     /// Not used by the row; it is passed on to later steps.
     pub trace: Option<Trace>,
+    /// The message that the event deletes. Not used by the row either.
+    pub deletes: Option<Box<Target>>,
 }
 
 /// What the row of the user who is merged into takes over.
@@ -72,9 +74,11 @@ impl EventFacts {
             hides_presence: false,
             inheritance: None,
             trace: None,
+            deletes: None,
         };
         match record.kind {
             EventKind::Message => facts.counts_as_message = !record.is_silent(),
+            EventKind::Delete => facts.deletes = record.target.map(Box::new),
             EventKind::Left => facts.ends_conversation = record.ends_conversation(),
             EventKind::Updated => {
                 facts.read_body(record);

@@ -1,7 +1,7 @@
 //! The table of calls: who may make each, and which part of the node handles it.
 
 use tertulia_runtime::PeerName;
-use tertulia_wire::cluster::{Call, ReportCall};
+use tertulia_wire::cluster::{Call, NotifyCall, ReportCall};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Part {
@@ -104,7 +104,9 @@ pub const fn place(call: &Call) -> (Callers, Part) {
         Call::Relay { .. } => (ROUTERS, Part::Relayed),
         Call::Profiles { .. } => (ALL_BUT_OPERATORS, Part::Mailboxes),
         Call::Devices { .. } | Call::ChangeDevice(_) => (ROUTERS_AND_WORKERS, Part::Notifications),
-        Call::Notification(_) | Call::CheckUnread(_) => (WORKERS, Part::Notifications),
+        Call::Notify(call) if matches!(**call, NotifyCall::Attempts { .. }) => (ROUTERS, Part::Notifications),
+        Call::Notify(call) if matches!(**call, NotifyCall::Explain { .. }) => (OPERATORS, Part::Notifications),
+        Call::Notification(_) | Call::CheckUnread(_) | Call::Notify(_) => (WORKERS, Part::Notifications),
         Call::Deliver(_) | Call::DeliverLive(_) | Call::DeliverTyping(_) | Call::Announce(_) => {
             (NODES, Part::Mailboxes)
         }

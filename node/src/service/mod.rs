@@ -13,6 +13,7 @@ mod mailboxes;
 mod notifications;
 mod own;
 mod personal;
+mod push_attempts;
 mod reads;
 mod relayed;
 mod reports;

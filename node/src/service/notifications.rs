@@ -8,7 +8,7 @@ use tertulia_runtime::{
 };
 use tertulia_shard_map::Slot;
 use tertulia_wire::{
-    Trace,
+    Open, Trace,
     cluster::{
         Answer, Call, DeviceRecord, DeviceWork, InboxRead, MINUTES_PER_DAY, NewDevice, Notification, NotificationRead,
         NotificationSettings, QuietHours, Refusal, SetNotifications, Unneeded,
@@ -25,6 +25,7 @@ use crate::{
     cluster::slots::Serving,
     jobs::notify::{Item, Wish},
     store::{NoticeFacts, StoredDevice},
+    time_zones,
 };
 
 impl NodeService {
@@ -54,7 +55,11 @@ impl NodeService {
                     let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
                     let stored = store.notices(slot, serving.epoch, user, clock::unix_ms()).await;
                     let stored = stored.map_err(|error| shared.refusal(&error))?;
-                    let settings = NotificationSettings { quiet: stored.quiet, mutes: stored.mutes };
+                    let settings = NotificationSettings {
+                        quiet: stored.quiet,
+                        mutes: stored.mutes,
+                        preferences: Open::new(stored.preferences),
+                    };
                     Ok(Answer::NotificationSettings(settings))
                 }),
                 Err(refusal) => reply.refuse(refusal),
@@ -78,14 +83,15 @@ impl NodeService {
                 }
                 Err(refusal) => reply.refuse(refusal),
             },
+            Call::Notify(call) => self.notify_call(trace, *call, reply),
             _ => reply.refuse(Refusal::Internal),
         }
     }
 }
 
-fn record(device: StoredDevice) -> DeviceRecord {
-    let StoredDevice { device, platform, app_version, registered_at_ms, .. } = device;
-    DeviceRecord { device, platform, app_version, registered_at_ms }
+pub(super) fn record(device: StoredDevice) -> DeviceRecord {
+    let StoredDevice { device, platform, app_version, registered_at_ms, options, .. } = device;
+    DeviceRecord { device, platform, app_version, registered_at_ms, options }
 }
 
 fn check_device(peer: PeerName, change: &DeviceWork) -> Result<(), Refusal> {
@@ -111,6 +117,10 @@ fn check_device(peer: PeerName, change: &DeviceWork) -> Result<(), Refusal> {
 }
 
 fn check_settings(change: &SetNotifications) -> Result<(), Refusal> {
+    if change.preferences.value().time_zone.is_some_and(|zone| time_zones::utc_offset(&zone, 0).is_none()) {
+        let why = "`time_zone`: expected an IANA name such as Europe/Madrid; or send only `utc_offset`";
+        return Err(Refusal::Invalid(why.to_owned()));
+    }
     let is_in_day = |it: QuietHours| it.from_minute < MINUTES_PER_DAY && it.to_minute < MINUTES_PER_DAY;
     let is_zone = |it: QuietHours| it.utc_offset.unsigned_abs() < MINUTES_PER_DAY;
     match (change.quiet, change.mute) {
@@ -159,10 +169,18 @@ async fn notification(
     if devices.is_empty() {
         return unneeded(Unneeded::NoDevice);
     }
+    let devices: Vec<_> = devices.into_iter().map(StoredDevice::for_worker).collect();
+    // Before it is sent, so that a read in between is not missed.
+    if devices.iter().any(|it| it.takes_withdrawals()) {
+        shared.notify.shown((serving.epoch, serving.store), Item { slot, user, conversation, seq });
+    }
     let newest = InboxRead { user, before: None, limit: 1 };
     let Answer::Inbox(rows) = inbox(shared, slot, serving, newest).await? else { return Err(Refusal::Internal) };
-    let devices = devices.into_iter().map(StoredDevice::for_worker).collect();
-    Ok(Answer::Notification(Notification::Wanted { devices, badge: rows.unread_total }))
+    Ok(Answer::Notification(Notification::Wanted {
+        devices,
+        badge: rows.unread_total,
+        hides_previews: facts.hides_previews,
+    }))
 }
 
 /// Whether a session of the user has it, as the conversation's owner says.
@@ -201,7 +219,14 @@ mod tests {
     #[test]
     fn a_mention_goes_through_a_mute_and_through_nothing_else() {
         let quiet = QuietHours::default();
-        let open = NoticeFacts { muted_until_ms: 0, quiet, blocked: false, disabled: false, read_seq: Seq::ZERO };
+        let open = NoticeFacts {
+            muted_until_ms: 0,
+            quiet,
+            blocked: false,
+            disabled: false,
+            read_seq: Seq::ZERO,
+            hides_previews: false,
+        };
         let muted = NoticeFacts { muted_until_ms: 100, ..open };
         let quiet = NoticeFacts { quiet: QuietHours { from_minute: 0, to_minute: 1, utc_offset: 0 }, ..open };
         let blocked = NoticeFacts { blocked: true, ..open };
@@ -223,7 +248,13 @@ mod tests {
         let device = DeviceId::from_u128(1);
         let new = |token: &str, version: &str| {
             let (token, app_version) = (token.to_owned(), version.to_owned());
-            DeviceWork::Register(NewDevice { platform: Platform::Ios, token, app_version, sign_in: None })
+            DeviceWork::Register(NewDevice {
+                platform: Platform::Ios,
+                token,
+                app_version,
+                sign_in: None,
+                options: Open::default(),
+            })
         };
         assert_eq!(check_device(router, &new("t", "")), Ok(()));
         assert_eq!(check_device(router, &DeviceWork::Remove(device)), Ok(()));

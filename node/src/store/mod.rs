@@ -36,6 +36,7 @@ mod personal;
 mod planned;
 mod previews;
 mod profiles;
+mod push_attempts;
 mod record;
 mod reports;
 mod retention;
@@ -98,6 +99,7 @@ pub use notices::{
 pub use planned::{PLANNING, of_slot};
 pub use previews::PreviewDetail;
 pub use profiles::{NameFrom, StoredProfile};
+pub use push_attempts::{StoredAttempts, StoredShown};
 pub use reports::{Case, RemovalCursor};
 pub use retention::{FileLookup, SLOTS_AT_ONCE as EXPIRY_SLOTS_AT_ONCE};
 pub use search::{IndexedText, Located, MessageQuery, Searchable};

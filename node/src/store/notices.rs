@@ -2,9 +2,9 @@
 
 use tertulia_shard_map::{ConversationId, DeviceId, Epoch, EventId, Seq, Slot, UserId};
 use tertulia_wire::{
-    SignIn, SignOuts,
+    Open, SignIn, SignOuts,
     client::ProfileFields,
-    cluster::{Mute, NotificationDevice, Platform, QuietHours, RowFields},
+    cluster::{DeviceOptions, Mute, NotificationDevice, Platform, PushPreferences, QuietHours, RowFields},
 };
 use tokio_postgres::{Row, types::ToSql};
 use uuid::Uuid;
@@ -13,22 +13,23 @@ use super::{
     Store, StoreError, conversation_column, conversation_from, counter, event_from, meter::Query,
     planned::planned_for_once, record::open, slot_column, user_column,
 };
+use crate::{clock, time_zones};
 
 /// What a user wants for all conversations is kept under this one, which is nobody's.
-const ALL: ConversationId = ConversationId::from_u128(0);
+pub(super) const ALL: ConversationId = ConversationId::from_u128(0);
 
 /// One snapshot decides that this node owns the slot and what is stored. By the primary key's (slot, user_id).
 const DEVICES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                               AND f.incarnation = $4) AS owner, \
             d.device_id, d.platform, d.token, d.app_version, d.registered_at_ms, d.sign_in, \
-            (SELECT p.fields FROM profile p WHERE p.slot = $1 AND p.user_id = $5) \
+            (SELECT p.fields FROM profile p WHERE p.slot = $1 AND p.user_id = $5), d.options \
      FROM (VALUES (1)) one LEFT JOIN device d ON d.slot = $1 AND d.user_id = $5 AND d.state = 1";
 /// Checks the fence, and reads notices by the primary key's (slot, user_id).
 const NOTICES: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                               AND f.incarnation = $4) AS owner, \
-            n.conversation_id, n.muted_until_ms, n.quiet_from, n.quiet_to, n.utc_offset \
+            n.conversation_id, n.muted_until_ms, n.quiet_from, n.quiet_to, n.utc_offset, n.time_zone, n.previews \
      FROM (VALUES (1)) one LEFT JOIN notice n ON n.slot = $1 AND n.user_id = $5 \
-         AND (n.quiet_from IS NOT NULL OR n.muted_until_ms > $6)";
+         AND (n.quiet_from IS NOT NULL OR n.previews IS NOT NULL OR n.muted_until_ms > $6)";
 /// Checks the fence, and reads the inbox rows that may hold a mute themselves.
 const KEPT: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                            AND f.incarnation = $4) AS owner, i.conversation_id, i.fields \
@@ -42,7 +43,7 @@ const FACTS: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1
             (SELECT i.read_seq FROM inbox i WHERE i.slot = $1 AND i.user_id = $5 AND i.conversation_id = $6), \
             EXISTS (SELECT 1 FROM profile p WHERE p.slot = $1 AND p.user_id = $5 AND p.disabled), \
             (SELECT i.fields FROM inbox i WHERE i.slot = $1 AND i.user_id = $5 AND i.conversation_id = $6), \
-            (SELECT p.fields FROM profile p WHERE p.slot = $1 AND p.user_id = $5) \
+            (SELECT p.fields FROM profile p WHERE p.slot = $1 AND p.user_id = $5), a.time_zone, a.previews IS FALSE \
      FROM (VALUES (1)) one LEFT JOIN notice a ON a.slot = $1 AND a.user_id = $5 AND a.conversation_id = $8";
 /// Who of a slot has a device: all of the leaf, once per take-over.
 const USERS: &str = "SELECT DISTINCT d.user_id FROM device d WHERE d.slot = $1 AND d.state = 1";
@@ -92,6 +93,7 @@ pub struct StoredDevice {
     pub registered_at_ms: i64,
     /// `None` if it was registered below level 4.
     pub sign_in: Option<SignIn>,
+    pub options: Open<DeviceOptions>,
 }
 
 /// Without the token.
@@ -112,7 +114,7 @@ impl StoredDevice {
 
     /// The device's record after it is deactivated.
     pub fn ended(self, state: DeviceState) -> Self {
-        Self { state, token: String::new(), ..self }
+        Self { state, token: String::new(), options: Open::default(), ..self }
     }
 
     pub fn is_signed_out(&self, sign_outs: &SignOuts) -> bool {
@@ -120,7 +122,7 @@ impl StoredDevice {
     }
 
     pub fn for_worker(self) -> NotificationDevice {
-        NotificationDevice { device: self.device, platform: self.platform, token: self.token }
+        NotificationDevice { device: self.device, platform: self.platform, token: self.token, options: self.options }
     }
 }
 
@@ -132,20 +134,41 @@ pub struct WrittenNotice {
     pub handled: Seq,
     pub muted_until_ms: Option<i64>,
     pub quiet: Option<QuietHours>,
+    /// Written whenever `quiet` is.
+    pub time_zone: Option<String>,
+    pub previews: Option<bool>,
+    /// The newest message that was sent to a device which takes withdrawals.
+    pub shown: Option<Seq>,
 }
 
 impl WrittenNotice {
     pub const fn handled(user: UserId, conversation: ConversationId, handled: Seq) -> Self {
-        Self { user, conversation, handled, muted_until_ms: None, quiet: None }
+        Self {
+            user,
+            conversation,
+            handled,
+            muted_until_ms: None,
+            quiet: None,
+            time_zone: None,
+            previews: None,
+            shown: None,
+        }
     }
 
-    pub const fn muted(user: UserId, mute: Mute) -> Self {
-        let (conversation, muted_until_ms) = (mute.conversation, Some(mute.until_ms));
-        Self { user, conversation, handled: Seq::ZERO, muted_until_ms, quiet: None }
+    pub fn muted(user: UserId, mute: Mute) -> Self {
+        Self { muted_until_ms: Some(mute.until_ms), ..Self::handled(user, mute.conversation, Seq::ZERO) }
     }
 
-    pub const fn quiet(user: UserId, quiet: QuietHours) -> Self {
-        Self { user, conversation: ALL, handled: Seq::ZERO, muted_until_ms: None, quiet: Some(quiet) }
+    pub fn quiet(user: UserId, quiet: QuietHours) -> Self {
+        Self { quiet: Some(quiet), ..Self::handled(user, ALL, Seq::ZERO) }
+    }
+
+    pub fn previews(user: UserId, previews: bool) -> Self {
+        Self { previews: Some(previews), ..Self::handled(user, ALL, Seq::ZERO) }
+    }
+
+    pub fn shown(user: UserId, conversation: ConversationId, seq: Seq) -> Self {
+        Self { shown: Some(seq), ..Self::handled(user, conversation, Seq::ZERO) }
     }
 }
 
@@ -154,6 +177,7 @@ impl WrittenNotice {
 pub struct StoredNotice {
     pub quiet: QuietHours,
     pub mutes: Vec<Mute>,
+    pub preferences: PushPreferences,
 }
 
 /// The facts that decide whether a user is notified of a message.
@@ -166,6 +190,7 @@ pub struct NoticeFacts {
     /// The app's back end has disabled the user, or a sanction bars the user from signing in.
     pub disabled: bool,
     pub read_seq: Seq,
+    pub hides_previews: bool,
 }
 
 /// A user with a device has something to read in a conversation after this.
@@ -225,7 +250,8 @@ impl Store {
             let Some(id) = row.try_get::<_, Option<Uuid>>(1)? else { continue };
             let conversation = ConversationId::from_bytes(id.into_bytes());
             if conversation == ALL {
-                found.quiet = quiet(row, 3)?;
+                found.quiet = quiet(row, 3, row.try_get(6)?)?;
+                found.preferences = PushPreferences { time_zone: row.try_get(6)?, previews: row.try_get(7)? };
             } else if let Some(until_ms) = row.try_get::<_, Option<i64>>(2)? {
                 found.mutes.push(Mute { conversation, until_ms });
             }
@@ -256,9 +282,10 @@ impl Store {
         let row = rows.first().ok_or(StoreError::Unreadable("notice"))?;
         let muted_until_ms = kept_mute(row, 8)?.or(row.try_get(1)?).unwrap_or(0);
         let read_seq = Seq::new(counter(row.try_get::<_, Option<i64>>(6)?.unwrap_or(0)));
-        let is_banned = open::<ProfileFields>(row, 9)?.value().sanctions.ban(crate::clock::unix_ms()).is_some();
+        let is_banned = open::<ProfileFields>(row, 9)?.value().sanctions.ban(clock::unix_ms()).is_some();
         let (blocked, disabled) = (row.try_get(5)?, is_banned || row.try_get(7)?);
-        Ok(NoticeFacts { muted_until_ms, quiet: quiet(row, 2)?, blocked, disabled, read_seq })
+        let (quiet, hides_previews) = (quiet(row, 2, row.try_get(10)?)?, row.try_get(11)?);
+        Ok(NoticeFacts { muted_until_ms, quiet, blocked, disabled, read_seq, hides_previews })
     }
 
     /// The slot's users who have a device.
@@ -309,14 +336,14 @@ fn kept_mute(row: &Row, column: usize) -> Result<Option<i64>, StoreError> {
     Ok(open(row, column)?.get().and_then(RowFields::muted_until_ms))
 }
 
-fn check_owner(rows: &[Row]) -> Result<(), StoreError> {
+pub(super) fn check_owner(rows: &[Row]) -> Result<(), StoreError> {
     match rows.first().ok_or(StoreError::Unreadable("notice"))?.try_get(0)? {
         true => Ok(()),
         false => Err(StoreError::NotOwner),
     }
 }
 
-fn user(row: &Row, place: usize) -> Result<UserId, StoreError> {
+pub(super) fn user(row: &Row, place: usize) -> Result<UserId, StoreError> {
     Ok(UserId::from_bytes(row.try_get::<_, Uuid>(place)?.into_bytes()))
 }
 
@@ -338,11 +365,14 @@ fn device(row: &Row, user: UserId) -> Result<Option<StoredDevice>, StoreError> {
         app_version: row.try_get(4)?,
         registered_at_ms: row.try_get(5)?,
         sign_in: open::<Option<SignIn>>(row, 6)?.value(),
+        options: open(row, 8)?,
     }))
 }
 
-fn quiet(row: &Row, first: usize) -> Result<QuietHours, StoreError> {
+/// With the offset that the zone has now, if there is one.
+fn quiet(row: &Row, first: usize, zone: Option<&str>) -> Result<QuietHours, StoreError> {
     let minute = |place| -> Result<i16, StoreError> { Ok(row.try_get::<_, Option<i16>>(first + place)?.unwrap_or(0)) };
     let positive = |minute: i16| u16::try_from(minute).unwrap_or(0);
-    Ok(QuietHours { from_minute: positive(minute(0)?), to_minute: positive(minute(1)?), utc_offset: minute(2)? })
+    let utc_offset = zone.and_then(|it| time_zones::utc_offset(it, clock::unix_ms())).unwrap_or(minute(2)?);
+    Ok(QuietHours { from_minute: positive(minute(0)?), to_minute: positive(minute(1)?), utc_offset })
 }

@@ -24,6 +24,7 @@ const MIGRATIONS: &[(&str, &str)] = &migrations!(
     "V17__merges"
     "V18__level_7"
     "V19__app_rules"
+    "V20__mobile"
 );
 
 macro_rules! functions {
@@ -167,6 +168,6 @@ mod tests {
     #[test]
     fn other_functions_come_with_a_new_migration() {
         let hash = format!("{:016x}", xxh3_64(FUNCTIONS.as_bytes()));
-        assert_eq!((MIGRATIONS.len(), &*hash), (19, "0752b6f6bad1d070"), "the hash may change only with the number");
+        assert_eq!((MIGRATIONS.len(), &*hash), (20, "d676a3a6bd133b4e"), "the hash may change only with the number");
     }
 }

@@ -158,7 +158,8 @@ pub(super) fn message(
     let valid = validate(caller, receipts, command)?;
     let mut terms = terms(&valid.body, valid.thread);
     if silent || if_last_message_no.is_some() {
-        terms.change(|it| (it.level, it.silent, it.if_last_message_no) = (APP_RULES, silent, if_last_message_no));
+        let level = valid.body.level().max(APP_RULES);
+        terms.change(|it| (it.level, it.silent, it.if_last_message_no) = (level, silent, if_last_message_no));
     }
     let (conversation, direct_peer) = match valid.target {
         SendTarget::Conversation(conversation) => (conversation, None),

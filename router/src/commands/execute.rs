@@ -54,7 +54,7 @@ pub async fn execute(
     let kind = command.type_name();
     let (mut reply, left) = match command {
         Command::Ping => (Reply::Pong, None),
-        command => match plan(caller, receipts, command) {
+        command => match plan(caller, receipts, command.lowered_to(routes.level())) {
             Ok(planned) => run(routes, limits, screen, planned, deadline, trace).await,
             Err(error) => (Reply::Error(error), None),
         },

@@ -48,6 +48,8 @@ fn shown(ScheduledAppend { append, send_at_ms, failed }: ScheduledAppend) -> Sch
         thread: append.thread(),
         if_last_message_no: append.terms.get().and_then(|terms| terms.if_last_message_no),
         temp_id: append.temp_id,
+        // Released clients cannot decode a list that has them.
+        placeholders: Vec::new(),
         ..body.map(SendMessage::from).unwrap_or_default()
     };
     ScheduledMessage { conversation_id: append.conversation, send_at_ms, failed, message }

@@ -5,6 +5,8 @@
 //! | empty | any origin | no CORS headers |
 //! | a list | those listed, and the router's own | CORS headers for those listed |
 //!
+//! `router.dev_origins` are treated as listed, but leave sockets and polling open to any origin.
+//!
 //! A request without `Origin` is not from a page, and is left alone. Tokens are never cookies, so this is not what
 //! protects a user's data.
 
@@ -27,7 +29,10 @@ const REFUSAL: &str = "this origin is not in router.allowed_origins";
 
 /// Cheap to clone.
 #[derive(Clone, Default)]
-pub struct Cors(Arc<[OriginPattern]>);
+pub struct Cors {
+    listed: Arc<[OriginPattern]>,
+    restricts_sessions: bool,
+}
 
 /// What is to be done about a request's origin.
 pub(super) enum Ruling {
@@ -47,20 +52,21 @@ pub(super) struct Grant {
 }
 
 impl Cors {
-    pub fn new(allowed: &[OriginPattern]) -> Self {
-        Self(allowed.into())
+    pub fn new(allowed: &[OriginPattern], dev: &[OriginPattern]) -> Self {
+        Self { listed: allowed.iter().chain(dev).cloned().collect(), restricts_sessions: !allowed.is_empty() }
     }
 
     pub(super) fn rule<B>(&self, request: &Request<B>) -> Ruling {
         let (path, headers) = (request.uri().path(), request.headers());
         let is_session = path == "/v1/ws" || is_session_path(path);
-        if !is_session && (self.0.is_empty() || !path.starts_with("/v1/")) {
+        if !is_session && (self.listed.is_empty() || !path.starts_with("/v1/")) {
             return Ruling::Unconcerned;
         }
         let Some(origin) = headers.get(header::ORIGIN) else { return Ruling::Unshared };
         let text = origin.to_str().unwrap_or_default();
-        let is_named = self.0.iter().any(|pattern| !pattern.is_any() && pattern.contains(text));
-        let is_allowed = is_named || self.0.is_empty() || self.0.iter().any(OriginPattern::is_any);
+        let is_named = self.listed.iter().any(|pattern| !pattern.is_any() && pattern.contains(text));
+        let is_allowed =
+            is_named || (is_session && !self.restricts_sessions) || self.listed.iter().any(OriginPattern::is_any);
         let is_preflight =
             request.method() == Method::OPTIONS && headers.contains_key(header::ACCESS_CONTROL_REQUEST_METHOD);
         let grant = Grant { origin: origin.clone(), is_named };

@@ -181,6 +181,7 @@ impl Deed {
             | Call::NotificationSettings { .. }
             | Call::Notification(_)
             | Call::CheckUnread(_)
+            | Call::Notify(_)
             | Call::Reports(_)
             | Call::ReadKeys(_)
             | Call::WriteKeys(_)

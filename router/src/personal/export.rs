@@ -8,8 +8,8 @@ use tertulia_shard_map::{Seq, UserId};
 use tertulia_wire::{
     client::Event,
     cluster::{
-        Action, AfterSave, Answer, BlocksRead, Call, ExportPart, KeysFound, KeysRead, PersonalAnswer, PersonalCall,
-        Reader, WrittenSetting,
+        Action, AfterSave, Answer, BlocksRead, Call, ExportPart, KeysFound, KeysRead, MOBILE, NotifyAnswer, NotifyCall,
+        PersonalAnswer, PersonalCall, Reader, WrittenSetting,
     },
     decode_message,
     reports::{ReportRecord, ReportSummary},
@@ -130,6 +130,25 @@ impl Export<'_> {
         Ok(())
     }
 
+    /// Without their errors, which are about the cluster's setup.
+    async fn push_attempts(&mut self) -> anyhow::Result<()> {
+        if self.attempt.means.calls.map()?.level() < MOBILE {
+            return Ok(());
+        }
+        let call = NotifyCall::Attempts { user: self.user };
+        let Answer::Notify(answer) = self.ask(call.into()).await? else { return Err(unexpected()) };
+        let NotifyAnswer::Attempts(attempts) = *answer else { return Err(unexpected()) };
+        for it in attempts {
+            let (conversation, seq) = it.subject.position().unzip();
+            let attempt = json!({
+                "at_ms": it.at_ms, "kind": it.subject.kind(), "conversation_id": conversation, "seq": seq,
+                "device_id": it.device, "outcome": it.outcome,
+            });
+            self.line("push_attempt", || &attempt).await?;
+        }
+        Ok(())
+    }
+
     async fn account(&mut self) -> anyhow::Result<()> {
         let user = self.user;
         if let Some(record) = self.attempt.means.calls.profile(user).await? {
@@ -144,7 +163,7 @@ impl Export<'_> {
         for it in devices {
             let device = json!({
                 "device_id": it.device, "platform": it.platform.as_str(), "app_version": it.app_version,
-                "registered_at_ms": it.registered_at_ms,
+                "registered_at_ms": it.registered_at_ms, "options": it.options.value(),
             });
             self.line("device", || &device).await?;
         }
@@ -156,7 +175,13 @@ impl Export<'_> {
             .iter()
             .map(|it| json!({ "conversation_id": it.conversation, "until_ms": it.until_ms }))
             .collect();
-        self.line("notifications", || json!({ "quiet_hours": settings.quiet, "mutes": mutes })).await?;
+        let chosen = settings.preferences.value();
+        let notifications = json!({
+            "quiet_hours": settings.quiet, "time_zone": chosen.time_zone, "mutes": mutes,
+            "previews": chosen.previews.unwrap_or(true),
+        });
+        self.line("notifications", || &notifications).await?;
+        self.push_attempts().await?;
         let Answer::Schedule(all) = self.ask(Call::Schedule { user, conversation: None }).await? else {
             return Err(unexpected());
         };

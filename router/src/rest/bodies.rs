@@ -32,6 +32,8 @@ pub struct NewMessage {
     #[serde(default)]
     attachments: Vec<FileAttachment>,
     #[serde(default)]
+    placeholders: Vec<Option<String>>,
+    #[serde(default)]
     mentions: Vec<UserId>,
     #[serde(default)]
     mentions_all: bool,
@@ -171,6 +173,7 @@ impl NewMessage {
             algorithm,
             reply_to,
             attachments,
+            placeholders,
             mentions,
             mentions_all,
             forwarded_from,
@@ -191,6 +194,7 @@ impl NewMessage {
             algorithm,
             reply_to,
             attachments,
+            placeholders,
             mentions,
             mentions_all,
             forwarded_from,

@@ -6,7 +6,7 @@ use axum::{
     http::{HeaderMap, header, request::Parts},
 };
 use sha2::{Digest, Sha256};
-use tertulia_runtime::config::{Access, Resource, Scope};
+use tertulia_runtime::config::{Access, PushConfig, Resource, Scope};
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     Trace,
@@ -71,6 +71,10 @@ impl AsUser {
             self.api.sign_ins.forget(self.id());
         }
         reply
+    }
+
+    pub fn push_config(&self) -> &PushConfig {
+        &self.api.shared.push
     }
 
     pub fn device_owners(&self) -> Option<&DeviceOwners> {

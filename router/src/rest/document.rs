@@ -134,6 +134,7 @@ pub fn routes() -> (axum::Router<Api>, openapi::OpenApi) {
         .routes(routes!(devices::remove_device))
         .routes(routes!(devices::get_notifications))
         .routes(routes!(devices::set_quiet_hours))
+        .routes(routes!(devices::set_previews))
         .routes(routes!(devices::mute, devices::unmute))
         .routes(routes!(key_devices::put_key_device, key_devices::remove_key_device))
         .routes(routes!(key_devices::list_key_devices))

@@ -173,6 +173,7 @@ pub fn message() -> OneOf {
             optional(reference::<EventId>(), "The event that this replies to. The server does not check it."),
         )
         .property("thread", optional(reference::<EventId>(), "The first message of the thread. Ignored in an edit."))
+        .property("placeholders", placeholders())
         .property("mentions", mentions())
         .property("mentions_all", all)
         .property("silent", silent)
@@ -318,6 +319,14 @@ pub fn attachment_index() -> ObjectBuilder {
 pub fn ticket() -> ObjectBuilder {
     or_null(line(limits::ATTACHMENT_RECEIPT_BYTES), Type::String)
         .description(Some("Returned with the upload URL. Not needed for a completed file."))
+}
+
+fn placeholders() -> ArrayBuilder {
+    let placeholder = or_null(text(limits::PLACEHOLDER_BYTES), Type::String).pattern(Some("^[A-Za-z0-9+/=]+$"));
+    list_or_null(ArrayBuilder::new())
+        .items(placeholder)
+        .max_items(Some(limits::ATTACHMENTS_MAX))
+        .description(Some("A base64 ThumbHash or null for each attachment, to show while it loads."))
 }
 
 pub fn attachments() -> ArrayBuilder {

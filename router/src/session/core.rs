@@ -24,7 +24,7 @@ use std::{
 };
 
 use tertulia_cluster_client::{Routes, StoredExternalIds};
-use tertulia_runtime::telemetry::traces::Traces;
+use tertulia_runtime::{config::PushConfig, telemetry::traces::Traces};
 use tertulia_shard_map::{SessionId, SlotCount, UserId};
 use tertulia_wire::{
     SignIn, Trace,
@@ -80,6 +80,8 @@ pub struct Shared {
     pub attachments: Option<Attachments>,
     /// `None` if devices are not registered.
     pub device_owners: Option<DeviceOwners>,
+    /// For the providers that a device may name.
+    pub push: PushConfig,
     pub moderation: Screener,
     pub stored_texts: Arc<StoredExternalIds>,
     /// Only for the cluster's level.

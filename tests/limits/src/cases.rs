@@ -113,6 +113,7 @@ pub const CASES: &[Case] = cases! {
         "attachments.0.name": ATTACHMENT_NAME_BYTES, Text;
         "attachments.0.content_type": CONTENT_TYPE_BYTES, Prefixed("image/");
         "attachments.0.receipt": ATTACHMENT_RECEIPT_BYTES, Text;
+        "placeholders.0": PLACEHOLDER_BYTES, Text;
         "mentions": MENTIONS_MAX, Users;
         "custom": CUSTOM_BYTES, Custom;
         "custom": CUSTOM_DEPTH_MAX, Nested;

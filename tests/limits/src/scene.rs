@@ -138,6 +138,7 @@ impl Scene {
                 let file = json!({ "key": "k", "name": "a.png", "content_type": "image/png", "size_bytes": 1 });
                 request.with("attachments", json!([file]))
             }
+            ["placeholders", ..] => request.with("placeholders", json!([null])),
             ["change", "invite", ..] => {
                 request.with("change.invite", json!({ "code": text(32), "expires_at_ms": days_ahead_ms(1) }))
             }

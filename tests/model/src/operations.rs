@@ -117,7 +117,7 @@ const LEFT_OUT: &[(&str, &[&str])] = &[
     ),
     (
         "they change only which notifications are sent, and the model has none",
-        &["DELETE /v1/devices/{device_id}", "PUT /v1/notifications/quiet-hours"],
+        &["DELETE /v1/devices/{device_id}", "PUT /v1/notifications/quiet-hours", "PUT /v1/notifications/previews"],
     ),
     (
         "keys are opaque to the server and belong to no conversation; `safety::personal::canary` erases them",

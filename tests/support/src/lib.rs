@@ -10,6 +10,7 @@
 //! Deliberately absent: anything that reaches into a process. Tests see what clients, operators and the database see.
 
 pub mod actor;
+pub mod apns;
 pub mod app;
 mod balancer;
 pub mod bindings;
@@ -21,6 +22,7 @@ mod config;
 mod datagrams;
 pub mod device;
 mod disks;
+pub mod expo;
 pub mod fcm;
 mod folder;
 mod gate;
@@ -38,6 +40,7 @@ pub mod terminal;
 mod wait;
 mod watchdog;
 
+pub use apns::FakeApns;
 pub use balancer::{Balancer, Balancing};
 pub use client::Client;
 pub use cluster::{Builder, Cluster, Inherited, Login, SLOTS};
@@ -45,6 +48,7 @@ pub use collector::Collector;
 pub use datagrams::{HeldBack, HoldBack};
 pub use device::Device;
 pub use disks::Disks;
+pub use expo::FakeExpo;
 pub use fcm::FakeFcm;
 pub use folder::GuardedFolder;
 pub use gate::{Gate, Way};

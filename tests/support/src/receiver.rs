@@ -40,6 +40,8 @@ pub enum Answer {
     Redirect,
     /// 410
     Gone,
+    /// 410, with the body by which a push webhook retires a device.
+    InvalidToken,
     /// None.
     Hang,
     /// 503, with so much in `Retry-After`.
@@ -189,6 +191,7 @@ async fn receive(State(shared): State<Arc<Shared>>, headers: HeaderMap, body: By
         Answer::Fail => (StatusCode::INTERNAL_SERVER_ERROR, "an error page").into_response(),
         Answer::Redirect => (StatusCode::TEMPORARY_REDIRECT, [(header::LOCATION, "/hooks")]).into_response(),
         Answer::Gone => StatusCode::GONE.into_response(),
+        Answer::InvalidToken => (StatusCode::GONE, r#"{"error": "invalid_token"}"#).into_response(),
         Answer::Later(wait) => {
             (StatusCode::SERVICE_UNAVAILABLE, [(header::RETRY_AFTER, wait.as_secs().to_string())]).into_response()
         }
@@ -226,8 +229,8 @@ fn verify(key: &hmac::Key, headers: &HeaderMap, body: &[u8]) -> Result<(String, 
     }
     let body: Value = serde_json::from_slice(body).map_err(|error| error.to_string())?;
     let fields: Vec<&str> = body.as_object().into_iter().flatten().map(|(name, _)| name.as_str()).collect();
-    let is_known =
-        serde_json::from_value::<WebhookEvent>(body["type"].clone()).is_ok() || body["type"] == "message.check";
+    let is_known = serde_json::from_value::<WebhookEvent>(body["type"].clone()).is_ok()
+        || matches!(body["type"].as_str(), Some("message.check" | "push.send"));
     if fields.len() != 3 || !is_known || !body["timestamp"].is_i64() || !body["data"].is_object() {
         return Err(format!("expected a known type, a time and data, not {fields:?}"));
     }

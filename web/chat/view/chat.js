@@ -47,7 +47,7 @@ export class ChatView {
     addEventListener("hashchange", () => this.#render(), { signal });
     addEventListener("online", () => client.online(), { signal });
     addEventListener("offline", () => client.offline(), { signal });
-    addEventListener("pagehide", () => client.background(), { signal });
+    addEventListener("pagehide", () => client.background({ timeoutMs: 0 }), { signal });
     addEventListener("pageshow", () => client.online(), { signal });
     addEventListener("keydown", (event) => this.#key(event), { signal });
     // A file that is dropped beside the conversation must not replace the page.

@@ -2,7 +2,8 @@
 
 use std::time::{Duration, SystemTime};
 
-use reqwest::{RequestBuilder, Response, StatusCode, header::RETRY_AFTER};
+use reqwest::{Client, ClientBuilder, RequestBuilder, Response, StatusCode, header::RETRY_AFTER, redirect};
+use serde_json::Value;
 
 use super::{PushOutcome, webpush::is_refused};
 
@@ -12,6 +13,10 @@ const ANSWER_BYTES_MAX: usize = 64 * 1024;
 pub(super) const TOO_MANY_WAIT: Duration = Duration::from_secs(60);
 /// A service that asks for more is asked again all the same.
 const RETRY_AFTER_MAX: Duration = Duration::from_secs(3600);
+/// Over HTTP/2 one connection serves all requests, so one that died silently must be noticed.
+const PING_INTERVAL: Duration = Duration::from_secs(60);
+const PING_TIMEOUT: Duration = Duration::from_secs(5);
+const CODE_BYTES_MAX: usize = 40;
 
 /// What came back, whole.
 pub(super) struct Answer {
@@ -19,6 +24,30 @@ pub(super) struct Answer {
     /// The delay that the service requests before a retry.
     pub retry_after: Option<Duration>,
     pub body: Vec<u8>,
+}
+
+impl Answer {
+    /// Null if the body is not JSON.
+    pub fn json(&self) -> Value {
+        serde_json::from_slice(&self.body).unwrap_or_default()
+    }
+}
+
+/// A service's error code. Anything else may quote a token or a message, and is replaced.
+pub(super) fn code(value: &Value) -> &str {
+    let is_part = |byte: u8| byte.is_ascii_alphabetic() || byte == b'_';
+    let code = value.as_str().filter(|it| (1..=CODE_BYTES_MAX).contains(&it.len()) && it.bytes().all(is_part));
+    code.unwrap_or("without a code")
+}
+
+/// Follows no redirect, which would take credentials and messages elsewhere.
+pub(super) fn client(timeout: Duration) -> ClientBuilder {
+    Client::builder()
+        .redirect(redirect::Policy::none())
+        .timeout(timeout)
+        .http2_keep_alive_interval(PING_INTERVAL)
+        .http2_keep_alive_timeout(PING_TIMEOUT)
+        .user_agent(concat!("tertulia/", env!("CARGO_PKG_VERSION")))
 }
 
 /// No whole answer. No variant has the error below it: that quotes addresses.
@@ -58,12 +87,16 @@ impl From<Broken> for PushOutcome {
 }
 
 pub(super) async fn exchange(request: RequestBuilder) -> Result<Answer, Broken> {
+    exchange_up_to(request, ANSWER_BYTES_MAX).await
+}
+
+pub(super) async fn exchange_up_to(request: RequestBuilder, bytes_max: usize) -> Result<Answer, Broken> {
     let mut response = request.send().await?;
     let status = response.status();
     let retry_after = retry_after(&response);
     let mut body = Vec::new();
     while let Some(chunk) = response.chunk().await? {
-        if body.len() + chunk.len() > ANSWER_BYTES_MAX {
+        if body.len() + chunk.len() > bytes_max {
             return Err(Broken::TooLong);
         }
         body.extend_from_slice(&chunk);

@@ -4,16 +4,30 @@
 //!
 //! Deliberately absent: whom to notify, and when. The mailbox decides that.
 
+mod apns;
 pub mod body;
 mod data;
 pub(crate) mod exchange;
+mod expo;
 pub mod fcm;
+pub mod receipts;
+mod services;
+mod webhook;
 pub mod webpush;
 
-use std::{fmt, time::Duration};
+pub use services::Services;
+
+use std::{
+    fmt,
+    time::{Duration, SystemTime, UNIX_EPOCH},
+};
 
 use reqwest::Url;
 use tertulia_shard_map::{ConversationId, EventId, Seq};
+use tertulia_wire::cluster::PushProvider;
+
+/// How long a service keeps a push for an offline device.
+const KEPT: Duration = Duration::from_secs(86_400);
 
 /// What a device runs, by which the services shape a notification.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
@@ -21,6 +35,25 @@ pub enum Platform {
     Ios,
     Android,
     Web,
+}
+
+impl Platform {
+    const fn as_str(self) -> &'static str {
+        match self {
+            Self::Ios => "ios",
+            Self::Android => "android",
+            Self::Web => "web",
+        }
+    }
+}
+
+/// The service and credentials that a device's registration names.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Route {
+    pub provider: Option<PushProvider>,
+    pub app: Option<String>,
+    /// Whether the token is from the development environment of APNs.
+    pub sandbox: bool,
 }
 
 /// One device to be notified.
@@ -31,6 +64,20 @@ pub struct Target {
     pub platform: Platform,
     /// The push token. Anyone who has it can send to the device.
     pub token: String,
+    pub route: Route,
+}
+
+impl Target {
+    /// If the registration names none: Web Push for a browser's subscription, which is JSON, and otherwise FCM.
+    pub fn provider(&self) -> PushProvider {
+        let is_subscription = self.platform == Platform::Web && self.token.trim_start().starts_with('{');
+        self.route.provider.unwrap_or(if is_subscription { PushProvider::WebPush } else { PushProvider::Fcm })
+    }
+
+    /// Apps that name none were written for the payloads of 0.2.0, and keep getting those.
+    const fn names_provider(&self) -> bool {
+        self.route.provider.is_some()
+    }
 }
 
 impl fmt::Debug for Target {
@@ -54,6 +101,25 @@ pub struct Notification {
     /// The number on the app's icon: all unread messages of the user.
     pub badge: u64,
     pub is_direct: bool,
+    /// The recipient's id, as clients know it.
+    pub user: String,
+    /// The event as JSON. It is left out where it does not fit.
+    pub carried: Option<String>,
+    /// An operator's test, which opens no conversation and leaves the badge alone.
+    pub is_test: bool,
+    /// The time until the message disappears. No service keeps it longer.
+    pub expires_in: Option<Duration>,
+}
+
+impl Notification {
+    fn icon_badge(&self) -> Option<i32> {
+        (!self.is_test).then(|| badge_i32(self.badge))
+    }
+}
+
+/// The services' counts are signed and have 32 bits.
+fn badge_i32(badge: u64) -> i32 {
+    i32::try_from(badge).unwrap_or(i32::MAX)
 }
 
 impl fmt::Debug for Notification {
@@ -67,11 +133,46 @@ impl fmt::Debug for Notification {
     }
 }
 
+/// A silent push that asks the app to remove notifications.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Withdrawal {
+    pub user: String,
+    pub conversation: ConversationId,
+    pub badge: u64,
+    pub what: Withdrawn,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Withdrawn {
+    /// Messages that were read.
+    UpTo(Seq),
+    /// A message that was deleted.
+    Event(EventId),
+}
+
+#[derive(Debug, Clone, Copy)]
+pub enum Push<'a> {
+    Show(&'a Notification),
+    Withdraw(&'a Withdrawal),
+}
+
+impl Push<'_> {
+    /// How long a service may keep it for an offline device.
+    fn ttl_s(self) -> u64 {
+        match self {
+            Self::Show(it) => it.expires_in.unwrap_or(KEPT).min(KEPT).as_secs(),
+            Self::Withdraw(_) => KEPT.as_secs(),
+        }
+    }
+}
+
 /// The result of sending one notification to one device.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PushOutcome {
     /// The service has it. Whether the device shows it is not known.
     Sent,
+    /// Expo has it, and will have a receipt under this id.
+    Ticket(String),
     /// The service will never take this token again.
     InvalidToken,
     /// Retry later, and not before `after` if the service set it. It may also have been delivered, because a response
@@ -81,8 +182,27 @@ pub enum PushOutcome {
     Busy,
     /// Rejected permanently.
     Rejected { why: String },
-    /// So it will, by the service of the device's own browser: nobody here can mend that.
+    /// Rejected permanently, for a reason that a user's registration can cause. It leaves no dead letter.
     Refused { why: String },
+}
+
+impl PushOutcome {
+    /// The label in metrics.
+    pub const fn as_str(&self) -> &'static str {
+        match self {
+            Self::Sent => "sent",
+            Self::Ticket(_) => "ticket",
+            Self::InvalidToken => "invalid_token",
+            Self::Retry { .. } => "again",
+            Self::Busy => "busy",
+            Self::Rejected { .. } => "rejected",
+            Self::Refused { .. } => "refused",
+        }
+    }
+}
+
+fn unix_time(time: SystemTime) -> Duration {
+    time.duration_since(UNIX_EPOCH).unwrap_or_default()
 }
 
 /// Plain `http` is for tests, whose services are on this machine.
@@ -102,7 +222,12 @@ mod tests {
 
     #[test]
     fn debug_shows_neither_tokens_nor_text() {
-        let target = Target { device: "phone".to_owned(), platform: Platform::Ios, token: "secret".to_owned() };
+        let target = Target {
+            device: "phone".to_owned(),
+            platform: Platform::Ios,
+            token: "secret".to_owned(),
+            route: Route::default(),
+        };
         let notification = Notification {
             conversation: ConversationId::from_u128(1),
             event: EventId::from_u128(2),
@@ -112,6 +237,10 @@ mod tests {
             image: Some("secret".to_owned()),
             badge: 4,
             is_direct: true,
+            user: "bea".to_owned(),
+            carried: Some("secret".to_owned()),
+            is_test: false,
+            expires_in: None,
         };
         let shown = format!("{target:?} {notification:?}");
         assert!(shown.contains("phone") && !shown.contains("secret"), "{shown}");

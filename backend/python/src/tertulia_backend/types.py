@@ -48,6 +48,7 @@ class Event(_Event, total=False):
     key_version: str
     algorithm: str
     attachments: list[Attachment]
+    placeholders: list[str | None]
     mentions: list[str]
     mentions_all: bool
     reply_to: str
@@ -121,11 +122,20 @@ class UserReactions(TypedDict):
     emojis: list[str]
 
 
-class Device(TypedDict):
+class _Device(TypedDict):
     device_id: str
     platform: str
     app_version: str
     registered_at: int
+
+
+class Device(_Device, total=False):
+    provider: str
+    app: str
+    sandbox: bool
+    language: str
+    events: bool
+    withdraw: bool
 
 
 class _Profile(TypedDict):

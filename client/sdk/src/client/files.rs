@@ -15,7 +15,7 @@ use tertulia_wire::{
 };
 
 use super::{Client, ClientError};
-use crate::encryption::{KeysRequest, RestError, Server, TRANSFER_LIMIT, now_ms};
+use crate::encryption::{KeysRequest, Progress, RestError, Server, TRANSFER_LIMIT, now_ms};
 
 /// The largest file that is sent or downloaded, with its thumbnail. The cluster's own limit is usually lower.
 pub const FILE_BYTES_MAX: usize = 256 * 1024 * 1024;
@@ -67,7 +67,8 @@ impl MessageFile {
 
 impl Client {
     /// Uploads files, and then sends a message with them like [`send_message`](Self::send_message). In an encrypted
-    /// conversation the server sees only how many files there are and their sizes.
+    /// conversation the server sees only how many files there are and their sizes. Unlike
+    /// [`queue_files`](Self::queue_files), this needs a connection and never stores the files on the device.
     ///
     /// # Errors
     /// If there is no connection, the server refuses a file, or as for [`send`](Self::send). No message is sent then.
@@ -111,15 +112,20 @@ impl Client {
             Some(described) => Some(MessageFile::encrypted(index, described)),
             None => (!is_encrypted_file(attachment)).then(|| MessageFile::plain(index, attachment)),
         };
-        Ok(message.content.attachments.iter().enumerate().filter_map(file).collect())
+        let mut files: Vec<_> = message.content.attachments.iter().enumerate().filter_map(file).collect();
+        self.mark_queued(id, &mut files)?;
+        Ok(files)
     }
 
     /// Downloads one of a message's [`files`](Self::files), or only its thumbnail. An encrypted file is returned only
-    /// if every byte is what its sender encrypted.
+    /// if every byte is what its sender encrypted. A file in the outbox is read from there.
     ///
     /// # Errors
     /// [`ClientError::Tampered`] if it was changed or cut short. Also if there is no such file or no connection.
     pub fn download(&self, id: MessageId, index: usize, part: FilePart) -> Result<Vec<u8>, ClientError> {
+        if let Some(bytes) = self.queued_bytes(id, index, part)? {
+            return Ok(bytes);
+        }
         let (message, keys) = self.with_file_keys(id)?;
         let seq = message.seq.ok_or(ClientError::NotHere("the message is not sent yet"))?;
         let attachment = message.content.attachments.get(index).ok_or(ClientError::NotHere("there is no such file"))?;
@@ -147,6 +153,9 @@ impl Client {
         id: MessageId,
         to: ConversationId,
     ) -> Result<Vec<FileAttachment>, ClientError> {
+        if self.is_uploading(id)? {
+            return Err(ClientError::NotHere("the message's files are not uploaded yet"));
+        }
         let (message, keys) = self.with_file_keys(id)?;
         let forward = |attachment: FileAttachment| match key_of(&keys, &attachment) {
             Some(_) if !self.encrypts(to)? => {
@@ -160,7 +169,12 @@ impl Client {
     }
 
     /// Refuses before anything is uploaded what would be refused afterwards.
-    fn check_files(&self, to: ConversationId, message: &SendMessage, files: &[NewFile]) -> Result<(), ClientError> {
+    pub(super) fn check_files(
+        &self,
+        to: ConversationId,
+        message: &SendMessage,
+        files: &[NewFile],
+    ) -> Result<(), ClientError> {
         let mut trial = SendMessage { temp_id: "trial".into(), ..self.addressed(to, message.clone())? };
         for file in files {
             let thumbnail_bytes = file.thumbnail.as_ref().map_or(0, |it| it.bytes.len());
@@ -172,16 +186,7 @@ impl Client {
                     format!("a file can have at most {FILE_BYTES_MAX} bytes, and a thumbnail {THUMBNAIL_BYTES_MAX}");
                 return Err(ClientError::Refused(ErrorReply::new(ErrorCode::BadRequest, message)));
             }
-            trial.attachments.push(FileAttachment {
-                key: "trial".into(),
-                name: file.name.clone(),
-                content_type: file.content_type.clone(),
-                size_bytes: file.bytes.len() as u64,
-                width: file.width,
-                height: file.height,
-                duration_ms: file.duration_ms,
-                receipt: None,
-            });
+            trial.attachments.push(file.stand_in());
         }
         trial.validate().map(drop).map_err(ClientError::Refused)
     }
@@ -204,7 +209,9 @@ impl Client {
     }
 
     fn upload(&self, name: String, content_type: String, bytes: Vec<u8>) -> Result<FileAttachment, ClientError> {
-        self.transfer(move |server| async move { server.upload(&name, &content_type, bytes).await })
+        self.transfer(move |server| async move {
+            server.upload(&name, &content_type, bytes, Progress::default(), TRANSFER_LIMIT).await
+        })
     }
 
     fn transfer<T, F>(&self, request: impl FnOnce(Server) -> F + Send + 'static) -> Result<T, ClientError>

@@ -6,7 +6,7 @@ use std::{
 };
 
 use tertulia_client_engine::Order;
-use tertulia_client_store::{Content, DecryptState, Draft, MessageId};
+use tertulia_client_store::{Content, DecryptState, Draft, MessageId, NewFile};
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, Seq, UserId};
 use tertulia_wire::{
     ReactionChange,
@@ -33,10 +33,20 @@ impl Client {
         command: Command,
         temp_id: String,
     ) -> Result<(Order, Option<MessageId>), ClientError> {
+        self.say_with(conversation, command, temp_id, Vec::new())
+    }
+
+    pub(super) fn say_with(
+        &self,
+        conversation: ConversationId,
+        command: Command,
+        temp_id: String,
+        files: Vec<NewFile>,
+    ) -> Result<(Order, Option<MessageId>), ClientError> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
         let draft = Draft { conversation, command, encrypts: false };
         let now_ms = i64::try_from(now.as_millis()).unwrap_or(i64::MAX);
-        self.write(|answer| Request::Say { draft: Box::new(draft), temp_id, now_ms, answer })?
+        self.write(|answer| Request::Say { draft: Box::new(draft), files, temp_id, now_ms, answer })?
     }
 
     /// Stores a text message as pending, and sends it as soon as possible.
@@ -108,6 +118,7 @@ impl Client {
         let edit = EditMessage {
             reply_to: content.reply_to,
             attachments: content.attachments,
+            placeholders: self.placeholders(id)?,
             mentions: content.mentions,
             mentions_all: content.mentions_all,
             forwarded_from: content.forwarded_from,
@@ -129,11 +140,14 @@ impl Client {
         if !matches!(message.decrypt_state, DecryptState::NotEncrypted | DecryptState::Decrypted) {
             return Err(ClientError::NotHere("the message cannot be read on this device"));
         }
-        let attachments = self.forwarded_files(id, to)?;
+        let (attachments, placeholders) = (self.forwarded_files(id, to)?, self.placeholders(id)?);
         let Content { text: content, custom, forwarded_from, .. } = message.content;
         let first = ForwardedFrom { sender_id: message.sender, created_at_ms: message.created_at_ms };
         let forwarded_from = forwarded_from.or(Some(first));
-        self.send_message(to, SendMessage { content, attachments, custom, forwarded_from, ..SendMessage::default() })
+        self.send_message(
+            to,
+            SendMessage { content, attachments, placeholders, custom, forwarded_from, ..SendMessage::default() },
+        )
     }
 
     /// Deletes a message permanently, for everyone.
@@ -165,7 +179,7 @@ impl Client {
         self.write(|answer| Request::Retry { order, answer })?
     }
 
-    /// Discards a failed command and its message.
+    /// Discards a failed command and its message, or cancels a message that has files left to upload.
     ///
     /// # Errors
     /// If the database cannot be written.

@@ -3,15 +3,15 @@
 use std::sync::mpsc as reply;
 
 use tertulia_client_engine::{AskFailure, Effect, Input, Order, Reachability, Stage, Ticket};
-use tertulia_client_store::{Draft, MessageId, SaidError};
-use tertulia_shard_map::{ConversationId, Seq};
+use tertulia_client_store::{Draft, MessageId, NewFile, SaidError};
+use tertulia_shard_map::{ConversationId, DeviceId, Seq};
 use tertulia_wire::client::{Command, ErrorCode, ErrorReply, Reply};
 use tokio::{sync::mpsc::UnboundedSender, time::Instant};
 
 use super::{Driver, explain};
 use crate::{
     changes::{ClientEvent, Closed},
-    client::ClientError,
+    client::{ClientError, Upload},
     encryption::KeysRequest,
 };
 
@@ -21,6 +21,7 @@ pub enum Request {
     Tell(Input),
     Say {
         draft: Box<Draft>,
+        files: Vec<NewFile>,
         temp_id: String,
         now_ms: i64,
         answer: reply::SyncSender<Result<(Order, Option<MessageId>), ClientError>>,
@@ -41,6 +42,14 @@ pub enum Request {
     Ask {
         command: Box<Command>,
         answer: reply::SyncSender<Result<Reply, AskFailure>>,
+    },
+    Uploads {
+        order: Order,
+        answer: reply::SyncSender<Result<Vec<Upload>, ClientError>>,
+    },
+    Push {
+        wanted: Option<(DeviceId, serde_json::Value)>,
+        answer: reply::SyncSender<Result<(), ClientError>>,
     },
     Keys(KeysRequest),
     #[cfg(test)]
@@ -92,7 +101,7 @@ impl Driver {
                 }
                 self.step(input, effects);
             }
-            Request::Say { draft, temp_id, now_ms, answer } => {
+            Request::Say { draft, files, temp_id, now_ms, answer } => {
                 if let Err(error) = self.encrypter.saying(&draft, &temp_id, &mut self.store, now_ms) {
                     self.announcer.tell(ClientEvent::StorageFailed { reason: explain(&error) });
                     return drop(answer.send(Err(error.into())));
@@ -100,9 +109,9 @@ impl Driver {
                 let conversation = draft.conversation;
                 let always = self.setup.always_encrypt;
                 let encrypts = self.store.reads().encrypts(conversation).map(|encrypts| encrypts || always);
-                let said = encrypts
-                    .map_err(SaidError::from)
-                    .and_then(|encrypts| self.store.say(Draft { encrypts, ..*draft }, &temp_id, now_ms));
+                let said = encrypts.map_err(SaidError::from).and_then(|encrypts| {
+                    self.store.say_with_files(Draft { encrypts, ..*draft }, &files, &temp_id, now_ms)
+                });
                 match &said {
                     // There is room again.
                     Ok(_) => self.load_soon(),
@@ -155,6 +164,13 @@ impl Driver {
                 self.next_ticket += 1;
                 self.asked.insert(ticket, answer);
                 self.step(Input::Ask { ticket, command: *command }, effects);
+            }
+            Request::Uploads { order, answer } => {
+                let _ = answer.send(self.uploads_of(order).map_err(ClientError::from));
+            }
+            Request::Push { wanted, answer } => {
+                self.registrar.is_idle = false;
+                let _ = answer.send(self.store.want_push(wanted).map_err(ClientError::from));
             }
             Request::Keys(request) => self.encrypter.asked(request, &mut self.store),
             #[cfg(test)]

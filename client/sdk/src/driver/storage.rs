@@ -24,6 +24,7 @@ impl Driver {
     pub(super) fn start_over(&mut self) {
         self.hang_up();
         self.encrypter.begin_again();
+        (self.uploads, self.registrar) = Default::default();
         let streams = std::mem::take(&mut self.setup.live.state().streams);
         self.touched.conversations.extend(streams.into_keys());
         for (_, waiting) in self.asked.drain() {

@@ -37,7 +37,7 @@ use tokio::time::Instant;
 
 pub use asked::{Answer, KeysRequest};
 pub use key_file::{beside, remove_beside};
-pub use rest::{RestError, Server, TRANSFER_LIMIT};
+pub use rest::{Progress, RestError, Server, TRANSFER_LIMIT};
 pub use tasks::Came;
 
 use crate::{changes::Announcer, patience::Patience};
@@ -231,6 +231,11 @@ impl Encrypter {
             Fetch::Underway | Fetch::UnderwayAndDue => Fetch::UnderwayAndDue,
         };
         self.is_due = true;
+    }
+
+    /// The server, if there is a connection.
+    pub fn connected(&self) -> Option<Server> {
+        self.server.clone()
     }
 
     /// The server, if there is a connection and this device is published.

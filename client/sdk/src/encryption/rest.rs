@@ -1,6 +1,7 @@
-//! The HTTP client for a router's `/v1/keys`, and for its files.
+//! The HTTP client for a router's `/v1/keys`, its files and its push devices.
 
 mod files;
+mod progress;
 
 use std::{sync::Arc, time::Duration};
 
@@ -14,10 +15,12 @@ use serde_json::json;
 use tertulia_client_encryption::{
     BackupEntry, ClaimedKey, DeviceAddress, DeviceKeys, DeviceMessage, DeviceUpload, SendResult, WaitingMessage,
 };
-use tertulia_shard_map::{KeyDeviceId, QueuePosition, UserId};
-use tertulia_wire::client::ErrorReply;
+use tertulia_client_engine::SealFailure;
+use tertulia_shard_map::{DeviceId, KeyDeviceId, QueuePosition, UserId};
+use tertulia_wire::client::{ErrorCode, ErrorReply};
 
 pub use files::TRANSFER_LIMIT;
+pub use progress::Progress;
 
 /// The timeout of a request. The server itself gives up after 15 s.
 const REQUEST_LIMIT: Duration = Duration::from_secs(20);
@@ -34,6 +37,22 @@ pub enum RestError {
     NoAnswer(#[source] Option<reqwest::Error>),
     #[error("{}: {}", .0.code.as_str(), .0.message)]
     Refused(ErrorReply),
+}
+
+impl RestError {
+    /// Sorts the failure of a background request by whether to retry it.
+    pub fn into_failure(self) -> SealFailure {
+        match self {
+            // The connection renews a token. And `rate_limited` would pause the whole outbox, for a limit of this route.
+            Self::Refused(error)
+                if error.retryable || matches!(error.code, ErrorCode::Unauthorized | ErrorCode::TokenExpired) =>
+            {
+                SealFailure::Later(ErrorReply { code: ErrorCode::Unavailable, retryable: true, ..error })
+            }
+            Self::Refused(error) => SealFailure::Never(error),
+            error @ Self::NoAnswer(_) => SealFailure::Later(ErrorReply::new(ErrorCode::Unavailable, error.to_string())),
+        }
+    }
 }
 
 impl From<reqwest::Error> for RestError {
@@ -146,6 +165,14 @@ impl Server {
         serde_json::from_slice(&answer).map_err(|_| RestError::NoAnswer(None))
     }
 
+    pub async fn register_device(&self, body: String) -> Result<(), RestError> {
+        self.ask(Method::POST, "devices/register", Some(body)).await.map(|_| ())
+    }
+
+    pub async fn unregister_device(&self, device: DeviceId) -> Result<(), RestError> {
+        self.ask(Method::DELETE, &format!("devices/{device}"), None).await.map(|_| ())
+    }
+
     /// Publishes the device's keys, and returns how many one-time keys the server has.
     pub async fn publish(&self, device: KeyDeviceId, upload: &DeviceUpload) -> Result<usize, RestError> {
         let put: Left = self.read(Method::PUT, &format!("keys/devices/{device}"), Some(text(upload))).await?;
@@ -188,7 +215,7 @@ impl Server {
     pub async fn backup(&self) -> Result<Option<String>, RestError> {
         match self.read::<Header>(Method::GET, "keys/backup", None).await {
             Ok(header) => Ok(Some(header.body)),
-            Err(RestError::Refused(error)) if error.code == tertulia_wire::client::ErrorCode::NotFound => Ok(None),
+            Err(RestError::Refused(error)) if error.code == ErrorCode::NotFound => Ok(None),
             Err(error) => Err(error),
         }
     }
@@ -221,7 +248,7 @@ fn escaped(text: &str) -> String {
 fn refusal(status: StatusCode, body: &[u8]) -> RestError {
     #[derive(Deserialize)]
     struct Problem {
-        code: tertulia_wire::client::ErrorCode,
+        code: ErrorCode,
         #[serde(default)]
         detail: Option<String>,
         #[serde(default)]

@@ -163,7 +163,9 @@ impl Clerk {
                 client.retry(self.order(what)?)?;
             }
             Effect::Withdraw(what) => {
-                client.withdraw(self.order(what)?)?;
+                if !client.withdraw(self.order(what)?)? {
+                    return Err(Failure("this message is already on its way".into()));
+                }
             }
             Effect::Direct(name) => {
                 let user = self.people.user(&name)?;

@@ -47,8 +47,7 @@ pub fn send(account: &AccountArgs, arguments: &SendArgs) -> anyhow::Result<ExitC
     let id = if files.is_empty() {
         client.send_message(conversation, message)
     } else {
-        anyhow::ensure!(session.connect(arguments.wait), "not connected: sending files requires a connection");
-        client.send_files(peer.map_or(conversation, |user| client.direct(user)), message, files)
+        client.queue_files(peer.map_or(conversation, |user| client.direct(user)), message, files)
     };
     let id = match id {
         Ok(id) => id,
@@ -56,8 +55,7 @@ pub fn send(account: &AccountArgs, arguments: &SendArgs) -> anyhow::Result<ExitC
         Err(error) => return Err(error.into()),
     };
     client.set_stage(Stage::Foreground);
-    let limit = Instant::now() + Duration::from_secs(arguments.wait.timeout);
-    let message = wait(&session, id, changes, limit)?;
+    let message = wait(&session, id, changes, Duration::from_secs(arguments.wait.timeout))?;
     let is_json = arguments.output.json;
     if is_json {
         print_json(&EventLine::of(&message, client.user(), session.names.of(message.sender)))?;
@@ -88,14 +86,19 @@ pub fn send(account: &AccountArgs, arguments: &SendArgs) -> anyhow::Result<ExitC
     Ok(code)
 }
 
-/// Until the server has it or has refused it, or until then.
+/// Waits until the server has the message or has refused it. The timeout starts again whenever an upload advances.
 fn wait(
     session: &ScriptSession,
     id: MessageId,
     mut changes: tertulia_client::Changes,
-    limit: Instant,
+    timeout: Duration,
 ) -> anyhow::Result<Message> {
+    let (mut limit, mut most_bytes) = (Instant::now() + timeout, 0);
     loop {
+        let sent_bytes: u64 = session.client().uploads(id)?.iter().map(|it| it.sent_bytes).sum();
+        if sent_bytes > most_bytes {
+            (limit, most_bytes) = (Instant::now() + timeout, sent_bytes);
+        }
         let message = session.client().message(id).map_err(|error| anyhow::anyhow!(explain(&error)))?;
         let message = message.context("the message is gone: its conversation was cleared or deleted")?;
         if message.status != MessageStatus::Pending || Instant::now() >= limit {

@@ -1,15 +1,18 @@
-export class Client {
+/** @typedef {import("../model/conversation.js").Conversation} Conversation */
+/** @typedef {import("../protocol.js").Content} Content */
+/** @typedef {import("../protocol.js").Event} Event */
+/** @typedef {import("../protocol.js").Profile} Profile */
+/** @typedef {import("./options.js").ClientOptions} ClientOptions */
+/** @typedef {import("./outbox.js").Outgoing} Outgoing */
+/** Events that stay in memory of a conversation that nobody looks at. */
+export const IDLE_EVENTS_MAX: 200;
+export class Client extends ClientBase {
     /**
      * A client with what its storage has; not connected yet. Rejects with a `StorageError` where the outbox cannot be read.
      * @param {ClientOptions} options
+     * @returns {Promise<Client>}
      */
     static open(options: ClientOptions): Promise<Client>;
-    /**
-     * Use `Client.open`.
-     * @param {Core} core
-     * @private
-     */
-    private constructor();
     /** Who is online: `presence.of(userId)`. */
     presence: import("./presence.js").Presence;
     /** Whom this user has blocked: `blocks.has(userId)`. */
@@ -22,53 +25,27 @@ export class Client {
     threads: import("./threads.js").Threads;
     /** Messages that the server sends later. */
     schedule: Schedule;
-    /** Search on the server. */
+    /** Search on the server, and on the device. */
     search: Search;
     /** What the cluster offers: `features.opensDirect`, `.createsGroups`, `.hasAppRules`. */
     features: import("./features.js").Features;
     signals: Signals;
     /** Messages that are still being written: `streams.in(conversation)`, `streams.write(conversation, chunks)`. */
     streams: import("./streams.js").Streams;
-    get user(): import("../protocol.js").Profile;
-    get userId(): string;
-    /** `offline`, `connecting` or `online`. */
-    get state(): import("./connection.js").ConnectionState;
-    /** Why it does not try again by itself, as the event `stopped` said; else `null`. */
-    get stoppedBy(): string | null;
-    /** Milliseconds until the next attempt to connect; `null` where none is waited for. */
-    get retryInMs(): number | null;
-    /** Grows with every change: a snapshot for React's `useSyncExternalStore`. */
-    get version(): number;
+    /** @type {import("../files/files.js").ClientFiles | undefined} the files of messages, with the option `files` */
+    files: import("../files/files.js").ClientFiles | undefined;
+    /** @type {Omit<import("../push/push.js").Push, "wipe"> | undefined} notifications, with the option `push` */
+    push: Omit<import("../push/push.js").Push, "wipe"> | undefined;
     /**
-     * Returns what ends it.
-     * @template {keyof ClientEvents} Name
-     * @param {Name} name
-     * @param {(...values: ClientEvents[Name]) => void} listener
-     * @returns {() => void}
+     * Calls the REST API as this user, and renews the token if it is refused. Rejects with a `CommandError`.
+     * @param {string} method
+     * @param {string} path such as `/v1/devices`
+     * @param {object} [body]
+     * @param {{ signal?: import("./rest.js").Cancellation }} [options]
      */
-    on<Name extends keyof ClientEvents>(name: Name, listener: (...values: ClientEvents[Name]) => void): () => void;
-    /** Connects, and stays connected until `stop`. */
-    start(): void;
-    /** Resolves once everything is kept. */
-    stop(): Promise<void>;
-    /** The network is there, or the app is in front again: connects now, or finds out whether the link still lives. */
-    online(): void;
-    /** The network is said to be gone. Not believed: it finds out. */
-    offline(): void;
-    /** The app goes out of sight: everything is kept and the connection ended, until `online`. Resolves once it is kept. */
-    background(): Promise<void>;
-    /** Asks whether the link still lives; a dead one is noticed within seconds. */
-    probe(): void;
-    /**
-     * The user's sessions, this one first.
-     * @returns {Promise<import("../protocol.js").Session[]>}
-     */
-    sessions(): Promise<import("../protocol.js").Session[]>;
-    /**
-     * Signs out a scope or a listed session, and stops if that includes this client.
-     * @param {import("../protocol.js").SignOut} which
-     */
-    signOut(which?: import("../protocol.js").SignOut): Promise<void>;
+    rest(method: string, path: string, body?: object, { signal }?: {
+        signal?: import("./rest.js").Cancellation;
+    }): Promise<any>;
     /**
      * Reports a message, a user or a conversation to the app's moderators. Resolves with the report's id.
      * @param {import("../protocol.js").ReportTarget} target
@@ -96,8 +73,9 @@ export class Client {
      * What a conversation looks like, with what waits in the outbox as if it had happened already.
      * @param {Conversation} conversation
      * @param {(ms: number) => number} [dayOf] a number that is the same for times of one day; of UTC if left out
+     * @param {number | null} [unreadFromNo] the `message_no` after which the unread line goes; as `show` set it if left out
      */
-    timeline(conversation: Conversation, dayOf?: (ms: number) => number): import("../model/timeline.js").TimelineItem[];
+    timeline(conversation: Conversation, dayOf?: (ms: number) => number, unreadFromNo?: number | null): import("../model/timeline.js").TimelineItem[];
     /**
      * The same for events that the app has fetched: a thread, pinned messages, the context of a search hit.
      * @param {Conversation} conversation
@@ -109,20 +87,24 @@ export class Client {
         dayOf?: (ms: number) => number;
     }): import("../model/timeline.js").TimelineItem[];
     /** The newest message or line, sent or not, as an item of the timeline. */
-    preview(conversation: Conversation): import("../model/timeline.js").LineItem | import("../model/timeline.js").ChangeItem | import("../model/timeline.js").MessageItem | null;
+    preview(conversation: Conversation): import("../model/timeline.js").MessageItem | import("../model/timeline.js").LineItem | import("../model/timeline.js").ChangeItem | null;
     /** The server's sum until all rows are here; from then on it is kept here. */
     get unreadTotal(): number;
     /** Unread messages without muted conversations, and without those that were deleted or have expired. */
     get badge(): number;
     /** The name of a user; `undefined` while it is not known: `change` tells when it is. */
     nameOf(userId: string | number): string | undefined;
+    /** A user's name and avatar, also offline. It is the same object until they change. */
+    profileOf(userId: string | number): import("../protocol.js").Profile | undefined;
     /** A user's name that was come by in another way. */
-    met({ user_id: userId, name }: Profile): void;
+    met(profile: Profile): void;
     /** The conversation on screen; `null` for none. What is missing of it is fetched, and kept current. */
     show(conversation: Conversation | null): void;
     get shown(): import("../model/conversation.js").Conversation | null;
     /** With `previews`: fetches all settings of a conversation that is not shown, and keeps them current. */
     watchSettings(conversation: Conversation): void;
+    /** Fetches `conversation.members` of a group that is not shown. */
+    loadMembers(conversation: Conversation): Promise<void>;
     /** Marks the shown conversation as read: up to and including `message`, or all of it that is held. */
     markRead(message?: Event | undefined): void;
     /**
@@ -134,12 +116,27 @@ export class Client {
         limit?: number;
     }): Promise<void>;
     /**
+     * Loads older pages until an event is held, such as a search hit or a quoted message. Resolves with it, or with `null`
+     * if it cannot be had or is more than 2,000 events back.
      * @param {Conversation} conversation
-     * @param {string | Content} content a text, or all fields of a message
+     * @param {{ seq: number } | { id: string }} wanted
+     */
+    loadUntil(conversation: Conversation, wanted: {
+        seq: number;
+    } | {
+        id: string;
+    }): Promise<import("../protocol.js").Event | null>;
+    /** Up to 25 events on each side of one, for `excerpt`: from the server, or else from SQLite. */
+    around(conversation: Conversation, seq: number): Promise<import("../protocol.js").Event[]>;
+    /**
+     * @param {Conversation} conversation
+     * @param {string | (Content & { files?: import("../files/types.js").NewFile[] })} content a text, or all fields of a message
      * @param {{ tempId?: string, ifLastMessageNo?: number }} [options] `tempId` where it must be known before: see `newTempId`.
      *   With `ifLastMessageNo` it fails with `conflict` if somebody has written since that message
      */
-    send(conversation: Conversation, content: string | Content, options?: {
+    send(conversation: Conversation, content: string | (Content & {
+        files?: import("../files/types.js").NewFile[];
+    }), options?: {
         tempId?: string;
         ifLastMessageNo?: number;
     }): Promise<import("./outbox.js").Outgoing>;
@@ -190,7 +187,7 @@ export class Client {
     clear(conversation: Conversation): Promise<void>;
     /** What has failed is tried again, as something new. */
     retry(item: Outgoing): Promise<import("./outbox.js").Outgoing>;
-    /** What has failed is forgotten. A group that was not made, or not joined, takes with it what was to be said there. */
+    /** Forgets what has failed, or cancels an upload. A group that was not made, or not joined, takes with it what was to be said there. */
     discard(item: Outgoing): void;
     /** A new `temp_id`: for what is encrypted with it before it is sent. */
     newTempId(): string;
@@ -219,21 +216,15 @@ export class Client {
         }[];
         has_more: boolean;
     }>;
-    /**
-     * Any command of docs/reference/protocol.md that makes no event. Resolves with the reply's data.
-     * @param {string} type
-     * @param {object} [data]
-     */
-    request(type: string, data?: object): Promise<any>;
     #private;
 }
 export type Conversation = import("../model/conversation.js").Conversation;
 export type Content = import("../protocol.js").Content;
 export type Event = import("../protocol.js").Event;
 export type Profile = import("../protocol.js").Profile;
-export type ClientEvents = import("./options.js").ClientEvents;
 export type ClientOptions = import("./options.js").ClientOptions;
 export type Outgoing = import("./outbox.js").Outgoing;
+import { ClientBase } from "./client-base.js";
 import { Schedule } from "./schedule.js";
 import { Search } from "./search.js";
 import { Signals } from "./signals.js";

@@ -13,8 +13,10 @@ export class Core {
     inbox: Inbox;
     /** @type {Intake} */
     intake: Intake;
-    /** @type {Cache | null} */
-    cache: Cache | null;
+    /** @type {Cache | import("../sqlite/cache.js").SqliteCache | null} */
+    cache: Cache | import("../sqlite/cache.js").SqliteCache | null;
+    /** @type {import("../sqlite/archive.js").Archive | undefined} stored events that are not in memory */
+    archive: import("../sqlite/archive.js").Archive | undefined;
     /** @type {Conversation | null} on screen */
     shown: Conversation | null;
     /** Grows with every change. */
@@ -23,19 +25,32 @@ export class Core {
     stoppedBy: string | null;
     /** @type {import("./options.js").EncryptionHook | undefined} */
     encryption: import("./options.js").EncryptionHook | undefined;
+    /** @type {import("../files/files.js").Files | undefined} */
+    files: import("../files/files.js").Files | undefined;
+    /** @type {import("../push/push.js").Push | undefined} */
+    push: import("../push/push.js").Push | undefined;
+    /** The cluster's, as the last welcome said. */
+    level: number;
     /** @type {Streams} */
     streams: Streams;
+    /** @type {Background} */
+    background: Background;
+    isWiped: boolean;
     random: import("../environment.js").FillRandom;
+    stores: Store[];
     features: Features;
     connection: Connection;
     conversations: Conversations;
     outbox: Outbox;
+    store: Store;
+    rest: Rest;
     disappearing: Disappearing;
     keeper: Keeper;
     settings: SettingsLoader;
     threads: Threads;
     names: Names;
     marker: Marker;
+    members: Members;
     /** Who is online: `presence.of(userId)`. */
     presence: Presence;
     /** Whom this user has blocked: `blocks.has(userId)`. */
@@ -59,10 +74,12 @@ export class Core {
     list(): import("../model/conversation.js").Conversation[];
     /**
      * @param {Conversation} conversation
-     * @param {import("../protocol.js").Content} content
+     * @param {import("../protocol.js").Content & { files?: import("../files/types.js").NewFile[] }} message
      * @param {{ tempId?: string, ifLastMessageNo?: number }} options
      */
-    send(conversation: Conversation, content: import("../protocol.js").Content, { tempId, ifLastMessageNo }: {
+    send(conversation: Conversation, message: import("../protocol.js").Content & {
+        files?: import("../files/types.js").NewFile[];
+    }, { tempId, ifLastMessageNo }: {
         tempId?: string;
         ifLastMessageNo?: number;
     }): Promise<import("./outbox.js").Outgoing>;
@@ -79,8 +96,9 @@ export class Core {
      * @param {object} data
      * @param {string} [tempId]
      * @param {Event} [message] the one that it is about
+     * @param {import("../files/types.js").Upload[]} [uploads]
      */
-    add(conversation: Conversation, type: string, data: object, tempId?: string, message?: Event): Promise<import("./outbox.js").Outgoing>;
+    add(conversation: Conversation, type: string, data: object, tempId?: string, message?: Event, uploads?: import("../files/types.js").Upload[]): Promise<import("./outbox.js").Outgoing>;
     /** Something of it is in the outbox now. */
     begin(conversation: Conversation): void;
     learnUser(user: Profile): void;
@@ -97,16 +115,20 @@ import { Inbox } from "./inbox.js";
 import { Intake } from "./intake.js";
 import { Cache } from "../storage/cache.js";
 import { Streams } from "./streams.js";
+import { Background } from "./background.js";
+import { Store } from "../storage/store.js";
 import { Features } from "./features.js";
 import { Connection } from "./connection.js";
 import { Conversations } from "./conversations.js";
 import { Outbox } from "./outbox.js";
+import { Rest } from "./rest.js";
 import { Disappearing } from "./disappearing.js";
 import { Keeper } from "./keeper.js";
 import { SettingsLoader } from "./settings.js";
 import { Threads } from "./threads.js";
 import { Names } from "./names.js";
 import { Marker } from "./marker.js";
+import { Members } from "./members.js";
 import { Presence } from "./presence.js";
 import { Blocks } from "./blocks.js";
 import { Typing } from "./typing.js";

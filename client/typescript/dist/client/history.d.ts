@@ -3,10 +3,31 @@ export class History {
     constructor(parts: HistoryParts);
     /** A screenful for a conversation that is shown. */
     fill(conversation: Conversation): void;
-    /** The newest events of the conversations at the top of the list. */
-    preview(conversations: Conversation[]): void;
-    /** The page before the oldest event held. */
-    loadOlder(conversation: Conversation, limit?: number): Promise<void>;
+    /** The newest events of conversations: at once for the top of the list, then one by one. */
+    preview(conversations: Conversation[]): Promise<void>;
+    /** The page before the oldest event held. While one is under way, it waits for that. */
+    loadOlder(conversation: Conversation, limit?: number): Promise<void> | undefined;
+    /**
+     * @param {Conversation} conversation
+     * @param {{ seq?: number, id?: string }} wanted
+     */
+    loadUntil(conversation: Conversation, { seq, id }: {
+        seq?: number;
+        id?: string;
+    }): Promise<import("../protocol.js").Event | null>;
+    /** @returns {Promise<Event[]>} */
+    around(conversation: Conversation, seq: number): Promise<Event[]>;
+    /**
+     * A page from the server, which is shorter on a slow network.
+     * @param {Conversation} conversation
+     * @param {{ before_seq?: number, after_seq?: number, limit: number }} range
+     * @returns {Promise<import("../protocol.js").HistoryPage>}
+     */
+    request(conversation: Conversation, range: {
+        before_seq?: number;
+        after_seq?: number;
+        limit: number;
+    }): Promise<import("../protocol.js").HistoryPage>;
     /** Fills the hole between what is held and what is known to be there, in order. */
     repair(conversation: Conversation): Promise<void>;
     #private;
@@ -24,6 +45,7 @@ export type HistoryParts = {
      */
     arrived: (conversation: Conversation, events: Event[]) => void;
     changed: () => void;
+    archive?: import("../sqlite/archive.js").Archive | undefined;
     /**
      * whether somebody looks at it
      */

@@ -5,6 +5,7 @@ export class Inbox {
     unreadTotal: number;
     /** Whether all rows are here. */
     isComplete: boolean;
+    get isSyncing(): boolean;
     /** For `hello`: absent on a first start. */
     get rev(): number | undefined;
     /** All rows up to this `rev` are here already, from an earlier life. */

@@ -2,23 +2,22 @@ export class Names {
     /**
      * @param {string} userKey
      * @param {{ connection: Pick<import("./connection.js").Connection, "isOnline" | "request">,
+     *   conversations: import("./conversations.js").Conversations,
      *   store: import("../storage/store.js").Store, changed: () => void }} parts
      */
-    constructor(userKey: string, { connection, store, changed }: {
+    constructor(userKey: string, { connection, conversations, store, changed }: {
         connection: Pick<import("./connection.js").Connection, "isOnline" | "request">;
+        conversations: import("./conversations.js").Conversations;
         store: import("../storage/store.js").Store;
         changed: () => void;
     });
     /** What cannot be read is asked for again. */
     load(): Promise<void>;
     /** `undefined` while it is not known: then it is asked for. */
-    of(userId: string): string | undefined;
-    /**
-     * A name that was come by in another way: better than none.
-     * @param {string} userId
-     * @param {string | undefined} name
-     */
-    suggest(userId: string, name: string | undefined): void;
+    of(userId: string): import("../protocol.js").Profile | undefined;
+    /** What the app knows of a user, for as long as the server has no name. */
+    suggest(profile: Profile): void;
+    wipe(): void;
     /** Something came from a user: if nobody knew a name before, now somebody may. */
     heardFrom(userId: string): void;
     /** The user's name has changed. */
@@ -26,5 +25,8 @@ export class Names {
     welcomed(): void;
     /** Writes down what it learned. */
     keep(): Promise<void>;
+    /** The server's answer. It takes back a name that it gave, as after an erasure, but not one that the app suggested. */
+    learn(profile: Profile): void;
     #private;
 }
+export type Profile = import("../protocol.js").Profile;

@@ -18,11 +18,13 @@
  * @property {boolean} [previews] the list comes with its last messages and counts; events and full settings are fetched
  *   when a conversation is shown
  * @property {import("../environment.js").WebSocketClass} [WebSocket] where there is no global one (Node 20)
- * @property {import("../environment.js").Fetch | null} [fetch] for long polling where no WebSocket opens: the global one if
+ * @property {import("../environment.js").Fetch | null} [fetch] for REST, and for long polling where no WebSocket opens: the global one if
  *   left out, `null` for no polling
  * @property {import("../environment.js").FillRandom} [random] in place of `crypto.getRandomValues`
  * @property {{ attach(client: import("./client.js").Client, host: EncryptionHost): EncryptionHook }} [encryption]
  *   an `Encryption` of the package `tertulia-web-encryption`
+ * @property {ReturnType<typeof import("../files/index.js").files>} [files] `files(…)` of `tertulia-client/files`
+ * @property {ReturnType<typeof import("../push/index.js").push>} [push] `push()` of `tertulia-client/push`
  */
 /**
  * What an encryption needs beyond the client's public calls.
@@ -119,7 +121,7 @@ export type ClientOptions = {
      */
     WebSocket?: import("../environment.js").WebSocketClass | undefined;
     /**
-     * for long polling where no WebSocket opens: the global one if
+     * for REST, and for long polling where no WebSocket opens: the global one if
      * left out, `null` for no polling
      */
     fetch?: import("../environment.js").Fetch | null | undefined;
@@ -132,6 +134,18 @@ export type ClientOptions = {
      */
     encryption?: {
         attach(client: import("./client.js").Client, host: EncryptionHost): EncryptionHook;
+    } | undefined;
+    /**
+     * `files(…)` of `tertulia-client/files`
+     */
+    files?: {
+        attach: (core: import("./core.js").Core) => Promise<import("../files/files.js").Files>;
+    } | undefined;
+    /**
+     * `push()` of `tertulia-client/push`
+     */
+    push?: {
+        attach: typeof import("../push/push.js").Push.open;
     } | undefined;
 };
 /**

@@ -24,10 +24,15 @@ export class Outbox {
      * @param {Omit<OutgoingData, "temp_id">} fields the command's data
      * @param {string} [tempId] where it must be known before, for what was encrypted with it
      * @param {number} [afterSeq]
+     * @param {Outgoing["uploads"]} [uploads]
      */
-    add(conversationId: string, type: string, fields: Omit<OutgoingData, "temp_id">, tempId?: string, afterSeq?: number): Outgoing;
+    add(conversationId: string, type: string, fields: Omit<OutgoingData, "temp_id">, tempId?: string, afterSeq?: number, uploads?: Outgoing["uploads"]): Outgoing;
     /** Resolves once the storage has it, or has failed to take it: then it is in memory only, and is sent all the same. */
     kept(item: Outgoing): Promise<void>;
+    /** Stores a change, unless another window has sent or discarded the item: then it goes here too. */
+    update(item: Outgoing): Promise<void>;
+    /** Discards everything. */
+    wipe(): void;
     /**
      * Refused for good: kept to be shown.
      * @param {Outgoing} item
@@ -107,6 +112,10 @@ export type Outgoing = {
      * while slow mode holds it back
      */
     delayedUntilMs?: number | undefined;
+    /**
+     * files that become attachments before it is sent
+     */
+    uploads?: import("../files/types.js").Upload[] | undefined;
     /**
      * in the storage
      */

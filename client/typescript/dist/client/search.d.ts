@@ -8,10 +8,30 @@
  * @property {{ text: string, found: boolean }[]} excerpt plain text, in parts; highlight those that were `found`
  */
 export class Search {
-    /** @param {{ connection: Pick<import("./connection.js").Connection, "request"> }} parts */
-    constructor({ connection }: {
+    /** @param {{ connection: Pick<import("./connection.js").Connection, "request">, archive?: import("../sqlite/archive.js").Archive }} parts */
+    constructor({ connection, archive }: {
         connection: Pick<import("./connection.js").Connection, "request">;
+        archive?: import("../sqlite/archive.js").Archive;
     });
+    /** Whether `local` works: the storage is SQLite. */
+    hasLocal: boolean;
+    /**
+     * Finds stored messages that are not encrypted, the newest first, by the beginnings of their words. Works offline.
+     * @param {string} text
+     * @param {{ conversation?: { id: string }, cursor?: string, limit?: number }} [options]
+     * @returns {Promise<{ hits: FoundMessage[], next?: string, incomplete: boolean }>}
+     */
+    local(text: string, options?: {
+        conversation?: {
+            id: string;
+        };
+        cursor?: string;
+        limit?: number;
+    }): Promise<{
+        hits: FoundMessage[];
+        next?: string;
+        incomplete: boolean;
+    }>;
     /**
      * Finds messages that are not encrypted. `next` is the cursor of the next page; where `incomplete`, search again in a moment.
      * @param {string} text

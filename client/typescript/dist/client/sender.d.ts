@@ -8,6 +8,7 @@
  * @property {(item: Outgoing) => void} failed refused for good
  * @property {() => Promise<void>} reload brings the outbox up to date with its storage
  * @property {() => void} changed
+ * @property {() => number} [level] the cluster's
  * @property {(conversationId: string) => boolean} [mayBeSlow] whether it may be in slow mode
  */
 export class Sender {
@@ -45,6 +46,10 @@ export type SenderParts = {
      */
     reload: () => Promise<void>;
     changed: () => void;
+    /**
+     * the cluster's
+     */
+    level?: (() => number) | undefined;
     /**
      * whether it may be in slow mode
      */

@@ -61,6 +61,10 @@ export class Conversation {
     keeping: import("./fields.js").Keeping | null;
     loadingOlder: boolean;
     repairing: boolean;
+    /** @type {Event[]} messages from notifications, shown until the log has them */
+    notified: Event[];
+    /** How many views draw its messages. While there are any, its window is not trimmed. */
+    viewers: number;
     /** @type {number | null} unread messages begin after this `message_no`; `null` where none were when it was shown */
     unreadFromNo: number | null;
     get isGroup(): boolean;

@@ -33,10 +33,12 @@ export class Log {
     /**
      * A page of history, which follows, precedes or begins the window; one that does neither is of no use and ignored.
      * Returns the events that became visible at the end of the window; earlier ones are not news.
-     * @param {import("../protocol.js").HistoryPage} page
+     * @param {import("../protocol.js").HistoryPage & { asOf?: number[] }} page one from the disk has an `asOf` for each event
      * @returns {Event[]}
      */
-    addPage({ events, last_seq: asOf }: import("../protocol.js").HistoryPage): Event[];
+    addPage({ events, last_seq: lastSeq, asOf }: import("../protocol.js").HistoryPage & {
+        asOf?: number[];
+    }): Event[];
     /**
      * Replaces the events for which `change` returns another. Edits and reactions lose their content with their message.
      * Returns whether there were any.

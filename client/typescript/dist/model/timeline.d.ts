@@ -1,14 +1,16 @@
 /**
  * @param {Conversation} conversation
  * @param {Outgoing[]} outgoing the conversation's items of the outbox
- * @param {{ me: string, formerIds?: string[], dayOf: (ms: number) => number }} options `formerIds` are the accounts that were
+ * @param {{ me: string, formerIds?: string[], dayOf: (ms: number) => number, unreadFromNo?: number | null }} options
+ *   `formerIds` are the accounts that were
  *   merged into `me`; `dayOf` gives a number that is the same for times of one day
  * @returns {TimelineItem[]}
  */
-export function timeline(conversation: Conversation, outgoing: Outgoing[], { me, formerIds, dayOf }: {
+export function timeline(conversation: Conversation, outgoing: Outgoing[], { me, formerIds, dayOf, unreadFromNo }: {
     me: string;
     formerIds?: string[];
     dayOf: (ms: number) => number;
+    unreadFromNo?: number | null;
 }): TimelineItem[];
 /**
  * Some of a conversation's events as items. Of the outbox it has changes to them, and replies in `thread`.
@@ -112,6 +114,14 @@ export type MessageItem = {
      * its outbox item, while slow mode holds it back
      */
     delayed?: import("../client/outbox.js").Outgoing | undefined;
+    /**
+     * its files, while it is in the outbox
+     */
+    uploads?: import("../files/types.js").Upload[] | undefined;
+    /**
+     * with `uploads`: `client.discard` cancels it
+     */
+    outgoing?: import("../client/outbox.js").Outgoing | undefined;
     text: string | undefined;
     atMs: number;
     seq: number | undefined;

@@ -1,3 +1,18 @@
+/**
+ * How many of the newest `count` events fit into `room`, which shrinks by them.
+ * @param {object[]} events
+ * @param {number} count
+ * @param {{ bytes: number }} room
+ */
+export function fitting(events: object[], count: number, room: {
+    bytes: number;
+}): number;
+/**
+ * @param {string | null | undefined} text
+ * @returns {ConversationSnapshot | null}
+ */
+export function parsedSnapshot(text: string | null | undefined): ConversationSnapshot | null;
+export function cachePrefix(userKey: string): string;
 export class Cache {
     /**
      * @param {string} userKey
@@ -25,6 +40,8 @@ export class Cache {
     flush(): Promise<void>;
     /** The same, and after that nothing by itself: not even what failed. */
     rest(): Promise<void>;
+    /** Writes nothing from now on. `Store.wipe` removes the keys. */
+    wipe(): Promise<void>;
     #private;
 }
 export type Conversation = import("../model/conversation.js").Conversation;

@@ -5,6 +5,12 @@
  * @property {(key: string, value: string) => Promise<unknown>} set
  * @property {(key: string) => Promise<unknown>} remove
  * @property {() => Promise<readonly string[]>} keys all of them, others' too
+ * @property {StorageExtension} [tertulia] internal: how `sqliteStorage` plugs in
+ */
+/**
+ * @typedef {object} StorageExtension
+ * @property {(userKey: string) => Promise<void>} prepare before anything of this user is read
+ * @property {(core: import("../client/core.js").Core, userKey: string) => import("../sqlite/cache.js").SqliteCache} cache
  */
 /** What of `localStorage` and `sessionStorage` is used.
  * @typedef {object} WebStorageLike
@@ -54,6 +60,17 @@ export type KeyValueStorage = {
      * all of them, others' too
      */
     keys: () => Promise<readonly string[]>;
+    /**
+     * internal: how `sqliteStorage` plugs in
+     */
+    tertulia?: StorageExtension | undefined;
+};
+export type StorageExtension = {
+    /**
+     * before anything of this user is read
+     */
+    prepare: (userKey: string) => Promise<void>;
+    cache: (core: import("../client/core.js").Core, userKey: string) => import("../sqlite/cache.js").SqliteCache;
 };
 /**
  * What of `localStorage` and `sessionStorage` is used.

@@ -2,38 +2,42 @@
 
 import { checkedUser, directConversationId, isDirectBetween, userText, newUlid } from "../model/ids.js";
 import { excerpt, newestItem, timeline } from "../model/timeline.js";
+import { attachmentsOf } from "../model/placeholders.js";
 import { timed } from "../model/disappear.js";
+import { ClientBase } from "./client-base.js";
 import { Core } from "./core.js";
 import { patiently } from "./patience.js";
 import { Schedule } from "./schedule.js";
 import { Search } from "./search.js";
 import { Signals } from "./signals.js";
+import { isWipeUnfinished, wipe } from "./wipe.js";
 
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
 /** @typedef {import("../protocol.js").Content} Content */
 /** @typedef {import("../protocol.js").Event} Event */
 /** @typedef {import("../protocol.js").Profile} Profile */
-/** @typedef {import("./options.js").ClientEvents} ClientEvents */
 /** @typedef {import("./options.js").ClientOptions} ClientOptions */
 /** @typedef {import("./outbox.js").Outgoing} Outgoing */
 
 /** Events that stay in memory of a conversation that nobody looks at. */
-const IDLE_EVENTS_MAX = 200;
+export const IDLE_EVENTS_MAX = 200;
 
 const utcDayOf = (/** @type {number} */ ms) => Math.floor(ms / 86_400_000);
 
-export class Client {
+export class Client extends ClientBase {
   #core;
-  /** In the background. */
-  #isAway = false;
 
   /**
    * A client with what its storage has; not connected yet. Rejects with a `StorageError` where the outbox cannot be read.
    * @param {ClientOptions} options
+   * @returns {Promise<Client>}
    */
   static async open(options) {
     const core = new Core(options);
     await core.load();
+    core.push = await options.push?.attach(core, options);
+    core.files = await options.files?.attach(core);
+    if (await isWipeUnfinished(core)) return wipe(core).then(() => Client.open(options));
     const client = new Client(core);
     core.encryption = options.encryption?.attach(client, {
       url: options.url,
@@ -50,6 +54,7 @@ export class Client {
    * @private
    */
   constructor(core) {
+    super(core);
     this.#core = core;
     /** Who is online: `presence.of(userId)`. */
     this.presence = core.presence;
@@ -63,113 +68,28 @@ export class Client {
     this.threads = core.threads;
     /** Messages that the server sends later. */
     this.schedule = new Schedule(core);
-    /** Search on the server. */
+    /** Search on the server, and on the device. */
     this.search = new Search(core);
     /** What the cluster offers: `features.opensDirect`, `.createsGroups`, `.hasAppRules`. */
     this.features = core.features;
     this.signals = new Signals(core);
     /** Messages that are still being written: `streams.in(conversation)`, `streams.write(conversation, chunks)`. */
     this.streams = core.streams;
-  }
-
-  // --- who, and how it is connected ---
-
-  get user() {
-    return this.#core.user;
-  }
-
-  get userId() {
-    return this.#core.user.user_id;
-  }
-
-  /** `offline`, `connecting` or `online`. */
-  get state() {
-    return this.#core.connection.state;
-  }
-
-  /** Why it does not try again by itself, as the event `stopped` said; else `null`. */
-  get stoppedBy() {
-    return this.#core.stoppedBy;
-  }
-
-  /** Milliseconds until the next attempt to connect; `null` where none is waited for. */
-  get retryInMs() {
-    return this.#core.connection.retryInMs;
-  }
-
-  /** Grows with every change: a snapshot for React's `useSyncExternalStore`. */
-  get version() {
-    return this.#core.version;
+    /** @type {import("../files/files.js").ClientFiles | undefined} the files of messages, with the option `files` */
+    this.files = core.files;
+    /** @type {Omit<import("../push/push.js").Push, "wipe"> | undefined} notifications, with the option `push` */
+    this.push = core.push;
   }
 
   /**
-   * Returns what ends it.
-   * @template {keyof ClientEvents} Name
-   * @param {Name} name
-   * @param {(...values: ClientEvents[Name]) => void} listener
-   * @returns {() => void}
+   * Calls the REST API as this user, and renews the token if it is refused. Rejects with a `CommandError`.
+   * @param {string} method
+   * @param {string} path such as `/v1/devices`
+   * @param {object} [body]
+   * @param {{ signal?: import("./rest.js").Cancellation }} [options]
    */
-  on(name, listener) {
-    return this.#core.emitter.on(name, listener);
-  }
-
-  /** Connects, and stays connected until `stop`. */
-  start() {
-    this.#isAway = false;
-    this.#core.stoppedBy = null;
-    this.#core.disappearing.resume();
-    this.#core.connection.start();
-  }
-
-  /** Resolves once everything is kept. */
-  stop() {
-    this.#isAway = false;
-    this.#core.connection.stop();
-    return this.#core.keep();
-  }
-
-  /** The network is there, or the app is in front again: connects now, or finds out whether the link still lives. */
-  online() {
-    if (this.#isAway) return this.start();
-    this.#core.flushOutbox();
-    this.#core.connection.reconnectNow();
-    this.#core.connection.probe();
-  }
-
-  /** The network is said to be gone. Not believed: it finds out. */
-  offline() {
-    this.#core.connection.probe();
-  }
-
-  /** The app goes out of sight: everything is kept and the connection ended, until `online`. Resolves once it is kept. */
-  background() {
-    if (this.#core.connection.isStopped) return this.#core.keep();
-    this.#isAway = true;
-    if (this.#core.shown) this.typing.tell(this.#core.shown, false);
-    this.#core.connection.stop();
-    return this.#core.keep();
-  }
-
-  /** Asks whether the link still lives; a dead one is noticed within seconds. */
-  probe() {
-    this.#core.connection.probe();
-  }
-
-  /**
-   * The user's sessions, this one first.
-   * @returns {Promise<import("../protocol.js").Session[]>}
-   */
-  async sessions() {
-    return (await this.request("session:list", {})).sessions;
-  }
-
-  /**
-   * Signs out a scope or a listed session, and stops if that includes this client.
-   * @param {import("../protocol.js").SignOut} which
-   */
-  async signOut(which = "this") {
-    const data = typeof which === "string" ? { scope: which } : { sign_in_id: which.sign_in_id };
-    if ((await this.request("session:sign_out", data)).current) await this.stop();
+  rest(method, path, body, { signal } = {}) {
+    return this.#core.rest.request(method, path, body, signal);
   }
 
   /**
@@ -225,9 +145,10 @@ export class Client {
    * What a conversation looks like, with what waits in the outbox as if it had happened already.
    * @param {Conversation} conversation
    * @param {(ms: number) => number} [dayOf] a number that is the same for times of one day; of UTC if left out
+   * @param {number | null} [unreadFromNo] the `message_no` after which the unread line goes; as `show` set it if left out
    */
-  timeline(conversation, dayOf = utcDayOf) {
-    const options = { me: this.userId, formerIds: this.user.former_ids, dayOf };
+  timeline(conversation, dayOf = utcDayOf, unreadFromNo = undefined) {
+    const options = { me: this.userId, formerIds: this.user.former_ids, dayOf, unreadFromNo };
     return this.#revealed(conversation, timeline(conversation, this.outgoing(conversation), options));
   }
 
@@ -273,12 +194,17 @@ export class Client {
   /** The name of a user; `undefined` while it is not known: `change` tells when it is. */
   nameOf(/** @type {string | number} */ userId) {
     const id = userText(userId);
-    return id === this.userId && this.#core.user.name ? this.#core.user.name : this.#core.names.of(id);
+    return id === this.userId && this.#core.user.name ? this.#core.user.name : this.#core.names.of(id)?.name;
+  }
+
+  /** A user's name and avatar, also offline. It is the same object until they change. */
+  profileOf(/** @type {string | number} */ userId) {
+    return this.#core.names.of(userText(userId));
   }
 
   /** A user's name that was come by in another way. */
-  met(/** @type {Profile} */ { user_id: userId, name }) {
-    this.#core.names.suggest(userText(userId), name);
+  met(/** @type {Profile} */ profile) {
+    this.#core.names.suggest({ ...profile, user_id: userText(profile.user_id) });
   }
 
   // --- looking ---
@@ -288,7 +214,7 @@ export class Client {
     if (this.#core.shown && this.#core.shown !== conversation) {
       this.typing.tell(this.#core.shown, false);
       this.#core.shown.unreadFromNo = null;
-      this.#core.shown.log.trim(IDLE_EVENTS_MAX);
+      if (this.#core.shown.viewers === 0) this.#core.shown.log.trim(IDLE_EVENTS_MAX);
     }
     this.#core.shown = conversation;
     if (conversation) {
@@ -310,11 +236,17 @@ export class Client {
     this.#core.settings.want(conversation);
   }
 
+  /** Fetches `conversation.members` of a group that is not shown. */
+  loadMembers(/** @type {Conversation} */ conversation) {
+    return this.#core.members.load(conversation);
+  }
+
   /** Marks the shown conversation as read: up to and including `message`, or all of it that is held. */
   markRead(/** @type {Event | undefined} */ message = undefined) {
     const conversation = this.#core.shown;
     // An app may pass this function as a listener, which is called with something else.
-    const last = message?.conversation_id === conversation?.id ? message : conversation?.log.last;
+    const isReal = message?.conversation_id === conversation?.id && !conversation?.notified.some((it) => it.id === message?.id);
+    const last = isReal ? message : conversation?.log.last;
     // What is known to be there and is not held yet is unread all the same, and this cannot change it.
     if (!conversation || !last || last.message_no <= conversation.readNo) return;
     conversation.readUpTo(last);
@@ -332,11 +264,26 @@ export class Client {
     await this.#core.history.loadOlder(conversation, limit);
   }
 
+  /**
+   * Loads older pages until an event is held, such as a search hit or a quoted message. Resolves with it, or with `null`
+   * if it cannot be had or is more than 2,000 events back.
+   * @param {Conversation} conversation
+   * @param {{ seq: number } | { id: string }} wanted
+   */
+  loadUntil(conversation, wanted) {
+    return this.#core.history.loadUntil(conversation, wanted);
+  }
+
+  /** Up to 25 events on each side of one, for `excerpt`: from the server, or else from SQLite. */
+  around(/** @type {Conversation} */ conversation, /** @type {number} */ seq) {
+    return this.#core.history.around(conversation, seq);
+  }
+
   // --- writing: each resolves once the storage has it, whether there is a network or not ---
 
   /**
    * @param {Conversation} conversation
-   * @param {string | Content} content a text, or all fields of a message
+   * @param {string | (Content & { files?: import("../files/types.js").NewFile[] })} content a text, or all fields of a message
    * @param {{ tempId?: string, ifLastMessageNo?: number }} [options] `tempId` where it must be known before: see `newTempId`.
    *   With `ifLastMessageNo` it fails with `conflict` if somebody has written since that message
    */
@@ -352,8 +299,8 @@ export class Client {
    * @param {string | Content} content
    */
   edit(conversation, message, content) {
-    const { reply_to, attachments, forwarded_from, custom } = message;
-    const staying = { reply_to, attachments, forwarded_from, custom };
+    const { reply_to, forwarded_from, custom } = message;
+    const staying = { reply_to, attachments: attachmentsOf(message), forwarded_from, custom };
     return this.#core.about(conversation, message, "dm:edit", { ...staying, ...contentOf(content) });
   }
 
@@ -368,9 +315,9 @@ export class Client {
     if (message.ciphertext !== undefined && content === undefined) {
       throw new TypeError("forwarding an encrypted message requires new content");
     }
-    const { attachments, custom, sender_id, created_at_ms, forwarded_from = { sender_id, created_at_ms } } = message;
+    const { custom, sender_id, created_at_ms, forwarded_from = { sender_id, created_at_ms } } = message;
     const text = contentOf(content ?? { content: message.content });
-    return this.send(conversation, { attachments, custom, forwarded_from, ...text }, options);
+    return this.send(conversation, { attachments: attachmentsOf(message), custom, forwarded_from, ...text }, options);
   }
 
   /**
@@ -425,7 +372,7 @@ export class Client {
     return again;
   }
 
-  /** What has failed is forgotten. A group that was not made, or not joined, takes with it what was to be said there. */
+  /** Forgets what has failed, or cancels an upload. A group that was not made, or not joined, takes with it what was to be said there. */
   discard(/** @type {Outgoing} */ item) {
     this.#core.outbox.remove(item.data.temp_id);
     if (item.delayedUntilMs) this.#core.sender.release(item.conversationId);
@@ -471,15 +418,6 @@ export class Client {
    */
   reactors(conversation, message, options) {
     return this.request("reaction:list", { ...options, conversation_id: conversation.id, message_id: message.id });
-  }
-
-  /**
-   * Any command of docs/reference/protocol.md that makes no event. Resolves with the reply's data.
-   * @param {string} type
-   * @param {object} [data]
-   */
-  request(type, data) {
-    return patiently(() => this.#core.connection.request(type, data));
   }
 }
 

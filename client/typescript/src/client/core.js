@@ -10,6 +10,7 @@ import { newestItem } from "../model/timeline.js";
 import { Cache } from "../storage/cache.js";
 import { memoryStorage, storageOf } from "../storage/storage.js";
 import { Store } from "../storage/store.js";
+import { Background } from "./background.js";
 import { Blocks } from "./blocks.js";
 import { Connection } from "./connection.js";
 import { Conversations } from "./conversations.js";
@@ -26,8 +27,9 @@ import { Members } from "./members.js";
 import { Names } from "./names.js";
 import { webSocketOf } from "./options.js";
 import { Outbox } from "./outbox.js";
-import { patiently, report } from "./patience.js";
 import { Presence } from "./presence.js";
+import { applyPush, arrived } from "./pushes.js";
+import { Rest } from "./rest.js";
 import { Sender } from "./sender.js";
 import { SettingsLoader } from "./settings.js";
 import { Streams } from "./streams.js";
@@ -48,8 +50,10 @@ export class Core {
   inbox;
   /** @type {Intake} */
   intake;
-  /** @type {Cache | null} */
+  /** @type {Cache | import("../sqlite/cache.js").SqliteCache | null} */
   cache = null;
+  /** @type {import("../sqlite/archive.js").Archive | undefined} stored events that are not in memory */
+  archive;
   /** @type {Conversation | null} on screen */
   shown = null;
   /** Grows with every change. */
@@ -58,10 +62,17 @@ export class Core {
   stoppedBy = null;
   /** @type {import("./options.js").EncryptionHook | undefined} */
   encryption;
+  /** @type {import("../files/files.js").Files | undefined} */
+  files;
+  /** @type {import("../push/push.js").Push | undefined} */
+  push;
+  /** The cluster's, as the last welcome said. */
+  level = 0;
   /** @type {Streams} */
   streams = new Streams(this);
-  #members;
-  #stores;
+  /** @type {Background} */
+  background = new Background(this);
+  isWiped = false;
   #changeQueued = false;
   #wasReset = false;
 
@@ -75,7 +86,7 @@ export class Core {
     const failed = (/** @type {import("../errors.js").StorageError} */ error) => this.#storageFailed(error);
     const store = new Store(storageOf(options.storage ?? memoryStorage()), failed);
     const cacheStore = options.cache ? new Store(storageOf(options.cache), failed) : store;
-    this.#stores = [store, cacheStore];
+    this.stores = [store, cacheStore];
     this.features = new Features(key, options.cache === null ? null : cacheStore);
     /** @type {Connection} */
     const connection = new Connection({
@@ -88,7 +99,7 @@ export class Core {
         return { token, client: { platform, version }, rev: this.inbox.rev };
       },
       welcome: (welcome) => this.#welcome(welcome),
-      push: (type, data) => this.#push(type, data),
+      push: (type, data) => applyPush(this, type, data),
       state: (state) => {
         if (state !== "online") this.sender.release();
         this.emitter.emit("connection", state);
@@ -106,7 +117,13 @@ export class Core {
     this.connection = connection;
     this.conversations = conversations;
     this.outbox = outbox;
-    if (options.cache !== null) this.cache = new Cache(key, { store: cacheStore, all: () => conversations.all });
+    this.store = store;
+    this.rest = new Rest(options, connection);
+    if (options.cache !== null) {
+      const sqlite = cacheStore.extension?.cache(this, key);
+      this.cache = sqlite ?? new Cache(key, { store: cacheStore, all: () => conversations.all });
+      this.archive = sqlite?.archive;
+    }
     const touched = (/** @type {Conversation} */ conversation) => this.touched(conversation);
     const updated = (/** @type {Conversation} */ conversation) => {
       touched(conversation);
@@ -123,8 +140,8 @@ export class Core {
     });
     this.keeper = new Keeper(key, { connection, conversations, store, updated });
     this.settings = new SettingsLoader({ connection, conversations, updated });
-    this.threads = new Threads({ connection, keeper: this.keeper });
-    this.names = new Names(key, { connection, store, changed });
+    this.threads = new Threads({ connection, keeper: this.keeper, archive: this.archive });
+    this.names = new Names(key, { connection, conversations, store, changed });
     this.marker = new Marker({
       connection,
       told: (id, marks) => {
@@ -132,9 +149,10 @@ export class Core {
         if (!conversation) return;
         conversation.told = marks;
         touched(conversation);
+        if (this.background.isActive) changed();
       },
     });
-    this.#members = new Members({ connection, changed });
+    this.members = new Members({ connection, changed });
     /** Who is online: `presence.of(userId)`. */
     this.presence = new Presence({ connection, changed });
     /** Whom this user has blocked: `blocks.has(userId)`. */
@@ -148,8 +166,10 @@ export class Core {
       prepare: async (item) => {
         // It would begin a conversation again that was deleted meanwhile.
         if (this.features.hasAppRules && item.afterSeq && isDirectId(item.conversationId)) await this.inbox.caughtUp();
+        if (item.uploads) return this.files?.uploader.upload(item) ?? item.data;
         return this.encryption?.sending(item) ?? item.data;
       },
+      level: () => this.level,
       mayBeSlow: (id) => {
         const it = conversations.get(id);
         return !isDirectId(id) && this.features.hasAppRules && (!it?.exists || it.hasStaleSettings || it.slowModeS > 0);
@@ -162,9 +182,10 @@ export class Core {
       changed,
     });
     this.history = new History({
+      archive: this.archive,
       connection,
       absorb: (conversation, events) => this.intake.absorb(conversation, events),
-      arrived: (conversation, events) => this.#arrived(conversation, events),
+      arrived: (conversation, events) => arrived(this, conversation, events),
       changed,
       isShown: (conversation) => conversation === this.shown,
     });
@@ -186,7 +207,7 @@ export class Core {
       history: this.history,
       inbox: this.inbox,
       marker: this.marker,
-      members: this.#members,
+      members: this.members,
       names: this.names,
       presence: this.presence,
       typing: this.typing,
@@ -212,6 +233,7 @@ export class Core {
 
   /** What an earlier life left. */
   async load() {
+    for (const store of new Set(this.stores)) await store.extension?.prepare(userKey(this.userId));
     await this.outbox.load();
     await this.names.load();
     await this.features.load();
@@ -226,8 +248,7 @@ export class Core {
     for (const item of this.outbox.items) this.conversations.restore(item);
     await this.keeper.load();
     for (const it of this.conversations.all) if (it.keeping?.change.cleared_seq) this.touched(it);
-    const name = this.names.of(this.userId);
-    if (name) this.user = { ...this.user, name };
+    this.user = this.names.of(this.userId) ?? this.user;
   }
 
   async #reloadOutbox() {
@@ -258,8 +279,8 @@ export class Core {
   async keep() {
     this.disappearing.rest();
     this.streams.clear();
-    await Promise.all([this.cache?.rest(), this.names.keep()]);
-    await Promise.all(this.#stores.map((store) => store.settled()));
+    await Promise.all([this.cache?.rest(), this.names.keep(), this.files?.settled()]);
+    await Promise.all(this.stores.map((store) => store.settled()));
   }
 
   #storageFailed(/** @type {import("../errors.js").StorageError} */ error) {
@@ -298,14 +319,22 @@ export class Core {
 
   /**
    * @param {Conversation} conversation
-   * @param {import("../protocol.js").Content} content
+   * @param {import("../protocol.js").Content & { files?: import("../files/types.js").NewFile[] }} message
    * @param {{ tempId?: string, ifLastMessageNo?: number }} options
    */
-  send(conversation, content, { tempId, ifLastMessageNo }) {
+  async send(conversation, message, { tempId, ifLastMessageNo }) {
     // A direct conversation comes into being with its first message.
     const target = conversation.to ? { to: conversation.to } : { conversation_id: conversation.id };
     const condition = ifLastMessageNo !== undefined && { if_last_message_no: ifLastMessageNo };
-    return this.add(conversation, "dm:send", { ...target, ...content, ...condition }, tempId);
+    const { files, ...content } = message;
+    // An encryption describes the files that it has uploaded in the same field.
+    const isSealed = files?.some((it) => "attachment_key" in it);
+    const data = { ...target, ...(isSealed ? message : content), ...condition };
+    const add = (/** @type {import("../files/types.js").Upload[] | undefined} */ uploads = undefined) =>
+      this.add(conversation, "dm:send", data, tempId, undefined, uploads);
+    const fresh = files && !isSealed ? [...files] : [];
+    if (fresh.length > 0 && !this.files) throw new TypeError("files need the option `files`");
+    return this.files?.outgoing.queue(conversation.id, content, fresh, add) ?? add();
   }
 
   /**
@@ -325,11 +354,13 @@ export class Core {
    * @param {object} data
    * @param {string} [tempId]
    * @param {Event} [message] the one that it is about
+   * @param {import("../files/types.js").Upload[]} [uploads]
    */
-  async add(conversation, type, data, tempId, message) {
+  async add(conversation, type, data, tempId, message, uploads) {
+    if (this.isWiped) throw new CommandError({ code: "signed_out", message: "the client was wiped", retryable: false });
     if (conversation.isDeleted) throw new CommandError({ code: "not_found", message: "the conversation was deleted", retryable: false });
     data = this.encryption?.writing(conversation, type, data, message) ?? data;
-    const item = this.outbox.add(conversation.id, type, data, tempId, conversation.log.knownSeq);
+    const item = this.outbox.add(conversation.id, type, data, tempId, conversation.log.knownSeq, uploads);
     this.begin(conversation);
     await this.outbox.kept(item);
     return item;
@@ -344,13 +375,14 @@ export class Core {
 
   learnUser(/** @type {Profile} */ user) {
     this.user = user;
-    this.names.suggest(user.user_id, user.name);
+    this.names.learn(user);
   }
 
   /** Returns why it is not for us, where it is not. */
   #welcome(/** @type {import("../protocol.js").Welcome} */ welcome) {
     if (welcome.user.user_id !== this.userId) return "wrong_user";
     this.learnUser(welcome.user);
+    this.level = welcome.level ?? 0;
     this.features.welcomed(welcome);
     this.sender.flushAll();
     this.inbox.welcomed(welcome);
@@ -367,74 +399,6 @@ export class Core {
     this.settings.load();
     this.changed();
     return null;
-  }
-
-  /**
-   * What this version does not know is passed over.
-   * @param {string} type
-   * @param {any} data
-   */
-  #push(type, data) {
-    if (type === "signal") return this.emitter.emit("signal", data);
-    if (type === "dm:new" && data.message) this.#took(data.message);
-    else if (data.event) this.#took(data.event);
-    else if (type === "dm:receipt") this.#receipt(data);
-    else if (type === "dm:typing") this.typing.apply(data);
-    else if (type === "stream:delta") this.streams.apply(data);
-    else if (type === "presence") this.presence.apply(data);
-    else if (type === "profile:changed") this.learnUser(data);
-    else if (type === "block:changed") this.blocks.apply(data);
-    else if (type === "conversation:kept") this.#kept(data);
-    else if (type === "keys:waiting") this.encryption?.keysWaiting(data.device_id);
-    else if (type === "resync") this.#resync(data.reason);
-    this.changed();
-  }
-
-  #took(/** @type {Event} */ event) {
-    const fresh = this.intake.take(event);
-    const conversation = this.conversations.get(event.conversation_id);
-    if (conversation) this.#arrived(conversation, fresh);
-  }
-
-  /**
-   * Events that came after what was held.
-   * @param {Conversation} conversation
-   * @param {Event[]} events
-   */
-  #arrived(conversation, events) {
-    for (const event of events.filter(({ seq }) => seq > conversation.goneSeq)) {
-      if (event.kind === "message" && event.sender_id !== this.userId) this.emitter.emit("message", event, conversation);
-    }
-  }
-
-  #receipt(/** @type {import("../protocol.js").Receipt} */ receipt) {
-    const conversation = this.conversations.get(receipt.conversation_id);
-    if (!conversation) return;
-    conversation.applyReceipt(receipt);
-    this.touched(conversation);
-  }
-
-  #kept(/** @type {{ conversation_id: string, kept: import("../protocol.js").Kept }} */ { conversation_id: id, kept }) {
-    const conversation = this.conversations.get(id);
-    if (!conversation) return void this.inbox.sync();
-    conversation.applyKept(kept);
-    this.touched(conversation);
-  }
-
-  /** Pushes were dropped, or may have been; what no row repeats is asked for too. */
-  async #resync(/** @type {string} */ reason) {
-    await this.inbox.resync(reason);
-    this.blocks.load();
-    this.presence.begin();
-    this.watchPresence();
-    try {
-      const query = { user_ids: [this.userId] };
-      const { users } = await patiently(() => this.connection.request("profile:get", query));
-      if (users[0]) this.learnUser(users[0]);
-    } catch (error) {
-      report("profile:get", error);
-    }
-    this.changed();
   }
 
   /** The server knows nothing of our `rev`: what is held is of another life. */

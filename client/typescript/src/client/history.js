@@ -14,6 +14,7 @@ import { patiently, report, sleep } from "./patience.js";
  * @property {(conversation: Conversation, events: Event[]) => void} absorb events that became the newest of a window
  * @property {(conversation: Conversation, events: Event[]) => void} arrived the same, where they came after what was held
  * @property {() => void} changed
+ * @property {import("../sqlite/archive.js").Archive} [archive]
  * @property {(conversation: Conversation) => boolean} isShown whether somebody looks at it
  */
 
@@ -22,8 +23,11 @@ const REPAIR_PAGE = 200;
 /** Pushes that overtook each other settle in this time; asking sooner would fetch what is under way. */
 const REPAIR_DELAY_MS = 120;
 const FETCHES_AT_ONCE = 4;
-/** Conversations whose newest events are fetched for the list; others show them once they are looked at. */
-const PREVIEWS_MAX = 60;
+const PREVIEWS_AT_ONCE = 60;
+/** Between later previews: most of the user's rate limit is left to the app. */
+const PREVIEW_PAUSE_MS = 25;
+/** How many events `loadUntil` adds to a window. */
+const REACH_MAX = 2_000;
 /** Enough to find a message among reactions. */
 const PREVIEW_PAGE = 10;
 /** Halvings of what a request asks for, at most. */
@@ -41,6 +45,10 @@ export class History {
   /** @type {(() => Promise<void>)[]} */
   #fetches = [];
   #fetching = 0;
+  /** @type {Set<Conversation>} */
+  #unpreviewed = new Set();
+  /** @type {WeakMap<Conversation, Promise<void>>} */
+  #older = new WeakMap();
   /**
    * How often what a request asks for was halved: a slow network gives up a connection whose answer does not arrive in time, and
    * would again.
@@ -54,34 +62,95 @@ export class History {
 
   /** A screenful for a conversation that is shown. */
   fill(/** @type {Conversation} */ conversation) {
-    const { log, isMember } = conversation;
-    if (!isMember || (log.knownSeq > 0 && log.knownSeq <= conversation.goneSeq)) return;
+    const { log } = conversation;
+    if (log.knownSeq > 0 && log.knownSeq <= conversation.goneSeq) return;
     if (!log.last) this.#fetchLatest(conversation, PAGE);
     else if (log.events.length < PAGE) this.loadOlder(conversation);
   }
 
-  /** The newest events of the conversations at the top of the list. */
-  preview(/** @type {Conversation[]} */ conversations) {
-    for (const conversation of conversations.slice(0, PREVIEWS_MAX)) {
-      if (!conversation.isMember || conversation.log.knownSeq <= conversation.goneSeq) continue;
-      const { log } = conversation;
-      if (log.hasGap && log.knownSeq - log.lastSeq > IDLE_HOLE_MAX && !this.#parts.isShown(conversation)) {
-        conversation.forgetEvents();
-      }
-      if (!conversation.log.last && isPreviewed(conversation)) continue;
-      if (!conversation.log.last) this.#fetchLatest(conversation, PREVIEW_PAGE);
-      else if (conversation.log.hasGap) this.repair(conversation);
-      else if (!conversation.log.events.some(isShown)) this.loadOlder(conversation);
+  /** The newest events of conversations: at once for the top of the list, then one by one. */
+  async preview(/** @type {Conversation[]} */ conversations) {
+    const { connection } = this.#parts;
+    const waiting = this.#unpreviewed;
+    const isRunning = waiting.size > 0;
+    for (const conversation of conversations.slice(0, PREVIEWS_AT_ONCE)) this.#preview(conversation);
+    for (const conversation of conversations.slice(PREVIEWS_AT_ONCE)) waiting.add(conversation);
+    if (isRunning) return;
+    for (const conversation of waiting) {
+      const work = connection.isOnline && this.#preview(conversation);
+      if (work) await Promise.all([work, sleep(PREVIEW_PAUSE_MS)]);
+      waiting.delete(conversation);
     }
   }
 
-  /** The page before the oldest event held. */
-  async loadOlder(/** @type {Conversation} */ conversation, limit = PAGE) {
-    const { connection, changed } = this.#parts;
-    if (conversation.loadingOlder || !conversation.hasOlder || !conversation.isMember || !connection.isOnline) return;
+  /** Returns a promise if there is something to fetch. */
+  #preview(/** @type {Conversation} */ conversation) {
+    const { log } = conversation;
+    if (!conversation.isMember || log.knownSeq <= conversation.goneSeq) return;
+    const isFarBehind = log.hasGap && log.knownSeq - log.lastSeq > IDLE_HOLE_MAX && !conversation.viewers;
+    if (isFarBehind && this.#parts.connection.isOnline && !this.#parts.isShown(conversation)) conversation.forgetEvents();
+    if (!conversation.log.last) return !isPreviewed(conversation) && this.#fetchLatest(conversation, PREVIEW_PAGE);
+    if (log.hasGap) return this.repair(conversation);
+    return !log.events.some(isShown) && this.loadOlder(conversation);
+  }
+
+  /** The page before the oldest event held. While one is under way, it waits for that. */
+  loadOlder(/** @type {Conversation} */ conversation, limit = PAGE) {
+    if (!conversation.loadingOlder) {
+      if (!conversation.hasOlder || !this.#canLoad(conversation)) return;
+      this.#older.set(conversation, this.#loadOlder(conversation, limit));
+    }
+    return this.#older.get(conversation);
+  }
+
+  /**
+   * @param {Conversation} conversation
+   * @param {{ seq?: number, id?: string }} wanted
+   */
+  async loadUntil(conversation, { seq, id = "" }) {
+    if (!conversation.log.last) await this.#fetchLatest(conversation, PAGE);
+    const { log } = conversation;
+    const farthest = log.firstSeq - REACH_MAX;
+    const find = () => (seq ? log.events[seq - log.firstSeq] : log.find(id)) ?? null;
+    if (seq && seq < farthest) return null;
+    for (let before = Infinity; !find() && log.firstSeq < before && log.firstSeq > (seq ?? farthest); ) {
+      before = log.firstSeq;
+      await this.loadOlder(conversation, REPAIR_PAGE);
+    }
+    return find();
+  }
+
+  /** @returns {Promise<Event[]>} */
+  async around(/** @type {Conversation} */ conversation, /** @type {number} */ seq) {
+    try {
+      const range = { after_seq: Math.max(0, seq - 1 - PAGE / 2), limit: PAGE + 1 };
+      return (await patiently(() => this.#page(conversation, range))).events;
+    } catch (error) {
+      return (await this.#parts.archive?.around(conversation, seq)) ?? Promise.reject(error);
+    }
+  }
+
+  /**
+   * A page from the server, which is shorter on a slow network.
+   * @param {Conversation} conversation
+   * @param {{ before_seq?: number, after_seq?: number, limit: number }} range
+   * @returns {Promise<import("../protocol.js").HistoryPage>}
+   */
+  request(conversation, range) {
+    return this.#page(conversation, { ...range, limit: Math.max(1, range.limit >> this.#halvings) });
+  }
+
+  #canLoad(/** @type {Conversation} */ conversation) {
+    return (conversation.isMember && this.#parts.connection.isOnline) || this.#parts.archive?.continues(conversation);
+  }
+
+  async #loadOlder(/** @type {Conversation} */ conversation, /** @type {number} */ limit) {
+    const { archive, changed } = this.#parts;
     conversation.loadingOlder = true;
     changed();
     try {
+      if (archive?.continues(conversation)) limit -= await this.#read(conversation, limit);
+      if (limit === 0 || !conversation.hasOlder || !conversation.isMember) return;
       await patiently(() => this.#fetch(conversation, { before_seq: conversation.log.firstSeq, limit }));
     } catch (error) {
       if (asError(error).code !== "not_found") report("history", error);
@@ -89,6 +158,17 @@ export class History {
       conversation.loadingOlder = false;
       changed();
     }
+  }
+
+  /** Extends the window from the disk. Resolves with the number of events. */
+  async #read(/** @type {Conversation} */ conversation, /** @type {number} */ limit) {
+    const { archive, absorb, changed } = this.#parts;
+    const { log } = conversation;
+    const page = await archive?.page(conversation, limit);
+    if (!page || conversation.log !== log) return 0;
+    absorb(conversation, log.addPage(page));
+    changed();
+    return page.events.length;
   }
 
   /** Fills the hole between what is held and what is known to be there, in order. */
@@ -116,7 +196,7 @@ export class History {
    */
   async #fetch(conversation, range) {
     const { log } = conversation;
-    const page = await this.#page(conversation, { ...range, limit: Math.max(1, range.limit >> this.#halvings) });
+    const page = await this.request(conversation, range);
     // It was begun anew meanwhile: this page is of the old window.
     if (conversation.log !== log) return;
     const firstSeq = page.events[0]?.seq ?? 0;
@@ -152,18 +232,22 @@ export class History {
    * @param {number} limit
    */
   #fetchLatest(conversation, limit) {
-    const { connection, isShown } = this.#parts;
-    if (!connection.isOnline) return;
-    this.#fetches.push(async () => {
+    const { archive, isShown } = this.#parts;
+    if (!this.#canLoad(conversation)) return;
+    const fetch = async () => {
       try {
+        if (!conversation.log.last && archive?.continues(conversation)) await this.#read(conversation, limit);
         if (!conversation.log.last) await patiently(() => this.#fetch(conversation, { limit }));
         if (isShown(conversation) && conversation.log.events.length < PAGE) this.loadOlder(conversation);
       } catch (error) {
         // A direct conversation without a message does not exist yet; a group that one has left does not any more.
         if (asError(error).code !== "not_found") report("history", error);
       }
+    };
+    return new Promise((resolve) => {
+      this.#fetches[isShown(conversation) ? "unshift" : "push"](() => fetch().then(resolve));
+      this.#pump();
     });
-    this.#pump();
   }
 
   #pump() {

@@ -38,6 +38,10 @@ export class Inbox {
     this.#parts = parts;
   }
 
+  get isSyncing() {
+    return this.#syncing;
+  }
+
   /** For `hello`: absent on a first start. */
   get rev() {
     return this.#rev || undefined;

@@ -16,6 +16,7 @@ export class Marker {
   #marks = new Watermarks();
   /** @type {ReturnType<typeof setTimeout> | null} */
   #timer = null;
+  #isAway = false;
 
   /**
    * @param {{ connection: Pick<import("./connection.js").Connection, "isOnline" | "request">,
@@ -70,13 +71,26 @@ export class Marker {
     this.#arm(INTERVAL_MS);
   }
 
+  /** In the background, reads go out at once. Deliveries wait, because confirming one cancels its notification. */
+  setAway(/** @type {boolean} */ isAway) {
+    if (isAway === this.#isAway) return;
+    this.#isAway = isAway;
+    if (!this.#connection.isOnline) return;
+    if (isAway) for (const command of this.#marks.due(COMMANDS_AT_ONCE, true)) this.#tell(command);
+    else this.#arm(INTERVAL_MS);
+  }
+
+  get hasReads() {
+    return this.#marks.due(1, true).length > 0;
+  }
+
   #arm(/** @type {number} */ delayMs) {
     this.#timer ??= setTimeout(() => this.#flush(), delayMs);
   }
 
   async #flush() {
     // Without a connection it waits: `welcomed` begins anew.
-    const commands = this.#connection.isOnline ? this.#marks.due(COMMANDS_AT_ONCE) : [];
+    const commands = this.#connection.isOnline ? this.#marks.due(COMMANDS_AT_ONCE, this.#isAway) : [];
     const results = await Promise.all(commands.map((command) => this.#tell(command)));
     this.#timer = null;
     if (commands.length > 0) this.#arm(results.every(Boolean) ? INTERVAL_MS : RETRY_MS);

@@ -1,31 +1,41 @@
-// Names of users: kept by this device, and asked for once on each connection, for people change them.
+// Profiles of users: kept by this device, and asked for once on each connection, for people change them.
 
 import { APP_ID } from "../model/ids.js";
 import { patiently, report } from "./patience.js";
 
+/** @typedef {import("../protocol.js").Profile} Profile */
+
 const PROFILES_PER_QUERY = 100;
+const KNOWN_MAX = 10_000;
 const KEPT_MAX = 1_000;
+/** All profiles are one value, and Android cannot read one of more than 2 MB from AsyncStorage. */
+const KEPT_URL_MAX = 1_024;
 const KEEP_DELAY_MS = 1_000;
 
 export class Names {
   #connection;
+  #conversations;
   #changed;
   #store;
   #key;
-  /** @type {Map<string, string>} the oldest first */
+  /** @type {Map<string, Profile>} the oldest first */
   #known = new Map();
   /** @type {Set<string>} */
   #wanted = new Set();
   /** @type {Set<string>} asked on this connection, answered or not: who is unknown now is not asked for again and again */
   #asked = new Set();
+  /** @type {Set<string>} users whose name came from the server */
+  #confirmed = new Set();
   #keeping = false;
 
   /**
    * @param {string} userKey
    * @param {{ connection: Pick<import("./connection.js").Connection, "isOnline" | "request">,
+   *   conversations: import("./conversations.js").Conversations,
    *   store: import("../storage/store.js").Store, changed: () => void }} parts
    */
-  constructor(userKey, { connection, store, changed }) {
+  constructor(userKey, { connection, conversations, store, changed }) {
+    this.#conversations = conversations;
     this.#connection = connection;
     this.#store = store;
     this.#changed = changed;
@@ -35,7 +45,10 @@ export class Names {
   /** What cannot be read is asked for again. */
   async load() {
     try {
-      this.#known = new Map(JSON.parse((await this.#store.get(this.#key)) ?? "[]"));
+      for (const [user_id, name, more, isConfirmed] of JSON.parse((await this.#store.get(this.#key)) ?? "[]")) {
+        this.#known.set(user_id, { user_id, ...(name && { name }), ...more });
+        if (isConfirmed) this.#confirmed.add(user_id);
+      }
     } catch {
       this.#known = new Map();
     }
@@ -47,18 +60,19 @@ export class Names {
     return this.#known.get(userId);
   }
 
-  /**
-   * A name that was come by in another way: better than none.
-   * @param {string} userId
-   * @param {string | undefined} name
-   */
-  suggest(userId, name) {
-    if (name && !this.#known.get(userId)) this.#learn(userId, name);
+  /** What the app knows of a user, for as long as the server has no name. */
+  suggest(/** @type {Profile} */ profile) {
+    const known = this.#known.get(profile.user_id);
+    if (!known?.name) this.#set({ ...profile, ...known });
+  }
+
+  wipe() {
+    this.#known.clear();
   }
 
   /** Something came from a user: if nobody knew a name before, now somebody may. */
   heardFrom(/** @type {string} */ userId) {
-    if (!this.#known.get(userId)) this.#asked.delete(userId);
+    if (!this.#known.get(userId)?.name) this.#asked.delete(userId);
   }
 
   /** The user's name has changed. */
@@ -76,19 +90,37 @@ export class Names {
   async keep() {
     if (!this.#keeping) return;
     this.#keeping = false;
-    await this.#store.set(this.#key, JSON.stringify([...this.#known]));
+    // A large group's members must not displace the names in the list.
+    const peers = new Set(this.#conversations.all.map((it) => it.peerId));
+    const all = [...this.#known.values()];
+    const kept = [...all.filter((it) => !peers.has(it.user_id)), ...all.filter((it) => peers.has(it.user_id))].slice(-KEPT_MAX);
+    // Earlier versions read the first two of each entry.
+    const entries = kept.map(({ user_id, name = "", avatar_url: url, merged_into }) => {
+      return [user_id, name, { avatar_url: url && url.length <= KEPT_URL_MAX ? url : undefined, merged_into }, this.#confirmed.has(user_id)];
+    });
+    await this.#store.set(this.#key, JSON.stringify(entries));
   }
 
-  /**
-   * @param {string} userId
-   * @param {string} name
-   */
-  #learn(userId, name) {
-    if (this.#known.get(userId) === name) return;
-    this.#known.delete(userId);
-    this.#known.set(userId, name);
+  /** The server's answer. It takes back a name that it gave, as after an erasure, but not one that the app suggested. */
+  learn(/** @type {Profile} */ profile) {
+    const { user_id: id, name } = profile;
+    const isReplaced = this.#confirmed.delete(id) || name;
+    if (name) this.#confirmed.add(id);
+    this.#set(isReplaced ? profile : { ...this.#known.get(id), ...profile });
+  }
+
+  #set(/** @type {Profile} */ { user_id, name, avatar_url, merged_into, custom }) {
+    const known = this.#known.get(user_id);
+    const text = JSON.stringify({ user_id, name: name || undefined, avatar_url, merged_into, custom });
+    if (text === JSON.stringify(known ?? { user_id })) return;
+    this.#known.delete(user_id);
+    this.#known.set(user_id, JSON.parse(text));
+    this.#changed();
     const [oldest] = this.#known.keys();
-    if (this.#known.size > KEPT_MAX && oldest !== undefined) this.#known.delete(oldest);
+    if (this.#known.size > KNOWN_MAX && oldest !== undefined) {
+      this.#known.delete(oldest);
+      this.#confirmed.delete(oldest);
+    }
     if (this.#keeping) return;
     this.#keeping = true;
     setTimeout(() => this.keep(), KEEP_DELAY_MS);
@@ -109,7 +141,7 @@ export class Names {
     }
     try {
       const { users } = await patiently(() => this.#connection.request("profile:get", { user_ids: ids }));
-      for (const { user_id: id, name } of users) if (name) this.#learn(id, name);
+      for (const id of ids) this.learn(users.find((/** @type {Profile} */ it) => it.user_id === id) ?? { user_id: id });
     } catch (error) {
       report("profile:get", error);
     }

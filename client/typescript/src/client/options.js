@@ -23,11 +23,13 @@ import { globalWebSocket } from "../environment.js";
  * @property {boolean} [previews] the list comes with its last messages and counts; events and full settings are fetched
  *   when a conversation is shown
  * @property {import("../environment.js").WebSocketClass} [WebSocket] where there is no global one (Node 20)
- * @property {import("../environment.js").Fetch | null} [fetch] for long polling where no WebSocket opens: the global one if
+ * @property {import("../environment.js").Fetch | null} [fetch] for REST, and for long polling where no WebSocket opens: the global one if
  *   left out, `null` for no polling
  * @property {import("../environment.js").FillRandom} [random] in place of `crypto.getRandomValues`
  * @property {{ attach(client: import("./client.js").Client, host: EncryptionHost): EncryptionHook }} [encryption]
  *   an `Encryption` of the package `tertulia-web-encryption`
+ * @property {ReturnType<typeof import("../files/index.js").files>} [files] `files(…)` of `tertulia-client/files`
+ * @property {ReturnType<typeof import("../push/index.js").push>} [push] `push()` of `tertulia-client/push`
  */
 
 /**

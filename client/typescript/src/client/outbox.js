@@ -29,6 +29,7 @@ import { newUlid, retryId } from "../model/ids.js";
  * @property {number} [seq] once it is acknowledged
  * @property {number} [afterSeq] the conversation's newest event when it was written
  * @property {number} [delayedUntilMs] while slow mode holds it back
+ * @property {import("../files/types.js").Upload[]} [uploads] files that become attachments before it is sent
  * @property {string} key in the storage
  */
 
@@ -122,8 +123,9 @@ export class Outbox {
    * @param {Omit<OutgoingData, "temp_id">} fields the command's data
    * @param {string} [tempId] where it must be known before, for what was encrypted with it
    * @param {number} [afterSeq]
+   * @param {Outgoing["uploads"]} [uploads]
    */
-  add(conversationId, type, fields, tempId, afterSeq) {
+  add(conversationId, type, fields, tempId, afterSeq, uploads) {
     if (this.isFull) throw new OutboxFull();
     const createdAtMs = Date.now();
     // Ids of one millisecond have no order, and a clock may go back: the key must have one.
@@ -133,6 +135,7 @@ export class Outbox {
     /** @type {Outgoing} */
     const item = { conversationId, createdAtMs, type, data: { ...fields, temp_id: id }, state: "pending", key };
     if (afterSeq) item.afterSeq = afterSeq;
+    if (uploads) item.uploads = uploads;
     this.items.push(item);
     this.#save(item);
     return item;
@@ -141,6 +144,18 @@ export class Outbox {
   /** Resolves once the storage has it, or has failed to take it: then it is in memory only, and is sent all the same. */
   async kept(/** @type {Outgoing} */ item) {
     await this.#kept.get(item);
+  }
+
+  /** Stores a change, unless another window has sent or discarded the item: then it goes here too. */
+  async update(/** @type {Outgoing} */ item) {
+    if (await this.#isGone(item)) this.remove(item.data.temp_id);
+    if (this.items.includes(item)) this.#save(item);
+    await this.kept(item);
+  }
+
+  /** Discards everything. */
+  wipe() {
+    for (const { data } of [...this.items]) this.remove(data.temp_id);
   }
 
   /**
@@ -161,7 +176,9 @@ export class Outbox {
     let again = this.#find(item.conversationId, tempId);
     if (!again) {
       const gone = this.#isGone(item);
-      again = this.add(item.conversationId, item.type, item.data, tempId, item.afterSeq);
+      // Completing an upload again renews its receipt.
+      const uploads = item.uploads?.map((it) => ({ ...it, attachment: undefined }));
+      again = this.add(item.conversationId, item.type, item.data, tempId, item.afterSeq, uploads);
       // It is not sent before it is known that no other window was first.
       const kept = Promise.all([gone, this.#kept.get(again)]).then(([isGone, isKept]) => {
         if (isGone) this.remove(tempId);
@@ -207,9 +224,11 @@ export class Outbox {
   }
 
   #save(/** @type {Outgoing} */ { key, ...item }) {
-    // An older client would send `data` in plain.
-    const hidden = item.data.encrypts && { data: { temp_id: item.data.temp_id }, secret: item.data };
-    const saved = this.#store.set(key, JSON.stringify({ ...item, ...hidden }));
+    // An older client would send `data` in plain, or without its files.
+    const place = item.uploads ? "withFiles" : item.data.encrypts && "secret";
+    const hidden = place && { data: { temp_id: item.data.temp_id }, [place]: item.data };
+    const uploads = item.uploads?.map((it) => ({ ...it, uri: null, progress: it.attachment ? 1 : 0 }));
+    const saved = this.#store.set(key, JSON.stringify({ ...item, ...hidden, uploads, delayedUntilMs: undefined }));
     this.#known.add(key);
     const kept = this.items.find((it) => it.key === key);
     if (kept) this.#kept.set(kept, saved);
@@ -223,11 +242,12 @@ export class Outbox {
  */
 function parsed(text, key) {
   try {
-    const { secret, ...item } = JSON.parse(text);
+    const { secret, withFiles, ...item } = JSON.parse(text);
     if (typeof item.conversationId !== "string" || typeof item.data?.temp_id !== "string") return null;
+    if (item.uploads?.some((/** @type {{ id: unknown }} */ it) => typeof it.id !== "string")) return null;
     // Earlier versions kept a text for people.
     const reason = typeof item.reason === "string" ? { code: "failed", message: item.reason } : item.reason;
-    return { type: "dm:send", ...item, data: secret ?? item.data, reason, key };
+    return { type: "dm:send", ...item, data: secret ?? withFiles ?? item.data, reason, key };
   } catch {
     return null;
   }

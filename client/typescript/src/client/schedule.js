@@ -1,6 +1,7 @@
 // Scheduled messages. The server keeps and sends them, so each call needs a connection, and rejects with its error.
 
 import { newUlid } from "../model/ids.js";
+import { forWire } from "../model/placeholders.js";
 import { patiently } from "./patience.js";
 
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
@@ -17,7 +18,7 @@ import { patiently } from "./patience.js";
 export class Schedule {
   #core;
 
-  /** @param {Pick<import("./core.js").Core, "connection" | "random" | "encryption">} core */
+  /** @param {Pick<import("./core.js").Core, "connection" | "random" | "encryption" | "level">} core */
   constructor(core) {
     this.#core = core;
   }
@@ -33,7 +34,7 @@ export class Schedule {
     const fields = typeof content === "string" ? { content } : content;
     this.#core.encryption?.writing(conversation, "schedule:set", fields);
     const temp_id = fields.temp_id ?? newUlid(Date.now(), this.#core.random);
-    const message = { ...fields, temp_id, to, conversation_id: to ? null : id };
+    const message = { ...forWire(fields, this.#core.level), temp_id, to, conversation_id: to ? null : id };
     await patiently(() => this.#core.connection.request("schedule:set", { send_at_ms: sendAtMs, message }));
     return temp_id;
   }

@@ -1,5 +1,6 @@
-// Search on the server. Each call needs a connection, and rejects with the server's error.
+// Search. Each call but `local` needs a connection, and rejects with the server's error.
 
+import { CommandError } from "../errors.js";
 import { patiently } from "./patience.js";
 
 /**
@@ -14,10 +15,25 @@ import { patiently } from "./patience.js";
 
 export class Search {
   #connection;
+  #archive;
 
-  /** @param {{ connection: Pick<import("./connection.js").Connection, "request"> }} parts */
-  constructor({ connection }) {
+  /** @param {{ connection: Pick<import("./connection.js").Connection, "request">, archive?: import("../sqlite/archive.js").Archive }} parts */
+  constructor({ connection, archive }) {
     this.#connection = connection;
+    this.#archive = archive;
+    /** Whether `local` works: the storage is SQLite. */
+    this.hasLocal = Boolean(archive);
+  }
+
+  /**
+   * Finds stored messages that are not encrypted, the newest first, by the beginnings of their words. Works offline.
+   * @param {string} text
+   * @param {{ conversation?: { id: string }, cursor?: string, limit?: number }} [options]
+   * @returns {Promise<{ hits: FoundMessage[], next?: string, incomplete: boolean }>}
+   */
+  async local(text, options) {
+    if (this.#archive) return this.#archive.search(text, options);
+    throw new CommandError({ code: "unknown_type", message: "local search needs sqliteStorage()", retryable: false });
   }
 
   /**

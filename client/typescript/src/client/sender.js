@@ -2,6 +2,7 @@
 // overtake what was written later; and none that the storage has not been given first.
 
 import { CommandError, asError } from "../errors.js";
+import { forWire } from "../model/placeholders.js";
 import { patiently, report } from "./patience.js";
 import { Timers } from "./timers.js";
 
@@ -16,6 +17,7 @@ import { Timers } from "./timers.js";
  * @property {(item: Outgoing) => void} failed refused for good
  * @property {() => Promise<void>} reload brings the outbox up to date with its storage
  * @property {() => void} changed
+ * @property {() => number} [level] the cluster's
  * @property {(conversationId: string) => boolean} [mayBeSlow] whether it may be in slow mode
  */
 
@@ -90,7 +92,7 @@ export class Sender {
     const { conversationId: id, type } = item;
     if (!outbox.items.includes(item)) return null;
     try {
-      return await connection.request(type, data);
+      return await connection.request(type, forWire(data, this.#parts.level?.() ?? 0));
     } catch (error) {
       const { code, retryAfterMs } = asError(error);
       if (type !== "dm:send" || code !== "rate_limited" || !retryAfterMs || !mayBeSlow?.(id)) throw error;
@@ -108,6 +110,9 @@ export class Sender {
       // Discarded, or seen in the log, while it was waited for.
       if (!outbox.items.includes(item)) return;
       if (data.encrypts) throw new CommandError({ code: "failed", message: "no encryption", retryable: false });
+      if (item.uploads && data === item.data) {
+        throw new CommandError({ code: "failed", message: "files need the option `files`", retryable: false });
+      }
       const ack = await patiently(() => this.#request(item, data));
       if (!ack) return changed();
       outbox.settle(item, ack.message.seq);

@@ -8,22 +8,29 @@ import { patiently } from "./patience.js";
 export class Threads {
   #connection;
   #keeper;
+  #archive;
 
-  /** @param {{ connection: Pick<import("./connection.js").Connection, "request">, keeper: import("./keeper.js").Keeper }} parts */
-  constructor({ connection, keeper }) {
+  /**
+   * @param {{ connection: Pick<import("./connection.js").Connection, "isOnline" | "request">, keeper: import("./keeper.js").Keeper,
+   *   archive?: import("../sqlite/archive.js").Archive }} parts
+   */
+  constructor({ connection, keeper, archive }) {
     this.#connection = connection;
     this.#keeper = keeper;
+    this.#archive = archive;
   }
 
   /**
    * A message and its replies, the oldest first: the newest page, unless `range` says otherwise. The message is missing
-   * if the user cannot read it. Needs a connection.
+   * if the user cannot read it. Needs a connection, unless SQLite has the thread; if that may lack replies, the page is `incomplete`.
    * @param {Conversation} conversation
    * @param {string} messageId
    * @param {{ after_seq?: number, before_seq?: number, limit?: number }} [range]
-   * @returns {Promise<{ messages: Event[], has_more: boolean }>}
+   * @returns {Promise<{ messages: Event[], has_more: boolean, incomplete?: boolean }>}
    */
-  page(conversation, messageId, range) {
+  async page(conversation, messageId, range) {
+    const stored = this.#archive && (await this.#archive.thread(conversation, messageId, range));
+    if (stored && !(stored.incomplete && this.#connection.isOnline && conversation.isMember)) return stored;
     const query = { conversation_id: conversation.id, message_id: messageId, ...range };
     return patiently(() => this.#connection.request("thread:get", query));
   }

@@ -102,6 +102,10 @@ export class Conversation {
     this.keeping = null;
     this.loadingOlder = false;
     this.repairing = false;
+    /** @type {Event[]} messages from notifications, shown until the log has them */
+    this.notified = [];
+    /** How many views draw its messages. While there are any, its window is not trimmed. */
+    this.viewers = 0;
     /** @type {number | null} unread messages begin after this `message_no`; `null` where none were when it was shown */
     this.unreadFromNo = null;
   }

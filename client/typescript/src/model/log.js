@@ -91,18 +91,18 @@ export class Log {
   /**
    * A page of history, which follows, precedes or begins the window; one that does neither is of no use and ignored.
    * Returns the events that became visible at the end of the window; earlier ones are not news.
-   * @param {import("../protocol.js").HistoryPage} page
+   * @param {import("../protocol.js").HistoryPage & { asOf?: number[] }} page one from the disk has an `asOf` for each event
    * @returns {Event[]}
    */
-  addPage({ events, last_seq: asOf }) {
-    this.heardOf(asOf);
+  addPage({ events, last_seq: lastSeq, asOf = events.map(() => lastSeq) }) {
+    this.heardOf(lastSeq);
     const [first] = events;
     if (!first) return [];
     if (this.#events.length > 0 && first.seq < this.firstSeq) this.#prepend(events, asOf);
     const fresh = [];
-    for (const event of events) {
+    for (const [index, event] of events.entries()) {
       if (this.#events.length > 0 && event.seq !== this.lastSeq + 1) continue;
-      this.#append(event, asOf);
+      this.#append(event, asOf[index]);
       fresh.push(event);
     }
     return [...fresh, ...this.#takeAhead()];
@@ -170,14 +170,14 @@ export class Log {
 
   /**
    * @param {Event[]} page
-   * @param {number} asOf
+   * @param {number[]} asOf
    */
   #prepend(page, asOf) {
     const older = page.filter((event) => event.seq < this.firstSeq);
     if (older.at(-1)?.seq !== this.firstSeq - 1) return;
     const later = this.#events;
     this.#events = [...older, ...later];
-    this.#asOf = [...older.map(() => asOf), ...this.#asOf];
+    this.#asOf = [...asOf.slice(0, older.length), ...this.#asOf];
     for (const event of older) this.#seqOfId.set(event.id, event.seq);
     for (const event of later) this.#apply(event);
   }

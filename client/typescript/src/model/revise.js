@@ -8,7 +8,7 @@ const ENVELOPE = ["id", "conversation_id", "seq", "message_no", "kind", "sender_
 const THREAD = ["thread", "thread_seq", "replies"];
 const CIPHER = ["ciphertext", "nonce", "tag", "key_version", "algorithm"];
 /** What a message says: an edit takes the place of all of it. */
-const CONTENT = ["content", ...CIPHER, "attachments", "mentions", "mentions_all", "reply_to", "forwarded_from", "custom"];
+const CONTENT = ["content", ...CIPHER, "attachments", "placeholders", "mentions", "mentions_all", "reply_to", "forwarded_from", "custom"];
 
 /** The earlier message that an event is about; `null` for none. */
 export function targetOf(/** @type {Event} */ event) {

@@ -4,6 +4,7 @@
 import { isGroupEvent, reopens } from "./conversation.js";
 import { hasDisappeared, setsTimer } from "./disappear.js";
 import { APP_ID } from "./ids.js";
+import { attachmentsOf } from "./placeholders.js";
 import { changeReactions } from "./revise.js";
 
 /** @typedef {import("./conversation.js").Conversation} Conversation */
@@ -27,6 +28,8 @@ import { changeReactions } from "./revise.js";
  * @property {boolean} [isSilent]
  * @property {boolean} [isStreaming] it is still being written, and has no event
  * @property {Outgoing} [delayed] its outbox item, while slow mode holds it back
+ * @property {import("../files/types.js").Upload[]} [uploads] its files, while it is in the outbox
+ * @property {Outgoing} [outgoing] with `uploads`: `client.discard` cancels it
  * @property {string | undefined} text
  * @property {number} atMs
  * @property {number | undefined} seq
@@ -59,13 +62,14 @@ const GROUP_MS = 5 * 60_000;
 /**
  * @param {Conversation} conversation
  * @param {Outgoing[]} outgoing the conversation's items of the outbox
- * @param {{ me: string, formerIds?: string[], dayOf: (ms: number) => number }} options `formerIds` are the accounts that were
+ * @param {{ me: string, formerIds?: string[], dayOf: (ms: number) => number, unreadFromNo?: number | null }} options
+ *   `formerIds` are the accounts that were
  *   merged into `me`; `dayOf` gives a number that is the same for times of one day
  * @returns {TimelineItem[]}
  */
-export function timeline(conversation, outgoing, { me, formerIds, dayOf }) {
-  const entries = entriesOf(conversation.log.events, conversation, outgoing, me, formerIds);
-  return withSeparators(entries, conversation.unreadFromNo, dayOf);
+export function timeline(conversation, outgoing, { me, formerIds, dayOf, unreadFromNo = conversation.unreadFromNo }) {
+  const entries = entriesOf(shownEvents(conversation), conversation, outgoing, me, formerIds);
+  return withSeparators(entries, unreadFromNo, dayOf);
 }
 
 /**
@@ -81,6 +85,10 @@ export function excerpt(events, conversation, outgoing, { me, formerIds, dayOf, 
     thread !== undefined && data.thread === thread && !events.some((event) => event.temp_id === data.temp_id);
   const belonging = outgoing.filter((item) => changesMessage(item) || isReply(item));
   return withSeparators(entriesOf(events, conversation, belonging, me, formerIds), null, dayOf);
+}
+
+function shownEvents(/** @type {Conversation} */ { log, notified }) {
+  return notified.length > 0 ? [...log.events, ...notified.filter(({ seq }) => seq > log.lastSeq)] : log.events;
 }
 
 function changesMessage(/** @type {Outgoing} */ { type }) {
@@ -115,7 +123,7 @@ function entriesOf(events, conversation, outgoing, me, formerIds) {
 export function newestItem(conversation, outgoing, me) {
   const waiting = outgoing.filter((item) => item.type === "dm:send" || item.type === "conversation:create").at(-1);
   if (waiting) return outgoingItem(waiting, conversation, me);
-  const [held, previewed] = [conversation.log.events.findLast(isShown), conversation.summary?.message];
+  const [held, previewed] = [shownEvents(conversation).findLast(isShown), conversation.summary?.message];
   const event = previewed && isShown(previewed) && previewed.seq > (held?.seq ?? 0) ? previewed : held;
   if (!event) return null;
   return event.kind === "message" ? messageItem(event, conversation, [], me) : lineItem(event);
@@ -182,7 +190,7 @@ function messageItem(event, conversation, later, me, formerIds = []) {
     isDeleted: event.deleted_at_ms !== undefined,
     isEdited: event.edited_at_ms !== undefined,
     isEncrypted: event.ciphertext !== undefined,
-    attachments: event.attachments ?? [],
+    attachments: attachmentsOf(event) ?? [],
     reactions: event.reactions ?? [],
     quote: quoteOf(event.reply_to, conversation.log),
     thread: event.thread,
@@ -233,6 +241,7 @@ function outgoingItem(item, { log }, me) {
     quote: quoteOf(data.reply_to, log),
     failures: state === "failed" ? [item] : [],
     ...(item.delayedUntilMs && { delayed: item }),
+    ...(item.uploads && { uploads: item.uploads, outgoing: item }),
   };
 }
 

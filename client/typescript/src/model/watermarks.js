@@ -44,7 +44,7 @@ export class Watermarks {
   }
 
   /** Up to `count` commands that tell what is not told yet, as `{ type, data }`. Reading implies delivery. */
-  due(/** @type {number} */ count) {
+  due(/** @type {number} */ count, onlyReads = false) {
     /** @type {{ type: "dm:read" | "dm:delivered", data: { conversation_id: string, seq: number } }[]} */
     const commands = [];
     for (const [conversationId, { deliveredSeq, readSeq }] of this.#wanted) {
@@ -53,9 +53,9 @@ export class Watermarks {
       const mark = (/** @type {"dm:read" | "dm:delivered"} */ type, /** @type {number} */ seq) =>
         commands.push({ type, data: { conversation_id: conversationId, seq } });
       if (readSeq > told.readSeq && readSeq >= deliveredSeq) mark("dm:read", readSeq);
-      else if (deliveredSeq > told.deliveredSeq) mark("dm:delivered", deliveredSeq);
+      else if (deliveredSeq > told.deliveredSeq && !onlyReads) mark("dm:delivered", deliveredSeq);
       else if (readSeq > told.readSeq) mark("dm:read", readSeq);
-      else this.#wanted.delete(conversationId);
+      else if (!onlyReads) this.#wanted.delete(conversationId);
     }
     return commands;
   }

@@ -5,16 +5,42 @@
 // the process ends, the `rev` that is kept stands for rows that are kept. Where one cannot be written, `rev` stays
 // behind, so that the next start asks for it again.
 
+import { utf8Bytes } from "../environment.js";
+import { isShown } from "../model/timeline.js";
+
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
 /** @typedef {import("../model/conversation.js").ConversationSnapshot} ConversationSnapshot */
 
 /** The number is the version of the format: another one is not read. */
-const PREFIX = "tertulia.cache1";
+export const cachePrefix = (/** @type {string} */ userKey) => `tertulia.cache1.${userKey}.`;
 const WRITE_DELAY_MS = 400;
 const RETRY_MS = 30_000;
-/** Events that are kept of a conversation, and conversations of which any are: the latest. Of others the row is kept. */
+/** Events that are kept of a conversation, and conversations of which so many are: the latest. Others keep their preview. */
 const EVENTS_MAX = 50;
 const WINDOWS_MAX = 100;
+/** Of all windows, and of all other previews. Android's AsyncStorage holds 6 MB. */
+const WINDOWS_BYTES = 1_500_000;
+const PREVIEWS_BYTES = 500_000;
+
+/** @type {WeakMap<object, number>} */
+const sizes = new WeakMap();
+
+/**
+ * How many of the newest `count` events fit into `room`, which shrinks by them.
+ * @param {object[]} events
+ * @param {number} count
+ * @param {{ bytes: number }} room
+ */
+export function fitting(events, count, room) {
+  let taken = 0;
+  for (let event; taken < count && (event = events[events.length - 1 - taken]); taken++) {
+    const bytes = sizes.get(event) ?? utf8Bytes(JSON.stringify(event));
+    sizes.set(event, bytes);
+    if (bytes > room.bytes) break;
+    room.bytes -= bytes;
+  }
+  return taken;
+}
 
 export class Cache {
   #prefix;
@@ -22,6 +48,9 @@ export class Cache {
   #all;
   /** @type {Set<string>} */
   #dirty = new Set();
+  /** @type {Map<string, number>} how many events are stored of each conversation */
+  #counts = new Map();
+  #isWiped = false;
   #rev = 0;
   #keptRev = 0;
   #events = EVENTS_MAX;
@@ -34,7 +63,7 @@ export class Cache {
    * @param {{ store: import("./store.js").Store, all: () => Conversation[] }} parts
    */
   constructor(userKey, { store, all }) {
-    this.#prefix = `${PREFIX}.${userKey}.`;
+    this.#prefix = cachePrefix(userKey);
     this.#store = store;
     this.#all = all;
   }
@@ -51,7 +80,7 @@ export class Cache {
       for (const key of await this.#store.keys(this.#prefix)) {
         if (key === this.#revKey) continue;
         const text = await this.#store.get(key);
-        const snapshot = parsed(text);
+        const snapshot = parsedSnapshot(text);
         if (snapshot) snapshots.push(snapshot);
         else isWhole = false;
         // Without a `rev` first: else the next start would miss this row.
@@ -61,6 +90,7 @@ export class Cache {
     } catch {
       rev = 0;
     }
+    for (const { id, parts } of snapshots) this.#counts.set(id, parts.log.events.length);
     this.#keptRev = this.#rev = rev;
     return { rev: this.#rev, snapshots };
   }
@@ -100,6 +130,12 @@ export class Cache {
     this.#timer = null;
   }
 
+  /** Writes nothing from now on. `Store.wipe` removes the keys. */
+  wipe() {
+    this.#isWiped = true;
+    return this.rest();
+  }
+
   get #revKey() {
     return `${this.#prefix}rev`;
   }
@@ -109,23 +145,34 @@ export class Cache {
   }
 
   async #write() {
+    if (this.#isWiped) return;
     const rev = this.#rev;
-    const dirty = [...this.#dirty];
+    const [windows, previews] = [{ bytes: WINDOWS_BYTES }, { bytes: PREVIEWS_BYTES }];
+    const conversations = new Map();
+    const shrunk = [];
+    for (const conversation of this.#all().sort((a, b) => b.lastAtMs - a.lastAtMs)) {
+      const { id, log } = conversation;
+      const preview = Math.min(this.#events, log.events.length - log.events.findLastIndex(isShown));
+      const window = conversations.size < WINDOWS_MAX ? this.#events : 0;
+      const events = fitting(log.events, window, windows) || fitting(log.events, preview, previews);
+      conversations.set(id, { conversation, events });
+      if (events < (this.#counts.get(id) ?? 0)) shrunk.push(id);
+    }
+    // Those that make room come first.
+    const dirty = new Set([...shrunk, ...this.#dirty]);
     this.#dirty.clear();
-    const latest = this.#all().sort((a, b) => b.lastAtMs - a.lastAtMs);
-    const conversations = new Map(latest.map((conversation, rank) => [conversation.id, { conversation, rank }]));
     let isWhole = true;
     for (const id of dirty) {
       const key = `${this.#prefix}${id}`;
       const known = conversations.get(id);
-      const events = known && known.rank < WINDOWS_MAX ? this.#events : 0;
+      const events = known?.events ?? 0;
       // One that the server has not told of is in the outbox only.
       const isKept = known?.conversation.exists
         ? await this.#store.set(key, JSON.stringify(known.conversation.snapshot(events)))
         : await this.#store.remove(key);
-      if (isKept) continue;
-      this.#dirty.add(id);
-      isWhole = false;
+      if (isKept) this.#counts.set(id, events);
+      else this.#dirty.add(id);
+      isWhole &&= isKept;
     }
     if (!isWhole) return this.#arm(RETRY_MS);
     if (rev !== this.#keptRev && (await this.#store.set(this.#revKey, String(rev)))) this.#keptRev = rev;
@@ -136,7 +183,7 @@ export class Cache {
  * @param {string | null | undefined} text
  * @returns {ConversationSnapshot | null}
  */
-function parsed(text) {
+export function parsedSnapshot(text) {
   try {
     const snapshot = JSON.parse(text ?? "");
     const { log } = snapshot.parts;

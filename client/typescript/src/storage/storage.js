@@ -7,6 +7,13 @@
  * @property {(key: string, value: string) => Promise<unknown>} set
  * @property {(key: string) => Promise<unknown>} remove
  * @property {() => Promise<readonly string[]>} keys all of them, others' too
+ * @property {StorageExtension} [tertulia] internal: how `sqliteStorage` plugs in
+ */
+
+/**
+ * @typedef {object} StorageExtension
+ * @property {(userKey: string) => Promise<void>} prepare before anything of this user is read
+ * @property {(core: import("../client/core.js").Core, userKey: string) => import("../sqlite/cache.js").SqliteCache} cache
  */
 
 /** What of `localStorage` and `sessionStorage` is used.

@@ -6,7 +6,14 @@ import { StorageError } from "../errors.js";
 /** Longer than a slow phone takes. */
 const OPERATION_TIMEOUT_MS = 10_000;
 
+/** Whether a key is `tertulia.NAME.USERKEY`, or begins so. */
+export function isKeyOf(/** @type {string} */ userKey, /** @type {string} */ key) {
+  const [app, , user] = key.split(".");
+  return app === "tertulia" && user === userKey;
+}
+
 export class Store {
+  #isWiped = false;
   #storage;
   #failed;
   /** @type {Promise<unknown>} */
@@ -19,6 +26,7 @@ export class Store {
   constructor(storage, failed) {
     this.#storage = storage;
     this.#failed = failed;
+    this.extension = storage.tertulia;
   }
 
   /**
@@ -44,6 +52,7 @@ export class Store {
    * @param {string} value
    */
   set(key, value) {
+    if (this.#isWiped) return Promise.resolve(false);
     return this.#told(this.#inTurn(`set ${key}`, () => this.#storage.set(key, value)));
   }
 
@@ -53,6 +62,15 @@ export class Store {
    */
   remove(key) {
     return this.#told(this.#inTurn(`remove ${key}`, () => this.#storage.remove(key)));
+  }
+
+  /** Removes a user's keys, and stores nothing afterwards. Rejects with a `StorageError`. */
+  async wipe(/** @type {string} */ userKey) {
+    this.#isWiped = true;
+    // Backwards, so that the cache's `rev` goes before its rows.
+    for (const key of (await this.keys("")).reverse()) {
+      if (isKeyOf(userKey, key)) await this.#inTurn(`remove ${key}`, () => this.#storage.remove(key));
+    }
   }
 
   /** Resolves once everything asked so far is done. */
@@ -91,7 +109,7 @@ export class Store {
  * @param {() => Promise<T>} operation
  * @returns {Promise<T>}
  */
-function withinTime(operation) {
+export function withinTime(operation) {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => reject(new Error("the storage timed out")), OPERATION_TIMEOUT_MS);
     Promise.resolve()

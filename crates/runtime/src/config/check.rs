@@ -3,6 +3,7 @@
 mod auth;
 mod desk;
 mod moderation;
+mod push_apps;
 mod webhooks;
 
 use std::{collections::BTreeMap, fmt::Display, ops::RangeInclusive};
@@ -48,6 +49,7 @@ impl Config {
         self.check_attachments(&check)?;
         self.check_queue(&check)?;
         self.check_push(&check)?;
+        push_apps::check(&self.push, &check)?;
         webhooks::check(self, &check)?;
         self.check_retention(&check)?;
         moderation::check(self, &check)?;

@@ -8,6 +8,7 @@ mod check;
 mod error;
 mod grants;
 mod origins;
+mod push_templates;
 mod read;
 mod secret_files;
 mod sections;
@@ -34,6 +35,7 @@ use self::{
 pub use error::{ConfigError, Problem, Unusable};
 pub use grants::{Access, Expiry, InvalidExpiry, InvalidScope, Resource, Scope};
 pub use origins::{InvalidOrigin, OriginPattern};
+pub use push_templates::{Language, PushTemplates, TemplateSet, fill_template};
 pub use secret_files::read_text;
 pub use sections::{
     AndroidMessages, ApiKeyConfig, AttachmentsConfig, AuthConfig, BucketUrlStyle, CacheConfig, ClusterConfig,
@@ -41,6 +43,7 @@ pub use sections::{
     RedisConfig, ReportsConfig, RouterConfig, RouterTuning, SearchConfig, ServerSideEncryption, StoreConfig, TlsConfig,
     TokenKeyConfig, TracesConfig, WebhooksConfig, WorkerConfig, WorkerTuning,
 };
+pub use sections::{ApnsConfig, ExpoConfig, PushAppConfig, PushWebhookConfig};
 pub use sections::{ConversationsConfig, DeskConfig, RoleHolders};
 pub use sections::{HookConfig, ListAction, ListConfig, ModerationConfig, NewUserRule, NewUsersConfig, Unanswered};
 pub use sections::{KindRetention, RetentionConfig};
@@ -251,6 +254,7 @@ impl Config {
             &mut self.redis.key_file,
         ];
         files.into_iter().flatten().for_each(resolve);
+        self.push.apps.values_mut().filter_map(|app| app.fcm_service_account_file.as_mut()).for_each(resolve);
     }
 }
 

@@ -17,7 +17,7 @@ use super::{
 };
 
 /// `*` is any id or name.
-const SECRETS: [&str; 13] = [
+const SECRETS: [&str; 21] = [
     "attachments.receipt_key",
     "attachments.secret_access_key",
     "auth.issuers.*.keys.*.secret",
@@ -26,6 +26,14 @@ const SECRETS: [&str; 13] = [
     "desk.session_key",
     "moderation.hook.secret",
     "node.operator_token",
+    "push.apns.key",
+    "push.apns.sandbox_key",
+    "push.expo.access_token",
+    "push.webhook.secret",
+    "push.apps.*.apns.key",
+    "push.apps.*.apns.sandbox_key",
+    "push.apps.*.expo.access_token",
+    "push.apps.*.webhook.secret",
     "redis.url",
     "stores.*.dsn",
     "stores.*.replication_dsn",

@@ -6,6 +6,7 @@ mod desk;
 mod features;
 mod moderation;
 mod processes;
+mod push_apps;
 mod retention;
 mod telemetry;
 mod webhooks;
@@ -22,6 +23,7 @@ pub use processes::{
     ClusterConfig, NodeConfig, NodeTuning, RedisConfig, RouterConfig, RouterTuning, StoreConfig, TlsConfig,
     WorkerConfig, WorkerTuning,
 };
+pub use push_apps::{ApnsConfig, ExpoConfig, PushAppConfig, PushWebhookConfig};
 pub use retention::{KindRetention, RetentionConfig};
 pub use telemetry::{LogConfig, LogFormat, MetricsConfig, TracesConfig};
 pub use webhooks::{ReceiverConfig, WebhookReceiver, WebhooksConfig};

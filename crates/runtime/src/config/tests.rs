@@ -1,5 +1,6 @@
 mod auth;
 mod desk;
+mod push_apps;
 mod webhooks;
 
 use std::path::Path;

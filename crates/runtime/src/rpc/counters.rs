@@ -87,6 +87,7 @@ call_kinds! {
     SetNotifications: Call::SetNotifications(_) => "set_notifications",
     Notification: Call::Notification(_) => "notification",
     CheckUnread: Call::CheckUnread(_) => "check_unread",
+    Notify: Call::Notify(_) => "notify",
     ReadKeys: Call::ReadKeys(_) => "read_keys",
     WriteKeys: Call::WriteKeys(_) => "write_keys",
     Thread: Call::Thread(_) => "thread",

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 
-use super::{ConversationSettings, FileAttachment, ForwardedFrom, MemberRole, Replies, Timer};
+use super::{ConversationSettings, FileAttachment, ForwardedFrom, MemberRole, Replies, Timer, placeholders};
 use crate::{
     BodyError, Custom, EventKind, EventRecord, MessageBody, ReactionChange, decode_group, decode_message,
     decode_reaction,
@@ -37,6 +37,9 @@ pub struct Event {
     pub reply_to: Option<EventId>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub attachments: Vec<FileAttachment>,
+    /// A base64 ThumbHash or null for each attachment, to show while it loads.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub placeholders: Vec<Option<String>>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub mentions: Vec<UserId>,
     /// When the message was last edited. The content is the newest version.
@@ -277,6 +280,7 @@ impl Event {
             algorithm: None,
             reply_to: None,
             attachments: Vec::new(),
+            placeholders: Vec::new(),
             mentions: Vec::new(),
             edited_at_ms: None,
             deleted_at_ms: None,
@@ -307,6 +311,7 @@ impl Event {
 
     /// Sets the content of a message or an edit.
     pub fn set_content(&mut self, body: MessageBody) {
+        self.placeholders = placeholders::listed(&body);
         self.content = body.content;
         if let Some(encrypted) = body.encrypted {
             self.ciphertext = Some(encrypted.ciphertext);

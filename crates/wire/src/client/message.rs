@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, UserId};
 
-use super::Event;
+use super::{Event, placeholders};
 use crate::{Attachment, Custom, MessageBody, ReactionChange, event::ForwardedFrom};
 
 /// `dm:send`: sends a message. Give exactly one of `conversation_id` and `to`. Give either `content` or the five
@@ -37,6 +37,9 @@ pub struct SendMessage {
     pub reply_to: Option<EventId>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub attachments: Vec<FileAttachment>,
+    /// A base64 ThumbHash or null for each attachment, to show while it loads.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub placeholders: Vec<Option<String>>,
     /// The users that the message mentions.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub mentions: Vec<UserId>,
@@ -60,11 +63,21 @@ pub struct SendMessage {
 /// Copies only the content.
 impl From<MessageBody> for SendMessage {
     fn from(body: MessageBody) -> Self {
+        let placeholders = placeholders::listed(&body);
         let MessageBody { content, encrypted, reply_to, attachments, mentions, mentions_all, forwarded_from, custom } =
             body;
         let attachments = attachments.into_iter().map(FileAttachment::from).collect();
-        let open =
-            Self { content, reply_to, attachments, mentions, mentions_all, forwarded_from, custom, ..Self::default() };
+        let open = Self {
+            content,
+            reply_to,
+            attachments,
+            placeholders,
+            mentions,
+            mentions_all,
+            forwarded_from,
+            custom,
+            ..Self::default()
+        };
         let Some(it) = encrypted else { return open };
         let [ciphertext, nonce, tag, key_version, algorithm] =
             [it.ciphertext, it.nonce, it.tag, it.key_version, it.algorithm].map(Some);
@@ -95,6 +108,9 @@ pub struct EditMessage {
     pub reply_to: Option<EventId>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub attachments: Vec<FileAttachment>,
+    /// A base64 ThumbHash or null for each attachment, to show while it loads.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub placeholders: Vec<Option<String>>,
     /// The users that the message mentions.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub mentions: Vec<UserId>,
@@ -131,6 +147,7 @@ impl EditMessage {
             algorithm,
             reply_to,
             attachments,
+            placeholders,
             mentions,
             mentions_all,
             forwarded_from,
@@ -149,6 +166,7 @@ impl EditMessage {
             algorithm,
             reply_to,
             attachments,
+            placeholders,
             mentions,
             mentions_all,
             forwarded_from,
@@ -171,6 +189,7 @@ impl EditMessage {
             algorithm,
             reply_to,
             attachments,
+            placeholders,
             mentions,
             mentions_all,
             forwarded_from,
@@ -191,6 +210,7 @@ impl EditMessage {
             algorithm,
             reply_to,
             attachments,
+            placeholders,
             mentions,
             mentions_all,
             forwarded_from,
@@ -276,7 +296,8 @@ pub struct EventPush {
 
 impl From<Attachment> for FileAttachment {
     fn from(it: Attachment) -> Self {
-        let Attachment { key, name, content_type, size_bytes, width, height, duration_ms, receipt } = it;
+        let Attachment { key, name, content_type, size_bytes, width, height, duration_ms, receipt, placeholder: _ } =
+            it;
         Self { key, name, content_type, size_bytes, width, height, duration_ms, receipt }
     }
 }
@@ -285,6 +306,6 @@ impl From<FileAttachment> for Attachment {
     /// Drops the receipt, which has been checked by this point.
     fn from(it: FileAttachment) -> Self {
         let FileAttachment { key, name, content_type, size_bytes, width, height, duration_ms, receipt: _ } = it;
-        Self { key, name, content_type, size_bytes, width, height, duration_ms, receipt: None }
+        Self { key, name, content_type, size_bytes, width, height, duration_ms, receipt: None, placeholder: None }
     }
 }

@@ -17,6 +17,7 @@ mod live;
 mod mailbox;
 mod message;
 mod people;
+mod placeholders;
 mod relayed;
 mod report;
 mod schedule;

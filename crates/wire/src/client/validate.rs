@@ -7,7 +7,7 @@ use tertulia_shard_map::{ConversationId, EventId, Rev, Seq, UserId};
 use super::{
     CreateConversation, DeleteMessage, EditMessage, ErrorReply, FileAttachment, Hello, HistoryBatch, HistoryQuery,
     LeaveConversation, ListBlocks, Mark, MembersChange, MembersQuery, PresenceQuery, ProfileChange, ProfileQuery,
-    ReactToMessage, RenameConversation, RoleChange, SendMessage, SyncQuery,
+    ReactToMessage, RenameConversation, RoleChange, SendMessage, SyncQuery, placeholders,
 };
 use crate::{
     Attachment, Encrypted, MessageBody,
@@ -71,7 +71,8 @@ impl SendMessage {
         };
         check_temp_id(&self.temp_id)?;
         let encrypted = encrypted(self.ciphertext, self.nonce, self.tag, self.key_version, self.algorithm)?;
-        let body = message_body(self.content, encrypted, self.attachments, self.mentions)?;
+        let mut body = message_body(self.content, encrypted, self.attachments, self.mentions)?;
+        placeholders::assign(&mut body, self.placeholders)?;
         let Self { reply_to, mentions_all, forwarded_from, custom, thread, temp_id, .. } = self;
         if let Some(custom) = &custom {
             check_custom("custom", custom)?;

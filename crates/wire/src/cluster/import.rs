@@ -12,9 +12,10 @@ use super::{Action, Append, SetProfile};
 use crate::{
     EventKind, EventRecord, Open, ReactionChange,
     client::{ConversationChange, ProfileFields, Timer},
-    level::{APP_RULES, APP_USERS, ON_BEHALF},
+    level::{APP_RULES, APP_USERS, MOBILE, ON_BEHALF},
     limits::TEMP_ID_BYTES,
     sanctions::{Sanction, SanctionStep},
+    without_placeholders,
 };
 
 /// The most entries of one call. They are one commit, which live senders of the lane wait for.
@@ -182,6 +183,10 @@ impl ImportEntry {
     pub fn level(&self) -> Level {
         match &self.what {
             Imported::Event { action: ImportAction::Group(it @ Action::OpenDirect(_)), .. } => it.level(),
+            Imported::Event {
+                action: ImportAction::Message { content, .. } | ImportAction::Edit { content, .. },
+                ..
+            } if without_placeholders(&content.body).is_some() => MOBILE,
             _ if self.fields.get().is_some_and(|it| it.clears) => APP_RULES,
             _ if self.fields.get().is_some_and(|it| it.silent) => APP_RULES,
             Imported::Event { action: ImportAction::Update { change, .. }, .. }

@@ -3,7 +3,8 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, DeviceId, Seq, UserId};
 
-use crate::SignIn;
+use super::DeviceOptions;
+use crate::{Open, SignIn};
 
 /// A device's platform, which determines its push service.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -32,6 +33,9 @@ pub struct NewDevice {
     /// The sign-in that registers it, and with which it ends. Since level 4.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sign_in: Option<Box<SignIn>>,
+    /// Since level 9, and only with `sign_in`.
+    #[serde(default, skip_serializing_if = "Open::is_empty")]
+    pub options: Open<DeviceOptions>,
 }
 
 /// Without the token.
@@ -66,6 +70,9 @@ pub struct DeviceRecord {
     pub platform: Platform,
     pub app_version: String,
     pub registered_at_ms: i64,
+    /// Since level 9.
+    #[serde(default, skip_serializing_if = "Open::is_empty")]
+    pub options: Open<DeviceOptions>,
 }
 
 /// Changes notification preferences. Fields that are `None` keep their values.
@@ -74,6 +81,18 @@ pub struct SetNotifications {
     pub user: UserId,
     pub mute: Option<Mute>,
     pub quiet: Option<QuietHours>,
+    /// Since level 9.
+    #[serde(default, skip_serializing_if = "Open::is_empty")]
+    pub preferences: Open<PushPreferences>,
+}
+
+/// `None` is what the user has not chosen, or does not change.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct PushPreferences {
+    /// The zone of the quiet hours, which overrides their offset. Every change of them replaces it.
+    pub time_zone: Option<String>,
+    pub previews: Option<bool>,
 }
 
 /// Until this time, only mentions in the conversation cause notifications.
@@ -111,6 +130,9 @@ pub struct NotificationSettings {
     pub quiet: QuietHours,
     /// The conversations that are currently muted.
     pub mutes: Vec<Mute>,
+    /// Since level 9.
+    #[serde(default, skip_serializing_if = "Open::is_empty")]
+    pub preferences: Open<PushPreferences>,
 }
 
 /// A worker's question whether a notification is still needed, and for which devices.
@@ -128,7 +150,14 @@ pub struct NotificationRead {
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Notification {
-    Wanted { devices: Vec<NotificationDevice>, badge: u64 },
+    Wanted {
+        devices: Vec<NotificationDevice>,
+        /// All unread messages, muted ones too.
+        badge: u64,
+        /// Since level 9.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        hides_previews: bool,
+    },
     Unneeded(Unneeded),
 }
 
@@ -181,6 +210,16 @@ pub struct NotificationDevice {
     pub device: DeviceId,
     pub platform: Platform,
     pub token: String,
+    /// Since level 9.
+    #[serde(default, skip_serializing_if = "Open::is_empty")]
+    pub options: Open<DeviceOptions>,
+}
+
+impl NotificationDevice {
+    /// Browsers never do: they punish a push that shows nothing.
+    pub fn takes_withdrawals(&self) -> bool {
+        self.platform != Platform::Web && self.options.get().is_some_and(|it| it.withdraw)
+    }
 }
 
 /// Without the token.

@@ -180,6 +180,8 @@ pub enum Call {
     DeliverLive(Box<DeliverLive>),
     /// Since level 8.
     Feed(Box<FeedCall>),
+    /// Since level 9.
+    Notify(Box<NotifyCall>),
 }
 
 /// How long an interest in a large conversation holds, in milliseconds.
@@ -255,6 +257,7 @@ pub enum Answer {
     List(Box<ListAnswer>),
     Live,
     Streams(Vec<crate::client::StreamDelta>),
+    Notify(Box<NotifyAnswer>),
 }
 
 /// A node that takes part in Raft.

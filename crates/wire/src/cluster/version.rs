@@ -8,9 +8,10 @@ use serde::{Deserialize, Serialize};
 use tertulia_shard_map::Level;
 
 use super::{
-    Announcement, Answer, Call, Deliver, DeliverEntry, DeliverEvent, Frame, Notice, PushBatch, ScheduleChange,
+    Announcement, Answer, Call, Deliver, DeliverEntry, DeliverEvent, DeviceChange, DeviceWork, Frame, Notice,
+    PushBatch, ScheduleChange,
 };
-use crate::level::{APP_RULES, APP_USERS, OPEN_FIELDS, SAFETY};
+use crate::level::{APP_RULES, APP_USERS, MOBILE, OPEN_FIELDS, SAFETY};
 
 impl Call {
     /// The lowest cluster level at which a router makes this call for a client.
@@ -40,6 +41,11 @@ impl Call {
             Self::Retention(_) => SAFETY,
             Self::CheckUnread(_) => APP_RULES,
             Self::Feed(_) => APP_RULES,
+            Self::Notify(_) => MOBILE,
+            Self::ChangeDevice(DeviceChange { change: DeviceWork::Register(new), .. }) if !new.options.is_empty() => {
+                MOBILE
+            }
+            Self::SetNotifications(change) if !change.preferences.is_empty() => MOBILE,
             Self::Live(_) => APP_RULES,
             _ => Level::ZERO,
         }

@@ -7,7 +7,7 @@ use tertulia_shard_map::{EventId, Level, MessageNo, Seq, UserId};
 use crate::{
     Custom, Open, Role,
     encoding::{BodyError, decode, encode},
-    level::OPEN_FIELDS,
+    level::{MOBILE, OPEN_FIELDS},
     settings::ConversationSettings,
 };
 
@@ -34,8 +34,15 @@ pub struct MessageBody {
 }
 
 impl MessageBody {
+    pub fn has_placeholders(&self) -> bool {
+        self.attachments.iter().any(|file| file.placeholder.is_some())
+    }
+
     /// The lowest level whose routers can show all its fields.
-    pub const fn level(&self) -> Level {
+    pub fn level(&self) -> Level {
+        if self.has_placeholders() {
+            return MOBILE;
+        }
         let Self {
             content: _,
             encrypted: _,
@@ -80,6 +87,9 @@ pub struct Attachment {
     /// For a forwarded file, which may be another user's: the receipt that a router has checked.
     #[serde(rename = "r", default, skip_serializing_if = "Option::is_none")]
     pub receipt: Option<String>,
+    /// A ThumbHash in base64. Since level 9.
+    #[serde(rename = "p", default, skip_serializing_if = "Option::is_none")]
+    pub placeholder: Option<String>,
 }
 
 /// An added or removed reaction.
@@ -174,6 +184,17 @@ pub fn decode_message(bytes: &[u8]) -> Result<MessageBody, BodyError> {
     decode(bytes)
 }
 
+/// The encoded message without its placeholders, or `None` if it has none.
+pub fn without_placeholders(bytes: &[u8]) -> Option<Bytes> {
+    // Few bodies have the bytes of the field's key, and only those are decoded.
+    if !bytes.windows(2).any(|pair| pair == b"\xa1p") {
+        return None;
+    }
+    let mut body = decode_message(bytes).ok().filter(MessageBody::has_placeholders)?;
+    body.attachments.iter_mut().for_each(|file| file.placeholder = None);
+    Some(encode_message(&body))
+}
+
 pub fn encode_reaction(body: &ReactionBody) -> Bytes {
     encode(body, 16 + body.emoji.len())
 }
@@ -233,6 +254,7 @@ mod tests {
             height: None,
             duration_ms: None,
             receipt: None,
+            placeholder: None,
         };
         let user = UserId::from_u128(3);
         let body = MessageBody { attachments: vec![attachment], mentions: vec![user], ..MessageBody::default() };

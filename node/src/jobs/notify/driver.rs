@@ -7,7 +7,8 @@ use std::{
 };
 
 use tertulia_queue::JobStatus;
-use tertulia_shard_map::{Epoch, Slot, StoreId, UserId};
+use tertulia_shard_map::{Epoch, Seq, Slot, StoreId, UserId};
+use tertulia_wire::WithdrawalJob;
 use tokio::{
     sync::{mpsc, oneshot},
     task::JoinSet,
@@ -18,6 +19,7 @@ use tokio_util::sync::CancellationToken;
 use super::{
     load::{Loaded, load},
     pending::{Due, Fact, Item, PendingNotifications, PendingSettings, Wish},
+    shown::ShownNotifications,
     writer::{NoticeWriterHandle, Work},
 };
 use crate::{
@@ -25,7 +27,7 @@ use crate::{
     cluster::peers::Peers,
     jobs::enqueue::{AT_ONCE, Ended, Enqueuer, OfferOutcome},
     metrics as names,
-    store::Store,
+    store::{Store, StoredShown},
 };
 
 /// Lots of facts that are taken together.
@@ -37,6 +39,11 @@ const PAUSE_MS: i64 = 1_000;
 /// Marks that a store is given together, and how often.
 const MARKS_AT_ONCE: usize = 512;
 const TICK: Duration = Duration::from_millis(200);
+
+pub(super) enum Offer {
+    Notification(Due),
+    Withdrawal(WithdrawalJob),
+}
 
 pub(super) enum NotifyInput {
     Open {
@@ -58,6 +65,8 @@ pub(super) enum NotifyInput {
         slot: Slot,
         user: UserId,
     },
+    /// A worker is about to send it to a device that takes withdrawals.
+    Shown(Item),
     /// There was no room for these.
     Missed(Vec<Fact>),
     Wants {
@@ -70,8 +79,8 @@ pub(super) struct DriverParts {
     pub settings: PendingSettings,
     pub facts: mpsc::Receiver<Vec<Fact>>,
     pub told: mpsc::UnboundedReceiver<NotifyInput>,
-    pub enqueuer: Enqueuer<Due>,
-    pub outcomes: mpsc::Receiver<OfferOutcome<Due>>,
+    pub enqueuer: Enqueuer<Offer>,
+    pub outcomes: mpsc::Receiver<OfferOutcome<Offer>>,
     pub stores: Arc<BTreeMap<StoreId, Store>>,
     pub peers: Peers,
     pub writers: Arc<BTreeMap<StoreId, NoticeWriterHandle>>,
@@ -79,8 +88,9 @@ pub(super) struct DriverParts {
 
 struct Driver {
     tracker: PendingNotifications,
+    shown: ShownNotifications,
     settings: PendingSettings,
-    enqueuer: Enqueuer<Due>,
+    enqueuer: Enqueuer<Offer>,
     stores: Arc<BTreeMap<StoreId, Store>>,
     peers: Peers,
     writers: Arc<BTreeMap<StoreId, NoticeWriterHandle>>,
@@ -94,6 +104,7 @@ pub(super) async fn run(parts: DriverParts, stop: CancellationToken) -> anyhow::
     let DriverParts { settings, mut facts, mut told, enqueuer, mut outcomes, stores, peers, writers } = parts;
     let mut driver = Driver {
         tracker: PendingNotifications::new(settings),
+        shown: ShownNotifications::new(settings.items_max),
         settings,
         enqueuer,
         stores,
@@ -114,6 +125,7 @@ pub(super) async fn run(parts: DriverParts, stop: CancellationToken) -> anyhow::
                 let now_ms = clock::unix_ms();
                 for fact in lots.drain(..).flatten() {
                     driver.tracker.fact(fact, now_ms);
+                    driver.shown.fact(fact, now_ms);
                 }
             }
             () = sleep(TICK) => {}
@@ -130,11 +142,18 @@ impl Driver {
                 self.loading.remove(&slot);
                 self.tracker.open(slot, epoch, store, now_ms);
             }
-            NotifyInput::Close(slot) => self.tracker.close(slot),
+            NotifyInput::Close(slot) => {
+                self.tracker.close(slot);
+                self.shown.close(slot);
+            }
+            NotifyInput::Shown(item) => self.shown.add(item, Seq::new(item.seq.get().saturating_sub(1))),
             NotifyInput::Attached { slot, user } => self.tracker.attached(slot, user),
             NotifyInput::Left { slot, user } => self.tracker.left(slot, user),
             NotifyInput::Registered { slot, user } => self.tracker.registered(slot, user),
-            NotifyInput::Missed(facts) => self.tracker.missed(&facts),
+            NotifyInput::Missed(facts) => {
+                self.tracker.missed(&facts);
+                facts.into_iter().for_each(|fact| self.shown.fact(fact, now_ms));
+            }
             NotifyInput::Wants { item, reply } => {
                 // Who asked may have gone.
                 let _ = reply.send(self.tracker.wants(&item));
@@ -142,21 +161,35 @@ impl Driver {
         }
     }
 
-    fn outcome(&mut self, outcome: OfferOutcome<Due>) {
+    fn outcome(&mut self, outcome: OfferOutcome<Offer>) {
         match self.enqueuer.ended(outcome, clock::unix_ms()) {
             Ended::Queued(statuses) => {
-                for (due, _) in statuses.iter().filter(|(_, status)| *status == JobStatus::Final) {
-                    self.tracker.is_final(&due.item);
+                for status in statuses {
+                    if let (Offer::Notification(due), JobStatus::Final) = status {
+                        self.tracker.is_final(&due.item);
+                    }
                 }
             }
-            Ended::NotTaken { offered, again_ms } => self.tracker.not_taken(&offered, again_ms),
+            Ended::NotTaken { offered, again_ms } => {
+                for offer in offered {
+                    match offer {
+                        Offer::Notification(due) => self.tracker.not_taken(&[due], again_ms),
+                        Offer::Withdrawal(job) => self.shown.withdraw(job, again_ms),
+                    }
+                }
+            }
         }
     }
 
     fn loaded(&mut self, (slot, epoch, loaded): (Slot, Epoch, Option<Loaded>)) {
         let now_ms = clock::unix_ms();
         match loaded {
-            Some(Loaded { users, untold, is_whole }) => {
+            Some(Loaded { users, untold, shown, is_whole }) => {
+                if self.tracker.is_open(slot, epoch) {
+                    for StoredShown { user, conversation, read, newest } in shown {
+                        self.shown.add(Item { slot, user, conversation, seq: newest }, read);
+                    }
+                }
                 self.loading.remove(&slot);
                 if !is_whole {
                     self.tracker.not_loaded(slot, epoch);
@@ -173,7 +206,11 @@ impl Driver {
     /// Whatever may be done now.
     fn proceed(&mut self) {
         let now_ms = clock::unix_ms();
-        self.enqueuer.offer(now_ms, || self.tracker.due(now_ms, AT_ONCE));
+        self.enqueuer.offer(now_ms, || {
+            let due = self.tracker.due(now_ms, AT_ONCE);
+            let withdrawals = self.shown.due(now_ms, AT_ONCE - due.len()).into_iter().map(Offer::Withdrawal);
+            due.into_iter().map(Offer::Notification).chain(withdrawals).collect()
+        });
         for handled in self.tracker.take_handled(MARKS_AT_ONCE) {
             if let Some(writer) = self.writers.get(&handled.store)
                 && writer.try_send(Work::Handled(handled)).is_some()

@@ -10,7 +10,7 @@ use tokio::time::sleep;
 use super::pending::{Due, Item};
 use crate::{
     cluster::peers::Peers,
-    store::{Store, Untold, UntoldEvent},
+    store::{Store, StoredShown, Untold, UntoldEvent},
 };
 
 /// Conversations that a store is asked for at a time.
@@ -28,6 +28,7 @@ pub(super) struct Loaded {
     pub users: Vec<UserId>,
     /// Each with the time when it was sent.
     pub untold: Vec<(Due, i64)>,
+    pub shown: Vec<StoredShown>,
     /// Whether that is all.
     pub is_whole: bool,
 }
@@ -49,7 +50,8 @@ pub(super) async fn load(
         let found: Vec<Vec<(Due, i64)>> = stream::iter(asked).buffer_unordered(ASKED_AT_ONCE).try_collect().await?;
         untold.extend(found.into_iter().flatten().filter(|(_, created_at_ms)| *created_at_ms > since_ms));
     }
-    Ok(Loaded { users, untold, is_whole })
+    let shown = if users.is_empty() { Vec::new() } else { store.shown(slot, since_ms, enough).await? };
+    Ok(Loaded { users, untold, shown, is_whole })
 }
 
 /// The first success, or the last failure.

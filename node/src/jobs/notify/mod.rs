@@ -2,6 +2,7 @@
 //!
 //! - [`pending`] (pure) receives what mailboxes commit and decides what is due. Due items are offered to the queue. Before
 //!   a worker pushes, it asks here whether the notification is still needed.
+//! - [`shown`] (pure) decides which notifications to withdraw.
 //! - One [`writer`] per store writes devices and notices in its own fenced lane.
 //! - [`load`] rebuilds pending notifications from the store after a take-over. The store is the only durable record, so
 //!   Redis may lose everything and workers may die.
@@ -11,6 +12,7 @@
 mod driver;
 mod load;
 mod pending;
+mod shown;
 mod writer;
 
 use std::{collections::BTreeMap, sync::Arc};
@@ -23,15 +25,15 @@ use tertulia_runtime::{
 };
 use tertulia_shard_map::{Epoch, Slot, StoreId, UserId};
 use tertulia_wire::{
-    PushJob,
-    cluster::{DeviceWork, Refusal, SetNotifications},
+    DeviceJob, PushJob,
+    cluster::{DeviceWork, PushAttempt, Refusal, SetNotifications},
     encode_job,
 };
 use tokio::sync::{mpsc, oneshot};
 
 pub use self::pending::{Fact, Item, PendingSettings, Wish};
 use self::{
-    driver::{NotifyInput, run},
+    driver::{NotifyInput, Offer, run},
     pending::Due,
     writer::{NoticeWriterHandle, Work},
 };
@@ -46,7 +48,7 @@ use crate::{
 const LOTS: usize = 1024;
 const RETRY_AFTER_MS: u64 = 250;
 
-const OFFERED: Offered<Due> = Offered {
+const OFFERED: Offered<Offer> = Offered {
     name: "notifications",
     queue: QueueName::Push,
     job,
@@ -54,7 +56,11 @@ const OFFERED: Offered<Due> = Offered {
     failures_total: names::NOTIFICATION_OFFER_FAILURES_TOTAL,
 };
 
-fn job(due: &Due) -> Job {
+fn job(offer: &Offer) -> Job {
+    let due = match offer {
+        Offer::Notification(due) => due,
+        Offer::Withdrawal(job) => return Job { id: job.id(), payload: encode_job(&DeviceJob::Withdraw(*job)) },
+    };
     let Due { item: Item { user, conversation, seq, .. }, event, trace } = *due;
     tracing::debug!(trace_id = trace.map(tracing::field::display), %user, %event, "enqueueing notification");
     let job = PushJob { user, conversation, seq, event, trace };
@@ -191,6 +197,22 @@ impl NotifyHandle {
     /// next change of the user's devices does the same.
     pub fn erase_signed_out(&self, (slot, epoch, store): (Slot, Epoch, StoreId), user: UserId) {
         self.keep(store, Work::Erase { slot, epoch, user });
+    }
+
+    /// The notification goes to a device that takes withdrawals.
+    pub fn shown(&self, (epoch, store): (Epoch, StoreId), item: Item) {
+        self.tell(NotifyInput::Shown(item));
+        self.keep_unless_busy(store, Work::Shown { epoch, item });
+    }
+
+    pub fn record(&self, (slot, epoch, store): (Slot, Epoch, StoreId), user: UserId, attempts: Vec<PushAttempt>) {
+        self.keep_unless_busy(store, Work::Attempts { slot, epoch, user, attempts });
+    }
+
+    fn keep_unless_busy(&self, store: StoreId, work: Work) {
+        if self.writers.get(&store).is_some_and(|writer| !writer.is_busy()) {
+            self.keep(store, work);
+        }
     }
 
     fn keep(&self, store: StoreId, work: Work) {

@@ -42,11 +42,15 @@ pub enum Fact {
     Message { item: Item, event: EventId, created_at_ms: i64, trace: Option<Trace> },
     /// A session has it, or the user has read it: this and all before.
     Seen(Item),
+    /// The user has read this and all before, or can read them no longer.
+    Read(Item),
+    /// The item's message was deleted.
+    Deleted { item: Item, event: EventId },
 }
 
 impl Fact {
     pub const fn slot(&self) -> Slot {
-        let (Self::Message { item, .. } | Self::Seen(item)) = self;
+        let (Self::Message { item, .. } | Self::Seen(item) | Self::Read(item) | Self::Deleted { item, .. }) = self;
         item.slot
     }
 }
@@ -176,7 +180,7 @@ impl PendingNotifications {
         self.to_load.remove(&slot);
     }
 
-    fn is_open(&self, slot: Slot, epoch: Epoch) -> bool {
+    pub fn is_open(&self, slot: Slot, epoch: Epoch) -> bool {
         self.slots.get(&slot).is_some_and(|slate| slate.epoch == epoch)
     }
 
@@ -252,13 +256,14 @@ impl PendingNotifications {
                 self.message(Due { item, event, trace }, created_at_ms, now_ms);
             }
             Fact::Seen(item) => self.seen(&item),
+            Fact::Read(_) | Fact::Deleted { .. } => {}
         }
     }
 
     /// Records facts that did not fit. They are read from the store later.
     pub fn missed(&mut self, facts: &[Fact]) {
         for fact in facts {
-            let (Fact::Message { item, .. } | Fact::Seen(item)) = fact;
+            let (Fact::Message { item, .. } | Fact::Seen(item)) = fact else { continue };
             if let Some(slate) = self.slots.get_mut(&item.slot) {
                 slate.fall_behind(item.slot, &mut self.to_load);
             }

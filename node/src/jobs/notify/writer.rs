@@ -5,13 +5,16 @@ use std::collections::{BTreeMap, HashMap, HashSet, btree_map::Entry};
 use tertulia_runtime::rpc::Responder;
 use tertulia_shard_map::{ConversationId, DeviceId, Epoch, Slot, UserId, device_id};
 use tertulia_wire::{
-    cluster::{Answer, DeviceWork, Refusal, SetNotifications},
+    cluster::{Answer, DeviceWork, PushAttempt, PushPreferences, Refusal, SetNotifications},
     limits::DEVICES_MAX,
 };
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
-use super::{driver::NotifyInput, pending::Handled};
+use super::{
+    driver::NotifyInput,
+    pending::{Handled, Item},
+};
 use crate::{
     clock,
     store::{DeviceState, Lane, NoticeBatch, Recovery, StoreError, StoredDevice, WrittenNotice},
@@ -23,6 +26,16 @@ const AT_ONCE: usize = 512;
 
 pub(super) enum Work {
     Handled(Handled),
+    Shown {
+        epoch: Epoch,
+        item: Item,
+    },
+    Attempts {
+        slot: Slot,
+        epoch: Epoch,
+        user: UserId,
+        attempts: Vec<PushAttempt>,
+    },
     Device {
         slot: Slot,
         epoch: Epoch,
@@ -48,15 +61,17 @@ impl Work {
     const fn place(&self) -> (Slot, Epoch) {
         match self {
             Self::Handled(handled) => (handled.slot, handled.epoch),
-            Self::Device { slot, epoch, .. } | Self::Settings { slot, epoch, .. } | Self::Erase { slot, epoch, .. } => {
-                (*slot, *epoch)
-            }
+            Self::Shown { epoch, item } => (item.slot, *epoch),
+            Self::Device { slot, epoch, .. }
+            | Self::Settings { slot, epoch, .. }
+            | Self::Erase { slot, epoch, .. }
+            | Self::Attempts { slot, epoch, .. } => (*slot, *epoch),
         }
     }
 
     pub fn refuse(self, refusal: &Refusal) {
         match self {
-            Self::Handled(_) | Self::Erase { .. } => {}
+            Self::Handled(_) | Self::Erase { .. } | Self::Shown { .. } | Self::Attempts { .. } => {}
             Self::Device { reply, .. } | Self::Settings { reply, .. } => reply.refuse(refusal.clone()),
         }
     }
@@ -69,6 +84,11 @@ impl NoticeWriterHandle {
     pub fn new() -> (Self, mpsc::Receiver<Work>) {
         let (sender, receiver) = mpsc::channel(CHANNEL);
         (Self(sender), receiver)
+    }
+
+    /// Whether the rest of the queue should be left to requests that somebody waits for.
+    pub fn is_busy(&self) -> bool {
+        self.0.capacity() < CHANNEL / 2
     }
 
     /// What it does not take comes back.
@@ -113,6 +133,7 @@ struct Round {
     slots: BTreeMap<Slot, Epoch>,
     devices: BTreeMap<(Slot, UserId), BTreeMap<DeviceId, StoredDevice>>,
     notices: HashMap<(Slot, UserId, ConversationId), WrittenNotice>,
+    attempts: Vec<(Slot, UserId, PushAttempt)>,
     replies: Vec<(Slot, Responder, Answer)>,
     registered: Vec<(Slot, UserId)>,
 }
@@ -129,12 +150,20 @@ impl Round {
             Work::Handled(Handled { user, conversation, seq, .. }) => {
                 self.notice(slot, WrittenNotice::handled(user, conversation, seq));
             }
-            Work::Settings { change: SetNotifications { user, mute, quiet }, reply, .. } => {
+            Work::Shown { item, .. } => self.notice(slot, WrittenNotice::shown(item.user, item.conversation, item.seq)),
+            Work::Attempts { user, attempts, .. } => {
+                self.attempts.extend(attempts.into_iter().map(|it| (slot, user, it)))
+            }
+            Work::Settings { change: SetNotifications { user, mute, quiet, preferences }, reply, .. } => {
+                let PushPreferences { time_zone, previews } = preferences.value();
+                if let Some(previews) = previews {
+                    self.notice(slot, WrittenNotice::previews(user, previews));
+                }
                 if let Some(mute) = mute {
                     self.notice(slot, WrittenNotice::muted(user, mute));
                 }
                 if let Some(quiet) = quiet {
-                    self.notice(slot, WrittenNotice::quiet(user, quiet));
+                    self.notice(slot, WrittenNotice { time_zone, ..WrittenNotice::quiet(user, quiet) });
                 }
                 self.replies.push((slot, reply, Answer::SetNotifications));
             }
@@ -194,7 +223,11 @@ impl Round {
             Some(known) => {
                 known.handled = known.handled.max(notice.handled);
                 known.muted_until_ms = notice.muted_until_ms.or(known.muted_until_ms);
-                known.quiet = notice.quiet.or(known.quiet);
+                known.previews = notice.previews.or(known.previews);
+                known.shown = known.shown.max(notice.shown);
+                if notice.quiet.is_some() {
+                    (known.quiet, known.time_zone) = (notice.quiet, notice.time_zone);
+                }
             }
             None => drop(self.notices.insert(key, notice)),
         }
@@ -206,6 +239,7 @@ impl Round {
             slots: self.slots.iter().map(|(&slot, &epoch)| (slot, epoch)).collect(),
             devices: devices.filter(|(slot, _)| self.slots.contains_key(slot)).collect(),
             notices: self.notices.iter().map(|((slot, ..), it)| (*slot, it.clone())).collect(),
+            attempts: self.attempts.clone(),
         }
     }
 
@@ -214,6 +248,7 @@ impl Round {
         self.slots.retain(|slot, _| !gone.contains(slot));
         self.devices.retain(|(slot, _), _| !gone.contains(slot));
         self.notices.retain(|(slot, ..), _| !gone.contains(slot));
+        self.attempts.retain(|(slot, ..)| !gone.contains(slot));
         self.registered.retain(|(slot, _)| !gone.contains(slot));
         for (_, reply, _) in self.replies.extract_if(.., |(slot, ..)| gone.contains(slot)) {
             reply.refuse(refusal.clone());
@@ -280,7 +315,17 @@ fn change_devices(
             let (app_version, registered_at_ms, sign_in) = (new.app_version, now_ms, new.sign_in.map(|it| *it));
             devices.insert(
                 device,
-                StoredDevice { user, device, platform, state, token, app_version, registered_at_ms, sign_in },
+                StoredDevice {
+                    user,
+                    device,
+                    platform,
+                    state,
+                    token,
+                    app_version,
+                    registered_at_ms,
+                    sign_in,
+                    options: new.options,
+                },
             );
             let active = devices.values().filter(|it| it.state == DeviceState::Active);
             let oldest = active.clone().filter(|it| it.device != device).min_by_key(|it| it.registered_at_ms);
@@ -312,7 +357,13 @@ mod tests {
 
     fn register(token: &str) -> DeviceWork {
         let (platform, token) = (Platform::Android, token.to_owned());
-        DeviceWork::Register(NewDevice { platform, token, app_version: "1".to_owned(), sign_in: None })
+        DeviceWork::Register(NewDevice {
+            platform,
+            token,
+            app_version: "1".to_owned(),
+            sign_in: None,
+            options: Default::default(),
+        })
     }
 
     #[test]

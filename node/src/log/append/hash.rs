@@ -5,13 +5,19 @@ use tertulia_wire::{
     EventKind,
     cluster::{Action, Append, Authority, Refusal},
     limits::{GROUP_CHANGE_USERS_MAX, TEMP_ID_BYTES},
+    without_placeholders,
 };
 use xxhash_rust::xxh3::Xxh3;
 
 /// Stored with the event, for ever: a retry under the same `temp_id` is one only with the same payload.
 pub fn payload_hash(append: &Append) -> i64 {
     let mut hash = Xxh3::new();
-    let as_written = append.written().cloned().map(|body| match append.action {
+    // Placeholders do not count: they are dropped below their level, which can rise between two attempts.
+    let bare = match &append.action {
+        Action::Message { body } | Action::Edit { body, .. } => without_placeholders(append.written().unwrap_or(body)),
+        _ => None,
+    };
+    let as_written = bare.or_else(|| append.written().cloned()).map(|body| match append.action {
         Action::Edit { message, .. } => Action::Edit { message, body },
         _ => Action::Message { body },
     });

@@ -68,6 +68,7 @@ impl InboxWriter {
         let key = (user, event.conversation);
         let Some(row) = self.row(changes, &key) else { return false };
         let sight_before = row.map(sight_of);
+        let unread_after = row.filter(|row| row.last_message_no > row.read_message_no).map(|row| row.read_seq);
         let (changed, whole) = match fold(row, user, membership, event) {
             Folded::Unchanged => return true,
             Folded::Changed(changed) => (changed, true),
@@ -88,6 +89,14 @@ impl InboxWriter {
             } else if event.counts_as_message {
                 let (created_at_ms, trace) = (event.created_at_ms, event.trace);
                 changes.facts.push(Fact::Message { item, event: event.id, created_at_ms, trace });
+            }
+            let read = changed.left_seq.unwrap_or(changed.read_seq);
+            match (unread_after, &event.deletes) {
+                (Some(before), _) if read > before => changes.facts.push(Fact::Read(Item { seq: read, ..item })),
+                (Some(_), Some(it)) => {
+                    changes.facts.push(Fact::Deleted { item: Item { seq: it.seq, ..item }, event: it.id })
+                }
+                _ => {}
             }
         }
         if let Some(watcher) = changed.peer
@@ -137,7 +146,8 @@ impl InboxWriter {
         let key = (item.user, told.conversation);
         if self.notify.is_on() && told.standing.user == item.user {
             let seq = told.standing.delivered_seq.max(told.standing.read_seq);
-            changes.facts.push(Fact::Seen(Item { slot, user: item.user, conversation: told.conversation, seq }));
+            let seen = Item { slot, user: item.user, conversation: told.conversation, seq };
+            changes.facts.extend([Fact::Seen(seen), Fact::Read(Item { seq: told.standing.read_seq, ..seen })]);
         }
         let Some(row) = self.row(changes, &key) else { return false };
         if let Some(row) = row

@@ -1,7 +1,10 @@
 //! The commit of devices and notices.
 
-use tertulia_shard_map::{Epoch, Slot};
-use tertulia_wire::Open;
+use tertulia_shard_map::{Epoch, Slot, UserId};
+use tertulia_wire::{
+    Open,
+    cluster::{PUSH_ATTEMPTS_KEPT, PushAttempt},
+};
 use tokio_postgres::types::ToSql;
 
 use super::{Lane, collect, fence_columns};
@@ -10,8 +13,8 @@ use crate::store::{
     user_column,
 };
 
-pub(super) const STATEMENT: &str = "SELECT commit_notices($1,$2,$3,$4,$5,$6, \
-     $7,$8,$9,$10,$11,$12,$13,$14, $15,$16,$17,$18,$19,$20,$21,$22, $23)";
+pub(super) const STATEMENT: &str = "SELECT commit_notifications($1,$2,$3,$4,$5,$6, \
+     $7,$8,$9,$10,$11,$12,$13,$14, $15,$16,$17,$18,$19,$20,$21,$22, $23,$24,$25,$26,$27, $28,$29,$30,$31)";
 
 /// At most one row of each key.
 #[derive(Debug, Default)]
@@ -20,6 +23,8 @@ pub struct NoticeBatch {
     pub slots: Vec<(Slot, Epoch)>,
     pub devices: Vec<(Slot, StoredDevice)>,
     pub notices: Vec<(Slot, WrittenNotice)>,
+    /// Any number for a user, the oldest first.
+    pub attempts: Vec<(Slot, UserId, PushAttempt)>,
 }
 
 impl Lane {
@@ -28,7 +33,7 @@ impl Lane {
         let (devices, notices) = (&batch.devices, &batch.notices);
         let (node, incarnation) = self.store.writer_columns();
         let minute = |minute: u16| i16::try_from(minute).unwrap_or(i16::MAX);
-        let params: [&(dyn ToSql + Sync); 23] = [
+        let params: [&(dyn ToSql + Sync); 31] = [
             &node,
             &self.id.0,
             &incarnation,
@@ -52,6 +57,14 @@ impl Lane {
             &collect(notices, |n| n.1.quiet.map(|it| minute(it.to_minute))),
             &collect(notices, |n| n.1.quiet.map(|it| it.utc_offset)),
             &collect(devices, |d| Open::new(d.1.sign_in).bytes().map(<[u8]>::to_vec)),
+            &collect(devices, |d| d.1.options.bytes()),
+            &collect(notices, |n| n.1.shown.map(|seq| column(seq.get()))),
+            &collect(notices, |n| n.1.time_zone.as_deref()),
+            &collect(notices, |n| n.1.previews),
+            &collect(&batch.attempts, |a| slot_column(a.0)),
+            &collect(&batch.attempts, |a| user_column(a.1)),
+            &collect(&batch.attempts, |a| Open::new(Some(a.2.clone())).bytes().map(<[u8]>::to_vec)),
+            &(PUSH_ATTEMPTS_KEPT as i32),
         ];
         let open = self.open.as_ref().ok_or(StoreError::Unavailable(None))?;
         self.run(&open.notices, &params).await

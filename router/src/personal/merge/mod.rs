@@ -14,8 +14,12 @@ use anyhow::{Context as _, bail, ensure};
 use tertulia_cluster_client::Key;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
+    Open,
     audit::{Act, Actor, Outcome},
-    cluster::{AfterSave, Answer, Call, MergedProfile, PersonalCall, PersonalJobKind, ProfileRecord},
+    cluster::{
+        AfterSave, Answer, Call, MergedProfile, NotificationSettings, PersonalCall, PersonalJobKind, ProfileRecord,
+        PushPreferences, SetNotifications,
+    },
     sanctions::{Sanction, SanctionChange, SanctionStep},
 };
 use tokio::time::sleep;
@@ -104,6 +108,7 @@ impl Merge<'_> {
         former_ids.push(from);
         self.change_profile(into, MergedProfile::Adopts { former_ids }).await?;
         self.carry_sanctions().await?;
+        self.carry_push_preferences().await?;
 
         // The inbox has nearly all conversations at once. The oldest go first, so that their order in the lists stays.
         let (rows, read) = self.inboxes().await?;
@@ -142,6 +147,27 @@ impl Merge<'_> {
         let answer = self.ask(Key::User(user), PersonalCall::MergeProfile { user, change }.into()).await?;
         let Answer::SetProfile(profile) = answer else { return Err(unexpected()) };
         Ok(profile)
+    }
+
+    /// Quiet hours and the choice of previews, each unless `into` has its own.
+    async fn carry_push_preferences(&self) -> anyhow::Result<()> {
+        let (theirs, own) = (self.push_settings(self.from).await?, self.push_settings(self.into).await?);
+        let is_quiet = |it: &NotificationSettings| it.quiet.from_minute != it.quiet.to_minute;
+        let quiet = (is_quiet(&theirs) && !is_quiet(&own)).then_some(theirs.quiet);
+        let PushPreferences { time_zone, previews } = theirs.preferences.value();
+        let previews = previews.filter(|_| own.preferences.value().previews.is_none());
+        if quiet.is_some() || previews.is_some() {
+            let preferences = Open::new(PushPreferences { time_zone, previews });
+            let change = SetNotifications { user: self.into, mute: None, quiet, preferences };
+            self.ask(Key::User(self.into), Call::SetNotifications(change)).await?;
+        }
+        Ok(())
+    }
+
+    async fn push_settings(&self, user: UserId) -> anyhow::Result<NotificationSettings> {
+        let answer = self.ask(Key::User(user), Call::NotificationSettings { user }).await?;
+        let Answer::NotificationSettings(settings) = answer else { return Err(unexpected()) };
+        Ok(settings)
     }
 
     /// They keep their ids, so one that was lifted since is not imposed again. Those of a direct conversation go with it.

@@ -4,14 +4,16 @@ use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, DeviceId, UserId};
 use tertulia_wire::{
+    Open,
     client::{ErrorCode, UnixMs},
     cluster::{
-        APP_USERS, DeviceChange, DeviceRecord, DeviceWork, Mute, NewDevice, NotificationSettings, Platform, QuietHours,
-        SetNotifications,
+        APP_USERS, DeviceChange, DeviceOptions, DeviceRecord, DeviceWork, Mute, NewDevice, NotificationSettings,
+        Platform, PushPreferences, PushProvider, QuietHours, SetNotifications,
     },
 };
 use utoipa::ToSchema;
 
+use super::push_options;
 use crate::rest::{
     Json, Problem,
     caller::AsUser,
@@ -25,7 +27,7 @@ use crate::rest::{
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DeviceRegistration {
-    /// The device's push token: the registration token for FCM, or a browser's push subscription as JSON.
+    /// The device's push token, as its provider issues it, or a browser's push subscription as JSON.
     #[schema(schema_with = schemas::device_token)]
     token: String,
     platform: DevicePlatform,
@@ -35,6 +37,25 @@ pub struct DeviceRegistration {
     #[serde(default)]
     #[schema(nullable)]
     shared: bool,
+    /// The service to notify through. It is refused if the cluster has no credentials for it. Without it, a browser's
+    /// subscription goes to Web Push and any other token to FCM.
+    provider: Option<PushProvider>,
+    /// The name of the credentials to use, if the cluster serves several apps.
+    app: Option<String>,
+    /// Whether an APNs token is from a development build.
+    #[serde(default)]
+    #[schema(nullable)]
+    sandbox: bool,
+    /// The language of the notifications, such as `es` or `pt-BR`.
+    language: Option<String>,
+    /// Whether a notification should carry its event.
+    #[serde(default)]
+    #[schema(nullable)]
+    events: bool,
+    /// Whether a silent push should withdraw a notification whose message is read elsewhere or deleted.
+    #[serde(default)]
+    #[schema(nullable)]
+    withdraw: bool,
 }
 
 #[derive(Debug, Clone, Copy, Deserialize, Serialize, ToSchema)]
@@ -58,6 +79,8 @@ pub struct Device {
     app_version: String,
     /// Unix time in milliseconds.
     registered_at: i64,
+    #[serde(flatten)]
+    options: DeviceOptions,
 }
 
 /// The devices that receive push notifications.
@@ -73,6 +96,8 @@ pub struct Notifications {
     #[serde(skip_serializing_if = "Option::is_none")]
     quiet_hours: Option<QuietTimes>,
     muted: Vec<MutedConversation>,
+    /// Whether notifications show who wrote what.
+    previews: bool,
 }
 
 /// A conversation that is currently muted.
@@ -85,7 +110,7 @@ pub struct MutedConversation {
 
 /// A daily period in the user's local time. It spans midnight if it ends before it starts. Equal times mean no quiet
 /// hours.
-#[derive(Debug, Clone, Copy, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct QuietTimes {
     /// Minutes since midnight: 1320 is 22:00.
@@ -93,9 +118,19 @@ pub struct QuietTimes {
     from_minute: u16,
     #[schema(minimum = 0, maximum = 1439)]
     to_minute: u16,
-    /// The user's offset from UTC, in minutes. Send it again when it changes, as with daylight saving time.
+    /// The user's offset from UTC, in minutes. Required without `time_zone`, and always in a response.
     #[schema(minimum = -1439, maximum = 1439)]
-    utc_offset: i16,
+    utc_offset: Option<i16>,
+    /// An IANA name, such as `Europe/Madrid`. It overrides `utc_offset`, and follows daylight saving time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    time_zone: Option<String>,
+}
+
+/// Whether notifications show who wrote what.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NotificationPreviews {
+    enabled: bool,
 }
 
 /// When the mute ends.
@@ -115,9 +150,14 @@ pub struct MuteUntil {
 #[utoipa::path(post, path = "/v1/devices/register", tag = "Devices", request_body = DeviceRegistration,
     responses((status = 200, description = "Registered", body = Registered)))]
 pub async fn register_device(user: AsUser, Body(body): Body<DeviceRegistration>) -> Result<Json<Registered>, Problem> {
-    let DeviceRegistration { token, platform, app_version, shared } = body;
-    let sign_in = (user.ask().level() >= APP_USERS).then(|| Box::new(user.identity.sign_in));
-    let new = NewDevice { platform: platform.into(), token, app_version, sign_in };
+    let DeviceRegistration { token, platform, app_version, shared, provider, app, sandbox, language, events, withdraw } =
+        body;
+    let (platform, options) = (platform.into(), DeviceOptions { provider, app, sandbox, language, events, withdraw });
+    let options = push_options::checked(user.push_config(), platform, &token, options);
+    let options = Open::new(options.map_err(|why| Problem::new(ErrorCode::BadRequest, why))?);
+    // With options, the call waits for their level.
+    let sign_in = (user.ask().level() >= APP_USERS || !options.is_empty()).then(|| Box::new(user.identity.sign_in));
+    let new = NewDevice { platform, token, app_version, sign_in, options };
     let device_id = change(&user, DeviceWork::Register(new)).await?;
     if let Some(device_owners) = user.device_owners() {
         if shared {
@@ -178,9 +218,23 @@ pub async fn get_notifications(user: AsUser) -> Result<Json<Notifications>, Prob
 #[utoipa::path(put, path = "/v1/notifications/quiet-hours", tag = "Devices", request_body = QuietTimes,
     responses((status = 204, description = "Set")))]
 pub async fn set_quiet_hours(user: AsUser, Body(body): Body<QuietTimes>) -> Result<StatusCode, Problem> {
-    let QuietTimes { from_minute, to_minute, utc_offset } = body;
-    let quiet = Some(QuietHours { from_minute, to_minute, utc_offset });
-    set(&user, SetNotifications { user: user.id(), mute: None, quiet }).await
+    let QuietTimes { from_minute, to_minute, utc_offset, time_zone } = body;
+    if utc_offset.is_none() && time_zone.is_none() {
+        return Err(Problem::new(ErrorCode::BadRequest, "expected `time_zone` or `utc_offset`"));
+    }
+    let quiet = Some(QuietHours { from_minute, to_minute, utc_offset: utc_offset.unwrap_or(0) });
+    let preferences = Open::new(PushPreferences { time_zone, previews: None });
+    set(&user, SetNotifications { quiet, preferences, ..unchanged(&user) }).await
+}
+
+/// Turn previews on or off
+///
+/// Without previews, the notifications on all of the user's devices say only that there is a message.
+#[utoipa::path(put, path = "/v1/notifications/previews", tag = "Devices", request_body = NotificationPreviews,
+    responses((status = 204, description = "Set")))]
+pub async fn set_previews(user: AsUser, Body(body): Body<NotificationPreviews>) -> Result<StatusCode, Problem> {
+    let preferences = Open::new(PushPreferences { time_zone: None, previews: Some(body.enabled) });
+    set(&user, SetNotifications { preferences, ..unchanged(&user) }).await
 }
 
 /// Mute a conversation
@@ -194,7 +248,7 @@ pub async fn mute(
     Body(body): Body<MuteUntil>,
 ) -> Result<StatusCode, Problem> {
     let mute = Mute { conversation: path.conversation_id, until_ms: body.until.checked_or_zero("until")? };
-    set(&user, SetNotifications { user: user.id(), mute: Some(mute), quiet: None }).await
+    set(&user, SetNotifications { mute: Some(mute), ..unchanged(&user) }).await
 }
 
 /// Unmute a conversation
@@ -202,11 +256,15 @@ pub async fn mute(
     responses((status = 204, description = "No longer muted")))]
 pub async fn unmute(user: AsUser, Path(path): Path<ConversationPath>) -> Result<StatusCode, Problem> {
     let mute = Mute { conversation: path.conversation_id, until_ms: 0 };
-    set(&user, SetNotifications { user: user.id(), mute: Some(mute), quiet: None }).await
+    set(&user, SetNotifications { mute: Some(mute), ..unchanged(&user) }).await
 }
 
 async fn change(user: &AsUser, change: DeviceWork) -> Result<DeviceId, Problem> {
     user.ask().change_device(&DeviceChange { user: user.id(), change }).await
+}
+
+fn unchanged(user: &AsUser) -> SetNotifications {
+    SetNotifications { user: user.id(), mute: None, quiet: None, preferences: Open::default() }
 }
 
 async fn set(user: &AsUser, change: SetNotifications) -> Result<StatusCode, Problem> {
@@ -231,17 +289,22 @@ impl From<DeviceRecord> for Device {
             Platform::Android => DevicePlatform::Android,
             Platform::Web => DevicePlatform::Web,
         };
-        let DeviceRecord { device, app_version, registered_at_ms, .. } = record;
-        Self { device_id: device, platform, app_version, registered_at: registered_at_ms }
+        let DeviceRecord { device, app_version, registered_at_ms, options, .. } = record;
+        Self { device_id: device, platform, app_version, registered_at: registered_at_ms, options: options.value() }
     }
 }
 
 impl From<NotificationSettings> for Notifications {
     fn from(settings: NotificationSettings) -> Self {
         let QuietHours { from_minute, to_minute, utc_offset } = settings.quiet;
-        let quiet = QuietTimes { from_minute, to_minute, utc_offset };
+        let PushPreferences { time_zone, previews } = settings.preferences.value();
+        let quiet = QuietTimes { from_minute, to_minute, utc_offset: Some(utc_offset), time_zone };
         let muted = settings.mutes.into_iter();
         let muted = muted.map(|mute| MutedConversation { conversation_id: mute.conversation, until: mute.until_ms });
-        Self { quiet_hours: (from_minute != to_minute).then_some(quiet), muted: muted.collect() }
+        Self {
+            quiet_hours: (from_minute != to_minute).then_some(quiet),
+            muted: muted.collect(),
+            previews: previews.unwrap_or(true),
+        }
     }
 }

@@ -10,6 +10,7 @@ pub mod live;
 pub mod members;
 pub mod messages;
 pub mod profiles;
+mod push_options;
 pub mod relayed;
 pub mod schedule;
 pub mod settings;

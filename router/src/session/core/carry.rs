@@ -59,7 +59,7 @@ impl Core {
             return self.complain(id, error, effects);
         }
         let receipts = self.shared.attachments.as_ref().map(Attachments::receipts);
-        let refused = match plan(caller, receipts, command) {
+        let refused = match plan(caller, receipts, command.lowered_to(self.shared.routes.level())) {
             Ok(Planned::Ordered(ordered)) => self.ordered(id, kind, ordered, now, effects),
             Ok(Planned::Mark(mark)) => {
                 self.mark(id, kind, mark, now, effects);

@@ -16,6 +16,7 @@
 
 mod bucket;
 mod data;
+mod lan;
 mod links;
 mod markers;
 mod named_tests;

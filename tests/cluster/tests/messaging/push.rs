@@ -1,5 +1,7 @@
 //! Notifications, from a message to the push service: with real nodes, workers and Redis, and a strict fake of FCM.
 
+mod mobile;
 mod people;
+mod services;
 mod stage;
 mod trouble;

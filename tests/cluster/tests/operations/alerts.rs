@@ -13,7 +13,7 @@ use std::{
 use rcgen::{CertificateParams, DistinguishedName, DnType, Issuer, KeyPair};
 use tertulia_shard_map::UserId;
 use tertulia_test_support::{
-    Client, Cluster, FakeFcm, Member, SLOTS, client::message, eventually, fcm::Behaviour, perhaps_within,
+    Client, Cluster, FakeExpo, FakeFcm, Member, SLOTS, client::message, eventually, fcm::Behaviour, perhaps_within,
 };
 use tertulia_wire::client::{Command, Format, Reply};
 use tokio::time::sleep;
@@ -45,12 +45,14 @@ const CLIENT_IS_DEAF: [&str; 1] = ["TertuliaPushesDropped"];
 const ROUTER_FREEZES: [&str; 1] = ["TertuliaDeliverySlow"];
 const REDIS_IS_DOWN: [&str; 1] = ["TertuliaRedisUnreachable"];
 const FCM_IS_DOWN: [&str; 1] = ["TertuliaDeadLetters"];
+const EXPO_REFUSES: [&str; 1] = ["TertuliaPushRefused"];
 const FCM_IS_SLOW: [&str; 2] = ["TertuliaJobsLate", "TertuliaPushSlow"];
 
 #[test]
 fn every_alert_has_its_fault_here() {
     let there: BTreeSet<&str> = ALERTS.lines().filter_map(|line| line.trim().strip_prefix("- alert: ")).collect();
-    let faults: [&[&str]; 16] = [
+    let faults: [&[&str]; 17] = [
+        &EXPO_REFUSES,
         &STANDBY_IS_AWAY,
         &PROCESSES_DIE,
         &CERTIFICATE_EXPIRES,
@@ -164,6 +166,26 @@ async fn push_service_is_in_trouble(watched: &Watched, fcm: &FakeFcm, mut ana: C
     assert!(watched.cluster.ctl(&["queue", "drop", "push", "--all"]).status.success());
     watched.cleared(&FCM_IS_DOWN).await;
     watched.cleared(&FCM_IS_SLOW).await;
+}
+
+#[tokio::test]
+async fn wrong_credentials_that_only_expos_receipts_show_raise_alerts() {
+    let (expo, token) = (FakeExpo::start().await, FakeExpo::token(1));
+    expo.fail_receipts(&token, "InvalidCredentials");
+    let watched = Watched::start(Cluster::builder().workers(1).set_all(expo.settings())).await;
+    let cluster = &watched.cluster;
+    let (mut ana, away) = (cluster.connect(1, "ana").await, cluster.login("away").await);
+    let phone = format!(r#"{{"token": "{token}", "platform": "ios", "app_version": "1", "provider": "expo"}}"#);
+    let answer = cluster.ask_as(&away.token, Member::Router(1), "POST", "/v1/devices/register", Some(&phone)).await;
+    assert_eq!(answer.unwrap().status, 200);
+    let write = async {
+        for number in 0.. {
+            ana.send(away.user, &number.to_string(), "hello").await;
+            sleep(Duration::from_millis(500)).await;
+        }
+    };
+    watched.raised_by(write, &EXPO_REFUSES).await;
+    watched.cleared(&EXPO_REFUSES).await;
 }
 
 #[tokio::test]

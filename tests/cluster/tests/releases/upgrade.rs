@@ -57,7 +57,7 @@ const STEPS: [(Member, As); 8] = [
     (Member::Router(2), As::Today),
 ];
 
-const LEVEL: u64 = 8;
+const LEVEL: u64 = 9;
 
 /// Ana, Bea and Caro, who have a group, and Dora, who is away and has a phone.
 struct Friends {

@@ -6,6 +6,7 @@ mod merge;
 mod merge_features;
 mod pages;
 mod person;
+mod push;
 
 use std::time::Duration;
 

@@ -173,6 +173,26 @@ pub async fn replies_attachments_and_mentions_pass_through(stage: &Stage<'_>) {
     assert_eq!(stored(&mut ana, &answer).await, answer);
 }
 
+pub async fn placeholders_travel_beside_attachments_and_a_retry_may_drop_them(stage: &Stage<'_>) {
+    let (mut ana, mut bea) = stage.two().await;
+    let file = serde_json::json!({ "key": "k", "name": "a.png", "content_type": "image/png", "size_bytes": 9 });
+    let bare =
+        SendMessage { attachments: vec![serde_json::from_value(file).unwrap(); 2], ..message(bea.user(), "p", "look") };
+    let with = |hash: &str| SendMessage { placeholders: vec![None, Some(hash.to_owned())], ..bare.clone() };
+    assert_eq!(ana.refused(Command::Send(with("<img>"))).await.code, ErrorCode::BadRequest);
+    let sent = ana.make(Command::Send(with("ab+/"))).await;
+    assert_eq!(sent.placeholders, [None, Some("ab+/".to_owned())]);
+    assert_eq!(bea.hear_event(sent.id).await, sent);
+    assert_eq!(ana.make(Command::Send(bare.clone())).await.id, sent.id);
+    assert_eq!(stored(&mut bea, &sent).await, sent);
+
+    let new = SendMessage { temp_id: "e".into(), ..with("cd==") };
+    ana.make(Command::Edit(EditMessage::to(sent.conversation_id, sent.id, new))).await;
+    assert_eq!(stored(&mut bea, &sent).await.placeholders, [None, Some("cd==".to_owned())]);
+    ana.make(delete(&sent, "d")).await;
+    assert!(bea.history(sent.conversation_id).await.iter().all(|event| event.placeholders.is_empty()));
+}
+
 pub async fn encrypted_content_is_relayed_as_it_came(stage: &Stage<'_>) {
     let (mut ana, mut bea) = stage.two().await;
     let some = |text: &str| Some(text.to_owned());

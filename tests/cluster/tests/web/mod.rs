@@ -1,7 +1,10 @@
 //! The web pages, in a real browser.
 
 pub mod app_rules;
+pub mod client_files;
 pub mod console;
 pub mod desk;
+pub mod mobile;
 pub mod page;
 pub mod reference;
+pub mod screens;

@@ -115,6 +115,10 @@ impl Builder {
         self.set("router.ping_interval_ms", 300_000)
     }
 
+    pub fn set_all(self, settings: Vec<(String, String)>) -> Self {
+        settings.into_iter().fold(self, |builder, (key, value)| builder.set(&key, value))
+    }
+
     /// Workers notify Android and iOS devices by this.
     pub fn notifying_by(self, fcm: &FakeFcm) -> Self {
         self.set("push.fcm_endpoint", fcm.endpoint())

@@ -102,6 +102,7 @@ struct Aps {
     #[serde(rename = "thread-id")]
     _thread_id: Option<String>,
     mutable_content: Option<u8>,
+    content_available: Option<u8>,
 }
 
 #[derive(Deserialize)]
@@ -184,6 +185,11 @@ impl Apns {
         if let Some(ApnsPayload { aps }) = &self.payload {
             require(aps.badge.is_none_or(|badge| badge >= 0), "message.apns.payload", || {
                 "a negative badge".to_owned()
+            })?;
+            let has = |name: &str, value: &str| self.headers.get(name).is_some_and(|it| it == value);
+            let is_silent = aps.content_available == Some(1) && aps.badge.is_none() && has("apns-priority", "5");
+            require(is_silent == has("apns-push-type", "background"), "message.apns.headers", || {
+                "a background push has content-available, priority 5 and no badge".to_owned()
             })?;
             let mutable = aps.mutable_content;
             require(mutable.is_none_or(|mutable| mutable <= 1), "message.apns.payload", || {

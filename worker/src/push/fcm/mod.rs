@@ -28,7 +28,7 @@ use self::{
     token::{AccessToken, TokenError, Tokens},
 };
 use super::{
-    Notification, PushOutcome, Target,
+    Notification, Push, PushOutcome, Target,
     exchange::{Broken, exchange},
     http_url, is_scheme,
 };
@@ -120,7 +120,11 @@ impl Fcm {
 
     /// Sends once. If FCM rejects the access token, it retries once with a new one.
     pub async fn send(&self, target: &Target, notification: &Notification) -> PushOutcome {
-        match tokio::time::timeout(self.0.timeout, self.0.deliver(target, notification)).await {
+        self.push(target, Push::Show(notification)).await
+    }
+
+    pub(super) async fn push(&self, target: &Target, push: Push<'_>) -> PushOutcome {
+        match tokio::time::timeout(self.0.timeout, self.0.deliver(target, push)).await {
             Ok(Ok(outcome)) => outcome,
             Ok(Err(failure)) => failure.into(),
             Err(_) => Failure::Message(Broken::TimedOut).into(),
@@ -146,8 +150,6 @@ enum Failure {
     Message(Broken),
     #[error("FCM rejected a new access token")]
     AccessRefused,
-    #[error("the message cannot be encoded")]
-    Encode,
 }
 
 impl From<Failure> for PushOutcome {
@@ -161,9 +163,8 @@ impl From<Failure> for PushOutcome {
 }
 
 impl Inner {
-    async fn deliver(&self, target: &Target, notification: &Notification) -> Result<PushOutcome, Failure> {
-        let request = payload::request(target, notification, &self.app, SystemTime::now());
-        let body = serde_json::to_vec(&request).map_err(|_| Failure::Encode)?;
+    async fn deliver(&self, target: &Target, push: Push<'_>) -> Result<PushOutcome, Failure> {
+        let body = payload::request(target, push, &self.app, SystemTime::now()).into_bytes();
         let access = self.tokens.get().await.map_err(Failure::Token)?;
         if let Verdict::Final(outcome) = self.post(&access, body.clone()).await? {
             return Ok(outcome);

@@ -1,161 +1,22 @@
 //! Builds a notification for FCM's HTTP v1 API.
 //!
-//! It includes only the block for the device's own platform. Body and title are bounded, so the payload fits FCM's 4
-//! KiB.
+//! It includes only the block for the device's own platform.
 //!
 //! If the app draws its own notifications on Android, the payload has no `notification`, because FCM would have the
 //! system show it.
 
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::SystemTime;
 
-use serde::Serialize;
+use serde_json::{Value, json};
 use tertulia_runtime::config::AndroidMessages;
-use tertulia_shard_map::{ConversationId, EventId};
 
-use crate::push::{Notification, Platform, Target, data::Data};
+use crate::push::{
+    Notification, Platform, Push, Target, apns,
+    data::{CHANNEL, SOUND, data, fit},
+};
 
-/// For how long a device may be away and still get it.
-const KEPT: Duration = Duration::from_secs(86_400);
-const TTL_S: &str = "86400";
-const TTL: &str = "86400s";
-/// The app's notification channel on Android, which its user can mute.
-const CHANNEL: &str = "messages";
-const SOUND: &str = "default";
-/// At once, and with something to see: Apple's own numbers.
-const APNS_PRIORITY: &str = "10";
-const APNS_PUSH_TYPE: &str = "alert";
-
-#[derive(Serialize)]
-pub(super) struct Request<'a> {
-    message: Message<'a>,
-}
-
-#[derive(Serialize)]
-struct Message<'a> {
-    token: &'a str,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    notification: Option<Shown<'a>>,
-    data: Fields<'a>,
-    #[serde(flatten)]
-    platform: Block<'a>,
-}
-
-#[derive(Serialize)]
-struct Fields<'a> {
-    #[serde(flatten)]
-    common: Data,
-    #[serde(flatten)]
-    drawn: Option<Drawn<'a>>,
-}
-
-/// What an app draws itself.
-#[derive(Serialize)]
-struct Drawn<'a> {
-    #[serde(flatten)]
-    shown: Shown<'a>,
-    channel: &'static str,
-}
-
-#[derive(Serialize)]
-struct Shown<'a> {
-    title: &'a str,
-    body: &'a str,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    image: Option<&'a str>,
-}
-
-#[derive(Serialize)]
-#[serde(rename_all = "lowercase")]
-enum Block<'a> {
-    Android(Android),
-    Apns(Apns<'a>),
-    Webpush(Webpush),
-}
-
-/// Without `collapse_key`: notifications take no notice of it, and of messages that the app draws each is to arrive.
-#[derive(Serialize)]
-struct Android {
-    priority: &'static str,
-    ttl: &'static str,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    notification: Option<AndroidNotification>,
-}
-
-#[derive(Serialize)]
-struct AndroidNotification {
-    channel_id: &'static str,
-    sound: &'static str,
-    /// One line per conversation: the next message takes the place of this one.
-    tag: ConversationId,
-    notification_count: i32,
-}
-
-#[derive(Serialize)]
-struct Apns<'a> {
-    headers: ApnsHeaders,
-    payload: ApnsPayload,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    fcm_options: Option<ApnsOptions<'a>>,
-}
-
-#[derive(Serialize)]
-#[serde(rename_all = "kebab-case")]
-struct ApnsHeaders {
-    apns_priority: &'static str,
-    apns_push_type: &'static str,
-    /// Seconds since 1970: left out, Apple keeps it for 30 days.
-    apns_expiration: String,
-    /// The event's id, not the conversation's. iOS groups a conversation's messages itself, and this shows a duplicate
-    /// only once.
-    apns_collapse_id: EventId,
-}
-
-#[derive(Serialize)]
-struct ApnsPayload {
-    aps: Aps,
-    link: String,
-}
-
-/// Without `alert`: FCM makes that of the notification.
-#[derive(Serialize)]
-#[serde(rename_all = "kebab-case")]
-struct Aps {
-    badge: i32,
-    sound: &'static str,
-    thread_id: ConversationId,
-    /// 1 wakes the app's extension, which fetches the picture.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    mutable_content: Option<u8>,
-}
-
-#[derive(Serialize)]
-struct ApnsOptions<'a> {
-    image: &'a str,
-}
-
-/// Firebase's own service worker opens `fcm_options.link`, which must be a page; another one may open `data.link`.
-#[derive(Serialize)]
-struct Webpush {
-    headers: WebpushHeaders,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    fcm_options: Option<WebpushOptions>,
-}
-
-#[derive(Serialize)]
-struct WebpushOptions {
-    link: String,
-}
-
-#[derive(Serialize)]
-struct WebpushHeaders {
-    #[serde(rename = "TTL")]
-    ttl: &'static str,
-    #[serde(rename = "Urgency")]
-    urgency: &'static str,
-    /// While the browser is away, only a conversation's last message waits for it.
-    #[serde(rename = "Topic")]
-    topic: ConversationId,
-}
+/// Of FCM's 4,096, with room for the keys that it adds on the way to Apple. The token does not count.
+const REQUEST_BYTES_MAX: usize = 3840;
 
 /// What is known of the app.
 pub(super) struct App {
@@ -166,70 +27,81 @@ pub(super) struct App {
     pub android: AndroidMessages,
 }
 
-pub(super) fn request<'a>(
-    target: &'a Target,
-    notification: &'a Notification,
-    app: &App,
-    now: SystemTime,
-) -> Request<'a> {
-    let conversation = notification.conversation;
-    let is_drawn_by_app = target.platform == Platform::Android && app.android == AndroidMessages::Data;
-    let data = Data::new(notification, &app.scheme);
-    let image = notification.image.as_deref();
-    let platform = match target.platform {
-        Platform::Android => Block::Android(Android {
-            priority: "HIGH",
-            ttl: TTL,
-            notification: (!is_drawn_by_app).then(|| AndroidNotification {
-                channel_id: CHANNEL,
-                sound: SOUND,
-                tag: conversation,
-                notification_count: badge_i32(notification.badge),
-            }),
-        }),
-        Platform::Ios => Block::Apns(Apns {
-            headers: ApnsHeaders {
-                apns_priority: APNS_PRIORITY,
-                apns_push_type: APNS_PUSH_TYPE,
-                apns_expiration: (now + KEPT).duration_since(UNIX_EPOCH).unwrap_or_default().as_secs().to_string(),
-                apns_collapse_id: notification.event,
-            },
-            payload: ApnsPayload {
-                aps: Aps {
-                    badge: badge_i32(notification.badge),
-                    sound: SOUND,
-                    thread_id: conversation,
-                    mutable_content: image.map(|_| 1),
-                },
-                link: data.link.clone(),
-            },
-            fcm_options: image.map(|image| ApnsOptions { image }),
-        }),
-        Platform::Web => Block::Webpush(Webpush {
-            headers: WebpushHeaders { ttl: TTL_S, urgency: "high", topic: conversation },
-            fcm_options: app
-                .page_url
-                .as_ref()
-                .map(|url| WebpushOptions { link: url.replace("{conversation}", &conversation.to_string()) }),
-        }),
-    };
-    let shown = Shown { title: &notification.title, body: &notification.body, image };
-    let (notification, drawn) =
-        if is_drawn_by_app { (None, Some(Drawn { shown, channel: CHANNEL })) } else { (Some(shown), None) };
-    Request { message: Message { token: &target.token, notification, data: Fields { common: data, drawn }, platform } }
+pub(super) fn request(target: &Target, push: Push<'_>, app: &App, now: SystemTime) -> String {
+    fit(push, REQUEST_BYTES_MAX + target.token.len(), |push| json!({"message": message(target, push, app, now)}))
 }
 
-/// FCM's counts are signed and of 32 bits.
-fn badge_i32(badge: u64) -> i32 {
-    i32::try_from(badge).unwrap_or(i32::MAX)
+fn message(target: &Target, push: Push<'_>, app: &App, now: SystemTime) -> Value {
+    let mut message = json!({"token": target.token, "data": data(target, push, &app.scheme)});
+    let ttl_s = push.ttl_s();
+    match target.platform {
+        // Android lowers the priority of an app whose urgent pushes show nothing. There is no `collapse_key`, because
+        // every data message must arrive.
+        Platform::Android => {
+            let priority = if matches!(push, Push::Show(_)) { "HIGH" } else { "NORMAL" };
+            message["android"] = json!({"priority": priority, "ttl": format!("{ttl_s}s")});
+        }
+        Platform::Ios => {
+            let payload = json!({"aps": apns::aps(target, push), "link": message["data"]["link"]});
+            message["apns"] = json!({"headers": apns::headers(push, now), "payload": payload});
+        }
+        Platform::Web => message["webpush"] = json!({"headers": {"TTL": ttl_s.to_string(), "Urgency": "high"}}),
+    }
+    match push {
+        Push::Show(it) if target.platform == Platform::Android && app.android == AndroidMessages::Data => {
+            add_for_app(&mut message["data"], target, it);
+        }
+        Push::Show(it) => add_for_system(&mut message, target.platform, it, app),
+        Push::Withdraw(_) => {}
+    }
+    message
+}
+
+/// Adds what an app needs to draw the notification itself.
+fn add_for_app(data: &mut Value, target: &Target, it: &Notification) {
+    data["title"] = json!(it.title);
+    data["image"] = json!(it.image);
+    if target.names_provider() {
+        // The names that `expo-notifications` reads. It would parse `body` as the data, which a sender could then forge.
+        data["message"] = json!(it.body);
+        data["channelId"] = json!(CHANNEL);
+        data["tag"] = json!(it.conversation);
+    } else {
+        data["body"] = json!(it.body);
+        data["channel"] = json!(CHANNEL);
+    }
+}
+
+/// Adds what makes the system show the notification.
+fn add_for_system(message: &mut Value, platform: Platform, it: &Notification, app: &App) {
+    message["notification"] = json!({"title": it.title, "body": it.body, "image": it.image});
+    let conversation = it.conversation.to_string();
+    match platform {
+        // By the tag, a conversation's next message replaces this one.
+        Platform::Android => {
+            message["android"]["notification"] = json!({
+                "channel_id": CHANNEL, "sound": SOUND, "tag": conversation, "notification_count": it.icon_badge(),
+            });
+        }
+        Platform::Ios => message["apns"]["fcm_options"] = json!(it.image.as_ref().map(|url| json!({"image": url}))),
+        // By the topic, only a conversation's last message waits for an offline browser.
+        Platform::Web => {
+            message["webpush"]["headers"]["Topic"] = json!(conversation);
+            if let Some(page) = app.page_url.as_ref().filter(|_| !it.is_test) {
+                message["webpush"]["fcm_options"] = json!({"link": page.replace("{conversation}", &conversation)});
+            }
+        }
+    }
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::{Value, json};
+    use std::time::{Duration, UNIX_EPOCH};
+
     use tertulia_shard_map::Seq;
 
     use super::*;
+    use crate::push::{Route, badge_i32};
 
     const CONVERSATION: &str = "01J00000000000000000000001";
     const EVENT: &str = "01J00000000000000000000002";
@@ -239,7 +111,7 @@ mod tests {
     }
 
     fn drawn_by(android: AndroidMessages, platform: Platform, image: Option<&str>) -> Value {
-        let target = Target { device: "d".to_owned(), platform, token: "token-1".to_owned() };
+        let target = Target { device: "d".to_owned(), platform, token: "token-1".to_owned(), route: Route::default() };
         let notification = Notification {
             conversation: CONVERSATION.parse().unwrap(),
             event: EVENT.parse().unwrap(),
@@ -249,11 +121,15 @@ mod tests {
             image: image.map(str::to_owned),
             badge: 3,
             is_direct: true,
+            user: "bea".to_owned(),
+            carried: None,
+            is_test: false,
+            expires_in: None,
         };
         let page_url = (platform == Platform::Web).then(|| "https://chat.test/c/{conversation}".to_owned());
         let app = App { scheme: "tertulia".to_owned(), page_url, android };
         let now = UNIX_EPOCH + Duration::from_secs(1_000);
-        serde_json::to_value(request(&target, &notification, &app, now)).unwrap()
+        serde_json::from_str(&request(&target, Push::Show(&notification), &app, now)).unwrap()
     }
 
     fn data() -> Value {

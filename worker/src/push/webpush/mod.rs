@@ -29,9 +29,8 @@ use aws_lc_rs::{
     rand,
 };
 use reqwest::{Client, Url, header, redirect};
-use serde::Serialize;
+use serde_json::{Value, json};
 use tertulia_runtime::config::Domain;
-use tertulia_shard_map::ConversationId;
 use tokio::sync::Semaphore;
 
 use self::{
@@ -40,14 +39,11 @@ use self::{
     vapid::Vapid,
 };
 use super::{
-    Notification, PushOutcome, Target,
-    data::Data,
+    Notification, Push, PushOutcome, Target,
+    data::{data, fit},
     exchange::{Answer, Broken, TOO_MANY_WAIT, exchange},
     is_scheme,
 };
-
-/// For how long a browser may be away and still get it, in seconds.
-const TTL_S: &str = "86400";
 
 /// The settings of Web Push.
 #[derive(Clone)]
@@ -107,18 +103,6 @@ struct Inner {
     room: Semaphore,
 }
 
-/// What the service worker gets.
-#[derive(Serialize)]
-struct Payload<'a> {
-    title: &'a str,
-    body: &'a str,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    image: Option<&'a str>,
-    /// One line per conversation, as on Android.
-    tag: ConversationId,
-    data: Data,
-}
-
 impl WebPush {
     pub fn new(settings: WebPushSettings) -> Result<Self, WebPushError> {
         let WebPushSettings { vapid_private_key_pem, contact, app_scheme, timeout, private_hosts, services, at_once } =
@@ -170,9 +154,8 @@ impl Inner {
         if !is_allowed || !reach::is_service(&subscription.endpoint, &self.services) {
             return PushOutcome::InvalidToken;
         }
-        let Ok(text) = self.text(notification, room_at(&subscription.endpoint)) else {
-            return rejected("the message cannot be encoded");
-        };
+        let push = Push::Show(notification);
+        let text = fit(push, room_at(&subscription.endpoint), |push| self.payload(target, push)).into_bytes();
         if text.len() > TEXT_BYTES_MAX {
             return rejected("the message is too long");
         }
@@ -193,7 +176,7 @@ impl Inner {
             .header(header::AUTHORIZATION, authorization)
             .header(header::CONTENT_TYPE, "application/octet-stream")
             .header(header::CONTENT_ENCODING, "aes128gcm")
-            .header("TTL", TTL_S)
+            .header("TTL", push.ttl_s())
             .header("Urgency", "high")
             // While the browser is away, only a conversation's last message waits for it.
             .header("Topic", notification.conversation.to_string())
@@ -206,24 +189,11 @@ impl Inner {
         }
     }
 
-    /// Without the picture where its address leaves no room for the rest.
-    fn text(&self, notification: &Notification, room_bytes: usize) -> serde_json::Result<Vec<u8>> {
-        let payload = self.payload(notification);
-        let whole = serde_json::to_vec(&payload)?;
-        if whole.len() <= room_bytes {
-            return Ok(whole);
-        }
-        serde_json::to_vec(&Payload { image: None, ..payload })
-    }
-
-    fn payload<'a>(&self, notification: &'a Notification) -> Payload<'a> {
-        Payload {
-            title: &notification.title,
-            body: &notification.body,
-            image: notification.image.as_deref(),
-            tag: notification.conversation,
-            data: Data::new(notification, &self.app_scheme),
-        }
+    /// What the service worker gets. By the tag, a conversation has one notification, as on Android.
+    fn payload(&self, target: &Target, push: Push<'_>) -> Value {
+        let data = data(target, push, &self.app_scheme);
+        let Push::Show(it) = push else { return json!({ "data": data }) };
+        json!({"title": it.title, "body": it.body, "image": it.image, "tag": it.conversation, "data": data})
     }
 }
 

@@ -8,7 +8,7 @@ use serde_json::json;
 use tertulia_shard_map::{AttachmentId, ConversationId, Seq};
 use tertulia_wire::client::{ErrorCode, ErrorReply, FileAttachment};
 
-use super::{RestError, Server};
+use super::{Progress, RestError, Server};
 
 /// The timeout of one transfer to or from the bucket.
 pub const TRANSFER_LIMIT: Duration = Duration::from_secs(10 * 60);
@@ -33,10 +33,12 @@ impl Server {
         filename: &str,
         content_type: &str,
         bytes: Vec<u8>,
+        progress: Progress,
+        limit: Duration,
     ) -> Result<FileAttachment, RestError> {
         let wanted = json!({ "filename": filename, "content_type": content_type, "size_bytes": bytes.len() });
         let announced: Announced = self.read(Method::POST, "attachments", Some(wanted.to_string())).await?;
-        let mut put = self.http.put(announced.upload_url).timeout(TRANSFER_LIMIT).body(bytes);
+        let mut put = self.http.put(announced.upload_url).timeout(limit).body(progress.body(bytes));
         for (name, value) in announced.headers {
             put = put.header(name, value);
         }

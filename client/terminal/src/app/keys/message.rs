@@ -72,6 +72,9 @@ impl App {
     fn withdraw(&mut self, message: &Message, effects: &mut Vec<Effect>) {
         match self.refused(message) {
             Some(what) => effects.push(Effect::Withdraw(what)),
+            None if message.seq.is_none() && !message.content.attachments.is_empty() => {
+                effects.push(Effect::Withdraw(Refused::Message(message.id)));
+            }
             None => self.complain("this message has no failed changes"),
         }
     }

@@ -4,7 +4,7 @@ use super::Check;
 use crate::config::{Config, ConfigError};
 
 const RECEIVERS_MAX: usize = 8;
-const NAME_BYTES_MAX: usize = 32;
+pub(super) const NAME_BYTES_MAX: usize = 32;
 /// A week.
 const UNREAD_AFTER_MS_MAX: u64 = 604_800_000;
 
@@ -37,7 +37,7 @@ pub(super) fn check(config: &Config, check: &Check<'_>) -> Result<(), ConfigErro
 }
 
 /// Whether an environment variable can name it.
-fn is_name(name: &str) -> bool {
+pub(super) fn is_name(name: &str) -> bool {
     let is_word = |word: &str| !word.is_empty() && word.bytes().all(|it| matches!(it, b'a'..=b'z' | b'0'..=b'9'));
     name.len() <= NAME_BYTES_MAX && name.split('_').all(is_word)
 }

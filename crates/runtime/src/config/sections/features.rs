@@ -1,10 +1,11 @@
 //! The configuration of optional features.
 
-use std::path::PathBuf;
+use std::{collections::BTreeMap, path::PathBuf};
 
 use serde::Deserialize;
 
-use crate::config::{Domain, MediaRange, Secret};
+use super::{ApnsConfig, ExpoConfig, PushAppConfig, PushWebhookConfig};
+use crate::config::{Domain, Language, MediaRange, PushTemplates, Secret};
 
 /// `[limits]`: rate limits per user or address, across all routers. 0 means unlimited.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
@@ -178,13 +179,23 @@ pub struct PushConfig {
     pub expires_ms: u64,
     /// The scheme of the app's links: `tertulia` for `tertulia://chat/{conversation}`.
     pub link_scheme: String,
-    /// The service account (JSON) for FCM. Without it, Android and iOS devices are not notified.
+    /// The service account (JSON) for FCM.
     pub fcm_service_account_file: Option<PathBuf>,
     /// The app's Firebase project. The default is the service account's.
     pub fcm_project: Option<String>,
     /// The URL of FCM.
     pub fcm_endpoint: String,
     pub android_messages: AndroidMessages,
+    pub apns: Option<ApnsConfig>,
+    pub apns_endpoint: String,
+    pub apns_sandbox_endpoint: String,
+    pub expo: ExpoConfig,
+    pub expo_endpoint: String,
+    /// How long after a push Expo is asked for its receipt.
+    pub expo_receipts_after_ms: u64,
+    pub webhook: Option<PushWebhookConfig>,
+    /// More apps, each with its own credentials.
+    pub apps: BTreeMap<String, PushAppConfig>,
     /// The private key (PEM, ECDSA P-256) that identifies this cluster to browsers' push services. Without it, browsers
     /// are not notified.
     pub vapid_private_key_file: Option<PathBuf>,
@@ -196,6 +207,9 @@ pub struct PushConfig {
     /// The hosts from which senders' pictures may be shown. Other hosts are excluded because they would learn the
     /// recipients' addresses.
     pub picture_hosts: Vec<Domain>,
+    /// For devices that name no language, or one without templates.
+    pub default_language: Option<Language>,
+    pub templates: PushTemplates,
     /// The hosts of browsers' push services. A subscription with any other host is treated as expired.
     pub browser_services: Vec<Domain>,
     /// The timeout of one request to a push service.
@@ -213,10 +227,20 @@ impl Default for PushConfig {
             fcm_project: None,
             fcm_endpoint: "https://fcm.googleapis.com".to_owned(),
             android_messages: AndroidMessages::Notification,
+            apns: None,
+            apns_endpoint: "https://api.push.apple.com".to_owned(),
+            apns_sandbox_endpoint: "https://api.sandbox.push.apple.com".to_owned(),
+            expo: ExpoConfig::default(),
+            expo_endpoint: "https://exp.host".to_owned(),
+            expo_receipts_after_ms: 900_000,
+            webhook: None,
+            apps: BTreeMap::new(),
             vapid_private_key_file: None,
             vapid_contact: None,
             page_url: None,
             picture_hosts: Vec::new(),
+            default_language: None,
+            templates: PushTemplates::new(),
             browser_services: [
                 "fcm.googleapis.com",
                 "jmt17.google.com",

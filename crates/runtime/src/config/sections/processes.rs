@@ -192,6 +192,8 @@ pub struct RouterTuning {
     pub trusted_proxies: Vec<Network>,
     /// The web origins whose pages may use REST and sockets. If it is empty, all may use sockets and none REST.
     pub allowed_origins: Vec<OriginPattern>,
+    /// More origins, which do not close sockets to the others as `allowed_origins` does.
+    pub dev_origins: Vec<OriginPattern>,
     /// The oldest client version that may sign in, by platform in lower case. Other platforms have no minimum.
     pub min_client_version: BTreeMap<String, ClientVersion>,
     /// How long a new connection may take to send `hello`.
@@ -218,6 +220,7 @@ impl Default for RouterTuning {
             handshakes_burst: 2_000,
             trusted_proxies: Vec::new(),
             allowed_origins: Vec::new(),
+            dev_origins: Vec::new(),
             min_client_version: BTreeMap::new(),
             hello_timeout_ms: 10_000,
             ping_interval_ms: 25_000,

@@ -6,7 +6,7 @@ use super::*;
 const COMMANDS: &[&str] = &[
     r#"{"id":7,"type":"ping"}"#,
     r#"{"id":7,"type":"hello","data":{"token":"t","client":{"platform":"ios","version":"1"},"rev":3}}"#,
-    r#"{"id":7,"type":"dm:send","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","temp_id":"t","content":"hi","reply_to":"01JCCCCCCCCCCCCCCCCCCCCCCC","attachments":[{"key":"k","name":"cat.jpg","content_type":"image/jpeg","size_bytes":9,"width":4,"height":3,"duration_ms":2}],"mentions":["01JBBBBBBBBBBBBBBBBBBBBBBB"]}}"#,
+    r#"{"id":7,"type":"dm:send","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","temp_id":"t","content":"hi","reply_to":"01JCCCCCCCCCCCCCCCCCCCCCCC","attachments":[{"key":"k","name":"cat.jpg","content_type":"image/jpeg","size_bytes":9,"width":4,"height":3,"duration_ms":2}],"placeholders":["abcd"],"mentions":["01JBBBBBBBBBBBBBBBBBBBBBBB"]}}"#,
     r#"{"id":7,"type":"dm:edit","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","message_id":"01JCCCCCCCCCCCCCCCCCCCCCCC","temp_id":"t","ciphertext":"c","nonce":"n","tag":"t","key_version":"k","algorithm":"a","reply_to":"01JCCCCCCCCCCCCCCCCCCCCCCC"}}"#,
     r#"{"id":7,"type":"dm:delete","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","message_id":"01JCCCCCCCCCCCCCCCCCCCCCCC","temp_id":"t"}}"#,
     r#"{"id":7,"type":"dm:react","data":{"conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","message_id":"01JCCCCCCCCCCCCCCCCCCCCCCC","temp_id":"t","emoji":"👍","change":"remove"}}"#,
@@ -86,7 +86,7 @@ const REPLIES: &[&str] = &[
 ];
 
 const PUSHES: &[&str] = &[
-    r#"{"type":"dm:new","data":{"message":{"id":"01JCCCCCCCCCCCCCCCCCCCCCCC","conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","seq":12,"message_no":11,"kind":"message","sender_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","created_at_ms":5,"temp_id":"t","reply_to":"01JCCCCCCCCCCCCCCCCCCCCCCC","attachments":[{"key":"k","name":"cat.jpg","content_type":"image/jpeg","size_bytes":9,"width":4,"height":3,"duration_ms":2}],"mentions":["01JBBBBBBBBBBBBBBBBBBBBBBB"]}}}"#,
+    r#"{"type":"dm:new","data":{"message":{"id":"01JCCCCCCCCCCCCCCCCCCCCCCC","conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","seq":12,"message_no":11,"kind":"message","sender_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","created_at_ms":5,"temp_id":"t","reply_to":"01JCCCCCCCCCCCCCCCCCCCCCCC","attachments":[{"key":"k","name":"cat.jpg","content_type":"image/jpeg","size_bytes":9,"width":4,"height":3,"duration_ms":2}],"placeholders":["abcd"],"mentions":["01JBBBBBBBBBBBBBBBBBBBBBBB"]}}}"#,
     r#"{"type":"dm:edited","data":{"event":{"id":"01JCCCCCCCCCCCCCCCCCCCCCCC","conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","seq":12,"message_no":11,"kind":"edit","sender_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","created_at_ms":5,"temp_id":"t","content":"ho","message_id":"01JCCCCCCCCCCCCCCCCCCCCCCC","message_seq":3}}}"#,
     r#"{"type":"dm:deleted","data":{"event":{"id":"01JCCCCCCCCCCCCCCCCCCCCCCC","conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","seq":12,"message_no":11,"kind":"delete","sender_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","created_at_ms":5,"temp_id":"t","message_id":"01JCCCCCCCCCCCCCCCCCCCCCCC","message_seq":3}}}"#,
     r#"{"type":"dm:reacted","data":{"event":{"id":"01JCCCCCCCCCCCCCCCCCCCCCCC","conversation_id":"01JDDDDDDDDDDDDDDDDDDDDDDD","seq":12,"message_no":11,"kind":"reaction","sender_id":"01JAAAAAAAAAAAAAAAAAAAAAAA","created_at_ms":5,"temp_id":"t","message_id":"01JCCCCCCCCCCCCCCCCCCCCCCC","message_seq":3,"emoji":"👍","change":"add"}}}"#,

@@ -69,6 +69,7 @@ impl Fixture {
             limits,
             attachments: None,
             device_owners: None,
+            push: Default::default(),
             moderation: Default::default(),
             stored_texts: Arc::default(),
             routes: tertulia_cluster_client::Routes::new(),

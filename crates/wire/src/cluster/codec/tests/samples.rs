@@ -81,7 +81,13 @@ fn event() -> DeliverEvent {
 }
 
 fn new_device() -> NewDevice {
-    NewDevice { platform: Platform::Android, token: "t".into(), app_version: "1.2".into(), sign_in: None }
+    NewDevice {
+        platform: Platform::Android,
+        token: "t".into(),
+        app_version: "1.2".into(),
+        sign_in: None,
+        options: Default::default(),
+    }
 }
 
 fn mute() -> Mute {
@@ -263,7 +269,12 @@ pub fn calls() -> Vec<Call> {
         Call::ChangeDevice(DeviceChange { user: ANA, change: DeviceWork::Remove(DEVICE) }),
         Call::ChangeDevice(DeviceChange { user: ANA, change: DeviceWork::Deactivate(DEVICE) }),
         Call::NotificationSettings { user: ANA },
-        Call::SetNotifications(SetNotifications { user: ANA, mute: Some(mute()), quiet: Some(quiet()) }),
+        Call::SetNotifications(SetNotifications {
+            user: ANA,
+            mute: Some(mute()),
+            quiet: Some(quiet()),
+            preferences: Default::default(),
+        }),
         Call::CheckUnread(UnreadCheck {
             user: UserId::from_u128(1),
             conversation: ConversationId::from_u128(2),
@@ -406,15 +417,26 @@ pub fn answers() -> Vec<Answer> {
             platform: Platform::Web,
             app_version: "1.2".into(),
             registered_at_ms: 3,
+            options: Default::default(),
         }]),
         Answer::ChangeDevice(DEVICE),
-        Answer::NotificationSettings(NotificationSettings { quiet: quiet(), mutes: vec![mute()] }),
+        Answer::NotificationSettings(NotificationSettings {
+            quiet: quiet(),
+            mutes: vec![mute()],
+            preferences: Default::default(),
+        }),
         Answer::SetNotifications,
         Answer::Notification(Notification::Unneeded(Unneeded::QuietHours)),
         Answer::CheckUnread(StillUnread::Yes { unread: 3 }),
         Answer::Notification(Notification::Wanted {
-            devices: vec![NotificationDevice { device: DEVICE, platform: Platform::Ios, token: "t".into() }],
+            devices: vec![NotificationDevice {
+                device: DEVICE,
+                platform: Platform::Ios,
+                token: "t".into(),
+                options: Default::default(),
+            }],
             badge: 3,
+            hides_previews: false,
         }),
         Answer::Deliver(vec![StreamResult::Committed, StreamResult::Retry]),
         Answer::DeliverTyping,

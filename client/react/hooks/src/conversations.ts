@@ -1,0 +1,34 @@
+import { useMemo } from "react";
+import {
+  type ConversationInfo,
+  type ConversationList,
+  conversationView,
+  listView,
+  unreadView,
+} from "tertulia-client/views";
+
+import { useClient } from "./client.ts";
+import { useClientValue, useView } from "./values.ts";
+
+/** Pinned conversations first, then the most recent. */
+export function useConversations({ archived, type }: { archived?: boolean; type?: string } = {}): ConversationList {
+  const client = useClient();
+  return useView(useMemo(() => listView(client, { archived, type }), [client, archived, type]));
+}
+
+/** Title, settings and rights; `null` while it is unknown and once it is deleted. Messages do not change it. */
+export function useConversation(id: string): ConversationInfo | null {
+  const client = useClient();
+  return useView(useMemo(() => conversationView(client, id), [client, id]));
+}
+
+/** The unread messages of one conversation, or of all that are not muted. */
+export function useUnread(id?: string): number {
+  const client = useClient();
+  return useView(useMemo(() => unreadView(client, id), [client, id]));
+}
+
+/** The ids of the users who are typing. */
+export function useTyping(id: string): string[] {
+  return useClientValue((client) => client.typing.in(id).sort());
+}

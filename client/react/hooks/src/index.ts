@@ -1,0 +1,24 @@
+"use client";
+
+export { ClientProvider, type ClientProviderProps, useClient, useClientEvent } from "./client.ts";
+export type { ComposerActions, ComposerFile, ComposerState } from "./composer.ts";
+export { useConversation, useConversations, useTyping, useUnread } from "./conversations.ts";
+export { type FileState, useFile } from "./files.ts";
+export type { Suggestion } from "./mentions.ts";
+export { useMessages, useMessagesAround, useThread } from "./messages.ts";
+export type { ConversationMessages, PagedMessages, ScreenOptions } from "./messages.ts";
+export { type OpenedClient, useOpenClient } from "./open.ts";
+export { type MemberRow, type Members, useMembers, usePresence, useProfile } from "./people.ts";
+export { type SearchResult, usePeopleSearch, useSearch } from "./search.ts";
+export { type Composer, useComposer, useComposerActions } from "./use-composer.ts";
+export { type Connection, useClientValue, useConnection } from "./values.ts";
+
+export type { Conversation, FoundMessage, MessageItem, Profile } from "tertulia-client";
+export type {
+  ConversationInfo,
+  ConversationList,
+  ConversationRow,
+  MessageRow,
+  RepliesRow,
+  Row,
+} from "tertulia-client/views";

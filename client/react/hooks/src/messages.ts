@@ -1,0 +1,106 @@
+import { useCallback, useEffect, useMemo } from "react";
+import type { Event } from "tertulia-client";
+import { type Messages, contextView, messagesView, showing, threadView } from "tertulia-client/views";
+
+import { useClient } from "./client.ts";
+import { useView } from "./values.ts";
+
+export interface ScreenOptions {
+  /** Whether the screen has the focus. Default: `true`. */
+  active?: boolean;
+  /** Marks all messages as read while the screen is active and the app is in front. Default: `true`. */
+  markRead?: boolean;
+}
+
+export interface PagedMessages extends Messages {
+  /** Never rejects: see `error`. */
+  loadOlder(): Promise<void>;
+}
+
+export interface ConversationMessages extends PagedMessages {
+  /** Up to this message, or all. It does nothing unless the user can see the screen. */
+  markRead(message?: Event): void;
+  /** Loads back to a message. Resolves with the key of its row, or `null` if it is too far back or has no row. */
+  reach(messageId: string): Promise<string | null>;
+}
+
+/** Shows the conversation while the screen is active. The result returns it while the user can see it. */
+function useScreen(id: string, active: boolean) {
+  const client = useClient();
+  useEffect(() => (active ? showing(client, id) : undefined), [client, id, active]);
+  return useCallback(
+    () => (active && !client.isInBackground && client.shown?.id === id ? client.shown : null),
+    [client, id, active],
+  );
+}
+
+export function useMessages(
+  id: string,
+  { active = true, markRead: marksAll = true, threads }: ScreenOptions & { threads?: "folded" | "inline" } = {},
+): ConversationMessages {
+  const client = useClient();
+  const view = useMemo(() => messagesView(client, id, { threads }), [client, id, threads]);
+  const messages = useView(view);
+  const visible = useScreen(id, active);
+  const markRead = useCallback((message?: Event) => void (visible() && client.markRead(message)), [client, visible]);
+
+  useEffect(() => {
+    const conversation = visible();
+    if (conversation?.kept.marked_unread) void client.keep(conversation, { marked_unread: false });
+  }, [client, visible]);
+
+  useEffect(() => {
+    if (!marksAll) return;
+    // Only what was rendered counts as read.
+    const mark = () => view.getSnapshot() === messages && markRead();
+    mark();
+    return client.on("change", mark);
+  }, [client, view, messages, marksAll, markRead]);
+
+  return useMemo(
+    () => ({ ...messages, loadOlder: view.loadOlder, reach: view.reach, markRead }),
+    [messages, view, markRead],
+  );
+}
+
+/** A message and its replies. */
+export function useThread(
+  id: string,
+  messageId: string,
+  { active = true, markRead = true }: ScreenOptions = {},
+): PagedMessages {
+  const client = useClient();
+  const view = useMemo(() => threadView(client, id, messageId), [client, id, messageId]);
+  const messages = useView(view);
+  const visible = useScreen(id, active);
+  const newest = messages.items
+    .flatMap((row) => (row.type === "message" && row.event?.thread ? [row.event] : []))
+    .at(-1);
+
+  useEffect(() => {
+    if (!markRead || !newest) return;
+    const mark = () => {
+      const conversation = visible();
+      if (!conversation) return;
+      // Once: the server keeps only the newest marks, so that of an old thread may never come back.
+      unsubscribe();
+      const isRead = conversation.kept.threads_read.some(
+        (it) => it.thread_seq === newest.thread_seq && it.read_seq >= newest.seq,
+      );
+      if (!isRead) void client.threads.markRead(conversation, newest);
+    };
+    const unsubscribe = client.on("change", mark);
+    mark();
+    return unsubscribe;
+  }, [client, markRead, newest, visible]);
+
+  return useMemo(() => ({ ...messages, loadOlder: view.loadOlder }), [messages, view]);
+}
+
+/** The messages around one that is too far back for `reach`, such as a search hit. */
+export function useMessagesAround(id: string, seq: number): PagedMessages {
+  const client = useClient();
+  const view = useMemo(() => contextView(client, id, seq), [client, id, seq]);
+  const messages = useView(view);
+  return useMemo(() => ({ ...messages, loadOlder: view.loadOlder }), [messages, view]);
+}

@@ -1,0 +1,125 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { files, memoryFiles } from "tertulia-client/files";
+import { useComposer } from "tertulia-react";
+
+import { ANA, CONVERSATION, DIRECT, ME, hook, ok, stage, until } from "./stage.mjs";
+
+async function writing(t, options) {
+  const it = await stage(t);
+  let version = 10;
+  it.answers["conversation:keep"] = ({ change }) => ok({ kept: { version: ++version, ...change } });
+  it.server.write(ANA, ME, "question");
+  const client = await it.connect(await it.open(options));
+  const conversation = client.direct(ANA);
+  await until("the message", () => conversation.log.last);
+  return { ...it, client, conversation, field: hook(t, client, () => useComposer(DIRECT)) };
+}
+
+test("a reply is sent once however often it is tapped, and an edit gives the draft back", async (t) => {
+  const { server, client, conversation, field } = await writing(t);
+  field.now.setText(" \n");
+  assert.equal(field.now.canSend, false);
+  field.now.reply(client.preview(conversation));
+  field.now.setText(" answer\n");
+  assert.deepEqual(await Promise.all([field.now.send(), field.now.send()]), [true, false]);
+  await until("it is sent", () => conversation.log.lastSeq === 2);
+  const [question, answer] = conversation.log.events;
+  assert.deepEqual([answer.content, answer.reply_to, field.now.replyTo], ["answer", question.id, null]);
+  assert.equal(server.heardOf("dm:typing")[0].data.typing, true);
+
+  field.now.setText("draft");
+  field.now.edit(client.preview(conversation));
+  field.now.setText(`${field.now.text}!`);
+  await field.now.send();
+  assert.deepEqual(
+    [client.timeline(conversation).at(-1).text, field.now.text, conversation.kept.draft],
+    ["answer!", "draft", "draft"],
+  );
+});
+
+test("another device's draft replaces only an untouched field, and leaving stores the draft", async (t) => {
+  const { client, conversation, field, push, open } = await writing(t);
+  const elsewhere = (version, draft) =>
+    push(client, "conversation:kept", { conversation_id: DIRECT, kept: { version, draft } });
+  await elsewhere(1, "laptop");
+  assert.equal(field.now.text, "laptop");
+  field.now.setText("phone");
+  await elsewhere(2, "laptop again");
+  assert.equal(field.now.text, "phone");
+  await client.background();
+  assert.equal((await open()).conversation(DIRECT).kept.draft, "phone");
+  field.now.setText("ñ".repeat(2049));
+  field.unmount();
+  field.give();
+  assert.deepEqual([conversation.kept.draft, field.now.text.length], ["", 2049]);
+});
+
+test("a draft that an encryption refuses is not stored", async (t) => {
+  const writingHook = () => assert.fail("encrypted");
+  const { client, field, stored } = await writing(t, {
+    encryption: { attach: () => ({ touched() {}, writing: writingHook }) },
+  });
+  field.now.setText("secret");
+  await client.background();
+  assert.equal(field.now.text, "secret");
+  assert.doesNotMatch(stored(), /secret/);
+});
+
+test("what cannot be sent stays in the composer, with the cause", async (t) => {
+  const { client, conversation, field } = await writing(t, { files: files({ store: memoryFiles() }) });
+  await client.stop();
+  field.now.setText("😀".repeat(4097));
+  assert.deepEqual([await field.now.send(), field.now.error.code], [false, "too_long"]);
+  field.now.setText("photos");
+  field.now.addFiles(Array.from({ length: 11 }, (_, n) => ({ source: new Uint8Array(n), name: `${n}.png` })));
+  assert.equal(field.now.error.code, "too_many_files");
+  const sent = field.now.send();
+  field.now.setText("meanwhile");
+  assert.deepEqual([await sent, field.now.error.code, field.now.text], [false, "empty_file", "photos\nmeanwhile"]);
+  field.now.removeFile(field.now.files[0]);
+  assert.deepEqual([await field.now.send(), client.preview(conversation).uploads.length], [true, 9]);
+  while (!client.isFull) await client.send(conversation, "filler");
+  field.now.setText("one more");
+  assert.deepEqual([await field.now.send(), field.now.error.code, field.now.text], [false, "outbox_full", "one more"]);
+});
+
+test("a deleted message leaves the reply, and a deleted conversation takes the text", async (t) => {
+  const { server, client, conversation, field } = await writing(t);
+  field.now.reply(client.preview(conversation));
+  field.now.setText("unsent");
+  const log = server.conversation(DIRECT);
+  server.commit(log, ANA, { kind: "delete", message_id: field.now.replyTo.event.id, message_seq: 1 });
+  await client.request("ping");
+  assert.deepEqual([field.now.replyTo, field.now.text], [null, "unsent"]);
+  server.commit(log, ANA, { kind: "left", deleted: true });
+  await client.request("ping");
+  assert.deepEqual([field.now.text, field.now.canSend], ["", false]);
+});
+
+test("a mention means the longest name, and of namesakes the one that was picked", async (t) => {
+  const { server, open, connect } = await stage(t);
+  const names = { a: "Ana", am: "Ana María", j1: "José", j2: "José" };
+  const log = server.conversation(CONVERSATION, [ME, ...Object.keys(names)]);
+  for (const id of Object.keys(names)) server.commit(log, id, { content: "here" });
+  const client = await connect(await open());
+  await until("the senders", () => client.conversation(CONVERSATION)?.log.last);
+  await client.stop();
+  for (const [user_id, name] of Object.entries(names)) client.met({ user_id, name });
+  const field = hook(t, client, () => useComposer(CONVERSATION, { thread: "T" }));
+  field.now.setText("@jose and @Ana María, write to me@ana.example");
+  field.now.setCursor(5);
+  assert.deepEqual(
+    field.now.suggestions.map((it) => it.userId),
+    ["j1", "j2"],
+  );
+  field.now.mention(field.now.suggestions[1]);
+  assert.deepEqual(field.now.suggestions, []);
+  await field.now.send();
+  const [{ data }] = client.outgoing(client.conversation(CONVERSATION));
+  assert.deepEqual(
+    [data.content, data.mentions, data.thread],
+    ["@José and @Ana María, write to me@ana.example", ["am", "j2"], "T"],
+  );
+});

@@ -1,0 +1,67 @@
+// The client's file store on expo-file-system. No file's bytes pass through JavaScript.
+
+import type { FileStore } from "tertulia-client/files";
+
+import type { Libraries } from "./installed";
+import type { TemporaryFiles } from "./temporary";
+
+export function expoFiles(fs: Libraries["fileSystem"], folderName: string, temporary?: TemporaryFiles): FileStore {
+  // Not the cache, which the system may purge while a file waits in the outbox.
+  const folder = new fs.Directory(fs.Paths.document, folderName);
+  const createFolder = () => folder.create({ intermediates: true, idempotent: true });
+  const fileOf = (name: string) => new fs.File(folder, name);
+  /** A picker's copy goes with its message. After a refused `send`, which uploads nothing, the composer still needs it. */
+  const sources = new Map<string, { uri: string; wasQueued: boolean }>();
+
+  return {
+    async keep(name, source) {
+      if (typeof source !== "string")
+        throw new TypeError("a file's source must be a file:// or content:// URI, or a path");
+      const uri = source.startsWith("/") ? `file://${source.split("/").map(encodeURIComponent).join("/")}` : source;
+      createFolder();
+      await new fs.File(uri).copy(fileOf(name), { overwrite: true });
+      if (temporary?.has(uri)) sources.set(name, { uri, wasQueued: false });
+      return fileOf(name).size;
+    },
+
+    list: async () => (folder.exists ? folder.list().map((file) => file.name) : []),
+
+    uri: async (name) => (fileOf(name).exists ? fileOf(name).uri : null),
+
+    async remove(name) {
+      if (fileOf(name).exists) fileOf(name).delete();
+      const source = sources.get(name);
+      sources.delete(name);
+      if (source?.wasQueued) temporary?.remove(source.uri);
+    },
+
+    async upload(name, { url, headers, signal, progress }) {
+      const source = sources.get(name);
+      if (source) source.wasQueued = true;
+      const { status } = await fileOf(name).upload(url, {
+        httpMethod: "PUT",
+        headers,
+        signal: signal as AbortSignal,
+        onProgress: ({ bytesSent }) => progress(bytesSent),
+      });
+      return status;
+    },
+
+    async download(name, { url, signal, progress }) {
+      createFolder();
+      try {
+        await fs.File.downloadFileAsync(url, fileOf(name), {
+          idempotent: true,
+          signal: signal as AbortSignal,
+          onProgress: ({ bytesWritten }) => progress(bytesWritten),
+        });
+        return 200;
+      } catch (error) {
+        // Both platforms give the status only in the error's text.
+        const status = /response has status:? (\d{3})/.exec(String(error))?.[1];
+        if (!status) throw error;
+        return Number(status);
+      }
+    },
+  };
+}

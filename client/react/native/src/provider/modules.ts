@@ -1,0 +1,73 @@
+// What the provider needs of the platform. `expo/` implements it; an app can replace each part.
+
+import type { FileStore } from "tertulia-client/files";
+import type { SqliteDriver } from "tertulia-client/sqlite";
+
+import type { Native } from "./context";
+
+export type Unsubscribe = () => void;
+
+export interface Database {
+  driver: SqliteDriver;
+  /** Closes the database and deletes its file. Called if it is corrupt. */
+  destroy: () => unknown;
+}
+
+export type Permission = "granted" | "undetermined" | "denied";
+export type PushProvider = "apns" | "fcm" | "expo" | "webhook";
+
+export interface PresentedNotification {
+  id: string;
+  data: unknown;
+  /** Android reveals no data of a notification that the system drew, only this: the conversation's id. */
+  tag?: string;
+}
+
+export interface NotificationListeners {
+  /** A notification has arrived while the app is in front. Returns whether to show it. */
+  received: (data: unknown) => boolean;
+  /** Also called for the tap that started the app. Returns whether the notification was Tertulia's. */
+  tapped: (data: unknown) => boolean;
+  tokenChanged: () => void;
+}
+
+export interface Notifications {
+  /** With `ask`, shows the system's prompt if it may be shown. */
+  permission: (options: { ask: boolean }) => Promise<Permission>;
+  token: (provider?: PushProvider) => Promise<{ token: string; provider: PushProvider; sandbox?: boolean }>;
+  listen: (listeners: NotificationListeners) => Unsubscribe;
+  invalidateToken?: () => Promise<unknown>;
+  createChannel?: (id: string, name: string) => Promise<unknown>;
+  presented?: () => Promise<PresentedNotification[]>;
+  dismiss?: (id: string) => Promise<unknown>;
+  setBadge?: (count: number) => Promise<unknown>;
+  /** Makes silent pushes reach `handleBackgroundPush`. Resolves with whether they will. */
+  listenInBackground?: () => Promise<boolean>;
+}
+
+export interface NativeModules extends Omit<Native, "locale"> {
+  openDatabase?: (fileName: string) => Promise<Database>;
+  fileStore?: FileStore;
+  watchNetwork?: (listener: (isConnected: boolean) => void) => Unsubscribe;
+  notifications?: Notifications;
+  locale?: () => string | undefined;
+  random?: (bytes: Uint8Array) => unknown;
+  appVersion?: string;
+  /** Removes temporary copies and cached images at a sign-out. */
+  clearCaches?: () => Promise<unknown>;
+}
+
+/** `null` turns a part off. */
+export type ModuleOverrides = { [Name in keyof NativeModules]?: NativeModules[Name] | null };
+
+export interface PhotoOptions {
+  /** The longer side in pixels; 2048 by default. */
+  maxSide?: number;
+  /** JPEG quality from 0 to 1; 0.8 by default. */
+  quality?: number;
+}
+
+export function overridden(modules: NativeModules, overrides: ModuleOverrides = {}): NativeModules {
+  const given = Object.entries(overrides).filter(([, value]) => value !== undefined);
+  return { ...modules, ...Object.fromEntries(given.map(([name, value]) => [name, value ?? undefined])) };
+}

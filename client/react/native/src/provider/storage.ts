@@ -1,0 +1,57 @@
+// One connection for each database, open for the life of the process and shared by its users.
+
+import type { KeyValueStorage } from "tertulia-client";
+import { sqliteStorage } from "tertulia-client/sqlite";
+
+import type { Database, NativeModules } from "./modules";
+import type { StorageOptions } from "./props";
+
+export const DEFAULT_NAME = "tertulia";
+const DAMAGED = "tertulia.damaged";
+
+const opened = new Map<string, Promise<{ database: Database; storage: KeyValueStorage }>>();
+
+export const isCorrupt = (error: unknown) => (error as { code?: string } | null)?.code === "corrupt";
+
+/** Runs `work` on the storage. A corrupt database is replaced by an empty one; any other error leaves it as it is. */
+export async function withStorage<T>(
+  openDatabase: NonNullable<NativeModules["openDatabase"]>,
+  { name = DEFAULT_NAME, maxBytes, previous }: StorageOptions,
+  report: (error: unknown) => void,
+  work: (storage: KeyValueStorage) => Promise<T>,
+): Promise<T> {
+  const open = async () => {
+    const opening =
+      opened.get(name) ??
+      openDatabase(`${name}.db`).then((database) => ({
+        database,
+        storage: sqliteStorage(database.driver, { maxBytes, previous }),
+      }));
+    opened.set(name, opening);
+    opening.catch(() => opened.delete(name));
+    return (await opening).storage;
+  };
+  const storage = await open();
+  try {
+    const keys = (await storage.get(DAMAGED)) ? await storage.keys() : null;
+    if (!keys || keys.some((key) => key.startsWith("tertulia.outbox"))) return await work(storage);
+  } catch (error) {
+    if (!isCorrupt(error)) throw error;
+    report(error);
+  }
+  await destroyStorage(name);
+  return work(await open());
+}
+
+/** Has the database replaced at the first start at which nothing is left to send. */
+export async function markDamaged(name = DEFAULT_NAME) {
+  await (await opened.get(name))?.storage.set(DAMAGED, "1");
+}
+
+/** Resolves with whether there was such a database. */
+export async function destroyStorage(name = DEFAULT_NAME) {
+  const database = (await opened.get(name))?.database;
+  opened.delete(name);
+  await database?.destroy();
+  return Boolean(database);
+}

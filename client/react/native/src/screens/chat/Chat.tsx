@@ -1,0 +1,149 @@
+import { useEffect, useRef, useState } from "react";
+import { useConversation, useMessages, useMessagesAround, useUnread, type ConversationInfo } from "tertulia-react";
+
+import { useVisibleChat } from "../../provider/context";
+import { Button, IconButton } from "../ui/buttons";
+import { useOverlay } from "../ui/overlay";
+import { Screen } from "../ui/Screen";
+import { useStable } from "../ui/stable";
+import { Loading } from "../ui/states";
+import { useTexts } from "../words/context";
+import { ChatHeader } from "./ChatHeader";
+import { Composer } from "./Composer";
+import { MessageActionsProvider } from "./MessageActions";
+import { MessageList, type MessageListHandle } from "./MessageList";
+import { Missing } from "./Missing";
+import { ReadOnlyNotice } from "./ReadOnlyNotice";
+import { eventOf, startsUnread, useAnnouncements } from "./rows";
+
+/** With more unread messages than this, a chat opens at its end. */
+const UNREAD_ROWS_MAX = 300;
+
+export interface MessagePlace {
+  messageId: string;
+  /** With it, a message is found however old it is. */
+  seq?: number;
+}
+
+export interface ChatProps {
+  conversationId: string;
+  /** The message to open at, in place of the first unread one. */
+  at?: MessagePlace;
+  /** Pass `false` while another screen covers it: nothing is marked as read then. */
+  focused?: boolean;
+  onBack?: () => void;
+  onDetails?: () => void;
+  onThread?: (messageId: string) => void;
+}
+
+export function Chat(props: ChatProps) {
+  const chat = useConversation(props.conversationId);
+  return chat ? <OpenChat key={chat.id} chat={chat} {...props} /> : <Missing onBack={props.onBack} />;
+}
+
+/** Where the list opens. Each `turn` mounts it anew, which is exact where scrolling over unmeasured rows is not. */
+interface Start {
+  turn: number;
+  key?: string;
+  /** Of a message that has no row in the list. */
+  seq?: number;
+}
+
+function OpenChat({ chat, at, focused = true, onBack, onDetails, onThread }: ChatProps & { chat: ConversationInfo }) {
+  const [t, overlay, unread] = [useTexts(), useOverlay(), useUnread(chat.id)];
+  const list = useRef<MessageListHandle>(null);
+  const [isAtEnd, setAtEnd] = useState<boolean | null>(null);
+  const [start, setStart] = useState<Start>({ turn: 0 });
+  const messages = useMessages(chat.id, {
+    active: focused,
+    markRead: isAtEnd === true,
+    threads: onThread ? "folded" : "inline",
+  });
+  useVisibleChat(focused ? chat.id : null);
+  useAnnouncements(focused ? chat.id : null);
+
+  const jump = (to: Omit<Start, "turn">) => {
+    setAtEnd(null);
+    setStart(({ turn }) => ({ ...to, turn: turn + 1 }));
+  };
+  const reveal = useStable(async (messageId: string, knownSeq?: number) => {
+    const key = await messages.reach(messageId).catch(() => null);
+    const seq = knownSeq ?? chat.conversation.log.find(messageId)?.seq;
+    if (key || seq) return jump(key ? { key } : { seq });
+    overlay.toast(t.notReached);
+    if (at && start.turn === 0) jump({});
+  });
+  const { messageId, seq } = at ?? {};
+  useEffect(() => {
+    if (messageId) void reveal(messageId, seq);
+  }, [reveal, messageId, seq]);
+
+  // The unread line may lie some pages back, or appear when the app reconnects.
+  const { items, hasOlder, isLoadingOlder, error, loadOlder } = messages;
+  const [hasScrolled, setScrolled] = useState(false);
+  if (isAtEnd === false && !hasScrolled) setScrolled(true);
+  const isOpening = !at && start.turn === 0 && !hasScrolled;
+  const isLineFarther = hasOlder && startsUnread(items);
+  const isSeeking = isOpening && isLineFarther && !error && Math.max(unread, items.length) < UNREAD_ROWS_MAX;
+  const lineAtMs = isLineFarther ? undefined : items.find(({ type }) => type === "unread")?.atMs;
+  const [knownLineAtMs, setKnownLineAtMs] = useState<number>();
+  if (lineAtMs && lineAtMs !== knownLineAtMs) {
+    setKnownLineAtMs(lineAtMs);
+    if (isOpening || (isAtEnd && unread > 0)) jump({ key: "unread" });
+  }
+  useEffect(() => {
+    if (isSeeking && !isLoadingOlder) void loadOlder();
+  }, [isSeeking, isLoadingOlder, items, loadOlder]);
+
+  const { pinned } = chat.settings;
+  const pin = pinned[start.turn % pinned.length];
+  const actions = pin && (
+    <IconButton icon="pin" label={t.toPinned} onPress={() => reveal(pin.message_id, pin.message_seq)} />
+  );
+  const toEnd = () => (start.seq ? jump({}) : list.current?.toEnd());
+  const shared = { chat, onThread, onReveal: reveal };
+  return (
+    <Screen
+      surface="ground"
+      header={<ChatHeader chat={chat} actions={actions} onBack={onBack} onDetails={onDetails} />}
+    >
+      {isSeeking || (at && start.turn === 0) ? (
+        <Loading />
+      ) : start.seq ? (
+        <Excerpt {...shared} key={start.turn} seq={start.seq} onLeave={toEnd} />
+      ) : (
+        <MessageActionsProvider {...shared} rows={items}>
+          <MessageList
+            key={start.turn}
+            ref={list}
+            messages={messages}
+            startKey={start.key}
+            unread={unread}
+            onAtEnd={setAtEnd}
+            onSeen={messages.markRead}
+          />
+        </MessageActionsProvider>
+      )}
+      {chat.readOnly ? <ReadOnlyNotice chat={chat} reason={chat.readOnly} /> : <Composer chat={chat} onSend={toEnd} />}
+    </Screen>
+  );
+}
+
+interface ExcerptProps extends Pick<ChatProps, "onThread"> {
+  chat: ConversationInfo;
+  seq: number;
+  onReveal: (messageId: string) => void;
+  onLeave: () => void;
+}
+
+/** The messages around one that is far back, or in a thread. */
+function Excerpt({ seq, onLeave, ...shared }: ExcerptProps) {
+  const [t, messages] = [useTexts(), useMessagesAround(shared.chat.id, seq)];
+  const startKey = messages.items.find((row) => eventOf(row)?.seq === seq)?.key;
+  return (
+    <MessageActionsProvider {...shared} rows={messages.items}>
+      <MessageList key={startKey} messages={messages} startKey={startKey} />
+      <Button kind="link" label={t.toLatest} onPress={onLeave} />
+    </MessageActionsProvider>
+  );
+}

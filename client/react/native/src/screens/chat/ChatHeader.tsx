@@ -1,0 +1,55 @@
+import type { ReactNode } from "react";
+import { View } from "react-native";
+import { useClientValue, usePresence, useTyping, type ConversationInfo } from "tertulia-react";
+
+import { part } from "../parts";
+import { layout } from "../style/theme";
+import { ChatAvatar } from "../ui/Avatar";
+import { Touch } from "../ui/buttons";
+import { Header } from "../ui/Screen";
+import { Text } from "../ui/Text";
+import { useTexts } from "../words/context";
+import { useToday } from "../words/formats";
+import { joined, titleOf, typingText } from "../words/sentences";
+
+export interface ChatHeaderProps {
+  chat: ConversationInfo;
+  actions?: ReactNode;
+  onBack?: () => void;
+  onDetails?: () => void;
+}
+
+/** A group's size, or when the other person was online. */
+export function useStatus({ isGroup, isMember, isNotes, memberCount, peerId }: ConversationInfo) {
+  const [t, today, presence] = [useTexts(), useToday(), usePresence(isNotes ? null : peerId)];
+  if (isGroup) return isMember && memberCount ? t.members(memberCount) : t.group;
+  return presence?.online ? t.online : presence?.last_seen_ms ? t.format.lastSeen(presence.last_seen_ms, today) : "";
+}
+
+export const ChatHeader = part("ChatHeader", function ChatHeader({ chat, onDetails, ...props }) {
+  const [t, status, typists] = [useTexts(), useStatus(chat), useTyping(chat.id)];
+  const typing = useClientValue((client) => typingText(client, t, chat, typists));
+  const title = titleOf(t, chat);
+  return (
+    <Header title={title} {...props}>
+      <Touch
+        role={onDetails ? "button" : "heading"}
+        aria-label={joined([title, typing || status, onDetails && t.details])}
+        onPress={() => onDetails?.()}
+        style={[layout.row, { gap: 10, minHeight: 44 }]}
+      >
+        <ChatAvatar chat={chat} size={38} />
+        <View style={layout.fill}>
+          <Text size="title" bold numberOfLines={1} maxFontSizeMultiplier={1.4}>
+            {title}
+          </Text>
+          {!!(typing || status) && (
+            <Text size="small" tone={typing ? "accent" : "quiet"} numberOfLines={1} maxFontSizeMultiplier={1.4}>
+              {typing || status}
+            </Text>
+          )}
+        </View>
+      </Touch>
+    </Header>
+  );
+});

@@ -1,0 +1,192 @@
+import { Image } from "expo-image";
+import { useEffect, useRef } from "react";
+import { Platform, ScrollView, TextInput, View, type TextStyle } from "react-native";
+import { useComposer, type Composer as Draft, type ConversationInfo, type MessageItem } from "tertulia-react";
+
+import { useNative, type PickedFile } from "../../provider/context";
+import { isPhoto } from "../message/files";
+import { Quote } from "../message/Quote";
+import { part } from "../parts";
+import { MEASURES } from "../style/design";
+import { layout, themed } from "../style/theme";
+import { UserAvatar } from "../ui/Avatar";
+import { IconButton, Touch } from "../ui/buttons";
+import { useDialogs } from "../ui/dialogs";
+import { useInputProps } from "../ui/Field";
+import { Icon } from "../ui/Icon";
+import { IconDisc, ListItem } from "../ui/ListItem";
+import { Text } from "../ui/Text";
+import { useTexts } from "../words/context";
+import { isolated } from "../words/direction";
+import { errorText, summaryOf, useSender } from "../words/sentences";
+
+const FILES_MAX = 10;
+/** On phones the field grows by itself. */
+const GROWING = Platform.OS === "web" && ({ fieldSizing: "content" } as TextStyle);
+
+export interface ComposerProps {
+  chat: ConversationInfo;
+  thread?: string;
+  /** Scrolls to the end. */
+  onSend: () => void;
+}
+
+export const Composer = part("Composer", function Composer({ chat, thread, onSend }) {
+  const [t, styles, { pickPhotos, takePhoto, pickFiles }] = [useTexts(), useStyles(), useNative()];
+  const { entry, offered, choose } = useDialogs();
+  const draft = useComposer(chat.id, { thread });
+  const [input, inputProps] = [useRef<TextInput>(null), useInputProps(t.message)];
+  const subject = draft.editing ?? draft.replyTo;
+  const subjectKey = subject?.key;
+  useEffect(() => {
+    if (subjectKey) input.current?.focus();
+  }, [subjectKey, input]);
+
+  const adding = (pick: () => Promise<PickedFile[]>) => async () => draft.addFiles(await pick());
+  const sources = offered({ type: "attach", conversation: chat.conversation }, [
+    pickPhotos &&
+      entry(
+        "photos",
+        "photo",
+        adding(() => pickPhotos({ limit: Math.max(1, FILES_MAX - draft.files.length) })),
+      ),
+    takePhoto && entry("camera", "camera", adding(takePhoto)),
+    pickFiles && entry("file", "file", adding(pickFiles)),
+  ]);
+  const attaches = sources.length > 0 && !draft.editing;
+  const send = () => {
+    if (!draft.editing) onSend();
+    void draft.send();
+  };
+  return (
+    <View style={styles.composer}>
+      {draft.suggestions.length > 0 && <Suggestions draft={draft} onChosen={() => input.current?.focus()} />}
+      {draft.error && (
+        <Text role="alert" size="small" tone="bad" style={layout.centerText}>
+          {errorText(t, draft.error)}
+        </Text>
+      )}
+      {chat.slowModeS > 0 && (
+        <Text size="tiny" tone="quiet" style={layout.centerText}>
+          {t.slowMode(t.format.duration(chat.slowModeS))}
+        </Text>
+      )}
+      <View style={[styles.line, styles.apart]}>
+        <View style={[layout.fill, styles.card]}>
+          {subject && <Subject draft={draft} message={subject} />}
+          {draft.files.length > 0 && !draft.editing && <Tray draft={draft} />}
+          <View style={[styles.line, styles.field, !attaches && styles.indented]}>
+            {attaches && <IconButton icon="clip" label={t.attach} onPress={() => choose(t.attach, sources)} />}
+            <TextInput
+              {...inputProps}
+              ref={input}
+              multiline
+              value={draft.text}
+              onChangeText={draft.setText}
+              onSelectionChange={({ nativeEvent }) => draft.setCursor(nativeEvent.selection.end)}
+              style={[inputProps.style, styles.input, GROWING]}
+            />
+          </View>
+        </View>
+        <IconButton
+          isFilled
+          icon={draft.editing ? "check" : "send"}
+          label={draft.editing ? t.save : t.send}
+          disabled={!draft.canSend}
+          onPress={send}
+          style={styles.send}
+        />
+      </View>
+    </View>
+  );
+});
+
+function Subject({ draft, message }: { draft: Draft; message: MessageItem }) {
+  const [t, name] = [useTexts(), useSender(message.sender)];
+  return (
+    <View style={useStyles().subject}>
+      <View style={layout.fill}>
+        <Quote
+          title={draft.editing ? t.editing : t.replyingTo(message.mine ? null : isolated(name))}
+          text={summaryOf(t, message)}
+        />
+      </View>
+      <IconButton icon="close" label={t.cancel} onPress={draft.cancel} />
+    </View>
+  );
+}
+
+function Suggestions({ draft, onChosen }: { draft: Draft; onChosen: () => void }) {
+  const [t, styles] = [useTexts(), useStyles()];
+  return (
+    <ScrollView keyboardShouldPersistTaps="always" style={[styles.card, styles.suggestions]}>
+      {draft.suggestions.map((it) => (
+        <ListItem
+          key={it.userId ?? ""}
+          label={it.userId ? it.name : t.everybody}
+          picture={it.userId ? <UserAvatar id={it.userId} size={32} /> : <IconDisc name="people" size={32} />}
+          onPress={() => {
+            draft.mention(it);
+            onChosen();
+          }}
+        />
+      ))}
+    </ScrollView>
+  );
+}
+
+function Tray({ draft }: { draft: Draft }) {
+  const [t, styles] = [useTexts(), useStyles()];
+  return (
+    <ScrollView horizontal keyboardShouldPersistTaps="always" contentContainerStyle={styles.tray}>
+      {draft.files.map((file, index) => (
+        <Touch key={index} aria-label={t.remove(file.name)} onPress={() => draft.removeFile(file)} style={styles.tile}>
+          {file.uri && isPhoto(file) ? (
+            <Image source={{ uri: file.uri }} cachePolicy="none" accessibilityLabel="" style={layout.cover} />
+          ) : (
+            <>
+              <Icon name="file" tone="accent" />
+              <Text size="tiny" numberOfLines={1} maxFontSizeMultiplier={1.2}>
+                {file.name}
+              </Text>
+            </>
+          )}
+          <View style={styles.remove}>
+            <Icon name="close" size={14} tone="text" />
+          </View>
+        </Touch>
+      ))}
+    </ScrollView>
+  );
+}
+
+const useStyles = themed(({ colors }) => ({
+  composer: { padding: 8, gap: 6 },
+  line: { flexDirection: "row", alignItems: "flex-end" },
+  apart: { gap: 6 },
+  card: {
+    borderRadius: 23,
+    borderWidth: 1,
+    borderColor: colors.line,
+    overflow: "hidden",
+    backgroundColor: colors.raised,
+  },
+  field: { minHeight: MEASURES.control, paddingEnd: 12 },
+  indented: { paddingStart: 16 },
+  input: { alignSelf: "center" },
+  send: { marginBottom: 1 },
+  subject: { flexDirection: "row", alignItems: "center", paddingStart: 10, paddingTop: 10 },
+  suggestions: { maxHeight: 194, flexGrow: 0 },
+  tray: { gap: 6, paddingHorizontal: 10, paddingTop: 10 },
+  tile: {
+    width: 76,
+    height: 76,
+    padding: 6,
+    gap: 2,
+    justifyContent: "flex-end",
+    borderRadius: 13,
+    overflow: "hidden",
+    backgroundColor: colors.hover,
+  },
+  remove: { position: "absolute", top: 4, end: 4, padding: 4, borderRadius: 99, backgroundColor: colors.raised },
+}));

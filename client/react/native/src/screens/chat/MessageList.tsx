@@ -1,0 +1,157 @@
+import { FlashList } from "@shopify/flash-list";
+import { memo, useCallback, useEffect, useImperativeHandle, useState, type Ref } from "react";
+import { Platform, View } from "react-native";
+import type { Event } from "tertulia-client";
+import type { PagedMessages, Row } from "tertulia-react";
+
+import { Line } from "../message/Line";
+import { Message } from "../message/Message";
+import { layout, themed } from "../style/theme";
+import { Button, IconButton } from "../ui/buttons";
+import { Waiting, useIsOffline } from "../ui/connection";
+import { useStable } from "../ui/stable";
+import { EmptyState, ErrorState, Loading } from "../ui/states";
+import { Badge, Text } from "../ui/Text";
+import { useTexts } from "../words/context";
+import { eventOf, looksTheSame, useAnchoredRows } from "./rows";
+import { useBriefly, useFollowing } from "./scrolling";
+
+const HIGHLIGHT_MS = 3_000;
+const FROM_BOTTOM = { startRenderingFromBottom: true };
+const VIEWABLE = { minimumViewTime: 250, itemVisiblePercentThreshold: 20 };
+const keyOf = (row: Row) => row.key;
+const typeOf = (row: Row) => (row.type === "message" && row.attachments.length > 0 ? "files" : row.type);
+
+export interface MessageListHandle {
+  toEnd: () => void;
+}
+
+interface MessageListProps {
+  ref?: Ref<MessageListHandle>;
+  messages: PagedMessages;
+  /** The key of the row to open at, in place of the end. */
+  startKey?: string;
+  unread?: number;
+  onAtEnd?: (isAtEnd: boolean | null) => void;
+  onSeen?: (event: Event) => void;
+}
+
+const RowView = memo(
+  function RowView({ row, isMarked }: { row: Row; isMarked: boolean }) {
+    const styles = useStyles();
+    return row.type === "message" ? (
+      <View style={isMarked && styles.marked}>
+        <Message message={row} />
+      </View>
+    ) : (
+      <Line row={row} />
+    );
+  },
+  (before, after) => before.isMarked === after.isMarked && looksTheSame(before.row, after.row),
+);
+
+export function MessageList(props: MessageListProps) {
+  const [t, isOffline] = [useTexts(), useIsOffline()];
+  const { items, isLoading, hasOlder, isLoadingOlder, error, loadOlder } = props.messages;
+  const needsMore = items.length === 0 && hasOlder && !isLoading && !isLoadingOlder && !error;
+  useEffect(() => {
+    if (needsMore) void loadOlder();
+  }, [needsMore, loadOlder]);
+  if (items.length > 0) return <Rows {...props} />;
+  if (error && !isOffline) return <ErrorState error={error} onRetry={loadOlder} />;
+  return isLoading || hasOlder || error ? <Waiting /> : <EmptyState icon="bubble" title={t.noMessages} />;
+}
+
+/** Not a header of the list: an unmeasured row would take its place on screen, and then push the others. */
+function Older({ isLoadingOlder, error, loadOlder }: PagedMessages) {
+  const [t, styles, isOffline] = [useTexts(), useStyles(), useIsOffline()];
+  if (!error)
+    return (
+      isLoadingOlder && (
+        <View style={[styles.floating, styles.spinner]}>
+          <Loading />
+        </View>
+      )
+    );
+  if (!isOffline) return <Button kind="link" label={t.loadOlder} onPress={loadOlder} />;
+  return (
+    <Text size="tiny" tone="quiet" style={[layout.form, layout.centerText]}>
+      {t.olderOffline}
+    </Text>
+  );
+}
+
+function Rows({ ref, messages, startKey, unread = 0, onAtEnd, onSeen }: MessageListProps) {
+  const [t, styles] = [useTexts(), useStyles()];
+  const { hasOlder, isLoadingOlder, error, loadOlder } = messages;
+  const rows = useAnchoredRows(messages.items, hasOlder);
+  const found = rows.findIndex(({ key }) => key === startKey);
+  // The row before it gives some context.
+  const startIndex = found < 0 ? undefined : Math.max(0, found - Number(isShort(rows[found - 1])));
+  const { listProps, isAtEnd, toEnd } = useFollowing(startIndex);
+  useImperativeHandle(ref, () => ({ toEnd }));
+  useEffect(() => onAtEnd?.(isAtEnd), [onAtEnd, isAtEnd]);
+
+  // The list reports its start once. A short page may leave the start in sight, so it is checked after each one.
+  const [startsReached, setStartsReached] = useState(0);
+  const mayLoad = !useBriefly(VIEWABLE.minimumViewTime) && hasOlder && !isLoadingOlder && !error;
+  const list = listProps.ref;
+  useEffect(() => {
+    if (mayLoad && list.current && list.current.getAbsoluteLastScrollOffset() <= list.current.getWindowSize().height)
+      void loadOlder();
+  }, [mayLoad, startsReached, list, loadOlder]);
+
+  const markedKey = useBriefly(HIGHLIGHT_MS) ? startKey : undefined;
+  const renderRow = useCallback(
+    ({ item }: { item: Row }) => <RowView row={item} isMarked={item.key === markedKey} />,
+    [markedKey],
+  );
+  const seen = useStable(({ viewableItems }: { viewableItems: { item?: Row }[] }) => {
+    const event = viewableItems.flatMap(({ item }) => (item && eventOf(item)) ?? []).pop();
+    if (event) onSeen?.(event);
+  });
+  return (
+    <View style={layout.fill}>
+      <Older {...messages} />
+      <FlashList
+        {...listProps}
+        testID="messages"
+        data={rows}
+        renderItem={renderRow}
+        keyExtractor={keyOf}
+        getItemType={typeOf}
+        initialScrollIndex={startIndex}
+        maintainVisibleContentPosition={FROM_BOTTOM}
+        onStartReached={() => setStartsReached((count) => count + 1)}
+        onStartReachedThreshold={1}
+        viewabilityConfig={VIEWABLE}
+        onViewableItemsChanged={seen}
+        scrollEventThrottle={16}
+        scrollsToTop={false}
+        keyboardShouldPersistTaps="handled"
+        keyboardDismissMode={Platform.OS === "ios" ? "interactive" : "none"}
+      />
+      {isAtEnd === false && (
+        <View style={styles.corner}>
+          <IconButton icon="down" tone="text" label={t.toLatest} onPress={toEnd} style={styles.floating} />
+          {unread > 0 && (
+            <View style={styles.count}>
+              <Badge value={unread} />
+            </View>
+          )}
+        </View>
+      )}
+    </View>
+  );
+}
+
+const isShort = (row?: Row) =>
+  row?.type !== "message" || (row.attachments.length === 0 && /^.{0,140}$/.test(row.text ?? ""));
+
+const useStyles = themed(({ colors }) => ({
+  marked: { backgroundColor: colors.marked },
+  spinner: { position: "absolute", top: 8, zIndex: 1, alignSelf: "center", borderRadius: 99 },
+  corner: { position: "absolute", end: 8, bottom: 8, alignItems: "center" },
+  floating: { backgroundColor: colors.raised, borderWidth: 1, borderColor: colors.line, boxShadow: "0 2px 8px #0002" },
+  count: { position: "absolute", top: -10, pointerEvents: "none" },
+}));

@@ -1,0 +1,59 @@
+import { useMemo, useRef, useState } from "react";
+import { useConversation, useThread } from "tertulia-react";
+
+import { useVisibleChat } from "../../provider/context";
+import { useOverlay } from "../ui/overlay";
+import { Header, Screen } from "../ui/Screen";
+import { useTexts } from "../words/context";
+import { titleOf } from "../words/sentences";
+import { Composer } from "./Composer";
+import { MessageActionsProvider } from "./MessageActions";
+import { MessageList, type MessageListHandle } from "./MessageList";
+import { Missing } from "./Missing";
+import { ReadOnlyNotice } from "./ReadOnlyNotice";
+import { eventOf, useAnnouncements } from "./rows";
+
+export interface ThreadProps {
+  conversationId: string;
+  /** The thread's first message. */
+  messageId: string;
+  focused?: boolean;
+  onBack?: () => void;
+}
+
+export function Thread({ conversationId, messageId, focused = true, onBack }: ThreadProps) {
+  const [t, overlay, chat] = [useTexts(), useOverlay(), useConversation(conversationId)];
+  const thread = useThread(conversationId, messageId, { active: focused });
+  // The first message waits for the oldest page: pages must arrive above all rows for the list to stay in place.
+  const messages = useMemo(
+    () =>
+      thread.hasOlder ? { ...thread, items: thread.items.filter((row) => eventOf(row)?.id !== messageId) } : thread,
+    [thread, messageId],
+  );
+  const list = useRef<MessageListHandle>(null);
+  const [start, setStart] = useState({ turn: 0, key: "" });
+  useVisibleChat(focused ? conversationId : null);
+  useAnnouncements(focused ? conversationId : null, messageId);
+  if (!chat) return <Missing onBack={onBack} />;
+  const reveal = (id: string) => {
+    const key = messages.items.find((row) => eventOf(row)?.id === id)?.key;
+    if (key) setStart({ turn: start.turn + 1, key });
+    else overlay.toast(t.notReached);
+  };
+  return (
+    <Screen
+      key={messageId}
+      surface="ground"
+      header={<Header title={t.thread} subtitle={titleOf(t, chat)} onBack={onBack} />}
+    >
+      <MessageActionsProvider chat={chat} rows={messages.items} thread={messageId} onReveal={reveal}>
+        <MessageList key={start.turn} ref={list} messages={messages} startKey={start.key} />
+      </MessageActionsProvider>
+      {chat.readOnly ? (
+        <ReadOnlyNotice chat={chat} reason={chat.readOnly} />
+      ) : (
+        <Composer chat={chat} thread={messageId} onSend={() => list.current?.toEnd()} />
+      )}
+    </Screen>
+  );
+}

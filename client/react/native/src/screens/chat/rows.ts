@@ -1,0 +1,61 @@
+import { useMemo, useState } from "react";
+import { AccessibilityInfo } from "react-native";
+import { useClient, useClientEvent, type Row } from "tertulia-react";
+
+import { useTexts } from "../words/context";
+import { nameOf, summaryOf } from "../words/sentences";
+
+/** A shorter list is at its end, and is held there. */
+const SCREENFUL = 15;
+
+export const eventOf = (row: Row) => (row.type === "replies" ? row.last.event : "event" in row ? row.event : null);
+
+const isSeparator = ({ type }: Row) => type === "day" || type === "unread";
+
+/** Whether there may be unread messages before the first row. */
+export const startsUnread = (rows: Row[]) => rows.slice(0, 2).some(({ type }) => type === "unread");
+
+/**
+ * The list holds its top row in place while an older page arrives, so that row must neither go nor change its height.
+ * Leading separators are therefore left out, and a message that was once the first keeps its sender's name.
+ */
+export function useAnchoredRows(items: Row[], hasOlder: boolean) {
+  const from = hasOlder
+    ? Math.max(
+        0,
+        items.findIndex((row) => !isSeparator(row)),
+      )
+    : 0;
+  const [firsts, setFirsts] = useState<string[]>([]);
+  const first = items[from]?.key;
+  if (hasOlder && items.length > SCREENFUL && first && !firsts.includes(first)) setFirsts([...firsts.slice(-1), first]);
+  return useMemo(
+    () =>
+      items
+        .slice(from)
+        .map((row) => (row.type === "message" && firsts.includes(row.key) ? { ...row, startsGroup: true } : row)),
+    [items, from, firsts],
+  );
+}
+
+/** `endsGroup` changes with each following message, and is not drawn. */
+export function looksTheSame(one: Row, other: Row) {
+  return (
+    one === other ||
+    Object.keys({ ...one, ...other }).every(
+      (key) => key === "endsGroup" || one[key as keyof Row] === other[key as keyof Row],
+    )
+  );
+}
+
+/** Has a screen reader say the messages that arrive on this screen. */
+export function useAnnouncements(conversationId: string | null, thread?: string) {
+  const [t, client] = [useTexts(), useClient()];
+  useClientEvent("message", ({ sender_id: sender, content: text, attachments, ...event }) => {
+    if (event.conversation_id !== conversationId || event.thread !== thread || event.silent || sender === client.userId)
+      return;
+    AccessibilityInfo.announceForAccessibility(
+      `${nameOf(client, t, sender)}: ${summaryOf(t, { text, attachments, isEncrypted: !!event.ciphertext })}`,
+    );
+  });
+}

@@ -1,0 +1,55 @@
+import type { FlashListRef } from "@shopify/flash-list";
+import { useEffect, useRef, useState } from "react";
+import type { NativeScrollEvent, NativeSyntheticEvent } from "react-native";
+import type { Row } from "tertulia-react";
+
+const NEAR_END = 48;
+
+/**
+ * Keeps a list at its end while rows arrive or grow and the keyboard opens, until the user scrolls up.
+ * Only a movement upwards ends it, so a burst of messages cannot.
+ */
+export function useFollowing(startIndex: number | undefined) {
+  const ref = useRef<FlashListRef<Row>>(null);
+  const [isAtEnd, setAtEnd] = useState<boolean | null>(null);
+  const last = useRef({ follows: startIndex === undefined, offset: 0, height: 0, window: 0 });
+  const set = (follows: boolean) => setAtEnd((last.current.follows = follows));
+  const follow = () => {
+    if (last.current.follows) ref.current?.getNativeScrollRef()?.scrollToEnd({ animated: false });
+  };
+  const listProps = {
+    ref,
+    onContentSizeChange: follow,
+    onLayout: follow,
+    onLoad() {
+      const list = ref.current;
+      const top = startIndex === undefined ? Infinity : (list?.getLayout(startIndex)?.y ?? 0);
+      set(!list || list.getChildContainerDimensions().height - top <= list.getWindowSize().height);
+    },
+    onScroll({
+      nativeEvent: { contentOffset, contentSize, layoutMeasurement },
+    }: NativeSyntheticEvent<NativeScrollEvent>) {
+      const [offset, height, window] = [contentOffset.y, contentSize.height, layoutMeasurement.height];
+      // The offset also falls when rows get smaller, or the keyboard or the composer makes room.
+      const shrunk = Math.max(0, last.current.height - height) + Math.max(0, window - last.current.window);
+      if (height - offset - window <= NEAR_END) set(true);
+      else if (offset + shrunk < last.current.offset - 1) set(false);
+      Object.assign(last.current, { offset, height, window });
+    },
+  };
+  const toEnd = () => {
+    set(true);
+    follow();
+  };
+  return { listProps, isAtEnd, toEnd };
+}
+
+/** True at first, and false after this time. */
+export function useBriefly(ms: number) {
+  const [isOn, setOn] = useState(true);
+  useEffect(() => {
+    const timer = setTimeout(() => setOn(false), ms);
+    return () => clearTimeout(timer);
+  }, [ms]);
+  return isOn;
+}

@@ -1,0 +1,51 @@
+import { directConversationId } from "tertulia-client";
+import { useClient, type ConversationInfo, type MemberRow } from "tertulia-react";
+
+import { UserAvatar } from "../ui/Avatar";
+import { useDialogs } from "../ui/dialogs";
+import { ListItem } from "../ui/ListItem";
+import { useTexts } from "../words/context";
+import { useSender } from "../words/sentences";
+import { useSafety } from "./safety";
+
+const ROLES = [
+  ["owner", "makeOwner"],
+  ["admin", "makeAdmin"],
+  ["member", "makeMember"],
+] as const;
+
+interface Props {
+  chat: ConversationInfo;
+  member: MemberRow;
+  onOpen?: (conversationId: string) => void;
+}
+
+export function Member({ chat: { conversation }, member: { userId, role, isMe }, onOpen }: Props) {
+  const [t, client, name, safety] = [useTexts(), useClient(), useSender(userId), useSafety()];
+  const { ask, choose, danger, entry, offered } = useDialogs();
+  const setRole = (to: MemberRow["role"]) => {
+    const run = () => client.groups.setRole(conversation, userId, to);
+    return to === "owner" ? ask({ title: name, action: t.makeOwner, run }) : run();
+  };
+  const openMenu = () => {
+    const mayWrite =
+      client.features.opensDirect || client.conversation(directConversationId(client.userId, userId))?.exists;
+    const entries = offered({ type: "member", conversation, userId }, [
+      onOpen && mayWrite && entry("writeTo", "bubble", () => onOpen(client.direct(userId).id)),
+      ...ROLES.map(([to, id]) => to !== role && conversation.mayAs("owner") && entry(id, "shield", () => setRole(to))),
+      conversation.mayAs(role === "member" ? "admin" : "owner") &&
+        danger("removeMember", "trash", name, undefined, () => client.groups.remove(conversation, [userId])),
+      safety.block(userId),
+      safety.report({ user_id: userId }),
+    ]);
+    choose(name, entries);
+  };
+  return (
+    <ListItem
+      label={name}
+      picture={<UserAvatar id={userId} />}
+      note={role === "member" ? undefined : t[role]}
+      onPress={isMe ? undefined : openMenu}
+    />
+  );
+}

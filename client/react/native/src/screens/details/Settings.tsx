@@ -1,0 +1,69 @@
+import { useEffect, useState } from "react";
+import { ScrollView } from "react-native";
+import { useClient, useClientValue, useConnection } from "tertulia-react";
+
+import { usePush, useSignOut } from "../../provider/context";
+import { UserAvatar } from "../ui/Avatar";
+import { Entries, useDialogs } from "../ui/dialogs";
+import { ListItem } from "../ui/ListItem";
+import { Header, Screen } from "../ui/Screen";
+import { useTexts } from "../words/context";
+import { nameOf } from "../words/sentences";
+import { Portrait } from "./Portrait";
+
+export interface SettingsProps {
+  onBack?: () => void;
+  onSignedOut?: () => void;
+}
+
+/** Absent until the server has said how it is set, which an older one never does. */
+function Previews() {
+  const [t, { push }, { attempt }, { state }] = [useTexts(), useClient(), useDialogs(), useConnection()];
+  const [isOn, setOn] = useState<boolean>();
+  useEffect(() => {
+    if (state === "online")
+      push?.preferences().then(
+        ({ previews }) => setOn(previews),
+        () => setOn(undefined),
+      );
+  }, [push, state]);
+  return (
+    isOn !== undefined && (
+      <ListItem
+        icon="bell"
+        label={t.previews}
+        isChecked={isOn}
+        onPress={() => attempt(() => push?.setPreviews(!isOn).then(() => setOn(!isOn)))}
+      />
+    )
+  );
+}
+
+export function Settings({ onBack, onSignedOut }: SettingsProps) {
+  const [t, client, { status, enable }, signOut] = [useTexts(), useClient(), usePush(), useSignOut()];
+  const { attempt, danger, entry, offered } = useDialogs();
+  const name = useClientValue(() => nameOf(client, t, client.userId));
+  const shares = useClientValue(() => client.user.shares_presence !== false);
+  const entries = offered({ type: "settings" }, [
+    ["undetermined", "denied", "failed"].includes(status) && {
+      ...entry("notifications", "bell", enable),
+      detail: status === "failed" ? t.notificationsFailed : undefined,
+    },
+    onSignedOut && danger("signOut", "signOut", t.signOutTitle, t.signOutHint, () => signOut().then(onSignedOut)),
+  ]);
+  return (
+    <Screen header={<Header title={t.settings} onBack={onBack} />}>
+      <ScrollView>
+        <Portrait picture={<UserAvatar id={client.userId} size={88} />} title={name} />
+        <ListItem
+          icon="eye"
+          label={t.sharesPresence}
+          isChecked={shares}
+          onPress={() => attempt(() => client.setProfile({ shares_presence: !shares }))}
+        />
+        {status === "registered" && <Previews />}
+        <Entries entries={entries} />
+      </ScrollView>
+    </Screen>
+  );
+}

@@ -1,0 +1,42 @@
+// Menu entries for reporting and blocking.
+
+import type { ReportReason, ReportTarget } from "tertulia-client";
+import { useClient } from "tertulia-react";
+
+import { useDialogs } from "../ui/dialogs";
+import { useTexts } from "../words/context";
+import { isolated } from "../words/direction";
+import { nameOf } from "../words/sentences";
+
+/** A comment has at most 2,000 bytes, and a UTF-16 unit takes at most three. */
+const COMMENT_MAX = 666;
+
+export function useSafety() {
+  const [t, client, { ask, choose, danger, entry, toast }] = [useTexts(), useClient(), useDialogs()];
+  const explain = (target: ReportTarget, reason: ReportReason) => {
+    const temp_id = client.newTempId();
+    ask({
+      title: t.reasons[reason],
+      hint: t.reportHint,
+      action: t.reportSend,
+      field: { label: t.reportComment, maxLength: COMMENT_MAX, isOptional: true },
+      run: (comment) => client.report(target, reason, { comment, temp_id }).then(() => toast(t.reported)),
+    });
+  };
+  return {
+    report(target: ReportTarget) {
+      const reasons = Object.entries(t.reasons).map(([id, label]) => ({
+        id,
+        label,
+        run: () => explain(target, id as ReportReason),
+      }));
+      return { ...entry("report", "flag", () => choose(t.report, reasons)), isDanger: true };
+    },
+    block(userId: string) {
+      if (client.blocks.has(userId)) return entry("unblock", "block", () => client.setBlocked(userId, false));
+      return danger("block", "block", t.blockTitle(isolated(nameOf(client, t, userId))), t.blockHint, () =>
+        client.setBlocked(userId, true),
+      );
+    },
+  };
+}

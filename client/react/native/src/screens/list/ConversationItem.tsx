@@ -1,0 +1,98 @@
+import { Pressable, Text as Span, View } from "react-native";
+import type { Client } from "tertulia-client";
+import { useClientValue, type ConversationRow } from "tertulia-react";
+
+import { filesOf, isPhoto } from "../message/files";
+import { Ticks } from "../message/Ticks";
+import { part } from "../parts";
+import { layout, themed } from "../style/theme";
+import { ChatAvatar } from "../ui/Avatar";
+import { LONG_PRESS_MS } from "../ui/buttons";
+import { Icon } from "../ui/Icon";
+import { Badge, Text, useHasLargeText } from "../ui/Text";
+import { useTexts, type Words } from "../words/context";
+import { isolated } from "../words/direction";
+import { eventText, joined, nameOf, summaryOf, titleOf, typingText } from "../words/sentences";
+
+export interface ConversationItemProps {
+  chat: ConversationRow;
+  /** When its last message came, as text. */
+  time: string;
+  onPress: (chat: ConversationRow) => void;
+  onMenu: (chat: ConversationRow) => void;
+}
+
+/** What precedes the last message's text, or stands in for it. */
+function leadOf(client: Client, t: Words, { preview, isGroup }: ConversationRow) {
+  if (!preview) return t.noMessages;
+  if (preview.type !== "message") return preview.type === "line" ? eventText(client, t, preview.event) : t.saving;
+  return preview.fromApp || (isGroup && !preview.mine) ? `${isolated(nameOf(client, t, preview.sender))}: ` : "";
+}
+
+export const ConversationItem = part("ConversationItem", function ConversationItem({ chat, time, onPress, onMenu }) {
+  const [t, styles, isLarge] = [useTexts(), useStyles(), useHasLargeText()];
+  const { unread, mentions, isMuted, isPinned, isMarkedUnread, isOnline } = chat;
+  const { typing, lead } = useClientValue((client) => ({
+    typing: typingText(client, t, chat, chat.typing),
+    lead: leadOf(client, t, chat),
+  }));
+  const draft = typing || unread > 0 ? "" : chat.draft.slice(0, 200).replace(/\s+/g, " ").trim();
+  const message = !typing && !draft && chat.preview?.type === "message" ? chat.preview : null;
+  const text = typing || draft || lead + (message ? summaryOf(t, message) : "");
+  const [file] = filesOf(message ?? {});
+  const [title, progress] = [titleOf(t, chat), !message?.isDeleted && message?.progress];
+  const states = [
+    unread > 0 && t.unread(unread),
+    mentions > 0 && t.mentioned,
+    isMarkedUnread && t.markedUnread,
+    isMuted && t.muted,
+    isPinned && t.pinned,
+    isOnline && t.online,
+  ];
+  return (
+    <Pressable
+      role="button"
+      aria-label={joined([title, ...states, draft && t.draft, text, time, progress && t[progress]])}
+      accessibilityActions={[{ name: "longpress", label: t.options }]}
+      onAccessibilityAction={() => onMenu(chat)}
+      delayLongPress={LONG_PRESS_MS}
+      onPress={() => onPress(chat)}
+      onLongPress={() => onMenu(chat)}
+      style={({ pressed }) => [styles.item, isLarge && styles.tall, pressed && styles.pressed]}
+    >
+      <ChatAvatar chat={chat} size={52} isOnline={isOnline} />
+      <View style={styles.lines}>
+        <View style={!isLarge && layout.row}>
+          <Text bold numberOfLines={isLarge ? 2 : 1} style={!isLarge && layout.fill}>
+            {title}
+          </Text>
+          <Text size="tiny" tone={unread > 0 && !isMuted ? "accent" : "quiet"}>
+            {time}
+          </Text>
+        </View>
+        <View style={[layout.row, styles.second]}>
+          {progress && <Ticks progress={progress} />}
+          {file && <Icon name={isPhoto(file) ? "photo" : "file"} size={16} />}
+          <Text tone={typing ? "accent" : "quiet"} numberOfLines={isLarge ? 2 : 1} style={styles.preview}>
+            {!!draft && <Span style={styles.draft}>{t.draft}: </Span>}
+            {text}
+          </Text>
+          {isMuted && <Icon name="bellOff" size={16} />}
+          {isPinned && <Icon name="pin" size={16} />}
+          {mentions > 0 && <Badge value="@" />}
+          {(unread > 0 || isMarkedUnread) && <Badge value={unread || ""} isQuiet={isMuted && unread > 0} />}
+        </View>
+      </View>
+    </Pressable>
+  );
+});
+
+const useStyles = themed(({ colors, textScale }) => ({
+  item: { flexDirection: "row", alignItems: "center", gap: 14, paddingHorizontal: 16, paddingVertical: 10 },
+  tall: { alignItems: "flex-start", borderBottomWidth: 1, borderColor: colors.line },
+  pressed: { backgroundColor: colors.hover },
+  lines: { flex: 1, gap: 2 },
+  second: { gap: 4 },
+  preview: { flex: 1, fontSize: 14 * textScale },
+  draft: { color: colors.accent },
+}));

@@ -1,0 +1,168 @@
+import { Pressable, View, type ViewProps } from "react-native";
+import { useClientValue } from "tertulia-react";
+
+import { part } from "../parts";
+import { MEASURES } from "../style/design";
+import { layout, themed } from "../style/theme";
+import { LONG_PRESS_MS, Touch } from "../ui/buttons";
+import { Icon } from "../ui/Icon";
+import { Text } from "../ui/Text";
+import { useTexts } from "../words/context";
+import { joined, placeholderOf, senderOf, summaryOf, useSender } from "../words/sentences";
+import { Attachment } from "./Attachment";
+import { useMessageActions, type MessageProps } from "./context";
+import { filesOf, isPhoto } from "./files";
+import { hostOf, isLoneEmoji, linksOf, markupOf, plainText } from "./markup";
+import { MessageText } from "./MessageText";
+import { PHOTO_GAP, Photos, usePhotosWidth } from "./Photo";
+import { Quote } from "./Quote";
+import { Ticks } from "./Ticks";
+
+const SPOKEN_LINKS_MAX = 10;
+
+/** A screen reader reads a message as one sentence, and offers as actions what others do by gestures. */
+function useSpoken({ message }: MessageProps, time: string): ViewProps {
+  const [t, actions] = [useTexts(), useMessageActions()];
+  const text = placeholderOf(t, message) || message.text || summaryOf(t, message);
+  const links = [...new Set(linksOf(markupOf(text)))].slice(0, SPOKEN_LINKS_MAX);
+  return {
+    accessible: true,
+    role: "group",
+    "aria-busy": message.isStreaming,
+    "aria-label": joined([
+      `${useSender(message.sender)}: ${plainText(text)}`,
+      time,
+      message.isPinned && t.pinned,
+      message.event?.timer && t.timer,
+      message.progress && t[message.progress],
+    ]),
+    accessibilityActions: [
+      { name: "activate" },
+      { name: "longpress", label: t.options },
+      ...(actions.reply ? [{ name: "reply", label: t.reply }] : []),
+      ...links.map((name) => ({ name, label: name })),
+    ],
+    onAccessibilityTap: () => actions.openMenu(message),
+    onAccessibilityAction({ nativeEvent: { actionName } }) {
+      if (actionName === "reply") actions.reply?.(message);
+      else if (hostOf(actionName)) actions.openLink(actionName);
+      else actions.openMenu(message);
+    },
+  };
+}
+
+function Quoted({ message, id }: MessageProps & { id: string }) {
+  const [t, actions, { quoted }] = [useTexts(), useMessageActions(), message];
+  const name = useClientValue((client) => (quoted ? senderOf(client, t, quoted.sender) : undefined));
+  return (
+    <Touch onPress={() => actions.reveal(id)} onLongPress={() => actions.openMenu(message)}>
+      <Quote title={name} text={quoted ? summaryOf(t, quoted) : t.earlierMessage} />
+    </Touch>
+  );
+}
+
+export const Bubble = part("Bubble", function Bubble({ message }) {
+  const [t, styles, actions] = [useTexts(), useStyles(), useMessageActions()];
+  const { event, mine, quote, isDeleted, isPinned, text = "" } = message;
+  const width = usePhotosWidth() + 2 * PHOTO_GAP;
+  const files = filesOf(message);
+  const photos = files.filter(isPhoto);
+  const placeholder = placeholderOf(t, message);
+  const isForwarded = !isDeleted && !!event?.forwarded_from;
+  const isEmoji = !placeholder && !quote && !isForwarded && files.length === 0 && isLoneEmoji(text);
+  const isOnPhoto = !text && photos.length > 0 && photos.length === files.length;
+  const progress = isDeleted ? null : message.progress;
+  const time = joined(
+    [
+      message.decryptState === "not_encrypted" && t.notEncrypted,
+      message.isEdited && !isDeleted && t.edited,
+      message.isStreaming ? t.writing : t.format.clock(message.atMs),
+    ],
+    " ",
+  );
+  const iconCount = [event?.timer, isPinned, progress].filter(Boolean).length;
+  const meta = (
+    <View style={styles.meta}>
+      {event?.timer && <Icon name="timer" size={14} />}
+      {isPinned && <Icon name="pin" size={14} />}
+      <Text size="tiny" tone={message.isStreaming ? "accent" : "quiet"}>
+        {time}
+      </Text>
+      {progress && <Ticks progress={progress} />}
+    </View>
+  );
+  const surface = [
+    styles.surface,
+    mine && styles.mine,
+    message.mentionsMe && styles.mention,
+    message.startsGroup &&
+      !message.fromApp &&
+      !quote &&
+      files.length === 0 &&
+      (mine ? styles.firstMine : styles.firstTheirs),
+  ];
+  return (
+    <Pressable
+      accessible={false}
+      tabIndex={-1}
+      delayLongPress={LONG_PRESS_MS}
+      onLongPress={() => actions.openMenu(message)}
+      style={[styles.bubble, !isEmoji && surface, photos.length > 0 && { width }]}
+    >
+      {isForwarded && (
+        <View style={[layout.row, styles.forwarded]}>
+          <Icon name="forward" size={14} />
+          <Text size="small" tone="quiet">
+            {t.forwarded}
+          </Text>
+        </View>
+      )}
+      {quote && <Quoted message={message} id={quote.id} />}
+      {photos.length > 0 && <Photos message={message} files={photos} />}
+      {files.map(
+        (file) => !isPhoto(file) && <Attachment key={`${message.key}-${file.index}`} message={message} file={file} />,
+      )}
+      <View {...useSpoken({ message }, time)} style={isOnPhoto ? styles.onPhoto : !isEmoji && styles.text}>
+        {placeholder || isEmoji ? (
+          <View style={styles.beside}>
+            {isEmoji ? (
+              <Text size="loneEmoji" maxFontSizeMultiplier={1.2}>
+                {text}
+              </Text>
+            ) : (
+              <Text tone="quiet" style={styles.placeholder}>
+                {placeholder}
+              </Text>
+            )}
+            {meta}
+          </View>
+        ) : (
+          <MessageText message={message} meta={meta} metaSpace={`  ${time}${"000".repeat(iconCount)}`} />
+        )}
+      </View>
+    </Pressable>
+  );
+});
+
+const useStyles = themed(({ colors, bubbleRadius }) => ({
+  bubble: { maxWidth: "100%", padding: PHOTO_GAP, gap: PHOTO_GAP },
+  surface: { borderRadius: bubbleRadius, backgroundColor: colors.raised, boxShadow: "0 1px 1.5px #3c281418" },
+  mine: { backgroundColor: colors.mine },
+  mention: { backgroundColor: colors.marked },
+  firstMine: { borderTopEndRadius: Math.min(bubbleRadius, MEASURES.radiusSmall) },
+  firstTheirs: { borderTopStartRadius: Math.min(bubbleRadius, MEASURES.radiusSmall) },
+  text: { paddingHorizontal: 9, paddingVertical: 4 },
+  forwarded: { paddingHorizontal: 9, paddingTop: 4 },
+  beside: { flexDirection: "row", flexWrap: "wrap", columnGap: 8 },
+  placeholder: { fontStyle: "italic" },
+  meta: { flexDirection: "row", alignItems: "center", alignSelf: "flex-end", gap: 3 },
+  onPhoto: {
+    position: "absolute",
+    end: 9,
+    bottom: 9,
+    paddingHorizontal: 7,
+    paddingVertical: 2,
+    borderRadius: 99,
+    backgroundColor: colors.raised,
+  },
+}));

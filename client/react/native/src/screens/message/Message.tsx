@@ -1,0 +1,87 @@
+import { StyleSheet, View } from "react-native";
+
+import { part } from "../parts";
+import { MEASURES } from "../style/design";
+import { layout, personColors, useTheme } from "../style/theme";
+import { UserAvatar } from "../ui/Avatar";
+import { Touch } from "../ui/buttons";
+import { Icon } from "../ui/Icon";
+import { Swipe } from "../ui/motion";
+import { Text } from "../ui/Text";
+import { useTexts } from "../words/context";
+import { useSender } from "../words/sentences";
+import { Bubble } from "./Bubble";
+import { useMessageActions, type MessageProps } from "./context";
+import { Reactions } from "./Reactions";
+import { SendFailure } from "./SendFailure";
+
+const AVATAR = 32;
+
+function Sender({ message: { sender, fromApp } }: MessageProps) {
+  const { colors } = useTheme();
+  return (
+    <View aria-hidden style={[layout.row, styles.sender]}>
+      {fromApp && <Icon name="shield" size={14} />}
+      <Text
+        size="small"
+        bold
+        numberOfLines={1}
+        style={[layout.shrink, { color: fromApp ? colors.quiet : personColors(colors, sender).text }]}
+      >
+        {useSender(sender)}
+      </Text>
+    </View>
+  );
+}
+
+export const Message = part("Message", function Message({ message }) {
+  const [t, { isGroup, reply, openThread }] = [useTexts(), useMessageActions()];
+  const { event, mine, fromApp, startsGroup, replyCount } = message;
+  const isNamed = isGroup && !mine && !fromApp;
+  const side = fromApp ? "center" : mine ? "flex-end" : "flex-start";
+  return (
+    <Swipe from="inside" enabled={!!reply && !!event && !message.isDeleted} onSwipe={() => reply?.(message)}>
+      <View
+        testID="message"
+        style={[
+          styles.row,
+          { justifyContent: side },
+          startsGroup && styles.first,
+          !fromApp && (mine ? styles.mine : styles.theirs),
+        ]}
+      >
+        {isNamed && (
+          <View style={styles.gutter}>{startsGroup && <UserAvatar id={message.sender} size={AVATAR} />}</View>
+        )}
+        <View style={[styles.stack, { alignItems: side }]}>
+          {(isNamed || fromApp) && startsGroup && <Sender message={message} />}
+          <Bubble message={message} />
+          {message.reactions.length > 0 && <Reactions message={message} />}
+          {openThread && event && replyCount > 0 && (
+            <Touch hitSlop={6} onPress={() => openThread(event.id)} style={[layout.row, styles.replies]}>
+              <Icon name="bubble" size={16} tone="accent" />
+              <Text size="small" tone="accent" bold>
+                {t.replies(replyCount)}
+              </Text>
+            </Touch>
+          )}
+          {message.failures.map((it) => (
+            <SendFailure key={it.data.temp_id} outgoing={it} />
+          ))}
+          {message.delayed && <SendFailure outgoing={message.delayed} />}
+        </View>
+      </View>
+    </Swipe>
+  );
+});
+
+const styles = StyleSheet.create({
+  row: { flexDirection: "row", paddingHorizontal: 12, paddingTop: 1, paddingBottom: 2 },
+  first: { paddingTop: 8 },
+  mine: { paddingStart: 56 },
+  theirs: { paddingEnd: 32 },
+  gutter: { width: AVATAR + 8 },
+  stack: { flex: 1, maxWidth: MEASURES.bubble },
+  sender: { gap: 4, maxWidth: "100%", paddingHorizontal: 4, paddingBottom: 2 },
+  replies: { minHeight: 32, paddingHorizontal: 8 },
+});

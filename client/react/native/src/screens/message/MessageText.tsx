@@ -1,0 +1,128 @@
+import { useMemo, type ReactNode } from "react";
+import { Text as Span, View } from "react-native";
+import { useClientValue } from "tertulia-react";
+
+import { part } from "../parts";
+import { MEASURES, SIZES } from "../style/design";
+import { layout, themed, useTheme } from "../style/theme";
+import { Text, alignment, boldStyle } from "../ui/Text";
+import { hasRightToLeft, startsRightToLeft } from "../words/direction";
+import { useMessageActions, type MessageProps } from "./context";
+import { markupOf, textOf, type Markup } from "./markup";
+
+export interface MessageTextProps extends MessageProps {
+  /** The time and the ticks. */
+  meta: ReactNode;
+  /** A text as wide as `meta`. Drawn invisibly, it keeps the end of the last line free. */
+  metaSpace: string;
+}
+
+function useMentionPattern({ event }: MessageProps["message"]) {
+  const names = useClientValue((client) => (event?.mentions ?? []).map((id) => client.nameOf(id) || id));
+  const escaped = [...names, ...(event?.mentions_all ? ["all"] : [])]
+    .sort((a, b) => b.length - a.length)
+    .map((name) => name.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&"));
+  return escaped.length > 0 ? new RegExp(`(@(?:${escaped.join("|")}))(?![\\w-])`, "i") : null;
+}
+
+export const MessageText = part("MessageText", function MessageText({ message, meta, metaSpace }) {
+  const [theme, styles, actions] = [useTheme(), useStyles(), useMessageActions()];
+  const { text = "" } = message;
+  const blocks = useMemo(() => markupOf(text), [text]);
+  const mention = useMentionPattern(message);
+  const last = blocks[blocks.length - 1];
+  const endsWithLayout = theme.isRtl ? startsRightToLeft(text) && !/[a-z\n]/i.test(text) : !hasRightToLeft(text);
+  const isTucked = typeof last === "object" && last.tag === "p" && endsWithLayout;
+
+  const inline = (node: Markup, key: number): ReactNode => {
+    if (typeof node === "string") {
+      return mention
+        ? node.split(mention).map((it, at) =>
+            at % 2 ? (
+              <Span key={at} style={styles.mention}>
+                {it}
+              </Span>
+            ) : (
+              it
+            ),
+          )
+        : node;
+    }
+    const link = node.tag === "a" && {
+      role: "link" as const,
+      onPress: () => actions.openLink(node.value ?? ""),
+      onLongPress: () => actions.openMenu(message),
+    };
+    return (
+      <Span key={key} style={styles[node.tag]} {...link}>
+        {node.children.map(inline)}
+      </Span>
+    );
+  };
+  const block = (node: Markup, key: number): ReactNode => {
+    if (typeof node === "string") return <Text key={key}>{node}</Text>;
+    const isRtl = startsRightToLeft(textOf(node));
+    switch (node.tag) {
+      case "pre":
+        return (
+          <Text key={key} size="small" style={styles.pre}>
+            {node.children.map(textOf)}
+          </Text>
+        );
+      case "blockquote":
+        return (
+          <View key={key} style={styles.blockquote}>
+            {node.children.map(block)}
+          </View>
+        );
+      case "li":
+        return (
+          <View key={key} style={[styles.li, isRtl !== theme.isRtl && styles.reversed]}>
+            <Text tone="quiet">{node.value}</Text>
+            <View style={layout.shrink}>{node.children.map(block)}</View>
+          </View>
+        );
+      default:
+        return (
+          <Text key={key} style={[key > 0 && styles.p, { textAlign: alignment(theme, isRtl) }]}>
+            <Span>{node.children.map(inline)}</Span>
+            {isTucked && node === last && (
+              <Span aria-hidden style={styles.space}>
+                {" "}
+                {metaSpace.replace(/\s/g, "\u00a0")}
+              </Span>
+            )}
+          </Text>
+        );
+    }
+  };
+  return (
+    <View>
+      {blocks.map(block)}
+      <View style={isTucked && styles.tucked}>{meta}</View>
+    </View>
+  );
+});
+
+const useStyles = themed((theme) => ({
+  p: { marginTop: 8 },
+  strong: boldStyle(theme),
+  em: { fontStyle: "italic" },
+  del: { textDecorationLine: "line-through" },
+  a: { color: theme.colors.accent, textDecorationLine: "underline" },
+  mention: { color: theme.colors.accent, ...boldStyle(theme) },
+  code: { fontFamily: theme.codeFont, fontSize: 14 * theme.textScale, backgroundColor: theme.colors.hover },
+  pre: {
+    fontFamily: theme.codeFont,
+    textAlign: alignment(theme, false),
+    marginVertical: 4,
+    padding: 8,
+    borderRadius: MEASURES.radiusSmall,
+    backgroundColor: theme.colors.hover,
+  },
+  blockquote: { marginVertical: 4, paddingStart: 8, borderStartWidth: 3, borderColor: theme.colors.controlLine },
+  li: { flexDirection: "row", gap: 6, marginTop: 2 },
+  reversed: { flexDirection: "row-reverse" },
+  space: { fontSize: SIZES.tiny * theme.textScale, color: "#ffffff00", opacity: 0 },
+  tucked: { position: "absolute", end: 0, bottom: 0 },
+}));

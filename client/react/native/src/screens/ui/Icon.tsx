@@ -1,0 +1,45 @@
+import { View } from "react-native";
+import Svg, { Path } from "react-native-svg";
+
+import { part } from "../parts";
+import { ICONS } from "../style/design";
+import { useTheme, type Tone } from "../style/theme";
+import { useTextScale } from "./Text";
+
+const ALL = {
+  ...ICONS,
+  plus: { path: "M12 5v14M5 12h14" },
+  next: { path: "M9 5l7 7-7 7", isDirected: true },
+  photo: { path: "M4 5h16v14H4zM4 16l5-5 4 4 2.5-2.5L20 17M15.5 9v.1" },
+  camera: { path: "M3.5 8h4L9 5.5h6L16.5 8h4v11h-17zM12 10a3 3 0 1 0 0 6 3 3 0 0 0 0-6z" },
+  share: { path: "M12 15V4M8 7.5l4-4 4 4M5 12v8h14v-8" },
+  offline: { path: "M3 9.5a13 13 0 0 1 18 0M6 13a8.5 8.5 0 0 1 12 0M9 16.3a4.3 4.3 0 0 1 6 0M12 19.5v.1M4 3.5l16 17" },
+};
+
+export type IconName = keyof typeof ALL;
+
+export interface IconProps {
+  name: IconName;
+  size?: number;
+  tone?: Tone;
+}
+
+export const Icon = part("Icon", function Icon({ name, size = 22, tone = "quiet" }) {
+  const { colors, isRtl } = useTheme();
+  const icon = ALL[name];
+  const side = size * Math.min(useTextScale(), 1.3);
+  return (
+    <View aria-hidden style={isRtl && "isDirected" in icon && { transform: [{ scaleX: -1 }] }}>
+      <Svg width={side} height={side} viewBox="0 0 24 24">
+        <Path
+          d={icon.path}
+          fill="none"
+          stroke={colors[tone]}
+          strokeWidth={1.8}
+          strokeLinecap="round"
+          strokeLinejoin="round"
+        />
+      </Svg>
+    </View>
+  );
+});

@@ -1,0 +1,108 @@
+// Menus, confirmations and questions, each in a sheet.
+
+import { useState } from "react";
+import { View } from "react-native";
+
+import { useBehavior, type MenuEntry, type MenuSubject } from "../behavior";
+import { layout } from "../style/theme";
+import { useTexts } from "../words/context";
+import type { Label } from "../words/english";
+import { errorText } from "../words/sentences";
+import { Button } from "./buttons";
+import { Field } from "./Field";
+import type { IconName } from "./Icon";
+import { ListItem } from "./ListItem";
+import { useOverlay } from "./overlay";
+import { Sheet } from "./Sheet";
+import { Text } from "./Text";
+
+export function Entries({ entries }: { entries: MenuEntry[] }) {
+  const overlay = useOverlay();
+  const choose = (run: () => unknown) => {
+    overlay.close();
+    void overlay.attempt(run);
+  };
+  return entries.map(({ id, run, isDanger, ...item }) => (
+    <ListItem key={id} {...item} tone={isDanger ? "bad" : undefined} onPress={() => choose(run)} />
+  ));
+}
+
+interface Question {
+  title: string;
+  hint?: string;
+  action: string;
+  /** Without one, it only asks for confirmation. */
+  field?: { label: string; value?: string; maxLength: number; isOptional?: boolean };
+  run: (text: string) => unknown;
+}
+
+/** Stays open until its action has worked, so that nothing typed is lost. */
+function Ask({ title, hint, action, field, run }: Question) {
+  const [t, overlay] = [useTexts(), useOverlay()];
+  const [text, setText] = useState(field?.value ?? "");
+  const [isBusy, setBusy] = useState(false);
+  const [error, setError] = useState<unknown>(null);
+  const disabled = isBusy || (field && !field.isOptional && !text.trim());
+  const submit = async () => {
+    if (disabled) return;
+    setBusy(true);
+    try {
+      await run(text.trim());
+      overlay.close(title);
+    } catch (thrown) {
+      setError(thrown);
+      setBusy(false);
+    }
+  };
+  return (
+    <Sheet title={title} hint={hint}>
+      <View style={layout.form}>
+        {field && (
+          <Field
+            autoFocus
+            label={field.label}
+            maxLength={field.maxLength}
+            multiline={field.isOptional}
+            value={text}
+            onChangeText={setText}
+            onSubmitEditing={submit}
+          />
+        )}
+        {!!error && (
+          <Text role="alert" size="small" tone="bad">
+            {errorText(t, error)}
+          </Text>
+        )}
+        <Button label={action} kind={field ? "primary" : "danger"} disabled={disabled} onPress={submit} />
+        <Button label={t.cancel} kind="secondary" onPress={overlay.close} />
+      </View>
+    </Sheet>
+  );
+}
+
+export function useDialogs() {
+  const [t, overlay, { menu }] = [useTexts(), useOverlay(), useBehavior()];
+  const ask = (question: Question) => overlay.open(<Ask {...question} />, question.title);
+  const entry = (id: Label, icon: IconName, run: () => unknown): MenuEntry => ({ id, label: t[id], icon, run });
+  return {
+    ...overlay,
+    ask,
+    entry,
+    /** An entry that asks first. */
+    danger: (id: Label, icon: IconName, title: string, hint: string | undefined, run: () => unknown): MenuEntry => ({
+      ...entry(id, icon, () => ask({ title, hint, action: t[id], run })),
+      isDanger: true,
+    }),
+    /** The entries that apply, as the app wants them. */
+    offered(subject: MenuSubject, candidates: (MenuEntry | false | "" | null | undefined)[]) {
+      const entries = candidates.filter((it) => !!it);
+      return menu?.(entries, subject) ?? entries;
+    },
+    choose: (title: string, entries: MenuEntry[], hint?: string) =>
+      overlay.open(
+        <Sheet title={title} hint={hint}>
+          <Entries entries={entries} />
+        </Sheet>,
+      ),
+  };
+}

@@ -1,0 +1,42 @@
+import { expect } from "@jest/globals";
+import { render, waitFor } from "@testing-library/react-native";
+import { StrictMode, useEffect } from "react";
+import { useClient } from "tertulia-react";
+import {
+  TertuliaProvider,
+  useNative,
+  useNotificationTap,
+  usePush,
+  useSignOut,
+  useVisibleChat,
+} from "tertulia-react-native";
+
+/** Renders a provider in strict mode. The result has what the hooks below it last returned. */
+export async function mount(props) {
+  const app = { taps: [], errors: [] };
+  function Probe({ visible = null }) {
+    const values = { client: useClient(), native: useNative(), push: usePush(), signOut: useSignOut() };
+    useEffect(() => void Object.assign(app, values));
+    useNotificationTap((tap) => app.taps.push(tap));
+    useVisibleChat(visible);
+    return null;
+  }
+  const tree = ({ visible, ...changes }) => (
+    <StrictMode>
+      <TertuliaProvider onError={(error) => app.errors.push(error)} {...props} {...changes}>
+        <Probe visible={visible} />
+      </TertuliaProvider>
+    </StrictMode>
+  );
+  const { rerender, unmount } = render(tree({}));
+  await waitFor(() => expect(Boolean(app.client)).toBe(true));
+  return Object.assign(app, { unmount, update: (changes) => rerender(tree(changes)) });
+}
+
+export const becomes = (read, value) => waitFor(async () => expect(await read()).toEqual(value));
+
+export const textsOf = (client, conversation) =>
+  client
+    .timeline(conversation)
+    .filter((it) => it.type === "message")
+    .map((it) => it.text);

@@ -1,0 +1,241 @@
+import { phone, PLACEHOLDER } from "./phone";
+
+import { beforeEach, expect, jest, test } from "@jest/globals";
+import { act, fireEvent, render, screen } from "@testing-library/react-native";
+import fs from "node:fs";
+import { Linking, Platform, Text } from "react-native";
+import { expoSqlite } from "tertulia-client/sqlite";
+import { TertuliaProvider } from "tertulia-react-native";
+
+import { becomes, mount, textsOf } from "./mount";
+
+const [CHAT, OTHER] = ["01JAAAAAAAAAAAAAAAAAAAAAAA", "01JBBBBBBBBBBBBBBBBBBBBBBB"];
+const idOf = (seq) => `01JCCCCCCCCCCCCCCCCCCCCCC${seq}`;
+const tray = () => phone.tray.map((it) => it.request.identifier);
+const drawnByAndroid = (tag) => `expo-notifications://foreign_notifications?tag=${tag}&id=0`;
+
+function message(seq, conversation_id = CHAT, user_id = "ana") {
+  const event = {
+    kind: "message",
+    id: idOf(seq),
+    conversation_id,
+    seq,
+    message_no: seq,
+    sender_id: "bruno",
+    created_at_ms: Date.now(),
+    content: `text ${seq}`,
+  };
+  return {
+    type: "message",
+    user_id,
+    conversation_id,
+    event_id: event.id,
+    seq: String(seq),
+    event: JSON.stringify(event),
+  };
+}
+
+let ana;
+let count = 0;
+beforeEach(() => {
+  phone.isOnline = false;
+  ana = {
+    url: "http://chat.invalid",
+    userId: "ana",
+    token: () => "a token",
+    storage: { name: `test${count++}` },
+  };
+});
+
+test("each user has an outbox of their own, and other changes keep the client", async () => {
+  const app = await mount(ana);
+  const { client } = app;
+  await client.send(client.direct("bruno"), "waiting");
+  await act(async () => app.update({ token: () => ana.token(), push: {}, locale: "es" }));
+  expect([app.client === client, app.native.locale]).toEqual([true, "es"]);
+  app.update({ userId: "carla" });
+  await becomes(() => app.client.userId, "carla");
+  expect(app.client.list()).toEqual([]);
+  app.update({});
+  await becomes(() => textsOf(app.client, app.client.direct("bruno")), ["waiting"]);
+  expect(app.errors).toEqual([]);
+});
+
+test("a corrupt database is replaced", async () => {
+  fs.writeFileSync(`${phone.root}/${ana.storage.name}.db`, "not a database ".repeat(100));
+  const { client, errors } = await mount(ana);
+  await client.send(client.direct("bruno"), "after the repair");
+  expect(errors.map((it) => it.code)).toEqual(["corrupt"]);
+  expect(phone.filesWith("after the repair")).not.toEqual([]);
+});
+
+/** Leaves an unsent message in a database in which every other table is overwritten. */
+async function mountDamaged() {
+  const first = await mount(ana);
+  await first.client.send(first.client.direct("bruno"), "in a damaged file");
+  await first.client.stop();
+  first.unmount();
+  const name = `${ana.storage.name}.db`;
+  const database = await jest.requireMock("expo-sqlite").openDatabaseAsync(name);
+  const pages = await database.getAllAsync(
+    "SELECT rootpage FROM sqlite_master WHERE rootpage > 0 AND tbl_name NOT IN ('tertulia_value', 'tertulia_format')",
+  );
+  const bytes = fs.readFileSync(`${phone.root}/${name}`);
+  for (const { rootpage } of pages) bytes.fill("damage", (rootpage - 1) * 4096, rootpage * 4096);
+  ana.storage = { name: `test${count++}` };
+  fs.writeFileSync(`${phone.root}/${ana.storage.name}.db`, bytes);
+  return mount(ana);
+}
+const isDamaged = () => phone.filesWith("damagedamage").includes(`${ana.storage.name}.db`);
+
+test("a damaged database is kept until its outbox is empty", async () => {
+  const first = await mountDamaged();
+  await becomes(() => first.errors[0]?.code, "corrupt");
+  first.unmount();
+  const { client, unmount } = await mount(ana);
+  expect([textsOf(client, client.direct("bruno")), isDamaged()]).toEqual([["in a damaged file"], true]);
+  client.discard(client.outgoing(client.direct("bruno"))[0]);
+  unmount();
+  expect([(await mount(ana)).errors, isDamaged()]).toEqual([[], false]);
+});
+
+test("a sign-out deletes a database that is too damaged to wipe", async () => {
+  await act((await mountDamaged()).signOut);
+  expect(isDamaged()).toBe(false);
+});
+
+test("a storage that does not open is shown, and can be tried again", async () => {
+  const database = await jest.requireMock("expo-sqlite").openDatabaseAsync("own.db");
+  const openDatabase = jest
+    .fn(async () => ({ driver: expoSqlite(database) }))
+    .mockRejectedValueOnce(new Error("disk is full"));
+  render(
+    <TertuliaProvider {...ana} modules={{ openDatabase }} onError={() => {}}>
+      <Text>open</Text>
+    </TertuliaProvider>,
+  );
+  await screen.findByText("disk is full");
+  fireEvent.press(screen.getByText("Try again"));
+  await screen.findByText("open");
+});
+
+test("modules can be turned off", async () => {
+  const app = await mount({ ...ana, modules: { openDatabase: null, fileStore: null, notifications: null } });
+  expect([app.push.status, app.native.pickPhotos, phone.prompts]).toEqual(["unavailable", undefined, 0]);
+  expect(app.errors[0].message).toContain("install expo-sqlite");
+});
+
+test("the prompt can wait, and after a denial the settings open", async () => {
+  Platform.OS = "android";
+  Object.assign(phone, { answer: "denied", language: "es-MX" });
+  const app = await mount({ ...ana, push: { ask: false } });
+  await becomes(() => app.push.status, "undetermined");
+  expect([phone.prompts, phone.channels.messages.name]).toEqual([0, "Mensajes"]);
+  await act(app.push.enable);
+  await act(app.push.enable);
+  expect([app.push.status, phone.prompts, Linking.openSettings.mock.calls.length]).toEqual(["denied", 1, 1]);
+});
+
+test("a start in the background shows no prompt until the app is in front", async () => {
+  phone.setAppState("background");
+  const app = await mount(ana);
+  await becomes(() => app.push.status, "undetermined");
+  phone.setAppState("active");
+  await becomes(() => app.client.push.state, "pending");
+  expect([phone.prompts, phone.badge]).toEqual([1, null]);
+});
+
+test("the tap that starts the app is reported once, with the messages of all notifications", async () => {
+  await phone.notify(message(1));
+  const tapped = await phone.notify(message(2));
+  phone.tap(tapped);
+  const app = await mount(ana);
+  phone.tap(tapped);
+  phone.tap(await phone.notify(message(3, OTHER, "carla")));
+  expect(app.taps).toEqual([{ conversationId: CHAT, eventId: idOf(2) }]);
+  expect(textsOf(app.client, app.client.conversation(CHAT))).toEqual(["text 1", "text 2"]);
+  app.unmount();
+  expect((await mount(ana)).taps).toEqual([]);
+  phone.tap(await phone.notify({ offer: 1 }));
+  expect(phone.lastResponse.notification.request.content.data).toEqual({ offer: 1 });
+});
+
+test("the open chat and other users get no notification", async () => {
+  const app = await mount(ana);
+  await phone.notify(message(1), "before");
+  expect(tray()).toEqual(["before"]);
+  app.update({ visible: CHAT });
+  await phone.notify(message(2), "open");
+  await phone.notify(message(3, OTHER), "other chat");
+  await phone.notify(message(4, OTHER, "carla"), "other user");
+  await phone.notify(null, "the app's own");
+  await becomes(tray, ["other chat", "the app's own"]);
+});
+
+test("withdrawals work while nothing is rendered", async () => {
+  const app = await mount(ana);
+  await becomes(() => app.client.push.state, "pending");
+  app.unmount();
+  phone.setAppState("background");
+  for (const seq of [1, 2, 3, 4]) await phone.notify(message(seq), `${seq}`);
+  for (const tag of [CHAT, OTHER]) await phone.notify({}, drawnByAndroid(tag));
+  const withdrawal = { type: "withdraw", user_id: "ana", conversation_id: CHAT };
+  await phone.notifySilently({ ...withdrawal, up_to_seq: "2", badge: "3" });
+  await phone.notifySilently({ ...withdrawal, event_id: idOf(4), badge: "2" });
+  await phone.notifySilently({ ...withdrawal, conversation_id: 7, badge: "9" });
+  expect([tray(), phone.badge]).toEqual([["3", drawnByAndroid(OTHER)], 2]);
+});
+
+test("photos are scaled down, and no copy with the location stays", async () => {
+  const { native } = await mount(ana);
+  phone.photos = [
+    { fileName: "IMG.1.HEIC", mimeType: "image/heic", width: 3024, height: 4032, pixels: "a", gps: "40.4N" },
+    { fileName: null, mimeType: "image/png", width: 9000, height: 1, pixels: "b" },
+    { fileName: "small", width: 30, height: 20, pixels: "c", gps: "40.4N" },
+    { fileName: "cat.gif", mimeType: "image/gif", width: 3000, height: 20 },
+  ];
+  expect(await native.pickPhotos()).toMatchObject([
+    { name: "IMG.1.jpg", content_type: "image/jpeg", width: 1536, height: 2048, placeholder: PLACEHOLDER },
+    { name: "photo.png", content_type: "image/png", width: 2048, height: 1 },
+    { name: "small.jpg", width: 30, height: 20 },
+    { name: "cat.gif", content_type: "image/gif", width: 3000 },
+  ]);
+  phone.photos = [{ gps: "40.4N" }];
+  await expect(native.pickPhotos()).rejects.toMatchObject({ code: "unreadable_photo" });
+  expect(phone.filesWith("40.4N")).toEqual([]);
+  phone.photos = null;
+  expect(await native.pickPhotos()).toEqual([]);
+  await expect(native.takePhoto()).rejects.toMatchObject({ code: "permission_denied" });
+});
+
+test.each([
+  ["Año 2026 (1).pdf", "Año 2026 (1).pdf"],
+  ["../../a%2Fb#.db", "_.._a_2Fb_.db"],
+  ["..", "file"],
+  [`${"字".repeat(200)}.txt`, `${"字".repeat(56)}.txt`],
+])("a file is shared under a name that stays in its folder (%#)", async (name, shared) => {
+  const { native } = await mount(ana);
+  fs.writeFileSync(`${phone.root}/received`, "bytes");
+  await native.openFile({ uri: `file://${phone.root}/received`, name });
+  expect(phone.shared).toBe(`cache/tertulia-temporary/shared/${shared}`);
+});
+
+test("a sign-out without a network wipes the phone, and ends the token when the network is back", async () => {
+  Platform.OS = "android";
+  const onSignedOut = jest.fn();
+  const { client, native, signOut } = await mount({ ...ana, onSignedOut });
+  phone.photos = [{ width: 1, height: 1, pixels: "a secret" }];
+  await client.send(client.direct("bruno"), { content: "a secret", files: await native.pickPhotos() });
+  await phone.notify(message(1));
+  for (const tag of [OTHER, "offer"]) await phone.notify({}, drawnByAndroid(tag));
+  expect(phone.filesWith("a secret").length).toBeGreaterThanOrEqual(3);
+  await act(() => Promise.all([signOut(), signOut()]));
+  expect([phone.filesWith("a secret"), tray(), onSignedOut.mock.calls.length]).toEqual([
+    [],
+    [drawnByAndroid("offer")],
+    1,
+  ]);
+  expect(phone.token).not.toBeNull();
+  phone.setOnline(true);
+  await becomes(() => phone.token, null);
+});

@@ -1,0 +1,112 @@
+import { phone } from "./phone";
+
+import { expect, test } from "@jest/globals";
+import { act } from "@testing-library/react-native";
+
+import { account, connect, pushed } from "./cluster";
+import { becomes, mount, textsOf } from "./mount";
+
+const devicesOf = async (client) => (await client.rest("GET", "/v1/devices")).devices;
+
+test("a locked phone sends what was waiting, is notified, and loses the notification to another device", async () => {
+  const [ana, bruno] = [await account("ana"), await connect(await account("bruno"))];
+  const app = await mount({ ...ana, push: { provider: "expo" } });
+  await becomes(() => app.push.status, "registered");
+  const [texts, chat] = [["1", "2", "3", "4", "5"], bruno.direct(ana.userId)];
+  for (const text of texts) void app.client.send(app.client.direct(bruno.userId), text);
+  phone.setAppState("background");
+  await becomes(() => textsOf(bruno, chat), texts);
+  await becomes(() => app.client.state, "offline");
+
+  phone.setOnline(true);
+  await bruno.send(chat, "6");
+  await phone.notify((await pushed("message")).data);
+  expect([app.client.state, phone.tray.length]).toEqual(["offline", 1]);
+
+  const laptop = await connect(await account("", ana.name));
+  laptop.show(laptop.direct(bruno.userId));
+  await becomes(() => textsOf(laptop, laptop.shown).at(-1), "6");
+  laptop.markRead();
+  await phone.notifySilently((await pushed("withdraw")).data);
+  expect([phone.tray, app.errors]).toEqual([[], []]);
+});
+
+test("an unread notification stays when the app returns, and goes with its message", async () => {
+  const [ana, bruno] = [await account("ana"), await connect(await account("bruno"))];
+  const app = await mount({ ...ana, push: { provider: "expo" } });
+  await becomes(() => app.push.status, "registered");
+  phone.setAppState("background");
+  await becomes(() => app.client.state, "offline");
+  const chat = bruno.direct(ana.userId);
+  await bruno.send(chat, "by mistake");
+  await phone.notify((await pushed("message")).data);
+  await phone.notify({}, `expo-notifications://foreign_notifications?tag=${chat.id}&id=0`);
+  phone.setAppState("active");
+  await becomes(() => phone.badge, 1);
+  expect(phone.tray).toHaveLength(2);
+  await bruno.erase(chat, chat.log.last);
+  await becomes(() => [phone.badge, phone.tray], [0, []]);
+});
+
+test("the device follows the token, the language, the permission and the sign-out", async () => {
+  const ana = await account("ana");
+  const [app, laptop] = [await mount(ana), await connect(await account("", ana.name))];
+  await becomes(() => app.push.status, "registered");
+  const [first] = await devicesOf(laptop);
+  expect(first).toMatchObject({
+    provider: "apns",
+    platform: "ios",
+    app_version: "4.2.0",
+    events: true,
+    withdraw: true,
+  });
+
+  phone.changeToken([...phone.token].reverse().join(""));
+  await becomes(async () => (await devicesOf(laptop)).map((it) => it.device_id === first.device_id), [false]);
+  for (const [change, languages] of [
+    [{ language: "es" }, ["es"]],
+    [{ permission: "denied" }, []],
+    [{ permission: "granted" }, ["es"]],
+  ]) {
+    Object.assign(phone, change);
+    await act(async () => phone.setAppState("active"));
+    await becomes(async () => (await devicesOf(laptop)).map((it) => it.language), languages);
+  }
+  await act(app.signOut);
+  expect([await devicesOf(laptop), phone.prompts, app.errors]).toEqual([[], 1, []]);
+  app.unmount();
+  const again = await mount(await account("", ana.name));
+  await becomes(() => again.push.status, "registered");
+});
+
+test("a push token that needs the network is fetched later, and a refusal is reported", async () => {
+  phone.isOnline = false;
+  const app = await mount({ ...(await account("ana")), push: { provider: "expo" } });
+  await becomes(() => app.push.status, "failed");
+  phone.setOnline(true);
+  await becomes(() => app.push.status, "registered");
+  app.update({ push: { app: "nowhere" } });
+  await becomes(() => app.push.error?.message, expect.stringContaining("nowhere"));
+});
+
+test("a new token restarts a client that was refused", async () => {
+  const ana = await account("ana");
+  const app = await mount({ ...ana, token: (await account("bruno")).token, push: false });
+  await becomes(() => app.client.stoppedBy, "wrong_user");
+  app.update({ token: ana.token });
+  await becomes(() => app.client.state, "online");
+});
+
+test("a deleted photo stays in no file", async () => {
+  const [{ client, native }, bruno] = [
+    await mount({ ...(await account("ana")), push: false }),
+    await connect(await account("bruno")),
+  ];
+  const chat = client.direct(bruno.userId);
+  phone.photos = [{ width: 1, height: 1, pixels: "regretted" }];
+  await client.send(chat, { files: await native.pickPhotos() });
+  await becomes(() => chat.log.last?.attachments.length, 1);
+  expect(phone.filesWith("regretted")).toHaveLength(2);
+  await client.erase(chat, chat.log.last);
+  await becomes(() => phone.filesWith("regretted"), []);
+});

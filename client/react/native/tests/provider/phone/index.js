@@ -1,0 +1,134 @@
+// A phone for jest-expo: fakes of the native modules, over real SQLite, files and sockets. Import it before the provider.
+
+import { afterAll, beforeEach, jest } from "@jest/globals";
+import { configure } from "@testing-library/react-native";
+import { randomBytes, randomFillSync } from "node:crypto";
+import fs from "node:fs";
+import { tmpdir } from "node:os";
+import path from "node:path";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { AppState, Platform } from "react-native";
+
+import Database from "../../../../../../tests/sqlite/index.cjs";
+import { fileSystem } from "./file-system";
+import { notifications, subscribe } from "./notifications";
+
+configure({ asyncUtilTimeout: 30_000 });
+
+const root = fs.mkdtempSync(path.join(tmpdir(), "tertulia-phone-"));
+const [appStates, networks, sockets] = [new Set(), new Set(), new Set()];
+export const PLACEHOLDER = "1QcSHQRnh493V4dIh4eXh1h4kJUI";
+
+export const phone = {
+  root,
+  setAppState(state) {
+    AppState.currentState = state;
+    for (const listener of appStates) listener(state);
+  },
+  setOnline(isConnected) {
+    phone.isOnline = isConnected;
+    if (!isConnected) for (const socket of sockets) socket.terminate();
+    for (const listener of networks) listener({ isConnected });
+  },
+  /** The files whose bytes contain `text`. */
+  filesWith: (text) =>
+    fs.readdirSync(root, { recursive: true }).filter((name) => {
+      const file = path.join(root, name);
+      return fs.statSync(file).isFile() && fs.readFileSync(file).includes(text);
+    }),
+};
+
+beforeEach(() => {
+  Object.assign(phone, { isOnline: true, isExpoGo: false, language: "en-US", photos: [], shared: null });
+  Object.assign(phone, { permission: "undetermined", answer: "granted", prompts: 0, channels: {} });
+  Object.assign(phone, { token: randomBytes(32).toString("hex"), tray: [], badge: null, lastResponse: null });
+  AppState.currentState = "active";
+  Platform.OS = "ios";
+});
+afterAll(() => fs.rmSync(root, { recursive: true }));
+
+AppState.addEventListener = (_, listener) => subscribe(appStates, listener);
+Object.defineProperty(Platform, "Version", { value: 35 });
+
+/** For everybody but the phone. */
+export const network = { fetch: globalThis.fetch, WebSocket: globalThis.WebSocket };
+globalThis.fetch = (...request) =>
+  phone.isOnline ? network.fetch(...request) : Promise.reject(new TypeError("Network request failed"));
+globalThis.WebSocket = function (url, protocols) {
+  if (!phone.isOnline) {
+    const dead = { send() {}, close() {} };
+    setTimeout(() => dead.onclose?.({ code: 1006 }));
+    return dead;
+  }
+  const socket = new network.WebSocket(url, protocols).on("error", () => {});
+  sockets.add(socket);
+  return socket;
+};
+
+/** Here a photo is JSON: `width`, `height`, `pixels`, and any metadata. */
+function cached(photo) {
+  const file = path.join(root, "cache", randomBytes(8).toString("hex"));
+  fs.writeFileSync(file, JSON.stringify(photo));
+  return pathToFileURL(file).href;
+}
+
+function manipulate(uri) {
+  const { pixels, ...photo } = JSON.parse(fs.readFileSync(fileURLToPath(uri)));
+  let { width, height } = photo;
+  return {
+    release() {},
+    resize(size) {
+      ({ width, height } = size);
+      return this;
+    },
+    async renderAsync() {
+      if (!pixels) throw new Error("Could not load the image");
+      return {
+        width,
+        height,
+        release() {},
+        saveAsync: async () => ({ width, height, uri: cached({ width, height, pixels }) }),
+      };
+    },
+  };
+}
+
+async function openDatabaseAsync(name) {
+  const database = new Database(path.join(root, name));
+  const run = async (sql, values = []) => {
+    const statement = database.prepare(sql);
+    return statement.reader ? statement.all(...values) : (statement.run(...values), []);
+  };
+  return { getAllAsync: run, runAsync: run, closeAsync: async () => database.close() };
+}
+
+const push = notifications(phone);
+Object.assign(phone, push.controls);
+
+const libraries = {
+  expo: { isRunningInExpoGo: () => phone.isExpoGo },
+  "expo-application": { getIosPushNotificationServiceEnvironmentAsync: async () => "production" },
+  "expo-constants": { default: { expoConfig: { version: "4.2.0-beta", extra: { eas: { projectId: "project" } } } } },
+  "expo-crypto": { getRandomValues: randomFillSync },
+  "expo-file-system": fileSystem(root),
+  "expo-image": {
+    Image: Object.assign(() => null, {
+      loadAsync: async () => ({ release() {} }),
+      generateThumbhashAsync: async () => PLACEHOLDER,
+      clearDiskCache: async () => true,
+      clearMemoryCache: async () => true,
+    }),
+  },
+  "expo-image-manipulator": { ImageManipulator: { manipulate }, SaveFormat: { JPEG: "jpeg", PNG: "png" } },
+  "expo-image-picker": {
+    launchImageLibraryAsync: async () => ({ assets: phone.photos?.map((it) => ({ ...it, uri: cached(it) })) ?? null }),
+    requestCameraPermissionsAsync: async () => ({ granted: false }),
+  },
+  "expo-localization": { getLocales: () => [{ languageTag: phone.language }] },
+  "expo-network": { addNetworkStateListener: (listener) => subscribe(networks, listener) },
+  "expo-notifications": push.library,
+  "expo-sharing": { shareAsync: async (uri) => (phone.shared = path.relative(root, fileURLToPath(uri))) },
+  "expo-sqlite": { openDatabaseAsync, deleteDatabaseAsync: async (name) => fs.rmSync(path.join(root, name)) },
+  "expo-task-manager": push.taskManager,
+};
+for (const [name, library] of Object.entries(libraries)) jest.doMock(name, () => library);

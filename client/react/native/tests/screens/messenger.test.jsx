@@ -1,0 +1,231 @@
+// The screens over a real client, and the client's scripted server.
+
+import "./mocks";
+
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+
+import { afterEach, beforeEach, expect, jest, test } from "@jest/globals";
+import { act, fireEvent, render, screen, waitFor, configure } from "@testing-library/react-native";
+import { Profiler } from "react";
+import { AccessibilityInfo, BackHandler } from "react-native";
+import { ClientProvider } from "tertulia-react";
+import "tertulia-react-native"; // The manual's example needs it: compile it outside of a test's time limit.
+import { Messenger, Text } from "tertulia-react-native/screens";
+
+import { Server, until } from "../../../../typescript/tests/support/server.mjs";
+import { SessionContext } from "../../src/provider/context";
+
+configure({ asyncUtilTimeout: 30_000 });
+
+let server, client, session, backHandlers;
+
+beforeEach(async () => {
+  // Updates come from a socket, outside of `act`.
+  globalThis.IS_REACT_ACT_ENVIRONMENT = false;
+  server = await new Server().listen();
+  const users = [
+    { user_id: "omar", name: "Omar" },
+    { user_id: "mei", name: "Mei" },
+  ];
+  server.intercept = (type) => (type === "profile:get" ? { reply: ["profile:list", { users }] } : undefined);
+  session = {
+    onTap: (listener) => void (session.tap = listener),
+    showChat(id) {
+      session.visible = id;
+      return () => (session.visible = null);
+    },
+  };
+  backHandlers = new Set();
+  jest.spyOn(BackHandler, "addEventListener").mockImplementation((_, handler) => {
+    backHandlers.add(handler);
+    return { remove: () => backHandlers.delete(handler) };
+  });
+});
+
+afterEach(async () => {
+  await client.stop();
+  server.stop();
+});
+
+async function show(element) {
+  client = await server.client({ after() {} }, "ana");
+  client.start();
+  await until("the list", () => client.isSynced);
+  render(element, {
+    wrapper: ({ children }) => (
+      <ClientProvider client={client}>
+        <SessionContext value={session}>{children}</SessionContext>
+      </ClientProvider>
+    ),
+  });
+}
+
+const press = async (name) => fireEvent.press(await screen.findByRole("button", { name }));
+const labelled = (label) => screen.findByLabelText(label);
+const perform = (element, actionName) => fireEvent(element, "accessibilityAction", { nativeEvent: { actionName } });
+const pressBack = () => act(() => void [...backHandlers].pop()());
+const settle = () => act(() => client.request("ping"));
+
+/** A part that records each render of anything inside it. */
+const counting =
+  (renders, nameOf) =>
+  ({ Default, ...props }) => (
+    <Profiler id="row" onRender={() => renders.push(nameOf(props))}>
+      <Default {...props} />
+    </Profiler>
+  );
+
+test("a new message renders one row, and typing renders none", async () => {
+  server.write("mei", "ana", "Hello");
+  for (let number = 1; number <= 12; number++) server.write("omar", "ana", `Number ${number}`);
+  const [rows, chats] = [[], []];
+  const parts = {
+    Message: counting(rows, (it) => it.message.text),
+    ConversationItem: counting(chats, (it) => it.chat.title),
+  };
+  await show(<Messenger parts={parts} />);
+  await labelled(/^Mei.*Hello/);
+  await press(/^Omar/);
+  await labelled(/^Omar: Number 12/);
+  await settle();
+  expect(new Set(rows).size).toBe(12);
+
+  rows.length = chats.length = 0;
+  const { conversation_id } = server.write("omar", "ana", "One more");
+  await labelled(/^Omar: One more/);
+  await settle();
+  expect(rows).toEqual(["One more"]);
+  expect([...new Set(chats)]).toEqual(["Omar"]);
+
+  fireEvent.changeText(await labelled("Message"), "An answer");
+  server.push("ana", "dm:typing", { conversation_id, user_id: "omar", typing: true, expires_in_ms: 60_000 });
+  await screen.findByText("typing…");
+  expect(rows).toEqual(["One more"]);
+});
+
+test("a screen reader hears each message, and can reply and follow links without gestures", async () => {
+  const first = server.write("omar", "ana", "**Look** at https://example.org/map");
+  const openLink = jest.fn();
+  await show(<Messenger locale="en-GB" openLink={openLink} />);
+  await press(/^Omar, 1 unread message, Look at/);
+  const message = await labelled(/^Omar: Look at https:\/\/example.org\/map, \d+:\d\d$/);
+  expect(message.props.accessibilityActions.flatMap((it) => it.label ?? [])).toEqual([
+    "Options",
+    "Reply",
+    "https://example.org/map",
+  ]);
+  expect(screen.queryByText("Chats")).toBeNull();
+  perform(message, "https://example.org/map");
+  expect(openLink.mock.calls).toEqual([["https://example.org/map"]]);
+  perform(message, "reply");
+  fireEvent.changeText(await labelled("Message"), "Thanks");
+  await press("Send");
+  await labelled(/^You: Thanks, .*, Sent$/);
+  expect(server.heardOf("dm:send")[0].data.reply_to).toBe(first.id);
+  server.write("omar", "ana", "Any time");
+  await waitFor(() => expect(AccessibilityInfo.announceForAccessibility).toHaveBeenLastCalledWith("Omar: Any time"));
+});
+
+test("a notification opens its thread, and the back button closes a menu, the thread and the chat", async () => {
+  const { id, conversation_id: conversationId } = server.write("omar", "ana", "Hello");
+  await show(<Messenger />);
+  act(() => session.tap({ conversationId, threadId: id }));
+  perform(await labelled(/^Omar: Hello/), "activate");
+  expect(session.visible).toBe(conversationId);
+  for (const heading of ["Report", "Thread", "Omar"]) {
+    await screen.findByText(heading);
+    pressBack();
+  }
+  await screen.findByText("Chats");
+  expect([backHandlers.size, session.visible]).toEqual([0, null]);
+});
+
+test("nothing is read while the messenger is out of sight", async () => {
+  const { conversation_id: conversationId } = server.write("omar", "ana", "Hello");
+  await show(<Messenger focused={false} />);
+  act(() => session.tap({ conversationId }));
+  await labelled(/^Omar: Hello/);
+  await settle();
+  expect([client.badge, backHandlers.size]).toEqual([1, 0]);
+  screen.rerender(<Messenger />);
+  await waitFor(() => expect(client.badge).toBe(0));
+});
+
+test("parts, texts, colours, menus and the directory are replaced", async () => {
+  server.write("omar", "ana", "order:17");
+  server.write("omar", "ana", "Hola");
+  const run = jest.fn();
+  const Bubble = ({ Default, message }) =>
+    message.text === "order:17" ? <Text>Pedido 17</Text> : <Default message={message} />;
+  const menu = (entries, { type }) =>
+    type === "message" ? [entries[0], { id: "own", label: "Traducir", run }] : entries;
+  await show(
+    <Messenger
+      locale="es_MX"
+      scheme="dark"
+      theme={{ dark: { text: "#abcdef" } }}
+      texts={{ chats: "Buzón" }}
+      parts={{ Bubble }}
+      menu={menu}
+      findPeople={async () => [{ user_id: "omar", name: "Omar (tienda)" }]}
+    />,
+  );
+  expect(await screen.findByText("Buzón")).toHaveStyle({ color: "#abcdef" });
+  await press("Nuevo chat");
+  await press("Omar (tienda)");
+  await screen.findByText("Pedido 17");
+  perform(await labelled(/: Hola/), "activate");
+  await screen.findByText("Responder");
+  expect(screen.queryByText("Denunciar")).toBeNull();
+  await press("Traducir");
+  expect(run).toHaveBeenCalledTimes(1);
+});
+
+test("a part that throws leaves a way back", async () => {
+  server.write("omar", "ana", "Hello");
+  const logged = jest.spyOn(console, "error").mockImplementation(() => {});
+  await show(<Messenger parts={{ Bubble: ({ message }) => message.event.custom.missing }} />);
+  await press(/^Omar/);
+  await screen.findByText("Something went wrong");
+  await press("Back");
+  await screen.findByText("Chats");
+  logged.mockRestore();
+});
+
+test("nothing is offered that the cluster forbids, and an outdated app says so", async () => {
+  server.welcome = { users_open_direct: false, users_create_groups: false };
+  await show(<Messenger />);
+  await screen.findByText("No chats yet");
+  expect(screen.queryByText("New chat")).toBeNull();
+  server.intercept = () => ({ error: { code: "client_outdated", retryable: false } });
+  server.close("ana", 1008, "client_outdated");
+  await screen.findByText("This app is out of date");
+});
+
+/** The components that the code blocks of a page export. */
+function examplesOf(page) {
+  const blocks = readFileSync(require.resolve(`../../../../../docs/${page}`), "utf8").matchAll(/```jsx\n([^]*?)```/g);
+  const exports = {};
+  for (const [, source] of blocks) {
+    const code = execFileSync(
+      require.resolve("esbuild/bin/esbuild"),
+      ["--loader=jsx", "--jsx=automatic", "--format=cjs"],
+      { input: source },
+    );
+    Object.assign(exports, new Function("require", "module", `${code}; return module.exports`)(require, {}));
+  }
+  return exports;
+}
+
+test("the examples of docs/build/screens.md work", async () => {
+  const { Inbox, ShopChat } = examplesOf("build/screens.md");
+  server.write("omar", "ana", "Your order").custom = { order: 17 };
+  await show(<Inbox />);
+  await press(/^Omar/);
+  await labelled(/^Omar: Your order/);
+  screen.rerender(<ShopChat />);
+  await screen.findByText("Inbox");
+  await press(/^Omar/);
+  await screen.findByText("Order 17");
+});

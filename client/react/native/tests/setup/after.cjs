@@ -1,0 +1,15 @@
+// A real network, limited to this machine: Expo's libraries must not reach Expo's servers from a test.
+
+const WebSocket = require("ws");
+
+function local(url) {
+  if (!/^(http|ws):\/\/127\.0\.0\.1:\d+(\/|$)/.test(String(url))) throw new Error(`a test may not contact ${url}`);
+  return String(url);
+}
+
+globalThis.fetch = async (url, init) => globalThis.nodeFetch(local(url), init);
+globalThis.WebSocket = class extends WebSocket {
+  constructor(url, protocols) {
+    super(local(url), protocols);
+  }
+};

@@ -1,0 +1,245 @@
+//! The files of unsent messages. They are stored in their message's transaction, and deleted with its outbox row.
+
+use std::fmt;
+
+use rusqlite::{OptionalExtension, Row, Transaction, TransactionBehavior};
+use serde::{Deserialize, Serialize};
+use tertulia_client_engine::Order;
+use tertulia_shard_map::ConversationId;
+use tertulia_wire::{
+    client::{Command, FileAttachment},
+    franking::EncryptedFile,
+};
+
+use crate::{
+    DecryptState, MessageId, Reads, SaidError, Store, StoreError,
+    message::Extra,
+    outbox::{from_text, to_text},
+    sql::{Count, Id, Json},
+};
+
+/// The most bytes of files in the outbox, including those of failed messages.
+pub const OUTBOX_FILE_BYTES_MAX: u64 = 512 * 1024 * 1024;
+
+/// A file to send.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub struct NewFile {
+    pub name: String,
+    /// The media type, such as `image/jpeg`.
+    pub content_type: String,
+    pub bytes: Vec<u8>,
+    /// Of an image or a video, in pixels.
+    pub width: Option<u32>,
+    pub height: Option<u32>,
+    /// Of a video or a recording.
+    pub duration_ms: Option<u64>,
+    /// A small preview that the app has made. Only encrypted files have one.
+    pub thumbnail: Option<NewThumbnail>,
+}
+
+/// The preview of a file to send.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub struct NewThumbnail {
+    pub content_type: String,
+    pub bytes: Vec<u8>,
+    pub width: u32,
+    pub height: u32,
+}
+
+/// A file in the outbox, without its bytes.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct QueuedFile {
+    /// Its place among the message's attachments.
+    pub index: usize,
+    pub size_bytes: u64,
+    pub thumbnail_type: Option<String>,
+}
+
+/// How far a message's uploads have come.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Uploading {
+    pub encrypts: bool,
+    /// The first files, in order.
+    pub done: Vec<Uploaded>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Uploaded {
+    pub attachment: FileAttachment,
+    pub encrypted: Option<EncryptedFile>,
+}
+
+const SET_UPLOADING: &str = "UPDATE outbox SET uploading = ?2 WHERE place = ?1";
+
+impl NewFile {
+    /// The attachment that a message shows until the file is uploaded.
+    pub fn stand_in(&self) -> FileAttachment {
+        FileAttachment {
+            key: "outbox".into(),
+            name: self.name.clone(),
+            content_type: self.content_type.clone(),
+            size_bytes: self.bytes.len() as u64,
+            width: self.width,
+            height: self.height,
+            duration_ms: self.duration_ms,
+            receipt: None,
+        }
+    }
+}
+
+/// Stores the files of a message, the first of which is its attachment number `first`.
+pub fn queue(
+    transaction: &Transaction<'_>,
+    Order(order): Order,
+    first: usize,
+    files: &[NewFile],
+    uploading: Uploading,
+) -> Result<(), SaidError> {
+    let sum = "SELECT coalesce(sum(length(bytes) + coalesce(length(thumbnail), 0)), 0) FROM outbox_files";
+    let Count(held) = transaction.query_row(sum, [], |row| row.get(0))?;
+    let size = |file: &NewFile| (file.bytes.len() + file.thumbnail.as_ref().map_or(0, |it| it.bytes.len())) as u64;
+    if held + files.iter().map(size).sum::<u64>() > OUTBOX_FILE_BYTES_MAX {
+        return Err(SaidError::Full);
+    }
+    for (index, file) in (first..).zip(files) {
+        let thumbnail = file.thumbnail.as_ref();
+        let values = (
+            order,
+            Count(index as u64),
+            &file.name,
+            &file.content_type,
+            file.width,
+            file.height,
+            file.duration_ms.map(Count),
+            thumbnail.map(|it| &it.content_type),
+            thumbnail.map(|it| it.width),
+            thumbnail.map(|it| it.height),
+            thumbnail.map(|it| &it.bytes),
+            &file.bytes,
+        );
+        transaction.execute("INSERT INTO outbox_files VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", values)?;
+    }
+    transaction.execute(SET_UPLOADING, (order, Json(uploading)))?;
+    Ok(())
+}
+
+impl Reads<'_> {
+    /// The placeholders of a message's attachments, whether it is sent or not.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn placeholders(self, MessageId(id): MessageId) -> Result<Vec<Option<String>>, StoreError> {
+        let mut find = self.connection.prepare_cached("SELECT extra FROM messages WHERE message_id = ?1")?;
+        let extra = find.query_row([id], |row| row.get::<_, Option<String>>(0)).optional()?.flatten();
+        Ok(Extra::from_column(extra.as_deref())?.placeholders)
+    }
+
+    /// A message's conversation and uploads, or `None` if it has nothing to upload or is gone.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn uploading(self, Order(order): Order) -> Result<Option<(ConversationId, Uploading)>, StoreError> {
+        let find = "SELECT conversation_id, uploading FROM outbox WHERE place = ?1 AND uploading IS NOT NULL";
+        let read = |row: &Row<'_>| Ok((row.get::<_, Id<ConversationId>>(0)?.0, row.get::<_, Json<Uploading>>(1)?.0));
+        Ok(self.connection.prepare_cached(find)?.query_row([order], read).optional()?)
+    }
+
+    /// The files of an unsent message, in order.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn queued_files(self, Order(order): Order) -> Result<Vec<QueuedFile>, StoreError> {
+        let list =
+            "SELECT position, length(bytes), thumbnail_type FROM outbox_files WHERE place = ?1 ORDER BY position";
+        let mut statement = self.connection.prepare_cached(list)?;
+        let files = statement.query_map([order], |row| {
+            let (Count(index), Count(size_bytes)) = (row.get(0)?, row.get(1)?);
+            Ok(QueuedFile { index: index as usize, size_bytes, thumbnail_type: row.get(2)? })
+        })?;
+        Ok(files.collect::<Result<_, _>>()?)
+    }
+
+    /// One file of an unsent message, with its bytes.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn queued_file(self, Order(order): Order, index: usize) -> Result<Option<NewFile>, StoreError> {
+        let find = "SELECT * FROM outbox_files WHERE place = ?1 AND position = ?2";
+        Ok(self.connection.query_row(find, (order, Count(index as u64)), file_of).optional()?)
+    }
+}
+
+fn file_of(row: &Row<'_>) -> rusqlite::Result<NewFile> {
+    let thumbnail = match row.get("thumbnail_type")? {
+        Some(content_type) => Some(NewThumbnail {
+            content_type,
+            bytes: row.get("thumbnail")?,
+            width: row.get("thumbnail_width")?,
+            height: row.get("thumbnail_height")?,
+        }),
+        None => None,
+    };
+    Ok(NewFile {
+        name: row.get("name")?,
+        content_type: row.get("content_type")?,
+        bytes: row.get("bytes")?,
+        width: row.get("width")?,
+        height: row.get("height")?,
+        duration_ms: row.get::<_, Option<Count>>("duration_ms")?.map(|it| it.0),
+        thumbnail,
+    })
+}
+
+impl Store {
+    /// Records how far a message's uploads have come.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn set_uploading(&mut self, Order(order): Order, uploading: &Uploading) -> Result<(), StoreError> {
+        self.connection.execute(SET_UPLOADING, (order, Json(uploading)))?;
+        Ok(())
+    }
+
+    /// Replaces a message's stand-ins with its uploaded files. Returns the command, unless it must be encrypted first.
+    ///
+    /// # Errors
+    /// If the message is gone, or the database fails.
+    pub fn finish_uploads(
+        &mut self,
+        Order(order): Order,
+        uploaded: Vec<FileAttachment>,
+    ) -> Result<Option<Command>, StoreError> {
+        let transaction = self.connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
+        let find = "SELECT command, uploading ->> 'encrypts' FROM outbox WHERE place = ?1";
+        let (text, encrypts): (String, bool) =
+            transaction.query_row(find, [order], |row| Ok((row.get(0)?, row.get(1)?)))?;
+        let Command::Send(mut message) = from_text(&text)? else {
+            return Err(StoreError::unreadable("files without a message"));
+        };
+        message.attachments.truncate(message.attachments.len().saturating_sub(uploaded.len()));
+        message.attachments.extend(uploaded);
+        let show = "UPDATE messages SET extra = json_set(extra, '$.attachments', json(?2)), decrypt_state = ?3 \
+                    WHERE seq IS NULL AND (conversation_id, temp_id) = (SELECT conversation_id, temp_id FROM outbox WHERE place = ?1)";
+        let state = if encrypts { DecryptState::Decrypted } else { DecryptState::NotEncrypted };
+        transaction.execute(show, (order, Json(&message.attachments), state.column()))?;
+        let command = Command::Send(message);
+        let ready = "UPDATE outbox SET command = ?2, sealed = ?3, uploading = NULL WHERE place = ?1";
+        transaction.execute(ready, (order, to_text(&command), !encrypts))?;
+        transaction.commit()?;
+        Ok((!encrypts).then_some(command))
+    }
+}
+
+/// Without the name and the bytes.
+impl fmt::Debug for NewFile {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("NewFile").field("size_bytes", &self.bytes.len()).finish_non_exhaustive()
+    }
+}
+
+/// Without the bytes.
+impl fmt::Debug for NewThumbnail {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("NewThumbnail").field("size_bytes", &self.bytes.len()).finish_non_exhaustive()
+    }
+}

@@ -1,0 +1,98 @@
+export type FileDetails = {
+    name: string;
+    /**
+     * in pixels
+     */
+    width?: number | undefined;
+    height?: number | undefined;
+    duration_ms?: number | undefined;
+    /**
+     * a ThumbHash in base64, of at most 64 characters
+     */
+    placeholder?: string | undefined;
+};
+/**
+ * A file to send. `source` is whatever the file store takes: a URI, a path, a `Blob` or bytes.
+ */
+export type NewFile = FileDetails & {
+    source: unknown;
+    content_type?: string;
+};
+export type UploadState = {
+    /**
+     * the name of its copy in the file store
+     */
+    id: string;
+    content_type: string;
+    size_bytes: number;
+    /**
+     * of the copy
+     */
+    uri: string | null;
+    /**
+     * from 0 to 1
+     */
+    progress: number;
+    announced?: {
+        attachment_id: string;
+        ticket: string;
+    } | undefined;
+    /**
+     * once it is uploaded
+     */
+    attachment?: import("../protocol.js").Attachment | undefined;
+};
+/**
+ * A file of a message in the outbox. It is replaced when it changes.
+ */
+export type Upload = FileDetails & UploadState;
+export type Transfer = {
+    url: string;
+    signal: import("../client/rest.js").Cancellation;
+    /**
+     * takes the bytes so far. A transfer without progress is aborted
+     */
+    progress: (bytes: number) => void;
+};
+/**
+ * Keeps files on the device and transfers them. Names have lower-case letters, digits, `_`, `-` and `.`. Writes need not
+ * be atomic.
+ */
+export type FileStore = {
+    /**
+     * copies it, and returns its size
+     */
+    keep: (name: string, source: any, contentType: string) => Promise<number>;
+    list: () => Promise<string[]>;
+    /**
+     * `null` if the file is missing
+     */
+    uri: (name: string) => Promise<string | null>;
+    /**
+     * a missing file is no error
+     */
+    remove: (name: string) => Promise<void>;
+    /**
+     *   sends it by `PUT`, and returns the HTTP status
+     */
+    upload: (name: string, transfer: Transfer & {
+        headers: Record<string, string>;
+    }) => Promise<number>;
+    /**
+     *   writes the body of a `GET`, and returns the HTTP status
+     */
+    download: (name: string, transfer: Transfer & {
+        contentType: string;
+    }) => Promise<number>;
+};
+export type FilesOptions = {
+    store: FileStore;
+    /**
+     * of the cache; 200 MB if left out. Unsent files do not count
+     */
+    maxBytes?: number | undefined;
+    /**
+     * a transfer is aborted after this long without progress; 30 s if left out
+     */
+    stallMs?: number | undefined;
+};

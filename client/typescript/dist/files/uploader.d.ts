@@ -1,0 +1,85 @@
+/** The encryption decides. Without one, the newest message does. */
+export function isEncrypted({ conversations, encryption }: Core, id: string): boolean;
+export function encrypted(): CommandError;
+export class Uploader {
+    /**
+     * @param {Core} core
+     * @param {Required<import("./types.js").FilesOptions>} options
+     */
+    constructor(core: Core, options: Required<import("./types.js").FilesOptions>);
+    /** Aborts the uploads that must not go on. */
+    review(): void;
+    /** Resolves with the command's data. Rejects with `lost` if the next connection should go on with it. */
+    upload(item: Outgoing): Promise<{
+        attachments: import("../protocol.js").Attachment[];
+        content?: string | undefined;
+        /**
+         * opaque, as are the next four: passed through as they are
+         */
+        ciphertext?: string | undefined;
+        nonce?: string | undefined;
+        tag?: string | undefined;
+        key_version?: string | undefined;
+        algorithm?: string | undefined;
+        /**
+         * one for each attachment
+         */
+        placeholders?: (string | null)[] | undefined;
+        /**
+         * ids of users
+         */
+        mentions?: string[] | undefined;
+        /**
+         * id of an event
+         */
+        reply_to?: string | undefined;
+        mentions_all?: boolean | undefined;
+        /**
+         * id of the message that it belongs under
+         */
+        thread?: string | undefined;
+        forwarded_from?: {
+            sender_id: string;
+            created_at_ms: number;
+        } | undefined;
+        custom?: import("../protocol.js").Custom | undefined;
+        temp_id: string;
+        to?: string;
+        conversation_id?: string;
+        message_id?: string;
+        emoji?: string;
+        change?: "add" | "remove" | import("../protocol.js").ConversationChange;
+        name?: string;
+        code?: string;
+        user_ids?: string[];
+        user_id?: string;
+        role?: import("../protocol.js").Role;
+        if_last_message_no?: number;
+        encrypts?: true;
+        files?: {
+            attachment_key: string;
+        }[];
+    }>;
+    #private;
+}
+export type Core = import("../client/core.js").Core;
+export type Outgoing = import("../client/outbox.js").Outgoing;
+export type Event = import("../protocol.js").Event;
+export type Upload = import("./types.js").Upload;
+/**
+ * one file on its way
+ */
+export type Job = {
+    item: Outgoing;
+    upload: Upload;
+    signal: import("./transfer.js").Cancellation;
+    failures: number;
+    /**
+     * reused, as announcements have a daily limit
+     */
+    target?: {
+        url: string;
+        headers: Record<string, string>;
+    } | undefined;
+};
+import { CommandError } from "../errors.js";

@@ -1,0 +1,14 @@
+/** A message's attachments, each with its placeholder. */
+export function attachmentsOf({ attachments, placeholders }: Content): import("../protocol.js").Attachment[] | undefined;
+/**
+ * A command's data as a cluster of this level takes it. A placeholder would reveal an encrypted picture.
+ * @template {Content} Data
+ * @param {Data} data
+ * @param {number} level
+ * @returns {Data}
+ */
+export function forWire<Data extends Content>(data: Data, level: number): Data;
+/** @typedef {import("../protocol.js").Content} Content */
+/** The cluster level that has placeholders, push providers and time zones. */
+export const MOBILE_LEVEL: 9;
+export type Content = import("../protocol.js").Content;

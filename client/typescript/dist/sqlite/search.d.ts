@@ -1,0 +1,18 @@
+/**
+ * @param {import("./database.js").Database} database
+ * @param {number} user
+ * @param {string} text
+ * @param {SearchOptions} options
+ * @returns {Promise<{ hits: import("../client/search.js").FoundMessage[], next?: string }>}
+ */
+export function search(database: import("./database.js").Database, user: number, text: string, { conversation, limit, cursor }: SearchOptions): Promise<{
+    hits: import("../client/search.js").FoundMessage[];
+    next?: string;
+}>;
+export type SearchOptions = {
+    conversation?: {
+        id: string;
+    };
+    limit?: number;
+    cursor?: string;
+};

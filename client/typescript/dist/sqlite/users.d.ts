@@ -1,0 +1,19 @@
+/** @returns {Promise<{ user: number, rev: number }>} */
+export function openUser(sql: Sql, userKey: string): Promise<{
+    user: number;
+    rev: number;
+}>;
+export function setRev(sql: Sql, user: number, rev: number): Promise<unknown>;
+/** Reads the list, and no event. A row that cannot be read is dropped with `rev`, so that it is fetched again. */
+export function loadUser(database: Database, userKey: string): Promise<{
+    user: number;
+    rev: number;
+    logs: {
+        snapshot: import("../model/conversation.js").ConversationSnapshot;
+        state: import("./stored-log.js").LogState;
+    }[];
+}>;
+/** In steps, so that it needs little room for the journal and little time for each. It can be repeated. */
+export function removeUser(database: Database, userKey: string): Promise<void>;
+export type Database = import("./database.js").Database;
+export type Sql = import("./database.js").Sql;

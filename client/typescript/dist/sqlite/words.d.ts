@@ -1,0 +1,11 @@
+/** A message's text and the names of its files. */
+export function searchedText(event: import("../protocol.js").Event): string;
+/** Each word follows a space, so a substring that begins with a space matches the beginning of a word. */
+export function wordsOf(text: string): string;
+/** What a message's words must contain. A term such as `e-mail` or `東京` is several adjacent words. */
+export function termsOf(text: string): string[];
+/** The text around the first match, in parts. */
+export function excerptOf(text: string, terms: string[]): {
+    text: string;
+    found: boolean;
+}[];

@@ -1,0 +1,57 @@
+export function floorOf(it: Conversation): number;
+export class Writer {
+    /** @param {{ core: import("../client/core.js").Core, database: import("./database.js").Database }} parts */
+    constructor({ core, database }: {
+        core: import("../client/core.js").Core;
+        database: import("./database.js").Database;
+    });
+    user: number;
+    /** Nothing is read or written: before loading, after a wipe, and if the file is corrupt. */
+    isClosed: boolean;
+    /** @type {Map<string, LogState>} as last seen. Only a hint: each transaction reads its own */
+    states: Map<string, LogState>;
+    /** @type {Map<string, Unwritten>} */
+    unwritten: Map<string, Unwritten>;
+    /** @type {WeakSet<import("../protocol.js").Event>} stored or waiting. A window replaces an event when it changes */
+    seen: WeakSet<import("../protocol.js").Event>;
+    /** Takes the window's new events at once, because it may be trimmed before the next write. */
+    note(id: string): void;
+    /** Nothing that is stored of this conversation is read again. */
+    discard(id: string): void;
+    /** What fails stays unwritten. */
+    write(ids?: string[]): Promise<void>;
+    /**
+     * Reads a conversation's stored events. Resolves with `null` if it has none.
+     * @template T
+     * @param {string} id
+     * @param {(log: StoredLog) => Promise<T>} work
+     */
+    read<T>(id: string, work: (log: StoredLog) => Promise<T>): Promise<T | null>;
+    /**
+     * @param {string} id
+     * @param {(log: StoredLog) => Promise<void>} work
+     */
+    change(id: string, work: (log: StoredLog) => Promise<void>): Promise<void>;
+    /** Whom the timers of a conversation's messages run for. */
+    readerOf({ readNo }: Conversation): {
+        me: string;
+        readNo: number;
+        nowMs: number;
+    };
+    #private;
+}
+export type Conversation = import("../model/conversation.js").Conversation;
+export type Sql = import("./database.js").Sql;
+export type LogState = import("./stored-log.js").LogState;
+export type Unwritten = {
+    /**
+     * what is stored must go first: it was deleted, or is from before a `reset`
+     */
+    isVoid: boolean;
+    /**
+     * by `seq`
+     */
+    entries: Map<number, import("./event-rows.js").Entry>;
+    version: number;
+};
+import { StoredLog } from "./stored-log.js";

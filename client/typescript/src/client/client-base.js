@@ -1,0 +1,187 @@
+// The part of `Client` that is about the user and the connection.
+
+import { patiently } from "./patience.js";
+import { signOutAndWipe, wipe } from "./wipe.js";
+
+/** @typedef {import("./options.js").ClientEvents} ClientEvents */
+/** @typedef {import("./outbox.js").Outgoing} Outgoing */
+
+/** iOS suspends an app about five seconds after it has left the screen. */
+const BACKGROUND_MS = 3_000;
+const SIGN_OUT_MS = 5_000;
+
+export class ClientBase {
+  #core;
+  /** Whether the app calls `foreground`. Apps that do not come back with `online`. */
+  #usesForeground = false;
+
+  /** @param {import("./core.js").Core} core */
+  constructor(core) {
+    this.#core = core;
+  }
+
+  get user() {
+    return this.#core.user;
+  }
+
+  get userId() {
+    return this.#core.user.user_id;
+  }
+
+  /** `offline`, `connecting` or `online`. */
+  get state() {
+    return this.#core.connection.state;
+  }
+
+  /** Why it does not try again by itself, as the event `stopped` said; else `null`. */
+  get stoppedBy() {
+    return this.#core.stoppedBy;
+  }
+
+  /** Milliseconds until the next attempt to connect; `null` where none is waited for. */
+  get retryInMs() {
+    return this.#core.connection.retryInMs;
+  }
+
+  get isInBackground() {
+    return this.#core.background.isActive;
+  }
+
+  /** Whether the whole list of conversations was fetched, in this run or an earlier one. */
+  get isSynced() {
+    return this.#core.inbox.isComplete;
+  }
+
+  /** Whether it is online, and has fetched the rows that changed while it was away. */
+  get isCaughtUp() {
+    return this.state === "online" && this.isSynced && !this.#core.inbox.isSyncing;
+  }
+
+  /** Grows with every change: a snapshot for React's `useSyncExternalStore`. */
+  get version() {
+    return this.#core.version;
+  }
+
+  /**
+   * Returns what ends it.
+   * @template {keyof ClientEvents} Name
+   * @param {Name} name
+   * @param {(...values: ClientEvents[Name]) => void} listener
+   * @returns {() => void}
+   */
+  on(name, listener) {
+    return this.#core.emitter.on(name, listener);
+  }
+
+  /** Connects, and stays connected until `stop`. */
+  start() {
+    if (this.#core.isWiped) return;
+    this.#core.background.leave();
+    this.#core.stoppedBy = null;
+    this.#core.disappearing.resume();
+    this.#core.connection.start();
+  }
+
+  /** Resolves once everything is kept. */
+  stop() {
+    this.#core.connection.stop();
+    this.#core.background.leave();
+    return this.#core.keep();
+  }
+
+  /** A hint that the network has changed. The client checks for itself, and stays in the background if it is there. */
+  network(/** @type {boolean} */ isReachable) {
+    if (isReachable) {
+      this.#core.flushOutbox();
+      this.#core.connection.reconnectNow();
+    }
+    this.probe();
+  }
+
+  /** `network(true)`. In an app that has never called `foreground`, it also ends the background. */
+  online() {
+    if (!this.#usesForeground) this.#resume();
+    this.network(true);
+  }
+
+  /** `network(false)`. */
+  offline() {
+    this.network(false);
+  }
+
+  /**
+   * The app goes out of sight. Stores everything, sends what is waiting for up to `timeoutMs`, and disconnects until
+   * `foreground`. Resolves with what is still unsent.
+   * @overload
+   * @param {{ timeoutMs?: number }} options
+   * @returns {Promise<Outgoing[]>}
+   */
+  /**
+   * The same, for up to three seconds.
+   * @overload
+   * @returns {Promise<void>}
+   */
+  /**
+   * @param {{ timeoutMs?: number }} [options]
+   * @returns {Promise<Outgoing[] | void>}
+   */
+  background(options) {
+    return this.#core.background.enter(options?.timeoutMs ?? BACKGROUND_MS);
+  }
+
+  /** The app is in front again. A client that was stopped stays so. */
+  foreground() {
+    this.#usesForeground = true;
+    this.#resume();
+    this.network(true);
+  }
+
+  #resume() {
+    if (this.isInBackground && this.#core.background.leave()) this.start();
+  }
+
+  /** Asks whether the link still lives; a dead one is noticed within seconds. */
+  probe() {
+    this.#core.connection.probe();
+  }
+
+  /**
+   * The user's sessions, this one first.
+   * @returns {Promise<import("../protocol.js").Session[]>}
+   */
+  async sessions() {
+    return (await this.request("session:list", {})).sessions;
+  }
+
+  /**
+   * Signs out a scope or a listed session, and stops if that includes this client.
+   * @param {import("../protocol.js").SignOut} which
+   */
+  async signOut(which = "this") {
+    const data = typeof which === "string" ? { scope: which } : { sign_in_id: which.sign_in_id };
+    if ((await this.request("session:sign_out", data)).current) await this.stop();
+  }
+
+  /**
+   * Ends this sign-in and its notifications if the server answers within `timeoutMs`, and then wipes in any case.
+   * @param {{ timeoutMs?: number }} [options]
+   * @returns {Promise<{ serverKnows: boolean }>}
+   */
+  signOutAndWipe({ timeoutMs = SIGN_OUT_MS } = {}) {
+    return signOutAndWipe(this.#core, timeoutMs);
+  }
+
+  /** Stops for good, and removes all of this user from the device, unsent messages too. Rejects with a `StorageError`. */
+  wipe() {
+    return wipe(this.#core);
+  }
+
+  /**
+   * Any command of docs/reference/protocol.md that makes no event. Resolves with the reply's data.
+   * @param {string} type
+   * @param {object} [data]
+   */
+  request(type, data) {
+    return patiently(() => this.#core.connection.request(type, data));
+  }
+}

@@ -1,0 +1,80 @@
+// What each push of the server changes in the client.
+
+import { patiently, report } from "./patience.js";
+
+/** @typedef {import("../protocol.js").Event} Event */
+/** @typedef {import("./core.js").Core} Core */
+
+/**
+ * What this version does not know is passed over.
+ * @param {Core} core
+ * @param {string} type
+ * @param {any} data
+ */
+export function applyPush(core, type, data) {
+  if (type === "signal") return core.emitter.emit("signal", data);
+  if (type === "dm:new" && data.message) took(core, data.message);
+  else if (data.event) took(core, data.event);
+  else if (type === "dm:receipt") applyReceipt(core, data);
+  else if (type === "dm:typing") core.typing.apply(data);
+  else if (type === "stream:delta") core.streams.apply(data);
+  else if (type === "presence") core.presence.apply(data);
+  else if (type === "profile:changed") core.learnUser(data);
+  else if (type === "block:changed") core.blocks.apply(data);
+  else if (type === "conversation:kept") applyKept(core, data);
+  else if (type === "keys:waiting") core.encryption?.keysWaiting(data.device_id);
+  else if (type === "resync") resync(core, data.reason);
+  core.changed();
+}
+
+export function took(/** @type {Core} */ core, /** @type {Event} */ event) {
+  const fresh = core.intake.take(event);
+  const conversation = core.conversations.get(event.conversation_id);
+  if (conversation) arrived(core, conversation, fresh);
+}
+
+/**
+ * Events that came after what was held.
+ * @param {Core} core
+ * @param {import("../model/conversation.js").Conversation} conversation
+ * @param {Event[]} events
+ */
+export function arrived(core, conversation, events) {
+  for (const event of events.filter(({ seq }) => seq > conversation.goneSeq)) {
+    if (event.kind === "message" && event.sender_id !== core.userId) core.emitter.emit("message", event, conversation);
+  }
+}
+
+function applyReceipt(/** @type {Core} */ core, /** @type {import("../protocol.js").Receipt} */ receipt) {
+  const conversation = core.conversations.get(receipt.conversation_id);
+  if (!conversation) return;
+  conversation.applyReceipt(receipt);
+  core.touched(conversation);
+}
+
+/**
+ * @param {Core} core
+ * @param {{ conversation_id: string, kept: import("../protocol.js").Kept }} push
+ */
+function applyKept(core, { conversation_id: id, kept }) {
+  const conversation = core.conversations.get(id);
+  if (!conversation) return void core.inbox.sync();
+  conversation.applyKept(kept);
+  core.touched(conversation);
+}
+
+/** Pushes were dropped, or may have been; what no row repeats is asked for too. */
+async function resync(/** @type {Core} */ core, /** @type {string} */ reason) {
+  await core.inbox.resync(reason);
+  core.blocks.load();
+  core.presence.begin();
+  core.watchPresence();
+  try {
+    const query = { user_ids: [core.userId] };
+    const { users } = await patiently(() => core.connection.request("profile:get", query));
+    if (users[0]) core.learnUser(users[0]);
+  } catch (error) {
+    report("profile:get", error);
+  }
+  core.changed();
+}

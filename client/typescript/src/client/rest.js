@@ -1,0 +1,104 @@
+// Calls the REST API with the user's token, and renews the token if it is refused.
+
+import { abortController, endpointOf, globalFetch } from "../environment.js";
+import { CommandError, lost } from "../errors.js";
+
+const TIMEOUT_MS = 30_000;
+
+/** The platform's `AbortSignal`.
+ * @typedef {typeof globalThis extends { AbortSignal: { prototype: infer S } } ? S : { aborted: boolean,
+ *   addEventListener(type: "abort", listener: () => void): void,
+ *   removeEventListener(type: "abort", listener: () => void): void }} Cancellation
+ */
+
+export class Rest {
+  #options;
+  #connection;
+  /** @type {{ ofSession: string | null, token: Promise<string | null> } | null} shared by concurrent calls */
+  #current = null;
+
+  /**
+   * @param {import("./options.js").ClientOptions} options
+   * @param {{ token: string | null }} connection
+   */
+  constructor(options, connection) {
+    this.#options = options;
+    this.#connection = connection;
+  }
+
+  /**
+   * @param {string} method
+   * @param {string} path
+   * @param {object} [body]
+   * @param {Cancellation} [signal]
+   * @returns {Promise<any>}
+   */
+  request(method, path, body, signal) {
+    return new Promise((resolve, reject) => {
+      if (!path.startsWith("/v1/")) throw new TypeError(`the path must start with /v1/: ${path}`);
+      if (signal?.aborted) throw lost();
+      const controller = abortController();
+      const init = { method, body: body && JSON.stringify(body), signal: controller?.signal };
+      const end = () => {
+        clearTimeout(timer);
+        signal?.removeEventListener("abort", abort);
+      };
+      const abort = () => {
+        end();
+        controller?.abort();
+        this.#current = null;
+        reject(lost());
+      };
+      const timer = setTimeout(abort, TIMEOUT_MS);
+      signal?.addEventListener("abort", abort);
+      this.#call(path, init)
+        .finally(end)
+        .then(resolve, (error) => {
+          if (error instanceof CommandError) reject(error);
+          else abort();
+        });
+    });
+  }
+
+  /**
+   * @param {string} path
+   * @param {{ method: string, body?: string }} init
+   * @param {string | null} refused
+   * @returns {Promise<unknown>}
+   */
+  async #call(path, init, refused = null) {
+    const options = this.#options;
+    const ofSession = this.#connection.token;
+    if (this.#current?.ofSession !== ofSession) {
+      this.#current = { ofSession, token: Promise.resolve((!refused && ofSession) || options.token(refused)) };
+    }
+    const used = this.#current;
+    const token = await used.token;
+    if (token === null) {
+      this.#current = null;
+      throw new CommandError({ code: "signed_out", message: "there is no token", retryable: false });
+    }
+    const fetch = options.fetch ?? globalFetch();
+    if (!fetch) throw lost();
+    const url = `http${endpointOf(options.url).slice("ws".length, -"/v1/ws".length)}${path}`;
+    const headers = { authorization: `Bearer ${token}`, ...(init.body && { "content-type": "application/json" }) };
+    const response = await fetch(url, { ...init, headers });
+    const text = await response.text();
+    if (response.ok) return JSON.parse(text || "null");
+    const error = errorOf(response.status, text);
+    if (response.status !== 401 || refused) throw error;
+    if (this.#current === used) this.#current = null;
+    return this.#call(path, init, error.code);
+  }
+}
+
+function errorOf(/** @type {number} */ status, /** @type {string} */ text) {
+  try {
+    const problem = JSON.parse(text);
+    if (problem.code) return new CommandError({ ...problem, message: problem.detail });
+  } catch {
+    // A proxy has answered.
+  }
+  const retryable = status >= 500 || status === 429;
+  return new CommandError({ code: retryable ? "unavailable" : "failed", message: `HTTP ${status}`, retryable });
+}

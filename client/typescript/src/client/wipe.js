@@ -1,0 +1,77 @@
+// Removes a user from the device. A mark is stored first and removed last, so the next `open` finishes an interrupted wipe.
+
+import { abortController } from "../environment.js";
+import { StorageError } from "../errors.js";
+import { userKey } from "../model/ids.js";
+
+/** @typedef {import("./core.js").Core} Core */
+
+/** Unlike the user's other keys, so that `Store.wipe` leaves it. */
+const markOf = (/** @type {Core} */ core) => `tertulia.wiping-${userKey(core.userId)}`;
+
+export async function isWipeUnfinished(/** @type {Core} */ core) {
+  return (await core.store.get(markOf(core)).catch(() => null)) === "1";
+}
+
+async function begin(/** @type {Core} */ core) {
+  core.isWiped = true;
+  core.connection.stop();
+  core.background.leave();
+  core.disappearing.rest();
+  await core.store.set(markOf(core), "1");
+}
+
+export async function wipe(/** @type {Core} */ core) {
+  await begin(core);
+  for (const conversation of core.conversations.all) {
+    conversation.reset();
+    core.conversations.forget(conversation.id);
+  }
+  core.shown = null;
+  core.user = { user_id: core.userId };
+  core.stoppedBy = "signed_out";
+  core.inbox.unreadTotal = 0;
+  core.streams.clear();
+
+  // One part that fails must not leave the data of the others.
+  const errors = [];
+  for (const part of [core.names, core.outbox, core.files, core.push, core.cache, ...new Set(core.stores)]) {
+    try {
+      await part?.wipe(userKey(core.userId));
+    } catch (error) {
+      errors.push(error);
+    }
+  }
+  core.changed();
+  if (errors.length > 0 || !(await core.store.remove(markOf(core))))
+    throw new StorageError("wipe", errors[0] ?? "not finished");
+}
+
+/** Over REST, which works in the background too. */
+export async function signOutAndWipe(/** @type {Core} */ core, /** @type {number} */ timeoutMs) {
+  await begin(core);
+  const abort = abortController();
+  const signal = /** @type {import("./rest.js").Cancellation | undefined} */ (abort?.signal);
+  const signOut = async () => {
+    await core.push?.settled();
+    // A registration that was made with an earlier token may outlast the sign-in.
+    const device = core.push?.deviceId;
+    const remove = () => core.rest.request("DELETE", `/v1/devices/${device}`, undefined, signal);
+    const isRemoved =
+      !device ||
+      (await remove().then(
+        () => true,
+        () => false,
+      ));
+    await core.rest.request("POST", "/v1/session/sign_out", { scope: "this" }, signal);
+    return isRemoved;
+  };
+  let timer;
+  /** @type {Promise<boolean>} */
+  const late = new Promise((resolve) => (timer = setTimeout(() => resolve(false), timeoutMs)));
+  const serverKnows = await Promise.race([signOut().catch(() => false), late]);
+  clearTimeout(timer);
+  abort?.abort();
+  await wipe(core);
+  return { serverKnows };
+}

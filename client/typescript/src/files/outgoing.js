@@ -1,0 +1,143 @@
+// The copies of unsent files. A copy is made before its message enters the outbox. When the message leaves the outbox,
+// the copy moves to the cache if the message was sent, and is removed otherwise.
+
+import { OutboxFull, asError } from "../errors.js";
+import { userKey } from "../model/ids.js";
+import { describe, storeName } from "./describe.js";
+import { cancelled, failure, watched } from "./transfer.js";
+import { encrypted, isEncrypted } from "./uploader.js";
+
+/** @typedef {import("../client/outbox.js").Outgoing} Outgoing */
+/** @typedef {import("./types.js").NewFile} NewFile */
+/** @typedef {import("./types.js").Upload} Upload */
+
+const FILES_MAX = 10;
+export const COPY_TIMEOUT_MS = 120_000;
+
+export class OutgoingFiles {
+  #core;
+  #store;
+  #cache;
+  /** @type {Map<string, Promise<unknown>>} by conversation: the last send that waits for copies */
+  #copying = new Map();
+  /** @type {Set<Outgoing>} */
+  #tracked = new Set();
+
+  /**
+   * @param {import("../client/core.js").Core} core
+   * @param {import("./types.js").FileStore} store
+   * @param {import("./cache.js").FileCache} cache
+   */
+  constructor(core, store, cache) {
+    this.#core = core;
+    this.#store = store;
+    this.#cache = cache;
+  }
+
+  get isCopying() {
+    return this.#copying.size > 0;
+  }
+
+  /**
+   * Calls `add` once the files are copied. A text waits for earlier copies, so that it cannot overtake them.
+   * @param {string} id of the conversation
+   * @param {import("../protocol.js").Content} content
+   * @param {NewFile[]} files
+   * @param {(uploads?: Upload[]) => Promise<Outgoing>} add
+   * @returns {Promise<Outgoing>}
+   */
+  queue(id, content, files, add) {
+    const earlier = this.#copying.get(id);
+    if (!earlier && files.length === 0) return add();
+    const queued = Promise.resolve(earlier).then(() => (files.length ? this.#addWith(id, content, files, add) : add()));
+    const done = () => {
+      if (this.#copying.get(id) === last) this.#copying.delete(id);
+      this.#core.changed();
+    };
+    const last = queued.then(done, done);
+    this.#copying.set(id, last);
+    return queued;
+  }
+
+  /** @type {OutgoingFiles["queue"]} */
+  async #addWith(id, content, files, add) {
+    const count = files.length + (content.attachments?.length ?? 0);
+    if (count > FILES_MAX) throw failure("bad_request", `a message can have ${FILES_MAX} files, not ${count}`);
+    const check = () => {
+      if (content.ciphertext !== undefined || isEncrypted(this.#core, id)) throw encrypted();
+      if (this.#core.outbox.isFull) throw new OutboxFull();
+      if (this.#cache.isWiped) throw cancelled();
+    };
+    check();
+    const uploads = [];
+    try {
+      for (const file of files) uploads.push(await this.#copy(file));
+      check();
+      return await add(uploads);
+    } catch (error) {
+      await Promise.all(uploads.map((it) => this.#cache.removeFile(it.id)));
+      throw error;
+    }
+  }
+
+  /** @returns {Promise<Upload>} */
+  async #copy(/** @type {NewFile} */ file) {
+    const details = describe(file);
+    const id = storeName(this.#core, details.name);
+    try {
+      const keep = () => this.#store.keep(id, file.source, details.content_type);
+      const size_bytes = await watched({ stallMs: COPY_TIMEOUT_MS }, keep);
+      if (size_bytes > 0) return { ...details, id, size_bytes, uri: await this.#store.uri(id), progress: 0 };
+    } catch (error) {
+      await this.#cache.removeFile(id);
+      throw failure("file_unreadable", `${details.name} could not be copied: ${asError(error).message}`);
+    }
+    await this.#cache.removeFile(id);
+    throw failure("empty_file", `${details.name} is empty`);
+  }
+
+  /** Follows the outbox, which other windows change too. */
+  review() {
+    const { conversations, outbox, userId } = this.#core;
+    const before = this.#tracked;
+    this.#tracked = new Set(outbox.items.filter((it) => it.uploads));
+    const work = [...this.#tracked].filter((it) => !before.has(it)).map((it) => this.#findUris(it));
+    for (const item of before) {
+      if (this.#tracked.has(item)) continue;
+      const events = conversations.get(item.conversationId)?.log.events;
+      const event = events?.findLast((it) => it.temp_id === item.data.temp_id && it.sender_id === userId);
+      if (event) this.sent(item, event);
+      work.push(this.removeUnused(item.uploads?.map((it) => it.id) ?? []));
+    }
+    return Promise.all(work);
+  }
+
+  sent(/** @type {Outgoing} */ { data, uploads = [] }, /** @type {import("../protocol.js").Event} */ event) {
+    uploads.forEach((upload, index) => {
+      const file = event.attachments?.[(data.attachments?.length ?? 0) + index];
+      // If another window has uploaded it, the key is not known here.
+      if (file && (!event.edited_at_ms || file.key === upload.attachment?.key)) this.#cache.adopt(event, file, upload);
+    });
+  }
+
+  /** Removes those of these files that neither the cache nor any window's outbox needs. */
+  async removeUnused(/** @type {string[]} */ names) {
+    const { outbox, store, userId } = this.#core;
+    const isUnused = (/** @type {string} */ name) =>
+      !this.#cache.hasFile(name) && !outbox.items.some((item) => item.uploads?.some((it) => it.id === name));
+    if (!names.some(isUnused)) return;
+    const keys = await store.keys(`tertulia.outbox.${userKey(userId)}.`);
+    const unknown = keys.filter((key) => !outbox.items.some((item) => item.key === key));
+    const stored = (await Promise.all(unknown.map((key) => store.get(key)))).join();
+    for (const name of names) if (isUnused(name) && !stored.includes(name)) await this.#cache.removeFile(name);
+  }
+
+  /** URIs are not stored: iOS moves an app's folders, and a blob URL ends with its page. */
+  async #findUris(/** @type {Outgoing} */ item) {
+    for (const { id } of item.uploads?.filter((it) => !it.uri) ?? []) {
+      const uri = await this.#store.uri(id);
+      item.uploads = item.uploads?.map((it) => (it.id === id ? { ...it, uri } : it));
+      this.#core.changed();
+    }
+  }
+}

@@ -1,0 +1,59 @@
+// The types of `tertulia-client/files`.
+
+/**
+ * @typedef {object} FileDetails
+ * @property {string} name
+ * @property {number} [width] in pixels
+ * @property {number} [height]
+ * @property {number} [duration_ms]
+ * @property {string} [placeholder] a ThumbHash in base64, of at most 64 characters
+ */
+
+/** A file to send. `source` is whatever the file store takes: a URI, a path, a `Blob` or bytes.
+ * @typedef {FileDetails & { source: unknown, content_type?: string }} NewFile
+ */
+
+/**
+ * @typedef {object} UploadState
+ * @property {string} id the name of its copy in the file store
+ * @property {string} content_type
+ * @property {number} size_bytes
+ * @property {string | null} uri of the copy
+ * @property {number} progress from 0 to 1
+ * @property {{ attachment_id: string, ticket: string }} [announced]
+ * @property {import("../protocol.js").Attachment} [attachment] once it is uploaded
+ */
+
+/** A file of a message in the outbox. It is replaced when it changes.
+ * @typedef {FileDetails & UploadState} Upload
+ */
+
+/**
+ * @typedef {object} Transfer
+ * @property {string} url
+ * @property {import("../client/rest.js").Cancellation} signal
+ * @property {(bytes: number) => void} progress takes the bytes so far. A transfer without progress is aborted
+ */
+
+/**
+ * Keeps files on the device and transfers them. Names have lower-case letters, digits, `_`, `-` and `.`. Writes need not
+ * be atomic.
+ * @typedef {object} FileStore
+ * @property {(name: string, source: any, contentType: string) => Promise<number>} keep copies it, and returns its size
+ * @property {() => Promise<string[]>} list
+ * @property {(name: string) => Promise<string | null>} uri `null` if the file is missing
+ * @property {(name: string) => Promise<void>} remove a missing file is no error
+ * @property {(name: string, transfer: Transfer & { headers: Record<string, string> }) => Promise<number>} upload
+ *   sends it by `PUT`, and returns the HTTP status
+ * @property {(name: string, transfer: Transfer & { contentType: string }) => Promise<number>} download
+ *   writes the body of a `GET`, and returns the HTTP status
+ */
+
+/**
+ * @typedef {object} FilesOptions
+ * @property {FileStore} store
+ * @property {number} [maxBytes] of the cache; 200 MB if left out. Unsent files do not count
+ * @property {number} [stallMs] a transfer is aborted after this long without progress; 30 s if left out
+ */
+
+export {};

@@ -1,0 +1,186 @@
+// Uploads the files of an outbox item: announce, PUT, complete. The result of each step is stored before the next, so
+// a restart repeats one step at most, and a message that is sent again names the same files.
+
+import { fullJitterMs } from "../client/patience.js";
+import { CommandError, asError, lost } from "../errors.js";
+import { Semaphore, failure, newController, pause, watched } from "./transfer.js";
+
+/** @typedef {import("../client/core.js").Core} Core */
+/** @typedef {import("../client/outbox.js").Outgoing} Outgoing */
+/** @typedef {import("../protocol.js").Event} Event */
+/** @typedef {import("./types.js").Upload} Upload */
+/**
+ * @typedef {object} Job one file on its way
+ * @property {Outgoing} item
+ * @property {Upload} upload
+ * @property {import("./transfer.js").Cancellation} signal
+ * @property {number} failures
+ * @property {{ url: string, headers: Record<string, string> }} [target] reused, as announcements have a daily limit
+ */
+
+const UPLOADS_AT_ONCE = 3;
+/** For one file, while the router answers. Then its message fails, and those behind it go on. */
+const FAILURES_MAX = 8;
+const RATE_LIMIT_WAIT_MAX_MS = 60_000;
+const PROGRESS_STEPS = 50;
+
+export const encrypted = () =>
+  failure("encrypted", "the conversation is encrypted: use the encryption's calls for its files");
+
+function endsEncrypted(/** @type {Event[]} */ events) {
+  return events.findLast((it) => it.kind === "message" && !it.deleted_at_ms)?.ciphertext !== undefined;
+}
+
+/** The encryption decides. Without one, the newest message does. */
+export function isEncrypted(/** @type {Core} */ { conversations, encryption }, /** @type {string} */ id) {
+  const conversation = conversations.get(id);
+  if (!conversation) return false;
+  if (encryption) return !encryption.mayStream?.(conversation);
+  const { log, summary } = conversation;
+  return endsEncrypted(summary?.message ? [summary.message] : log.events);
+}
+
+export class Uploader {
+  #core;
+  #options;
+  #slots = new Semaphore(UPLOADS_AT_ONCE);
+  /** @type {Map<Outgoing, import("./transfer.js").Controller>} */
+  #running = new Map();
+
+  /**
+   * @param {Core} core
+   * @param {Required<import("./types.js").FilesOptions>} options
+   */
+  constructor(core, options) {
+    this.#core = core;
+    this.#options = options;
+  }
+
+  /** Aborts the uploads that must not go on. */
+  review() {
+    const { connection, outbox } = this.#core;
+    for (const [item, controller] of this.#running) {
+      const isWanted = !connection.isStopped && outbox.items.includes(item);
+      if (!isWanted || isEncrypted(this.#core, item.conversationId)) controller.abort();
+    }
+  }
+
+  /** Resolves with the command's data. Rejects with `lost` if the next connection should go on with it. */
+  async upload(/** @type {Outgoing} */ item) {
+    const controller = newController();
+    const { signal } = controller;
+    const attachments = [...(item.data.attachments ?? [])];
+    this.#running.set(item, controller);
+    this.review();
+    try {
+      await this.#checkMissedMessages(item);
+      for (const upload of item.uploads ?? []) {
+        const { width, height, duration_ms, placeholder } = upload;
+        const attachment = upload.attachment ?? (await this.#persist({ item, upload, signal, failures: 0 }));
+        attachments.push({ ...attachment, width, height, duration_ms, placeholder });
+      }
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    } finally {
+      this.#running.delete(item);
+    }
+    if (isEncrypted(this.#core, item.conversationId)) throw encrypted();
+    if (signal.aborted && this.#core.outbox.items.includes(item)) throw lost();
+    return { ...item.data, attachments };
+  }
+
+  /** Encryption may have begun while the device was offline. */
+  async #checkMissedMessages(/** @type {Outgoing} */ { conversationId: id, afterSeq = 0 }) {
+    const { connection, conversations, inbox } = this.#core;
+    await inbox.caughtUp();
+    const log = conversations.get(id)?.log;
+    if (!log || log.knownSeq <= Math.max(log.lastSeq, afterSeq)) return;
+    /** @type {{ events: Event[] }} */
+    const { events } = await connection.request("history", { conversation_id: id, limit: 20 });
+    if (endsEncrypted(events.filter(({ seq }) => seq > afterSeq))) throw encrypted();
+  }
+
+  async #persist(/** @type {Job} */ job) {
+    for (;;) {
+      try {
+        return await this.#slots.run(job.signal, () => this.#attempt(job));
+      } catch (thrown) {
+        this.#change(job, { progress: 0 });
+        const { code, message, retryable, retryAfterMs = 0 } = asError(thrown);
+        if (job.signal.aborted || (retryable === false && code !== "signed_out")) throw thrown;
+        if (retryAfterMs > RATE_LIMIT_WAIT_MAX_MS) throw failure("rate_limited", message);
+        // Without a network this rejects, and the message waits instead of failing.
+        await this.#core.connection.request("ping");
+        if (!(code === "rate_limited" && retryAfterMs) && ++job.failures >= FAILURES_MAX) {
+          throw failure("upload_failed", `${job.upload.name} could not be uploaded: ${message}`);
+        }
+        await pause(retryAfterMs + fullJitterMs(job.failures), job.signal);
+      }
+    }
+  }
+
+  async #attempt(/** @type {Job} */ job) {
+    // The bytes may have arrived although their response did not.
+    let attachment = await this.#complete(job);
+    if (!attachment) {
+      await this.#put(job);
+      attachment = await this.#complete(job);
+      delete job.target;
+    }
+    if (!attachment) throw new Error("the server did not accept the uploaded file");
+    this.#change(job, { attachment, progress: 1 });
+    await this.#save(job);
+    return attachment;
+  }
+
+  /** @returns {Promise<import("../protocol.js").Attachment | null>} `null` if the bytes are missing or the ticket has expired */
+  async #complete(/** @type {Job} */ { upload: { announced, name }, signal }) {
+    if (!announced) return null;
+    const path = `/v1/attachments/${announced.attachment_id}/complete`;
+    try {
+      return await this.#core.rest.request("POST", path, { filename: name, ticket: announced.ticket }, signal);
+    } catch (error) {
+      if (error instanceof CommandError && ["not_found", "bad_request"].includes(error.code)) return null;
+      throw error;
+    }
+  }
+
+  async #put(/** @type {Job} */ job) {
+    const { store, stallMs } = this.#options;
+    const { id, name, size_bytes } = job.upload;
+    if (!(await store.uri(id))) throw failure("file_missing", `${name} is no longer on this device`);
+    const target = (job.target ??= await this.#announce(job));
+    const progress = (/** @type {number} */ bytes) => {
+      const share = Math.floor(Math.min(1, bytes / size_bytes) * PROGRESS_STEPS) / PROGRESS_STEPS;
+      if (share > job.upload.progress) this.#change(job, { progress: share });
+    };
+    // On a slow link, the system's buffers hide progress for a long time.
+    const limits = { stallMs: stallMs * 2 ** Math.min(job.failures, 2), signal: job.signal, progress };
+    const status = await watched(limits, (transfer) => store.upload(id, { ...target, ...transfer }));
+    if (status >= 200 && status < 300) return;
+    if (status < 500) delete job.target;
+    throw new Error(`the bucket answered ${status}`);
+  }
+
+  async #announce(/** @type {Job} */ job) {
+    const { name: filename, content_type, size_bytes } = job.upload;
+    const file = { filename, content_type, size_bytes };
+    const offer = await this.#core.rest.request("POST", "/v1/attachments", file, job.signal);
+    this.#change(job, { announced: { attachment_id: offer.attachment_id, ticket: offer.ticket } });
+    await this.#save(job);
+    // Browsers and phones set it themselves.
+    delete offer.headers["content-length"];
+    return { url: offer.upload_url, headers: offer.headers };
+  }
+
+  async #save(/** @type {Job} */ { item }) {
+    await this.#core.outbox.update(item);
+    this.review();
+  }
+
+  #change(/** @type {Job} */ job, /** @type {Partial<Upload>} */ change) {
+    const { item, upload } = job;
+    item.uploads = item.uploads?.map((it) => (it.id === upload.id ? (job.upload = { ...it, ...change }) : it));
+    this.#core.changed();
+  }
+}

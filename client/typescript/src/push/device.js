@@ -1,0 +1,159 @@
+// Brings the server's record of this device in line with what the app wants. Both are stored, so that a registration or
+// a removal outlives a restart.
+
+import { fullJitterMs } from "../client/patience.js";
+import { Timers } from "../client/timers.js";
+import { CommandError, asError } from "../errors.js";
+import { userKey } from "../model/ids.js";
+import { MOBILE_LEVEL } from "../model/placeholders.js";
+
+/**
+ * The fields of `POST /v1/devices/register`.
+ * @typedef {object} Registration
+ * @property {string} token
+ * @property {string} [platform] `ios`, `android` or `web`; the client's if left out
+ * @property {string} [app_version] the client's `version` if left out
+ * @property {"fcm" | "apns" | "expo" | "webhook" | "webpush"} [provider]
+ * @property {string} [app] the name of a set of credentials
+ * @property {boolean} [sandbox] for APNs
+ * @property {string} [language]
+ * @property {boolean} [events] notifications carry their message
+ * @property {boolean} [withdraw] the device gets withdrawals
+ * @property {boolean} [shared] other users are signed in on this device too
+ */
+
+export class Device {
+  #core;
+  #key;
+  /** @type {Registration | null} */
+  #wanted = null;
+  /** @type {{ registration: Registration, id?: string } | null} what the server may have */
+  #sent = null;
+  /** @type {{ registration: Registration | null, level: number } | null} the last that was accepted or refused */
+  #answered = null;
+  #timers = new Timers();
+  #failures = 0;
+  /** @type {Promise<void> | null} */
+  running = null;
+  /** @type {CommandError | null} */
+  error = null;
+
+  constructor(/** @type {import("../client/core.js").Core} */ core) {
+    this.#core = core;
+    this.#key = `tertulia.push1.${userKey(core.userId)}`;
+    core.emitter.on("connection", (state) => {
+      // The operator may have added the provider, or finished an upgrade.
+      if (state === "online" && (this.error || this.#answered?.level !== core.level)) this.#answered = null;
+      this.#flush();
+    });
+    // A sign-out removes the device.
+    core.emitter.on("stopped", () => (this.#answered = null));
+  }
+
+  async load() {
+    try {
+      const { wanted, sent } = JSON.parse((await this.#core.store.get(this.#key)) ?? "{}");
+      if (wanted?.token) this.#wanted = wanted;
+      if (sent?.registration.token) this.#sent = sent;
+    } catch {
+      // The app registers at every start.
+    }
+  }
+
+  get #isPending() {
+    return this.#wanted ? this.#answered?.registration !== this.#wanted : this.#sent !== null && !this.#answered;
+  }
+
+  get state() {
+    if (this.#isPending) return "pending";
+    if (this.error) return "refused";
+    return this.#wanted ? "registered" : "none";
+  }
+
+  get id() {
+    return this.#sent?.id ?? null;
+  }
+
+  async want(/** @type {Registration | null} */ registration) {
+    this.#wanted = registration;
+    this.#answered = this.error = null;
+    const saved = this.#save();
+    this.#flush();
+    // A sign-out has often ended the session already.
+    if (!registration && this.id) this.running ??= this.#run();
+    this.#core.changed();
+    await saved;
+  }
+
+  /** Forgets the device without telling the server. */
+  forget() {
+    this.#sent = null;
+    return this.want(null);
+  }
+
+  /** Needs a session: its welcome proves whose token it is, and gives the cluster's level. */
+  #flush() {
+    this.#timers.clearAll();
+    if (this.#core.connection.isOnline && this.#isPending) this.running ??= this.#run();
+  }
+
+  async #run() {
+    const { connection } = this.#core;
+    do {
+      const attempt = { registration: this.#wanted, level: this.#core.level };
+      const error = await this.#reconcile(attempt.registration).then(() => null, asError);
+      if (attempt.registration !== this.#wanted) continue;
+      this.error = /** @type {CommandError | null} */ (error);
+      if (error?.retryable) {
+        const waitMs = (error.retryAfterMs ?? 0) + fullJitterMs(this.#failures++);
+        if (connection.isOnline) this.#timers.set("retry", waitMs, () => this.#flush());
+        break;
+      }
+      this.#failures = 0;
+      this.#answered = attempt;
+    } while (connection.isOnline && this.#isPending);
+    this.running = null;
+    this.#core.changed();
+  }
+
+  async #reconcile(/** @type {Registration | null} */ wanted) {
+    const former = this.#sent;
+    if (former && former.registration.token !== wanted?.token) {
+      // If the response was lost, registering again is the only way to learn the id.
+      const id = former.id ?? (await this.#post({ ...former.registration, shared: true }).catch(nullIfRefused));
+      if (id) await this.#core.rest.request("DELETE", `/v1/devices/${id}`);
+      this.#sent = null;
+      await this.#save();
+    }
+    if (!wanted || wanted !== this.#wanted) return;
+    const sent = (this.#sent = { registration: wanted, id: this.#sent?.id });
+    await this.#save();
+    if (this.#sent !== sent) return;
+    sent.id = await this.#post(wanted);
+    await this.#save();
+  }
+
+  /** @returns {Promise<string>} */
+  async #post(/** @type {Registration} */ registration) {
+    const { token, platform, app_version, shared, provider = "fcm", app } = registration;
+    const isOld = this.#core.level < MOBILE_LEVEL;
+    // An older cluster would accept the token, and never notify it.
+    if (isOld && (app || !["fcm", "webpush"].includes(provider))) {
+      const message = `${app ? "`app`" : `the provider ${provider}`} needs a cluster at level ${MOBILE_LEVEL}`;
+      throw new CommandError({ code: "unknown_type", message, retryable: false });
+    }
+    const body = isOld ? { token, platform, app_version, shared } : registration;
+    return (await this.#core.rest.request("POST", "/v1/devices/register", body)).device_id;
+  }
+
+  #save() {
+    const { store } = this.#core;
+    const [wanted, sent] = [this.#wanted, this.#sent];
+    return wanted || sent ? store.set(this.#key, JSON.stringify({ wanted, sent })) : store.remove(this.#key);
+  }
+}
+
+function nullIfRefused(/** @type {CommandError} */ error) {
+  if (error.code !== "bad_request" && error.code !== "unknown_type") throw error;
+  return null;
+}

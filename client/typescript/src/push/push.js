@@ -1,0 +1,118 @@
+// What an app asks of `client.push`.
+
+import { asError } from "../errors.js";
+import { MOBILE_LEVEL } from "../model/placeholders.js";
+import { Carried } from "./carried.js";
+import { Device } from "./device.js";
+import { parseNotification } from "./payload.js";
+
+/** @typedef {import("../client/core.js").Core} Core */
+/** @typedef {{ platform: string, version: string }} App */
+/** Minutes since midnight. `time_zone` is a name such as `Europe/Madrid`; `utc_offset` is in minutes.
+ * @typedef {{ from_minute: number, to_minute: number, time_zone?: string, utc_offset?: number }} QuietHours
+ */
+
+export class Push {
+  #core;
+  #app;
+  #device;
+  #carried;
+  #isWiped = false;
+
+  static async open(/** @type {Core} */ core, /** @type {App} */ app) {
+    const push = new Push(core, app);
+    await Promise.all([push.#device.load(), push.#carried.load()]);
+    return push;
+  }
+
+  constructor(/** @type {Core} */ core, /** @type {App} */ app) {
+    this.#core = core;
+    this.#app = app;
+    this.#device = new Device(core);
+    this.#carried = new Carried(core);
+  }
+
+  /** `pending` while a registration or a removal has not reached the server. */
+  get state() {
+    return this.#device.state;
+  }
+
+  /** Why the last attempt failed. */
+  get error() {
+    return this.#device.error;
+  }
+
+  get deviceId() {
+    return this.#device.id;
+  }
+
+  /** Resolves once it is stored. It is sent when the client is online, and replaces the device of an earlier token. */
+  async register(/** @type {import("./device.js").Registration} */ registration) {
+    const { token, platform = this.#app.platform, app_version = this.#app.version } = registration;
+    if (typeof token !== "string" || !token) throw new TypeError("`token` must be the device's push token, as text");
+    if (!this.#isWiped) await this.#device.want({ ...registration, platform, app_version });
+  }
+
+  /** Ends notifications on this device. Resolves once that is stored. */
+  unregister() {
+    return this.#device.want(null);
+  }
+
+  /** Resolves when the attempt that is under way has ended. */
+  async settled() {
+    await this.#device.running;
+  }
+
+  /** @returns {Promise<{ previews: boolean, quiet_hours: QuietHours | null }>} */
+  async preferences() {
+    const { previews = true, quiet_hours = null } = await this.#core.rest.request("GET", "/v1/notifications");
+    return { previews, quiet_hours };
+  }
+
+  /** Whether notifications show the message, on all of the user's devices. */
+  async setPreviews(/** @type {boolean} */ enabled) {
+    await this.#core.rest.request("PUT", "/v1/notifications/previews", { enabled });
+  }
+
+  /** `null` turns them off. Without a zone or an offset, the device's zone applies. */
+  async setQuietHours(/** @type {QuietHours | null} */ hours) {
+    const put = (/** @type {QuietHours} */ body) =>
+      this.#core.rest.request("PUT", "/v1/notifications/quiet-hours", body);
+    const device = {
+      time_zone: globalThis.Intl?.DateTimeFormat().resolvedOptions().timeZone,
+      utc_offset: -new Date().getTimezoneOffset(),
+    };
+    const given = hours ?? { from_minute: 0, to_minute: 0, utc_offset: 0 };
+    const isLocal = given.time_zone ? given.time_zone === device.time_zone : given.utc_offset === undefined;
+    const body = isLocal ? { ...given, ...device } : given;
+    try {
+      await put(body);
+    } catch (error) {
+      // Older clusters know only offsets, and Android can report a zone such as "GMT+02:00".
+      const { code } = asError(error);
+      const mayBeZone = this.#core.level < MOBILE_LEVEL ? code !== "lost" : isLocal && code === "bad_request";
+      if (!mayBeZone || !body.time_zone || body.utc_offset === undefined) throw error;
+      await put({ ...body, time_zone: undefined });
+    }
+  }
+
+  /**
+   * Takes in a notification, so that its conversation opens with its message, even offline. Returns `null` if the
+   * notification is not Tertulia's, or is another user's.
+   * @param {unknown} payload as for `parseNotification`
+   */
+  take(payload) {
+    const data = parseNotification(payload);
+    const { userId } = this.#core;
+    if (!data || this.#isWiped || (data.userId ?? userId) !== userId) return null;
+    this.#carried.take(data);
+    return data;
+  }
+
+  /** Called by `client.wipe`. */
+  async wipe() {
+    this.#isWiped = true;
+    this.#carried.clear();
+    await this.#device.forget();
+  }
+}

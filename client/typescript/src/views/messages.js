@@ -1,0 +1,95 @@
+// The messages of one conversation.
+
+import { IDLE_EVENTS_MAX } from "../client/client.js";
+import { CommandError } from "../errors.js";
+import { foldThreads, localDayOf, rowsOf } from "./rows.js";
+import { select } from "./view.js";
+
+/** @typedef {import("../model/conversation.js").Conversation} Conversation */
+
+/**
+ * @typedef {object} Messages
+ * @property {import("./rows.js").Row[]} items the oldest first
+ * @property {boolean} isLoading the first page is on its way
+ * @property {boolean} hasOlder
+ * @property {boolean} isLoadingOlder
+ * @property {Error | null} error why a page is missing. The view tries again on the next connection
+ */
+
+/** @type {Messages} */
+export const NO_MESSAGES = { items: [], isLoading: false, hasOlder: false, isLoadingOlder: false, error: null };
+
+/** A page may hold only reactions or folded replies. `loadOlder` reads up to this many for a new row. */
+const PAGES_MAX = 10;
+
+/**
+ * The client fetches the messages while the conversation is shown: see `showing`.
+ * @param {import("../client/client.js").Client} client
+ * @param {string} id
+ * @param {{ threads?: "folded" | "inline", dayOf?: (ms: number) => number }} [options]
+ */
+export function messagesView(client, id, { threads = "folded", dayOf = localDayOf } = {}) {
+  const unreachable = new CommandError({ code: "lost", message: "the messages could not be fetched", retryable: true });
+  /** @type {number | null} */
+  let unreadFromNo = null;
+  /** The line goes above what came while the user was away, and then stays. */
+  let isLineFixed = false;
+  /** @type {number | null} the start of the window when the page before it failed */
+  let failedAtSeq = null;
+  /** @type {Conversation | null} */
+  let held = null;
+  let wasOnline = false;
+
+  /** @returns {Messages} */
+  function compute() {
+    const conversation = client.conversation(id);
+    if (!conversation) return { ...NO_MESSAGES, isLoading: !client.isSynced && !client.stoppedBy };
+    const { unread, isMember, log, loadingOlder } = conversation;
+    if (!isLineFixed && unread > 0) unreadFromNo = conversation.readNo;
+    isLineFixed = !client.isInBackground && (isLineFixed || unread > 0 || client.isCaughtUp);
+    const items = [...client.timeline(conversation, dayOf, unreadFromNo), ...client.streams.in(conversation)];
+    const rows = rowsOf(items, conversation, client.userId);
+    const isMissing = isMember && !log.last && log.knownSeq > conversation.goneSeq;
+    const isLoading = isMissing && (loadingOlder || client.state !== "offline");
+    const hasFailed = failedAtSeq === log.firstSeq && conversation.hasOlder && !loadingOlder;
+    return {
+      items: threads === "folded" ? foldThreads(rows) : rows,
+      isLoading,
+      // A former member has only what is on the device.
+      hasOlder: conversation.hasOlder && (isMember || !hasFailed),
+      isLoadingOlder: loadingOlder,
+      error: (hasFailed && isMember) || (isMissing && !isLoading) ? unreachable : null,
+    };
+  }
+
+  const view = select(client, compute, (isWatched) => {
+    const conversation = isWatched ? client.conversation(id) : null;
+    if (conversation) conversation.viewers++;
+    if (held && --held.viewers === 0 && held !== client.shown) held.log.trim(IDLE_EVENTS_MAX);
+    held = conversation;
+    const isBack = !wasOnline && client.state === "online";
+    wasOnline = client.state === "online";
+    if (isBack && failedAtSeq === conversation?.log.firstSeq) void loadOlder();
+  });
+
+  async function loadOlder() {
+    const conversation = client.conversation(id);
+    const count = view.getSnapshot().items.length;
+    for (let pages = 0; pages < PAGES_MAX && conversation?.hasOlder; pages++) {
+      const { firstSeq } = conversation.log;
+      await client.loadOlder(conversation);
+      failedAtSeq = conversation.log.firstSeq === firstSeq ? firstSeq : null;
+      view.refresh();
+      if (failedAtSeq !== null || view.getSnapshot().items.length > count) return;
+    }
+  }
+
+  /** Loads back to a message. Resolves with the key of its row, or `null` if it is too far back or has no row. */
+  async function reach(/** @type {string} */ messageId) {
+    const conversation = client.conversation(id);
+    if (conversation) await client.loadUntil(conversation, { id: messageId });
+    return view.getSnapshot().items.find((row) => row.type === "message" && row.event?.id === messageId)?.key ?? null;
+  }
+
+  return { ...view, loadOlder, reach };
+}

@@ -1,0 +1,30 @@
+// The client shows one conversation, and an app may have a stack of screens. The one that asked last wins.
+
+/** @typedef {import("../client/client.js").Client} Client */
+
+/** @type {WeakMap<Client, Set<{ id: string }>>} */
+const stacks = new WeakMap();
+
+/**
+ * Shows a conversation, as soon as it is known, until the returned function is called. Then the one below is shown again.
+ * @param {Client} client
+ * @param {string} id
+ * @returns {() => void}
+ */
+export function showing(client, id) {
+  const stack = stacks.get(client) ?? new Set();
+  const screen = { id };
+  stacks.set(client, stack.add(screen));
+  const showTop = () => {
+    const top = [...stack].at(-1);
+    const conversation = top ? client.conversation(top.id) : null;
+    if (conversation !== client.shown) client.show(conversation);
+  };
+  const unsubscribe = client.on("change", showTop);
+  showTop();
+  return () => {
+    unsubscribe();
+    // Later, because the next screen is often of the same conversation.
+    if (stack.delete(screen)) queueMicrotask(showTop);
+  };
+}

@@ -1,0 +1,100 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { DIRECT, ok, stage } from "./support/app.mjs";
+import { ANA, ME } from "./support/events.mjs";
+import { isOnline, until } from "./support/server.mjs";
+
+/** A call that waits for this deadline never ends. */
+const PATIENT = { timeoutMs: Infinity };
+const committed = (server) => server.conversations.get(DIRECT)?.events.map((event) => event.content) ?? [];
+
+for (const count of [1, 3, 5]) {
+  test(`send ${count}, then lock the phone: the server has them all`, async (t) => {
+    const { server, open, connect } = await stage(t);
+    const client = await connect(await open());
+    const texts = Array.from({ length: count }, (_, n) => `text ${n}`);
+    for (const text of texts) client.send(client.direct(ANA), text);
+    assert.deepEqual(await client.background(count > 1 ? PATIENT : undefined), []);
+    assert.deepEqual(committed(server), texts);
+    assert.equal(client.state, "offline");
+  });
+}
+
+test("network hints do not end the background", async (t) => {
+  const { server, open, connect } = await stage(t);
+  const client = await connect(await open());
+  await client.background();
+  client.network(false);
+  client.network(true);
+  assert.deepEqual([client.state, client.isInBackground], ["offline", true]);
+  client.foreground();
+  await isOnline(client);
+  await client.background();
+  client.online();
+  assert.deepEqual([client.state, server.handshakes.length], ["offline", 2]);
+});
+
+test("at the deadline it reports what is unsent, and a later call connects for that", async (t) => {
+  const { server, open, connect, answers, stored } = await stage(t);
+  const client = await connect(await open());
+  answers["dm:send"] = () => null;
+  const item = await client.send(client.direct(ANA), "stuck");
+  await until("it is under way", () => server.heardOf("dm:send").length === 1);
+  assert.deepEqual(await client.background({ timeoutMs: 1 }), [item]);
+  assert.equal(client.state, "offline");
+  assert.match(stored(), /stuck/);
+  delete answers["dm:send"];
+  assert.deepEqual(await client.background(PATIENT), []);
+  assert.deepEqual([committed(server), client.state], [["stuck"], "offline"]);
+});
+
+test("read marks and drafts go out, and no delivery is confirmed that would cancel a notification", async (t) => {
+  const { server, showing, answers } = await stage(t);
+  const { client, conversation } = await showing("seen");
+  answers["conversation:keep"] = ({ change }) => ok({ kept: { version: 1, ...change } });
+  client.markRead();
+  server.write(ANA, ME, "unseen");
+  await new Promise((resolve) =>
+    client.on("message", () => {
+      client.keep(conversation, { draft: "half" });
+      resolve(client.background(PATIENT));
+    }),
+  );
+  const seqs = (type) => server.heardOf(type).map(({ data }) => data.seq);
+  assert.equal(seqs("dm:read").at(-1), 1);
+  assert.equal(conversation.keptByServer.draft, "half");
+  assert.ok(!seqs("dm:delivered").includes(2));
+  client.foreground();
+  await until("the delivery is confirmed", () => seqs("dm:delivered").includes(2));
+});
+
+test("coming back while it sends keeps the connection, and a stopped client stays stopped", async (t) => {
+  const { server, open, connect, answers } = await stage(t);
+  const client = await connect(await open());
+  answers["dm:send"] = () => null;
+  await client.send(client.direct(ANA), "slow");
+  const first = client.background(PATIENT);
+  client.foreground();
+  assert.equal((await first).length, 1);
+  assert.deepEqual([client.state, server.handshakes.length], ["online", 1]);
+
+  const second = client.background(PATIENT);
+  server.close(ME, 4426);
+  await second;
+  await client.background(PATIENT);
+  client.foreground();
+  assert.deepEqual([client.state, client.stoppedBy], ["offline", "client_outdated"]);
+});
+
+test("a message that slow mode holds beyond the deadline is not waited for", { timeout: 60_000 }, async (t) => {
+  const { server, open, connect, answers } = await stage(t);
+  const group = server.conversation("01DX5ZZKBKACTAV9WEVGEMMVRZ", [ME, ANA, "carla"]);
+  server.commit(group, ANA, { content: "slowly" });
+  const client = await connect(await open());
+  const conversation = client.conversation(group.id);
+  conversation.applySettings({ seq: 1, slow_mode_s: 3600 });
+  answers["dm:send"] = () => ({ error: { code: "rate_limited", retry_after_ms: 3_600_000 } });
+  const item = await client.send(conversation, "early");
+  assert.deepEqual(await client.background({ timeoutMs: 600_000 }), [item]);
+});

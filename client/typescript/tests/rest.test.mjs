@@ -1,0 +1,39 @@
+// `client.rest`.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+
+import { ME } from "./support/events.mjs";
+import { never, problem, restStage } from "./support/rest.mjs";
+
+test("calls use the session's token, and share one renewal", async (t) => {
+  const { online, faults } = await restStage(t);
+  const asked = [];
+  const client = await online({ token: (refused) => (asked.push(refused), refused ? "new" : ME) });
+  faults.other = (_, { headers, body }) =>
+    headers.authorization === "Bearer new" ? [200, body] : problem(401, "token_expired");
+  const bodies = [{ n: 1 }, { n: 2 }, { n: 3 }];
+  assert.deepEqual(await Promise.all(bodies.map((body) => client.rest("PUT", "/v1/a", body))), bodies);
+  assert.equal(await client.rest("GET", "/v1/a"), null);
+  assert.deepEqual(asked, [null, "token_expired"]);
+});
+
+test("each failure has its code, and none outlasts its call", async (t) => {
+  const { open, faults } = await restStage(t);
+  const tokens = [() => Promise.reject(new Error("offline")), () => null];
+  const client = await open({ token: () => (tokens.length > 0 ? tokens.shift()() : ME) });
+  const controller = new AbortController();
+  for (const [fault, expected] of [
+    [null, { code: "lost" }],
+    [null, { code: "signed_out" }],
+    [() => problem(401, "unauthorized"), { code: "unauthorized", message: "refused as unauthorized" }],
+    [() => problem(429, "rate_limited", { retry_after_ms: 7 }), { retryable: true, retryAfterMs: 7 }],
+    [() => [502, "<html>"], { code: "unavailable", retryable: true }],
+    [() => [200, "<html>a captive portal"], { code: "lost" }],
+    [() => (controller.abort(), never()), { code: "lost" }],
+  ]) {
+    faults.other = fault;
+    await assert.rejects(client.rest("GET", "/v1/a", undefined, controller), expected);
+  }
+  await assert.rejects(client.rest("GET", "/devices"), TypeError);
+});

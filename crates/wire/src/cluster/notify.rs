@@ -1,0 +1,132 @@
+//! Calls for a notification's texts and badge, for withdrawals and tests, and about past attempts. Since level 9.
+
+use serde::{Deserialize, Serialize};
+use tertulia_shard_map::{ConversationId, DeviceId, Seq, UserId};
+
+use super::{Call, DeviceRecord, NotificationDevice, UnreadSpan};
+
+/// How many attempts are kept for a user. A test of all devices fits.
+pub const PUSH_ATTEMPTS_KEPT: usize = 30;
+const _: () = assert!(crate::limits::DEVICES_MAX <= PUSH_ATTEMPTS_KEPT);
+
+/// From workers to the owner of the user's slot, unless it says otherwise.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum NotifyCall {
+    /// To the owner of the conversation's slot.
+    Heading { user: UserId, conversation: ConversationId },
+    /// As the `ListCall` of this name, and answered like it.
+    Unread { user: UserId },
+    /// As the `ListCall` of this name, and answered like it.
+    Counts { user: UserId, spans: Vec<UnreadSpan> },
+    /// The devices for a withdrawal or a test.
+    Targets { user: UserId },
+    /// Answered before it is committed, and dropped under load.
+    Record { user: UserId, attempts: Vec<PushAttempt> },
+    /// From routers, for an export.
+    Attempts { user: UserId },
+    /// From the operator.
+    Explain { user: UserId },
+}
+
+impl From<NotifyCall> for Call {
+    fn from(call: NotifyCall) -> Self {
+        Self::Notify(Box::new(call))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub enum NotifyAnswer {
+    Heading(ConversationHeading),
+    /// `connected` are those among them whose sign-in has a session.
+    Targets {
+        devices: Vec<NotificationDevice>,
+        connected: Vec<DeviceId>,
+    },
+    Recorded,
+    /// The newest first.
+    Attempts(Vec<PushAttempt>),
+    Explained(PushExplanation),
+}
+
+/// What templates know of a conversation.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ConversationHeading {
+    /// `None` for a direct conversation.
+    pub group: Option<String>,
+    pub r#type: String,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PushExplanation {
+    pub devices: Vec<DeviceRecord>,
+    pub recorded: Vec<PushAttempt>,
+    /// Recent messages that no worker has reported on, each with the reason that follows from the present state.
+    pub inferred: Vec<PushAttempt>,
+}
+
+/// What became of one push. It has no content and no token.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PushAttempt {
+    pub at_ms: i64,
+    pub subject: PushSubject,
+    /// `None` if it ended before a device was chosen.
+    pub device: Option<DeviceId>,
+    /// `docs/build/notifications.md` lists them.
+    pub outcome: String,
+    /// The error, if there was one.
+    pub detail: Option<String>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum PushSubject {
+    Message(ConversationId, Seq),
+    Withdrawal(ConversationId, Seq),
+    /// By the time at which the operator asked for it.
+    Test(i64),
+}
+
+impl PushSubject {
+    pub const fn kind(self) -> &'static str {
+        match self {
+            Self::Message(..) => "message",
+            Self::Withdrawal(..) => "withdrawal",
+            Self::Test(_) => "test",
+        }
+    }
+
+    pub const fn position(self) -> Option<(ConversationId, Seq)> {
+        match self {
+            Self::Message(conversation, seq) | Self::Withdrawal(conversation, seq) => Some((conversation, seq)),
+            Self::Test(_) => None,
+        }
+    }
+}
+
+impl PushAttempt {
+    const TEXT_CHARS_MAX: usize = 200;
+
+    /// With texts that are short, and safe to print on a terminal.
+    #[must_use]
+    pub fn bounded(self) -> Self {
+        let cut = |text: String| -> String {
+            text.chars().take(Self::TEXT_CHARS_MAX).map(|it| if it.is_control() { ' ' } else { it }).collect()
+        };
+        Self { outcome: cut(self.outcome), detail: self.detail.map(cut), ..self }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Open;
+
+    #[test]
+    fn an_attempt_is_bounded_and_keeps_its_stored_bytes() {
+        let attempt =
+            PushAttempt { at_ms: 1, subject: PushSubject::Test(2), device: None, outcome: "sent".into(), detail: None };
+        let stored = b"\x01\x85\xa5at_ms\x01\xa7subject\x81\xa4Test\x02\xa6device\xc0\xa7outcome\xa4sent\xa6detail\xc0";
+        assert_eq!(Open::new(Some(attempt.clone())).bytes(), Some(&stored[..]));
+        let long = PushAttempt { detail: Some("\x1bé".repeat(500)), ..attempt };
+        assert_eq!(long.bounded().detail, Some(" é".repeat(100)));
+    }
+}

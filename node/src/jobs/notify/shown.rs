@@ -1,0 +1,94 @@
+//! Tracks the notifications that devices show, and decides when to withdraw them. Pure.
+//!
+//! Only notifications to devices that asked for withdrawals are here. For anybody else, a read or a deletion is one
+//! failed look-up. Withdrawals are best effort, as silent pushes are: at a bound, they are dropped.
+
+use std::collections::{HashMap, VecDeque};
+
+use tertulia_shard_map::{ConversationId, EventId, Generations, Seq, Slot, UserId};
+use tertulia_wire::WithdrawalJob;
+
+use super::pending::{Fact, Item};
+
+/// Reads within this time make one withdrawal, and a notification that is on its way gets there first.
+const WAIT_MS: i64 = 2_000;
+
+/// A user's conversation, and the deleted message unless it was read.
+type Cause = (UserId, ConversationId, Option<EventId>);
+
+/// The messages after `after` up to `newest` may be on a screen.
+#[derive(Clone, Copy)]
+struct Span {
+    after: Seq,
+    newest: Seq,
+}
+
+pub struct ShownNotifications {
+    spans: Generations<(Slot, UserId, ConversationId), Span>,
+    waiting: HashMap<Cause, Seq>,
+    order: VecDeque<(i64, Cause)>,
+    waiting_max: usize,
+}
+
+impl ShownNotifications {
+    pub fn new(items_max: usize) -> Self {
+        let spans = Generations::new(items_max.div_ceil(2));
+        Self { spans, waiting: HashMap::new(), order: VecDeque::new(), waiting_max: items_max }
+    }
+
+    /// The messages after `after` up to the item's were sent to a device.
+    pub fn add(&mut self, item: Item, after: Seq) {
+        let key = (item.slot, item.user, item.conversation);
+        match self.spans.get_mut(&key) {
+            Some(span) => *span = Span { after: span.after.min(after), newest: span.newest.max(item.seq) },
+            None => self.spans.insert(key, Span { after, newest: item.seq }),
+        }
+    }
+
+    pub fn close(&mut self, slot: Slot) {
+        self.spans.retain(|(of, ..), _| *of != slot);
+    }
+
+    pub fn fact(&mut self, fact: Fact, now_ms: i64) {
+        let (Item { slot, user, conversation, seq }, deleted) = match fact {
+            Fact::Read(item) => (item, None),
+            Fact::Deleted { item, event } => (item, Some(event)),
+            Fact::Message { .. } | Fact::Seen(_) => return,
+        };
+        let key = (slot, user, conversation);
+        let Some(span) = self.spans.get_mut(&key).filter(|span| seq > span.after) else { return };
+        match deleted {
+            Some(_) if seq > span.newest => return,
+            Some(_) if seq > span.after.next() => {}
+            _ => span.after = seq,
+        }
+        if span.after >= span.newest {
+            self.spans.remove(&key);
+        }
+        self.withdraw(WithdrawalJob { user, conversation, seq, deleted }, now_ms);
+    }
+
+    /// Makes the job due after a short wait.
+    pub fn withdraw(&mut self, job: WithdrawalJob, now_ms: i64) {
+        let cause = (job.user, job.conversation, job.deleted);
+        if let Some(seq) = self.waiting.get_mut(&cause) {
+            *seq = job.seq.max(*seq);
+        } else if self.order.len() < self.waiting_max {
+            self.waiting.insert(cause, job.seq);
+            self.order.push_back((now_ms + WAIT_MS, cause));
+        }
+    }
+
+    /// Takes what is to be offered now, at most `limit`.
+    pub fn due(&mut self, now_ms: i64, limit: usize) -> Vec<WithdrawalJob> {
+        let count = self.order.iter().take(limit).take_while(|(at_ms, _)| *at_ms <= now_ms).count();
+        let job = |(_, cause): (i64, Cause)| {
+            let (user, conversation, deleted) = cause;
+            Some(WithdrawalJob { user, conversation, seq: self.waiting.remove(&cause)?, deleted })
+        };
+        self.order.drain(..count).filter_map(job).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,54 @@
+use super::*;
+
+fn item(seq: u64) -> Item {
+    let (user, conversation) = (UserId::from_u128(1), ConversationId::from_u128(2));
+    Item { slot: Slot::new(3), user, conversation, seq: Seq::new(seq) }
+}
+
+fn read(seq: u64) -> Fact {
+    Fact::Read(item(seq))
+}
+
+fn deleted(seq: u64) -> Fact {
+    Fact::Deleted { item: item(seq), event: EventId::from_u128(seq.into()) }
+}
+
+fn showing(first: u64, last: u64) -> ShownNotifications {
+    let mut shown = ShownNotifications::new(4);
+    shown.add(item(last), Seq::new(first - 1));
+    shown
+}
+
+fn withdrawn(shown: &mut ShownNotifications, facts: &[Fact]) -> Vec<u64> {
+    facts.iter().for_each(|fact| shown.fact(*fact, 0));
+    assert!(shown.due(WAIT_MS - 1, 10).is_empty());
+    shown.due(WAIT_MS, 10).iter().map(|job| job.seq.get()).collect()
+}
+
+#[test]
+fn what_is_not_shown_or_only_acknowledged_is_not_withdrawn() {
+    assert!(withdrawn(&mut ShownNotifications::new(4), &[read(5), deleted(6)]).is_empty());
+    let mut shown = showing(5, 7);
+    assert!(withdrawn(&mut shown, &[read(4), deleted(4), deleted(8), Fact::Seen(item(7))]).is_empty());
+    shown.close(item(1).slot);
+    assert!(withdrawn(&mut shown, &[read(7)]).is_empty());
+}
+
+#[test]
+fn reads_in_a_row_make_one_withdrawal_and_none_follows_the_last() {
+    let mut shown = showing(5, 7);
+    assert_eq!(withdrawn(&mut shown, &[read(5), read(6)]), [6]);
+    assert_eq!(withdrawn(&mut shown, &[deleted(6), read(9)]), [9]);
+    assert!(withdrawn(&mut shown, &[read(10)]).is_empty());
+}
+
+#[test]
+fn a_deletion_leaves_the_other_messages_to_a_read() {
+    assert_eq!(withdrawn(&mut showing(5, 7), &[deleted(7), read(8)]), [7, 8]);
+    assert_eq!(withdrawn(&mut showing(5, 5), &[deleted(5), read(6)]), [5]);
+}
+
+#[test]
+fn withdrawals_above_the_bound_are_dropped() {
+    assert_eq!(withdrawn(&mut showing(1, 9), &[2, 3, 4, 5, 6, 7].map(deleted)), [2, 3, 4, 5]);
+}

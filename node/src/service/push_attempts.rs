@@ -1,0 +1,166 @@
+//! Handles [`NotifyCall`]s, and explains why a user got no notification.
+//!
+//! Most messages never become a job, because a session acknowledges them or the user has no device. Recording those
+//! would cost a write per message, so their reasons are inferred when somebody asks (ADR 49).
+
+use std::{sync::Arc, time::Duration};
+
+use futures_util::future::join_all;
+use tertulia_runtime::rpc::Responder;
+use tertulia_shard_map::{ConversationId, Slot, UserId};
+use tertulia_wire::{
+    Trace,
+    cluster::{
+        Answer, Call, ConversationHeading, ConversationRead, ConversationView, GroupSize, InboxRead, InboxRow,
+        ListCall, NotifyAnswer, NotifyCall, PUSH_ATTEMPTS_KEPT, PushAttempt, PushExplanation, PushSubject, Reader,
+        Refusal,
+    },
+};
+use tokio::time::timeout;
+
+use super::{NodeService, Shared, mailboxes::inbox, notifications::record};
+use crate::{
+    cluster::slots::Serving,
+    jobs::notify::{Item, Wish},
+    store::{StoredAttempts, StoredDevice, entry::mentions},
+};
+
+/// An explanation looks at so many of the newest conversations, and at so many events of each.
+const CONVERSATIONS: u32 = 10;
+const EVENTS: u32 = 5;
+/// For the mailboxes, and for the owner of a conversation.
+const PATIENCE: Duration = Duration::from_secs(2);
+
+/// A call about one user, on the slot that it was routed to.
+struct About {
+    shared: Arc<Shared>,
+    slot: Slot,
+    serving: Serving,
+    user: UserId,
+}
+
+impl NodeService {
+    pub(super) fn notify_call(&self, trace: Option<Trace>, call: NotifyCall, reply: Responder) {
+        let list = |call| Call::List(Box::new(call));
+        let (user, place) = match call {
+            NotifyCall::Unread { user } => return self.list_call(trace, list(ListCall::Unread { user }), reply),
+            NotifyCall::Counts { user, spans } => {
+                return self.list_call(trace, list(ListCall::Counts { user, spans }), reply);
+            }
+            NotifyCall::Heading { user, conversation } => {
+                (user, self.slot(|map| map.slot_of_conversation(conversation)))
+            }
+            NotifyCall::Targets { user }
+            | NotifyCall::Record { user, .. }
+            | NotifyCall::Attempts { user }
+            | NotifyCall::Explain { user } => (user, self.slot(|map| map.slot_of_user(user))),
+        };
+        match place {
+            Ok((slot, serving)) => self.read(serving, trace, reply, |shared| async move {
+                let about = About { shared, slot, serving, user };
+                Ok(Answer::Notify(Box::new(about.answer(call).await?)))
+            }),
+            Err(refusal) => reply.refuse(refusal),
+        }
+    }
+}
+
+impl About {
+    async fn answer(&self, call: NotifyCall) -> Result<NotifyAnswer, Refusal> {
+        match call {
+            NotifyCall::Heading { conversation, .. } => self.heading(conversation).await.map(NotifyAnswer::Heading),
+            NotifyCall::Targets { .. } => self.targets().await,
+            NotifyCall::Record { user, attempts } => {
+                let attempts = attempts.into_iter().take(PUSH_ATTEMPTS_KEPT).map(PushAttempt::bounded).collect();
+                self.shared.notify.record((self.slot, self.serving.epoch, self.serving.store), user, attempts);
+                Ok(NotifyAnswer::Recorded)
+            }
+            NotifyCall::Attempts { .. } => Ok(NotifyAnswer::Attempts(self.stored().await?.attempts)),
+            NotifyCall::Explain { .. } => self.explain().await.map(NotifyAnswer::Explained),
+            NotifyCall::Unread { .. } | NotifyCall::Counts { .. } => Err(Refusal::Internal),
+        }
+    }
+
+    async fn heading(&self, conversation: ConversationId) -> Result<ConversationHeading, Refusal> {
+        let read = ConversationRead { conversation, reader: Reader::Member(self.user) };
+        let found = self.shared.store(self.serving)?.conversation(self.slot, self.serving.epoch, &read).await;
+        let found = found.map_err(|error| self.shared.refusal(&error))?.ok_or(Refusal::NotFound)?;
+        let group = match found.view {
+            ConversationView::Group { name, .. } => Some(name),
+            ConversationView::Direct { .. } => None,
+        };
+        Ok(ConversationHeading { group, r#type: found.settings.value().r#type })
+    }
+
+    async fn devices(&self) -> Result<Vec<StoredDevice>, Refusal> {
+        let devices = self.shared.store(self.serving)?.devices(self.slot, self.serving.epoch, self.user).await;
+        devices.map_err(|error| self.shared.refusal(&error))
+    }
+
+    async fn stored(&self) -> Result<StoredAttempts, Refusal> {
+        let stored = self.shared.store(self.serving)?.push_attempts(self.slot, self.serving.epoch, self.user).await;
+        stored.map_err(|error| self.shared.refusal(&error))
+    }
+
+    /// A disabled or banned user has none.
+    async fn targets(&self) -> Result<NotifyAnswer, Refusal> {
+        let Self { ref shared, slot, serving, user } = *self;
+        let none = ConversationId::from_u128(0);
+        let facts = shared.store(serving)?.notice_facts(slot, serving.epoch, user, none, user).await;
+        let is_disabled = facts.map_err(|error| shared.refusal(&error))?.disabled;
+        let devices = if is_disabled { Vec::new() } else { self.devices().await? };
+        let sessions = timeout(PATIENCE, shared.mailboxes.sessions_of(slot, user)).await;
+        let sessions = sessions.ok().flatten().unwrap_or_default();
+        let is_connected =
+            |it: &&StoredDevice| it.sign_in.is_some_and(|own| sessions.iter().any(|it| it.sign_in.id == own.id));
+        let connected = devices.iter().filter(is_connected).map(|it| it.device).collect();
+        Ok(NotifyAnswer::Targets { devices: devices.into_iter().map(StoredDevice::for_worker).collect(), connected })
+    }
+
+    async fn explain(&self) -> Result<PushExplanation, Refusal> {
+        let (devices, stored) = (self.devices().await?, self.stored().await?);
+        let newest = InboxRead { user: self.user, before: None, limit: CONVERSATIONS };
+        let Answer::Inbox(page) = inbox(self.shared.clone(), self.slot, self.serving, newest).await? else {
+            return Err(Refusal::Internal);
+        };
+        let asked: Vec<_> = page.rows.iter().map(|row| timeout(PATIENCE, self.infer(row, &stored))).collect();
+        let inferred = join_all(asked).await.into_iter().filter_map(|it| it.ok().flatten()).flatten().collect();
+        Ok(PushExplanation { devices: devices.into_iter().map(record).collect(), recorded: stored.attempts, inferred })
+    }
+
+    /// `None` if the user is no member, or the conversation's owner does not answer.
+    async fn infer(&self, row: &InboxRow, stored: &StoredAttempts) -> Option<Vec<PushAttempt>> {
+        let Self { ref shared, slot, user, .. } = *self;
+        let conversation = row.conversation;
+        let marks = shared.peers.marks(conversation, user).await.ok()??;
+        // The records of older messages may have made room for newer ones.
+        let known_since_ms = stored.attempts.get(PUSH_ATTEMPTS_KEPT - 1).map_or(0, |oldest| oldest.at_ms);
+        let mut inferred = Vec::new();
+        for event in shared.peers.latest_events(conversation, Reader::Mailbox(user), EVENTS).await? {
+            let (seq, at_ms) = (event.seq, event.created_at_ms);
+            let subject = PushSubject::Message(conversation, seq);
+            let is_news = event.kind.counts_as_message() && event.sender != user && !event.is_imported();
+            if !is_news || at_ms <= known_since_ms || stored.attempts.iter().any(|it| it.subject == subject) {
+                continue;
+            }
+            let mentioned = mentions(event.kind, &event.body);
+            let outcome = if !shared.notify.is_on() {
+                "push_off"
+            } else if stored.has_device_since_ms.is_none_or(|since_ms| since_ms > at_ms) {
+                "no_device"
+            } else if event.is_silent() {
+                "silent"
+            } else if row.size == GroupSize::Large && !mentioned.all && !mentioned.users.contains(&user) {
+                "large_group"
+            } else if marks.delivered_seq.max(marks.read_seq) >= seq {
+                "seen"
+            } else if shared.notify.wants(Item { slot, user, conversation, seq }).await == Some(Wish::Unneeded) {
+                "unknown"
+            } else {
+                "waiting"
+            };
+            inferred.push(PushAttempt { at_ms, subject, device: None, outcome: outcome.to_owned(), detail: None });
+        }
+        Some(inferred)
+    }
+}

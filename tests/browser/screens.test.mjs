@@ -1,0 +1,32 @@
+// The React Native screens on the cluster at TERTULIA_URL. Pictures of every state go to target/screenshots/phone.
+
+import assert from "node:assert/strict";
+import { after, test } from "node:test";
+
+import * as chatting from "./screens/chatting.mjs";
+import * as managing from "./screens/managing.mjs";
+import { samplePeople, samplePhotos } from "./screens/people.mjs";
+import { Phone, ROOT, exportApp } from "./screens/phone.mjs";
+import { launch } from "./support/chromium.mjs";
+
+await exportApp();
+const browser = await launch();
+after(() => browser.close());
+const photos = await samplePhotos(browser);
+
+for (const [name, scene] of Object.entries({ ...chatting.scenes, ...managing.scenes })) {
+  test(name, { timeout: 240_000 }, async (t) => {
+    const people = await samplePeople();
+    let phone;
+    t.after(() => Promise.all([people.stop(), phone?.page.context().close()]));
+    const start = async (options) => (phone = await Phone.open(browser, people.ana, options));
+    try {
+      await scene({ ...people, people, photos, start, t });
+    } catch (error) {
+      await phone?.picture("light", `${ROOT}target/test-logs/screens-${name.replace(/\W+/g, "-")}.png`);
+      phone?.problems.forEach((problem) => t.diagnostic(problem));
+      throw error;
+    }
+    assert.deepEqual(phone?.problems ?? [], []);
+  });
+}

@@ -1,0 +1,117 @@
+// The chat page's sample people, as clients in Node, and what they have written to Ana.
+
+import { createRequire } from "node:module";
+
+import { files, memoryFiles } from "../../../client/typescript/src/files/index.js";
+import { Client } from "../../../client/typescript/src/index.js";
+import { until as untilSoon } from "../../../client/typescript/tests/support/server.mjs";
+import { URL_OF_ROUTER, User } from "../support/stage.mjs";
+import { ROOT } from "./phone.mjs";
+
+const WebSocket = createRequire(`${ROOT}client/typescript/`)("ws");
+
+export const until = (find) =>
+  untilSoon(String(find), find, Number(process.env.TERTULIA_DEADLINE_MS ?? 60_000)).then(find);
+
+async function person(name) {
+  const user = await User.named(name);
+  const client = await Client.open({
+    url: URL_OF_ROUTER,
+    userId: user.id,
+    token: () => user.account.token,
+    platform: "web",
+    version: "1.0.0",
+    WebSocket,
+    files: files({ store: memoryFiles() }),
+  });
+  client.start();
+  await until(() => client.state === "online");
+  /** Opens a group, or the chat with a person. */
+  const open = async (chat) => {
+    client.show(chat.account ? client.direct(chat.id) : await until(() => client.conversation(chat.id)));
+    return client.shown;
+  };
+  const event = async (chat, isWanted) => {
+    const conversation = await open(chat);
+    return until(() => conversation.log.events.find(isWanted));
+  };
+  const say = async (chat, content) => {
+    const { data } = await client.send(await open(chat), content);
+    return event(chat, (it) => it.temp_id === data.temp_id);
+  };
+  return Object.assign(user, { client, open, event, say });
+}
+
+export async function samplePeople() {
+  const all = await Promise.all(["Ana", "Lucía", "Omar", "Mei"].map(person));
+  const [ana, lucia, omar, mei] = all;
+  const group = (owner, name, settings) =>
+    owner.client.groups.create(
+      name,
+      all.filter((it) => it !== owner).map((it) => it.id),
+      settings,
+    );
+  return { ana, lucia, omar, mei, group, stop: () => Promise.all(all.map((it) => it.client.stop())) };
+}
+
+/** The chat page's two paintings, as Playwright's file chooser takes them. */
+export async function samplePhotos(browser) {
+  const page = await browser.newPage();
+  await page.route("**/pictures.js", (route) => route.fulfill({ path: `${ROOT}web/chat/samples/pictures.js` }));
+  await page.goto(`${URL_OF_ROUTER}/pictures.js`);
+  const painted = await page.evaluate(async () => {
+    const all = await Promise.all((await import("/pictures.js")).paint());
+    return Promise.all(all.map(async (file) => [file.name, new Uint8Array(await file.arrayBuffer())]));
+  });
+  await page.close();
+  return painted.map(([name, bytes]) => ({ name, mimeType: "image/jpeg", buffer: Buffer.from(bytes) }));
+}
+
+export const asFile = ({ name, mimeType, buffer }) => ({
+  name,
+  content_type: mimeType,
+  source: buffer,
+  width: 1200,
+  height: 800,
+  placeholder: "3OcRJYB4d3h/iIeHeEh3eIhw+j2w",
+});
+
+export async function sampleChats({ ana, lucia, omar, mei, group }, photos) {
+  const keep = async (chat, change) => ana.client.keep(await ana.open(chat), change);
+  await ana.say(ana, "Boots, map, sun cream");
+  const choir = await group(mei, "Tuesday choir");
+  for (const text of ["No rehearsal next week", "New scores are in the folder"]) await mei.say(choir, text);
+  await keep(choir, { muted_until_ms: Date.now() + 86_400_000 });
+  await mei.say(ana, "Do you still have my tent?");
+  await ana.say(mei, "Yes! I will bring it on Saturday");
+  await lucia.say(ana, { files: [asFile(photos[1])] });
+  const question = await lucia.say(ana, "The view from the hut. Shall we stay the night?");
+  await ana.say(lucia, { content: "With that sunset? Of course.", reply_to: question.id });
+  await lucia.say(ana, {
+    content: "Booked 🎉",
+    files: [{ name: "Hut booking.pdf", content_type: "application/pdf", source: Buffer.alloc(84_000) }],
+  });
+  const thanks = await ana.say(lucia, "You are the best");
+  await lucia.client.react(await lucia.open(ana), thanks, "❤️");
+  lucia.client.markRead(thanks);
+  await omar.say(await group(omar, "Book club"), { content: "@Ana it is your turn to choose", mentions: [ana.id] });
+  for (const text of ["أهلاً وسهلاً!", "That is “welcome” in Arabic."]) await omar.say(ana, text);
+
+  const weekend = await group(ana, "Weekend in the mountains", { description: "Two days, one lake, no alarm clocks" });
+  const plan = await lucia.say(
+    weekend,
+    "The plan for **Saturday**:\n1. Train at 7:40\n2. Up to the lake\n3. Dinner in the village",
+  );
+  await mei.say(weekend, { content: "Is there a later train? 😴", thread: plan.id });
+  await omar.say(weekend, { content: "At 9:10, but then we miss the morning light.", thread: plan.id });
+  const view = await omar.say(weekend, {
+    content: "The lake last year, in the morning and at dusk.",
+    files: photos.map(asFile),
+  });
+  for (const it of [lucia, mei]) await it.client.react(await it.open(weekend), view, "😍");
+  await mei.say(weekend, "🥾🏔️");
+  const last = await ana.say(weekend, { content: "Count me in! @Lucía shall I bring anything?", mentions: [lucia.id] });
+  lucia.client.markRead(last);
+  await keep(weekend, { pinned: true });
+  return { weekend, plan, view };
+}

@@ -1,0 +1,65 @@
+//! Records what became of each push, with the owner of the user's slot.
+
+use std::time::{Duration, UNIX_EPOCH};
+
+use tertulia_cluster_client::Key;
+use tertulia_shard_map::{DeviceId, UserId};
+use tertulia_wire::cluster::{NotifyCall, PushAttempt, PushSubject};
+use tokio::time::Instant;
+
+use super::Notifier;
+use crate::jobs::Done;
+
+const RECORD_WITHIN: Duration = Duration::from_secs(1);
+
+/// How an attempt ended for one device, or for all.
+pub(super) struct DeviceResult {
+    pub device: Option<DeviceId>,
+    pub outcome: &'static str,
+    pub detail: Option<String>,
+    /// What it means for the job. `None` if the device has the push, or is gone.
+    pub done: Option<Done>,
+}
+
+impl DeviceResult {
+    pub const fn settled(device: DeviceId, outcome: &'static str) -> Self {
+        Self { device: Some(device), outcome, detail: None, done: None }
+    }
+
+    pub fn of(device: Option<DeviceId>, done: Done) -> Self {
+        let (outcome, detail) = match &done {
+            Done::Finished(outcome) => (*outcome, None),
+            Done::Again { why, .. } => ("failed", Some(why.clone())),
+            Done::Busy(why) => ("failed", Some((*why).to_owned())),
+            Done::Never { why } => ("rejected", Some(why.clone())),
+        };
+        Self { device, outcome, detail, done: Some(done) }
+    }
+
+    pub fn refused(device: DeviceId, why: String) -> Self {
+        Self { detail: Some(why), ..Self::of(Some(device), Done::Finished("refused")) }
+    }
+}
+
+impl Notifier {
+    /// Tries once, because no push is worth repeating for its record. Below level 9 nothing is sent.
+    pub(super) async fn record(&self, user: UserId, subject: PushSubject, results: &[DeviceResult]) {
+        if results.is_empty() {
+            return;
+        }
+        let at_ms = unix_ms();
+        let attempt = |it: &DeviceResult| PushAttempt {
+            at_ms,
+            subject,
+            device: it.device,
+            outcome: it.outcome.to_owned(),
+            detail: it.detail.clone(),
+        };
+        let call = NotifyCall::Record { user, attempts: results.iter().map(attempt).collect() };
+        let _ = self.routes.attempt(Key::User(user), |_| call.into(), Instant::now() + RECORD_WITHIN, None).await;
+    }
+}
+
+pub(super) fn unix_ms() -> i64 {
+    UNIX_EPOCH.elapsed().map_or(0, |since| i64::try_from(since.as_millis()).unwrap_or(i64::MAX))
+}

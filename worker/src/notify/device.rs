@@ -1,0 +1,173 @@
+//! Sends one push to one device, and acts on what its service answers, at once or in a later receipt.
+
+use futures_util::future::try_join_all;
+use tertulia_cluster_client::{Key, Verdict};
+use tertulia_queue::Taken;
+use tertulia_shard_map::{DeviceId, UserId};
+use tertulia_wire::cluster::{
+    Answer, Call, DeviceChange, DeviceOptions, DeviceWork, NotificationDevice, Platform, Refusal,
+};
+
+use super::{
+    Ended, Notifier, Sending,
+    attempts::{DeviceResult, unix_ms},
+    finished, unexpected,
+};
+use crate::{
+    ask::{ask, why},
+    jobs::Done,
+    push::{self, Push, PushOutcome, Route, Target, receipts::Awaited},
+};
+
+const INVALID_TOKEN: &str = "the push token is invalid";
+
+impl Notifier {
+    /// Also on a first attempt: a job may have been given back, or forgotten by Redis while it was done in parts.
+    pub(super) async fn not_yet_sent(
+        &self,
+        taken: &Taken,
+        mut devices: Vec<NotificationDevice>,
+    ) -> Result<Vec<NotificationDevice>, Ended> {
+        let sent = self.consumer.parts_done(taken).await.map_err(|error| Ended(Done::again(error.to_string())))?;
+        devices.retain(|device| {
+            let part = device.device.to_string();
+            !sent.contains(&part) && !self.recent.has(&taken.id, &part)
+        });
+        Ok(devices)
+    }
+
+    pub(super) async fn send(&self, sending: Sending<'_>, device: NotificationDevice, push: Push<'_>) -> DeviceResult {
+        let id = device.device;
+        self.try_send(sending, device, push).await.unwrap_or_else(|Ended(done)| DeviceResult::of(Some(id), done))
+    }
+
+    async fn try_send(
+        &self,
+        sending: Sending<'_>,
+        device: NotificationDevice,
+        push: Push<'_>,
+    ) -> Result<DeviceResult, Ended> {
+        let Sending { taken, user, subject } = sending;
+        let NotificationDevice { device, platform, token, options } = device;
+        if self.has_changed_hands(user, device).await? {
+            self.deactivate(user, device, "another user has registered it").await?;
+            return Err(finished("changed_hands"));
+        }
+        let DeviceOptions { provider, app, sandbox, .. } = options.value();
+        let (part, route, sent_ms) = (device.to_string(), Route { provider, app, sandbox }, unix_ms());
+        let target = Target { device: part.clone(), platform: platform_of(platform), token, route };
+        let outcome = self.services.send(&target, push).await.ok_or(finished("not_configured"))?;
+        let result = match outcome {
+            PushOutcome::Sent => DeviceResult::settled(device, "sent"),
+            PushOutcome::Ticket(ticket) => {
+                let note = serde_json::to_string(&subject).unwrap_or_default();
+                self.receipts.expect(&Awaited { ticket, app: target.route.app, user, device, sent_ms, note }).await;
+                DeviceResult::settled(device, "sent")
+            }
+            PushOutcome::InvalidToken => {
+                self.deactivate(user, device, INVALID_TOKEN).await?;
+                DeviceResult::settled(device, "invalid_token")
+            }
+            PushOutcome::Refused { why } => {
+                tracing::debug!(%device, why, "a push service refused a notification");
+                DeviceResult::refused(device, why)
+            }
+            PushOutcome::Rejected { why } => return Err(Ended(Done::Never { why })),
+            PushOutcome::Busy => return Err(Ended(Done::Busy("too many requests to the push service in flight"))),
+            PushOutcome::Retry { after, why } => {
+                return Err(Ended(Done::Again { why, not_before: after.unwrap_or_default() }));
+            }
+        };
+        self.recent.add(&taken.id, &part);
+        if let Err(error) = self.consumer.part_is_done(taken, &part).await {
+            tracing::debug!(job = taken.id, %error, "failed to record a sent notification in Redis");
+        }
+        Ok(result)
+    }
+
+    /// Acts on Expo's receipt. False if that has to be tried again later.
+    pub async fn receipt(&self, awaited: &Awaited, outcome: PushOutcome) -> bool {
+        let &Awaited { user, device, sent_ms, .. } = awaited;
+        let result = match outcome {
+            PushOutcome::Sent => DeviceResult::settled(device, "handed_on"),
+            PushOutcome::InvalidToken => {
+                let Ok(registered_at_ms) = self.registered_at_ms(user, device).await else { return false };
+                // An app that has registered again since then has a valid token.
+                let is_stale = registered_at_ms.is_some_and(|at_ms| at_ms <= sent_ms);
+                if is_stale && self.deactivate(user, device, INVALID_TOKEN).await.is_err() {
+                    return false;
+                }
+                DeviceResult::settled(device, "invalid_token")
+            }
+            PushOutcome::Refused { why } | PushOutcome::Rejected { why } | PushOutcome::Retry { why, .. } => {
+                DeviceResult::refused(device, why)
+            }
+            PushOutcome::Busy | PushOutcome::Ticket(_) => return false,
+        };
+        if let Ok(subject) = serde_json::from_str(&awaited.note) {
+            self.record(user, subject, &[result]).await;
+        }
+        true
+    }
+
+    /// Whether another user has registered the device since this one did. As long as that is not known, nothing is shown there.
+    async fn has_changed_hands(&self, user: UserId, device: DeviceId) -> Result<bool, Ended> {
+        let others = self.device_owners.in_place_of(user, device).await;
+        let others = others.ok_or_else(|| Ended(Done::again("failed to read device owners from Redis")))?;
+        if others.is_empty() {
+            return Ok(false);
+        }
+        let own_ms = self.registered_at_ms(user, device).await?;
+        let theirs = try_join_all(others.into_iter().map(|other| self.registered_at_ms(other, device))).await?;
+        Ok(is_lost(own_ms, &theirs))
+    }
+
+    /// `None` where the user does not have it.
+    async fn registered_at_ms(&self, user: UserId, device: DeviceId) -> Result<Option<i64>, Ended> {
+        match self.ask(None, Key::User(user), |_| Call::Devices { user }).await? {
+            Answer::Devices(devices) => {
+                Ok(devices.into_iter().find(|it| it.device == device).map(|it| it.registered_at_ms))
+            }
+            _ => Err(unexpected()),
+        }
+    }
+
+    async fn deactivate(&self, user: UserId, device: DeviceId, reason: &'static str) -> Result<(), Ended> {
+        let change = DeviceChange { user, change: DeviceWork::Deactivate(device) };
+        match ask(&self.routes, None, Key::User(user), |_| Call::ChangeDevice(change.clone())).await {
+            // Removed meanwhile.
+            Verdict::Answered(_) | Verdict::Refused(Refusal::NotFound) => {
+                tracing::info!(%device, reason, "deactivated push notifications for a device");
+                Ok(())
+            }
+            other => Err(Ended(Done::again(why(&other)))),
+        }
+    }
+}
+
+/// Whether a device that others may have is not the user's any more, by when each has registered it. Where the user does not have it,
+/// it was taken after the worker had heard of it.
+fn is_lost(own_ms: Option<i64>, theirs: &[Option<i64>]) -> bool {
+    own_ms.is_none_or(|own_ms| theirs.iter().flatten().any(|their_ms| *their_ms > own_ms))
+}
+
+const fn platform_of(platform: Platform) -> push::Platform {
+    match platform {
+        Platform::Ios => push::Platform::Ios,
+        Platform::Android => push::Platform::Android,
+        Platform::Web => push::Platform::Web,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_device_is_whose_who_registered_it_last_and_never_whose_it_was_taken_from() {
+        assert!(!is_lost(Some(5), &[None, Some(4)]));
+        assert!(is_lost(Some(5), &[None, Some(6)]));
+        assert!(is_lost(None, &[Some(4)]));
+        assert!(is_lost(None, &[None]));
+    }
+}

@@ -1,0 +1,159 @@
+//! The notification of a message: fetches its content, checks that it is still needed, and words it for each device.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use reqwest::Url;
+use tertulia_cluster_client::Key;
+use tertulia_runtime::config::Domain;
+use tertulia_shard_map::{Seq, UserId};
+use tertulia_wire::{
+    EventRecord, PushJob, Trace,
+    client::{Event, TimerStart},
+    cluster::{
+        Answer, Call, ConversationHeading, DeviceOptions, HistoryRange, HistoryRead, MOBILE, Notification,
+        NotificationRead, NotifyAnswer, NotifyCall, ProfileRecord, Reader,
+    },
+    decode_message,
+};
+
+use super::{
+    Ended, Notifier, Sending,
+    attempts::{DeviceResult, unix_ms},
+    finished,
+    texts::{Content, Wording},
+    unexpected,
+};
+use crate::push::{self, Push};
+
+impl Notifier {
+    pub(super) async fn notify(&self, sending: Sending<'_>, job: PushJob) -> Result<Vec<DeviceResult>, Ended> {
+        let message = self.message(job).await?;
+        let body = decode_message(&message.body).map_err(|_| finished("unreadable"))?;
+        let mentioned = body.mentions_all || body.mentions.contains(&job.user);
+        let PushJob { user, conversation, seq, event, trace } = job;
+        let (sender, revived) = (message.sender, sending.taken.is_revived);
+        let read = NotificationRead { user, conversation, seq, sender, mentioned, revived };
+        let answer = self.ask(trace, Key::User(user), |_| Call::Notification(read)).await?;
+        let (devices, unread_total, previews) = match answer {
+            Answer::Notification(Notification::Wanted { devices, badge, hides_previews }) => {
+                (devices, badge, !hides_previews)
+            }
+            Answer::Notification(Notification::Unneeded(why)) => return Err(finished(why.as_str())),
+            _ => return Err(unexpected()),
+        };
+        let devices = self.not_yet_sent(sending.taken, devices).await?;
+        let options: Vec<DeviceOptions> = devices.iter().map(|it| it.options.value()).collect();
+
+        // Each of these is fetched only if a device needs it.
+        let has_templates = options.iter().any(|it| self.texts.apply_to(it)) && self.routes.level() >= MOBILE;
+        let heading = if has_templates { self.heading(job).await? } else { ConversationHeading::default() };
+        let badge = if options.iter().any(has_clients_badge) { self.badge(user, trace).await? } else { 0 };
+        let is_carried = previews && options.iter().any(|it| it.events);
+        let carried = if is_carried { self.carried(&message, trace).await } else { None };
+
+        let (name, avatar) = self.profile(sender, trace).await?.map(|it| (it.name, it.avatar_url)).unwrap_or_default();
+        let image = avatar.filter(|url| previews && is_shown(url, &self.picture_hosts));
+        let content = Content { sender: name.as_deref(), heading: &heading, body: previews.then_some(&body) };
+        let (user, mut sends) = (self.user_text(user).await?, Vec::new());
+        for (device, options) in devices.into_iter().zip(options) {
+            let Wording { title, body } = self.texts.of_message(&options, content);
+            let notification = push::Notification {
+                conversation,
+                event,
+                seq,
+                title,
+                body,
+                image: image.clone(),
+                badge: if has_clients_badge(&options) { badge } else { unread_total },
+                is_direct: conversation.is_direct(),
+                user: user.clone(),
+                carried: carried.clone().filter(|_| options.events),
+                is_test: false,
+                expires_in: expires_in(&message),
+            };
+            sends.push(async move { self.send(sending, device, Push::Show(&notification)).await });
+        }
+        Ok(join_all(sends).await)
+    }
+
+    async fn heading(&self, job: PushJob) -> Result<ConversationHeading, Ended> {
+        let call = NotifyCall::Heading { user: job.user, conversation: job.conversation };
+        match self.ask_notify(job.trace, Key::Conversation(job.conversation), call).await? {
+            NotifyAnswer::Heading(heading) => Ok(heading),
+            _ => Err(unexpected()),
+        }
+    }
+
+    /// The event as JSON. A disappearing message has none, because a notification would outlast it.
+    async fn carried(&self, message: &EventRecord, trace: Option<Trace>) -> Option<String> {
+        let event = Event::from_record(message).ok().filter(|_| message.timer().is_none())?;
+        self.routes.with_texts(|| serde_json::to_string(&event), trace).await.ok()?.ok()
+    }
+
+    /// The message, as the user may see it now.
+    async fn message(&self, job: PushJob) -> Result<EventRecord, Ended> {
+        let before = Seq::new(job.seq.get().saturating_sub(1));
+        let read = HistoryRead {
+            conversation: job.conversation,
+            reader: Reader::Member(job.user),
+            range: HistoryRange::After(before),
+            limit: 1,
+        };
+        let Answer::History(page) =
+            self.ask(job.trace, Key::Conversation(job.conversation), |_| Call::History(read.clone())).await?
+        else {
+            return Err(unexpected());
+        };
+        let message = page.events.into_iter().next().filter(|event| event.id == job.event);
+        // After a take-over, a node offers the newest event in the row of a large group without reading it.
+        let message =
+            message.filter(|event| event.counts_as_message() && !event.is_imported() && event.sender != job.user);
+        let message = message.ok_or(finished("not_visible"))?;
+        match message.since.as_ref().and_then(|since| since.deleted_at_ms) {
+            Some(_) => Err(finished("deleted")),
+            None => Ok(message),
+        }
+    }
+
+    async fn profile(&self, user: UserId, trace: Option<Trace>) -> Result<Option<ProfileRecord>, Ended> {
+        match self.ask(trace, Key::User(user), |slot| Call::Profiles { slot, users: vec![user] }).await? {
+            Answer::Profiles(found) => Ok(found.into_iter().find(|profile| profile.user == user)),
+            _ => Err(unexpected()),
+        }
+    }
+}
+
+/// Apps that set neither were written for a badge of all unread messages.
+const fn has_clients_badge(options: &DeviceOptions) -> bool {
+    options.provider.is_some() || options.withdraw
+}
+
+/// The time until the message disappears, if its timer is running.
+fn expires_in(message: &EventRecord) -> Option<Duration> {
+    let timer = message.timer().filter(|it| it.from == TimerStart::Sending)?;
+    let left_ms = message.created_at_ms + timer.after_ms() - unix_ms();
+    Some(Duration::from_millis(left_ms.try_into().unwrap_or(0)))
+}
+
+/// Whether a picture is where devices may be sent to.
+fn is_shown(picture: &str, hosts: &[Domain]) -> bool {
+    let url = Url::parse(picture).ok().filter(|url| url.scheme() == "https");
+    url.is_some_and(|url| url.host_str().is_some_and(|host| hosts.iter().any(|it| it.contains(host))))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_picture_is_shown_from_the_operators_hosts_alone() {
+        let hosts = [Domain::try_from("cdn.test".to_owned()).unwrap()];
+        assert!(is_shown("https://a.cdn.test/ana.png", &hosts) && !is_shown("https://a.cdn.test/ana.png", &[]));
+        for stranger in
+            ["http://cdn.test/ana.png", "https://mycdn.test/ana.png", "https://cdn.test@else.test/", "ana.png"]
+        {
+            assert!(!is_shown(stranger, &hosts), "{stranger}");
+        }
+    }
+}

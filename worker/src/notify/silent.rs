@@ -1,0 +1,73 @@
+//! Withdraws notifications by silent pushes, within each platform's budget.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use tertulia_connect::{RedisClient, RedisLink};
+use tertulia_wire::{
+    WithdrawalJob,
+    cluster::{NotificationDevice, Platform},
+};
+
+use super::{Ended, Notifier, Sending, attempts::DeviceResult, finished};
+use crate::{
+    jobs::Done,
+    push::{Push, Withdrawal, Withdrawn},
+};
+
+const PATIENCE: Duration = Duration::from_secs(1);
+/// Takes one of `ARGV[2]` places in the last hour for the job `ARGV[1]`. A retry keeps its place.
+const SPEND: &str = "local now = tonumber(redis.call('TIME')[1])
+redis.call('ZREMRANGEBYSCORE', KEYS[1], '-inf', now - 3600)
+if redis.call('ZSCORE', KEYS[1], ARGV[1]) then return 1 end
+if redis.call('ZCARD', KEYS[1]) >= tonumber(ARGV[2]) then return 0 end
+redis.call('ZADD', KEYS[1], now, ARGV[1])
+redis.call('EXPIRE', KEYS[1], 3600)
+return 1";
+
+/// Counts each device's silent pushes, for all workers.
+pub struct SilentBudget(RedisLink);
+
+impl SilentBudget {
+    pub fn new(client: RedisClient) -> Self {
+        Self(RedisLink::required(client))
+    }
+
+    async fn spend(&self, job: WithdrawalJob, device: &NotificationDevice) -> Result<bool, Ended> {
+        // Apple asks for at most two or three an hour. Reads leave a third of the budget to deletions.
+        let per_hour: u32 = if device.platform == Platform::Ios { 3 } else { 60 };
+        let limit = if job.deleted.is_some() { per_hour } else { per_hour * 2 / 3 };
+        // An erasure finds the key by the user's id.
+        let key = format!("tertulia:silent:{}:{}", job.user, device.device);
+        let mut spend = redis::cmd("EVAL");
+        spend.arg(SPEND).arg(1).arg(key).arg(job.id()).arg(limit);
+        self.0.command(&spend, PATIENCE).await.map_err(|_| Ended(Done::again("failed to count silent pushes in Redis")))
+    }
+}
+
+impl Notifier {
+    pub(super) async fn withdraw(&self, sending: Sending<'_>, job: WithdrawalJob) -> Result<Vec<DeviceResult>, Ended> {
+        let WithdrawalJob { user, conversation, seq, deleted } = job;
+        let (mut devices, connected) = self.targets(user).await?;
+        // A connected app is most likely where the user has read, and learns of any read by its session.
+        devices.retain(|it| it.takes_withdrawals() && (deleted.is_some() || !connected.contains(&it.device)));
+        if devices.is_empty() {
+            return Err(finished("unneeded"));
+        }
+        let (mut results, mut allowed) = (Vec::new(), Vec::new());
+        for device in self.not_yet_sent(sending.taken, devices).await? {
+            match self.budget.spend(job, &device).await? {
+                true => allowed.push(device),
+                false => results.push(DeviceResult::of(Some(device.device), Done::Finished("over_budget"))),
+            }
+        }
+        if !allowed.is_empty() {
+            let what = deleted.map_or(Withdrawn::UpTo(seq), Withdrawn::Event);
+            let (badge, user) = (self.badge(user, None).await?, self.user_text(user).await?);
+            let withdrawal = Withdrawal { user, conversation, badge, what };
+            let sends = allowed.into_iter().map(|device| self.send(sending, device, Push::Withdraw(&withdrawal)));
+            results.extend(join_all(sends).await);
+        }
+        Ok(results)
+    }
+}

@@ -1,0 +1,82 @@
+use std::collections::BTreeMap;
+
+use serde_json::{Value, from_value, json};
+use tertulia_runtime::config::TemplateSet;
+use tertulia_wire::{Attachment, Encrypted};
+
+use super::*;
+
+fn text(content: &str) -> MessageBody {
+    MessageBody { content: Some(content.to_owned()), ..MessageBody::default() }
+}
+
+fn files(content_types: &[&str]) -> MessageBody {
+    let file = |content_type: &&str| Attachment {
+        key: "k".to_owned(),
+        name: "gato.jpg".to_owned(),
+        content_type: (*content_type).to_owned(),
+        size_bytes: 1,
+        width: None,
+        height: None,
+        duration_ms: None,
+        receipt: None,
+        placeholder: None,
+    };
+    MessageBody { attachments: content_types.iter().map(file).collect(), ..MessageBody::default() }
+}
+
+/// Title and body of a message in the group "Café", whose type is `order`.
+fn shown(config: &Value, language: Option<&str>, sender: Option<&str>, body: Option<&MessageBody>) -> String {
+    let device = DeviceOptions { language: language.map(str::to_owned), ..DeviceOptions::default() };
+    let heading = ConversationHeading { group: Some("Café".to_owned()), r#type: "order".to_owned() };
+    let texts = Texts::new(&from_value(config.clone()).unwrap());
+    let Wording { title, body } = texts.of_message(&device, Content { sender, heading: &heading, body });
+    format!("{title} | {body}")
+}
+
+#[test]
+fn a_device_without_options_shows_the_sender_and_the_text_or_that_there_is_something() {
+    let config = json!({ "templates": { "en": { "default": { "title": "Not for it" } } } });
+    let of = |body: MessageBody| shown(&config, None, Some("Ana"), Some(&body));
+    assert_eq!(of(text("¿Qué tal?")), "Ana | ¿Qué tal?");
+    assert_eq!(of(text(&"x".repeat(200))), format!("Ana | {}…", "x".repeat(99)));
+    assert_eq!(of(files(&["image/jpeg"])), "Ana | 📎 gato.jpg");
+    assert_eq!(of(text(" \n")), "Ana | New message");
+    let x = || "x".to_owned();
+    let encrypted = Some(Encrypted { ciphertext: x(), nonce: x(), tag: x(), key_version: x(), algorithm: x() });
+    assert_eq!(of(MessageBody { encrypted, ..files(&["image/jpeg"]) }), "Ana | New message");
+    assert_eq!(shown(&config, None, None, Some(&text("hi"))), "New message | hi");
+    assert_eq!(shown(&config, None, Some("Ana"), None), "New message | Open the app to read it");
+}
+
+#[test]
+fn spanish_is_built_in_with_the_group_the_sender_and_the_kind_of_file() {
+    let of = |sender, body: MessageBody| shown(&json!({}), Some("es-mx"), sender, Some(&body));
+    assert_eq!(of(Some("{text}"), text("a\n{group}")), "Café | {text}: a {group}");
+    assert_eq!(of(Some("Ana"), files(&["Image/PNG"])), "Café | Ana: 📷 Foto");
+    assert_eq!(of(None, files(&["audio/mp4"])), "Café | 🎤 Audio");
+    assert_eq!(of(None, files(&["application/pdf"])), "Café | 📎 gato.jpg");
+    assert_eq!(of(None, files(&["video/mp4", "image/png"])), "Café | 📎 2 archivos");
+}
+
+#[test]
+fn each_key_comes_from_the_nearest_language_and_there_from_the_type() {
+    let config = json!({ "default_language": "es", "templates": {
+        "pt_BR": { "default": { "photo": "Imagem" } },
+        "pt": { "default": { "group_title": "Grupo", "photo": "Fotografia" }, "order": { "group_title": "Pedido {group}" } },
+    } });
+    let of = |language| shown(&config, language, Some("Ana"), Some(&files(&["image/png"])));
+    assert_eq!(of(Some("pt-br")), "Pedido Café | Ana: Imagem");
+    assert_eq!(of(Some("pt-pt")), "Pedido Café | Ana: Fotografia");
+    assert_eq!(of(Some("en-gb")), "Café | Ana: 📷 Photo");
+    assert_eq!([of(Some("ja")), of(None)], ["Café | Ana: 📷 Foto"; 2]);
+}
+
+#[test]
+fn the_built_in_templates_pass_the_configurations_check() {
+    for (key, english, spanish) in BUILT_IN {
+        for template in [english, spanish] {
+            TemplateSet::try_from(BTreeMap::from([(key.to_owned(), template.to_owned())])).unwrap();
+        }
+    }
+}
