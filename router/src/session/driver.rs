@@ -20,20 +20,17 @@ use tertulia_wire::{
     Trace,
     client::{CloseCode, Format, FrameBuilder, Push, Resync},
 };
-use tokio::{
-    io::{AsyncRead, AsyncWrite, ReadBuf},
-    time::Sleep,
-};
+use tokio::time::Sleep;
 use tokio_tungstenite::{
     WebSocketStream,
     tungstenite::{
         self, Message, Utf8Bytes,
-        error::ProtocolError,
         protocol::{CloseFrame, frame::coding},
     },
 };
 
 use super::{
+    closing::{Closing, READS_PER_POLL, fault},
     core::{Core, Effect, Job, Now, Shared},
     encoding::{encoded_push, encoded_reply, resync_name},
     fragments::Fragments,
@@ -45,12 +42,6 @@ use crate::{commands::Outcome, metrics::RESYNCS, pipe::Carrier};
 
 /// A message with several envelopes is not made larger than this.
 const FRAME_BYTES: usize = 64 * 1024;
-/// Commands that one poll reads before other sessions have their turn.
-const READS_PER_POLL: usize = 64;
-/// After the close frame is queued: how long the client gets to take it and to close its side.
-pub(crate) const CLOSE_GRACE: Duration = Duration::from_secs(3);
-/// How much of an oversized frame is read and discarded, so that the client receives the close code.
-pub(crate) const DISCARD_BYTES_MAX: usize = 16 * 1024 * 1024;
 
 /// Boxed, because [`FuturesUnordered`] keeps room for one future even where it has none.
 type Running<F> = FuturesUnordered<Pin<Box<F>>>;
@@ -75,16 +66,6 @@ pub(super) struct Driver<S, F> {
     timer: Pin<Box<Sleep>>,
     armed: Instant,
     closing: Option<Closing>,
-}
-
-/// On the way out: first everything that is queued, then the close frame, then the client's side of it.
-struct Closing {
-    code: CloseCode,
-    until: Instant,
-    frame_queued: bool,
-    /// Whether this side of the connection is shut, which is done early only where no frames can be read.
-    shut: bool,
-    discarded: usize,
 }
 
 impl<S, F> Driver<S, F>
@@ -227,8 +208,7 @@ where
             }
             Effect::Ping => self.ping = true,
             Effect::Close(code) => {
-                let until = Instant::now() + CLOSE_GRACE;
-                self.closing = Some(Closing { code, until, frame_queued: false, shut: false, discarded: 0 });
+                self.closing = Some(Closing::new(code));
                 self.work.clear();
             }
         }
@@ -390,39 +370,7 @@ where
         if !closing.frame_queued || self.unflushed {
             return Poll::Pending;
         }
-        let end = End::Closed(closing.code);
-        if !leaves_frames_unread(closing.code) {
-            // What it still sends is dropped, up to its close frame.
-            for _ in 0..READS_PER_POLL {
-                match self.socket.poll_next_unpin(cx) {
-                    Poll::Ready(Some(Ok(_))) => {}
-                    Poll::Ready(Some(Err(_)) | None) => return Poll::Ready(end),
-                    Poll::Pending => return Poll::Pending,
-                }
-            }
-            cx.waker().wake_by_ref();
-            return Poll::Pending;
-        }
-        // There are no frames any more to find a close frame among. This side ends here, and what still comes is dropped
-        // until the client's has: closing on unread bytes would reset the connection under the close frame.
-        if !closing.shut {
-            match Pin::new(self.socket.get_mut()).poll_shutdown(cx) {
-                Poll::Ready(Ok(())) => closing.shut = true,
-                Poll::Ready(Err(_)) => return Poll::Ready(end),
-                Poll::Pending => return Poll::Pending,
-            }
-        }
-        let mut bytes = [0; 4096];
-        loop {
-            let mut buffer = ReadBuf::new(&mut bytes);
-            match Pin::new(self.socket.get_mut()).poll_read(cx, &mut buffer) {
-                Poll::Ready(Ok(())) if !buffer.filled().is_empty() && closing.discarded < DISCARD_BYTES_MAX => {
-                    closing.discarded += buffer.filled().len();
-                }
-                Poll::Ready(_) => return Poll::Ready(end),
-                Poll::Pending => return Poll::Pending,
-            }
-        }
+        closing.poll_client(&mut self.socket, cx).map(|()| End::Closed(closing.code))
     }
 }
 
@@ -483,19 +431,3 @@ where
 const OUT_IDLE_CAPACITY: usize = 8;
 /// Deadlines closer than this are met a little late.
 const TICK_MIN: Duration = Duration::from_millis(1);
-
-/// What a client has done wrong for reading to fail so. `None` where the connection has ended, in whatever way.
-fn fault(error: &tungstenite::Error) -> Option<CloseCode> {
-    match error {
-        tungstenite::Error::Capacity(_) => Some(CloseCode::TooBig),
-        tungstenite::Error::Utf8(_) => Some(CloseCode::NotUtf8),
-        tungstenite::Error::Protocol(ProtocolError::ResetWithoutClosingHandshake) => None,
-        tungstenite::Error::Protocol(_) => Some(CloseCode::ProtocolError),
-        _ => None,
-    }
-}
-
-/// Whether a session that is closed so does not know where the client's next frame begins.
-fn leaves_frames_unread(code: CloseCode) -> bool {
-    matches!(code, CloseCode::TooBig | CloseCode::NotUtf8 | CloseCode::ProtocolError)
-}

@@ -5,6 +5,7 @@
 //! of idle sessions.
 
 mod attachments;
+mod closing;
 mod core;
 mod deferred_pushes;
 mod detaches;
@@ -41,7 +42,7 @@ pub use self::{
     trace::SessionTrace,
 };
 pub(crate) use self::{
-    driver::{CLOSE_GRACE, DISCARD_BYTES_MAX},
+    closing::{CLOSE_GRACE, DISCARD_BYTES_MAX},
     encoding::{encoded_push, encoded_reply, resync_name},
     sessions::{End, new_session_id},
 };
