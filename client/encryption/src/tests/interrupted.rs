@@ -1,5 +1,10 @@
 //! Stopped at any instruction of the database: what was not committed has not happened, and said again it happens once.
 
+use std::sync::{
+    Arc,
+    atomic::{AtomicI64, Ordering::Relaxed},
+};
+
 use tertulia_client_store::Store;
 use tertulia_wire::client::{Command, SendMessage};
 
@@ -11,23 +16,23 @@ use crate::{
     },
 };
 
+/// More than the instructions of a `COMMIT`.
+const COMMIT_INSTRUCTIONS: i64 = 8;
+
 /// Says it again and again, stopped somewhat later each time, until it is done. How often it was stopped.
 fn until_done<T, E: std::fmt::Debug>(phone: &mut Phone, mut work: impl FnMut(&mut Phone) -> Result<T, E>) -> (T, u32) {
     let (mut stops, mut instructions, mut last) = (0, 1_i64, String::new());
     while instructions < 1_000_000 {
-        let mut countdown = instructions;
+        let countdown = Arc::new(AtomicI64::new(instructions));
         instructions += instructions / 6 + 3;
-        phone
-            .store
-            .connection()
-            .progress_handler(
-                1,
-                Some(move || {
-                    countdown -= 1;
-                    countdown == 0
-                }),
-            )
-            .unwrap();
+        // SQLite also calls the handler at the end of a `COMMIT`, and would report an error for what it has committed.
+        let postponed = countdown.clone();
+        let postpone = move || {
+            postponed.fetch_max(COMMIT_INSTRUCTIONS, Relaxed);
+            false
+        };
+        phone.store.connection().commit_hook(Some(postpone)).unwrap();
+        phone.store.connection().progress_handler(1, Some(move || countdown.fetch_sub(1, Relaxed) == 1)).unwrap();
         let done = work(phone);
         phone.store.connection().progress_handler(0, None::<fn() -> bool>).unwrap();
         // Stopped in `BEGIN`, which had begun.
