@@ -236,12 +236,12 @@ test("no plain byte goes into an encrypted conversation", async (t) => {
   assert.deepEqual([steps(), server.heardOf("dm:send")], [["announce"], []]);
 });
 
-for (const [level, placeholders] of [[8], [9, [null, "1QcSHQ=="]]]) {
+for (const [level, placeholders] of [[8], [9, [null, "1QcSHQRnh493V4dIh4eXh1h4kJUI"]]]) {
   test(`at level ${level} sends, edits and forwards have the details that the cluster takes`, async (t) => {
     const { online, chat } = await restStage(t, level);
     const client = await online();
     const odd = photo("one", { name: `C:\\a\\b\n${"😀".repeat(90)}.JPG`, width: NaN, height: null, placeholder: "?" });
-    await send(client, odd, photo("two", { width: 639.6, height: 480, placeholder: "1QcSHQ==" }));
+    await send(client, odd, photo("two", { width: 639.6, height: 480, placeholder: "1QcSHQRnh493V4dIh4eXh1h4kJUI" }));
     await drained(client);
     const { event, attachments } = newest(client);
     assert.equal(attachments[1].placeholder, placeholders?.[1]);
@@ -259,3 +259,12 @@ for (const [level, placeholders] of [[8], [9, [null, "1QcSHQ=="]]]) {
     );
   });
 }
+
+test("stopping waits until a photo that is being copied, and the text behind it, are stored", async (t) => {
+  const { open, stored } = await restStage(t);
+  const client = await open();
+  void send(client, photo("one"));
+  void client.send(client.direct(ANA), "behind");
+  await client.stop();
+  assert.match(stored(), /photo\.jpg.*behind/);
+});

@@ -7,6 +7,8 @@ export class OutgoingFiles {
      */
     constructor(core: import("../client/core.js").Core, store: import("./types.js").FileStore, cache: import("./cache.js").FileCache);
     get isCopying(): boolean;
+    /** Resolves once the messages that wait for copies are in the outbox, or refused. */
+    queued(): Promise<void>;
     /**
      * Calls `add` once the files are copied. A text waits for earlier copies, so that it cannot overtake them.
      * @param {string} id of the conversation

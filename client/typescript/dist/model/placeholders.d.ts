@@ -1,5 +1,14 @@
-/** A message's attachments, each with its placeholder. */
-export function attachmentsOf({ attachments, placeholders }: Content): import("../protocol.js").Attachment[] | undefined;
+/**
+ * Native decoders crash on a hash that has no size, or is shorter than its header says.
+ * @param {unknown} hash
+ * @returns {hash is string}
+ */
+export function isThumbHash(hash: unknown): hash is string;
+/**
+ * A message's attachments, each with its placeholder if that is well-formed.
+ * @returns {Content["attachments"]}
+ */
+export function attachmentsOf({ attachments, placeholders }: Content): Content["attachments"];
 /**
  * A command's data as a cluster of this level takes it. A placeholder would reveal an encrypted picture.
  * @template {Content} Data

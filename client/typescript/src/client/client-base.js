@@ -83,10 +83,10 @@ export class ClientBase {
   }
 
   /** Resolves once everything is kept. */
-  stop() {
+  async stop() {
     this.#core.connection.stop();
     this.#core.background.leave();
-    return this.#core.keep();
+    await Promise.all([this.#core.keep(), this.#core.files?.outgoing.queued()]);
   }
 
   /** A hint that the network has changed. The client checks for itself, and stays in the background if it is there. */

@@ -2,6 +2,7 @@
 
 import { utf8Bytes } from "../environment.js";
 import { newUlid, userKey } from "../model/ids.js";
+import { isThumbHash } from "../model/placeholders.js";
 
 /** @typedef {import("../client/core.js").Core} Core */
 
@@ -12,14 +13,13 @@ const extensionOf = (/** @type {string} */ name) => /\.[A-Za-z0-9]{1,8}$/.exec(n
 /** Details that the server would refuse are left out: the file matters more. */
 export function describe(/** @type {import("./types.js").NewFile} */ file) {
   const { placeholder } = file;
-  const isPlaceholder = placeholder && placeholder.length <= 64 && /^[A-Za-z0-9+/]+={0,2}$/.test(placeholder);
   return {
     name: displayName(file.name ?? ""),
     content_type: file.content_type?.split(";")[0].trim().toLowerCase() || "application/octet-stream",
     width: whole(file.width),
     height: whole(file.height),
     duration_ms: whole(file.duration_ms),
-    placeholder: isPlaceholder ? placeholder : undefined,
+    placeholder: isThumbHash(placeholder) ? placeholder : undefined,
   };
 }
 

@@ -38,6 +38,11 @@ export class OutgoingFiles {
     return this.#copying.size > 0;
   }
 
+  /** Resolves once the messages that wait for copies are in the outbox, or refused. */
+  async queued() {
+    await Promise.all(this.#copying.values());
+  }
+
   /**
    * Calls `add` once the files are copied. A text waits for earlier copies, so that it cannot overtake them.
    * @param {string} id of the conversation

@@ -5,10 +5,35 @@
 /** The cluster level that has placeholders, push providers and time zones. */
 export const MOBILE_LEVEL = 9;
 
-/** A message's attachments, each with its placeholder. */
+const DIGITS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+/** A ThumbHash's length by the size in its header, which is 1 to 7. */
+const OPAQUE_BYTES = [17, 17, 17, 19, 21, 23, 24];
+const ALPHA_BYTES = [23, 23, 23, 25, 25, 28, 29];
+
+/**
+ * Native decoders crash on a hash that has no size, or is shorter than its header says.
+ * @param {unknown} hash
+ * @returns {hash is string}
+ */
+export function isThumbHash(hash) {
+  if (typeof hash !== "string" || hash.length > 64 || !/^[A-Za-z\d+/]+={0,2}$/.test(hash)) return false;
+  const { length } = hash.replace(/=/g, "");
+  if (length % 4 === 1 || (length < hash.length && hash.length % 4 > 0)) return false;
+  const digit = (/** @type {number} */ index) => DIGITS.indexOf(hash[index]);
+  const size = ((digit(4) & 1) << 2) | (digit(5) >> 4);
+  return size > 0 && length * 0.75 >= (digit(2) & 2 ? ALPHA_BYTES : OPAQUE_BYTES)[size - 1];
+}
+
+/**
+ * A message's attachments, each with its placeholder if that is well-formed.
+ * @returns {Content["attachments"]}
+ */
 export function attachmentsOf(/** @type {Content} */ { attachments, placeholders }) {
-  if (!placeholders) return attachments;
-  return attachments?.map((it, index) => (placeholders[index] ? { ...it, placeholder: placeholders[index] } : it));
+  if (!placeholders && !attachments?.some((it) => it.placeholder)) return attachments;
+  return attachments?.map(({ placeholder: own, ...file }, index) => {
+    const placeholder = placeholders?.[index] ?? own;
+    return isThumbHash(placeholder) ? { ...file, placeholder } : file;
+  });
 }
 
 /**
