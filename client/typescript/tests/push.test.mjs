@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { newUlid } from "../src/index.js";
+import { memoryStorage, newUlid } from "../src/index.js";
 import { parseNotification, withdraws } from "../src/push/index.js";
 import { DIRECT, directEvent } from "./support/app.mjs";
 import { ANA, BRUNO, CONVERSATION, ME } from "./support/events.mjs";
@@ -146,4 +146,16 @@ test("data is found in each platform's wrapper, and malformed data is passed ove
     withdraws(parseNotification({ type: "withdraw", user_id: ME, conversation_id: DIRECT, ...fields }), shown);
   assert.deepEqual([{ up_to_seq: "7" }, { event_id: event.id }].map(applies), [true, true]);
   assert.ok(![{ up_to_seq: "6" }, { event_id: ANA }, { up_to_seq: "7", user_id: BRUNO }].some(applies));
+});
+
+test("a carried message is stored only where the option `cache` allows", async (t) => {
+  const { open, commit, stored } = await restStage(t);
+  const [event, separate] = [commit({ content: "private" }), memoryStorage()];
+  for (const cache of [null, separate]) {
+    const client = await open({ cache });
+    client.push.take(dataOf(event));
+    await client.stop();
+    assert.deepEqual([texts(client), stored().includes("private")], [["private"], false]);
+  }
+  assert.deepEqual(texts(await open({ cache: separate })), ["private"]);
 });

@@ -3,8 +3,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
-import { ME } from "./support/events.mjs";
+import { BRUNO, ME } from "./support/events.mjs";
 import { never, problem, restStage } from "./support/rest.mjs";
+import { until } from "./support/server.mjs";
 
 test("calls use the session's token, and share one renewal", async (t) => {
   const { online, faults } = await restStage(t);
@@ -36,4 +37,20 @@ test("each failure has its code, and none outlasts its call", async (t) => {
     await assert.rejects(client.rest("GET", "/v1/a", undefined, controller), expected);
   }
   await assert.rejects(client.rest("GET", "/devices"), TypeError);
+});
+
+test("a wiped client makes no call with the next user's token", async (t) => {
+  const { open, calls } = await restStage(t);
+  const client = await open({ token: () => BRUNO });
+  await client.wipe();
+  await assert.rejects(client.rest("GET", "/v1/a"), { code: "signed_out" });
+  assert.deepEqual([await client.signOutAndWipe(), calls], [{ serverKnows: false }, []]);
+});
+
+test("a client that was given another user's token does not sign that user out", async (t) => {
+  const { open, calls } = await restStage(t);
+  const client = await open({ token: () => BRUNO });
+  client.start();
+  await until("the refusal", () => client.stoppedBy === "wrong_user");
+  assert.deepEqual([await client.signOutAndWipe(), calls], [{ serverKnows: false }, []]);
 });

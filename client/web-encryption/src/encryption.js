@@ -47,7 +47,8 @@ export class Encryption {
     const user = String(options.userId).toUpperCase() === id ? id : String(options.userId);
     const store = options.store ?? indexedDbStore(`tertulia.keys.${id}`);
     try {
-      const encryption = new Encryption(options, await Vault.open(store, user, await compile(options.wasm)));
+      const wasm = await compile(options.wasm);
+      const encryption = new Encryption({ ...options, wasm }, await Vault.open(store, user, wasm));
       await encryption.#switches.load();
       return encryption;
     } catch (error) {
@@ -58,7 +59,7 @@ export class Encryption {
 
   /**
    * Use `Encryption.open`.
-   * @param {EncryptionOptions} options
+   * @param {EncryptionOptions & { wasm: WebAssembly.Module }} options
    * @param {Vault} vault
    * @private
    */
@@ -84,6 +85,16 @@ export class Encryption {
     const isEncrypted = (/** @type {Conversation} */ conversation) => this.isEncrypted(conversation);
     const given = { client, host, vault: this.#vault, notices: this.#notices, switches: this.#switches, isEncrypted };
     return (this.#attached = new Parts(given, this.#options));
+  }
+
+  /** Called by `Client.open` before `attach`, to finish an interrupted wipe. */
+  async replaceDevice() {
+    const { store, me } = this.#vault;
+    await this.#vault.wipe();
+    this.#notices.announce({ isErased: true });
+    this.#switches = new Switches(store, (error) => this.#notices.failed(error));
+    this.#vault = await Vault.open(store, me.user, this.#options.wasm);
+    this.devices = new Devices(this.#vault, () => this.#parts);
   }
 
   get #parts() {

@@ -38,11 +38,13 @@ export class Core {
     isWiped: boolean;
     random: import("../environment.js").FillRandom;
     stores: Store[];
+    cacheStore: Store | null;
     features: Features;
     connection: Connection;
     conversations: Conversations;
     outbox: Outbox;
     store: Store;
+    /** @type {Rest} */
     rest: Rest;
     disappearing: Disappearing;
     keeper: Keeper;

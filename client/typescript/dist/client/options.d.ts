@@ -21,7 +21,8 @@
  * @property {import("../environment.js").Fetch | null} [fetch] for REST, and for long polling where no WebSocket opens: the global one if
  *   left out, `null` for no polling
  * @property {import("../environment.js").FillRandom} [random] in place of `crypto.getRandomValues`
- * @property {{ attach(client: import("./client.js").Client, host: EncryptionHost): EncryptionHook }} [encryption]
+ * @property {{ attach(client: import("./client.js").Client, host: EncryptionHost): EncryptionHook,
+ *   replaceDevice?(): Promise<void> }} [encryption]
  *   an `Encryption` of the package `tertulia-web-encryption`
  * @property {ReturnType<typeof import("../files/index.js").files>} [files] `files(…)` of `tertulia-client/files`
  * @property {ReturnType<typeof import("../push/index.js").push>} [push] `push()` of `tertulia-client/push`
@@ -42,6 +43,8 @@
  * @property {(item: Outgoing) => Promise<Outgoing["data"]>} sending resolves with the data to send
  * @property {(conversation: Conversation) => void} touched its events have changed
  * @property {(conversation: Conversation) => boolean} [mayStream] whether the server may see its text
+ * @property {string} [deviceId]
+ * @property {() => Promise<void>} [wipe] erases its keys and texts
  * @property {(deviceId: string) => void} keysWaiting
  * @property {(conversation: Conversation, items: (import("../model/timeline.js").TimelineItem | null)[]) => void} reveal
  *   puts decrypted texts into the items
@@ -134,6 +137,7 @@ export type ClientOptions = {
      */
     encryption?: {
         attach(client: import("./client.js").Client, host: EncryptionHost): EncryptionHook;
+        replaceDevice?(): Promise<void>;
     } | undefined;
     /**
      * `files(…)` of `tertulia-client/files`
@@ -184,6 +188,11 @@ export type EncryptionHook = {
      * whether the server may see its text
      */
     mayStream?: ((conversation: Conversation) => boolean) | undefined;
+    deviceId?: string | undefined;
+    /**
+     * erases its keys and texts
+     */
+    wipe?: (() => Promise<void>) | undefined;
     keysWaiting: (deviceId: string) => void;
     /**
      *   puts decrypted texts into the items

@@ -6,11 +6,16 @@
 export class Rest {
     /**
      * @param {import("./options.js").ClientOptions} options
-     * @param {{ token: string | null }} connection
+     * @param {{ connection: { token: string | null }, stoppedBy: string | null }} core
      */
-    constructor(options: import("./options.js").ClientOptions, connection: {
-        token: string | null;
+    constructor(options: import("./options.js").ClientOptions, core: {
+        connection: {
+            token: string | null;
+        };
+        stoppedBy: string | null;
     });
+    /** After a wipe, the app's `token` may give the next user's. */
+    isClosed: boolean;
     /**
      * @param {string} method
      * @param {string} path

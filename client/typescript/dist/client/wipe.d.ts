@@ -1,5 +1,11 @@
 export function isWipeUnfinished(core: Core): Promise<boolean>;
-export function wipe(core: Core): Promise<void>;
+/**
+ * @param {Core} core
+ * @param {{ wipe?: () => unknown }} [encryption]
+ */
+export function wipe(core: Core, encryption?: {
+    wipe?: () => unknown;
+}): Promise<void>;
 /** Over REST, which works in the background too. */
 export function signOutAndWipe(core: Core, timeoutMs: number): Promise<{
     serverKnows: boolean;

@@ -37,7 +37,10 @@ export class Client extends ClientBase {
     await core.load();
     core.push = await options.push?.attach(core, options);
     core.files = await options.files?.attach(core);
-    if (await isWipeUnfinished(core)) return wipe(core).then(() => Client.open(options));
+    if (await isWipeUnfinished(core)) {
+      await wipe(core, { wipe: () => options.encryption?.replaceDevice?.() });
+      return Client.open(options);
+    }
     const client = new Client(core);
     core.encryption = options.encryption?.attach(client, {
       url: options.url,

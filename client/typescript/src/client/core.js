@@ -87,7 +87,8 @@ export class Core {
     const store = new Store(storageOf(options.storage ?? memoryStorage()), failed);
     const cacheStore = options.cache ? new Store(storageOf(options.cache), failed) : store;
     this.stores = [store, cacheStore];
-    this.features = new Features(key, options.cache === null ? null : cacheStore);
+    this.cacheStore = options.cache === null ? null : cacheStore;
+    this.features = new Features(key, this.cacheStore);
     /** @type {Connection} */
     const connection = new Connection({
       url: endpointOf(options.url),
@@ -118,7 +119,8 @@ export class Core {
     this.conversations = conversations;
     this.outbox = outbox;
     this.store = store;
-    this.rest = new Rest(options, connection);
+    /** @type {Rest} */
+    this.rest = new Rest(options, this);
     if (options.cache !== null) {
       const sqlite = cacheStore.extension?.cache(this, key);
       this.cache = sqlite ?? new Cache(key, { store: cacheStore, all: () => conversations.all });

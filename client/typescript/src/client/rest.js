@@ -5,6 +5,8 @@ import { CommandError, lost } from "../errors.js";
 
 const TIMEOUT_MS = 30_000;
 
+const signedOut = () => new CommandError({ code: "signed_out", message: "this user has no token", retryable: false });
+
 /** The platform's `AbortSignal`.
  * @typedef {typeof globalThis extends { AbortSignal: { prototype: infer S } } ? S : { aborted: boolean,
  *   addEventListener(type: "abort", listener: () => void): void,
@@ -13,17 +15,19 @@ const TIMEOUT_MS = 30_000;
 
 export class Rest {
   #options;
-  #connection;
+  #core;
+  /** After a wipe, the app's `token` may give the next user's. */
+  isClosed = false;
   /** @type {{ ofSession: string | null, token: Promise<string | null> } | null} shared by concurrent calls */
   #current = null;
 
   /**
    * @param {import("./options.js").ClientOptions} options
-   * @param {{ token: string | null }} connection
+   * @param {{ connection: { token: string | null }, stoppedBy: string | null }} core
    */
-  constructor(options, connection) {
+  constructor(options, core) {
     this.#options = options;
-    this.#connection = connection;
+    this.#core = core;
   }
 
   /**
@@ -68,7 +72,8 @@ export class Rest {
    */
   async #call(path, init, refused = null) {
     const options = this.#options;
-    const ofSession = this.#connection.token;
+    if (this.isClosed || this.#core.stoppedBy === "wrong_user") throw signedOut();
+    const ofSession = this.#core.connection.token;
     if (this.#current?.ofSession !== ofSession) {
       this.#current = { ofSession, token: Promise.resolve((!refused && ofSession) || options.token(refused)) };
     }
@@ -76,7 +81,7 @@ export class Rest {
     const token = await used.token;
     if (token === null) {
       this.#current = null;
-      throw new CommandError({ code: "signed_out", message: "there is no token", retryable: false });
+      throw signedOut();
     }
     const fetch = options.fetch ?? globalFetch();
     if (!fetch) throw lost();

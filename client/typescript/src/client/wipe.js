@@ -21,7 +21,12 @@ async function begin(/** @type {Core} */ core) {
   await core.store.set(markOf(core), "1");
 }
 
-export async function wipe(/** @type {Core} */ core) {
+/**
+ * @param {Core} core
+ * @param {{ wipe?: () => unknown }} [encryption]
+ */
+export async function wipe(core, encryption = core.encryption) {
+  core.rest.isClosed = true;
   await begin(core);
   for (const conversation of core.conversations.all) {
     conversation.reset();
@@ -35,9 +40,17 @@ export async function wipe(/** @type {Core} */ core) {
 
   // One part that fails must not leave the data of the others.
   const errors = [];
-  for (const part of [core.names, core.outbox, core.files, core.push, core.cache, ...new Set(core.stores)]) {
+  for (const part of [
+    encryption,
+    core.names,
+    core.outbox,
+    core.files,
+    core.push,
+    core.cache,
+    ...new Set(core.stores),
+  ]) {
     try {
-      await part?.wipe(userKey(core.userId));
+      await part?.wipe?.(userKey(core.userId));
     } catch (error) {
       errors.push(error);
     }
@@ -52,19 +65,21 @@ export async function signOutAndWipe(/** @type {Core} */ core, /** @type {number
   await begin(core);
   const abort = abortController();
   const signal = /** @type {import("./rest.js").Cancellation | undefined} */ (abort?.signal);
+  const remove = (/** @type {string} */ path, /** @type {string | null | undefined} */ id) =>
+    !id ||
+    core.rest.request("DELETE", path + id, undefined, signal).then(
+      () => true,
+      (error) => error.code === "not_found",
+    );
   const signOut = async () => {
     await core.push?.settled();
     // A registration that was made with an earlier token may outlast the sign-in.
-    const device = core.push?.deviceId;
-    const remove = () => core.rest.request("DELETE", `/v1/devices/${device}`, undefined, signal);
-    const isRemoved =
-      !device ||
-      (await remove().then(
-        () => true,
-        () => false,
-      ));
+    const removed = await Promise.all([
+      remove("/v1/devices/", core.push?.deviceId),
+      remove("/v1/keys/devices/", core.encryption?.deviceId),
+    ]);
     await core.rest.request("POST", "/v1/session/sign_out", { scope: "this" }, signal);
-    return isRemoved;
+    return removed.every(Boolean);
   };
   let timer;
   /** @type {Promise<boolean>} */

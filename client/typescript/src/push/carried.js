@@ -33,7 +33,7 @@ export class Carried {
   async load() {
     try {
       /** @type {unknown[]} */
-      const stored = JSON.parse((await this.#core.store.get(this.#key)) ?? "[]");
+      const stored = JSON.parse((await this.#core.cacheStore?.get(this.#key)) ?? "[]");
       const events = stored.flatMap((it) => messageOf(it) ?? []);
       for (const event of events) this.#meet(event.conversation_id, event);
       if (stored.length > 0) this.#set(events.filter((it) => this.#isNeeded(it)));
@@ -115,14 +115,14 @@ export class Carried {
   }
 
   #set(/** @type {Event[]} */ events) {
-    const { conversations, store } = this.#core;
+    const { conversations, cacheStore } = this.#core;
     for (const id of new Set([...this.#events, ...events].map((it) => it.conversation_id))) {
       const conversation = conversations.get(id);
       const own = events.filter((it) => it.conversation_id === id);
       if (conversation) conversation.notified = own.sort((a, b) => a.seq - b.seq);
     }
     this.#events = events;
-    void (events.length > 0 ? store.set(this.#key, JSON.stringify(events)) : store.remove(this.#key));
+    void (events.length > 0 ? cacheStore?.set(this.#key, JSON.stringify(events)) : cacheStore?.remove(this.#key));
     this.#core.changed();
   }
 }

@@ -107,7 +107,7 @@ export class Parts {
     const hasEncryptedFile = data.attachments?.some((/** @type {any} */ it) => it.content_type === ENCRYPTED_FILE_TYPE);
     const hasText = data.content !== undefined && data.content !== null;
     if (hasEncryptedFile || data.files || (hasText && (isEncrypted || before)))
-      return { ...data, files, encrypts: true };
+      return { ...data, ...(files && { files }), encrypts: true };
     return data;
   }
 
@@ -131,6 +131,16 @@ export class Parts {
 
   mayStream(/** @type {Conversation} */ conversation) {
     return !this.shared.isEncrypted(conversation);
+  }
+
+  get deviceId() {
+    return this.shared.vault.me.device;
+  }
+
+  async wipe() {
+    const { notices, vault } = this.shared;
+    notices.isRemoved = true;
+    await vault.wipe().finally(() => notices.announce({ isErased: true }));
   }
 
   keysWaiting(/** @type {string} */ device) {

@@ -142,6 +142,14 @@ export class Vault {
     });
   }
 
+  /** Deletes the keys and the settings, also if the keys were erased before. */
+  wipe() {
+    const { store } = this;
+    return store.exclusive("state", async () =>
+      store.write(new Map((await store.keys("")).map((key) => [key, undefined]))),
+    );
+  }
+
   /** Deletes all keys for good. */
   erase() {
     return this.transact(async (tx) => {

@@ -107,7 +107,7 @@ export class Stage {
       fetch,
       ...options,
     });
-    const client = await this.server.client(this.t, user, { encryption, storage });
+    const client = await this.server.client(this.t, user, { encryption, storage, fetch });
     const app = new App({ user, profile, encryption, client });
     this.#apps.push(app);
     if (!isStarted) return app;
@@ -174,6 +174,7 @@ export class Stage {
       return { one_time_keys: device.oneTime.push(...one_time_keys) };
     },
     "DELETE keys/devices/*": ({ id }) => void (this.devices.get(id).isListed = false),
+    "POST session/sign_out": () => ({ current: true }),
     "POST keys/query": ({ data }) => {
       const listed = [...this.devices].filter(([, it]) => it.isListed && data.user_ids.includes(it.user_id));
       return { devices: listed.map(([device_id, { user_id, keys }]) => ({ user_id, device_id, ...keys })) };
