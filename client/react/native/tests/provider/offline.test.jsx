@@ -239,3 +239,22 @@ test("a sign-out without a network wipes the phone, and ends the token when the 
   phone.setOnline(true);
   await becomes(() => phone.token, null);
 });
+
+test("a document that Android lends is copied, and the user's own stays", async () => {
+  Platform.OS = "android";
+  const { client, native } = await mount(ana);
+  phone.document = "lease.pdf";
+  fs.writeFileSync(`${phone.root}/lease.pdf`, "the lease");
+  const files = await native.pickFiles();
+  fs.rmSync(`${phone.root}/lease.pdf`);
+  await client.send(client.direct("bruno"), { files });
+  expect(phone.filesWith("the lease")).toHaveLength(2);
+});
+
+test("Android's repeated reports of the same network do not reach the client", async () => {
+  Platform.OS = "android";
+  const { client } = await mount(ana);
+  const network = jest.spyOn(client, "network").mockImplementation(() => {});
+  for (const isConnected of [true, true, true, false, true, false]) phone.setOnline(isConnected);
+  expect(network.mock.calls.flat()).toEqual([true, false, true, false]);
+});

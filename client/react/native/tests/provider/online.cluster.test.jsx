@@ -86,7 +86,7 @@ test("a push token that needs the network is fetched later, and a refusal is rep
   phone.setOnline(true);
   await becomes(() => app.push.status, "registered");
   app.update({ push: { app: "nowhere" } });
-  await becomes(() => app.push.error?.message, expect.stringContaining("nowhere"));
+  await becomes(() => app.push.error?.message, expect.stringContaining("unknown app"));
 });
 
 test("a new token restarts a client that was refused", async () => {
@@ -109,4 +109,13 @@ test("a deleted photo stays in no file", async () => {
   expect(phone.filesWith("regretted")).toHaveLength(2);
   await client.erase(chat, chat.log.last);
   await becomes(() => phone.filesWith("regretted"), []);
+});
+
+test("a device that is registered with Expo's token needs no network to return to the app", async () => {
+  const app = await mount({ ...(await account("ana")), push: { provider: "expo" } });
+  await becomes(() => app.push.status, "registered");
+  phone.setOnline(false);
+  phone.language = "es";
+  phone.setAppState("active");
+  await becomes(() => [app.client.push.state, app.errors], ["pending", []]);
 });

@@ -50,7 +50,14 @@ export function defaultModules(storageName: string, photos?: PhotoOptions): Nati
 
 /** Ignores whether the internet is reachable: the cluster may be in the local network. */
 function watchNetwork(listener: (isConnected: boolean) => void) {
-  const changed = (state: { isConnected?: boolean | null }) => listener(state.isConnected !== false);
+  let last: string | undefined;
+  const changed = (state: { type?: string; isConnected?: boolean | null; isInternetReachable?: boolean | null }) => {
+    // Android also reports each change of signal strength, which would cost a ping or reset the backoff.
+    const now = [state.type, state.isConnected, state.isInternetReachable].join();
+    if (now === last && Platform.OS === "android") return;
+    last = now;
+    listener(state.isConnected !== false);
+  };
   if (installed.netInfo) return installed.netInfo.addEventListener(changed);
   const subscription = installed.network?.addNetworkStateListener(changed);
   return () => subscription?.remove();

@@ -21,6 +21,8 @@ export function expoNotifications(
 ): Notifications {
   const isIos = Platform.OS === "ios";
   let deviceToken: DevicePushToken | undefined;
+  /** Asking Expo again at each return to the app would fail offline. */
+  let expoToken: { device: string; token: string } | undefined;
 
   return {
     async permission({ ask }) {
@@ -39,8 +41,12 @@ export function expoNotifications(
       if (provider === (isIos ? "fcm" : "apns"))
         throw new TypeError(`expo-notifications has no ${provider} token on ${Platform.OS}: leave push.provider out`);
       deviceToken = await library.getDevicePushTokenAsync();
-      if (provider === "expo")
-        return { provider, token: (await library.getExpoPushTokenAsync({ devicePushToken: deviceToken })).data };
+      if (provider === "expo") {
+        const device: string = deviceToken.data;
+        if (expoToken?.device !== device)
+          expoToken = { device, token: (await library.getExpoPushTokenAsync({ devicePushToken: deviceToken })).data };
+        return { provider, token: expoToken.token };
+      }
       if (provider !== "apns") return { provider, token: deviceToken.data };
       // Builds from the App Store and for the simulator have no provisioning profile to tell.
       const environment = await application?.getIosPushNotificationServiceEnvironmentAsync();

@@ -1,5 +1,7 @@
 // The photo library, the camera and the file picker.
 
+import { Platform } from "react-native";
+
 import { NativeError, type Native, type PickedFile } from "../context";
 import type { PhotoOptions } from "../modules";
 import type { Libraries } from "./installed";
@@ -51,7 +53,9 @@ export function pickers(
 }
 
 async function pickDocuments(picker: Libraries["documentPicker"], temporary?: TemporaryFiles): Promise<PickedFile[]> {
-  const { assets } = await picker.getDocumentAsync({ multiple: true, copyToCacheDirectory: true, base64: false });
+  // On Android the picker would copy on the main thread, and in Expo Go to a folder outside the project's own.
+  const copyToCacheDirectory = Platform.OS !== "android" || !temporary;
+  const { assets } = await picker.getDocumentAsync({ multiple: true, copyToCacheDirectory, base64: false });
   return Promise.all(
     (assets ?? []).map(async ({ file, name, mimeType, size, ...asset }) => {
       const uri = (await temporary?.adopt(asset.uri)) ?? asset.uri;

@@ -27,13 +27,14 @@ export class TemporaryFiles {
     return uri.startsWith(this.#folder.uri);
   }
 
-  /** Moves a picker's copy into the folder. A file outside the app's cache is the user's own, and stays. */
+  /** Moves a picker's copy into the folder. The user's own file stays, and is copied if Android only lends it. */
   async adopt(uri: string) {
-    if (!uri.startsWith(this.#fs.Paths.cache.uri)) return uri;
+    const isLent = uri.startsWith("content://");
+    if (!isLent && !uri.startsWith(this.#fs.Paths.cache.uri)) return uri;
     this.#folder.create({ intermediates: true, idempotent: true });
     const file = new this.#fs.File(uri);
     const target = new this.#fs.File(this.#folder, Math.random().toString(36).slice(2) + safeName(file.name));
-    await file.move(target);
+    await (isLent ? file.copy(target) : file.move(target));
     return target.uri;
   }
 

@@ -7,7 +7,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 export function fileSystem(root) {
   class Entry {
     constructor(first, ...names) {
-      this.path = path.join(first.path ?? fileURLToPath(first), ...names);
+      this.path = path.join(first.path ?? fileURLToPath(first.replace("content://documents", "file://")), ...names);
       this.name = path.basename(this.path);
       this.uri = pathToFileURL(this.path).href;
     }

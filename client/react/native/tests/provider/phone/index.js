@@ -110,6 +110,13 @@ const libraries = {
   "expo-application": { getIosPushNotificationServiceEnvironmentAsync: async () => "production" },
   "expo-constants": { default: { expoConfig: { version: "4.2.0-beta", extra: { eas: { projectId: "project" } } } } },
   "expo-crypto": { getRandomValues: randomFillSync },
+  "expo-document-picker": {
+    /** As in Expo Go on Android, where the project cannot read the picker's own copy. */
+    async getDocumentAsync({ copyToCacheDirectory }) {
+      const uri = copyToCacheDirectory ? `file://${root}/unreadable` : `content://documents${root}/${phone.document}`;
+      return { assets: [{ uri, name: phone.document }] };
+    },
+  },
   "expo-file-system": fileSystem(root),
   "expo-image": {
     Image: Object.assign(() => null, {
