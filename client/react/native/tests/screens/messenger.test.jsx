@@ -11,10 +11,10 @@ import { Profiler } from "react";
 import { AccessibilityInfo, BackHandler } from "react-native";
 import { ClientProvider } from "tertulia-react";
 import "tertulia-react-native"; // The manual's example needs it: compile it outside of a test's time limit.
-import { Messenger, Text } from "tertulia-react-native/screens";
+import { english, Messenger, Text } from "tertulia-react-native/screens";
 
 import { Server, until } from "../../../../typescript/tests/support/server.mjs";
-import { SessionContext } from "../../src/provider/context";
+import { NativeContext, SessionContext } from "../../src/provider/context";
 
 configure({ asyncUtilTimeout: 30_000 });
 
@@ -150,6 +150,36 @@ test("nothing is read while the messenger is out of sight", async () => {
   expect([client.badge, backHandlers.size]).toEqual([1, 0]);
   screen.rerender(<Messenger />);
   await waitFor(() => expect(client.badge).toBe(0));
+});
+
+test("a slow drag upwards stops following the end", async () => {
+  server.write("omar", "ana", "Hello");
+  await show(<Messenger />);
+  await press(/^Omar/);
+  await waitFor(() => expect(client.badge).toBe(0));
+  const list = screen.getByTestId("messages");
+  const sizes = { contentSize: { width: 400, height: 2000 }, layoutMeasurement: { width: 400, height: 900 } };
+  for (let y = 1100; y > 1040; y -= 0.75)
+    fireEvent.scroll(list, { nativeEvent: { ...sizes, contentOffset: { x: 0, y } } });
+  await labelled(english.toLatest);
+});
+
+test("a caption waits for photos that are still being scaled", async () => {
+  server.write("omar", "ana", "Hello");
+  let finish;
+  const pickPhotos = () => new Promise((resolve) => (finish = resolve));
+  await show(
+    <NativeContext value={{ locale: "en", pickPhotos }}>
+      <Messenger />
+    </NativeContext>,
+  );
+  await press(/^Omar/);
+  fireEvent.changeText(await labelled("Message"), "The view");
+  await press("Attach");
+  await press("Photos");
+  expect(await labelled("Send")).toBeDisabled();
+  await act(async () => finish([]));
+  expect(await labelled("Send")).toBeEnabled();
 });
 
 test("parts, texts, colours, menus and the directory are replaced", async () => {

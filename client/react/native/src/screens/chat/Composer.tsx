@@ -1,5 +1,5 @@
 import { Image } from "expo-image";
-import { useEffect, useRef } from "react";
+import { useEffect, useRef, useState } from "react";
 import { Platform, ScrollView, TextInput, View, type TextStyle } from "react-native";
 import { useComposer, type Composer as Draft, type ConversationInfo, type MessageItem } from "tertulia-react";
 
@@ -15,6 +15,7 @@ import { useDialogs } from "../ui/dialogs";
 import { useInputProps } from "../ui/Field";
 import { Icon } from "../ui/Icon";
 import { IconDisc, ListItem } from "../ui/ListItem";
+import { Loading } from "../ui/states";
 import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
 import { isolated } from "../words/direction";
@@ -42,7 +43,16 @@ export const Composer = part("Composer", function Composer({ chat, thread, onSen
     if (subjectKey) input.current?.focus();
   }, [subjectKey, input]);
 
-  const adding = (pick: () => Promise<PickedFile[]>) => async () => draft.addFiles(await pick());
+  // Scaling photos takes seconds after the picker has closed. A caption must not be sent without them.
+  const [isPicking, setPicking] = useState(false);
+  const adding = (pick: () => Promise<PickedFile[]>) => async () => {
+    setPicking(true);
+    try {
+      draft.addFiles(await pick());
+    } finally {
+      setPicking(false);
+    }
+  };
   const sources = offered({ type: "attach", conversation: chat.conversation }, [
     pickPhotos &&
       entry(
@@ -76,7 +86,14 @@ export const Composer = part("Composer", function Composer({ chat, thread, onSen
           {subject && <Subject draft={draft} message={subject} />}
           {draft.files.length > 0 && !draft.editing && <Tray draft={draft} />}
           <View style={[styles.line, styles.field, !attaches && styles.indented]}>
-            {attaches && <IconButton icon="clip" label={t.attach} onPress={() => choose(t.attach, sources)} />}
+            {attaches &&
+              (isPicking ? (
+                <View style={styles.picking}>
+                  <Loading />
+                </View>
+              ) : (
+                <IconButton icon="clip" label={t.attach} onPress={() => choose(t.attach, sources)} />
+              ))}
             <TextInput
               {...inputProps}
               ref={input}
@@ -92,7 +109,7 @@ export const Composer = part("Composer", function Composer({ chat, thread, onSen
           isFilled
           icon={draft.editing ? "check" : "send"}
           label={draft.editing ? t.save : t.send}
-          disabled={!draft.canSend}
+          disabled={!draft.canSend || isPicking}
           onPress={send}
           style={styles.send}
         />
@@ -172,6 +189,7 @@ const useStyles = themed(({ colors }) => ({
     backgroundColor: colors.raised,
   },
   field: { minHeight: MEASURES.control, paddingEnd: 12 },
+  picking: { width: MEASURES.control, height: MEASURES.control },
   indented: { paddingStart: 16 },
   input: { alignSelf: "center" },
   send: { marginBottom: 1 },

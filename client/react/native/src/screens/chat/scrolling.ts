@@ -4,6 +4,7 @@ import type { NativeScrollEvent, NativeSyntheticEvent } from "react-native";
 import type { Row } from "tertulia-react";
 
 const NEAR_END = 48;
+const ROUNDING = 1;
 
 /**
  * Keeps a list at its end while rows arrive or grow and the keyboard opens, until the user scrolls up.
@@ -32,9 +33,11 @@ export function useFollowing(startIndex: number | undefined) {
       const [offset, height, window] = [contentOffset.y, contentSize.height, layoutMeasurement.height];
       // The offset also falls when rows get smaller, or the keyboard or the composer makes room.
       const shrunk = Math.max(0, last.current.height - height) + Math.max(0, window - last.current.window);
+      const risen = last.current.offset - shrunk - offset;
       if (height - offset - window <= NEAR_END) set(true);
-      else if (offset + shrunk < last.current.offset - 1) set(false);
-      Object.assign(last.current, { offset, height, window });
+      else if (risen > ROUNDING) set(false);
+      // A slow finger moves less than a point in each frame, so small steps add up.
+      Object.assign(last.current, { offset: risen > 0 && risen <= ROUNDING ? offset + risen : offset, height, window });
     },
   };
   const toEnd = () => {
