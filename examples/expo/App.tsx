@@ -9,7 +9,7 @@ export default function App() {
     <DevSignIn url={url}>
       {({ userId, token, signOut }) => (
         <TertuliaProvider url={url} userId={userId} token={token} onSignedOut={signOut}>
-          <Messenger />
+          <Messenger onSignIn={signOut} />
           <StatusBar />
         </TertuliaProvider>
       )}

@@ -194,5 +194,9 @@ export async function chatInBrowsers(test, folder) {
   await bruno.restart();
   await bruno.press(ana.row);
   assert.ok(sent.equals(await bruno.photo()));
+
+  for (const name of ["Back", "Settings", "Sign out"]) await ana.press(name);
+  await ana.page.getByRole("dialog").getByRole("button", { name: "Sign out" }).click();
+  await ana.page.getByLabel("Name").waitFor();
   assert.deepEqual(errors, []);
 }
