@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { bundle, launch } from "./host.mjs";
 
 const HASH = "1QcSHQRnh493V4dIh4eXh1h4kJUI";
+const OTHER_HASH = "3OcRJYB4d3h/iIeHeEh3eIhw+j2w";
 const TEXTS = ["Mira 🐈", "¿Qué tal la Straße?", "Precioso, 東京", "Hasta luego", "¿Sigues ahí?"];
 const url = process.argv[2];
 const unique = () => randomBytes(6).toString("hex");
@@ -82,9 +83,9 @@ const file = await rest(bruno, `/attachments/${upload.attachment_id}/complete`, 
   filename: "b.png",
   ticket: upload.ticket,
 });
-const { conversation_id } = await brunoSends({ content: TEXTS[2], attachments: [file], placeholders: ["ab+/"] });
+const { conversation_id } = await brunoSends({ content: TEXTS[2], attachments: [file], placeholders: [OTHER_HASH] });
 const history = `/conversations/${conversation_id}/messages`;
-assert.equal((await shows(3))[2].attachments[0].placeholder, "ab+/");
+assert.equal((await shows(3))[2].attachments[0].placeholder, OTHER_HASH);
 assert.deepEqual(readFileSync(new URL(await app.step("file", 2))), reply);
 assert.deepEqual(await app.step("react", 2, "👍"), [true, true, false]);
 
