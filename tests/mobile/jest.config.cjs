@@ -21,7 +21,8 @@ module.exports = {
   ...config,
   rootDir: path.join(__dirname, "../../client/react/native"),
   moduleNameMapper: {
-    ...config.moduleNameMapper,
+    // jest-expo also maps the packages to their sources, by the paths in tsconfig.json.
+    ...Object.fromEntries(Object.entries(config.moduleNameMapper).filter(([name]) => !name.startsWith("^tertulia"))),
     ...Object.fromEntries(ENTRIES.map((name) => [`^tertulia-${name}$`, installed(`tertulia-${name}`)])),
     "/examples/expo/App$": path.join(PACKED, "App.tsx"),
   },

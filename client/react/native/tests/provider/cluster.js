@@ -5,7 +5,7 @@ import { waitFor } from "@testing-library/react-native";
 import { randomBytes } from "node:crypto";
 import { env } from "node:process";
 import { Client } from "tertulia-client";
-import { files, memoryFiles } from "tertulia-client/files";
+import { files } from "tertulia-client/files";
 
 import { network, phone } from "./phone";
 
@@ -16,10 +16,34 @@ beforeEach(() => void (globalThis.IS_REACT_ACT_ENVIRONMENT = false));
 const clients = [];
 afterEach(() => Promise.all(clients.splice(0).map((it) => it.stop())));
 
+/** A file store that only sends. `memoryFiles` would use the phone's globals, and go offline with it. */
+function outgoingFiles() {
+  const kept = new Map();
+  return {
+    keep: async (name, bytes) => kept.set(name, bytes).get(name).length,
+    list: async () => [...kept.keys()],
+    uri: async (name) => (kept.has(name) ? `memory:${name}` : null),
+    remove: async (name) => void kept.delete(name),
+    upload: async (name, { url, headers }) =>
+      (await network.fetch(url, { method: "PUT", headers, body: kept.get(name) })).status,
+  };
+}
+
+const signIns = new Set();
+
+/** A new sign-in. A user's development tokens of the same second have the same claims, and are signed out together. */
 export async function account(prefix, name = `${prefix}-${randomBytes(4).toString("hex")}`) {
   const request = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify({ name }) };
-  const { token, user } = await (await network.fetch(`${url}/v1/dev/login`, request)).json();
-  return { url, name, token, userId: user.user_id };
+  return waitFor(
+    async () => {
+      const { token, user } = await (await network.fetch(`${url}/v1/dev/login`, request)).json();
+      const claims = token.split(".")[1];
+      expect(signIns.has(claims)).toBe(false);
+      signIns.add(claims);
+      return { url, name, token, userId: user.user_id };
+    },
+    { interval: 250 },
+  );
 }
 
 export async function connect({ userId, token }) {
@@ -29,7 +53,7 @@ export async function connect({ userId, token }) {
     token: () => token,
     platform: "web",
     version: "1.0.0",
-    files: files({ store: memoryFiles() }),
+    files: files({ store: outgoingFiles() }),
     ...network,
   });
   clients.push(client);

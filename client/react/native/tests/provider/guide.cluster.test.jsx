@@ -20,6 +20,11 @@ async function write(text) {
   await screen.findByText(new RegExp(text));
 }
 
+test("the packages are the installed ones", () => {
+  for (const name of ["client", "react", "react-native", "react-native/screens"])
+    expect(require.resolve(`tertulia-${name}`)).toContain(process.env.PACKED);
+});
+
 test("a Spanish phone sends a photo offline, restarts, and opens a group's notification offline", async () => {
   Object.assign(phone, { language: "es-ES", isExpoGo: true });
   const [ana, bruno] = [await account("ana"), await connect(await account("bruno"))];
