@@ -86,8 +86,9 @@ impl Reader<'_> {
     }
 
     async fn set(&self, settings: Value) {
-        let change = json!({ "temp_id": temp_id(), "settings": settings });
-        self.scene.ask(API_KEY, "PATCH", &self.group.replace("/v1/", "/v1/app/"), change).await;
+        let change = json!({ "temp_id": temp_id(), "change": { "settings": settings } });
+        let path = self.group.replace("/v1/", "/v1/app/") + "/settings";
+        self.scene.ask(API_KEY, "PATCH", &path, change).await;
     }
 
     /// Whether `tertuliactl push COMMAND` succeeds, and what it prints.
