@@ -12,9 +12,12 @@ use xxhash_rust::xxh3::Xxh3;
 /// Stored with the event, for ever: a retry under the same `temp_id` is one only with the same payload.
 pub fn payload_hash(append: &Append) -> i64 {
     let mut hash = Xxh3::new();
-    // Placeholders do not count: they are dropped below their level, which can rise between two attempts.
+    // Placeholders do not count: they are dropped below their level, which can rise between two attempts. A message
+    // that has them names that level in its terms, so one without terms is not searched.
     let bare = match &append.action {
-        Action::Message { body } | Action::Edit { body, .. } => without_placeholders(append.written().unwrap_or(body)),
+        Action::Message { body } | Action::Edit { body, .. } if append.terms.get().is_some() => {
+            without_placeholders(append.written().unwrap_or(body))
+        }
         _ => None,
     };
     let as_written = bare.or_else(|| append.written().cloned()).map(|body| match append.action {
