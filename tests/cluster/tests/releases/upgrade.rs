@@ -218,10 +218,11 @@ async fn start(builder: Builder, release: Release, fcm: &FakeFcm) -> Cluster {
 async fn first_release_is_rejected(cluster: &Cluster) {
     // Routers and workers log the response of today's nodes. A node fails earlier, on its own files and in its own words.
     let too_old = Outdated { cluster: cluster::LEVEL, process: Level::ZERO }.to_string();
+    let too_new = format!("format version {}, this build reads version 1", 1 + LEVEL);
     let reasons = [
         (Member::Router(2), too_old.as_str()),
         (Member::Worker(1), too_old.as_str()),
-        (Member::Node(3), "format version 9, this build reads version 1"),
+        (Member::Node(3), too_new.as_str()),
     ];
     for (member, reason) in reasons {
         assert!(cluster.terminate(member).await.success(), "{member}");
