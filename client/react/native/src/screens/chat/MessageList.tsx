@@ -36,6 +36,9 @@ interface MessageListProps {
   onSeen?: (event: Event) => void;
 }
 
+/** After a page, the list takes 100 ms to find its place. A page that came meanwhile would make it jump. */
+const SETTLE_MS = 150;
+
 const RowView = memo(
   function RowView({ row, isMarked }: { row: Row; isMarked: boolean }) {
     const styles = useStyles();
@@ -97,8 +100,12 @@ function Rows({ ref, messages, startKey, unread = 0, onAtEnd, onSeen }: MessageL
   const mayLoad = !useBriefly(VIEWABLE.minimumViewTime) && hasOlder && !isLoadingOlder && !error;
   const list = listProps.ref;
   useEffect(() => {
-    if (mayLoad && list.current && list.current.getAbsoluteLastScrollOffset() <= list.current.getWindowSize().height)
-      void loadOlder();
+    if (!mayLoad) return;
+    const timer = setTimeout(() => {
+      if (list.current && list.current.getAbsoluteLastScrollOffset() <= list.current.getWindowSize().height)
+        void loadOlder();
+    }, SETTLE_MS);
+    return () => clearTimeout(timer);
   }, [mayLoad, startsReached, list, loadOlder]);
 
   const markedKey = useBriefly(HIGHLIGHT_MS) ? startKey : undefined;
