@@ -1,4 +1,4 @@
-//! Groups in which two people chat, and all others are away.
+//! Creates groups, and waits until their members have them.
 
 use std::time::Duration;
 
@@ -32,6 +32,10 @@ pub struct Group {
 pub async fn create(session: &mut Session, peer: UserId, name: &str, members: u32) -> anyhow::Result<Group> {
     let others = (2..members).map(|number| Ok(format!("{name}-{number}").parse::<DevName>()?.user_id()));
     let others: Vec<UserId> = others.collect::<anyhow::Result<_>>()?;
+    create_with(session, peer, name, &others).await
+}
+
+pub async fn create_with(session: &mut Session, peer: UserId, name: &str, others: &[UserId]) -> anyhow::Result<Group> {
     let create = CreateConversation {
         conversation_id: None,
         temp_id: name.to_owned(),

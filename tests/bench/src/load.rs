@@ -11,7 +11,7 @@ use anyhow::Context as _;
 use futures_util::{StreamExt, TryStreamExt, stream};
 use hdrhistogram::Histogram;
 use tertulia_shard_map::ConversationId;
-use tertulia_wire::client::{Command, ErrorReply, Event, Format, Outbound, Push, Reply, SendMessage};
+use tertulia_wire::client::{Command, ErrorReply, Event, Outbound, Push, Reply, SendMessage};
 use tokio::sync::mpsc;
 
 use tertulia_bench::{
@@ -39,20 +39,20 @@ const FAULTS_SHOWN: u64 = 10;
 
 /// When the measuring begins and ends.
 #[derive(Debug, Clone, Copy)]
-struct Window {
-    start: Instant,
-    end: Instant,
+pub struct Window {
+    pub start: Instant,
+    pub end: Instant,
 }
 
 impl Window {
-    fn holds(&self, due: Instant) -> bool {
+    pub fn holds(&self, due: Instant) -> bool {
         (self.start..self.end).contains(&due)
     }
 }
 
 /// What all pairs write into; one thread, so no lock.
 pub struct Tally {
-    window: Window,
+    pub window: Window,
     pub counts: Counts,
     /// Of messages due in the window.
     pub acked_in_window: u64,
@@ -63,7 +63,7 @@ pub struct Tally {
 }
 
 impl Tally {
-    fn new(window: Window) -> anyhow::Result<Self> {
+    pub fn new(window: Window) -> anyhow::Result<Self> {
         let histogram = || Histogram::new_with_bounds(1, 120_000_000, 3);
         Ok(Self {
             window,
@@ -76,7 +76,21 @@ impl Tally {
         })
     }
 
-    fn error(&mut self, what: impl FnOnce() -> String) {
+    pub fn ack_took(&mut self, due: Instant, now: Instant) {
+        if self.window.holds(due) {
+            self.acked_in_window += 1;
+            self.ack_us.saturating_record((now - due).as_micros() as u64);
+        }
+    }
+
+    pub fn delivery_took(&mut self, due: Instant, now: Instant) {
+        if self.window.holds(due) {
+            self.delivered_in_window += 1;
+            self.deliver_us.saturating_record((now - due).as_micros() as u64);
+        }
+    }
+
+    pub fn error(&mut self, what: impl FnOnce() -> String) {
         self.counts.errors += 1;
         self.show(what);
     }
@@ -160,12 +174,8 @@ pub async fn run(options: &Options) -> anyhow::Result<LoadReport> {
     for task in tasks {
         task.await.context("a pair's task failed")?;
     }
-    let format = match format {
-        Format::Json => "json",
-        Format::MessagePack => "msgpack",
-    };
     let tally = tally.borrow();
-    Ok(LoadReport::new(&tally, options, format, &cpu_before, &cpu_after))
+    Ok(LoadReport::new(&tally, options, &cpu_before, &cpu_after))
 }
 
 /// Tells each pair when a message of it is due. A thread of its own, for the runtime's timers are only good to 1 ms.
@@ -283,11 +293,8 @@ impl Pair {
         let Some(number) = self.number_of(event) else { return };
         self.conversation.get_or_insert(event.conversation_id);
         let tally = &mut *self.tally.borrow_mut();
-        if let Arrival::Good(after) = self.ledger.acked(number, event.seq.get(), now, &mut tally.counts)
-            && tally.window.holds(now - after)
-        {
-            tally.acked_in_window += 1;
-            tally.ack_us.saturating_record(after.as_micros() as u64);
+        if let Arrival::Good(after) = self.ledger.acked(number, event.seq.get(), now, &mut tally.counts) {
+            tally.ack_took(now - after, now);
         }
     }
 
@@ -301,11 +308,8 @@ impl Pair {
                 format!("pair {}: message {number} (seq {}) came twice or out of order", self.index, event.seq)
             });
         }
-        if let Arrival::Good(after) = arrival
-            && tally.window.holds(now - after)
-        {
-            tally.delivered_in_window += 1;
-            tally.deliver_us.saturating_record(after.as_micros() as u64);
+        if let Arrival::Good(after) = arrival {
+            tally.delivery_took(now - after, now);
         }
     }
 
@@ -361,7 +365,7 @@ mod tests {
         let now = Instant::now();
         let mut tally = Tally::new(Window { start: now, end: now }).unwrap();
         tally.counts = Counts { sent: 3, acked: 3, delivered: 3, resyncs: 1, ..Counts::default() };
-        let report = |tally: &Tally| LoadReport::new(tally, &options, "json", &BTreeMap::new(), &BTreeMap::new());
+        let report = |tally: &Tally| LoadReport::new(tally, &options, &BTreeMap::new(), &BTreeMap::new());
         assert_eq!(report(&tally).verdict(), Verdict::Kept);
         assert_eq!(serde_json::to_value(report(&tally)).unwrap()["resyncs"], 1);
         tally.counts.lost = 1;

@@ -11,6 +11,7 @@ mod load;
 mod old;
 mod reads;
 mod report;
+mod traffic;
 
 use std::{net::SocketAddr, path::PathBuf, process::ExitCode, time::Duration};
 
@@ -34,6 +35,18 @@ pub struct Options {
     /// Pairs of users that chat with each other.
     #[arg(long, default_value_t = 200, value_parser = clap::value_parser!(u32).range(1..=5000))]
     pairs: u32,
+    /// Instead of pairs: the traffic of apps, with everybody online and with receipts.
+    #[arg(long, value_enum, conflicts_with_all = ["pairs", "idle", "reads", "members"])]
+    profile: Option<traffic::Profile>,
+    /// With --profile: scale it to N users.
+    #[arg(long, value_name = "N", requires = "profile", value_parser = clap::value_parser!(u32).range(50..=20_000))]
+    users: Option<u32>,
+    /// With --profile: send neither marks nor typing.
+    #[arg(long, requires = "profile")]
+    no_receipts: bool,
+    /// With --profile: further sessions a second that connect, sync and leave.
+    #[arg(long, value_name = "PER_SECOND", default_value_t = 20, requires = "profile", value_parser = clap::value_parser!(u32).range(..=1000))]
+    churn: u32,
     /// Messages a second over all pairs, sent on time whatever the answers do; latency counts from the time at which a
     /// message should have been sent. Without it: closed loop, one message in flight per pair.
     #[arg(long, value_name = "PER_SECOND", value_parser = parse_rate)]
@@ -89,6 +102,13 @@ enum FrameFormat {
 }
 
 impl FrameFormat {
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Json => "json",
+            Self::Msgpack => "msgpack",
+        }
+    }
+
     const fn format(self) -> client::Format {
         match self {
             Self::Json => client::Format::Json,
@@ -144,7 +164,10 @@ fn run(options: &Options) -> anyhow::Result<Verdict> {
             (serde_json::to_value(&report)?, report.to_string(), report.verdict())
         }
         (None, None) => {
-            let report = runtime.block_on(tasks.run_until(load::run(options)))?;
+            let report = match options.profile {
+                Some(profile) => runtime.block_on(tasks.run_until(traffic::run(options, profile)))?,
+                None => runtime.block_on(tasks.run_until(load::run(options)))?,
+            };
             (serde_json::to_value(&report)?, report.to_string(), report.verdict())
         }
     };

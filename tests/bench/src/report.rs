@@ -7,11 +7,12 @@ use serde::Serialize;
 
 use tertulia_bench::processes::Kind;
 
-use crate::{Options, Verdict, load::Tally, reads};
+use crate::{Options, Verdict, load::Tally, reads, traffic::Profile};
 
 #[derive(Debug, Serialize)]
 pub struct LoadReport {
-    pairs: u32,
+    #[serde(flatten)]
+    senders: Senders,
     seconds: u64,
     /// Messages a second that were asked for; absent in the closed loop.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -33,6 +34,13 @@ pub struct LoadReport {
     pub ack_ms: Percentiles,
     deliver_ms: Percentiles,
     cpu_us_per_message: CpuEach,
+}
+
+#[derive(Debug, Serialize)]
+#[serde(untagged)]
+enum Senders {
+    Pairs { pairs: u32 },
+    Profile { profile: String, marks: u64, mark_ms: Percentiles },
 }
 
 #[derive(Debug, Clone, Copy, Serialize)]
@@ -59,23 +67,22 @@ impl LoadReport {
     pub fn new(
         tally: &Tally,
         options: &Options,
-        format: &'static str,
         cpu_before: &BTreeMap<Kind, Duration>,
         cpu_after: &BTreeMap<Kind, Duration>,
     ) -> Self {
         let counts = tally.counts.clone();
         let seconds = options.seconds as f64;
         Self {
-            pairs: options.pairs,
+            senders: Senders::Pairs { pairs: options.pairs },
             seconds: options.seconds,
             rate: options.rate,
-            format,
+            format: options.format.name(),
             sent: counts.sent,
             acked: counts.acked,
             delivered: counts.delivered,
             lost: counts.lost,
             duplicated: counts.duplicated,
-            allow_repeats: options.allow_repeats,
+            allow_repeats: options.allow_repeats || options.profile == Some(Profile::Large),
             out_of_order: counts.out_of_order,
             errors: counts.errors,
             resyncs: counts.resyncs,
@@ -85,6 +92,10 @@ impl LoadReport {
             deliver_ms: Percentiles::of(&tally.deliver_us),
             cpu_us_per_message: CpuEach::of(cpu_before, cpu_after, tally.acked_in_window),
         }
+    }
+
+    pub fn of_profile(self, profile: String, mark_us: &Histogram<u64>) -> Self {
+        Self { senders: Senders::Profile { profile, marks: mark_us.len(), mark_ms: Percentiles::of(mark_us) }, ..self }
     }
 
     pub fn faults(&self) -> u64 {
@@ -145,7 +156,11 @@ impl fmt::Display for LoadReport {
             Some(rate) => format!("{rate} messages a second"),
             None => "closed loop".to_owned(),
         };
-        writeln!(f, "{} pairs, {mode}, {} s, {}", self.pairs, self.seconds, self.format)?;
+        match &self.senders {
+            Senders::Pairs { pairs } => write!(f, "{pairs} pairs")?,
+            Senders::Profile { profile, .. } => write!(f, "{profile}")?,
+        }
+        writeln!(f, ", {mode}, {} s, {}", self.seconds, self.format)?;
         writeln!(f, "  sent {}   acked {}   delivered {}", self.sent, self.acked, self.delivered)?;
         writeln!(
             f,
@@ -155,6 +170,9 @@ impl fmt::Display for LoadReport {
         writeln!(f, "  acked/s {:.0}   delivered/s {:.0}", self.acked_per_s, self.delivered_per_s)?;
         writeln!(f, "  ack ms      {}", self.ack_ms)?;
         writeln!(f, "  deliver ms  {}", self.deliver_ms)?;
+        if let Senders::Profile { marks: 1.., mark_ms, .. } = &self.senders {
+            writeln!(f, "  mark ms     {mark_ms}")?;
+        }
         writeln!(f, "  cpu us a message: {}", self.cpu_us_per_message)
     }
 }

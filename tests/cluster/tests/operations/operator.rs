@@ -246,6 +246,20 @@ async fn a_short_run_of_the_bench_finds_nothing_lost_and_reports_every_key() {
 }
 
 #[tokio::test]
+async fn the_bench_makes_the_traffic_of_apps_and_every_mark_is_confirmed() {
+    let limited = Cluster::builder().set("limits.enabled", true).set("limits.sends", 10_000);
+    let cluster = limited.set("node.fanout_limit", 50).patient().start().await;
+    cluster.write_pid_files();
+    for (profile, others) in [("apps", 1), ("groups", 49), ("large", 59)] {
+        let report = bench_of_some(&cluster, "marks", &["--profile", profile, "--users", "60", "--churn", "3"]).await;
+        assert_eq!(report["delivered"], report["sent"].as_u64().unwrap() * others, "{report}");
+    }
+    let verified = cluster.ctl(&["verify"]);
+    assert!(verified.status.success(), "{}", stdout(&verified));
+    cluster.assert_no_errors();
+}
+
+#[tokio::test]
 async fn the_bench_has_groups_old_conversations_and_sessions_that_come_back() {
     let cluster = Cluster::builder().patient().start().await;
     cluster.write_pid_files();

@@ -1,0 +1,186 @@
+//! The traffic that apps make: many conversations, typing before each message, `dm:delivered` at once and `dm:read` a
+//! second later, and sessions that come and go.
+
+mod crowd;
+mod phone;
+mod profile;
+mod record;
+
+use std::{
+    cell::RefCell,
+    rc::Rc,
+    time::{Duration, Instant},
+};
+
+use tertulia_bench::{body::Bodies, processes::Processes};
+use tertulia_wire::client::{Command, SetTyping};
+use tokio::{
+    sync::{Notify, mpsc},
+    task::JoinSet,
+    time::{Interval, MissedTickBehavior, interval},
+};
+
+pub use self::profile::Profile;
+use self::{crowd::Crowd, phone::Phone, profile::Population, record::Record};
+use crate::{
+    Options,
+    load::{MESSAGE_LIMIT, Tally, WARM_UP, Window},
+    report::LoadReport,
+};
+
+/// The closed loop waits at this many unanswered marks for each user, so that a server gains nothing by leaving them.
+const OPEN_MARKS_PER_USER: usize = 2;
+const TICK: Duration = Duration::from_millis(1);
+const LOOK_EVERY: Duration = Duration::from_millis(50);
+
+struct Shared {
+    record: RefCell<Record>,
+    has_receipts: bool,
+    progress: Notify,
+}
+
+#[derive(Clone, Copy)]
+enum Pace {
+    ClosedLoop,
+    PerSecond(f64),
+    Silence,
+}
+
+struct Driver {
+    crowd: Rc<Crowd>,
+    shared: Rc<Shared>,
+    phones: Vec<mpsc::UnboundedSender<Box<Command>>>,
+    /// Phones and visits. An error in one ends the run.
+    tasks: JoinSet<anyhow::Result<()>>,
+    visits_per_second: u32,
+    ticks: Interval,
+}
+
+pub async fn run(options: &Options, profile: Profile) -> anyhow::Result<LoadReport> {
+    let processes = Processes::find(&options.data)?;
+    let population = Population::new(profile, options.users.map(|users| users as usize));
+    let mut driver = Driver::start(options, population).await?;
+    let shared = driver.shared.clone();
+
+    // A conversation's first message costs more, and is not measured.
+    while shared.record.borrow().last_beginning.elapsed() < WARM_UP / 2 {
+        driver.drive(Pace::ClosedLoop, LOOK_EVERY).await?;
+    }
+    let pace = options.rate.map_or(Pace::ClosedLoop, Pace::PerSecond);
+    driver.drive(pace, WARM_UP).await?;
+    let (cpu_before, start) = (processes.cpu()?, Instant::now());
+    shared.record.borrow_mut().tally.window = Window { start, end: start + options.duration() };
+    driver.drive(pace, options.duration()).await?;
+    let cpu_after = processes.cpu()?;
+    driver.settle().await?;
+
+    let record = shared.record.borrow();
+    let report = LoadReport::new(&record.tally, options, &cpu_before, &cpu_after);
+    Ok(report.of_profile(population.name(), &record.mark_us))
+}
+
+impl Driver {
+    async fn start(options: &Options, population: Population) -> anyhow::Result<Self> {
+        let crowd = Rc::new(Crowd::gather(options, population).await?);
+        let (sessions, now) = (crowd.open_all().await?, Instant::now());
+        let bodies = Bodies::new(options.bytes.map(|bytes| bytes as usize));
+        let record = RefCell::new(Record::new(population, bodies, Tally::new(Window { start: now, end: now })?));
+        let shared = Rc::new(Shared { record, has_receipts: !options.no_receipts, progress: Notify::new() });
+        let (mut phones, mut tasks) = (Vec::new(), JoinSet::new());
+        for (user, session) in sessions.into_iter().enumerate() {
+            let (phone, commands) = mpsc::unbounded_channel();
+            tasks.spawn_local(Phone::new(user, session, shared.clone()).run(commands));
+            phones.push(phone);
+        }
+        let mut ticks = interval(TICK);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        Ok(Self { crowd, shared, phones, tasks, visits_per_second: options.churn, ticks })
+    }
+
+    async fn drive(&mut self, pace: Pace, duration: Duration) -> anyhow::Result<()> {
+        let (start, mut sent, mut visits) = (Instant::now(), 0.0, 0.0);
+        while start.elapsed() < duration {
+            let seconds = start.elapsed().as_secs_f64();
+            self.send_reads();
+            match pace {
+                Pace::ClosedLoop => {
+                    while self.has_room() {
+                        self.send_message(Instant::now());
+                    }
+                }
+                Pace::PerSecond(rate) => {
+                    while sent < seconds * rate {
+                        self.send_message(start + Duration::from_secs_f64(sent / rate));
+                        sent += 1.0;
+                    }
+                }
+                Pace::Silence => {}
+            }
+            while visits + 1.0 < seconds * f64::from(self.visits_per_second) {
+                let crowd = self.crowd.clone();
+                self.tasks.spawn_local(async move { crowd.visit().await });
+                visits += 1.0;
+            }
+            tokio::select! {
+                Some(ended) = self.tasks.join_next() => ended??,
+                () = self.shared.progress.notified() => {}
+                _ = self.ticks.tick() => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn has_room(&self) -> bool {
+        let (record, population) = (self.shared.record.borrow(), self.crowd.population);
+        record.open < population.in_flight && record.open_marks < OPEN_MARKS_PER_USER * population.users
+    }
+
+    fn send_reads(&self) {
+        let (record, now) = (&mut *self.shared.record.borrow_mut(), Instant::now());
+        let due = record.reads.partition_point(|(at, ..)| *at <= now);
+        record.open_marks += due;
+        for (_, user, mark) in record.reads.drain(..due) {
+            self.send(user, Command::Read(mark));
+        }
+    }
+
+    fn send_message(&self, due: Instant) {
+        let Crowd { population, conversations, .. } = &*self.crowd;
+        let (number, mut message) = self.shared.record.borrow_mut().next(due);
+        let (conversation, nth) = population.turn(number);
+        match population.profile {
+            Profile::Apps => message.to = Some(self.crowd.member_id(conversation, 1 - nth)),
+            Profile::Groups | Profile::Large => message.conversation_id = Some(conversations[conversation]),
+        }
+        self.send(population.member(conversation, nth), Command::Send(message));
+        if self.shared.has_receipts && population.profile == Profile::Apps {
+            // For a later message: people type well before they send, so the two never share a packet.
+            let (conversation, nth) = population.turn(number + population.users / 4);
+            let typing = SetTyping { conversation_id: conversations[conversation], typing: true };
+            self.send(population.member(conversation, nth), Command::Typing(typing));
+        }
+    }
+
+    fn send(&self, user: usize, command: Command) {
+        // A phone that has ended reports why through its task.
+        let _ = self.phones[user].send(Box::new(command));
+    }
+
+    /// Waits for all that is still on its way, and counts what does not come.
+    async fn settle(&mut self) -> anyhow::Result<()> {
+        let start = Instant::now();
+        loop {
+            self.drive(Pace::Silence, LOOK_EVERY).await?;
+            let record = &mut *self.shared.record.borrow_mut();
+            let receipts = if self.shared.has_receipts { record.missing_receipts() } else { 0 };
+            let marks = record.open_marks + record.reads.len();
+            if record.open + marks + receipts == 0 || start.elapsed() > MESSAGE_LIMIT {
+                if marks + receipts > 0 {
+                    record.tally.error(|| format!("{marks} marks have no reply, and {receipts} senders no receipt"));
+                }
+                record.close();
+                return Ok(());
+            }
+        }
+    }
+}

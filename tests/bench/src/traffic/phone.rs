@@ -1,0 +1,81 @@
+//! One user's app: sends what it is given, and marks what it receives.
+
+use std::{
+    collections::HashMap,
+    rc::Rc,
+    time::{Duration, Instant},
+};
+
+use anyhow::{Context as _, bail};
+use tertulia_bench::connection::Session;
+use tertulia_shard_map::Seq;
+use tertulia_wire::client::{Command, CommandId, Mark, Outbound, Push, Reply};
+use tokio::sync::mpsc;
+
+use super::Shared;
+
+const READ_AFTER: Duration = Duration::from_secs(1);
+
+pub struct Phone {
+    user: usize,
+    session: Session,
+    shared: Rc<Shared>,
+    last_id: CommandId,
+    marks: HashMap<CommandId, (Seq, Instant)>,
+}
+
+impl Phone {
+    pub fn new(user: usize, session: Session, shared: Rc<Shared>) -> Self {
+        Self { user, session, shared, last_id: 0, marks: HashMap::new() }
+    }
+
+    pub async fn run(mut self, mut commands: mpsc::UnboundedReceiver<Box<Command>>) -> anyhow::Result<()> {
+        loop {
+            tokio::select! {
+                Some(command) = commands.recv() => self.send(&command).await?,
+                frame = self.session.receive() => {
+                    for outbound in frame? {
+                        if let Some(mark) = self.arrived(outbound)? {
+                            self.send(&Command::Delivered(mark)).await?;
+                        }
+                    }
+                    self.shared.progress.notify_one();
+                }
+            }
+        }
+    }
+
+    async fn send(&mut self, command: &Command) -> anyhow::Result<()> {
+        self.last_id += 1;
+        if let Command::Delivered(mark) | Command::Read(mark) = command {
+            self.marks.insert(self.last_id, (mark.seq, Instant::now()));
+        }
+        self.session.send_as(self.last_id, command).await
+    }
+
+    /// Returns what to mark as delivered.
+    fn arrived(&mut self, outbound: Outbound) -> anyhow::Result<Option<Mark>> {
+        let (record, now) = (&mut *self.shared.record.borrow_mut(), Instant::now());
+        match outbound {
+            Outbound::Push(Push::New(new)) => {
+                if record.delivered(self.user, &new.message, now)? && self.shared.has_receipts {
+                    let mark = || Mark { conversation_id: new.message.conversation_id, seq: new.message.seq };
+                    record.reads.push_back((now + READ_AFTER, self.user, mark()));
+                    record.open_marks += 1;
+                    return Ok(Some(mark()));
+                }
+            }
+            Outbound::Reply { reply: Reply::Ack(ack), .. } => record.acked(self.user, &ack.message, now)?,
+            Outbound::Reply { reply: Reply::Marked(marked), id } => {
+                let (seq, sent) = id.and_then(|id| self.marks.remove(&id)).context("a reply to no mark")?;
+                record.marked(seq, marked.delivered_seq, sent, now - sent)?;
+            }
+            Outbound::Push(Push::Receipt(receipt)) => record.receipt(self.user, &receipt),
+            Outbound::Push(Push::Resync(_)) => record.tally.counts.resyncs += 1,
+            Outbound::Push(Push::Typing(_) | Push::ConversationChanged(_))
+            | Outbound::Reply { reply: Reply::Ok, .. } => {}
+            other => bail!("unexpected: {other:?}"),
+        }
+        Ok(None)
+    }
+}
