@@ -1,7 +1,7 @@
 //! Rate limits per user and per address: sliding windows in Redis, shared by all routers.
 //!
-//! Invariants: while Redis is up, no window exceeds its limit. A command waits for Redis at most
-//! `limits.redis_patience_ms`.
+//! Invariants: while Redis is up, no window exceeds its limit, except by sessions' sends that are still [`unreported`]. A
+//! command waits for Redis at most `limits.redis_patience_ms`.
 //!
 //! Each router also keeps its own windows. While Redis is down, limits apply per router, and daily limits are not
 //! enforced. Reads are always counted per router, because they are frequent and must not wait.
@@ -12,6 +12,7 @@
 mod action;
 mod redis;
 mod session_limiter;
+mod unreported;
 mod windows;
 
 use std::{
@@ -25,6 +26,7 @@ use tertulia_wire::{
     client::{ErrorCode, ErrorReply},
     cluster::Call,
 };
+use tokio::{sync::Notify, time::sleep};
 use tokio_util::sync::CancellationToken;
 
 pub use self::{
@@ -33,11 +35,14 @@ pub use self::{
 };
 use self::{
     redis::{Counted, SharedWindows},
+    unreported::Unreported,
     windows::Windows,
 };
 use crate::metrics::{LIMITED, LIMITS_ALONE};
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
+/// How long sends are collected for one report to Redis.
+const REPORT_AFTER: Duration = Duration::from_millis(250);
 
 /// At most `count` in any window. A `count` of 0 means no limit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -87,14 +92,29 @@ pub struct Limits {
 struct Inner {
     limits: LimitsConfig,
     own: Mutex<Windows>,
+    unreported: Mutex<Unreported>,
+    has_unreported: Notify,
     shared: SharedWindows,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Counting {
+    Exact,
+    /// Redis may learn of it afterwards.
+    Deferred,
 }
 
 impl Limits {
     pub fn new(limits: LimitsConfig, client: RedisClient) -> Self {
         let own = Mutex::new(Windows::default());
         let patience = Duration::from_millis(limits.redis_patience_ms);
-        let inner = Inner { limits, own, shared: SharedWindows::new(client, patience) };
+        let inner = Inner {
+            limits,
+            own,
+            unreported: Mutex::default(),
+            has_unreported: Notify::new(),
+            shared: SharedWindows::new(client, patience),
+        };
         Self { inner: limits.enabled.then(|| Arc::new(inner)) }
     }
 
@@ -103,10 +123,10 @@ impl Limits {
         Self { inner: None }
     }
 
-    /// Keeps the connection to Redis, until `stop`.
+    /// Keeps the connection to Redis and reports to it, until `stop`.
     pub async fn run(self, stop: CancellationToken) {
         match &self.inner {
-            Some(inner) => inner.shared.run(stop).await,
+            Some(inner) => drop(tokio::join!(inner.shared.run(stop.clone()), stop.run_until_cancelled(inner.report()))),
             None => stop.cancelled().await,
         }
     }
@@ -129,9 +149,16 @@ impl Limits {
     /// Counts what is about to be done. `None` where nothing is limited.
     pub async fn admit(&self, deed: Deed) -> Result<Option<Allowance>, Limited> {
         match &self.inner {
-            Some(inner) => inner.admit(deed, Instant::now()).await.map(Some),
+            Some(inner) => inner.admit(deed, Counting::Exact, Instant::now()).await.map(Some),
             None => Ok(None),
         }
+    }
+
+    /// Counts a session's command. A send of a user who is far below the limit does not wait for Redis.
+    async fn admit_in_session(&self, deed: Deed) -> Result<(), Limited> {
+        let Some(inner) = &self.inner else { return Ok(()) };
+        let counting = if deed.action == Action::Send { Counting::Deferred } else { Counting::Exact };
+        inner.admit(deed, counting, Instant::now()).await.map(drop)
     }
 
     /// Counts one request against several limits: against all of them, or none if one refuses. Returns what is left of the first.
@@ -139,7 +166,7 @@ impl Limits {
         let Some(inner) = &self.inner else { return Ok(None) };
         let (now, mut first) = (Instant::now(), None);
         for (place, &deed) in deeds.iter().enumerate().filter(|(_, deed)| self.counts(**deed)) {
-            match inner.admit(deed, now).await {
+            match inner.admit(deed, Counting::Exact, now).await {
                 Ok(left) => first = first.or(Some(left)),
                 Err(limited) => {
                     for &counted in deeds[..place].iter().filter(|deed| self.counts(**deed)) {
@@ -175,7 +202,7 @@ impl Inner {
         Limit { count, window: Duration::from_millis(limits.window_ms) }
     }
 
-    async fn admit(&self, deed: Deed, now: Instant) -> Result<Allowance, Limited> {
+    async fn admit(&self, deed: Deed, counting: Counting, now: Instant) -> Result<Allowance, Limited> {
         let limit = self.limit(deed.action);
         // First alone: whoever does not cease is refused without Redis, and the windows are there should Redis go away.
         let own = match deed.action {
@@ -188,7 +215,8 @@ impl Inner {
         let decided = match own {
             Counted::Refused { .. } => own,
             Counted::Admitted { .. } if deed.action == Action::Read => own,
-            Counted::Admitted { .. } => match self.shared.count(deed, limit).await {
+            Counted::Admitted { .. } if counting == Counting::Deferred && self.defer(deed, limit, now) => own,
+            Counted::Admitted { .. } => match self.count_in_redis(deed, limit, now).await {
                 Some(shared) => {
                     if let Counted::Refused { .. } = shared {
                         self.own().take_back(&deed, now);
@@ -209,6 +237,51 @@ impl Inner {
                 Err(Limited { allowance: Allowance { action, limit, remaining: 0, resets_in } })
             }
         }
+    }
+
+    fn defer(&self, deed: Deed, limit: Limit, now: Instant) -> bool {
+        let is_admitted = self.shared.is_connected() && self.unreported().admit(deed, limit, now);
+        if is_admitted {
+            self.has_unreported.notify_one();
+        }
+        is_admitted
+    }
+
+    async fn count_in_redis(&self, deed: Deed, limit: Limit, now: Instant) -> Option<Counted> {
+        let earlier = self.unreported().of(deed);
+        let counted = self.shared.count(deed, limit, &earlier).await?;
+        if deed.action == Action::Send {
+            let remaining = if let Counted::Admitted { remaining, .. } = counted { remaining } else { 0 };
+            self.unreported().counted(deed, limit, limit.count - remaining, now);
+        }
+        Some(counted)
+    }
+
+    /// A report that fails is not repeated: its sends count on this router alone.
+    async fn report(&self) {
+        let limit = self.limit(Action::Send);
+        loop {
+            self.has_unreported.notified().await;
+            sleep(REPORT_AFTER).await;
+            let clock = self.shared.clock().await;
+            let sends = self.unreported().take();
+            let counts = match clock {
+                Some(clock) if !sends.is_empty() => self.shared.add(&sends, limit, clock).await,
+                _ => None,
+            };
+            if counts.is_none() {
+                metrics::counter!(LIMITS_ALONE).increment(sends.iter().map(|(_, times)| times.len() as u64).sum());
+            }
+            let (mut unreported, now) = (self.unreported(), Instant::now());
+            for ((deed, _), used) in sends.iter().zip(counts.into_iter().flatten()) {
+                unreported.counted(*deed, limit, used, now);
+            }
+            unreported.reported();
+        }
+    }
+
+    fn unreported(&self) -> std::sync::MutexGuard<'_, Unreported> {
+        self.unreported.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn own(&self) -> std::sync::MutexGuard<'_, Windows> {

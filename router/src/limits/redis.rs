@@ -14,13 +14,17 @@ use super::{Deed, Limit};
 
 /// One sorted set for each user and action: who did something, by the time at which Redis heard of it, in microseconds. In one step it
 /// forgets what has left the window, and adds one more if there is room. The answer: whether it was added, how many there are then,
-/// and how long until the oldest leaves.
+/// and how long until there is room for another.
 ///
 /// Members are unique, so that two deeds in the same microsecond are two. The time is Redis's: routers' clocks do not matter.
+/// Further arguments are the ages and members of deeds that this router has already admitted.
 const COUNT: &str = "
 local time = redis.call('TIME')
 local now = time[1] * 1000000 + time[2]
 local count, window = tonumber(ARGV[1]), tonumber(ARGV[2]) * 1000
+for at = 4, #ARGV, 2 do
+    redis.call('ZADD', KEYS[1], string.format('%.0f', now - ARGV[at]), ARGV[at + 1])
+end
 redis.call('ZREMRANGEBYSCORE', KEYS[1], '-inf', string.format('%.0f', now - window))
 local there = redis.call('ZCARD', KEYS[1])
 local added = 0
@@ -29,9 +33,26 @@ if there < count then
     redis.call('PEXPIRE', KEYS[1], ARGV[2])
     there, added = there + 1, 1
 end
-local oldest = redis.call('ZRANGE', KEYS[1], 0, 0, 'WITHSCORES')[2]
+local excess = math.max(there - count, 0)
+local oldest = redis.call('ZRANGE', KEYS[1], excess, excess, 'WITHSCORES')[2]
 return {added, there, tonumber(oldest) + window - now}
 ";
+
+/// No command waits for a report.
+const REPORT_PATIENCE: Duration = Duration::from_secs(1);
+
+/// Redis's time at a moment of this router's.
+#[derive(Clone, Copy)]
+pub struct RedisClock {
+    unix_us: u64,
+    at: Instant,
+}
+
+impl RedisClock {
+    fn unix_us(self, at: Instant) -> u64 {
+        self.unix_us + (at - self.at).as_micros() as u64 - (self.at - at).as_micros() as u64
+    }
+}
 
 /// What became of one more.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -47,11 +68,21 @@ pub struct SharedWindows {
     /// The hash by which Redis knows [`COUNT`].
     script: OnceLock<String>,
     failures: Recurring,
+    /// These two make the members of this router's reports.
+    salt: u128,
+    started: Instant,
 }
 
 impl SharedWindows {
     pub fn new(client: RedisClient, patience: Duration) -> Self {
-        Self { link: RedisLink::optional(client), patience, script: OnceLock::new(), failures: Recurring::default() }
+        Self {
+            link: RedisLink::optional(client),
+            patience,
+            script: OnceLock::new(),
+            failures: Recurring::default(),
+            salt: rand::random(),
+            started: Instant::now(),
+        }
     }
 
     /// Keeps the connection, until `stop`.
@@ -59,35 +90,68 @@ impl SharedWindows {
         stop.run_until_cancelled(self.link.keep_connected()).await;
     }
 
-    /// `None` where Redis is away, slow or full.
-    pub async fn count(&self, deed: Deed, limit: Limit) -> Option<Counted> {
-        if !self.link.is_connected() {
+    pub fn is_connected(&self) -> bool {
+        self.link.is_connected()
+    }
+
+    /// Counts one more, after those that were admitted `earlier`. `None` where Redis is away, slow or full.
+    pub async fn count(&self, deed: Deed, limit: Limit, earlier: &[Instant]) -> Option<Counted> {
+        if !self.is_connected() {
             return None;
         }
-        match self.run_script(deed, limit).await {
-            Ok((added, there, resets_in_us)) => {
-                let resets_in = Duration::from_micros(resets_in_us);
-                Some(match added {
-                    0 => Counted::Refused { resets_in },
-                    _ => Counted::Admitted { remaining: limit.count.saturating_sub(there), resets_in },
-                })
+        let (added, there, resets_in_us) = self.checked(self.run_script(deed, limit, earlier).await)?;
+        let resets_in = Duration::from_micros(resets_in_us);
+        Some(match added {
+            0 => Counted::Refused { resets_in },
+            _ => Counted::Admitted { remaining: limit.count.saturating_sub(there), resets_in },
+        })
+    }
+
+    pub async fn clock(&self) -> Option<RedisClock> {
+        let (seconds, us): (u64, u64) = self.checked(self.link.command(&redis::cmd("TIME"), REPORT_PATIENCE).await)?;
+        Some(RedisClock { unix_us: seconds * 1_000_000 + us, at: Instant::now() })
+    }
+
+    /// Adds deeds that are already admitted. Returns how many each window then has.
+    pub async fn add(&self, admitted: &[(Deed, Vec<Instant>)], limit: Limit, clock: RedisClock) -> Option<Vec<u32>> {
+        let window_start = clock.unix_us.saturating_sub(limit.window.as_micros() as u64);
+        let mut pipeline = redis::Pipeline::with_capacity(4 * admitted.len());
+        for (deed, times) in admitted {
+            let key = name(*deed);
+            pipeline.cmd("ZADD").arg(&key);
+            for (nth, at) in times.iter().enumerate() {
+                pipeline.arg(clock.unix_us(*at)).arg(&self.member(nth, *at));
             }
-            Err(error) => {
-                if self.failures.failed(Instant::now()).is_some() {
-                    tracing::warn!(%error, "Redis request failed; applying rate limits locally until it recovers");
-                }
-                None
-            }
+            pipeline.ignore().pexpire(&key, limit.window.as_millis() as i64).ignore();
+            pipeline.zrembyscore(&key, 0, window_start).ignore().zcard(&key);
         }
+        self.checked(self.link.pipeline(&pipeline, REPORT_PATIENCE).await)
+    }
+
+    /// The same each time that a deed is reported, so that it counts once.
+    fn member(&self, nth: usize, at: Instant) -> [u8; 16] {
+        (self.salt ^ ((nth as u128) << 96) ^ (at - self.started).as_nanos()).to_be_bytes()
+    }
+
+    fn checked<T>(&self, result: RedisResult<T>) -> Option<T> {
+        if let Err(error) = &result
+            && self.failures.failed(Instant::now()).is_some()
+        {
+            tracing::warn!(%error, "Redis request failed; applying rate limits locally until it recovers");
+        }
+        result.ok()
     }
 
     /// Loads the script if Redis lacks it, as after a restart.
-    async fn run_script(&self, deed: Deed, limit: Limit) -> RedisResult<(u32, u32, u64)> {
+    async fn run_script(&self, deed: Deed, limit: Limit, earlier: &[Instant]) -> RedisResult<(u32, u32, u64)> {
         let (started, member) = (Instant::now(), rand::random::<[u8; 16]>());
         let left = || self.patience.saturating_sub(started.elapsed());
         let call = |script: &String| {
             let mut call = redis::cmd("EVALSHA");
             call.arg(script).arg(1).arg(name(deed)).arg(limit.count).arg(limit.window.as_millis() as u64).arg(&member);
+            for (nth, at) in earlier.iter().enumerate() {
+                call.arg((started - *at).as_micros() as u64).arg(&self.member(nth, *at));
+            }
             call
         };
         if let Some(script) = self.script.get() {

@@ -27,7 +27,7 @@ impl SessionLimiter {
     /// takes its place on the stream to the owner.
     pub async fn pass<T>(&self, deed: Deed, carry_out: impl Future<Output = T>) -> Result<T, Limited> {
         let turn = self.turn.lock().await;
-        self.limits.admit(deed).await?;
+        self.limits.admit_in_session(deed).await?;
         let mut carry_out = pin!(carry_out);
         let begun = poll_fn(|cx| Poll::Ready(carry_out.as_mut().poll(cx))).await;
         drop(turn);

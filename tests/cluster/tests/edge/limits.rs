@@ -1,6 +1,6 @@
 //! What a user may do in a while, as clients see it.
 
-use tertulia_test_support::{Client, Cluster, Member, client, http};
+use tertulia_test_support::{Client, Cluster, Member, client, eventually, http};
 use tertulia_wire::client::{ErrorCode, ErrorReply, Event};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
@@ -41,6 +41,32 @@ async fn a_user_has_one_limit_at_all_routers_and_others_have_theirs() {
     }
     let refused = say(&mut bea, &phone, "one more").await.unwrap_err();
     assert_eq!(refused.code, ErrorCode::RateLimited);
+    cluster.assert_no_errors();
+}
+
+#[tokio::test]
+async fn sends_that_a_router_admits_by_itself_count_once_and_exceed_the_limit_by_at_most_a_tenth() {
+    let limited = Cluster::builder().set("limits.enabled", true).set("limits.window_ms", 600_000);
+    let cluster = limited.set("limits.redis_patience_ms", PATIENCE_MS).patient().start().await;
+    let (mut phone, mut tablet) = (cluster.connect(1, "ana").await, cluster.connect(2, "ana").await);
+    let bea = cluster.connect(2, "bea").await;
+    let count = format!("ZCARD limit:sends:{}\r\n", phone.user());
+    say(&mut phone, &bea, "first").await.unwrap();
+    eventually("the router to report the send", async || {
+        let (mut redis, mut answer) = (TcpStream::connect(cluster.address(Member::Redis)).await.unwrap(), [0; 4]);
+        redis.write_all(count.as_bytes()).await.unwrap();
+        redis.read_exact(&mut answer).await.unwrap();
+        (&answer == b":1\r\n").then_some(())
+    })
+    .await;
+
+    let mut sent = 1;
+    for (device, expected) in [(&mut phone, 30..=30), (&mut tablet, 31..=33)] {
+        while say(device, &bea, &format!("t{sent}")).await.is_ok() {
+            sent += 1;
+        }
+        assert!(expected.contains(&sent), "{sent} sends");
+    }
     cluster.assert_no_errors();
 }
 
