@@ -67,14 +67,21 @@ pub fn follow(
 ) {
     let Some(source) = config.source().cloned() else { return };
     let mut last = config.clone();
+    // Contents of the files that are known to give `last`.
+    let mut parsed = None;
     repeat(format!("[{section}]"), PAUSE, supervisor, move || {
-        let config = source.load()?;
-        if config != last {
-            std::thread::sleep(SETTLE);
-            if source.load()? != config {
-                return Ok(false);
+        let contents = Some(last.file_contents());
+        if contents != parsed {
+            let config = source.load()?;
+            if config == last {
+                parsed = contents;
+            } else {
+                std::thread::sleep(SETTLE);
+                if source.load()? != config {
+                    return Ok(false);
+                }
+                (last, parsed) = (config, None);
             }
-            last = config;
         }
         last.require_secrets(section)?;
         Ok(apply(&last)?)
@@ -145,10 +152,12 @@ mod tests {
         fs::write(&secret, "the-first-of-two-tokens\n").unwrap();
         let config = Config::load(&file, [], &["node.operator_token_file=token".to_owned()]).unwrap();
         let (supervisor, (seen, mut tokens)) = (Supervisor::new(), mpsc::unbounded_channel());
-        fs::write(&secret, "the-second-of-two-tokens\n").unwrap();
         follow(&config, "node", &supervisor, move |config| Ok(seen.send(config.node.operator_token.clone()).is_ok()));
-        supervisor.reload();
-        let token = timeout(Duration::from_secs(30), tokens.recv()).await.unwrap().flatten().unwrap();
-        assert_eq!(token.expose(), "the-second-of-two-tokens");
+        for token in ["the-first-of-two-tokens", "the-second-of-two-tokens", "the-first-of-two-tokens"] {
+            fs::write(&secret, token).unwrap();
+            supervisor.reload();
+            let applied = async { while tokens.recv().await.unwrap().is_none_or(|it| it.expose() != token) {} };
+            timeout(Duration::from_secs(30), applied).await.unwrap();
+        }
     }
 }

@@ -28,7 +28,7 @@ use tertulia_wire::WebhookEvent;
 
 use self::{
     read::Reader,
-    secret_files::Unread,
+    secret_files::SecretFile,
     tree::{ENV_PREFIX, Node},
 };
 
@@ -142,7 +142,7 @@ pub struct Config {
     #[serde(skip)]
     source: Option<Source>,
     #[serde(skip)]
-    unread: Vec<Unread>,
+    secret_files: Vec<SecretFile>,
 }
 
 /// What a configuration was loaded from, so that it can be loaded again.
@@ -206,12 +206,12 @@ impl Config {
         for flag in sets {
             tree.overlay_flag(flag)?;
         }
-        let unread = secret_files::fill(&mut tree, folder)?;
+        let files = secret_files::fill(&mut tree, folder)?;
         let mut config = Self::deserialize(Reader::new(&tree)).map_err(|error| ConfigError {
             place: error.place.unwrap_or_else(|| Place::File(file.clone())),
             problem: error.problem,
         })?;
-        config.unread = unread;
+        config.secret_files = files;
         config.check(&tree)?;
         config.resolve_paths(folder);
         Ok(config)
@@ -219,10 +219,17 @@ impl Config {
 
     /// Fails if a secret of this section is in a file that cannot be read. Call it before using the section's secrets.
     pub fn require_secrets(&self, section: &str) -> Result<(), Unusable> {
-        match self.unread.iter().find(|unread| unread.key.split('.').next() == Some(section)) {
-            Some(Unread { key, file, reason }) => Err(Unusable::file(format!("{key}_file"), file, reason.clone())),
+        let mut of_section = self.secret_files.iter().filter(|it| it.key.split('.').next() == Some(section));
+        of_section.try_for_each(|SecretFile { key, file, error }| match error {
+            Some(error) => Err(Unusable::file(format!("{key}_file"), file, error.clone())),
             None => Ok(()),
-        }
+        })
+    }
+
+    /// What its file and the files of its secrets hold now. Reading them is much cheaper than parsing.
+    pub(crate) fn file_contents(&self) -> Vec<Option<String>> {
+        let own = self.source.iter().map(|source| fs::read_to_string(&source.file).ok());
+        own.chain(self.secret_files.iter().map(|it| secret_files::read_text(&it.file).ok())).collect()
     }
 
     pub(crate) const fn source(&self) -> Option<&Source> {

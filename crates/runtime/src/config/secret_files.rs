@@ -42,22 +42,23 @@ const SECRETS: [&str; 21] = [
 ];
 const FILE_BYTES_MAX: u64 = 64 * 1024;
 
-/// A secret whose file cannot be read. Its key is empty.
+/// The file of one secret.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Unread {
+pub(super) struct SecretFile {
     /// Dotted, without `_file`.
     pub key: String,
     pub file: PathBuf,
-    pub reason: String,
+    /// Why it cannot be read. The key is then empty.
+    pub error: Option<String>,
 }
 
 /// Replaces each `…_file` key with the key that it stands for.
-pub(super) fn fill(tree: &mut Node, folder: &Path) -> Result<Vec<Unread>, ConfigError> {
-    let mut unread = Vec::new();
+pub(super) fn fill(tree: &mut Node, folder: &Path) -> Result<Vec<SecretFile>, ConfigError> {
+    let mut files = Vec::new();
     for pattern in SECRETS {
-        descend(tree, "", pattern, folder, &mut unread)?;
+        descend(tree, "", pattern, folder, &mut files)?;
     }
-    Ok(unread)
+    Ok(files)
 }
 
 fn descend(
@@ -65,15 +66,15 @@ fn descend(
     above: &str,
     pattern: &str,
     folder: &Path,
-    unread: &mut Vec<Unread>,
+    files: &mut Vec<SecretFile>,
 ) -> Result<(), ConfigError> {
     let Value::Table(table) = &mut node.value else { return Ok(()) };
     let Some((wanted, rest)) = pattern.split_once('.') else {
-        unread.extend(fill_key(table, above, pattern, folder)?);
+        files.extend(fill_key(table, above, pattern, folder)?);
         return Ok(());
     };
     let mut sections = table.iter_mut().filter(|(name, _)| wanted == "*" || wanted == name.as_str());
-    sections.try_for_each(|(name, section)| descend(section, &format!("{above}{name}."), rest, folder, unread))
+    sections.try_for_each(|(name, section)| descend(section, &format!("{above}{name}."), rest, folder, files))
 }
 
 fn fill_key(
@@ -81,7 +82,7 @@ fn fill_key(
     above: &str,
     name: &str,
     folder: &Path,
-) -> Result<Option<Unread>, ConfigError> {
+) -> Result<Option<SecretFile>, ConfigError> {
     let Some(Node { place, value }) = table.remove(&format!("{name}_file")) else { return Ok(None) };
     let key = format!("{above}{name}");
     let refuse = |reason: String| ConfigError {
@@ -101,12 +102,12 @@ fn fill_key(
             return Ok(None);
         }
     }
-    let (secret, unread) = match read_text(&file) {
+    let (secret, error) = match read_text(&file) {
         Ok(secret) => (secret, None),
-        Err(error) => (String::new(), Some(Unread { key, file: file.clone(), reason: error.to_string() })),
+        Err(error) => (String::new(), Some(error.to_string())),
     };
-    table.insert(name.to_owned(), Node { place: Place::File(file.into()), value: Value::Untyped(secret) });
-    Ok(unread)
+    table.insert(name.to_owned(), Node { place: Place::File(file.as_path().into()), value: Value::Untyped(secret) });
+    Ok(Some(SecretFile { key, file, error }))
 }
 
 fn text(value: &Value) -> Option<&str> {

@@ -12,7 +12,7 @@ mod reach;
 use std::{sync::Arc, time::Duration};
 
 use futures_util::{FutureExt, future::BoxFuture};
-use tertulia_shard_map::{Change, Level, NodeId, Outages, Plan, ShardMap, plan_around, take_over};
+use tertulia_shard_map::{Change, Level, MapVersion, NodeId, Outages, Plan, ShardMap, plan_around, take_over};
 use tertulia_wire::cluster::Call;
 use tokio::{
     sync::watch,
@@ -106,6 +106,7 @@ impl Controller {
         let mut known = Outages::default();
         let mut calm_since = Instant::now();
         let mut proposal: Option<BoxFuture<'static, ()>> = None;
+        let mut balanced = None;
         metrics::gauge!(names::NODES_ABSENT).set(0.0);
         loop {
             tokio::select! {
@@ -116,11 +117,11 @@ impl Controller {
                     let outages = self.outages(&map);
                     if outages != known {
                         tell(&outages, &known);
-                        known = outages;
+                        (known, balanced) = (outages, None);
                         calm_since = Instant::now();
                     }
                     if proposal.is_none() && matches!(*self.raft.leadership().borrow(), Leadership::Leading { .. }) {
-                        proposal = self.next(&map, &known, calm_since);
+                        proposal = self.next(&map, &known, calm_since, &mut balanced);
                     }
                 }
             }
@@ -157,14 +158,21 @@ impl Controller {
         self.pulses.outages(map, self.node, self.node_timeout, Instant::now())
     }
 
-    /// What to do next, if anything.
-    fn next(&self, map: &ShardMap, outages: &Outages, calm_since: Instant) -> Option<BoxFuture<'static, ()>> {
+    /// What to do next, if anything. `balanced` is the map that is known to need no other owners under these outages.
+    fn next(
+        &self,
+        map: &ShardMap,
+        outages: &Outages,
+        calm_since: Instant,
+        balanced: &mut Option<MapVersion>,
+    ) -> Option<BoxFuture<'static, ()>> {
         let (raft, outages) = (self.raft.clone(), outages.clone());
-        if !take_over(map, &outages).owner_changes.is_empty() {
+        let needs_plan = *balanced != Some(map.version());
+        if needs_plan && !take_over(map, &outages).owner_changes.is_empty() {
             return Some(async move { propose(&raft, "take-over", |map| take_over(map, &outages)).await }.boxed());
         }
         let is_calm = outages.absent.is_empty() && calm_since.elapsed() >= BALANCE_AFTER;
-        if is_calm && !plan_around(map, &outages).owner_changes.is_empty() {
+        if needs_plan && is_calm && !plan_around(map, &outages).owner_changes.is_empty() {
             let balancing = async move {
                 let balance = |map: &ShardMap| {
                     let mut plan = plan_around(map, &outages);
@@ -176,6 +184,7 @@ impl Controller {
             };
             return Some(balancing.boxed());
         }
+        *balanced = is_calm.then(|| map.version());
         let spoken = self.levels.peer_versions.spoken_by_all(map, self.node, Instant::now());
         let to = spoken.map(|level| level.min(self.levels.max)).filter(|level| is_calm && *level > map.level())?;
         Some(async move { raise_level(&raft, to).await }.boxed())
