@@ -153,8 +153,12 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
             .map(|index| {
                 let (handle, inputs) = LaneHandle::new(tuning.append_queue_bytes);
                 let lane = Lane::new(store.clone(), LaneId::append(index as u8));
-                let (batch_max, fanout_limit) = (tuning.append_batch_max, tuning.fanout_limit);
-                let settings = LaneSettings { batch_max, fanout_limit, conversations: config.conversations };
+                let settings = LaneSettings {
+                    batch_max: tuning.append_batch_max,
+                    mark_interval: Duration::from_millis(tuning.mark_interval_ms),
+                    fanout_limit: tuning.fanout_limit,
+                    conversations: config.conversations,
+                };
                 let outlets = Outlets {
                     committed: committed.clone(),
                     typing: typing.clone(),
@@ -204,7 +208,7 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
         stores: stores.clone(),
         peers: peers.clone(),
         map: raft.map(),
-        redis,
+        presence_redis: tuning.presence_in_redis.then_some(redis),
         notify: notify.clone(),
         webhooks: webhooks.clone(),
         cache: cache.clone(),

@@ -279,11 +279,12 @@ impl Driver {
     fn done(&mut self, done: Done, effects: &mut Vec<Effect>) {
         match done {
             Done::Sent(results) => {
-                for (id, outcome) in results {
+                for of_tail in results.chunk_by(|(a, _), (b, _)| (a.from, a.epoch) == (b.from, b.epoch)) {
+                    let (id, _) = of_tail[0];
                     if let Some((_, tail)) = self.tails.get_mut(&id.from)
                         && tail.epoch() == id.epoch
                     {
-                        tail.settled(id, outcome, effects);
+                        tail.settled(of_tail, effects);
                     }
                 }
             }

@@ -282,7 +282,15 @@ impl Tail {
         self.streams.values().filter(|stream| stream.behind.is_some()).count()
     }
 
-    pub fn settled(&mut self, id: SendId, outcome: SendOutcome, effects: &mut Vec<Effect>) {
+    /// The outcomes of one call. They come together, because finding the cursor looks at every stream.
+    pub fn settled(&mut self, outcomes: &[(SendId, SendOutcome)], effects: &mut Vec<Effect>) {
+        for &(id, outcome) in outcomes {
+            self.settle(id, outcome, effects);
+        }
+        self.advance_cursor(effects);
+    }
+
+    fn settle(&mut self, id: SendId, outcome: SendOutcome, effects: &mut Vec<Effect>) {
         let Some(stream) = self.streams.get_mut(&id.to) else { return };
         // Not there: it was given up when an earlier one failed.
         let Some(sent) = stream.unacked.iter_mut().find(|sent| sent.number == id.number) else { return };
@@ -308,7 +316,6 @@ impl Tail {
                         }
                     }
                 }
-                self.advance_cursor(effects);
             }
             SendOutcome::Failed => {
                 let first = stream.unacked.front().map_or(sent_before(self.head), |sent| sent_before(sent.first));

@@ -168,7 +168,7 @@ impl World {
                         SendOutcome::Failed
                     }
                 };
-                self.tail.settled(id, outcome, &mut effects);
+                self.tail.settled(&[(id, outcome)], &mut effects);
             }
             Effect::Read { purpose, after, .. } => match fate {
                 Fate::Good => {

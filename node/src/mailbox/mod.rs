@@ -76,7 +76,8 @@ pub struct MailboxParts {
     pub stores: Arc<BTreeMap<StoreId, Store>>,
     pub peers: Peers,
     pub map: watch::Receiver<Option<Arc<ShardMap>>>,
-    pub redis: RedisClient,
+    /// Where to publish who is online, if anywhere.
+    pub presence_redis: Option<RedisClient>,
     pub notify: NotifyHandle,
     pub webhooks: WebhooksHandle,
     pub cache: Cache,
@@ -99,7 +100,7 @@ pub struct MailboxHandle {
 
 /// Starts the tasks.
 pub fn start(parts: MailboxParts, supervisor: &Supervisor) -> MailboxHandle {
-    let MailboxParts { stores, peers, map, redis, notify, webhooks, cache, losses, traces, settings } = parts;
+    let MailboxParts { stores, peers, map, presence_redis, notify, webhooks, cache, losses, traces, settings } = parts;
     let token = supervisor.token();
     let (news, told) = mpsc::channel(NEWS);
     let (presence, presence_inputs) = PresenceHandle::new();
@@ -128,7 +129,9 @@ pub fn start(parts: MailboxParts, supervisor: &Supervisor) -> MailboxHandle {
     let inbox_writers = Arc::new(inbox_writers);
 
     let (redis_handle, redis_inputs) = RedisHandle::new();
-    supervisor.spawn(TaskSpec::fatal("presence in Redis"), presence::run_redis(redis, redis_inputs, token.clone()));
+    if let Some(redis) = presence_redis {
+        supervisor.spawn(TaskSpec::fatal("presence in Redis"), presence::run_redis(redis, redis_inputs, token.clone()));
+    }
     let parts = PresenceParts { inputs: presence_inputs, stores, redis: redis_handle };
     supervisor.spawn(TaskSpec::fatal("presence"), presence::run(parts, token.clone()));
     let (interest, parts) = InterestHandle::new(peers, news);

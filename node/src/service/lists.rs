@@ -61,7 +61,7 @@ async fn answer(shared: &Shared, slot: Slot, serving: Serving, call: ListCall) -
     let (store, at) = (shared.store(serving)?, (slot, serving.epoch));
     match call {
         ListCall::Unread { user } => {
-            flush(shared, serving.store).await?;
+            flush(shared, slot, serving.store).await?;
             let mut spans =
                 store.unread_spans(at, user, clock::unix_ms()).await.map_err(|error| shared.refusal(&error))?;
             let further = spans.iter().skip(LIST_ITEMS_MAX).map(|span| span.unread).sum();

@@ -130,9 +130,9 @@ pub(super) fn check_profile(change: &SetProfile) -> Result<(), Refusal> {
 }
 
 /// What was delivered before this call is part of its answer.
-pub(super) async fn flush(shared: &Shared, store: StoreId) -> Result<(), Refusal> {
+pub(super) async fn flush(shared: &Shared, slot: Slot, store: StoreId) -> Result<(), Refusal> {
     let inbox_writer = shared.mailboxes.inbox_writer(store).ok_or(Refusal::Internal)?;
-    match timeout(FLUSH_TIMEOUT, inbox_writer.flush()).await {
+    match timeout(FLUSH_TIMEOUT, inbox_writer.flush(slot)).await {
         Ok(true) => Ok(()),
         Ok(false) | Err(_) => Err(Refusal::StoreUnavailable),
     }
@@ -140,7 +140,7 @@ pub(super) async fn flush(shared: &Shared, store: StoreId) -> Result<(), Refusal
 
 async fn sync(shared: Arc<Shared>, slot: Slot, serving: Serving, read: SyncRead) -> Result<Answer, Refusal> {
     let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
-    flush(&shared, serving.store).await?;
+    flush(&shared, slot, serving.store).await?;
     let limit = read.limit.clamp(1, SYNC_PAGE_MAX);
     let map = shared.map.borrow().clone().ok_or(Refusal::NotServing)?;
     let after = match read.after {
@@ -172,7 +172,7 @@ pub(super) async fn inbox(
     read: InboxRead,
 ) -> Result<Answer, Refusal> {
     let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
-    flush(&shared, serving.store).await?;
+    flush(&shared, slot, serving.store).await?;
     let limit = read.limit.clamp(1, SYNC_PAGE_MAX);
     let page = store.inbox_page(slot, serving.epoch, read.user, read.before, limit).await;
     let InboxPage { rows, has_more, mut large, unread: of_others, .. } =
@@ -249,7 +249,7 @@ fn derived(row: InboxRow, head: &Head) -> InboxRow {
 
 async fn blocks(shared: Arc<Shared>, slot: Slot, serving: Serving, read: BlocksRead) -> Result<Answer, Refusal> {
     let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
-    flush(&shared, serving.store).await?;
+    flush(&shared, slot, serving.store).await?;
     let limit = read.limit.clamp(1, BLOCKS_PAGE_MAX);
     let page = store.blocks_page(slot, serving.epoch, read.user, read.after, limit).await;
     page.map(Answer::Blocks).map_err(|error| shared.refusal(&error))

@@ -156,7 +156,7 @@ async fn notification(
     }
     let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
     // What was read by now is in the row that is asked for.
-    flush(&shared, serving.store).await?;
+    flush(&shared, slot, serving.store).await?;
     let facts = store.notice_facts(slot, serving.epoch, user, conversation, sender).await;
     let facts = facts.map_err(|error| shared.refusal(&error))?;
     if facts.read_seq >= seq {

@@ -10,7 +10,7 @@ use std::{collections::BTreeMap, fmt::Display, ops::RangeInclusive};
 
 use tertulia_wire::limits::CLIENT_INFO_BYTES;
 
-use super::{Config, ConfigError, Problem, secret_files::Unread, tree::Node};
+use super::{Config, ConfigError, Problem, secret_files::SecretFile, tree::Node};
 
 const MILLISECONDS_MAX: u64 = 600_000;
 const NAME_BYTES_MAX: usize = 64;
@@ -40,7 +40,7 @@ fn is_contact(text: &str) -> bool {
 
 impl Config {
     pub(super) fn check(&self, tree: &Node) -> Result<(), ConfigError> {
-        let check = Check { tree, unread: &self.unread };
+        let check = Check { tree, secret_files: &self.secret_files };
         self.check_topology(&check)?;
         desk::check(&self.desk, &check)?;
         self.check_node(&check)?;
@@ -117,6 +117,7 @@ impl Config {
         check.range("node.append_queue_bytes", node.append_queue_bytes, 65_536..=1_073_741_824)?;
         check.range("node.fanout_limit", node.fanout_limit, 2..=1_000)?;
         check.range("node.fold_interval_ms", node.fold_interval_ms, 0..=10_000)?;
+        check.range("node.mark_interval_ms", node.mark_interval_ms, 0..=500)?;
         check.range("node.pool_size", node.pool_size, 1..=256)?;
         check.range("node.node_timeout_ms", node.node_timeout_ms, 200..=600_000)?;
         check.range("node.move_bytes_per_second", node.move_bytes_per_second, 65_536..=17_179_869_184)?;
@@ -301,7 +302,7 @@ fn is_platform(name: &str) -> bool {
 
 struct Check<'a> {
     tree: &'a Node,
-    unread: &'a [Unread],
+    secret_files: &'a [SecretFile],
 }
 
 impl Check<'_> {
@@ -325,7 +326,8 @@ impl Check<'_> {
 
     fn report(&self, key: &str, problem: Problem) -> Result<(), ConfigError> {
         // A secret that this process cannot read is not known to be wrong or missing.
-        if self.unread.iter().any(|unread| unread.key == key || unread.key == format!("{key}.secret")) {
+        let mut unread = self.secret_files.iter().filter(|it| it.error.is_some());
+        if unread.any(|it| it.key == key || it.key == format!("{key}.secret")) {
             return Ok(());
         }
         Err(ConfigError { place: self.tree.place_of(key).clone(), problem })

@@ -1,21 +1,28 @@
 //! The send buffer of one connection.
 //!
 //! Senders encode directly into the buffer that the writer hands to QUIC, with no channel and no copy. The bound is in
-//! wire bytes. Frames that are queued while the writer waits go out in one write.
+//! wire bytes. Frames that are queued while the writer waits go out in one write. On a busy connection, marks and
+//! typing wait a moment for a write that happens anyway.
 
 use std::{
     mem,
     sync::{Mutex, MutexGuard, PoisonError},
+    time::Duration,
 };
 
 use bytes::{Bytes, BytesMut};
-use tertulia_wire::cluster::{CodecError, Frame, Version, encode_frame};
-use tokio::sync::Notify;
+use tertulia_wire::cluster::{Answer, Call, CodecError, Frame, Version, encode_frame};
+use tokio::{
+    sync::Notify,
+    time::{Instant, timeout_at},
+};
 
 const CAPACITY_MIN: usize = 4 * 1024;
 const CAPACITY_MAX: usize = 256 * 1024;
 /// What is ephemeral is taken while less than this share of the limit waits.
 const SPARE_SHARE: usize = 16;
+/// After a write, frames that [can wait](can_wait) cause no other for this long.
+const LINGER: Duration = Duration::from_millis(20);
 
 #[derive(Debug)]
 pub(super) struct Outbox {
@@ -31,6 +38,8 @@ pub(super) struct Outbox {
 struct State {
     buffer: BytesMut,
     closed: bool,
+    /// Until when the buffer may wait. `None` once it has a frame that cannot.
+    lingers_until: Option<Instant>,
 }
 
 /// Whether the outbox's limit holds for a frame.
@@ -52,7 +61,7 @@ pub(super) enum PushError {
 
 impl Outbox {
     pub fn new(limit_bytes: usize, version: Version) -> Self {
-        let state = State { buffer: BytesMut::with_capacity(CAPACITY_MIN), closed: false };
+        let state = State { buffer: BytesMut::with_capacity(CAPACITY_MIN), closed: false, lingers_until: None };
         Self { state: Mutex::new(state), readable: Notify::new(), drained: Notify::new(), limit_bytes, version }
     }
 
@@ -83,8 +92,10 @@ impl Outbox {
         }
         let was_empty = state.buffer.is_empty();
         encode_frame(frame, &mut state.buffer).map_err(PushError::Codec)?;
+        let is_urgent = !can_wait(frame) || state.buffer.len() >= CAPACITY_MIN;
+        let ends_wait = state.lingers_until.take_if(|_| is_urgent).is_some();
         drop(state);
-        if was_empty {
+        if was_empty || ends_wait {
             self.readable.notify_one();
         }
         Ok(())
@@ -105,6 +116,9 @@ impl Outbox {
     pub async fn next_batch(&self) -> Option<Bytes> {
         loop {
             self.readable.notified().await;
+            if let Some(until) = self.lingers_until() {
+                let _woken_or_due = timeout_at(until, self.readable.notified()).await;
+            }
             // Lets every task that is ready to send add to this batch.
             tokio::task::yield_now().await;
             let mut state = self.state();
@@ -115,6 +129,7 @@ impl Outbox {
             if !state.buffer.is_empty() {
                 let capacity = state.buffer.len().clamp(CAPACITY_MIN, CAPACITY_MAX);
                 let batch = mem::replace(&mut state.buffer, BytesMut::with_capacity(capacity));
+                state.lingers_until = Some(Instant::now() + LINGER);
                 drop(state);
                 self.drained.notify_one();
                 return Some(batch.freeze());
@@ -123,6 +138,11 @@ impl Outbox {
                 return None;
             }
         }
+    }
+
+    fn lingers_until(&self) -> Option<Instant> {
+        let state = self.state();
+        state.lingers_until.filter(|until| !state.closed && !state.buffer.is_empty() && *until > Instant::now())
     }
 
     /// Waits, for the one reader, until the outbox is below its limit (or closed).
@@ -139,12 +159,17 @@ impl Outbox {
     }
 }
 
+const fn can_wait(frame: &Frame) -> bool {
+    matches!(
+        frame,
+        Frame::Call { call: Call::Mark(_) | Call::Typing(_) | Call::DeliverTyping(_), .. }
+            | Frame::Answer { answer: Answer::Typing | Answer::DeliverTyping, .. }
+    )
+}
+
 #[cfg(test)]
 mod tests {
-    use tertulia_wire::{
-        SpanId, Trace, TraceId,
-        cluster::{Answer, Call, decode_frame},
-    };
+    use tertulia_wire::{SpanId, Trace, TraceId, cluster::decode_frame};
 
     use super::*;
 
@@ -163,6 +188,25 @@ mod tests {
             assert_eq!(decode_frame(&mut batch).unwrap(), Some(call(id)));
         }
         assert!(batch.is_empty());
+    }
+
+    #[tokio::test]
+    async fn what_can_wait_goes_with_the_next_write_or_after_a_moment() {
+        let (outbox, start) = (Outbox::new(1024, Version::V3), Instant::now());
+        let patient = Frame::Answer { id: 1, answer: Answer::Typing };
+        for _ in 0..2 {
+            outbox.push(&patient, Bound::Limited).unwrap();
+            outbox.next_batch().await.unwrap();
+        }
+        assert!(start.elapsed() >= LINGER);
+        outbox.state().lingers_until = Some(start + Duration::from_secs(3600));
+        outbox.push(&patient, Bound::Limited).unwrap();
+        let (batch, ()) = tokio::join!(outbox.next_batch(), async {
+            tokio::time::sleep(LINGER).await;
+            outbox.push(&call(2), Bound::Limited).unwrap();
+        });
+        let mut batch = BytesMut::from(batch.unwrap());
+        assert_eq!([(); 2].map(|()| decode_frame(&mut batch).unwrap()), [Some(patient), Some(call(2))]);
     }
 
     #[tokio::test]

@@ -25,7 +25,7 @@ const RECENT: usize = 4;
 /// Largest body of an event that is remembered for that.
 const RECENT_BYTES_MAX: usize = 1024;
 /// Members of a large group that are remembered at once, found or not.
-const LARGE_MEMBERS_KNOWN_MAX: usize = 4096;
+const LARGE_MEMBERS_KNOWN_MAX: usize = 16 * 1024;
 /// So many members weigh as much in the cache as a conversation without any.
 const MEMBERS_PER_WEIGHT: usize = 4;
 /// And so many bytes of settings.

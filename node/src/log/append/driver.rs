@@ -1,16 +1,16 @@
 //! Drains a lane: takes whatever queued during the last commit, decides it, commits it in one round trip, answers.
 
+mod look_up;
 mod setbacks;
 
 use std::{
-    collections::{BTreeMap, HashMap},
+    collections::BTreeMap,
     sync::atomic::{AtomicUsize, Ordering},
     time::{Duration, SystemTime},
 };
 
-use futures_util::future::try_join3;
 use rand::Rng;
-use tertulia_shard_map::{EventId, MessageNo, Slot};
+use tertulia_shard_map::{EventId, Seq, Slot};
 use tertulia_wire::cluster::{Answer, DeliverTyping, Refusal};
 use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
@@ -19,17 +19,16 @@ use super::{
     Committed, LaneInputs, Outlets, Request,
     backlog::{Backlog, Command},
     cursors::Cursors,
-    details::{Details, Wanted},
     draft::Draft,
     handle::{Control, Queued, RETRY_AFTER_MS},
-    import::Past,
     log::{Decision, Due, Log, Moment, appended},
     settle::{Refused, Settler, answer_known},
+    waiting_marks::WaitingMarks,
 };
 use crate::{
     clock,
     known_faults::KnownFault,
-    store::{AppendBatch, Lane, StoreError, StoredMember, StoredTarget},
+    store::{AppendBatch, Lane, StoreError},
 };
 
 /// Cursors go with a batch so often, and by themselves where there is none. Who takes over tells mailboxes again of what came since, which
@@ -43,6 +42,8 @@ const LOOK_AGAIN_AFTER: Duration = Duration::from_millis(50);
 pub struct LaneSettings {
     /// Most events in one commit.
     pub batch_max: usize,
+    /// The longest that a watermark waits for others.
+    pub mark_interval: Duration,
     /// A group with more members than this becomes large, permanently.
     pub fanout_limit: u64,
     pub conversations: tertulia_runtime::config::ConversationsConfig,
@@ -80,6 +81,7 @@ struct Committer {
     lane: Lane,
     log: Log,
     backlog: Backlog,
+    marks: WaitingMarks<Command>,
     cursors: Cursors,
     settler: Settler,
     cursors_due: Instant,
@@ -103,6 +105,7 @@ pub async fn run(
         lane,
         log: Log::new(settings.fanout_limit).configured(settings.conversations),
         backlog: Backlog::new(settings.batch_max),
+        marks: WaitingMarks::new(settings.mark_interval, settings.batch_max, Instant::now()),
         cursors: Cursors::default(),
         settler,
         cursors_due: Instant::now() + CURSOR_INTERVAL,
@@ -116,12 +119,14 @@ pub async fn run(
         }
         let mut only_cursors = false;
         if committer.backlog.is_empty() {
+            let marks_due = committer.marks.due_at();
             tokio::select! {
                 // A slot is opened before its first command.
                 biased;
                 () = stop.cancelled() => break Ok(()),
                 Some(told) = control.recv() => committer.told(told, &cursors_waiting),
                 count = queue.recv_many(&mut received, settings.batch_max) => if count == 0 { break Ok(()) },
+                () = sleep_until(marks_due.unwrap_or(committer.cursors_due)), if marks_due.is_some() => {}
                 () = sleep_until(committer.cursors_due) => {
                     only_cursors = !committer.cursors.is_empty();
                     if !only_cursors {
@@ -147,6 +152,9 @@ pub async fn run(
         for queued in received.drain(..) {
             committer.accept(queued);
         }
+        for command in committer.marks.take_due(Instant::now()) {
+            committer.enqueue(command);
+        }
         if (!committer.backlog.is_empty() || only_cursors)
             && let Err(deposed) = committer.cycle(&stop).await
         {
@@ -158,7 +166,7 @@ pub async fn run(
     while let Some(queued) = queue.recv().await {
         committer.accept(queued);
     }
-    for command in committer.backlog.take_all() {
+    for command in committer.backlog.take_all().into_iter().chain(committer.marks.take_all()) {
         committer.answer(command, Err(Refusal::NotServing));
     }
     committer.settler.finish().await;
@@ -167,7 +175,13 @@ pub async fn run(
 
 impl Committer {
     fn accept(&mut self, queued: Queued) {
-        let command = Command::from(queued);
+        match &queued.request {
+            Request::Mark(mark) if mark.cleared == Seq::ZERO => self.marks.push(queued.into()),
+            _ => self.enqueue(queued.into()),
+        }
+    }
+
+    fn enqueue(&mut self, command: Command) {
         if self.log.epoch(command.slot).is_some() {
             self.backlog.push(command);
         } else {
@@ -278,80 +292,6 @@ impl Committer {
             return Ok(());
         }
         self.commit(draft, previous, awaiting, stop).await
-    }
-
-    /// Everything that deciding these commands needs from the store.
-    async fn look_up(&mut self, commands: &[Command]) -> Result<Details, StoreError> {
-        let mut details = Details::default();
-        let (mut pairs, mut imported) = (Vec::with_capacity(commands.len()), Vec::new());
-        for Command { slot, request, .. } in commands {
-            if let Request::Import(import) = request {
-                details.past = Past::look_up(self.lane.store(), import).await?;
-                imported.extend(details.past.requests(import).into_iter().map(|request| (*slot, request)));
-            } else {
-                pairs.push((*slot, request));
-            }
-        }
-        pairs.extend(imported.iter().map(|(slot, request)| (*slot, request)));
-        let missing = self.log.missing(pairs.iter().copied());
-        if !missing.is_empty() {
-            let stored = self.lane.store().load_conversations(&missing).await?;
-            let slots: HashMap<_, _> = missing.iter().map(|key| (key.id, key.slot)).collect();
-            for conversation in stored {
-                self.log.load(slots[&conversation.id], conversation);
-            }
-        }
-        let plain = self.log.missing_pairs(pairs.iter().copied());
-        if !plain.is_empty() {
-            let keys = Vec::from_iter(plain.keys().copied());
-            let stored = self.lane.store().load_conversations(&keys).await?;
-            self.log.load_pairs(plain, stored);
-        }
-        let wanted = self.log.wanted(pairs.iter().copied());
-        let store = self.lane.store();
-        if !wanted.is_empty() {
-            let targets = store.load_targets(&wanted.targets);
-            let (members, positions) = (store.load_members(&wanted.members), store.load_positions(&wanted.positions));
-            let (targets, members, positions) = try_join3(targets, members, positions).await?;
-            self.note(wanted, targets, members, positions, &mut details);
-        }
-        for key in self.log.wanted_seniority(pairs.iter().copied()) {
-            details.add_seniority(key.id, self.lane.store().load_seniority(key.slot, key.id).await?);
-        }
-        for key in self.log.wanted_last_messages(pairs.iter().copied()) {
-            self.log.learn_last_messages(key.id, self.lane.store().load_last_messages(key.slot, key.id).await?);
-        }
-        for key in self.log.wanted_everybody(pairs.iter().copied()) {
-            details.add_everybody(key.id, self.lane.store().load_everybody(key.slot, key.id).await?);
-        }
-        for (slot, request) in pairs.iter().filter(|(_, request)| request.deletes_conversation()) {
-            let id = request.conversation();
-            details.members_ever.insert(id, self.lane.store().load_members_ever(*slot, id).await?);
-        }
-        Ok(details)
-    }
-
-    fn note(
-        &mut self,
-        wanted: Wanted,
-        targets: Vec<Option<StoredTarget>>,
-        members: Vec<Option<StoredMember>>,
-        positions: Vec<Option<MessageNo>>,
-        details: &mut Details,
-    ) {
-        for (key, member) in wanted.members.iter().zip(members) {
-            self.log.learn(key, member);
-        }
-        for (key, target) in wanted.targets.into_iter().zip(targets) {
-            if let Some(target) = target {
-                details.add_target(key, target);
-            }
-        }
-        for (key, message_no) in wanted.positions.into_iter().zip(positions) {
-            if let Some(message_no) = message_no {
-                details.add_position(key, message_no);
-            }
-        }
     }
 
     /// Ephemeral: where there is no room it is forgotten.

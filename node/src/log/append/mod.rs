@@ -32,6 +32,7 @@ mod streams;
 #[cfg(test)]
 mod tests;
 mod update;
+mod waiting_marks;
 
 use tertulia_shard_map::{Epoch, EventId, Slot};
 use tertulia_wire::cluster::{DeliverLive, DeliverTyping};

@@ -111,6 +111,16 @@ pub async fn run(
                 inbox_writer.cycle(round, &mut inputs, &stop).await?;
                 not_before = Instant::now() + settings.interval;
             }
+            Next::Urgent(round) => {
+                let given_back = inputs.given_back;
+                inbox_writer.cycle(round, &mut inputs, &stop).await?;
+                // These are older than what was given back: one that starts afresh must not close the hole behind it.
+                if inputs.given_back != given_back {
+                    inbox_writer
+                        .broken
+                        .extend(std::mem::take(&mut gathering).folds.iter().map(|it| (it.from, it.slot)));
+                }
+            }
             Next::Stopped => break,
         }
     }

@@ -34,7 +34,7 @@ const ITEMS_MAX: usize = 8192;
 pub enum Job {
     Fold(FoldJob),
     Person(PersonJob),
-    Flush(oneshot::Sender<()>),
+    Flush(Slot, oneshot::Sender<()>),
 }
 
 /// Opens and closes slots. Senders never wait, because changes of the map bound this queue.
@@ -53,6 +53,13 @@ pub struct FoldJob {
     pub ticket: Arc<Ticket>,
     /// Which stream of the ticket.
     pub stream: usize,
+}
+
+impl FoldJob {
+    /// A stream without items still counts, so that it is answered.
+    fn weight(&self) -> usize {
+        self.items.len().max(1)
+    }
 }
 
 /// Whether a job follows on what its stream brought before.
@@ -139,13 +146,18 @@ pub struct InboxWriterHandle {
 pub struct InboxWriterInputs {
     pub(super) jobs: mpsc::Receiver<Job>,
     pub(super) control: mpsc::UnboundedReceiver<Control>,
+    /// Deliveries that were given back while the store was away.
+    pub(super) given_back: u64,
 }
 
 impl InboxWriterHandle {
     pub fn new() -> (Self, InboxWriterInputs) {
         let (sender, jobs) = mpsc::channel(CHANNEL);
         let (control, told) = mpsc::unbounded_channel();
-        (Self { jobs: sender, control, budget: Budget::new() }, InboxWriterInputs { jobs, control: told })
+        (
+            Self { jobs: sender, control, budget: Budget::new() },
+            InboxWriterInputs { jobs, control: told, given_back: 0 },
+        )
     }
 
     /// For a delivery to this store of so many bytes. `None` at the limit.
@@ -175,11 +187,11 @@ impl InboxWriterHandle {
         let _ = self.control.send(Control::Close(slot));
     }
 
-    /// True once everything that was delivered before is committed, or given back to its sender. False where the store is
+    /// True once everything that was delivered to the slot before is committed, or given back to its sender. False where the store is
     /// away.
-    pub async fn flush(&self) -> bool {
+    pub async fn flush(&self, slot: Slot) -> bool {
         let (done, flushed) = oneshot::channel();
-        self.jobs.send(Job::Flush(done)).await.is_ok() && flushed.await.is_ok()
+        self.jobs.send(Job::Flush(slot, done)).await.is_ok() && flushed.await.is_ok()
     }
 }
 
@@ -190,24 +202,29 @@ pub(super) struct Round {
     pub people: Vec<PersonJob>,
     pub flushes: Vec<oneshot::Sender<()>>,
     items: usize,
-    /// Whether a block begins or ends: what the two see of each other depends on it.
-    changes_blocks: bool,
+    /// The slots for which somebody waits, or in which a block begins or ends.
+    urgent: HashSet<Slot>,
 }
 
 impl Round {
     fn add(&mut self, job: Job, memory: &Memory) {
         match job {
             Job::Fold(fold) => {
-                self.changes_blocks |= fold.items.iter().any(|item| memory.would_change_block(fold.slot, item));
-                // An item-less stream still counts, so that it is answered.
-                self.items += fold.items.len().max(1);
+                if fold.items.iter().any(|item| memory.would_change_block(fold.slot, item)) {
+                    self.urgent.insert(fold.slot);
+                }
+                self.items += fold.weight();
                 self.folds.push(fold);
             }
             Job::Person(person) => {
                 self.items += 1;
+                self.urgent.insert(person.slot);
                 self.people.push(person);
             }
-            Job::Flush(done) => self.flushes.push(done),
+            Job::Flush(slot, done) => {
+                self.urgent.insert(slot);
+                self.flushes.push(done);
+            }
         }
     }
 
@@ -216,13 +233,20 @@ impl Round {
         self.people.into_iter().for_each(|person| person.reply.refuse(refusal.clone()));
     }
 
-    fn is_urgent(&self) -> bool {
-        !self.people.is_empty() || !self.flushes.is_empty() || self.changes_blocks
+    /// Takes the jobs of the urgent slots. A stream leads to one slot, so each stays in order.
+    fn take_urgent(&mut self) -> Self {
+        let mut taken = std::mem::take(self);
+        self.folds = std::mem::take(&mut taken.folds);
+        taken.folds = self.folds.extract_if(.., |fold| taken.urgent.contains(&fold.slot)).collect();
+        self.items = self.folds.iter().map(FoldJob::weight).sum();
+        taken
     }
 }
 
 pub(super) enum Next {
     Round(Round),
+    /// A part of the round, ahead of the rest.
+    Urgent(Round),
     Control(Control),
     Stopped,
 }
@@ -248,8 +272,11 @@ impl InboxWriterInputs {
                     while round.items < ITEMS_MAX && let Ok(job) = self.jobs.try_recv() {
                         round.add(job, memory);
                     }
-                    if round.is_urgent() || round.items >= ITEMS_MAX {
+                    if round.items >= ITEMS_MAX || not_before <= Instant::now() {
                         return Next::Round(std::mem::take(round));
+                    }
+                    if !round.urgent.is_empty() {
+                        return Next::Urgent(round.take_urgent());
                     }
                 }
                 () = sleep_until(not_before), if round.items > 0 => return Next::Round(std::mem::take(round)),
@@ -276,9 +303,12 @@ impl InboxWriterInputs {
                 biased;
                 done = &mut waiting => return done,
                 Some(job) = self.jobs.recv() => match job {
-                    Job::Fold(fold) => drop(broken.insert((fold.from, fold.slot))),
+                    Job::Fold(fold) => {
+                        self.given_back += 1;
+                        broken.insert((fold.from, fold.slot));
+                    }
                     Job::Person(person) => person.reply.refuse(Refusal::StoreUnavailable),
-                    Job::Flush(done) => drop(done),
+                    Job::Flush(_, done) => drop(done),
                 },
             }
         }
@@ -304,6 +334,23 @@ mod tests {
     use crate::mailbox::delivery::DeliverReply;
 
     #[tokio::test]
+    async fn a_read_commits_only_its_own_slot_early() {
+        let (handle, mut inputs) = InboxWriterHandle::new();
+        let ticket = Ticket::new(3, DeliverReply::Local(oneshot::channel().0), handle.reserve(1).unwrap(), Vec::new());
+        for (stream, slot) in [1, 2, 1].map(Slot::new).into_iter().enumerate() {
+            let (epoch, start, ticket) = (Epoch::new(1), Start::Following, ticket.clone());
+            assert!(handle.fold(FoldJob { from: slot, slot, epoch, start, items: Vec::new(), ticket, stream }));
+        }
+        assert!(handle.jobs.try_send(Job::Flush(Slot::new(1), oneshot::channel().0)).is_ok());
+        let (mut round, memory, stop) = (Round::default(), Memory::new(), CancellationToken::new());
+        let streams = |round: &Round| Vec::from_iter(round.folds.iter().map(|fold| fold.stream));
+        let early = inputs.next(&mut round, &memory, Instant::now() + Duration::from_secs(3600), &stop).await;
+        assert!(matches!(early, Next::Urgent(it) if streams(&it) == [0, 2] && it.flushes.len() == 1));
+        let rest = inputs.next(&mut round, &memory, Instant::now(), &stop).await;
+        assert!(matches!(rest, Next::Round(it) if streams(&it) == [1]));
+    }
+
+    #[tokio::test]
     async fn what_waits_for_a_store_that_is_away_is_given_back() {
         let (handle, mut inputs) = InboxWriterHandle::new();
         let (reply, given_back) = oneshot::channel();
@@ -312,7 +359,7 @@ mod tests {
         let (from, slot) = (Slot::new(1), Slot::new(2));
         let (epoch, start) = (Epoch::new(1), Start::Following);
         assert!(handle.fold(FoldJob { from, slot, epoch, start, items: Vec::new(), ticket, stream: 0 }));
-        let flushing = tokio::spawn(async move { handle.flush().await });
+        let flushing = tokio::spawn(async move { handle.flush(slot).await });
 
         let mut broken = HashSet::new();
         let soon = Instant::now() + Duration::from_millis(20);

@@ -44,7 +44,7 @@ impl RedisHandle {
     }
 
     pub(super) fn online(&self, user: UserId) {
-        // At the stop of the process nobody is left to be told; the keys expire.
+        // Nobody listens if publishing is off, or the process stops; the keys expire.
         let _ = self.0.send(Change::Online(user));
     }
 

@@ -32,7 +32,7 @@ pub(super) const QUERIES_AT_ONCE: usize = 4;
 /// The most concurrent queries whose answers may be megabytes long.
 pub(super) const LARGE_QUERIES_AT_ONCE: usize = 2;
 /// Calls for marks of one session that are under way at the same time: each may have its owner look into the store.
-pub(super) const MARKS_AT_ONCE: usize = 4;
+pub(super) const MARKS_AT_ONCE: usize = 16;
 /// What a mark has once it is carried out, also where it waited long for those of a shard that does not answer. It is held for twice the
 /// time of other commands at most.
 const MARK_PATIENCE: Duration = Duration::from_secs(1);

@@ -33,6 +33,15 @@ async fn a_user_is_online_while_a_session_is_attached() {
 }
 
 #[tokio::test]
+async fn nobody_is_online_in_redis_if_that_is_turned_off() {
+    let cluster = Cluster::builder().nodes(1).set("node.presence_in_redis", false).patient().start().await;
+    let (mut ana, mut bea) = (cluster.connect(1, "ana").await, cluster.connect(2, "bea").await);
+    assert_eq!(ana.send(bea.user(), "t1", "hello").await, bea.new_message().await);
+    assert!(!is_online(&cluster, ana.user()).await);
+    cluster.assert_no_errors();
+}
+
+#[tokio::test]
 async fn people_chat_on_without_redis() {
     let cluster = Cluster::builder().patient().start().await;
     let mut ana = cluster.connect(1, "ana").await;

@@ -74,7 +74,7 @@ impl World {
     }
 
     pub(super) fn delivered(&mut self, at: Process, id: SendId, outcome: SendOutcome) {
-        self.step(at, (id.from, id.epoch), |tail, effects| tail.settled(id, outcome, effects));
+        self.step(at, (id.from, id.epoch), |tail, effects| tail.settled(&[(id, outcome)], effects));
     }
 
     fn read(&mut self, at: Process, slot: Slot, purpose: Purpose, after: EventId) {

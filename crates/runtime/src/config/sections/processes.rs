@@ -134,6 +134,10 @@ pub struct NodeTuning {
     pub fanout_limit: u64,
     /// The longest that a mailbox collects row changes before it writes them.
     pub fold_interval_ms: u64,
+    /// The longest that a busy committer collects watermarks before it writes them.
+    pub mark_interval_ms: u64,
+    /// Whether to keep a key in Redis for each user who is online.
+    pub presence_in_redis: bool,
     /// Connections per store, besides the committers'.
     pub pool_size: usize,
     /// A node that is silent for this long loses its slots.
@@ -161,6 +165,8 @@ impl Default for NodeTuning {
             append_queue_bytes: 16 * 1024 * 1024,
             fanout_limit: 500,
             fold_interval_ms: 200,
+            mark_interval_ms: 100,
+            presence_in_redis: true,
             pool_size: 4,
             node_timeout_ms: 600,
             move_bytes_per_second: 32 * 1024 * 1024,

@@ -100,7 +100,7 @@ fn marks_of_a_conversation_are_merged_and_each_is_answered() {
 
 #[test]
 fn marks_of_many_conversations_wait_for_each_other() {
-    let mut it = Fixture::attached();
+    let mut it = Fixture::attached_with(|policy| policy.commands_in_flight = 2 * MARKS_AT_ONCE);
     let mark = |number: u64| {
         let conversation_id = ConversationId::from_u128(number.into());
         Command::Delivered(Mark { conversation_id, seq: Seq::new(1) })

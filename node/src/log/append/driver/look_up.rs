@@ -1,0 +1,88 @@
+//! Loads what a batch needs and the lane does not remember.
+
+use std::collections::HashMap;
+
+use futures_util::future::try_join3;
+use tertulia_shard_map::MessageNo;
+
+use super::Committer;
+use crate::{
+    log::append::{Details, Request, Wanted, backlog::Command, import::Past},
+    store::{StoreError, StoredMember, StoredTarget},
+};
+
+impl Committer {
+    /// Everything that deciding these commands needs from the store.
+    pub(super) async fn look_up(&mut self, commands: &[Command]) -> Result<Details, StoreError> {
+        let mut details = Details::default();
+        let (mut pairs, mut imported) = (Vec::with_capacity(commands.len()), Vec::new());
+        for Command { slot, request, .. } in commands {
+            if let Request::Import(import) = request {
+                details.past = Past::look_up(self.lane.store(), import).await?;
+                imported.extend(details.past.requests(import).into_iter().map(|request| (*slot, request)));
+            } else {
+                pairs.push((*slot, request));
+            }
+        }
+        pairs.extend(imported.iter().map(|(slot, request)| (*slot, request)));
+        let missing = self.log.missing(pairs.iter().copied());
+        if !missing.is_empty() {
+            let stored = self.lane.store().load_conversations(&missing).await?;
+            let slots: HashMap<_, _> = missing.iter().map(|key| (key.id, key.slot)).collect();
+            for conversation in stored {
+                self.log.load(slots[&conversation.id], conversation);
+            }
+        }
+        let plain = self.log.missing_pairs(pairs.iter().copied());
+        if !plain.is_empty() {
+            let keys = Vec::from_iter(plain.keys().copied());
+            let stored = self.lane.store().load_conversations(&keys).await?;
+            self.log.load_pairs(plain, stored);
+        }
+        let wanted = self.log.wanted(pairs.iter().copied());
+        let store = self.lane.store();
+        if !wanted.is_empty() {
+            let targets = store.load_targets(&wanted.targets);
+            let (members, positions) = (store.load_members(&wanted.members), store.load_positions(&wanted.positions));
+            let (targets, members, positions) = try_join3(targets, members, positions).await?;
+            self.note(wanted, targets, members, positions, &mut details);
+        }
+        for key in self.log.wanted_seniority(pairs.iter().copied()) {
+            details.add_seniority(key.id, self.lane.store().load_seniority(key.slot, key.id).await?);
+        }
+        for key in self.log.wanted_last_messages(pairs.iter().copied()) {
+            self.log.learn_last_messages(key.id, self.lane.store().load_last_messages(key.slot, key.id).await?);
+        }
+        for key in self.log.wanted_everybody(pairs.iter().copied()) {
+            details.add_everybody(key.id, self.lane.store().load_everybody(key.slot, key.id).await?);
+        }
+        for (slot, request) in pairs.iter().filter(|(_, request)| request.deletes_conversation()) {
+            let id = request.conversation();
+            details.members_ever.insert(id, self.lane.store().load_members_ever(*slot, id).await?);
+        }
+        Ok(details)
+    }
+
+    fn note(
+        &mut self,
+        wanted: Wanted,
+        targets: Vec<Option<StoredTarget>>,
+        members: Vec<Option<StoredMember>>,
+        positions: Vec<Option<MessageNo>>,
+        details: &mut Details,
+    ) {
+        for (key, member) in wanted.members.iter().zip(members) {
+            self.log.learn(key, member);
+        }
+        for (key, target) in wanted.targets.into_iter().zip(targets) {
+            if let Some(target) = target {
+                details.add_target(key, target);
+            }
+        }
+        for (key, message_no) in wanted.positions.into_iter().zip(positions) {
+            if let Some(message_no) = message_no {
+                details.add_position(key, message_no);
+            }
+        }
+    }
+}

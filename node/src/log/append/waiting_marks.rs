@@ -1,0 +1,78 @@
+//! Collects watermarks, so that many share one commit and one delivery. Pure.
+//!
+//! A quiet lane commits each mark at once. After a burst, marks get one commit in each interval. They do not go with
+//! the commits of messages in between, which would then lose their cheaper statement.
+
+use std::{mem, time::Duration};
+
+use tokio::time::Instant;
+
+/// Commits that follow each other without a wait, after a quiet time.
+const BURST: u32 = 16;
+
+pub(super) struct WaitingMarks<T> {
+    marks: Vec<T>,
+    interval: Duration,
+    /// So many fill a commit, and wait no longer.
+    batch_max: usize,
+    not_before: Instant,
+}
+
+impl<T> WaitingMarks<T> {
+    pub fn new(interval: Duration, batch_max: usize, now: Instant) -> Self {
+        Self { marks: Vec::new(), interval, batch_max, not_before: now }
+    }
+
+    pub fn push(&mut self, mark: T) {
+        self.marks.push(mark);
+    }
+
+    /// When those that wait are due.
+    pub fn due_at(&self) -> Option<Instant> {
+        (!self.marks.is_empty()).then_some(self.not_before)
+    }
+
+    pub fn take_due(&mut self, now: Instant) -> Vec<T> {
+        if self.due_at().is_some_and(|at| at <= now) {
+            let saved = (now - self.not_before).min(self.interval * (BURST - 1));
+            self.not_before = now - saved + self.interval;
+        } else if self.marks.len() < self.batch_max {
+            return Vec::new();
+        }
+        self.take_all()
+    }
+
+    pub fn take_all(&mut self) -> Vec<T> {
+        mem::take(&mut self.marks)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const INTERVAL: Duration = Duration::from_millis(100);
+
+    fn offer(marks: &mut WaitingMarks<u32>, mark: u32, now: Instant) -> Vec<u32> {
+        marks.push(mark);
+        marks.take_due(now)
+    }
+
+    #[test]
+    fn after_a_burst_marks_wait_for_the_interval_or_for_a_full_batch() {
+        let start = Instant::now();
+        let (mut marks, now) = (WaitingMarks::new(INTERVAL, 3, start), start + 1000 * INTERVAL);
+        (0..BURST).for_each(|mark| assert_eq!(offer(&mut marks, mark, now), [mark]));
+        assert_eq!([1, 2, 3, 4].map(|mark| offer(&mut marks, mark, now)), [vec![], vec![], vec![1, 2, 3], vec![]]);
+        assert_eq!(marks.due_at(), Some(now + INTERVAL));
+        assert_eq!(marks.take_due(now + INTERVAL), [4]);
+        assert_eq!(marks.due_at(), None);
+    }
+
+    #[test]
+    fn without_an_interval_nothing_waits() {
+        let now = Instant::now();
+        let mut marks = WaitingMarks::new(Duration::ZERO, 3, now);
+        (0..2 * BURST).for_each(|mark| assert_eq!(offer(&mut marks, mark, now), [mark]));
+    }
+}
