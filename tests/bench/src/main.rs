@@ -37,7 +37,7 @@ pub struct Options {
     pairs: u32,
     /// Instead of pairs: the traffic of apps, with everybody online and with receipts.
     #[arg(long, value_enum, conflicts_with_all = ["pairs", "idle", "reads", "members"])]
-    profile: Option<traffic::Profile>,
+    profile: Option<tertulia_bench::profile::Profile>,
     /// With --profile: scale it to N users.
     #[arg(long, value_name = "N", requires = "profile", value_parser = clap::value_parser!(u32).range(50..=20_000))]
     users: Option<u32>,

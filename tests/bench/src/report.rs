@@ -5,9 +5,9 @@ use std::{collections::BTreeMap, fmt, time::Duration};
 use hdrhistogram::Histogram;
 use serde::Serialize;
 
-use tertulia_bench::processes::Kind;
+use tertulia_bench::{processes::Kind, profile::Profile};
 
-use crate::{Options, Verdict, load::Tally, reads, traffic::Profile};
+use crate::{Options, Verdict, load::Tally, reads};
 
 #[derive(Debug, Serialize)]
 pub struct LoadReport {

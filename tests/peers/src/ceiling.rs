@@ -1,8 +1,8 @@
 //! What chat costs where nothing else is wanted: one process writes messages into one table, in groups, acks them and hands them on. No history, no
 //! list of conversations, no second machine. Nothing that does the same job with the same tools can be faster.
 //!
-//! A client's first frame is its name, and is answered by `welcome`. Each later one is `NUMBER TO TEXT`: the sender hears `+NUMBER` once it is on the
-//! disk, and the other one `=TEXT`.
+//! A client's first frame is its name and its groups, and is answered by `welcome`. Each later one is `NUMBER TO TEXT`: the sender hears `+NUMBER` once it is on the
+//! disk, and the others `=TEXT`. With `~` for the number, they hear `~` at once, and nothing is stored.
 
 use std::{
     collections::HashMap,
@@ -31,7 +31,8 @@ const WRITE: &str = "INSERT INTO ceiling (sender, number, recipient, body) \
      SELECT * FROM unnest($1::text[], $2::bigint[], $3::text[], $4::text[]) ON CONFLICT DO NOTHING";
 
 type Outbox = mpsc::Sender<Utf8Bytes>;
-type People = Arc<Mutex<HashMap<String, Outbox>>>;
+/// The members of each group. A user is a group of one.
+type People = Arc<Mutex<HashMap<String, HashMap<Arc<str>, Outbox>>>>;
 
 struct Post {
     sender: Arc<str>,
@@ -81,8 +82,9 @@ async fn commit(
         for post in group.drain(..) {
             // Whoever takes nothing misses it.
             let _ = post.outbox.try_send(format!("+{}", post.number).into());
-            if let Some(other) = people.get(&post.to) {
-                let _ = other.try_send(format!("={}", post.text).into());
+            let frame = Utf8Bytes::from(format!("={}", post.text));
+            for (_, other) in people.get(&post.to).into_iter().flatten().filter(|(name, _)| **name != post.sender) {
+                let _ = other.try_send(frame.clone());
             }
         }
     }
@@ -105,14 +107,21 @@ async fn converse(stream: TcpStream, posts: mpsc::Sender<Post>, people: People) 
         }
         anyhow::Ok(())
     });
-    let name = frames.next().await.context("gone")??.into_text()?.to_string();
-    people.lock().unwrap_or_else(PoisonError::into_inner).insert(name.clone(), outbox.clone());
+    let names = frames.next().await.context("gone")??.into_text()?;
+    let sender: Arc<str> = names.split_whitespace().next().context("no name")?.into();
+    let everybody = || people.lock().unwrap_or_else(PoisonError::into_inner);
+    for name in names.split_whitespace() {
+        everybody().entry(name.to_owned()).or_default().insert(sender.clone(), outbox.clone());
+    }
     outbox.send("welcome".into()).await?;
-    let sender: Arc<str> = name.into();
     while let Some(frame) = frames.next().await {
         let Message::Text(text) = frame? else { continue };
         let mut parts = text.splitn(3, ' ');
         let (Some(number), Some(to), Some(text)) = (parts.next(), parts.next(), parts.next()) else { break };
+        if number == "~" {
+            everybody().get(to).into_iter().flatten().for_each(|(_, other)| drop(other.try_send("~".into())));
+            continue;
+        }
         let (number, to, text) = (number.parse()?, to.to_owned(), text.to_owned());
         posts.send(Post { sender: sender.clone(), outbox: outbox.clone(), number, to, text }).await?;
     }

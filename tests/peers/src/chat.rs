@@ -22,9 +22,9 @@ use crate::{
     results::{Cpu, Latency, Measured},
 };
 
-const OPENING_AT_ONCE: usize = 16;
+pub const OPENING_AT_ONCE: usize = 16;
 /// A message that takes longer is lost.
-const MESSAGE_LIMIT: Duration = Duration::from_secs(20);
+pub const MESSAGE_LIMIT: Duration = Duration::from_secs(20);
 
 struct Tally {
     start: Instant,
@@ -35,6 +35,7 @@ struct Tally {
 
 pub async fn measure(options: &Measure) -> anyhow::Result<Measured> {
     match options.peer {
+        Peer::Nats => bail!("NATS has no acks: measure it with --profile"),
         Peer::Tertulia => measure_with::<OfTertulia>(options).await,
         Peer::Ejabberd => measure_with::<OfEjabberd>(options).await,
         Peer::Socketio => measure_with::<OfSocketIo>(options).await,
@@ -71,6 +72,7 @@ async fn measure_with<S: Session + 'static>(options: &Measure) -> anyhow::Result
     ensure!(messages > 0, "no message was sent and acked within {:?}", options.duration());
     Ok(Measured {
         peer: options.peer,
+        profile: None,
         rate: options.rate,
         pairs: options.pairs,
         messages,
@@ -88,7 +90,7 @@ fn pair(number: u32, addresses: &[SocketAddr]) -> Pair {
     Pair { names: ["a", "b"].map(|side| format!("peer-{number}-{side}")), addresses: [at(first), at(first + 1)] }
 }
 
-fn cpu_each(before: &BTreeMap<Kind, Duration>, after: &BTreeMap<Kind, Duration>, messages: u64) -> Cpu {
+pub fn cpu_each(before: &BTreeMap<Kind, Duration>, after: &BTreeMap<Kind, Duration>, messages: u64) -> Cpu {
     let of = |kinds: &[Kind]| {
         let used = |kind: &Kind| {
             after.get(kind).copied().unwrap_or_default().saturating_sub(before.get(kind).copied().unwrap_or_default())

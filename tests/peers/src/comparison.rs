@@ -35,8 +35,13 @@ impl Comparison {
         let mut by_peer: BTreeMap<Peer, Vec<&Measured>> = BTreeMap::new();
         measured.iter().for_each(|it| by_peer.entry(it.peer).or_default().push(it));
         ensure!(!by_peer.is_empty(), "nothing was measured");
-        let is_alike = |it: &Measured| (it.rate, it.pairs) == (measured[0].rate, measured[0].pairs);
-        ensure!(measured.iter().all(is_alike), "runs with different rates or numbers of pairs cannot be compared");
+        let is_alike = |it: &Measured| {
+            (it.rate, it.pairs, &it.profile) == (measured[0].rate, measured[0].pairs, &measured[0].profile)
+        };
+        ensure!(
+            measured.iter().all(is_alike),
+            "runs with different profiles, rates or numbers of pairs cannot be compared"
+        );
         let of = |runs: &[&Measured], part: fn(&Measured) -> f64| median(runs.iter().map(|it| part(it)));
         let own = by_peer.get(&Peer::Tertulia).map(|runs| of(runs, |it| it.per_second));
         let rows = by_peer.into_iter().map(|(peer, runs)| {
@@ -70,7 +75,7 @@ impl Comparison {
         let mut svg = format!(
             "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 760 {height}\" font-family=\"system-ui, sans-serif\" font-size=\"15\" \
              role=\"img\" aria-label=\"Messages a second, by server\">\n<rect width=\"760\" height=\"{height}\" fill=\"#fff\"/>\n\
-             <text x=\"12\" y=\"22\" font-weight=\"600\">Messages a second, durable, acknowledged and delivered</text>\n"
+             <text x=\"12\" y=\"22\" font-weight=\"600\">Messages a second</text>\n"
         );
         for (row, number) in self.0.iter().zip(0..) {
             let (top, width) = (36 + LINE * number, (WIDTH * row.per_second / most).max(2.0));
@@ -97,10 +102,7 @@ fn thousands(value: f64) -> String {
 
 impl fmt::Display for Comparison {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(
-            f,
-            "| | messages/s | µs a message: servers / Postgres | ack p50 / p95 / p99, ms | Tertulia is | runs |"
-        )?;
+        writeln!(f, "| | messages/s | µs a message: servers / Postgres | p50 / p95 / p99, ms | Tertulia is | runs |")?;
         writeln!(f, "|---|---|---|---|---|---|")?;
         for Row { peer, runs, per_second, ack, cpu_us, times } in &self.0 {
             let times =
@@ -128,7 +130,17 @@ mod tests {
     fn run(peer: Peer, per_second: f64) -> Measured {
         let latency = Latency { p50: 1.0, p95: 2.0, p99: 3.0 };
         let cpu_us = Cpu { servers: 10.0, postgres: 20.0, driver: 5.0 };
-        Measured { peer, rate: None, pairs: 1, messages: 1, per_second, ack: latency, arrival: latency, cpu_us }
+        Measured {
+            peer,
+            profile: None,
+            rate: None,
+            pairs: 1,
+            messages: 1,
+            per_second,
+            ack: latency,
+            arrival: latency,
+            cpu_us,
+        }
     }
 
     #[test]

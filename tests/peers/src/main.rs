@@ -7,12 +7,14 @@ mod comparison;
 mod peers;
 mod results;
 mod socket;
+mod traffic;
 mod xml_stream;
 
 use std::{io::Write as _, net::SocketAddr, path::PathBuf, time::Duration};
 
 use anyhow::Context as _;
 use clap::{Args, Parser, Subcommand};
+use tertulia_bench::profile::Profile;
 
 use peers::Peer;
 
@@ -62,6 +64,12 @@ pub struct Measure {
     results: PathBuf,
     #[arg(long, default_value_t = 200, value_parser = clap::value_parser!(u32).range(1..=5000))]
     pairs: u32,
+    /// The traffic of apps, as `scripts/bench` makes it, instead of pairs.
+    #[arg(long, value_enum, conflicts_with_all = ["pairs", "rate"])]
+    profile: Option<Profile>,
+    /// Another number of users than the profile's.
+    #[arg(long, requires = "profile", value_parser = clap::value_parser!(u16).range(100..=5000))]
+    users: Option<u16>,
     /// Messages a second over all pairs, instead of one in flight in each.
     #[arg(long, value_name = "PER_SECOND", value_parser = clap::value_parser!(u32).range(1..=100_000))]
     rate: Option<u32>,
@@ -79,7 +87,12 @@ fn main() -> anyhow::Result<()> {
     match Options::parse().deed {
         Deed::Measure(options) => {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-            let measured = runtime.block_on(tokio::task::LocalSet::new().run_until(chat::measure(&options)))?;
+            let measured = tokio::task::LocalSet::new().block_on(&runtime, async {
+                match options.profile {
+                    Some(profile) => traffic::measure(&options, profile).await,
+                    None => chat::measure(&options).await,
+                }
+            })?;
             let mut file = std::fs::OpenOptions::new().create(true).append(true).open(&options.results)?;
             writeln!(file, "{}", serde_json::to_string(&measured)?)?;
             println!("{measured}");

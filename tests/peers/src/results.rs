@@ -11,11 +11,14 @@ use crate::peers::Peer;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Measured {
     pub peer: Peer,
+    /// `None` for pairs.
+    pub profile: Option<String>,
     /// `None` where each pair wrote as fast as it could.
     pub rate: Option<u32>,
     pub pairs: u32,
     pub messages: u64,
     pub per_second: f64,
+    /// In a profile the same as `arrival`, because not every server has acks.
     pub ack: Latency,
     pub arrival: Latency,
     /// For each message.
@@ -51,7 +54,7 @@ impl fmt::Display for Measured {
         let Self { per_second, ack, cpu_us, .. } = self;
         write!(
             f,
-            "{:<16}{per_second:>8.0}/s   ack p50 / p95 / p99 {:.1} / {:.1} / {:.1} ms",
+            "{:<16}{per_second:>8.0}/s   p50 / p95 / p99 {:.1} / {:.1} / {:.1} ms",
             self.peer.title(),
             ack.p50,
             ack.p95,

@@ -4,12 +4,14 @@ use std::{net::SocketAddr, time::Duration};
 
 use anyhow::bail;
 use futures_util::{StreamExt, TryStreamExt, stream};
-use tertulia_bench::connection::{Session, SignIn, SignedIn};
+use tertulia_bench::{
+    connection::{Session, SignIn, SignedIn},
+    profile::{Population, Profile},
+};
 use tertulia_shard_map::{ConversationId, DirectPair, Rev, UserId};
 use tertulia_wire::client::{Command, Format, Outbound, Reply, SyncQuery};
 use tokio::time::{MissedTickBehavior, interval};
 
-use super::profile::{Population, Profile};
 use crate::{Options, groups, load::OPENING_AT_ONCE};
 
 /// Stays within the default of `router.handshakes_per_second`.

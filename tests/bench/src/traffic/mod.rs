@@ -3,7 +3,6 @@
 
 mod crowd;
 mod phone;
-mod profile;
 mod record;
 
 use std::{
@@ -12,7 +11,11 @@ use std::{
     time::{Duration, Instant},
 };
 
-use tertulia_bench::{body::Bodies, processes::Processes};
+use tertulia_bench::{
+    body::Bodies,
+    processes::Processes,
+    profile::{OPEN_MARKS_PER_USER, Population, Profile},
+};
 use tertulia_wire::client::{Command, SetTyping};
 use tokio::{
     sync::{Notify, mpsc},
@@ -20,16 +23,13 @@ use tokio::{
     time::{Interval, MissedTickBehavior, interval},
 };
 
-pub use self::profile::Profile;
-use self::{crowd::Crowd, phone::Phone, profile::Population, record::Record};
+use self::{crowd::Crowd, phone::Phone, record::Record};
 use crate::{
     Options,
     load::{MESSAGE_LIMIT, Tally, WARM_UP, Window},
     report::LoadReport,
 };
 
-/// The closed loop waits at this many unanswered marks for each user, so that a server gains nothing by leaving them.
-const OPEN_MARKS_PER_USER: usize = 2;
 const TICK: Duration = Duration::from_millis(1);
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 
@@ -62,8 +62,8 @@ pub async fn run(options: &Options, profile: Profile) -> anyhow::Result<LoadRepo
     let mut driver = Driver::start(options, population).await?;
     let shared = driver.shared.clone();
 
-    // A conversation's first message costs more, and is not measured.
-    while shared.record.borrow().last_beginning.elapsed() < WARM_UP / 2 {
+    // Creating or loading a conversation costs more than a message, and is not measured.
+    while shared.record.borrow().tally.counts.acked < population.conversations as u64 {
         driver.drive(Pace::ClosedLoop, LOOK_EVERY).await?;
     }
     let pace = options.rate.map_or(Pace::ClosedLoop, Pace::PerSecond);

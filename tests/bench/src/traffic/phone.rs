@@ -1,20 +1,14 @@
 //! One user's app: sends what it is given, and marks what it receives.
 
-use std::{
-    collections::HashMap,
-    rc::Rc,
-    time::{Duration, Instant},
-};
+use std::{collections::HashMap, rc::Rc, time::Instant};
 
 use anyhow::{Context as _, bail};
-use tertulia_bench::connection::Session;
+use tertulia_bench::{connection::Session, profile::READ_AFTER};
 use tertulia_shard_map::Seq;
 use tertulia_wire::client::{Command, CommandId, Mark, Outbound, Push, Reply};
 use tokio::sync::mpsc;
 
 use super::Shared;
-
-const READ_AFTER: Duration = Duration::from_secs(1);
 
 pub struct Phone {
     user: usize,

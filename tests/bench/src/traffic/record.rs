@@ -7,11 +7,13 @@ use std::{
 
 use anyhow::{Context as _, ensure};
 use hdrhistogram::Histogram;
-use tertulia_bench::body::Bodies;
+use tertulia_bench::{
+    body::Bodies,
+    profile::{Population, Profile},
+};
 use tertulia_shard_map::{ConversationId, Seq};
 use tertulia_wire::client::{Event, Mark, Receipt, SendMessage};
 
-use super::profile::{Population, Profile};
 use crate::load::Tally;
 
 struct Message {
@@ -43,8 +45,6 @@ pub struct Record {
     pub mark_us: Histogram<u64>,
     /// The `dm:read`s to send, with their times and users.
     pub reads: VecDeque<(Instant, usize, Mark)>,
-    /// When a conversation last got its first message.
-    pub last_beginning: Instant,
 }
 
 impl Record {
@@ -60,7 +60,6 @@ impl Record {
             open: 0,
             open_marks: 0,
             reads: VecDeque::new(),
-            last_beginning: Instant::now(),
         }
     }
 
@@ -82,9 +81,6 @@ impl Record {
         self.tally.counts.acked += 1;
         self.tally.ack_took(message.due, now);
         self.seen.entry((user, event.conversation_id)).or_default().own = event.seq.get();
-        if event.message_no.get() == 1 {
-            self.last_beginning = now;
-        }
         Ok(())
     }
 

@@ -54,5 +54,13 @@ async fn the_same_people_chat_over_both() {
     let table = peers(&["compare", &file]);
     let of = |name: &str| table.lines().find(|line| line.starts_with(&format!("| {name} |"))).unwrap_or_default();
     assert!(of("Tertulia").ends_with("|  | 2 |") && of("the ceiling").ends_with(" × | 2 |"), "{table}");
+    let common = ["--data", &data, "--results", &file, "--users", "100", "--seconds", "2", "--warm-up", "0"];
+    let bare = ceiling.address.to_string();
+    for (peer, at, profile) in
+        [("tertulia", &routers[0], "apps"), ("ceiling", &bare, "apps"), ("ceiling", &bare, "groups")]
+    {
+        let line = peers(&[&["measure", "--peer", peer, "--at", at, "--profile", profile][..], &common].concat());
+        assert!(!line.contains("Postgres 0,") && line.contains("/s"), "{line}");
+    }
     cluster.assert_no_errors();
 }

@@ -1,13 +1,16 @@
 //! XMPP over TCP, which ejabberd does best. A message counts as acked when stream management (XEP-0198) says that the server has handled it: by then
 //! it is in the archive.
 
-use std::collections::VecDeque;
+use std::{collections::VecDeque, net::SocketAddr};
 
 use anyhow::{Context as _, ensure};
 use base64::{Engine as _, prelude::BASE64_STANDARD};
 
 use super::{Heard, Pair, Session};
-use crate::xml_stream::XmlStream;
+use crate::{
+    traffic::{MARK, Member, Post},
+    xml_stream::XmlStream,
+};
 
 /// Of `scripts/bench-peers`, which makes the users.
 const HOST: &str = "localhost";
@@ -15,6 +18,9 @@ const PASSWORD: &str = "secret";
 const OPEN: &str = "<stream:stream xmlns='jabber:client' xmlns:stream='http://etherx.jabber.org/streams' to='localhost' \
      version='1.0'>";
 const BIND: &str = "<iq type='set' id='bind'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>";
+const REQUEST_ACK: &str = "<r xmlns='urn:xmpp:sm:3'/>";
+const MARKER: &str = "<displayed xmlns='urn:xmpp:chat-markers:0' id='1'/><store xmlns='urn:xmpp:hints'/>";
+const COMPOSING: &str = "<composing xmlns='http://jabber.org/protocol/chatstates'/>";
 
 pub struct OfEjabberd {
     stream: XmlStream,
@@ -25,12 +31,12 @@ pub struct OfEjabberd {
     received: u32,
 }
 
-impl OfEjabberd {
-    async fn open(pair: &Pair, own: usize) -> anyhow::Result<Self> {
-        let mut stream = XmlStream::open(pair.addresses[own]).await?;
+impl Member for OfEjabberd {
+    async fn join(address: SocketAddr, name: &str, _groups: &[String]) -> anyhow::Result<Self> {
+        let mut stream = XmlStream::open(address).await?;
         stream.send(OPEN).await?;
         stream.until("<stream:features").await?;
-        let secret = BASE64_STANDARD.encode(format!("\0{}\0{PASSWORD}", pair.names[own]));
+        let secret = BASE64_STANDARD.encode(format!("\0{name}\0{PASSWORD}"));
         stream
             .send(&format!("<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='PLAIN'>{secret}</auth>"))
             .await?;
@@ -44,22 +50,38 @@ impl OfEjabberd {
         stream.until("<presence").await?;
         stream.send("<enable xmlns='urn:xmpp:sm:3'/>").await?;
         stream.until("<enabled").await?;
-        let other = pair.names[1 - own].clone();
-        Ok(Self { stream, other, sent: 0, open: VecDeque::new(), received: 0 })
+        Ok(Self { stream, other: String::new(), sent: 0, open: VecDeque::new(), received: 0 })
+    }
+
+    /// Marks are chat markers (XEP-0333) that are archived, and typing is a chat state (XEP-0085).
+    async fn post(&mut self, to: &str, post: Post) -> anyhow::Result<()> {
+        self.sent += 1;
+        let (content, request) = match post {
+            Post::Message(text) => (format!("<body>{text}</body>"), REQUEST_ACK),
+            Post::Mark => (MARKER.to_owned(), REQUEST_ACK),
+            Post::Typing => (COMPOSING.to_owned(), ""),
+        };
+        let id = self.sent;
+        self.stream.send(&format!("<message type='chat' to='{to}@{HOST}' id='{id}'>{content}</message>{request}")).await
+    }
+
+    async fn receive(&mut self) -> anyhow::Result<Option<String>> {
+        Ok(self.hear().await?.pop().and_then(Heard::text))
     }
 }
 
 impl Session for OfEjabberd {
     async fn open_both(pair: &Pair) -> anyhow::Result<[Self; 2]> {
-        Ok([Self::open(pair, 0).await?, Self::open(pair, 1).await?])
+        let open = async |own: usize| {
+            let joined = Self::join(pair.addresses[own], &pair.names[own], &[]).await?;
+            anyhow::Ok(Self { other: pair.names[1 - own].clone(), ..joined })
+        };
+        Ok([open(0).await?, open(1).await?])
     }
 
     async fn send(&mut self, number: u32, text: &str) -> anyhow::Result<()> {
-        self.sent += 1;
-        self.open.push_back((number, self.sent));
-        let to = &self.other;
-        let message = format!("<message type='chat' to='{to}@{HOST}' id='{number}'><body>{text}</body></message>");
-        self.stream.send(&(message + "<r xmlns='urn:xmpp:sm:3'/>")).await
+        self.open.push_back((number, self.sent + 1));
+        self.post(&self.other.clone(), Post::Message(text.to_owned())).await
     }
 
     async fn hear(&mut self) -> anyhow::Result<Vec<Heard>> {
@@ -74,7 +96,8 @@ impl Session for OfEjabberd {
             return Ok(self.open.drain(..count).map(|(number, _)| Heard::Acked(number)).collect());
         }
         self.received += 1;
-        Ok(between(&element, "<body>", "</body>").map(|text| Heard::Arrived(text.to_owned())).into_iter().collect())
+        let text = between(&element, "<body>", "</body>").or_else(|| element.contains("<displayed").then_some(MARK));
+        Ok(text.map(|text| Heard::Arrived(text.to_owned())).into_iter().collect())
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod ceiling;
 mod ejabberd;
+mod nats;
 mod socketio;
 mod tertulia;
 
@@ -10,7 +11,7 @@ use std::net::SocketAddr;
 use clap::ValueEnum;
 use serde::{Deserialize, Serialize};
 
-pub use self::{ceiling::OfCeiling, ejabberd::OfEjabberd, socketio::OfSocketIo, tertulia::OfTertulia};
+pub use self::{ceiling::OfCeiling, ejabberd::OfEjabberd, nats::OfNats, socketio::OfSocketIo, tertulia::OfTertulia};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, ValueEnum, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
@@ -23,6 +24,8 @@ pub enum Peer {
     Socketio,
     /// `tertulia-peers ceiling`.
     Ceiling,
+    /// Core NATS, which stores nothing.
+    Nats,
 }
 
 impl Peer {
@@ -32,6 +35,7 @@ impl Peer {
             Self::Ejabberd => "ejabberd",
             Self::Socketio => "python-socketio",
             Self::Ceiling => "the ceiling",
+            Self::Nats => "NATS",
         }
     }
 }
@@ -49,6 +53,15 @@ pub enum Heard {
     Acked(u32),
     /// The other's text.
     Arrived(String),
+}
+
+impl Heard {
+    fn text(self) -> Option<String> {
+        match self {
+            Self::Acked(_) => None,
+            Self::Arrived(text) => Some(text),
+        }
+    }
 }
 
 /// One user of a pair, connected.

@@ -1,7 +1,13 @@
 //! Who is in which conversation, and who writes next. Pure.
 
+use std::time::Duration;
+
 use clap::ValueEnum;
 
+/// The closed loop waits at this many unanswered marks for each user, so that a server gains nothing by leaving them.
+pub const OPEN_MARKS_PER_USER: usize = 2;
+/// From a message's arrival until it is marked as read.
+pub const READ_AFTER: Duration = Duration::from_secs(1);
 /// Consecutive messages are this many conversations apart. It is a prime above every count of them, so all get their turn.
 const STRIDE: u64 = 1_000_003;
 
