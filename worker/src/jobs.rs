@@ -23,7 +23,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::metrics as names;
 
-/// Where there was nothing to do.
+/// After finding no job while others run. An idle worker waits in Redis instead.
 const IDLE_PAUSE: Duration = Duration::from_millis(50);
 /// After Redis did not answer.
 const AWAY_PAUSE: Duration = Duration::from_secs(1);
@@ -119,11 +119,17 @@ where
     loop {
         metrics::gauge!(names::JOBS_UNDER_WAY, "queue" => queue.as_str()).set(under_way.len() as f64);
         let room = settings.at_once.saturating_sub(under_way.len());
+        let is_idle = pause == IDLE_PAUSE && under_way.is_empty();
+        let resting = async {
+            if !is_idle || source.consumer.wait().await.is_err() {
+                sleep(pause).await;
+            }
+        };
         tokio::select! {
             biased;
             () = stop.cancelled() => break,
             Some(_) = under_way.join_next() => continue,
-            () = sleep(pause), if room > 0 => {}
+            () = resting, if room > 0 => {}
         }
         // To the end, also at the stop: what Redis has given must be known here.
         match source.consumer.take(room).await {

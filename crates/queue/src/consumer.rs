@@ -21,6 +21,8 @@ const PART: &str = "done:";
 const ERROR_CHARACTERS_MAX: usize = 300;
 /// Where claiming begins.
 const START: &str = "0-0";
+/// The longest that [`Consumer::wait`] takes.
+const WAIT_MS: u64 = 500;
 
 /// A job that this worker holds until it finishes it, or until [`Rules::claim`] expires.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -38,6 +40,9 @@ pub struct Taken {
 
 /// As the script answers it: entry, id, attempts, time of the first offer, whether it was revived, payload.
 type TakenColumns = (String, String, u32, i64, bool, Vec<u8>);
+
+/// The ids and fields of a stream's entries.
+type Entries = Vec<(String, Vec<Vec<u8>>)>;
 
 /// What became of a job that failed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -60,12 +65,29 @@ pub struct Consumer {
     name: String,
     rules: Rules,
     cursor: Mutex<String>,
+    /// For blocking reads, with the newest entry that they have seen.
+    watch: Mutex<(Link, String)>,
 }
 
 impl Consumer {
     /// `name` must be unique among the workers.
     pub fn new(client: impl Into<RedisClient>, queue: QueueName, name: String, rules: Rules) -> Self {
-        Self { link: Link::new(client.into()), queue, name, rules, cursor: Mutex::new(START.to_owned()) }
+        let client = client.into();
+        let watch = Mutex::new((Link::new(client.clone()), START.to_owned()));
+        Self { link: Link::new(client), queue, name, rules, cursor: Mutex::new(START.to_owned()), watch }
+    }
+
+    /// Returns when a job was added since the last call, or when it is time to look for due retries and abandoned jobs.
+    pub async fn wait(&self) -> Result<(), QueueError> {
+        let (link, seen) = &mut *self.watch.lock().await;
+        let mut read = redis::cmd("XREAD");
+        read.arg(("COUNT", 1024, "BLOCK", WAIT_MS, "STREAMS", self.queue.stream(), &*seen));
+        if let Some(((_, mut entries),)) = link.command::<Option<((String, Entries),)>>(&read).await?
+            && let Some((newest, _)) = entries.pop()
+        {
+            *seen = newest;
+        }
+        Ok(())
     }
 
     /// Takes up to `count` jobs without waiting. Due retries and abandoned jobs come first.

@@ -293,3 +293,14 @@ async fn an_offer_tells_dead_letters_apart_and_prolongs_the_memory_of_a_finished
     let left_s: i64 = redis::cmd("TTL").arg(mark).query_async(&mut connection).await.unwrap();
     assert!(left_s > 500, "{left_s}");
 }
+
+#[tokio::test]
+async fn an_idle_worker_waits_in_redis_but_not_for_a_job_that_came_before() {
+    let (_cluster, client) = redis().await;
+    let (producer, worker) = (Producer::new(client.clone(), QUEUE), consumer(&client, "worker-1"));
+    producer.offer(&[job("a"), job("b")]).await.unwrap();
+    worker.wait().await.unwrap();
+    let started = std::time::Instant::now();
+    worker.wait().await.unwrap();
+    assert!(started.elapsed().as_millis() >= 400, "the same jobs do not wake it twice");
+}

@@ -7,6 +7,7 @@ use std::{
 
 use arc_swap::ArcSwap;
 use tertulia_shard_map::{Epoch, Slot, StoreId};
+use tokio::sync::watch;
 
 /// A slot that this node serves.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -19,6 +20,7 @@ pub struct Serving {
 #[derive(Clone, Default)]
 pub struct SlotTable {
     serving: Arc<ArcSwap<HashMap<Slot, Serving>>>,
+    changes: watch::Sender<()>,
 }
 
 impl SlotTable {
@@ -43,7 +45,16 @@ impl SlotTable {
         self.serving.load().iter().filter(|(_, it)| it.store == store).map(|(slot, it)| (*slot, it.epoch)).collect()
     }
 
+    pub fn serves_in(&self, store: StoreId) -> bool {
+        self.serving.load().values().any(|it| it.store == store)
+    }
+
+    pub fn changes(&self) -> watch::Receiver<()> {
+        self.changes.subscribe()
+    }
+
     pub(crate) fn set(&self, held: &HashMap<Slot, Serving>) {
         self.serving.store(Arc::new(held.clone()));
+        self.changes.send_replace(());
     }
 }

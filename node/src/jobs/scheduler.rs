@@ -11,7 +11,7 @@ use tertulia_wire::cluster::Refusal;
 use tokio::{
     sync::mpsc,
     task::JoinSet,
-    time::{MissedTickBehavior, interval},
+    time::{Instant, sleep_until},
 };
 
 use crate::{
@@ -21,12 +21,20 @@ use crate::{
 };
 
 /// How late work may be for no other reason.
-const TICK: Duration = Duration::from_millis(250);
+pub const TICK: Duration = Duration::from_millis(250);
+/// Due times are on the wall clock, which can jump.
+const SLEEP_MAX: Duration = Duration::from_secs(10);
 /// After an attempt whose outcome is unknown.
 const AGAIN_AFTER_MS: i64 = 3_000;
 const SLOTS_READ_AT_ONCE: usize = 128;
 
 pub type Owned = (Slot, Epoch);
+
+/// When to look at work that is due at these Unix times. What comes due within a [`TICK`] goes together.
+pub fn wake_at(due_ms: impl IntoIterator<Item = i64>) -> Instant {
+    let wait_ms = due_ms.into_iter().min().unwrap_or(i64::MAX).saturating_sub(clock::unix_ms());
+    Instant::now() + Duration::from_millis(wait_ms.try_into().unwrap_or(0)).clamp(TICK, SLEEP_MAX)
+}
 
 /// One kind of rows that come due, written on a lane of its own.
 pub trait Duty: Clone + Send + Sync + 'static {
@@ -106,26 +114,37 @@ impl<D: Duty> Scheduler<D> {
 
     /// May be dropped at any moment.
     pub async fn run(mut self) -> anyhow::Result<()> {
-        let mut ticks = interval(TICK);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let (mut wake, mut slot_changes) = (Instant::now(), self.table.changes());
         loop {
             tokio::select! {
                 Some(work) = self.inputs.recv() => {
                     D::answer(work.reply, self.write(work.owned, &work.write).await?);
-                    if D::due_ms(&work.write).is_some_and(|ms| ms <= clock::unix_ms()) {
-                        ticks.reset_immediately();
-                    }
+                    wake = match D::due_ms(&work.write) {
+                        Some(ms) if ms <= clock::unix_ms() => Instant::now(),
+                        Some(_) => wake.min(Instant::now() + TICK),
+                        None => wake,
+                    };
                 }
                 Some(back) = self.working.join_next() => {
                     let (claim, settled) = back?;
                     self.settle(claim, &settled).await?;
-                    ticks.reset_immediately();
+                    wake = Instant::now();
                 }
-                _ = ticks.tick() => {
+                Ok(()) = slot_changes.changed() => wake = wake.min(Instant::now() + TICK),
+                () = sleep_until(wake) => {
                     self.follow_slots().await;
                     self.start_what_is_due().await?;
+                    wake = wake_at(self.table.of_store(self.lane.store_id()).iter().map(|owned| self.due_ms(owned)));
                 }
             }
+        }
+    }
+
+    fn due_ms(&self, owned: &Owned) -> i64 {
+        match self.next.get(owned) {
+            Some(Next::At(ms)) => *ms,
+            Some(Next::Working) => i64::MAX,
+            None => 0,
         }
     }
 

@@ -1,8 +1,8 @@
 //! A node's only writer for retention in one store. It makes no queries while nothing is due.
 
-use std::{collections::HashMap, time::Duration};
+use std::collections::HashMap;
 
-use tertulia_shard_map::{Epoch, Slot};
+use tertulia_shard_map::Slot;
 use tertulia_wire::cluster::{Refusal, ReleasedFile, SAFETY};
 use tokio::{
     sync::{mpsc, oneshot},
@@ -11,16 +11,14 @@ use tokio::{
 
 use super::RetentionParts;
 use crate::{
-    clock, metrics as names,
+    clock,
+    jobs::scheduler::{Owned, TICK, wake_at},
+    metrics as names,
     store::{EXPIRY_SLOTS_AT_ONCE, ExpiryStep, Lane, Recovery, RetentionRules, StoreError, Superseded},
 };
 
-/// How late a message may disappear for no other reason.
-const TICK: Duration = Duration::from_millis(250);
 /// After a step that failed.
 const AGAIN_AFTER_MS: i64 = 1_000;
-
-type Owned = (Slot, Epoch);
 
 /// Released files of one slot that may be forgotten.
 pub(super) struct Settlement {
@@ -48,11 +46,14 @@ impl Sweeper {
     /// May be dropped at any moment.
     pub async fn run(mut self, mut settlements: mpsc::Receiver<Settlement>) -> anyhow::Result<()> {
         let mut resume = Instant::now();
+        let (mut slot_changes, mut notes) = (self.parts.table.changes(), self.parts.expiring.changes());
         loop {
             tokio::select! {
                 Some(Settlement { owned, files, done }) = settlements.recv() => {
                     let _ = done.send(self.settle(owned, &files).await?);
                 }
+                Ok(()) = slot_changes.changed() => resume = resume.min(Instant::now() + TICK),
+                Ok(()) = notes.changed() => resume = resume.min(Instant::now() + TICK),
                 () = sleep_until(resume) => resume = self.work().await?,
             }
         }
@@ -63,7 +64,8 @@ impl Sweeper {
         if self.parts.map.borrow().as_ref().is_none_or(|map| map.level() < SAFETY) {
             return Ok(Instant::now() + TICK);
         }
-        if self.looked_at.elapsed() >= TICK {
+        let looks = self.looked_at.elapsed() >= TICK;
+        if looks {
             self.follow_slots().await;
         }
         let now_ms = clock::unix_ms();
@@ -71,7 +73,10 @@ impl Sweeper {
         let late_ms = due.map_or(0, |(ms, _)| now_ms - ms);
         metrics::gauge!(names::RETENTION_LAG_SECONDS, "store" => self.lane.store_id().to_string())
             .set(late_ms as f64 / 1000.0);
-        let Some((_, owned)) = due else { return Ok(Instant::now() + TICK) };
+        let Some((_, owned)) = due else {
+            let knows_all = looks && self.unread.is_empty();
+            return Ok(if knows_all { wake_at(self.next.values().copied()) } else { Instant::now() + TICK });
+        };
         let started = Instant::now();
         let outcome = self.lane.expire(owned, now_ms, &self.rules).await;
         self.lane.store().feed_ends().written(owned.0);
