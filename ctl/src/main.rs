@@ -8,6 +8,7 @@
 
 mod api_key;
 mod audit;
+mod convert;
 mod copies;
 mod endpoints;
 mod export;

@@ -7,6 +7,7 @@ use tertulia_runtime::config::Config;
 use tertulia_shard_map::{Change, NewStore, StoreId, StoreState, Weight};
 
 use crate::{
+    convert,
     membership::{confirm, parse_weight, with_nodes},
     moves::all_know_the_store,
     output,
@@ -21,7 +22,9 @@ pub enum StoreCommand {
     /// Give a store a larger or smaller share of the slots
     Weight(WeightArgs),
     /// Remove an empty store permanently
-    Remove(RemoveArgs),
+    Remove(ConfirmedArgs),
+    /// Give a store of an earlier release the faster layout of new ones; its reads and writes wait meanwhile
+    Convert(ConfirmedArgs),
 }
 
 #[derive(Debug, Args)]
@@ -49,7 +52,7 @@ pub struct WeightArgs {
 }
 
 #[derive(Debug, Args)]
-pub struct RemoveArgs {
+pub struct ConfirmedArgs {
     /// The store's number
     store: u32,
     /// Do not ask for confirmation
@@ -88,6 +91,10 @@ pub async fn run(config: &Config, command: &StoreCommand) -> anyhow::Result<()> 
             let id = StoreId::new(args.store);
             nodes.propose(Change::SetStoreWeight { store: id, weight: args.weight }).await?;
             done("see tertuliactl plan; tertuliactl rebalance moves the slots")
+        }
+        StoreCommand::Convert(args) => {
+            let ask = |what: &str| if args.yes { Ok(()) } else { confirm(what) };
+            done(&convert::run(config, &*nodes.newest_map().await?, StoreId::new(args.store), ask).await?)
         }
         StoreCommand::Remove(args) => {
             let id = StoreId::new(args.store);

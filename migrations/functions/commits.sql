@@ -39,6 +39,7 @@ BEGIN
             ON CONFLICT (slot, conversation_id, user_id) DO UPDATE SET
                 role = excluded.role, joined_seq = excluded.joined_seq, left_seq = excluded.left_seq,
                 first_seq = CASE WHEN member.joined_seq = excluded.joined_seq THEN member.first_seq END;
+        INSERT INTO involvement SELECT * FROM unnest(m_slot, m_user, m_conversation) ON CONFLICT DO NOTHING;
     END IF;
     IF cardinality(e_slot) > 0 THEN
         INSERT INTO event (slot, conversation_id, seq, id, message_no, kind, sender_id, created_at_ms, temp_id, payload_hash,
@@ -50,7 +51,7 @@ BEGIN
         IF inserted <> cardinality(e_slot) THEN
             RAISE EXCEPTION USING ERRCODE = 'TT002', MESSAGE = 'a duplicate or a stale seq';
         END IF;
-        -- Edits, deletions and reactions. On the leaf: an UPDATE through the parent would plan, and lock, every partition.
+        -- Edits, deletions and reactions. With the slot as a parameter, an UPDATE would plan and lock every partition.
         -- 130 to 132 are their shadowed kinds. A shadowed edit changes only a shadowed message, which is 129.
         IF ARRAY[2, 3, 4, 130, 131, 132]::smallint[] && e_kind THEN
             FOR x IN SELECT * FROM unnest(e_slot, e_conversation, e_kind, e_at, e_target_seq, e_body)
@@ -68,7 +69,7 @@ BEGIN
                     EXECUTE format('UPDATE event_s%s SET body = %L, deleted_at_ms = $3 '
                                    'WHERE conversation_id = $1 AND seq = $2', x.slot, ''::bytea)
                         USING x.conversation, x.target, x.at;
-                    EXECUTE format('DELETE FROM reaction_s%s WHERE conversation_id = $1 AND message_seq = $2', x.slot)
+                    EXECUTE format('DELETE FROM reaction WHERE slot = %s AND conversation_id = $1 AND message_seq = $2', x.slot)
                         USING x.conversation, x.target;
                 ELSIF x.kind IN (2, 130) THEN
                     EXECUTE format('UPDATE event_s%s SET body = $3, edited_at_ms = $4 '
@@ -90,12 +91,12 @@ BEGIN
         LOOP
             IF x.added THEN
                 -- Not to a message that was emptied after the reaction had been decided.
-                EXECUTE format('INSERT INTO reaction_s%1$s (slot, conversation_id, message_seq, user_id, emoji) SELECT slot, $1, $2, $3, $4 '
+                EXECUTE format('INSERT INTO reaction (slot, conversation_id, message_seq, user_id, emoji) SELECT slot, $1, $2, $3, $4 '
                                'FROM event_s%1$s WHERE conversation_id = $1 AND seq = $2 AND deleted_at_ms IS NULL ON CONFLICT DO NOTHING', x.slot)
                     USING x.conversation, x.message_seq, x.user_id, x.emoji;
             ELSE
-                EXECUTE format('DELETE FROM reaction_s%s '
-                               'WHERE conversation_id = $1 AND message_seq = $2 AND user_id = $3 AND emoji = $4', x.slot)
+                EXECUTE format('DELETE FROM reaction '
+                               'WHERE slot = %s AND conversation_id = $1 AND message_seq = $2 AND user_id = $3 AND emoji = $4', x.slot)
                     USING x.conversation, x.message_seq, x.user_id, x.emoji;
             END IF;
         END LOOP;
@@ -121,12 +122,16 @@ BEGIN
     END IF;
 END $$;
 
--- Follows commit_events in its statement, if some of the events have flags: 1 for on_behalf, 2 for silent.
+-- Follows commit_events in its statement, if some of the events have flags: 1 for on_behalf, 2 for silent, 4 for a sender who is no member.
 CREATE OR REPLACE FUNCTION flag_events(e_slot integer[], e_conversation uuid[], e_seq bigint[], e_flags smallint[])
 RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
     FOR i IN 1..cardinality(e_flags) LOOP
-        CONTINUE WHEN e_flags[i] = 0;
+        IF e_flags[i] & 4 > 0 THEN
+            EXECUTE format('INSERT INTO involvement SELECT slot, sender_id, conversation_id FROM event_s%s '
+                           'WHERE conversation_id = $1 AND seq = $2 ON CONFLICT DO NOTHING', e_slot[i]) USING e_conversation[i], e_seq[i];
+        END IF;
+        CONTINUE WHEN e_flags[i] & 3 = 0;
         EXECUTE format('UPDATE event_s%s SET on_behalf = $3, silent = $4 WHERE conversation_id = $1 AND seq = $2', e_slot[i])
             USING e_conversation[i], e_seq[i], e_flags[i] & 1 > 0, e_flags[i] & 2 > 0;
     END LOOP;
@@ -219,10 +224,10 @@ BEGIN
     -- Only for users with a row in device: an attempt that ends after an erasure leaves nothing.
     FOR s IN SELECT DISTINCT unnest(a_slot) LOOP
         EXECUTE format($q$
-            INSERT INTO notice_s%1$s AS n (slot, user_id, conversation_id, handled_seq, attempts)
+            INSERT INTO notice AS n (slot, user_id, conversation_id, handled_seq, attempts)
                 SELECT %1$s, a.user_id, '00000000-0000-0000-0000-000000000000'::uuid, 0, (array_agg(a.attempt ORDER BY a.nth DESC))[1:$4]
                 FROM unnest($1, $2, $3) WITH ORDINALITY AS a (slot, user_id, attempt, nth)
-                WHERE a.slot = %1$s AND EXISTS (SELECT 1 FROM device_s%1$s d WHERE d.slot = %1$s AND d.user_id = a.user_id)
+                WHERE a.slot = %1$s AND EXISTS (SELECT 1 FROM device d WHERE d.slot = %1$s AND d.user_id = a.user_id)
                 GROUP BY a.user_id
             ON CONFLICT (slot, user_id, conversation_id) DO UPDATE SET attempts = (excluded.attempts || n.attempts)[1:$4]
         $q$, s) USING a_slot, a_user, a_attempt, p_attempts_kept;

@@ -37,20 +37,40 @@ BEGIN
     FOREACH s IN ARRAY p_slots LOOP
         RETURN QUERY EXECUTE (
             SELECT string_agg(format('SELECT %1$L::text, %2$s, %3$s, %4$s / 256, count(*), sum(hashtextextended(t::text, 0)) '
-                                     'FROM %1$s_s%2$s t GROUP BY 3, 4', p, s, unit_key(p), coalesce(unit_seq(p), '0::bigint')),
+                                     'FROM %1$I t WHERE t.slot = %2$s GROUP BY 3, 4', p, s, unit_key(p), coalesce(unit_seq(p), '0::bigint')),
                               ' UNION ALL ')
             FROM unnest(slot_parents()) AS p);
     END LOOP;
 END $$;
 
+-- The trigger of shared tables, for commits that write a slot which is being copied.
+CREATE OR REPLACE FUNCTION note_change() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+    INSERT INTO changed_unit AS c
+        SELECT f.slot, TG_TABLE_NAME, (to_jsonb(coalesce(NEW, OLD)) ->> unit_key(TG_TABLE_NAME))::uuid, pg_backend_pid(),
+               pg_current_xact_id()::text::bigint
+        FROM slot_fence f WHERE f.slot = coalesce(NEW.slot, OLD.slot) AND f.publications <> '{}'
+        ON CONFLICT (slot, parent, key, writer) DO UPDATE SET xid = excluded.xid WHERE c.xid <> excluded.xid;
+    RETURN NULL;
+END $$;
+
+-- Whether a row may have been written within the last p_age transactions. An age is slightly negative if the writer began after the reader,
+-- and very negative if it has wrapped around.
+CREATE OR REPLACE FUNCTION is_recent(p_xmin xid, p_age integer) RETURNS boolean LANGUAGE sql STABLE AS $$
+    SELECT age(p_xmin) <= p_age AND age(p_xmin) > -10000000
+$$;
+
 -- The units that may have changed since. Events by id; what an edit, a deletion or a reaction did to earlier ones, by their
--- target; everything else by the transaction that wrote the row. What was emptied or deleted without an event is in emptied_block.
+-- target; what was emptied or deleted without an event, by emptied_block. Everything else is in changed_unit. A store without shared tables
+-- scans for it, by the transaction that wrote each row.
 CREATE OR REPLACE FUNCTION changed_units(p_slots integer[], p_events uuid[], p_xids bigint[])
 RETURNS TABLE (parent text, slot integer, key uuid, block bigint) LANGUAGE plpgsql AS $$
 DECLARE
     x record;
 BEGIN
-    FOR x IN SELECT * FROM unnest(p_slots, p_events, p_xids) AS p (slot, event, xid) LOOP
+    FOR x IN SELECT p.*, EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = p.slot AND f.publications <> '{}') AS is_recorded
+             FROM unnest(p_slots, p_events, p_xids) AS p (slot, event, xid)
+    LOOP
         RETURN QUERY EXECUTE format($q$
             WITH new AS MATERIALIZED (SELECT conversation_id, seq, target_seq FROM event_s%1$s WHERE id > $1)
             SELECT DISTINCT 'event', %1$s, conversation_id, seq / 256 FROM new
@@ -58,14 +78,17 @@ BEGIN
             UNION SELECT 'event', %1$s, e.conversation_id, e.seq / 256 FROM new JOIN event_s%1$s e
                 ON e.conversation_id = new.conversation_id AND e.target_seq = new.target_seq
             UNION SELECT 'reaction', %1$s, conversation_id, target_seq / 256 FROM new WHERE target_seq IS NOT NULL
-            UNION SELECT 'audit', %1$s, chain, seq / 256 FROM audit_s%1$s
-                WHERE seq > coalesce((SELECT seq FROM audit_s%1$s WHERE slot = 0 AND age(xmin) > $2 ORDER BY seq DESC LIMIT 1), 0) AND slot = 0
+            UNION SELECT 'audit', %1$s, chain, seq / 256 FROM audit
+                WHERE seq > coalesce((SELECT seq FROM audit WHERE slot = 0 AND NOT is_recent(xmin, $2) ORDER BY seq DESC LIMIT 1), 0)
+                  AND slot = 0 AND slot = %1$s
             UNION SELECT p, %1$s, conversation_id, block FROM emptied_block b, unnest(ARRAY['event', 'reaction']) AS p
-                WHERE b.slot = %1$s AND age(b.xmin) <= $2
+                WHERE b.slot = %1$s AND is_recent(b.xmin, $2)
+            UNION SELECT parent, slot, key, 0 FROM changed_unit WHERE slot = %1$s AND xid >= $3
         $q$, x.slot) || (
-            SELECT string_agg(format(' UNION SELECT %1$L, %2$s, %3$s, 0 FROM %1$s_s%2$s WHERE age(xmin) <= $2', p, x.slot, unit_key(p)), '')
-            FROM unnest(slot_parents()) AS p WHERE unit_seq(p) IS NULL)
-        USING x.event, age((x.xid % 4294967296)::text::xid);
+            SELECT coalesce(string_agg(
+                format(' UNION SELECT %1$L, %2$s, %3$s, 0 FROM %1$I WHERE slot = %2$s AND is_recent(xmin, $2)', p, x.slot, unit_key(p)), ''), '')
+            FROM unnest(slot_parents()) AS p WHERE unit_seq(p) IS NULL AND NOT x.is_recorded)
+        USING x.event, age((x.xid % 4294967296)::text::xid), x.xid;
     END LOOP;
 END $$;
 
@@ -81,12 +104,12 @@ BEGIN
         RETURN QUERY EXECUTE format(
             CASE WHEN unit_seq(x.parent) IS NOT NULL THEN $q$
                 SELECT %1$L, %2$s, u.key, u.block, count(*), sum(hashtextextended(t::text, 0))
-                FROM unnest($1, $2) AS u (key, block) JOIN %1$s_s%2$s t
+                FROM unnest($1, $2) AS u (key, block) JOIN %1$I t
                     ON t.slot = %2$s AND t.%4$s = u.key AND t.%3$s >= u.block * 256 AND t.%3$s < (u.block + 1) * 256
                 GROUP BY u.key, u.block
             $q$ ELSE $q$
                 SELECT %1$L, %2$s, u.key, u.block, count(*), sum(hashtextextended(t::text, 0))
-                FROM unnest($1, $2) AS u (key, block) JOIN %1$s_s%2$s t ON t.slot = %2$s AND t.%3$s = u.key
+                FROM unnest($1, $2) AS u (key, block) JOIN %1$I t ON t.slot = %2$s AND t.%3$s = u.key
                 GROUP BY u.key, u.block
             $q$ END,
             x.parent, x.slot, coalesce(unit_seq(x.parent), unit_key(x.parent)), unit_key(x.parent))

@@ -50,31 +50,35 @@ CREATE OR REPLACE FUNCTION check_fence(
     p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slots integer[], p_epochs bigint[]
 ) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
-    stale text;
+    stale     text;
+    is_copied boolean;
 BEGIN
     PERFORM 1 FROM lane l
         WHERE l.node = p_node AND l.lane = p_lane AND l.incarnation = p_incarnation AND l.token = p_token FOR SHARE;
     IF NOT FOUND THEN
         RAISE EXCEPTION USING ERRCODE = 'TT001', MESSAGE = 'the lane was opened by another';
     END IF;
-    SELECT string_agg(want.slot::text, ',') INTO stale
+    SELECT string_agg(want.slot::text, ',') FILTER (WHERE f.slot IS NULL), bool_or(f.slot IS NOT NULL) INTO stale, is_copied
         FROM unnest(p_slots, p_epochs) AS want (slot, epoch)
         LEFT JOIN slot_fence f ON f.slot = want.slot AND f.epoch = want.epoch
             AND f.node = p_node AND f.incarnation = p_incarnation AND NOT f.sealed
-        WHERE f.slot IS NULL;
+        WHERE f.slot IS NULL OR f.publications <> '{}';
     IF stale IS NOT NULL THEN
         RAISE EXCEPTION USING ERRCODE = 'TT003', MESSAGE = 'slots fenced', DETAIL = stale;
+    ELSIF is_copied THEN
+        -- Turns on the triggers that call note_change, until the transaction ends.
+        PERFORM set_config('tertulia.copying', 'on', true);
     END IF;
 END $$;
 
--- Where the logs of slots end, and where fan-out has come to; for who has just taken them. From the leaves: a new connection would
--- first have to learn of all partitions of a parent.
+-- Where the logs of slots end, and where fan-out has come to; for who has just taken them. From the log's leaf: a new connection would
+-- first have to learn of all partitions of the parent.
 CREATE OR REPLACE FUNCTION slot_ends(p_slots integer[]) RETURNS TABLE (slot integer, last_entry uuid, mailbox_cursor uuid)
-LANGUAGE plpgsql STABLE AS $$
+LANGUAGE plpgsql AS $$
 BEGIN
     FOREACH slot IN ARRAY p_slots LOOP
         EXECUTE format('SELECT greatest((SELECT e.id FROM event_s%1$s e ORDER BY e.id DESC LIMIT 1), '
-                       '(SELECT m.standing_id FROM member_s%1$s m WHERE m.standing_id IS NOT NULL '
+                       '(SELECT m.standing_id FROM member m WHERE m.slot = %1$s AND m.standing_id IS NOT NULL '
                        'ORDER BY m.standing_id DESC LIMIT 1))', slot) INTO last_entry;
         SELECT k.event_id INTO mailbox_cursor FROM slot_cursor k
             WHERE k.slot = slot_ends.slot AND k.consumer = 'mailbox';

@@ -1,6 +1,6 @@
 -- === Keys ===
 -- Those that write are called in autocommit only, each for many requests at once, and answer a row for each item in their order.
--- Statements name the leaf: through the parent an UPDATE would plan, and lock, every partition.
+-- Statements have the slot as a constant: with a parameter they would plan and lock every partition, in a store that has them.
 
 -- Places in the ring of a device: DEVICE_QUEUE_MAX of crates/wire/src/limits.rs.
 CREATE OR REPLACE FUNCTION key_places() RETURNS bigint LANGUAGE sql IMMUTABLE AS 'SELECT 1000::bigint';
@@ -39,10 +39,10 @@ BEGIN
                  ORDER BY d.ord
     LOOP
         unclaimed := 0;
-        EXECUTE format('SELECT * FROM key_device_s%1$s WHERE slot = %1$s AND user_id = $1 AND device_id = $2', x.slot)
+        EXECUTE format('SELECT * FROM key_device WHERE slot = %1$s AND user_id = $1 AND device_id = $2', x.slot)
             INTO old USING x.user_id, x.id;
         IF old.state IS NULL THEN
-            EXECUTE format('SELECT count(*) FILTER (WHERE state = 1), count(*) FROM key_device_s%1$s '
+            EXECUTE format('SELECT count(*) FILTER (WHERE state = 1), count(*) FROM key_device '
                            'WHERE slot = %1$s AND user_id = $1', x.slot) INTO active, ever USING x.user_id;
             outcome := CASE WHEN active >= p_devices_max OR ever >= p_devices_ever_max THEN 2 ELSE 0 END;
         ELSE
@@ -91,7 +91,7 @@ DECLARE
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
     FOR x IN SELECT * FROM unnest(d_slot, d_user, d_id) WITH ORDINALITY AS d (slot, user_id, id, ord) ORDER BY d.ord LOOP
-        EXECUTE format('UPDATE key_device_s%1$s SET state = 2, name = NULL, identity_key = %2$L, signing_key = %2$L, '
+        EXECUTE format('UPDATE key_device SET state = 2, name = NULL, identity_key = %2$L, signing_key = %2$L, '
                        'signature = %2$L, fallback_id = NULL, fallback_key = NULL, fallback_signature = NULL, '
                        'one_time_ids = %3$L, one_time_keys = %3$L, one_time_signatures = %3$L, given_ids = %3$L, '
                        'acknowledged = newest_position '
@@ -100,7 +100,7 @@ BEGIN
         GET DIAGNOSTICS updated = ROW_COUNT;
         is_there := updated > 0;
         IF is_there THEN
-            EXECUTE format('UPDATE key_message_s%1$s SET body = %2$L '
+            EXECUTE format('UPDATE key_message SET body = %2$L '
                            'WHERE slot = %1$s AND user_id = $1 AND device_id = $2 AND body <> %2$L', x.slot, '')
                 USING x.user_id, x.id;
         END IF;
@@ -124,17 +124,17 @@ BEGIN
     FOR x IN SELECT * FROM unnest(c_slot, c_user, c_device, c_claimer, c_is_spared)
                  WITH ORDINALITY AS c (slot, user_id, device_id, claimer, is_spared, ord) ORDER BY c.ord
     LOOP
-        EXECUTE format('SELECT * FROM key_device_s%1$s '
+        EXECUTE format('SELECT * FROM key_device '
                        'WHERE slot = %1$s AND user_id = $1 AND device_id = $2 AND state = 1', x.slot)
             INTO old USING x.user_id, x.device_id;
-        EXECUTE format('SELECT EXISTS (SELECT 1 FROM block_s%1$s WHERE slot = %1$s AND user_id = $1 AND other_id = $2 '
+        EXECUTE format('SELECT EXISTS (SELECT 1 FROM block WHERE slot = %1$s AND user_id = $1 AND other_id = $2 '
                        'AND by_user)', x.slot) INTO is_blocked USING x.user_id, x.claimer;
         is_fallback := x.is_spared OR is_blocked OR coalesce(cardinality(old.one_time_ids), 0) = 0;
         IF is_fallback THEN
             key_id := old.fallback_id; key := old.fallback_key; signature := old.fallback_signature;
         ELSE
             key_id := old.one_time_ids[1]; key := old.one_time_keys[1]; signature := old.one_time_signatures[1];
-            EXECUTE format('UPDATE key_device_s%1$s SET one_time_ids = one_time_ids[2:], one_time_keys = one_time_keys[2:], '
+            EXECUTE format('UPDATE key_device SET one_time_ids = one_time_ids[2:], one_time_keys = one_time_keys[2:], '
                            'one_time_signatures = one_time_signatures[2:], given_ids = ($3 || given_ids)[1:$4] '
                            'WHERE slot = %1$s AND user_id = $1 AND device_id = $2', x.slot)
                 USING x.user_id, x.device_id, key_id, p_remembered;
@@ -163,7 +163,7 @@ BEGIN
     LOOP
         outcome := 0;
         waits := false;
-        EXECUTE format('SELECT newest_position, acknowledged FROM key_device_s%1$s '
+        EXECUTE format('SELECT newest_position, acknowledged FROM key_device '
                        'WHERE slot = %1$s AND user_id = $1 AND device_id = $2 AND state = 1', x.slot)
             INTO newest, acked USING x.user_id, x.device_id;
         IF newest IS NULL THEN
@@ -171,15 +171,15 @@ BEGIN
             RETURN NEXT;
             CONTINUE;
         END IF;
-        EXECUTE format('SELECT EXISTS (SELECT 1 FROM block_s%1$s WHERE slot = %1$s AND user_id = $1 AND other_id = $2 '
+        EXECUTE format('SELECT EXISTS (SELECT 1 FROM block WHERE slot = %1$s AND user_id = $1 AND other_id = $2 '
                        'AND by_user)', x.slot) INTO is_blocked USING x.user_id, x.sender;
         IF NOT is_blocked THEN
-            EXECUTE format('SELECT EXISTS (SELECT 1 FROM key_message_s%1$s WHERE slot = %1$s AND user_id = $1 '
+            EXECUTE format('SELECT EXISTS (SELECT 1 FROM key_message WHERE slot = %1$s AND user_id = $1 '
                            'AND device_id = $2 AND place = ANY ($3) AND message_id = $4 AND sender_id = $5)', x.slot)
                 INTO waits USING x.user_id, x.device_id, key_places_between(acked, newest), x.id, x.sender;
             is_full := newest - acked >= key_places();
             IF NOT waits AND NOT is_full AND newest - acked >= key_places_of_one() AND x.sender <> x.user_id THEN
-                EXECUTE format('SELECT count(*) >= key_places_of_one() FROM key_message_s%1$s WHERE slot = %1$s AND user_id = $1 '
+                EXECUTE format('SELECT count(*) >= key_places_of_one() FROM key_message WHERE slot = %1$s AND user_id = $1 '
                                'AND device_id = $2 AND place = ANY ($3) AND sender_id = $4', x.slot)
                     INTO is_full USING x.user_id, x.device_id, key_places_between(acked, newest), x.sender;
             END IF;
@@ -195,7 +195,7 @@ BEGIN
                         position = excluded.position, message_id = excluded.message_id, sender_id = excluded.sender_id,
                         sender_device_id = excluded.sender_device_id, body = excluded.body,
                         created_at_ms = excluded.created_at_ms;
-                EXECUTE format('UPDATE key_device_s%1$s SET newest_position = $3 '
+                EXECUTE format('UPDATE key_device SET newest_position = $3 '
                                'WHERE slot = %1$s AND user_id = $1 AND device_id = $2', x.slot)
                     USING x.user_id, x.device_id, newest;
                 waits := true;
@@ -219,16 +219,16 @@ BEGIN
     FOR x IN SELECT * FROM unnest(a_slot, a_user, a_device, a_up_to)
                  WITH ORDINALITY AS a (slot, user_id, device_id, up_to, ord) ORDER BY a.ord
     LOOP
-        EXECUTE format('SELECT newest_position, acknowledged FROM key_device_s%1$s '
+        EXECUTE format('SELECT newest_position, acknowledged FROM key_device '
                        'WHERE slot = %1$s AND user_id = $1 AND device_id = $2 AND state = 1', x.slot)
             INTO newest, acked USING x.user_id, x.device_id;
         is_there := newest IS NOT NULL;
         newest := least(newest, x.up_to);
         IF is_there AND newest > acked THEN
-            EXECUTE format('UPDATE key_message_s%1$s SET body = %2$L '
+            EXECUTE format('UPDATE key_message SET body = %2$L '
                            'WHERE slot = %1$s AND user_id = $1 AND device_id = $2 AND place = ANY ($3)', x.slot, '')
                 USING x.user_id, x.device_id, key_places_between(acked, newest);
-            EXECUTE format('UPDATE key_device_s%1$s SET acknowledged = $3 '
+            EXECUTE format('UPDATE key_device SET acknowledged = $3 '
                            'WHERE slot = %1$s AND user_id = $1 AND device_id = $2', x.slot)
                 USING x.user_id, x.device_id, newest;
         END IF;
@@ -257,8 +257,8 @@ BEGIN
              FROM unnest(e_request, e_slot, e_user, e_id, e_body) AS e (request, slot, user_id, id, body)
              GROUP BY e.request, e.slot, e.user_id ORDER BY e.request
     LOOP
-        EXECUTE format('SELECT (SELECT entries FROM key_backup_s%1$s WHERE slot = %1$s AND user_id = $1 AND entry_id = %2$L), '
-                       'count(*) FROM unnest($2) AS i (id) WHERE NOT EXISTS (SELECT 1 FROM key_backup_s%1$s b '
+        EXECUTE format('SELECT (SELECT entries FROM key_backup WHERE slot = %1$s AND user_id = $1 AND entry_id = %2$L), '
+                       'count(*) FROM unnest($2) AS i (id) WHERE NOT EXISTS (SELECT 1 FROM key_backup b '
                        'WHERE b.slot = %1$s AND b.user_id = $1 AND b.entry_id = i.id)', x.slot, '')
             INTO known, added USING x.user_id, x.ids;
         has_room := coalesce(known, 0) + added <= p_entries_max;
@@ -285,10 +285,10 @@ DECLARE
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, p_slots, p_epochs);
     FOR x IN SELECT * FROM unnest(b_slot, b_user, b_after) WITH ORDINALITY AS b (slot, user_id, after, ord) ORDER BY b.ord LOOP
-        EXECUTE format('SELECT max(c.entry_id), count(*) FROM (SELECT entry_id FROM key_backup_s%1$s WHERE slot = %1$s '
+        EXECUTE format('SELECT max(c.entry_id), count(*) FROM (SELECT entry_id FROM key_backup WHERE slot = %1$s '
                        'AND user_id = $1 AND entry_id > $2 ORDER BY entry_id LIMIT $3) c', x.slot)
             INTO up_to, seen USING x.user_id, x.after, p_step;
-        EXECUTE format('UPDATE key_backup_s%1$s SET body = %2$L WHERE slot = %1$s AND user_id = $1 '
+        EXECUTE format('UPDATE key_backup SET body = %2$L WHERE slot = %1$s AND user_id = $1 '
                        'AND (entry_id = %2$L OR entry_id > $2 AND entry_id <= $3) AND body <> %2$L', x.slot, '')
             USING x.user_id, x.after, up_to;
         next_id := CASE WHEN seen = p_step THEN up_to END;

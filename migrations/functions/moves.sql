@@ -38,7 +38,7 @@ BEGIN
     END IF;
 END $$;
 
--- In the target: empty partitions for a slot. Emptied, not dropped: that would lock the parents.
+-- In the target: makes a slot empty. Its partitions are not dropped: that would lock the parents.
 CREATE OR REPLACE FUNCTION empty_slot(p_move bigint, p_slot integer, p_fill integer) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
     leaf text;
@@ -48,8 +48,54 @@ BEGIN
     FOR leaf IN SELECT slot_leaves(ARRAY[p_slot]) LOOP
         EXECUTE format('TRUNCATE %I', leaf);
     END LOOP;
+    DELETE FROM involvement_cursor WHERE slot = p_slot;
+    PERFORM delete_slot_rows(p_slot, NULL);
     DELETE FROM slot_cursor WHERE slot = p_slot;
 END $$;
+
+-- Deletes a slot's rows that are in no partition of its own, up to p_limit in each table. Returns whether there were any.
+CREATE OR REPLACE FUNCTION delete_slot_rows(p_slot integer, p_limit integer) RETURNS boolean LANGUAGE plpgsql AS $$
+DECLARE
+    shared   text;
+    deleted  bigint;
+    had_rows boolean := false;
+BEGIN
+    FOR shared IN SELECT unnest(slot_parents() || ARRAY['involvement']) EXCEPT SELECT unnest(partitioned_tables()) LOOP
+        EXECUTE format('DELETE FROM %1$I WHERE ctid = ANY (ARRAY(SELECT ctid FROM %1$I WHERE slot = $1 LIMIT $2))', shared) USING p_slot, p_limit;
+        GET DIAGNOSTICS deleted = ROW_COUNT;
+        had_rows := had_rows OR deleted > 0;
+    END LOOP;
+    RETURN had_rows;
+END $$;
+
+-- In the source: publishes the move's marker. From now on the slots' changes are recorded. A table is published under its own name, and not
+-- under those of its partitions, because the target may have the other layout.
+CREATE OR REPLACE FUNCTION publish_move(p_name text, p_move bigint, p_slots integer[]) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    EXECUTE format($q$CREATE PUBLICATION %I FOR TABLE move_marker WHERE (move_id = %s)
+                      WITH (publish = 'insert, update, delete', publish_via_partition_root = true)$q$, p_name, p_move);
+    IF tables_are_shared() THEN
+        PERFORM 1 FROM slot_fence f WHERE f.slot = ANY (p_slots) ORDER BY f.slot FOR UPDATE;
+        UPDATE slot_fence SET publications = publications || p_name WHERE slot = ANY (p_slots);
+    END IF;
+END $$;
+
+CREATE OR REPLACE FUNCTION unpublish_move(p_name text) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    EXECUTE format('DROP PUBLICATION %I', p_name);
+    PERFORM 1 FROM slot_fence f WHERE p_name = ANY (f.publications) ORDER BY f.slot FOR UPDATE;
+    UPDATE slot_fence SET publications = array_remove(publications, p_name) WHERE p_name = ANY (publications);
+END $$;
+
+-- In the source: what a move copies, in that order, with estimated sizes. Each slot's log comes by itself, and has the slot's number.
+CREATE OR REPLACE FUNCTION move_tables(p_slots integer[]) RETURNS TABLE (name text, slot integer, bytes bigint, rows bigint) LANGUAGE sql STABLE AS $$
+    SELECT CASE WHEN p = 'event' THEN p || '_s' || s ELSE p END, CASE WHEN p = 'event' THEN s END,
+           sum(pg_relation_size(t.id) / t.slots)::bigint, sum(pg_stat_get_live_tuples(t.id) / t.slots)::bigint
+    FROM unnest(slot_parents()) AS p, unnest(p_slots) AS s, to_regclass(p || '_s' || s) AS leaf, LATERAL (
+        SELECT coalesce(leaf, p::regclass),
+               CASE WHEN leaf IS NULL THEN (SELECT greatest(count(*), 1.0) FROM slot_fence f WHERE f.node <> 0) ELSE 1 END) t (id, slots)
+    GROUP BY 1, 2, p ORDER BY 2 NULLS FIRST, array_position(slot_parents(), p)
+$$;
 
 -- In the target: the partitions are what they are, and nobody fills them any more.
 CREATE OR REPLACE FUNCTION close_fill(p_move bigint, p_slots integer[], p_fill integer) RETURNS void LANGUAGE plpgsql AS $$
@@ -90,7 +136,19 @@ BEGIN
     DELETE FROM move_marker WHERE move_id = p_move;
     DELETE FROM search_name_slot n WHERE n.slot = ANY (p_slots);
     DELETE FROM emptied_block b WHERE b.slot = ANY (p_slots);
+    DELETE FROM involvement_cursor k WHERE k.slot = ANY (p_slots);
     DELETE FROM file_use_cursor k WHERE k.slot = ANY (p_slots);
     DELETE FROM file_use u WHERE u.slot = ANY (p_slots);
     RETURN QUERY SELECT m.slot FROM slot_move m WHERE m.slot = ANY (p_slots) AND m.move_id = p_move;
+END $$;
+
+-- In the store that a move leaves: deletes some rows of a slot that this move has given up. False when there is no more to do.
+CREATE OR REPLACE FUNCTION clear_slot(p_move bigint, p_slot integer) RETURNS boolean LANGUAGE plpgsql SET enable_seqscan = off AS $$
+BEGIN
+    PERFORM 1 FROM slot_move m JOIN slot_fence f USING (slot)
+        WHERE m.slot = p_slot AND m.move_id = p_move AND NOT m.filling AND f.node = 0 FOR UPDATE OF m;
+    IF NOT FOUND THEN
+        RETURN false;
+    END IF;
+    RETURN delete_slot_rows(p_slot, 10000);
 END $$;

@@ -1,15 +1,13 @@
 -- === Exports, erasures and merges ===
 -- One lane writes their jobs, so what a function has read stays as it is. Each may be repeated.
 
--- Whether the user was erased, and the app has not enabled them again. A slot of an earlier release's node has no jobs.
-CREATE OR REPLACE FUNCTION is_erased(p_slot integer, p_user uuid) RETURNS boolean LANGUAGE plpgsql STABLE AS $$
+-- Whether the user was erased, and the app has not enabled them again.
+CREATE OR REPLACE FUNCTION is_erased(p_slot integer, p_user uuid) RETURNS boolean LANGUAGE plpgsql AS $$
 DECLARE
-    answer boolean := false;
+    answer boolean;
 BEGIN
-    IF to_regclass('personal_job_s' || p_slot) IS NOT NULL THEN
-        EXECUTE format('SELECT EXISTS (SELECT 1 FROM personal_job_s%1$s j JOIN profile_s%1$s p USING (slot, user_id) '
-                       'WHERE j.slot = %1$s AND j.user_id = $1 AND j.kind = 1 AND p.disabled)', p_slot) INTO answer USING p_user;
-    END IF;
+    EXECUTE format('SELECT EXISTS (SELECT 1 FROM personal_job j JOIN profile p USING (slot, user_id) '
+                   'WHERE j.slot = %s AND j.user_id = $1 AND j.kind = 1 AND p.disabled)', p_slot) INTO answer USING p_user;
     RETURN answer;
 END $$;
 
@@ -31,7 +29,7 @@ DECLARE
     running personal_job;
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
-    EXECUTE format('SELECT * FROM personal_job_s%1$s WHERE slot = %1$s AND user_id = $1 AND kind <= $2 AND ended_at_ms IS NULL '
+    EXECUTE format('SELECT * FROM personal_job WHERE slot = %1$s AND user_id = $1 AND kind <= $2 AND ended_at_ms IS NULL '
                    'ORDER BY kind LIMIT 1', p_slot) INTO running USING p_user, p_kind;
     IF running.kind IS NULL THEN
         RETURN NEXT renew_personal_job(p_slot, p_user, p_kind, p_now);
@@ -50,7 +48,7 @@ BEGIN
     INSERT INTO personal_job VALUES (p_slot, p_user, 3, p_now, NULL, 0, NULL, p_progress)
         ON CONFLICT (slot, user_id, kind) DO UPDATE SET
             started_at_ms = p_now, ended_at_ms = NULL, due_at_ms = 0, lease = NULL, progress = p_progress WHERE p_replaces;
-    RETURN QUERY EXECUTE format('SELECT * FROM personal_job_s%1$s WHERE slot = %1$s AND user_id = $1 AND kind = 3', p_slot) USING p_user;
+    RETURN QUERY EXECUTE format('SELECT * FROM personal_job WHERE slot = %1$s AND user_id = $1 AND kind = 3', p_slot) USING p_user;
 END $$;
 
 -- Leases the job that has been due longest, or returns the one that has this lease.
@@ -61,8 +59,8 @@ CREATE OR REPLACE FUNCTION claim_personal_job(
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
     RETURN QUERY EXECUTE format($q$
-        UPDATE personal_job_s%1$s SET lease = $2, due_at_ms = $3 WHERE slot = %1$s AND (user_id, kind) = (
-            SELECT user_id, kind FROM personal_job_s%1$s WHERE due_at_ms IS NOT NULL AND (due_at_ms <= $1 OR lease = $2)
+        UPDATE personal_job SET lease = $2, due_at_ms = $3 WHERE slot = %1$s AND (user_id, kind) = (
+            SELECT user_id, kind FROM personal_job WHERE slot = %1$s AND due_at_ms IS NOT NULL AND (due_at_ms <= $1 OR lease = $2)
             ORDER BY lease IS DISTINCT FROM $2, due_at_ms, started_at_ms LIMIT 1)
         RETURNING *
     $q$, p_slot) USING p_now, p_lease, p_due;
@@ -76,7 +74,7 @@ CREATE OR REPLACE FUNCTION save_personal_job(
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
     RETURN QUERY EXECUTE format($q$
-        UPDATE personal_job_s%1$s SET progress = $5, due_at_ms = $6, ended_at_ms = CASE WHEN $6 IS NULL THEN coalesce(ended_at_ms, $1) END
+        UPDATE personal_job SET progress = $5, due_at_ms = $6, ended_at_ms = CASE WHEN $6 IS NULL THEN coalesce(ended_at_ms, $1) END
         WHERE slot = %1$s AND user_id = $2 AND kind = $3 AND lease = $4 AND (ended_at_ms IS NULL OR $6 IS NULL) RETURNING *
     $q$, p_slot) USING p_now, p_user, p_kind, p_lease, p_progress, p_due;
     IF FOUND AND p_due IS NULL THEN
@@ -97,7 +95,7 @@ BEGIN
     FOR x IN EXECUTE format($q$
         SELECT e.user_id, greatest(e.started, j.started_at_ms) AS started
         FROM (SELECT user_id, max(started) AS started FROM unnest($1, $2) AS u (user_id, started) GROUP BY user_id) e
-        LEFT JOIN personal_job_s%1$s j ON j.slot = %1$s AND j.user_id = e.user_id AND j.kind = 1
+        LEFT JOIN personal_job j ON j.slot = %1$s AND j.user_id = e.user_id AND j.kind = 1
         WHERE j.user_id IS NULL OR j.started_at_ms < e.started
             OR CASE WHEN j.ended_at_ms BETWEEN $3 - 3600000 AND $3 THEN is_erased(%1$s, e.user_id) END
     $q$, p_slot) USING e_user, e_started, p_lost_at
@@ -107,17 +105,17 @@ BEGIN
 END $$;
 
 -- When each slot has a job due next, in their order; NULL for never.
-CREATE OR REPLACE FUNCTION next_personal_jobs(p_slots integer[]) RETURNS SETOF bigint LANGUAGE plpgsql STABLE AS $$
+CREATE OR REPLACE FUNCTION next_personal_jobs(p_slots integer[]) RETURNS SETOF bigint LANGUAGE plpgsql AS $$
 DECLARE
     s integer;
 BEGIN
     FOREACH s IN ARRAY p_slots LOOP
-        RETURN QUERY EXECUTE format('SELECT min(due_at_ms) FROM personal_job_s%s', s);
+        RETURN QUERY EXECUTE format('SELECT min(due_at_ms) FROM personal_job WHERE slot = %s', s);
     END LOOP;
 END $$;
 
 -- Deletes rows of a user's own slot, and returns how many of each table. A move replicates these deletions like any write, but its last
--- comparison does not look for them.
+-- comparison looks for them only in shared tables.
 CREATE OR REPLACE FUNCTION erase_own_rows(
     p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slot integer, p_epoch bigint, p_now bigint, p_user uuid
 ) RETURNS TABLE (place text, removed bigint) LANGUAGE plpgsql AS $$
@@ -126,11 +124,11 @@ BEGIN
     PERFORM lock_search();
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
     FOREACH place IN ARRAY ARRAY['device', 'notice', 'key_device', 'key_message', 'key_backup', 'schedule', 'user_text'] LOOP
-        EXECUTE format('DELETE FROM %1$s_s%2$s WHERE slot = %2$s AND user_id = $1', place, p_slot) USING p_user;
+        EXECUTE format('DELETE FROM %1$I WHERE slot = %2$s AND user_id = $1', place, p_slot) USING p_user;
         GET DIAGNOSTICS removed = ROW_COUNT;
         RETURN NEXT;
     END LOOP;
-    EXECUTE format('DELETE FROM personal_job_s%1$s WHERE slot = %1$s AND user_id = $1 AND kind = 2', p_slot) USING p_user;
+    EXECUTE format('DELETE FROM personal_job WHERE slot = %1$s AND user_id = $1 AND kind = 2', p_slot) USING p_user;
     place := 'search_name';
     DELETE FROM search_name n WHERE n.slot = p_slot AND n.user_id = p_user;
     GET DIAGNOSTICS removed = ROW_COUNT;
@@ -144,7 +142,7 @@ CREATE OR REPLACE FUNCTION erase_rows_of_others(
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
     place := 'key_message';
-    EXECUTE format('UPDATE key_message_s%1$s SET body = %2$L WHERE sender_id = $1 AND body <> %2$L', p_slot, '') USING p_user;
+    EXECUTE format('UPDATE key_message SET body = %2$L WHERE slot = %1$s AND sender_id = $1 AND body <> %2$L', p_slot, '') USING p_user;
     GET DIAGNOSTICS removed = ROW_COUNT;
     RETURN NEXT;
     RETURN QUERY SELECT 'report'::text, erase_from_reports(p_slot, p_user);

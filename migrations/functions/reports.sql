@@ -14,11 +14,11 @@ DECLARE
     waiting    bigint;
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
-    EXECUTE format('SELECT payload_hash FROM report_s%1$s WHERE slot = %1$s AND id = $1', p_slot) INTO known USING p_id;
+    EXECUTE format('SELECT payload_hash FROM report WHERE slot = %1$s AND id = $1', p_slot) INTO known USING p_id;
     IF known IS NOT NULL THEN
         RETURN CASE WHEN known = p_hash THEN 'done' ELSE 'conflict' END;
     END IF;
-    EXECUTE format('SELECT count(*) FROM report_s%s WHERE %s', p_slot, CASE p_kind
+    EXECUTE format('SELECT count(*) FROM report WHERE slot = %s AND %s', p_slot, CASE p_kind
             WHEN 'removal' THEN $q$subject_id = $1 AND state = 'removal' AND is_pending$q$
             WHEN 'held' THEN $q$subject_id = $1 AND state = 'open' AND kind = 'held'$q$
             ELSE $q$state = 'open' AND user_id = $1 AND kind <> 'held'$q$ END)
@@ -42,7 +42,7 @@ CREATE OR REPLACE FUNCTION resolve_report(
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
     EXECUTE format($q$
-        UPDATE report_s%1$s SET state = 'resolved', ended_at_ms = $2, outcome = $3, note = $4, resolved_by = $5, evidence_until_ms = $6,
+        UPDATE report SET state = 'resolved', ended_at_ms = $2, outcome = $3, note = $4, resolved_by = $5, evidence_until_ms = $6,
             is_pending = $3 = 'released', untold = untold | 2::smallint, due_at_ms = $2
         WHERE slot = %1$s AND id = $1 AND state = 'open'
     $q$, p_slot) USING p_id, p_now, p_outcome, p_note, p_by, p_evidence_until;
@@ -57,9 +57,9 @@ CREATE OR REPLACE FUNCTION claim_reports(
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
     RETURN QUERY EXECUTE format($q$
-        WITH due AS MATERIALIZED (SELECT id FROM report_s%1$s WHERE due_at_ms <= $1 ORDER BY due_at_ms LIMIT $3)
-        UPDATE report_s%1$s r SET due_at_ms = $2, failure = CASE WHEN r.is_pending AND r.kind = 'held' THEN (
-            SELECT 'forbidden' FROM profile_s%1$s p WHERE p.slot = %1$s AND p.user_id = r.user_id AND p.disabled) ELSE r.failure END
+        WITH due AS MATERIALIZED (SELECT id FROM report WHERE slot = %1$s AND due_at_ms <= $1 ORDER BY due_at_ms LIMIT $3)
+        UPDATE report r SET due_at_ms = $2, failure = CASE WHEN r.is_pending AND r.kind = 'held' THEN (
+            SELECT 'forbidden' FROM profile p WHERE p.slot = %1$s AND p.user_id = r.user_id AND p.disabled) ELSE r.failure END
         FROM due WHERE r.slot = %1$s AND r.id = due.id RETURNING r.*
     $q$, p_slot) USING p_now, p_again, p_limit;
 END $$;
@@ -76,7 +76,7 @@ DECLARE
     r report;
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
-    EXECUTE format('SELECT * FROM report_s%1$s WHERE slot = %1$s AND id = $1 FOR UPDATE', p_slot) INTO r USING p_id;
+    EXECUTE format('SELECT * FROM report WHERE slot = %1$s AND id = $1 FOR UPDATE', p_slot) INTO r USING p_id;
     r.untold := r.untold & ~p_told;
     IF r.is_pending AND r.kind = 'removal' AND p_removed IS NOT NULL THEN
         r.removed := p_removed;
@@ -93,7 +93,7 @@ BEGIN
     r.due_at_ms := CASE WHEN r.is_pending OR r.untold <> 0 THEN CASE WHEN r.due_at_ms = p_again THEN p_next ELSE least(r.due_at_ms, p_next) END
                         WHEN r.authors IS NOT NULL AND r.evidence_until_ms > p_now THEN r.evidence_until_ms END;
     EXECUTE format($q$
-        UPDATE report_s%1$s SET untold = ($1).untold, removed = ($1).removed, at_conversation = ($1).at_conversation,
+        UPDATE report SET untold = ($1).untold, removed = ($1).removed, at_conversation = ($1).at_conversation,
             at_temp_id = ($1).at_temp_id, is_pending = ($1).is_pending, message_id = ($1).message_id, failure = ($1).failure,
             ended_at_ms = ($1).ended_at_ms, due_at_ms = ($1).due_at_ms %2$s
         WHERE slot = %1$s AND id = ($1).id
@@ -102,12 +102,12 @@ BEGIN
 END $$;
 
 -- When each slot has work next, in their order; NULL for never.
-CREATE OR REPLACE FUNCTION next_reports_due(p_slots integer[]) RETURNS SETOF bigint LANGUAGE plpgsql STABLE AS $$
+CREATE OR REPLACE FUNCTION next_reports_due(p_slots integer[]) RETURNS SETOF bigint LANGUAGE plpgsql AS $$
 DECLARE
     s integer;
 BEGIN
     FOREACH s IN ARRAY p_slots LOOP
-        RETURN QUERY EXECUTE format('SELECT min(due_at_ms) FROM report_s%s', s);
+        RETURN QUERY EXECUTE format('SELECT min(due_at_ms) FROM report WHERE slot = %s', s);
     END LOOP;
 END $$;
 
@@ -115,7 +115,7 @@ END $$;
 -- may call it; it raises TT003 if a slot's newest data is not in this store.
 CREATE OR REPLACE FUNCTION list_reports(
     p_slots integer[], p_state text, p_subject uuid, p_is_newest_first boolean, p_after_ms bigint, p_after_id uuid, p_limit bigint
-) RETURNS SETOF report LANGUAGE plpgsql STABLE AS $$
+) RETURNS SETOF report LANGUAGE plpgsql AS $$
 DECLARE
     sorted text := CASE WHEN p_is_newest_first THEN 'ORDER BY created_at_ms DESC, id DESC' ELSE 'ORDER BY created_at_ms, id' END;
     wanted text := concat('state = $1', CASE WHEN p_subject IS NOT NULL THEN ' AND subject_id = $2' END,
@@ -127,7 +127,7 @@ BEGIN
         RAISE EXCEPTION USING ERRCODE = 'TT003', MESSAGE = 'slots are not here', DETAIL = away;
     END IF;
     FOR r IN EXECUTE format('SELECT * FROM (%s) found %s LIMIT $5',
-            (SELECT string_agg(format('(SELECT * FROM report_s%s WHERE %s %s LIMIT $5)', s, wanted, sorted), ' UNION ALL ') FROM unnest(p_slots) AS s),
+            (SELECT string_agg(format('(SELECT * FROM report WHERE slot = %s AND %s %s LIMIT $5)', s, wanted, sorted), ' UNION ALL ') FROM unnest(p_slots) AS s),
             sorted)
         USING p_state, p_subject, p_after_ms, p_after_id, p_limit
     LOOP
@@ -146,24 +146,24 @@ DECLARE
 BEGIN
     -- Reports about the user lose all their text, and the user's held messages are never sent.
     EXECUTE format($q$
-        UPDATE report_s%1$s SET comment = NULL, particulars = NULL, authors = NULL, messages = NULL, note = NULL
-        WHERE subject_id = $1 AND (authors IS NOT NULL OR note IS NOT NULL)
+        UPDATE report SET comment = NULL, particulars = NULL, authors = NULL, messages = NULL, note = NULL
+        WHERE slot = %1$s AND subject_id = $1 AND (authors IS NOT NULL OR note IS NOT NULL)
     $q$, p_slot) USING p_user;
     GET DIAGNOSTICS about = ROW_COUNT;
     EXECUTE format($q$
-        UPDATE report_s%1$s SET state = 'resolved', outcome = 'discarded', resolved_by = 'erasure', ended_at_ms = $2, evidence_until_ms = $2,
+        UPDATE report SET state = 'resolved', outcome = 'discarded', resolved_by = 'erasure', ended_at_ms = $2, evidence_until_ms = $2,
             untold = untold | 2::smallint, due_at_ms = 0
-        WHERE subject_id = $1 AND state = 'open' AND kind = 'held'
+        WHERE slot = %1$s AND subject_id = $1 AND state = 'open' AND kind = 'held'
     $q$, p_slot) USING p_user, (extract(epoch FROM now()) * 1000)::bigint;
     EXECUTE format($q$
-        UPDATE report_s%1$s r SET comment = CASE WHEN r.user_id <> $1 THEN r.comment END, (authors, messages) = (
+        UPDATE report r SET comment = CASE WHEN r.user_id <> $1 THEN r.comment END, (authors, messages) = (
             SELECT coalesce(array_agg(m.author ORDER BY m.place), '{}'), coalesce(array_agg(m.message ORDER BY m.place), '{}')
             FROM unnest(r.authors, r.messages) WITH ORDINALITY AS m (author, message, place) WHERE m.author <> $1)
-        WHERE $1 = ANY (r.authors) OR r.user_id = $1 AND r.comment IS NOT NULL
+        WHERE r.slot = %1$s AND ($1 = ANY (r.authors) OR r.user_id = $1 AND r.comment IS NOT NULL)
     $q$, p_slot) USING p_user;
     GET DIAGNOSTICS besides = ROW_COUNT;
     -- With a hash, a guess at a short message or comment could be confirmed.
-    EXECUTE format($q$UPDATE report_s%s SET payload_hash = 0 WHERE user_id = $1 AND kind <> 'removal' AND payload_hash <> 0$q$, p_slot)
+    EXECUTE format($q$UPDATE report SET payload_hash = 0 WHERE slot = %s AND user_id = $1 AND kind <> 'removal' AND payload_hash <> 0$q$, p_slot)
         USING p_user;
     RETURN about + besides;
 END $$;

@@ -49,12 +49,12 @@ BEGIN
 END $$;
 
 -- When each slot has a timer or a conversation due next, in their order; NULL for never.
-CREATE OR REPLACE FUNCTION next_expiry(p_slots integer[]) RETURNS SETOF bigint LANGUAGE plpgsql STABLE AS $$
+CREATE OR REPLACE FUNCTION next_expiry(p_slots integer[]) RETURNS SETOF bigint LANGUAGE plpgsql AS $$
 DECLARE
     s integer;
 BEGIN
     FOREACH s IN ARRAY p_slots LOOP
-        RETURN QUERY EXECUTE format('SELECT min((SELECT min(y.due_at_ms) FROM expiry_s%s y WHERE y.kind = k)) '
+        RETURN QUERY EXECUTE format('SELECT min((SELECT min(y.due_at_ms) FROM expiry y WHERE y.slot = %s AND y.kind = k)) '
                                     'FROM unnest(ARRAY[1, 2, 3]::smallint[]) AS k', s);
     END LOOP;
 END $$;
@@ -239,7 +239,7 @@ END $$;
 
 -- Up to p_limit files of these slots that were released before p_before.
 CREATE OR REPLACE FUNCTION released_files(p_slots integer[], p_before bigint, p_limit integer) RETURNS SETOF expiry
-LANGUAGE plpgsql STABLE SET plan_cache_mode = force_custom_plan AS $$
+LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
 DECLARE
     s     integer;
     given integer;
@@ -266,7 +266,7 @@ BEGIN
         IF NOT slot_is_here(s) THEN
             RETURN NULL;
         END IF;
-        -- Before the log, to which a scheduled message goes. The lock keeps a move from emptying the slot meanwhile.
+        -- Before the log, to which a scheduled message goes.
         used := used || ARRAY(SELECT file FROM schedule m, files_named(m.body) AS file WHERE m.slot = s AND file = ANY (p_files))
             || ARRAY(SELECT file FROM report r, files_named(r.particulars) AS file
                      WHERE r.slot = s AND r.kind = 'held' AND (r.state = 'open' OR r.is_pending AND r.due_at_ms IS NOT NULL)

@@ -13,7 +13,7 @@ DECLARE
     chosen bigint;
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
-    EXECUTE format('SELECT * FROM schedule_s%1$s WHERE slot = %1$s AND user_id = $1 AND conversation_id = $2 AND temp_id = $3', p_slot)
+    EXECUTE format('SELECT * FROM schedule WHERE slot = %1$s AND user_id = $1 AND conversation_id = $2 AND temp_id = $3', p_slot)
         INTO old USING p_user, p_conversation, p_temp_id;
     IF old.state IN ('waiting', 'sending', 'sent') AND old.payload_hash = p_hash AND old.send_at_ms = p_at THEN
         RETURN 'done';
@@ -22,7 +22,7 @@ BEGIN
     END IF;
     EXECUTE format('SELECT count(*) AS places, coalesce(sum(length(body)), 0) AS bytes, '
                    '(array_agg(place ORDER BY changed_at_ms) FILTER (WHERE body IS NULL))[1] AS finished '
-                   'FROM schedule_s%1$s WHERE slot = %1$s AND user_id = $1 AND place IS DISTINCT FROM $2', p_slot)
+                   'FROM schedule WHERE slot = %1$s AND user_id = $1 AND place IS DISTINCT FROM $2', p_slot)
         INTO others USING p_user, old.place;
     chosen := coalesce(old.place, CASE WHEN others.places < p_places THEN others.places ELSE others.finished END);
     IF chosen IS NULL OR others.bytes + length(p_body) > p_bytes THEN
@@ -46,14 +46,14 @@ DECLARE
     old schedule;
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
-    EXECUTE format('SELECT * FROM schedule_s%1$s WHERE slot = %1$s AND user_id = $1 AND conversation_id = $2 AND temp_id = $3', p_slot)
+    EXECUTE format('SELECT * FROM schedule WHERE slot = %1$s AND user_id = $1 AND conversation_id = $2 AND temp_id = $3', p_slot)
         INTO old USING p_user, p_conversation, p_temp_id;
     IF old.state IS NULL THEN
         RETURN 'unknown';
     ELSIF old.state IN ('sending', 'sent') THEN
         RETURN 'over';
     END IF;
-    EXECUTE format($q$UPDATE schedule_s%1$s SET state = 'cancelled', body = NULL, due_at_ms = NULL, changed_at_ms = $3
+    EXECUTE format($q$UPDATE schedule SET state = 'cancelled', body = NULL, due_at_ms = NULL, changed_at_ms = $3
                       WHERE slot = %1$s AND user_id = $1 AND place = $2$q$, p_slot) USING p_user, old.place, p_now;
     RETURN 'done';
 END $$;
@@ -68,10 +68,10 @@ BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
     RETURN QUERY EXECUTE format($q$
         WITH due AS MATERIALIZED (
-            SELECT user_id, place FROM schedule_s%1$s WHERE due_at_ms <= $1 ORDER BY due_at_ms, send_at_ms, changed_at_ms, place LIMIT $3
+            SELECT user_id, place FROM schedule WHERE slot = %1$s AND due_at_ms <= $1 ORDER BY due_at_ms, send_at_ms, changed_at_ms, place LIMIT $3
         ), claimed AS (
-            UPDATE schedule_s%1$s s SET state = 'sending', due_at_ms = $2,
-                failure = (SELECT 'forbidden' FROM profile_s%1$s p WHERE p.slot = %1$s AND p.user_id = s.user_id AND p.disabled)
+            UPDATE schedule s SET state = 'sending', due_at_ms = $2,
+                failure = (SELECT 'forbidden' FROM profile p WHERE p.slot = %1$s AND p.user_id = s.user_id AND p.disabled)
             FROM due WHERE s.slot = %1$s AND s.user_id = due.user_id AND s.place = due.place RETURNING s.*
         )
         SELECT * FROM claimed ORDER BY send_at_ms, changed_at_ms, place
@@ -86,7 +86,7 @@ CREATE OR REPLACE FUNCTION settle_scheduled(
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
     EXECUTE format($q$
-        UPDATE schedule_s%1$s s SET state = CASE WHEN x.failure IS NULL THEN 'sent' ELSE 'failed' END,
+        UPDATE schedule s SET state = CASE WHEN x.failure IS NULL THEN 'sent' ELSE 'failed' END,
             body = CASE WHEN x.failure IS NOT NULL THEN s.body END, failure = x.failure, due_at_ms = NULL, changed_at_ms = $5
         FROM unnest($1, $2, $3, $4) AS x (user_id, conversation_id, temp_id, failure)
         WHERE s.slot = %1$s AND s.user_id = x.user_id AND s.conversation_id = x.conversation_id AND s.temp_id = x.temp_id
@@ -95,11 +95,11 @@ BEGIN
 END $$;
 
 -- When each slot has a message due next, in their order; NULL for never.
-CREATE OR REPLACE FUNCTION next_scheduled(p_slots integer[]) RETURNS SETOF bigint LANGUAGE plpgsql STABLE AS $$
+CREATE OR REPLACE FUNCTION next_scheduled(p_slots integer[]) RETURNS SETOF bigint LANGUAGE plpgsql AS $$
 DECLARE
     s integer;
 BEGIN
     FOREACH s IN ARRAY p_slots LOOP
-        RETURN QUERY EXECUTE format('SELECT min(due_at_ms) FROM schedule_s%s', s);
+        RETURN QUERY EXECUTE format('SELECT min(due_at_ms) FROM schedule WHERE slot = %s', s);
     END LOOP;
 END $$;

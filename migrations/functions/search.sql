@@ -19,7 +19,7 @@ $$;
 
 -- Those of the conversations that the user is a member of. One whose slot is not here has no first_seq.
 CREATE OR REPLACE FUNCTION search_scope(p_user uuid, p_slots integer[], p_ids uuid[], p_folding integer)
-RETURNS TABLE (slot integer, id uuid, first_seq bigint, is_indexed boolean) LANGUAGE plpgsql STABLE SET plan_cache_mode = force_custom_plan AS $$
+RETURNS TABLE (slot integer, id uuid, first_seq bigint, is_indexed boolean) LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
 DECLARE
     want record;
 BEGIN
@@ -93,7 +93,7 @@ END $$;
 CREATE OR REPLACE FUNCTION search_messages(
     p_user uuid, p_slots integer[], p_ids uuid[], p_first_seqs bigint[],
     p_terms tsquery, p_parts text[], p_merits text[], p_score integer, p_id uuid, p_limit integer
-) RETURNS TABLE (score integer, found_event event) LANGUAGE plpgsql STABLE SET plan_cache_mode = force_custom_plan SET enable_bitmapscan = on AS $$
+) RETURNS TABLE (score integer, found_event event) LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan SET enable_bitmapscan = on AS $$
 DECLARE
     hit record;
 BEGIN
@@ -144,7 +144,7 @@ CREATE OR REPLACE FUNCTION search_slots_due(p_folding integer) RETURNS SETOF int
 $$;
 
 CREATE OR REPLACE FUNCTION search_people(p_beginning text, p_limit integer) RETURNS TABLE (ending text, found_profile profile)
-LANGUAGE plpgsql STABLE SET plan_cache_mode = force_custom_plan SET enable_sort = off AS $$
+LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan SET enable_sort = off AS $$
 DECLARE
     hit search_name;
     seen uuid[] := '{}';
@@ -196,7 +196,7 @@ END $$;
 
 -- What nodes of 0.2.0 call.
 CREATE OR REPLACE FUNCTION search_scope(p_user uuid, p_slots integer[], p_ids uuid[])
-RETURNS TABLE (slot integer, id uuid, first_seq bigint, is_indexed boolean) LANGUAGE sql STABLE AS $$
+RETURNS TABLE (slot integer, id uuid, first_seq bigint, is_indexed boolean) LANGUAGE sql AS $$
     SELECT * FROM search_scope(p_user, p_slots, p_ids, 1)
 $$;
 CREATE OR REPLACE FUNCTION search_unindexed(p_slots integer[], p_ids uuid[], p_bytes integer)

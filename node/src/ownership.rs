@@ -18,7 +18,10 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     clock,
-    cluster::slots::{Serving, SlotTable},
+    cluster::{
+        controller::Levels,
+        slots::{Serving, SlotTable},
+    },
     fanout::FanoutHandle,
     jobs::webhooks::WebhooksHandle,
     log::lanes::Lanes,
@@ -46,6 +49,7 @@ pub struct Ownership {
     pub mailboxes: MailboxHandle,
     pub webhooks: WebhooksHandle,
     pub table: SlotTable,
+    pub levels: Levels,
 }
 
 /// Runs until `stop`, or until a store turns out to belong to another cluster.
@@ -79,14 +83,18 @@ pub async fn run(
 }
 
 impl Ownership {
+    async fn prepare(&self, store: &Store, map: &ShardMap) -> Result<(), StoreError> {
+        let stamp = Stamp { cluster: map.cluster(), slots: map.slot_count() };
+        store.prepare(stamp, self.levels.layout_of_new_stores(map)).await
+    }
+
     /// The other stores of the map as well, so that a take-over there need not. What fails is tried again when it is needed.
     async fn prepare_ahead(&self, map: &ShardMap, prepared: &mut HashSet<StoreId>) {
-        let stamp = Stamp { cluster: map.cluster(), slots: map.slot_count() };
         for (&id, store) in self.stores.iter().filter(|(id, _)| map.store(**id).is_some()) {
             if prepared.contains(&id) {
                 continue;
             }
-            match timeout(PREPARE_AHEAD_TIMEOUT, store.prepare(stamp)).await {
+            match timeout(PREPARE_AHEAD_TIMEOUT, self.prepare(store, map)).await {
                 Ok(Ok(())) => drop(prepared.insert(id)),
                 Ok(Err(error)) => {
                     tracing::debug!(store = %id, error = %clock::chain(&error), "failed to prepare the store in advance")
@@ -132,12 +140,11 @@ impl Ownership {
             }
         }
         let started = Instant::now();
-        let stamp = Stamp { cluster: map.cluster(), slots: map.slot_count() };
         missing.values_mut().for_each(|slots| slots.sort_unstable());
         // Each store's are opened as soon as they are taken over, whatever the others do.
         let mut takes: FuturesUnordered<_> = missing
             .iter()
-            .map(|(&store, slots)| self.take_some(store, slots, (!prepared.contains(&store)).then_some(stamp)))
+            .map(|(&store, slots)| self.take_some(store, slots, (!prepared.contains(&store)).then_some(map)))
             .collect();
         let mut complete = true;
         while let Some(Portion { store, wanted, taken, rest }) = takes.next().await {
@@ -177,16 +184,16 @@ impl Ownership {
         Ok(complete)
     }
 
-    /// Takes the first of these slots over. With a stamp, the store is prepared before.
-    async fn take_some<'a>(&self, id: StoreId, slots: &'a [(Slot, Epoch)], stamp: Option<Stamp>) -> Portion<'a> {
+    /// Takes the first of these slots over. With a map, the store is prepared before.
+    async fn take_some<'a>(&self, id: StoreId, slots: &'a [(Slot, Epoch)], map: Option<&ShardMap>) -> Portion<'a> {
         let (now, rest) = slots.split_at(slots.len().min(TAKEN_AT_ONCE));
         let taking = async {
             let store = self
                 .stores
                 .get(&id)
                 .ok_or(StoreError::Unreadable("a store in the shard map has no [stores] entry in the configuration"))?;
-            if let Some(stamp) = stamp {
-                store.prepare(stamp).await?;
+            if let Some(map) = map {
+                self.prepare(store, map).await?;
             }
             let taken = store.take_slots(now).await?;
             let cursors = self.webhooks.cursors(store, &taken).await?;

@@ -235,6 +235,8 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
     supervisor.spawn(TaskSpec::fatal("fan-out"), task);
 
     let table = SlotTable::default();
+    let peer_versions = PeerVersions::default();
+    let levels = Levels { peer_versions: peer_versions.clone(), max: config.cluster.level_max.unwrap_or(LEVEL) };
     let ownership = Ownership {
         writer,
         stores: stores.clone(),
@@ -243,15 +245,14 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
         mailboxes: mailboxes.clone(),
         webhooks,
         table: table.clone(),
+        levels: levels.clone(),
     };
     supervisor.spawn(TaskSpec::fatal("slots"), ownership::run(ownership, raft.map(), token.clone()));
 
-    let peer_versions = PeerVersions::default();
-    let levels = Levels { peer_versions: peer_versions.clone(), max: config.cluster.level_max.unwrap_or(LEVEL) };
     let store_probe = StoreProbe::start(&stores, &config.stores, &raft.map(), table.clone(), losses, &supervisor);
     stored_level::start(&stores, &raft.map(), &supervisor);
     let node_timeout = Duration::from_millis(tuning.node_timeout_ms);
-    let controller = Controller::new(node, raft.clone(), node_timeout, levels, store_probe.clone());
+    let controller = Controller::new(node, raft.clone(), node_timeout, levels.clone(), store_probe.clone());
     let pulses = controller.pulses();
     supervisor.spawn(TaskSpec::fatal("heartbeats"), controller.clone().beat(token.clone()));
     supervisor.spawn(TaskSpec::fatal("controller"), controller.clone().run(token.clone()));
@@ -273,6 +274,7 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
         bytes_per_second: tuning.move_bytes_per_second,
         sealed_max: Duration::from_millis(tuning.move_sealed_ms),
         progresses: progresses.clone(),
+        levels,
     };
     supervisor.spawn(TaskSpec::fatal("moves"), mover.run(token.clone()));
 

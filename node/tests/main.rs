@@ -5,6 +5,7 @@
 mod store;
 mod store_cache;
 mod store_keys;
+mod store_layout;
 mod store_mailboxes;
 mod store_plans;
 mod store_reports;

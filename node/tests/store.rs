@@ -11,8 +11,8 @@ use std::{
 
 use bytes::Bytes;
 use tertulia_node::store::{
-    AppendBatch, Consumer, DuplicateKey, FoldBatch, Lane, LaneId, NewEvent, PageReach, Stamp, Store, StoreError,
-    Writer, WrittenConversation, WrittenKind, WrittenMember,
+    AppendBatch, Consumer, DuplicateKey, FoldBatch, Lane, LaneId, Layout, NewEvent, PageReach, Stamp, Store,
+    StoreError, Writer, WrittenConversation, WrittenKind, WrittenMember,
 };
 use tertulia_shard_map::{
     ClusterId, DirectPair, Epoch, EventId, Incarnation, MessageNo, MoveId, NodeId, Seq, Slot, SlotCount, StoreId,
@@ -34,7 +34,7 @@ pub fn pair() -> DirectPair {
     DirectPair::new(ANA, BEA)
 }
 
-fn stamp() -> Stamp {
+pub fn stamp() -> Stamp {
     Stamp { cluster: ClusterId::from_u128(77), slots: SlotCount::try_from(16).expect("a power of two") }
 }
 
@@ -55,11 +55,16 @@ impl Owner {
     }
 
     pub async fn of(store: Store, epoch: u64) -> Self {
-        Self::stamped(store, epoch, stamp()).await
+        Self::stamped(store, epoch, stamp(), Layout::Shared).await
     }
 
-    async fn stamped(store: Store, epoch: u64, stamp: Stamp) -> Self {
-        store.prepare(stamp).await.expect("the store is ours");
+    pub async fn in_layout(cluster: &Cluster, layout: Layout) -> Self {
+        let store = Store::new(StoreId::new(1), &cluster.dsn(1), writer(1, 1), 2).expect("a sound DSN");
+        Self::stamped(store, 1, stamp(), layout).await
+    }
+
+    async fn stamped(store: Store, epoch: u64, stamp: Stamp, layout: Layout) -> Self {
+        store.prepare(stamp, layout).await.expect("the store is ours");
         let mut lane = Lane::new(store.clone(), LaneId::append(0));
         lane.reopen().await.expect("the lane opens");
         let epoch = Epoch::new(epoch);
@@ -106,7 +111,7 @@ pub fn event(seq: u64) -> NewEvent {
         target: None,
         since: None,
     };
-    NewEvent { slot: SLOT, record, payload_hash: 9 }
+    NewEvent { slot: SLOT, record, payload_hash: 9, is_by_outsider: false }
 }
 
 async fn events_in(cluster: &Cluster) -> i64 {
@@ -120,7 +125,7 @@ async fn other_functions_are_replaced_unless_the_store_is_of_a_later_release() {
     let sql = cluster.sql(1).await;
     let are_replaced = async || -> bool {
         sql.batch_execute("DROP FUNCTION commit_events; COMMENT ON FUNCTION slot_parents IS 'other'").await.unwrap();
-        store.prepare(stamp()).await.unwrap();
+        store.prepare(stamp(), Layout::Shared).await.unwrap();
         sql.query_one("SELECT to_regproc('commit_events') IS NOT NULL", &[]).await.unwrap().get(0)
     };
     assert!(are_replaced().await);
@@ -135,7 +140,7 @@ async fn partitions_of_many_slots_are_in_groups_and_those_that_are_there_stay() 
     let cluster = Cluster::builder().start_servers().await;
     let store = Store::new(StoreId::new(1), &cluster.dsn(1), writer(1, 1), 2).expect("a sound DSN");
     let many = Stamp { slots: SlotCount::try_from(512).expect("a power of two"), ..stamp() };
-    let mut owner = Owner::stamped(store, 1, many).await;
+    let mut owner = Owner::stamped(store, 1, many, Layout::Shared).await;
     owner.lane.append(&owner.batch([1, 2])).await.expect("it owns the slot");
     assert_eq!(events_in(&cluster).await, 2);
 
@@ -159,7 +164,7 @@ async fn nodes_make_partitions_at_the_same_time_even_of_the_same_slots() {
     let many = Stamp { slots: SlotCount::try_from(512).expect("a power of two"), ..stamp() };
     let take = async |node: u16| {
         let store = Store::new(StoreId::new(1), &cluster.dsn(1), writer(node.into(), 1), 2).expect("a sound DSN");
-        store.prepare(many).await.expect("the store is ours");
+        store.prepare(many, Layout::Shared).await.expect("the store is ours");
         // In each of four groups one slot of its own, and one that all want.
         let slots = (0..4).flat_map(|group| [group * 64 + node, group * 64 + 9]);
         let wanted: Vec<_> = slots.map(|slot| (Slot::new(slot), Epoch::new(node.into()))).collect();
@@ -178,7 +183,7 @@ async fn a_node_that_waited_for_its_turn_sees_the_partitions_that_were_made_mean
     let _owner = Owner::take(&cluster, writer(1, 1), 1).await;
     let (first, second, mut watcher) = (cluster.sql(1).await, cluster.sql(1).await, cluster.sql(1).await);
     // From here on its session remembers that there is no such table.
-    second.batch_execute("SELECT create_slot(8); SELECT to_regclass('conversation_s9')").await.expect("partitions");
+    second.batch_execute("SELECT create_slot(8); SELECT to_regclass('event_s9')").await.expect("partitions");
     first.batch_execute(&format!("BEGIN; {MAKE}")).await.expect("partitions");
     let commit = async {
         wait_for_blocked(&mut watcher).await;
@@ -422,16 +427,16 @@ async fn the_reader_of_messages_has_a_cursor_of_its_own_and_sees_where_the_log_e
 async fn a_store_of_another_cluster_is_refused() {
     let cluster = Cluster::builder().start_servers().await;
     let store = Store::new(StoreId::new(1), &cluster.dsn(1), writer(1, 1), 2).expect("a sound DSN");
-    store.prepare(stamp()).await.expect("nobody's so far");
-    store.prepare(stamp()).await.expect("ours");
+    store.prepare(stamp(), Layout::Shared).await.expect("nobody's so far");
+    store.prepare(stamp(), Layout::Shared).await.expect("ours");
     let foreign = Stamp { cluster: ClusterId::from_u128(78), ..stamp() };
-    assert!(matches!(store.prepare(foreign).await, Err(StoreError::Foreign(_))));
+    assert!(matches!(store.prepare(foreign, Layout::Shared).await, Err(StoreError::Foreign(_))));
     let reshuffled = Stamp { slots: SlotCount::try_from(32).expect("a power of two"), ..stamp() };
-    assert!(matches!(store.prepare(reshuffled).await, Err(StoreError::Foreign(_))));
+    assert!(matches!(store.prepare(reshuffled, Layout::Shared).await, Err(StoreError::Foreign(_))));
 }
 
 /// Until somebody waits for a lock.
-async fn wait_for_blocked(client: &mut tokio_postgres::Client) {
+pub async fn wait_for_blocked(client: &mut tokio_postgres::Client) {
     tertulia_test_support::eventually("somebody to wait for the lock", async || {
         let blocked = "SELECT 1 FROM pg_stat_activity WHERE wait_event_type = 'Lock'";
         (!client.query(blocked, &[]).await.expect("the store answers").is_empty()).then_some(())
@@ -444,7 +449,7 @@ async fn a_late_driver_of_a_move_can_do_nothing() {
     let cluster = Cluster::builder().start_servers().await;
     let source = Owner::take(&cluster, writer(1, 1), 1).await;
     let target = Store::new(StoreId::new(2), &cluster.dsn(2), writer(1, 1), 2).expect("a sound DSN");
-    target.prepare(stamp()).await.expect("the store is ours");
+    target.prepare(stamp(), Layout::Shared).await.expect("the store is ours");
     let end = async |id| {
         target.move_end(stamp().cluster, MoveId::new(id), vec![SLOT, OTHER_SLOT]).await.expect("it connects")
     };

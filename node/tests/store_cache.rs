@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 use rand::{Rng as _, SeedableRng as _, rngs::StdRng, seq::IndexedRandom as _};
 use redis::{AsyncCommands as _, AsyncConnectionConfig, aio::MultiplexedConnection};
 use tertulia_node::store::{
-    AppendBatch, FoldBatch, Lane, LaneId, NameFrom, NewEvent, Stamp, Store, StoreError, StoredProfile, Writer,
+    AppendBatch, FoldBatch, Lane, LaneId, Layout, NameFrom, NewEvent, Stamp, Store, StoreError, StoredProfile, Writer,
     WrittenConversation, WrittenKind, WrittenMember, WrittenReaction,
     cache::{self, At, Cache},
 };
@@ -57,7 +57,10 @@ impl Owner {
         let cluster = Cluster::builder().start_servers().await;
         let store = store(&cluster, 1);
         let slots = SlotCount::try_from(slots).expect("a power of two");
-        store.prepare(Stamp { cluster: ClusterId::from_u128(77), slots }).await.expect("the store is ours");
+        store
+            .prepare(Stamp { cluster: ClusterId::from_u128(77), slots }, Layout::Shared)
+            .await
+            .expect("the store is ours");
         let mut log = Lane::new(store.clone(), LaneId::append(0));
         let mut people = Lane::new(store.clone(), LaneId::FOLD);
         log.reopen().await.expect("the lane opens");
@@ -109,7 +112,7 @@ impl Owner {
         let mut batch = AppendBatch {
             slots: vec![(SLOT, EPOCH)],
             conversations: vec![group],
-            events: vec![NewEvent { slot: SLOT, record, payload_hash: 1 }],
+            events: vec![NewEvent { slot: SLOT, record, payload_hash: 1, is_by_outsider: false }],
             ..AppendBatch::default()
         };
         change(&mut batch, Seq::new(self.seq));

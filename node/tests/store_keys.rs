@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use tertulia_node::store::{
-    BlockKey, FoldBatch, KeyWriteRefused, KeysKept, Lane, LaneId, Stamp, Store, StoreError, StoredBlock, Writer,
+    BlockKey, FoldBatch, KeyWriteRefused, KeysKept, Lane, LaneId, Layout, Stamp, Store, StoreError, StoredBlock, Writer,
 };
 use tertulia_shard_map::{
     ClusterId, DeviceMessageId, Epoch, Incarnation, KeyDeviceId, NodeId, QueuePosition, Slot, SlotCount, StoreId,
@@ -36,7 +36,10 @@ impl Owner {
         let writer = Writer { node: NodeId::new(node), incarnation: Incarnation::new(1) };
         let store = Store::new(StoreId::new(1), &cluster.dsn(1), writer, 2).expect("a sound DSN");
         let slots = SlotCount::try_from(16).expect("a power of two");
-        store.prepare(Stamp { cluster: ClusterId::from_u128(77), slots }).await.expect("the store is ours");
+        store
+            .prepare(Stamp { cluster: ClusterId::from_u128(77), slots }, Layout::Shared)
+            .await
+            .expect("the store is ours");
         let mut lane = Lane::new(store.clone(), LaneId::KEYS);
         lane.reopen().await.expect("the lane opens");
         let taken = store.take_slots(&[(SLOT, epoch), (Slot::new(6), epoch)]).await.expect("the store answers");

@@ -1,8 +1,8 @@
 //! The users' side of a store, on a real Postgres: what was folded is read as it was folded, and only by the owner.
 
 use tertulia_node::store::{
-    BlockKey, DeviceState, FoldBatch, InboxKey, Lane, LaneId, MailboxHead, NameFrom, NoticeBatch, Sight, Stamp, Store,
-    StoreError, StoredBlock, StoredDevice, StoredInboxRow, StoredProfile, Writer, WrittenNotice,
+    BlockKey, DeviceState, FoldBatch, InboxKey, Lane, LaneId, Layout, MailboxHead, NameFrom, NoticeBatch, Sight, Stamp,
+    Store, StoreError, StoredBlock, StoredDevice, StoredInboxRow, StoredProfile, Writer, WrittenNotice,
 };
 use tertulia_shard_map::{
     ClusterId, ConversationId, DeviceId, DirectPair, Epoch, EventId, Incarnation, MessageNo, NodeId, Rev, Seq, Slot,
@@ -29,7 +29,7 @@ pub async fn owner(cluster: &Cluster) -> (Store, Lane) {
 
 pub async fn own(store: Store) -> (Store, Lane) {
     let slots = SlotCount::try_from(16).expect("a power of two");
-    store.prepare(Stamp { cluster: ClusterId::from_u128(77), slots }).await.expect("the store is ours");
+    store.prepare(Stamp { cluster: ClusterId::from_u128(77), slots }, Layout::Shared).await.expect("the store is ours");
     let mut lane = Lane::new(store.clone(), LaneId::FOLD);
     lane.reopen().await.expect("the lane opens");
     assert_eq!(store.take_slots(&[(SLOT, EPOCH)]).await.expect("the store answers").len(), 1);

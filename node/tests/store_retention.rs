@@ -78,7 +78,7 @@ impl Talk {
             target: target.map(|seq| Target { id: id(seq), seq: Seq::new(seq) }),
             since: None,
         };
-        NewEvent { slot: SLOT, record, payload_hash: 9 }
+        NewEvent { slot: SLOT, record, payload_hash: 9, is_by_outsider: false }
     }
 
     /// Fan-out has passed it at once.

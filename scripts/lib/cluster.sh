@@ -380,6 +380,8 @@ max_wal_senders = 32
 max_replication_slots = 32
 max_worker_processes = 32
 max_logical_replication_workers = 24
+# A move waits for up to this long if it follows another.
+wal_retrieve_retry_interval = 1s
 shared_buffers = 512MB
 wal_buffers = 16MB
 min_wal_size = 1GB

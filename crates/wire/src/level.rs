@@ -13,7 +13,8 @@ use tertulia_shard_map::Level;
 /// - 7: [`ON_BEHALF`] and [`UNICODE_FOLDING`].
 /// - 8: [`APP_RULES`].
 /// - 9: [`MOBILE`].
-pub const LEVEL: Level = MOBILE;
+/// - 10: [`SHARED_TABLES`].
+pub const LEVEL: Level = SHARED_TABLES;
 
 /// The level of settings, kept state, threads, forwarding, mentions of all, scheduled messages, and `custom`.
 pub const OPEN_FIELDS: Level = Level::new(2);
@@ -41,3 +42,6 @@ pub const APP_RULES: Level = Level::new(8);
 
 /// The level of push providers, of notifications' preferences, withdrawals and outcomes, and of files' placeholders.
 pub const MOBILE: Level = Level::new(9);
+
+/// The level of stores in which only the log is partitioned, and of the index of each user's conversations.
+pub const SHARED_TABLES: Level = Level::new(10);

@@ -30,7 +30,7 @@ pub const EVENTS: &str = "SELECT e.conversation_id, e.id, e.temp_id, e.kind, e.s
         CASE WHEN e.kind = 4 AND (SELECT t.deleted_at_ms IS NOT NULL FROM event_s{slot} t WHERE t.id = e.target_id) THEN '' ELSE e.body END, \
         e.seq, {is_exported}, e.timer_s, (SELECT (SELECT on_behalf FROM (SELECT e.*) own) FROM (SELECT false AS on_behalf) absent), \
         (SELECT (SELECT silent FROM (SELECT e.*) own) FROM (SELECT false AS silent) absent) \
-     FROM event_s{slot} e JOIN conversation_s{slot} c ON c.id = e.conversation_id \
+     FROM event_s{slot} e JOIN {conversation} c ON c.id = e.conversation_id \
      WHERE e.seq > c.floor_seq ORDER BY e.conversation_id, e.seq";
 
 /// What every event has.

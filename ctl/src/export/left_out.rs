@@ -38,7 +38,8 @@ impl LeftOut {
     }
 
     pub async fn count_rows(&mut self, snapshot: &Snapshot<'_>) -> anyhow::Result<()> {
-        let counts = ROWS.map(|(_, table, rows)| format!("(SELECT count(*) FROM {table}_s{{slot}} t WHERE {rows})"));
+        let counts =
+            ROWS.map(|(_, table, rows)| format!("(SELECT count(*) FROM {table} t WHERE slot = {{slot}} AND ({rows}))"));
         let statement = of_slot(&format!("SELECT {}", counts.join(", ")), snapshot.slot);
         let row = snapshot.client.query_one(&statement, &[]).await?;
         for (column, (what, ..)) in ROWS.into_iter().enumerate() {

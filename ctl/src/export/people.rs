@@ -13,7 +13,8 @@ use crate::{
     verify::store::{self, conversation, event},
 };
 
-pub const USERS: &str = "SELECT user_id, name, own_name, avatar_url, shares_presence, disabled, fields FROM profile_s{slot} ORDER BY user_id";
+pub const USERS: &str =
+    "SELECT user_id, name, own_name, avatar_url, shares_presence, disabled, fields FROM {profile} t ORDER BY user_id";
 /// Each mark as the last message that it covers, by the leaf's (conversation_id, seq). A store of the release before has no `cleared_seq`.
 pub const MARKS: &str = "SELECT m.conversation_id, m.user_id, \
         (SELECT e.id FROM event_s{slot} e WHERE e.conversation_id = m.conversation_id AND e.seq <= m.read_seq \
@@ -22,10 +23,10 @@ pub const MARKS: &str = "SELECT m.conversation_id, m.user_id, \
             AND {is_exported} ORDER BY e.seq DESC LIMIT 1), \
         (SELECT e.id FROM event_s{slot} e WHERE e.conversation_id = m.conversation_id \
             AND e.seq <= (to_jsonb(m) ->> 'cleared_seq')::bigint AND {is_exported} ORDER BY e.seq DESC LIMIT 1) \
-     FROM member_s{slot} m WHERE m.left_seq IS NULL AND m.delivered_seq > 0 \
+     FROM {member} m WHERE m.left_seq IS NULL AND m.delivered_seq > 0 \
      ORDER BY m.conversation_id, m.user_id";
 pub const BLOCKS: &str = "SELECT m.user_id, CASE m.user_id WHEN c.direct_lo THEN c.direct_hi ELSE c.direct_lo END \
-     FROM member_s{slot} m JOIN conversation_s{slot} c ON c.id = m.conversation_id \
+     FROM {member} m JOIN {conversation} c ON c.id = m.conversation_id \
      WHERE m.blocks_peer ORDER BY m.conversation_id, m.user_id";
 
 /// Without what has its default.

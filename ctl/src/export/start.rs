@@ -40,14 +40,14 @@ const CONVERSATIONS: &str = "SELECT c.id, array_remove(ARRAY[c.direct_lo, c.dire
             (SELECT e.seq - 1 FROM event_s{slot} e WHERE e.conversation_id = c.id AND e.seq > c.floor_seq \
                 AND e.kind <> 5 AND NOT (c.kind = 1 AND e.kind IN (7, 8)) AND NOT {is_of_start} ORDER BY e.seq LIMIT 1), \
             (SELECT max(e.seq) FROM event_s{slot} e WHERE e.conversation_id = c.id)) \
-     FROM conversation_s{slot} c WHERE c.slot = {slot} AND c.id = ANY ($1)";
+     FROM {conversation} c WHERE c.slot = {slot} AND c.id = ANY ($1)";
 /// The first reply of each thread whose first message gets no line, by the leaf's (conversation_id, target_seq).
 const THREADS: &str = "SELECT r.conversation_id, r.target_id, r.id, r.temp_id FROM ( \
         SELECT DISTINCT ON (e.conversation_id, e.target_seq) e.conversation_id, e.target_id, e.id, e.temp_id FROM event_s{slot} e \
         WHERE e.conversation_id = ANY ($1) AND e.target_seq IS NOT NULL AND {is_exported} ORDER BY e.conversation_id, e.target_seq, e.seq) r \
      WHERE NOT EXISTS (SELECT 1 FROM event_s{slot} e WHERE e.id = r.target_id AND {is_exported} OFFSET 0)";
 /// By primary key.
-const MEMBERS: &str = "SELECT user_id, role, left_seq IS NULL FROM member_s{slot} WHERE slot = {slot} AND conversation_id = $1 ORDER BY user_id";
+const MEMBERS: &str = "SELECT user_id, role, left_seq IS NULL FROM {member} t WHERE slot = {slot} AND conversation_id = $1 ORDER BY user_id";
 /// The changes of members and settings, by the leaf's (conversation_id, seq).
 const CHANGES: &str = "SELECT kind, body FROM event_s{slot} WHERE conversation_id = $1 AND seq > $2 AND kind BETWEEN 7 AND 10 ORDER BY seq";
 

@@ -13,8 +13,8 @@ use super::{
 };
 
 /// What there is to check: conversations, events, those that are messages or about some, reactions, members, cursors.
-const COUNTS: &str = "SELECT (SELECT count(*) FROM conversation_s{slot}), e.total, e.contents, \
-        (SELECT count(*) FROM reaction_s{slot}), (SELECT count(*) FROM member_s{slot}), \
+const COUNTS: &str = "SELECT (SELECT count(*) FROM {conversation} t), e.total, e.contents, \
+        (SELECT count(*) FROM {reaction} t), (SELECT count(*) FROM {member} t), \
         (SELECT count(*) FROM slot_cursor WHERE slot = {slot}) \
      FROM (SELECT count(*) AS total, count(*) FILTER (WHERE kind <= 4) AS contents FROM event_s{slot}) e";
 
@@ -55,16 +55,16 @@ const SEQS: &str = "SELECT conversation_id, NULL::uuid, CASE \
 
 const WITHOUT_CONVERSATION: &str = "SELECT x.conversation_id, NULL::uuid, format('%s rows of %s, and no conversation', count(*), x.name) \
      FROM (SELECT conversation_id, 'event' AS name FROM event_s{slot} \
-           UNION ALL SELECT conversation_id, 'member' FROM member_s{slot} \
-           UNION ALL SELECT conversation_id, 'reaction' FROM reaction_s{slot}) x \
-     LEFT JOIN conversation_s{slot} c ON c.id = x.conversation_id \
+           UNION ALL SELECT conversation_id, 'member' FROM {member} t \
+           UNION ALL SELECT conversation_id, 'reaction' FROM {reaction} t) x \
+     LEFT JOIN {conversation} c ON c.id = x.conversation_id \
      WHERE c.id IS NULL GROUP BY x.conversation_id, x.name";
 
 /// Only groups have changes of groups, and 5 is a group's first event; what unknown kinds are is for a later release to say. The
 /// sender need be no member: the app speaks in anybody's name. A deleted direct conversation is left (8) and joined again (7).
 const KINDS: &str = "SELECT e.conversation_id, e.sender_id, \
         format('seq %s has kind %s in a conversation of kind %s', e.seq, e.kind, c.kind) \
-     FROM event_s{slot} e JOIN conversation_s{slot} c ON c.id = e.conversation_id \
+     FROM event_s{slot} e JOIN {conversation} c ON c.id = e.conversation_id \
      LEFT JOIN {retention} r ON r.id = c.id \
      WHERE e.kind NOT BETWEEN 1 AND 255 \
         OR (c.kind = 1 AND e.kind IN ({kinds of groups}) AND NOT (e.kind IN (7, 8) AND e.seq <= coalesce(r.deleted_seq + 1, 0))) \
@@ -80,7 +80,7 @@ const FLOORS: &str = "SELECT r.id, NULL::uuid, format('the floor is at seq %s, a
 const DELETIONS: &str = "SELECT id, NULL::uuid, format('it was deleted at seq %s, and %s', deleted_seq, what) FROM ( \
         SELECT r.id, r.deleted_seq, CASE \
             WHEN r.floor_seq < r.deleted_seq - 1 THEN 'earlier events can be read' \
-            WHEN EXISTS (SELECT 1 FROM member_s{slot} m WHERE m.slot = {slot} AND m.conversation_id = r.id AND m.left_seq IS NULL \
+            WHEN EXISTS (SELECT 1 FROM {member} m WHERE m.slot = {slot} AND m.conversation_id = r.id AND m.left_seq IS NULL \
                          AND m.joined_seq <= r.deleted_seq) THEN 'a membership has not ended' \
             WHEN EXISTS (SELECT 1 FROM event_s{slot} e WHERE e.conversation_id = r.id AND e.seq <= coalesce(r.purged_seq, r.deleted_seq) \
                          AND e.kind IN (5, 6, 10) AND length(e.body) > 2) THEN 'an earlier event has its name or settings' END AS what \
@@ -132,7 +132,7 @@ const REACTIONS: &str = "WITH found AS ( \
         SELECT r.conversation_id, r.user_id, r.message_seq, CASE \
             WHEN m.kind IS DISTINCT FROM 1 THEN 'there is no message' \
             WHEN m.deleted_at_ms IS NOT NULL THEN 'the message is deleted' END AS what \
-        FROM reaction_s{slot} r \
+        FROM {reaction} r \
         LEFT JOIN event_s{slot} m ON m.conversation_id = r.conversation_id AND m.seq = r.message_seq) \
      SELECT conversation_id, user_id, format('a reaction to seq %s: %s', message_seq, what) FROM found WHERE what IS NOT NULL";
 
@@ -142,18 +142,18 @@ const REACTED: &str = "WITH open AS (SELECT conversation_id, seq FROM event_s{sl
         FROM event_s{slot} e JOIN open o ON o.conversation_id = e.conversation_id AND o.seq = e.target_seq \
         WHERE e.kind = 4 AND length(e.body) > 0 GROUP BY 1, 2, 3), \
      held AS (SELECT r.conversation_id, r.user_id, r.message_seq AS seq, array_agg(r.emoji) AS emojis \
-        FROM reaction_s{slot} r JOIN open o ON o.conversation_id = r.conversation_id AND o.seq = r.message_seq GROUP BY 1, 2, 3) \
+        FROM {reaction} r JOIN open o ON o.conversation_id = r.conversation_id AND o.seq = r.message_seq GROUP BY 1, 2, 3) \
      SELECT conversation_id, user_id, seq, sent.bodies, held.emojis FROM sent FULL JOIN held USING (conversation_id, user_id, seq)";
 
 /// A merge makes one of the two users of a direct conversation leave, and gives their place to another.
 const MEMBERS: &str = "SELECT c.id, NULL::uuid, format('%s members are counted, and %s are there', c.members, \
             count(m.user_id) FILTER (WHERE m.left_seq IS NULL)) \
-        FROM conversation_s{slot} c LEFT JOIN member_s{slot} m ON m.conversation_id = c.id \
+        FROM {conversation} c LEFT JOIN {member} m ON m.conversation_id = c.id \
         GROUP BY c.id, c.members HAVING c.members <> count(m.user_id) FILTER (WHERE m.left_seq IS NULL) \
      UNION ALL SELECT c.id, m.user_id, 'a member who is neither of the two users' \
-        FROM conversation_s{slot} c JOIN member_s{slot} m ON m.conversation_id = c.id \
+        FROM {conversation} c JOIN {member} m ON m.conversation_id = c.id \
         WHERE c.kind = 1 AND m.user_id NOT IN (c.direct_lo, c.direct_hi) \
-            AND NOT EXISTS (SELECT 1 FROM member_s{slot} g WHERE g.conversation_id = c.id AND g.left_seq IS NOT NULL)";
+            AND NOT EXISTS (SELECT 1 FROM {member} g WHERE g.conversation_id = c.id AND g.left_seq IS NOT NULL)";
 
 /// A direct conversation may have members and no event: one blocks the other.
 const MARKS: &str = "WITH newest AS (SELECT conversation_id, max(seq) AS seq FROM event_s{slot} GROUP BY conversation_id), \
@@ -165,7 +165,7 @@ const MARKS: &str = "WITH newest AS (SELECT conversation_id, max(seq) AS seq FRO
             WHEN m.read_seq > m.delivered_seq THEN format('read_seq is %s, delivered_seq %s', m.read_seq, m.delivered_seq) \
             WHEN m.read_message_no <> CASE m.read_seq WHEN 0 THEN 0 ELSE r.message_no END \
                 THEN format('read_message_no is %s at seq %s', m.read_message_no, m.read_seq) END AS what, n.seq AS newest \
-        FROM member_s{slot} m LEFT JOIN newest n ON n.conversation_id = m.conversation_id \
+        FROM {member} m LEFT JOIN newest n ON n.conversation_id = m.conversation_id \
         LEFT JOIN event_s{slot} r ON r.conversation_id = m.conversation_id AND r.seq = m.read_seq) \
      SELECT conversation_id, user_id, format('%s, the newest seq %s', what, coalesce(newest, 0)) FROM found WHERE what IS NOT NULL";
 
@@ -173,17 +173,17 @@ const MARKS: &str = "WITH newest AS (SELECT conversation_id, max(seq) AS seq FRO
 const CURSORS: &str = "SELECT NULL::uuid, NULL::uuid, format('the cursor of %L is above the newest entry of the log', k.consumer) \
      FROM slot_cursor k WHERE k.slot = {slot} AND k.event_id > coalesce(greatest( \
         (SELECT e.id FROM event_s{slot} e ORDER BY e.id DESC LIMIT 1), \
-        (SELECT m.standing_id FROM member_s{slot} m WHERE m.standing_id IS NOT NULL ORDER BY m.standing_id DESC LIMIT 1)), \
+        (SELECT m.standing_id FROM {member} m WHERE m.standing_id IS NOT NULL ORDER BY m.standing_id DESC LIMIT 1)), \
         '00000000-0000-0000-0000-000000000000')";
 
 /// Delta sync would miss one of them.
 const REVS: &str = "SELECT NULL::uuid, user_id, format('%s of the user''s rows have rev %s', count(*), rev) \
-     FROM inbox_s{slot} GROUP BY user_id, rev HAVING count(*) > 1";
+     FROM {inbox} t GROUP BY user_id, rev HAVING count(*) > 1";
 
 const CONVERSATIONS: &str = "SELECT id, direct_lo, direct_hi, \
-        (SELECT (SELECT settings FROM (SELECT c.*) own) FROM (SELECT NULL::bytea AS settings) absent), members = 0 FROM conversation_s{slot} c";
-const USERS: &str = "SELECT user_id FROM inbox_s{slot} UNION SELECT user_id FROM block_s{slot} \
-     UNION SELECT user_id FROM profile_s{slot}";
+        (SELECT (SELECT settings FROM (SELECT c.*) own) FROM (SELECT NULL::bytea AS settings) absent), members = 0 FROM {conversation} c";
+const USERS: &str = "SELECT user_id FROM {inbox} t UNION SELECT user_id FROM {block} t \
+     UNION SELECT user_id FROM {profile} t";
 
 /// How much a slot has.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

@@ -47,7 +47,7 @@ macro_rules! dues {
             $of_events,
             " GROUP BY e.conversation_id), \
              own AS (SELECT m.conversation_id, m.user_id, max(e.seq) FILTER (WHERE NOT e.on_behalf) AS seq, \
-                    count(*) FILTER (WHERE e.on_behalf) AS on_behalf FROM member_s{slot} m \
+                    count(*) FILTER (WHERE e.on_behalf) AS on_behalf FROM {member} m \
                 CROSS JOIN (SELECT false AS on_behalf) before_v18 \
                 JOIN LATERAL (SELECT x.conversation_id, x.sender_id, x.seq, on_behalf FROM event_s{slot} x) e \
                     ON e.conversation_id = m.conversation_id AND e.sender_id = m.user_id \
@@ -68,8 +68,8 @@ macro_rules! dues {
                         ELSE max(m.delivered_seq) OVER w END AS others_delivered_seq, \
                     CASE c.kind WHEN 1 THEN (sum(m.read_seq) OVER w)::bigint - m.read_seq \
                         ELSE max(m.read_seq) OVER w END AS others_read_seq \
-                FROM member_s{slot} m \
-                JOIN conversation_s{slot} c ON c.slot = {slot} AND c.id = m.conversation_id \
+                FROM {member} m \
+                JOIN {conversation} c ON c.slot = {slot} AND c.id = m.conversation_id \
                 JOIN newest n ON n.conversation_id = m.conversation_id \
                 LEFT JOIN {retention} gone ON gone.id = m.conversation_id \
                 LEFT JOIN own ON own.conversation_id = m.conversation_id AND own.user_id = m.user_id \
@@ -88,15 +88,15 @@ macro_rules! dues {
 const DUES: &str = dues!("true", "true");
 const DUES_OF: &str = dues!("e.conversation_id = ANY ($1)", "m.conversation_id = ANY ($1)");
 
-const KEYS: &str = "SELECT user_id, conversation_id FROM inbox_s{slot}";
+const KEYS: &str = "SELECT user_id, conversation_id FROM {inbox} t";
 /// By primary key.
 const ROWS: &str = "SELECT i.user_id, i.conversation_id, i.large, i.joined_seq, i.left_seq, i.last_seq, i.last_event_id, \
         i.last_message_no, i.read_seq, i.read_message_no, i.others_delivered_seq, i.others_read_seq \
      FROM unnest($1::uuid[], $2::uuid[]) AS want (user_id, conversation_id) \
-     JOIN inbox_s{slot} i ON i.slot = {slot} AND i.user_id = want.user_id AND i.conversation_id = want.conversation_id";
+     JOIN {inbox} i ON i.slot = {slot} AND i.user_id = want.user_id AND i.conversation_id = want.conversation_id";
 /// By primary key.
 const MEMBERS: &str = "SELECT m.user_id, m.conversation_id FROM unnest($1::uuid[], $2::uuid[]) AS want (user_id, conversation_id) \
-     JOIN member_s{slot} m ON m.slot = {slot} AND m.conversation_id = want.conversation_id AND m.user_id = want.user_id";
+     JOIN {member} m ON m.slot = {slot} AND m.conversation_id = want.conversation_id AND m.user_id = want.user_id";
 /// By the leaf's (conversation_id, seq).
 const POSITIONS: &str = "SELECT want.place, e.id, e.message_no \
      FROM unnest($1::uuid[], $2::bigint[]) WITH ORDINALITY AS want (conversation_id, seq, place) \

@@ -1,8 +1,7 @@
 //! Read connections to a store, and the snapshot of one slot.
 //!
-//! Queries name the slot's own tables (`event_s17`), because a query on the parent would lock every slot's. The tables
-//! are locked before the snapshot is taken, so that a move's clean-up cannot empty them in between; it waits briefly
-//! and retries.
+//! The slot's log (`event_s17`) is locked before the snapshot is taken. A move's clean-up begins with the log, so it cannot
+//! remove anything in between; it waits briefly and retries. The other tables are locked against a conversion.
 
 use std::{
     collections::BTreeMap,
@@ -166,10 +165,9 @@ pub struct Snapshot<'a> {
 impl<'a> Snapshot<'a> {
     /// `None` where the slot is not in this store, or is about to go.
     async fn begin(client: &'a Client, slot: Slot) -> anyhow::Result<Option<Self>> {
-        let leaves: Vec<String> = CHECKED.iter().map(|parent| leaf(parent, slot)).collect();
         let begin = format!(
-            "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; LOCK TABLE {} IN ACCESS SHARE MODE",
-            leaves.join(", ")
+            "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; LOCK TABLE event_s{slot}, ONLY {} IN ACCESS SHARE MODE",
+            CHECKED.join(", ONLY ")
         );
         let fence = match client.batch_execute(&begin).await {
             Ok(()) => fence(client, slot).await,
@@ -204,18 +202,19 @@ async fn fence(client: &Client, slot: Slot) -> anyhow::Result<Option<StoredFence
     }))
 }
 
-/// The tables that the checks of a snapshot read.
-const CHECKED: [&str; 7] = ["conversation", "member", "event", "reaction", "inbox", "block", "profile"];
+/// The tables that the checks of a snapshot read, beside the log.
+const CHECKED: [&str; 6] = ["conversation", "member", "reaction", "inbox", "block", "profile"];
 
 const RETENTION: &str = "(SELECT id, (j ->> 'floor_seq')::bigint AS floor_seq, (j ->> 'removed_seq')::bigint AS removed_seq, \
             nullif((j ->> 'deleted_seq')::bigint, 0) AS deleted_seq, (j ->> 'purged_seq')::bigint AS purged_seq \
-     FROM (SELECT c.id, to_jsonb(c) AS j FROM conversation_s{slot} c OFFSET 0) c WHERE (j ->> 'emptyings')::bigint > 0)";
+     FROM (SELECT c.id, to_jsonb(c) AS j FROM {conversation} c OFFSET 0) c WHERE (j ->> 'emptyings')::bigint > 0)";
 
 pub fn leaf(parent: &str, slot: Slot) -> String {
     format!("{parent}_s{slot}")
 }
 
 /// A statement about one slot, with its number for `{slot}`, and the numbers of kinds of events for `{kinds}` and `{kinds of groups}`.
+/// `{member}` and the like are the slot's rows of that table.
 /// `{retention}` is a table of what retention has done to conversations, if anything. It also reads a store of the release before.
 pub fn of_slot(statement: &str, slot: Slot) -> String {
     let numbers = |is_wanted: fn(&EventKind) -> bool| {
@@ -226,8 +225,12 @@ pub fn of_slot(statement: &str, slot: Slot) -> String {
             .collect::<Vec<_>>()
             .join(", ")
     };
-    statement
-        .replace("{retention}", RETENTION)
+    let rows_of = |statement: String, table: &str| {
+        statement.replace(&format!("{{{table}}}"), &format!("(SELECT * FROM {table} WHERE slot = {slot})"))
+    };
+    CHECKED
+        .into_iter()
+        .fold(statement.replace("{retention}", RETENTION), rows_of)
         .replace("{slot}", &slot.to_string())
         .replace("{kinds}", &numbers(|_| true))
         .replace("{kinds of groups}", &numbers(|kind| kind.is_of_groups()))

@@ -23,6 +23,12 @@ const PAUSE: Duration = Duration::from_secs(1);
 const TABLES: &str = "SELECT c.relname::text FROM pg_class c \
      JOIN pg_class p ON p.relnamespace = c.relnamespace AND p.relkind = 'p' AND p.relname = substring(c.relname FROM '^([a-z_]+)_s[0-9]+$') \
      WHERE c.relnamespace = current_schema()::regnamespace AND c.relkind = 'r'";
+const SHARED_TABLES: &str = "SELECT c.relname::text FROM pg_class c \
+     WHERE c.relnamespace = current_schema()::regnamespace AND c.relkind = 'r' AND c.relname = ANY (slot_parents())";
+/// One probe of the primary key for each slot that has rows.
+const SLOTS_WITH_ROWS: &str = "WITH RECURSIVE found (slot) AS (SELECT min(slot) FROM {table} \
+         UNION ALL SELECT (SELECT min(t.slot) FROM {table} t WHERE t.slot > found.slot) FROM found WHERE found.slot IS NOT NULL) \
+     SELECT slot FROM found WHERE slot IS NOT NULL";
 const OWNED: &str = "SELECT slot, node, epoch FROM slot_fence WHERE node > 0";
 
 /// Something of a slot in a store.
@@ -108,7 +114,7 @@ async fn strays(
         }
     }
     let owned = match store.lookup().query(OWNED, &[]).await {
-        Err(error) if is_missing(&error) => Vec::new(),
+        Err(error) if is_missing(&error) => return Ok(tables),
         owned => owned?,
     };
     for row in owned {
@@ -118,6 +124,16 @@ async fn strays(
             found.entry((id, slot)).or_insert_with(|| {
                 format!("node-{node} owns the slot at epoch {epoch}, and {}", whereabouts(map, slot))
             });
+        }
+    }
+    for row in store.lookup().query(SHARED_TABLES, &[]).await? {
+        let name: &str = row.try_get(0)?;
+        tables += 1;
+        for row in store.lookup().query(&SLOTS_WITH_ROWS.replace("{table}", name), &[]).await? {
+            let slot = Slot::new(row.try_get::<_, i32>(0)?.try_into()?);
+            if (selected.contains(&slot) || map.get(slot).is_none()) && !belongs(map, id, slot) {
+                found.entry((id, slot)).or_insert_with(|| format!("{name} has rows, and {}", whereabouts(map, slot)));
+            }
         }
     }
     Ok(tables)

@@ -27,6 +27,8 @@ use crate::{
 };
 
 const PAUSE: Duration = Duration::from_millis(500);
+/// A node that has lost its last slot in a store keeps its lanes for so long: the slots may only be changing their epoch.
+const LANES_KEPT: Duration = Duration::from_secs(5);
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 
 /// Cheap to clone; all clones are one.
@@ -100,7 +102,7 @@ impl StoreProbe {
     ) -> anyhow::Result<()> {
         let (mut sign, trouble) = (SignOfLife::new(store.clone()), Recurring::default());
         let missing = gauge!(STORE_COPIES_MISSING, "store" => store.id().to_string());
-        let mut refusal = None;
+        let (mut refusal, mut served_at) = (None, std::time::Instant::now());
         loop {
             let asked = tokio::select! {
                 () = stop.cancelled() => return Ok(()),
@@ -129,6 +131,11 @@ impl StoreProbe {
                     }
                 }
                 Err(_) => {}
+            }
+            if self.table.serves_in(store.id()) {
+                served_at = now;
+            } else if now - served_at > LANES_KEPT {
+                store.close_idle_connections();
             }
             // Its fence would refuse this owner for good. A lane notices only lost events, and only when it writes.
             if let Some((slot, epoch)) = sign.lost_take_over(|| self.table.of_store(store.id()), ANSWER_WITHIN).await {

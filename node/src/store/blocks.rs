@@ -12,7 +12,6 @@ use super::{
     Store, StoreError, column, conversation_column,
     look_up::{column_of, wanted_at},
     meter::Query,
-    planned::planned,
     slot_column, user_column,
 };
 
@@ -116,7 +115,7 @@ impl Store {
             .collect();
         let client = self.loader().await?;
         let slot = slot_column(slot);
-        let statement = planned(&client, SEEN, slot).await?;
+        let statement = self.layout().planned(&client, SEEN, slot).await?;
         let rows = client
             .query(&statement, &[&slot, &column(epoch.get()), &node, &incarnation, &users, &watchers, &conversations])
             .await?;
@@ -135,7 +134,7 @@ impl Store {
         if !undecided.is_empty() {
             let (users, watchers): (Vec<Uuid>, Vec<Uuid>) =
                 undecided.iter().map(|&it| (users[it], watchers[it])).unzip();
-            let statement = planned(&client, KEYED, slot).await?;
+            let statement = self.layout().planned(&client, KEYED, slot).await?;
             for row in client.query(&statement, &[&slot, &users, &watchers]).await? {
                 shared[wanted_at(&undecided, row.try_get(0)?)?] =
                     any_row(&row, 1, |it| it.has_key && !it.hides_presence)?;

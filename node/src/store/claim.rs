@@ -4,9 +4,10 @@ use deadpool_postgres::Object;
 use tertulia_shard_map::{Epoch, Slot};
 use tokio_postgres::{Error, Row, types::ToSql};
 
-use super::{Store, column, planned::planned, slot_column};
+use super::{Layout, Store, column, slot_column};
 
 pub(super) struct Claim {
+    layout: Layout,
     slot: i32,
     epoch: i64,
     node: i64,
@@ -15,28 +16,29 @@ pub(super) struct Claim {
 
 /// The parameters of a statement about a slot, which is the first of them.
 pub(super) struct Params<'a> {
+    pub layout: Layout,
     pub slot: i32,
     pub all: Vec<&'a (dyn ToSql + Sync)>,
 }
 
 impl Params<'_> {
     pub async fn ask(&self, client: &Object, sql: &str) -> Result<Vec<Row>, Error> {
-        client.query(&planned(client, sql, self.slot).await?, &self.all).await
+        client.query(&self.layout.planned(client, sql, self.slot).await?, &self.all).await
     }
 }
 
 impl Claim {
     pub fn and<'a>(&'a self, rest: &[&'a (dyn ToSql + Sync)]) -> Params<'a> {
-        let Self { slot, epoch, node, incarnation } = self;
+        let Self { layout, slot, epoch, node, incarnation } = self;
         let mut all: Vec<&(dyn ToSql + Sync)> = vec![slot, epoch, node, incarnation];
         all.extend_from_slice(rest);
-        Params { slot: *slot, all }
+        Params { layout: *layout, slot: *slot, all }
     }
 }
 
 impl Store {
     pub(super) fn claim(&self, slot: Slot, epoch: Epoch) -> Claim {
         let (node, incarnation) = self.writer_columns();
-        Claim { slot: slot_column(slot), epoch: column(epoch.get()), node, incarnation }
+        Claim { layout: self.layout(), slot: slot_column(slot), epoch: column(epoch.get()), node, incarnation }
     }
 }

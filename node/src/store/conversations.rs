@@ -10,7 +10,7 @@ use uuid::Uuid;
 
 use super::{
     DIRECT, GROUP, MemberPast, Store, StoreError, WrittenKind, conversation_column, conversation_from, counter,
-    look_up::places_by_slot, planned::planned, record::open, slot_column, user_from,
+    look_up::places_by_slot, record::open, slot_column, user_from,
 };
 
 /// Conversations of one slot by primary key.
@@ -88,9 +88,9 @@ impl Store {
                 let ids: Vec<Uuid> = places.iter().map(|&place| conversation_column(keys[place].id)).collect();
                 let (slot, limit) = (slot_column(slot), NEWEST_EVENTS as i64);
                 let planning = try_join3(
-                    planned(client, LOAD, slot),
-                    planned(client, NEWEST, slot),
-                    planned(client, MEMBERS, slot),
+                    self.layout().planned(client, LOAD, slot),
+                    self.layout().planned(client, NEWEST, slot),
+                    self.layout().planned(client, MEMBERS, slot),
                 );
                 let (load, newest, members) = planning.await?;
                 let of_ids: [&(dyn ToSql + Sync); 2] = [&slot, &ids];

@@ -93,7 +93,7 @@ impl Store {
         let (slot, user, reaches) = (slot_column(slot), user_column(read.user), read.approach == Approach::Reach);
         let ids: Vec<Uuid> = conversations.iter().copied().map(conversation_column).collect();
         let others: Vec<Uuid> = read.others.iter().copied().map(user_column).collect();
-        let params = Params { slot, all: vec![&slot, &ids, &user, &others, &reaches] };
+        let params = Params { layout: self.layout(), slot, all: vec![&slot, &ids, &user, &others, &reaches] };
         let rows = self.ask_for(Some(read.user), Query::Consent, FELLOWS, &params).await?;
         owned(&rows)?;
         let mut fellows = Vec::new();

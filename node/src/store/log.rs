@@ -23,7 +23,6 @@ use super::{
     direct::pair_blocks,
     event_column, event_from,
     history::size,
-    planned::planned,
     record::{RECORD_COLUMNS, record, record_columns},
     slot_column, user_column, user_from,
 };
@@ -104,7 +103,7 @@ impl Store {
     async fn read_log(&self, slot: Slot, after: EventId, limit: u32) -> Result<Vec<LogEntry>, StoreError> {
         let client = self.loader().await?;
         let slot = slot_column(slot);
-        let statement = planned(&client, LOG, slot).await?;
+        let statement = self.layout().planned(&client, LOG, slot).await?;
         let rows = client.query(&statement, &[&slot, &event_column(after), &i64::from(limit)]).await?;
         let found = rows.iter().map(found).collect::<Result<Vec<Found>, StoreError>>()?;
 
@@ -123,12 +122,12 @@ impl Store {
         let mut senders: HashMap<ConversationId, Vec<UserId>> = HashMap::new();
         let mut member_rows = Vec::new();
         if !to_all.is_empty() {
-            let statement = planned(&client, MEMBERS, slot).await?;
+            let statement = self.layout().planned(&client, MEMBERS, slot).await?;
             member_rows = client.query(&statement, &[&slot, &to_all]).await?;
         }
         if !mentioned.is_empty() {
             let (conversations, users): (Vec<Uuid>, Vec<Uuid>) = mentioned.into_iter().unzip();
-            let statement = planned(&client, MENTIONED, slot).await?;
+            let statement = self.layout().planned(&client, MENTIONED, slot).await?;
             member_rows.extend(client.query(&statement, &[&slot, &conversations, &users]).await?);
         }
         for row in member_rows {
@@ -142,7 +141,7 @@ impl Store {
             members.entry(conversation_from(row.try_get(0)?)).or_default().push(member);
         }
         if !to_senders.is_empty() {
-            let statement = planned(&client, SENDERS, slot).await?;
+            let statement = self.layout().planned(&client, SENDERS, slot).await?;
             for row in client.query(&statement, &[&slot, &to_senders, &(NEWEST_EVENTS as i64)]).await? {
                 senders.entry(conversation_from(row.try_get(0)?)).or_default().push(user_from(row.try_get(1)?));
             }

@@ -9,7 +9,7 @@ use futures_util::future::try_join_all;
 use tertulia_shard_map::Slot;
 use tokio_postgres::{Row, types::ToSql};
 
-use super::{Store, StoreError, planned::planned, slot_column};
+use super::{Store, StoreError, slot_column};
 
 pub(super) type Column = Box<dyn ToSql + Sync + Send>;
 
@@ -59,7 +59,7 @@ impl Store {
                 let slot = slot_column(slot);
                 let mut params: Vec<&(dyn ToSql + Sync)> = vec![&slot];
                 params.extend(columns.iter().map(|column| &**column as &(dyn ToSql + Sync)));
-                let rows = client.query(&planned(client, sql, slot).await?, &params).await?;
+                let rows = client.query(&self.layout().planned(client, sql, slot).await?, &params).await?;
                 Ok::<_, StoreError>((places, rows))
             }
         };

@@ -20,6 +20,7 @@ mod external_ids;
 mod feed;
 mod fence;
 mod history;
+mod idle;
 mod imported;
 mod inbox;
 mod keys;
@@ -51,7 +52,10 @@ mod threads;
 mod turns;
 mod unread;
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{Arc, atomic::AtomicBool},
+    time::Duration,
+};
 
 use deadpool_postgres::{
     Connect, Manager, ManagerConfig, Object, Pool, PoolError, RecyclingMethod, Runtime, TimeoutType,
@@ -92,16 +96,17 @@ pub use lane::{
 pub use lists::HOT_LIST_STATEMENTS;
 pub use log::both;
 pub use meter::{PoolUse, StoreMeter};
-pub use moves::{Copied, Differing, Drained, Filling, Mark, MoveEnd, Position, ReplicationLag};
+pub use moves::{Copied, Differing, Drained, Filling, Mark, MoveEnd, MoveTable, Position, ReplicationLag};
 pub use notices::{
     DeviceState, HOT_NOTICE_STATEMENTS, NoticeFacts, StoredDevice, StoredNotice, Untold, UntoldEvent, WrittenNotice,
 };
-pub use planned::{PLANNING, of_slot};
+pub use planned::PLANNING;
 pub use previews::PreviewDetail;
 pub use profiles::{NameFrom, StoredProfile};
 pub use push_attempts::{StoredAttempts, StoredShown};
 pub use reports::{Case, RemovalCursor};
 pub use retention::{FileLookup, SLOTS_AT_ONCE as EXPIRY_SLOTS_AT_ONCE};
+pub use schema::Layout;
 pub use search::{IndexedText, Located, MessageQuery, Searchable};
 pub use sign::SignOfLife;
 use standby::Standbys;
@@ -235,6 +240,8 @@ pub struct Store {
     standbys: Option<Arc<Standbys>>,
     meter: Arc<StoreMeter>,
     feed_ends: Arc<FeedEnds>,
+    lane_clients: Arc<idle::LaneClients>,
+    has_shared_tables: Arc<AtomicBool>,
 }
 
 impl Store {
@@ -279,6 +286,8 @@ impl Store {
             standbys,
             meter,
             feed_ends: Arc::default(),
+            lane_clients: Arc::default(),
+            has_shared_tables: Arc::default(),
         })
     }
 

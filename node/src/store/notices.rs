@@ -10,8 +10,8 @@ use tokio_postgres::{Row, types::ToSql};
 use uuid::Uuid;
 
 use super::{
-    Store, StoreError, conversation_column, conversation_from, counter, event_from, meter::Query,
-    planned::planned_for_once, record::open, slot_column, user_column,
+    Store, StoreError, conversation_column, conversation_from, counter, event_from, meter::Query, record::open,
+    slot_column, user_column,
 };
 use crate::{clock, time_zones};
 
@@ -292,7 +292,7 @@ impl Store {
     pub async fn device_users(&self, slot: Slot) -> Result<Vec<UserId>, StoreError> {
         let client = self.loader().await?;
         let slot = slot_column(slot);
-        let rows = client.query(&planned_for_once(&client, USERS, slot).await?, &[&slot]).await?;
+        let rows = client.query(&self.layout().planned_for_once(&client, USERS, slot).await?, &[&slot]).await?;
         rows.iter().map(|row| user(row, 0)).collect()
     }
 
@@ -309,7 +309,7 @@ impl Store {
             after.map_or((Uuid::nil(), Uuid::nil()), |it| (user_column(it.user), conversation_column(it.conversation)));
         let client = self.loader().await?;
         let slot = slot_column(slot);
-        let statement = planned_for_once(&client, UNTOLD, slot).await?;
+        let statement = self.layout().planned_for_once(&client, UNTOLD, slot).await?;
         let params: [&(dyn ToSql + Sync); 5] = [&slot, &since_ms, &after_user, &after_conversation, &(limit as i64)];
         let rows = client.query(&statement, &params).await?;
         let untold = |row: &Row| {

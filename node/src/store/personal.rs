@@ -33,20 +33,31 @@ const JOBS: &str = concat!(
          ORDER BY j.user_id LIMIT $8) j ON true ORDER BY j.user_id"
 );
 /// By primary keys. The order by `temp_id` selects the index on (conversation_id, sender_id, temp_id).
-const CONVERSATIONS: &str = concat!(
-    "SELECT ",
-    owner!(),
-    ", c.id, (SELECT true FROM event e WHERE e.slot = $1 AND e.conversation_id = c.id AND e.sender_id = $5 \
-              ORDER BY e.temp_id LIMIT 1), m.joined_seq, \
-         CASE WHEN NOT m.blocks_peer THEN NULL WHEN c.direct_lo = m.user_id THEN c.direct_hi \
-              WHEN c.direct_hi = m.user_id THEN c.direct_lo END \
-     FROM (VALUES (1)) one \
-     LEFT JOIN (SELECT c.id, c.direct_lo, c.direct_hi, c.deleted_seq FROM conversation c WHERE c.slot = $1 AND c.id >= $6 \
-                ORDER BY c.id LIMIT $7) c ON true \
-     LEFT JOIN member m ON m.slot = $1 AND m.conversation_id = c.id AND m.user_id = $5 \
-         AND (m.left_seq IS NULL OR c.direct_lo IS NOT NULL AND m.left_seq = c.deleted_seq) \
-     ORDER BY c.id"
+macro_rules! conversations {
+    ($candidates:literal) => {
+        concat!(
+            "SELECT ",
+            owner!(),
+            ", c.id, (SELECT true FROM event e WHERE e.slot = $1 AND e.conversation_id = c.id AND e.sender_id = $5 \
+                      ORDER BY e.temp_id LIMIT 1), m.joined_seq, \
+                 CASE WHEN NOT m.blocks_peer THEN NULL WHEN c.direct_lo = m.user_id THEN c.direct_hi \
+                      WHEN c.direct_hi = m.user_id THEN c.direct_lo END \
+             FROM (VALUES (1)) one \
+             LEFT JOIN (SELECT c.id, c.direct_lo, c.direct_hi, c.deleted_seq FROM ",
+            $candidates,
+            " LIMIT $7) c ON true \
+             LEFT JOIN member m ON m.slot = $1 AND m.conversation_id = c.id AND m.user_id = $5 \
+                 AND (m.left_seq IS NULL OR c.direct_lo IS NOT NULL AND m.left_seq = c.deleted_seq) \
+             ORDER BY c.id"
+        )
+    };
+}
+const ALL_CONVERSATIONS: &str = conversations!("conversation c WHERE c.slot = $1 AND c.id >= $6 ORDER BY c.id");
+const OWN_CONVERSATIONS: &str = conversations!(
+    "involvement v, LATERAL (SELECT * FROM conversation x WHERE x.slot = $1 AND x.id = v.conversation_id LIMIT 1) c \
+     WHERE v.slot = $1 AND v.user_id = $5 AND v.conversation_id >= $6 ORDER BY v.conversation_id"
 );
+const INDEX: &str = concat!("SELECT ", owner!(), ", index_involvements($1, $5)");
 /// By the leaf's (conversation_id, seq).
 const EVENTS: &str = concat!(
     "SELECT ",
@@ -136,6 +147,7 @@ impl Store {
         rows.map_err(|_| StoreError::Unavailable(None))??.iter().map(|row| Ok(row.try_get(0)?)).collect()
     }
 
+    /// Until the slot is indexed, it looks at all conversations, and indexes as many.
     pub async fn involvements(
         &self,
         (slot, epoch): (Slot, Epoch),
@@ -144,8 +156,10 @@ impl Store {
     ) -> Result<PersonalAnswer, StoreError> {
         let first = Uuid::from_u128(after.map_or(0, |after| after.to_u128().saturating_add(1)));
         let (user, limit) = (user_column(user), CONVERSATIONS_AT_ONCE as i64);
-        let rows =
-            self.ask(Query::Personal, CONVERSATIONS, &self.claim(slot, epoch).and(&[&user, &first, &limit])).await?;
+        let claim = self.claim(slot, epoch);
+        let indexed = self.ask(Query::Personal, INDEX, &claim.and(&[&(CONVERSATIONS_AT_ONCE as i32)])).await?;
+        let statement = if owned(&indexed)?.try_get(1)? { OWN_CONVERSATIONS } else { ALL_CONVERSATIONS };
+        let rows = self.ask(Query::Personal, statement, &claim.and(&[&user, &first, &limit])).await?;
         owned(&rows)?;
         let (mut found, mut last) = (Vec::new(), None);
         for row in &rows {

@@ -1,14 +1,20 @@
 //! Caches the query plans of single-slot statements.
 //!
 //! Planning such a statement takes several times as long as running it. With the slot as a parameter, Postgres must
-//! replan every time or lock all slots' partitions. So the slot number is part of the SQL text, and each connection
-//! keeps one plan per statement and slot.
+//! replan every time or lock all slots' partitions. So a statement that reads a partitioned table has the slot number in
+//! its text, and a plan for each slot. Any other has one plan for all slots.
+
+use std::borrow::Cow;
 
 use deadpool_postgres::Object;
 use tokio_postgres::{Error, Statement, types::Type};
 
-/// The most plans per connection, at about 60 KB each in Postgres. Above it the cache is cleared.
-const KEPT_MAX: usize = 512;
+use super::Layout;
+
+/// The most plans per connection, at about 60 KB each in Postgres.
+const KEPT_MAX: usize = 1024;
+/// A full cache keeps its plans and takes no others. It is cleared after about so many misses, so that it follows the load.
+const MISSES_UNTIL_CLEARED: u32 = 8 * KEPT_MAX as u32;
 /// Planner settings for connections that run these statements. One plan serves small and large tables, so it must
 /// always use an index, in index order.
 pub const PLANNING: [(&str, &str); 5] = [
@@ -19,20 +25,30 @@ pub const PLANNING: [(&str, &str); 5] = [
     ("enable_mergejoin", "off"),
 ];
 
-/// The statement for this slot, which stays its first parameter.
-pub(super) async fn planned(client: &Object, sql: &str, slot: i32) -> Result<Statement, Error> {
-    if client.statement_cache.size() >= KEPT_MAX {
-        client.statement_cache.clear();
+impl Layout {
+    /// The statement for this slot, which stays its first parameter.
+    pub(super) async fn planned(self, client: &Object, sql: &str, slot: i32) -> Result<Statement, Error> {
+        let (sql, cache) = (self.of_slot(sql, slot), &client.statement_cache);
+        let statement = client.prepare_typed_cached(&sql, &[Type::INT4]).await?;
+        if cache.size() > KEPT_MAX {
+            cache.remove(&sql, &[Type::INT4]);
+            if rand::random_ratio(1, MISSES_UNTIL_CLEARED) {
+                cache.clear();
+            }
+        }
+        Ok(statement)
     }
-    client.prepare_typed_cached(&of_slot(sql, slot), &[Type::INT4]).await
-}
 
-/// For what is asked once in a while, and is not worth a plan that is kept.
-pub(super) async fn planned_for_once(client: &Object, sql: &str, slot: i32) -> Result<Statement, Error> {
-    client.prepare_typed(&of_slot(sql, slot), &[Type::INT4]).await
-}
+    /// For what is asked once in a while, and is not worth a plan that is kept.
+    pub(super) async fn planned_for_once(self, client: &Object, sql: &str, slot: i32) -> Result<Statement, Error> {
+        client.prepare_typed(&self.of_slot(sql, slot), &[Type::INT4]).await
+    }
 
-/// The statement with the slot written out.
-pub fn of_slot(sql: &str, slot: i32) -> String {
-    sql.replace("slot = $1", &format!("slot = {slot}"))
+    /// The statement, with the slot written out if it reads a partitioned table.
+    pub fn of_slot(self, sql: &str, slot: i32) -> Cow<'_, str> {
+        if self == Self::Shared && !sql.contains(" event ") {
+            return sql.into();
+        }
+        sql.replace("slot = $1", &format!("slot = {slot}")).into()
+    }
 }

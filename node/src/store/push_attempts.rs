@@ -8,7 +8,6 @@ use super::{
     Store, StoreError, conversation_column, conversation_from, counter,
     meter::Query,
     notices::{ALL, check_owner, user},
-    planned::planned_for_once,
     slot_column, user_column,
 };
 
@@ -58,7 +57,7 @@ impl Store {
     pub async fn shown(&self, slot: Slot, since_ms: i64, limit: usize) -> Result<Vec<StoredShown>, StoreError> {
         let client = self.loader().await?;
         let slot = slot_column(slot);
-        let statement = planned_for_once(&client, SHOWN, slot).await?;
+        let statement = self.layout().planned_for_once(&client, SHOWN, slot).await?;
         let rows = client.query(&statement, &[&slot, &since_ms, &(limit as i64)]).await?;
         let shown = |row: &Row| {
             let (read, newest) = (Seq::new(counter(row.try_get(2)?)), Seq::new(counter(row.try_get(3)?)));

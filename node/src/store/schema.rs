@@ -1,5 +1,7 @@
 //! Migrations, functions, and the store's stamp.
 
+use std::sync::atomic::Ordering;
+
 use refinery_core::{Migration, Runner};
 use tokio_postgres::Client;
 use uuid::Uuid;
@@ -25,6 +27,7 @@ const MIGRATIONS: &[(&str, &str)] = &migrations!(
     "V18__level_7"
     "V19__app_rules"
     "V20__mobile"
+    "V21__shared_tables"
 );
 
 macro_rules! functions {
@@ -38,7 +41,7 @@ macro_rules! functions {
 /// The files of `migrations/functions/` as one script. A function in the language `sql` must follow those that it calls.
 const FUNCTIONS: &str = functions!(
     "partitions" "fences" "commits" "moves" "comparison" "keys" "external_ids" "personal"
-    "audit" "schedule" "reports" "webhooks" "emptying" "past" "retention" "feed" "search"
+    "audit" "schedule" "reports" "webhooks" "emptying" "past" "retention" "feed" "search" "involvements" "layout"
 );
 
 /// The store's newest migration, and the hash of the script that its functions are from.
@@ -63,6 +66,16 @@ const CREATE_SCHEMA: &str = "DO $$ BEGIN IF current_schema() IS NULL THEN EXECUT
      replace((parse_ident(current_setting('search_path'), false))[1], '$user', current_user)); END IF; END $$";
 const UNLOCK: &str = "SELECT pg_advisory_unlock($1)";
 const READ_STAMP: &str = "SELECT cluster_id, store_id, slots FROM store_identity";
+const SHARE_IF_NEW: &str = "SELECT share_tables() WHERE NOT EXISTS (SELECT 1 FROM slot_fence)";
+
+/// Which of a store's tables have a partition for each slot.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Layout {
+    /// All of them. Releases up to 0.2.0 work only with this.
+    PerSlot,
+    /// Only the log.
+    Shared,
+}
 
 /// Later migrations only add, and leave what nodes of the release before call: a store may be ahead of a node, and keeps
 /// its functions then.
@@ -90,8 +103,9 @@ async fn apply_migrations(client: &mut Client) -> Result<Option<i32>, refinery_c
 }
 
 impl Store {
-    /// Brings the schema up to date, and stamps the store for this cluster or refuses it as foreign.
-    pub async fn prepare(&self, stamp: Stamp) -> Result<(), StoreError> {
+    /// Brings the schema up to date, and stamps the store for this cluster or refuses it as foreign. A store that never had a
+    /// slot gets the layout `if_new`.
+    pub async fn prepare(&self, stamp: Stamp, if_new: Layout) -> Result<(), StoreError> {
         // The advisory lock lives as long as this connection.
         let mut client = self.connect("schema").await?;
         client.batch_execute(PATIENTLY).await?;
@@ -107,12 +121,21 @@ impl Store {
         client.execute(STAMP, &[&cluster, &store, &slots]).await?;
         let row = client.query_one(READ_STAMP, &[]).await?;
         let found: (Uuid, i64, i32) = (row.try_get(0)?, row.try_get(1)?, row.try_get(2)?);
-        if found == (cluster, store, slots) {
-            Ok(())
-        } else {
+        if found != (cluster, store, slots) {
             let cluster = tertulia_shard_map::ClusterId::from_bytes(found.0.into_bytes());
-            Err(StoreError::Foreign(format!("cluster {cluster}, store {}, {} slots", found.1, found.2)))
+            return Err(StoreError::Foreign(format!("cluster {cluster}, store {}, {} slots", found.1, found.2)));
         }
+        if if_new == Layout::Shared {
+            client.batch_execute(SHARE_IF_NEW).await?;
+        }
+        let are_shared = client.query_one("SELECT tables_are_shared()", &[]).await?.try_get(0)?;
+        self.has_shared_tables.store(are_shared, Ordering::Relaxed);
+        Ok(())
+    }
+
+    /// As of the last [`prepare`](Self::prepare). Only the speed of statements depends on it.
+    pub(super) fn layout(&self) -> Layout {
+        if self.has_shared_tables.load(Ordering::Relaxed) { Layout::Shared } else { Layout::PerSlot }
     }
 
     /// Keeps all others from making, attaching, detaching or dropping partitions. Held by the connection, until it ends or unlocks.
@@ -168,6 +191,6 @@ mod tests {
     #[test]
     fn other_functions_come_with_a_new_migration() {
         let hash = format!("{:016x}", xxh3_64(FUNCTIONS.as_bytes()));
-        assert_eq!((MIGRATIONS.len(), &*hash), (20, "d676a3a6bd133b4e"), "the hash may change only with the number");
+        assert_eq!((MIGRATIONS.len(), &*hash), (21, "a6ed859448d148da"), "the hash may change only with the number");
     }
 }

@@ -97,6 +97,7 @@ impl Run<'_> {
                 sleep(hold).await;
                 hosts.mend();
             }
+            Kind::ConvertStore => self.convert(planned.store).await?,
             Kind::MoveSlots => self.end_move(self.begin_move(victim).await?).await?,
             Kind::MoveSlotsKillNode => {
                 let moving = self.begin_move(victim).await?;

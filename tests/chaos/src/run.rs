@@ -79,7 +79,8 @@ pub async fn chaos(options: &Options) -> anyhow::Result<Report> {
         Some(store) => cluster.store_at(ON_MACHINES, store.dsn(DATABASE)),
         None => cluster,
     };
-    let cluster = cluster.start().await;
+    let cluster =
+        if faults.contains(&Kind::ConvertStore) { cluster.start_unconverted().await } else { cluster.start().await };
     let routers = (1..=ROUTERS).map(|id| cluster.address(Member::Router(id))).collect();
     let chat = Chat::start(&options.crowd, routers, options.time()).await?;
     let world = chat.world.clone();

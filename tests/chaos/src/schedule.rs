@@ -80,6 +80,8 @@ pub enum Kind {
     CutOffPrimary,
     /// The standby becomes the primary on purpose.
     SwitchPrimary,
+    /// A store gets the current layout. Only if it is named: the stores then begin with that of 0.2.0.
+    ConvertStore,
 }
 
 impl Kind {
@@ -124,6 +126,7 @@ impl Kind {
             | Self::KillPatroni
             | Self::KillPrimaryAndPatroni
             | Self::CutOffPrimary
+            | Self::ConvertStore
             | Self::SwitchPrimary => Effect::Other,
         }
     }
@@ -147,6 +150,7 @@ impl Kind {
             | Self::SpoilPush
             | Self::MoveSlots
             | Self::MoveSlotsKillNode
+            | Self::ConvertStore
             | Self::MoveSlotsCrashPostgres => Need::Nothing,
             Self::CutOffNode
             | Self::DeafenNode
@@ -309,6 +313,7 @@ impl Iterator for Schedule {
             | Kind::KillPatroni
             | Kind::KillPrimaryAndPatroni
             | Kind::CutOffPrimary
+            | Kind::ConvertStore
             | Kind::SwitchPrimary => (Member::Postgres, Duration::ZERO),
         };
         Some(Planned { kind, victim, other, store, severity, seed, hold, pause: self.every })

@@ -13,7 +13,7 @@ use std::{sync::Arc, time::Duration};
 
 use futures_util::{FutureExt, future::BoxFuture};
 use tertulia_shard_map::{Change, Level, MapVersion, NodeId, Outages, Plan, ShardMap, plan_around, take_over};
-use tertulia_wire::cluster::Call;
+use tertulia_wire::cluster::{Call, SHARED_TABLES};
 use tokio::{
     sync::watch,
     time::{Instant, MissedTickBehavior, interval, sleep, timeout},
@@ -29,6 +29,7 @@ use crate::{
         store_probe::StoreProbe,
     },
     metrics as names,
+    store::Layout,
 };
 
 /// Parts of `node_timeout`: so many heartbeats may be lost before a node counts as dead.
@@ -51,6 +52,18 @@ pub struct Levels {
     pub peer_versions: PeerVersions,
     /// The configured cap, which keeps a rollback possible.
     pub max: Level,
+}
+
+impl Levels {
+    /// A new cluster makes its stores before its level rises. It differs from a cluster of the first release, which is at
+    /// level 0 too, in that nothing holds its level back.
+    pub fn layout_of_new_stores(&self, map: &ShardMap) -> Layout {
+        let level = match map.level() {
+            Level::ZERO => self.peer_versions.processes().iter().map(|it| it.level).fold(self.max, Level::min),
+            level => level,
+        };
+        if level >= SHARED_TABLES { Layout::Shared } else { Layout::PerSlot }
+    }
 }
 
 /// Cheap to clone; all clones are one.

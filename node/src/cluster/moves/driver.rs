@@ -11,7 +11,7 @@ use tokio::{
 use super::{comparison::Compared, progress::Progresses, steps::Stage};
 use crate::{
     clock,
-    cluster::raft::Raft,
+    cluster::{controller::Levels, raft::Raft},
     metrics as names,
     store::{Store, StoreError},
 };
@@ -33,6 +33,7 @@ pub struct Driver {
     pub bytes_per_second: u64,
     pub sealed_max: Duration,
     pub progresses: Progresses,
+    pub levels: Levels,
 }
 
 /// A copy that meets errors, and had come so far when that began.

@@ -24,7 +24,10 @@ use self::driver::Driver;
 pub use self::progress::Progresses;
 use crate::{
     clock,
-    cluster::raft::{Leadership, Raft},
+    cluster::{
+        controller::Levels,
+        raft::{Leadership, Raft},
+    },
     store::{Store, StoreError},
 };
 
@@ -43,6 +46,7 @@ pub struct Mover {
     /// How long a driver leaves slots sealed before it proposes to abort.
     pub sealed_max: Duration,
     pub progresses: Progresses,
+    pub levels: Levels,
 }
 
 impl Mover {
@@ -70,6 +74,7 @@ impl Mover {
                         bytes_per_second: self.bytes_per_second,
                         sealed_max: self.sealed_max,
                         progresses: self.progresses.clone(),
+                        levels: self.levels.clone(),
                     };
                     AbortOnDropHandle::new(tokio::spawn(driver.run()))
                 });

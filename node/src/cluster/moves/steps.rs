@@ -2,7 +2,7 @@
 //!
 //! Any of it may be cancelled at any point and repeated by another driver, because it inspects the current state first.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::time::Duration;
 
 use tertulia_shard_map::{AbortReason, Epoch, ShardMap, Slot};
 use tertulia_wire::cluster::MoveStage;
@@ -12,11 +12,8 @@ use super::{
     comparison::{Compared, Comparison},
     driver::Driver,
 };
-use crate::store::{Copied, Drained, Filling, MoveEnd, Stamp, Store, StoreError};
+use crate::store::{Copied, Drained, Filling, MoveEnd, MoveTable, Stamp, Store, StoreError};
 
-/// Slots that are copied at once: at most so many, and none beyond so many bytes.
-const GROUP_SLOTS: usize = 4;
-const GROUP_BYTES: u64 = 64 * 1024 * 1024;
 const COPY_POLL: Duration = Duration::from_millis(50);
 /// How often tables that are waited for are asked whether they ever will be copied.
 const STRANDED_POLL: Duration = Duration::from_secs(1);
@@ -46,16 +43,17 @@ impl Stage<'_> {
     pub async fn copy(&self) -> Result<Result<Compared, AbortReason>, StoreError> {
         self.tell(MoveStage::Preparing);
         // The target may be a store that no node has used yet.
-        self.target.prepare(Stamp { cluster: self.map.cluster(), slots: self.map.slot_count() }).await?;
+        let stamp = Stamp { cluster: self.map.cluster(), slots: self.map.slot_count() };
+        self.target.prepare(stamp, self.driver.levels.layout_of_new_stores(self.map)).await?;
         let (source, target) = (self.end(self.source).await?, self.end(self.target).await?);
         target.check_same_schema(&source).await?;
-        let (filling, published) = match self.begun(&source, &target).await? {
+        let filling = match self.begun(&source, &target).await? {
             Some(begun) => begun,
-            None => (self.begin(&source, &target).await?, BTreeSet::new()),
+            None => self.begin(&source, &target).await?,
         };
-        self.fill(&source, &target, filling, published).await?;
+        self.fill(&source, &target, filling).await?;
         self.catch_up(&source, &target, filling).await?;
-        target.analyze(&self.slots).await?;
+        target.analyze().await?;
 
         self.tell(MoveStage::Comparing);
         let mut comparison = Comparison::full(&source, &target, self.slots.iter().copied(), |done| {
@@ -77,8 +75,8 @@ impl Stage<'_> {
         Ok(same.map(|()| Compared { filling, source, target, comparison }))
     }
 
-    /// What an earlier driver has begun, with the slots that are being copied, if it can be gone on with.
-    async fn begun(&self, source: &MoveEnd, target: &MoveEnd) -> Result<Option<(Filling, BTreeSet<Slot>)>, StoreError> {
+    /// What an earlier driver has begun, if it can be gone on with.
+    async fn begun(&self, source: &MoveEnd, target: &MoveEnd) -> Result<Option<Filling>, StoreError> {
         let Some(mark) = target.mark().await?.filter(|mark| !mark.is_closed) else { return Ok(None) };
         let same =
             mark.source_timeline == source.timeline().await? && mark.target_timeline == target.timeline().await?;
@@ -88,7 +86,7 @@ impl Stage<'_> {
         if target.is_stranded(mark.filling, source).await? {
             return Ok(None);
         }
-        Ok(Some((mark.filling, source.published_slots(mark.filling).await?)))
+        Ok(Some(mark.filling))
     }
 
     async fn begin(&self, source: &MoveEnd, target: &MoveEnd) -> Result<Filling, StoreError> {
@@ -102,51 +100,40 @@ impl Stage<'_> {
         Ok(filling)
     }
 
-    /// Some slots at a time, no faster than is allowed.
-    async fn fill(
-        &self,
-        source: &MoveEnd,
-        target: &MoveEnd,
-        filling: Filling,
-        published: BTreeSet<Slot>,
-    ) -> Result<(), StoreError> {
-        let total = source.size(&self.slots).await?;
-        let mut done: Vec<Slot> = published.into_iter().collect();
-        let mut copied = source.size(&done).await?;
-        let copying = |copied: Copied, slots: usize| {
-            self.driver.progresses.update(self.driver.id, |progress| {
-                progress.stage = MoveStage::Copying;
-                (progress.slots, progress.slots_copied) = (self.slots.len() as u32, slots as u32);
-                (progress.bytes, progress.bytes_total) = (copied.bytes, total.bytes.max(copied.bytes));
-                (progress.rows, progress.rows_total) = (copied.rows, total.rows.max(copied.rows));
-            });
-        };
-        copying(copied, done.len());
+    /// As many tables at a time as may be copied in a second, or one.
+    async fn fill(&self, source: &MoveEnd, target: &MoveEnd, filling: Filling) -> Result<(), StoreError> {
+        let tables = source.tables(filling).await?;
+        let mut done = tables.iter().take_while(|table| table.is_published).count();
         // An earlier driver may have published them and gone.
-        target.copy_published(filling).await?;
-        self.wait_until_copied(source, target, filling).await?;
-        let mut left: Vec<Slot> = self.slots.iter().copied().filter(|slot| !done.contains(slot)).collect();
-        while !left.is_empty() {
-            let began = Instant::now();
-            let (mut group, mut size) = (Vec::new(), Copied::default());
-            while let Some(&slot) = left.last() {
-                let of_slot = source.size(&[slot]).await?;
-                if !group.is_empty() && (group.len() >= GROUP_SLOTS || size.bytes + of_slot.bytes > GROUP_BYTES) {
-                    break;
-                }
-                size = Copied { bytes: size.bytes + of_slot.bytes, rows: size.rows + of_slot.rows };
-                group.extend(left.pop());
-            }
-            source.publish_slots(filling, &group).await?;
+        if done > 0 {
+            self.tell_copied(&tables, done);
             target.copy_published(filling).await?;
             self.wait_until_copied(source, target, filling).await?;
-            done.append(&mut group);
-            copied = Copied { bytes: copied.bytes + size.bytes, rows: copied.rows + size.rows };
-            copying(copied, done.len());
-            let allowed = Duration::from_secs_f64(size.bytes as f64 / self.driver.bytes_per_second as f64);
+        }
+        while done < tables.len() {
+            self.tell_copied(&tables, done);
+            let (began, left, rate) = (Instant::now(), &tables[done..], self.driver.bytes_per_second);
+            let count = (2..=left.len()).take_while(|count| Copied::of(&left[..*count]).bytes <= rate).last();
+            let group = &left[..count.unwrap_or(1)];
+            source.publish_tables(filling, group).await?;
+            target.copy_published(filling).await?;
+            self.wait_until_copied(source, target, filling).await?;
+            done += group.len();
+            self.tell_copied(&tables, done);
+            let allowed = Duration::from_secs_f64(Copied::of(group).bytes as f64 / rate as f64);
             sleep(allowed.saturating_sub(began.elapsed())).await;
         }
         Ok(())
+    }
+
+    fn tell_copied(&self, tables: &[MoveTable], done: usize) {
+        let (copied, total) = (Copied::of(&tables[..done]), Copied::of(tables));
+        self.driver.progresses.update(self.driver.id, |progress| {
+            progress.stage = MoveStage::Copying;
+            progress.slots_copied = tables[..done].iter().filter(|table| table.is_log).count() as u32;
+            (progress.bytes, progress.bytes_total) = (copied.bytes, total.bytes);
+            (progress.rows, progress.rows_total) = (copied.rows, total.rows);
+        });
     }
 
     async fn wait_until_copied(&self, source: &MoveEnd, target: &MoveEnd, filling: Filling) -> Result<(), StoreError> {
@@ -287,7 +274,9 @@ impl Stage<'_> {
 
     async fn drop_slots(&self, end: &MoveEnd) -> Result<(), StoreError> {
         for slot in end.give_up().await? {
+            // The log first: without it, nobody takes the rest for a whole slot.
             end.drop_partitions(slot).await?;
+            end.delete_rows(slot).await?;
         }
         Ok(())
     }

@@ -13,9 +13,10 @@ use super::{
     conversation::Existence,
     expiry::{self, Cause},
     log::{Decision, Due, Scene},
+    rights::APP,
 };
 use crate::store::{
-    StoredPosition, WrittenMember,
+    self, StoredPosition, WrittenMember,
     entry::{LogEntry, Reach, mentions},
 };
 
@@ -83,7 +84,8 @@ pub(super) fn commit(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
         if conversation.is_large() && audience != Audience::Changing { Reach::Interested } else { Reach::Recipients };
     let recipients = recipients(scene, &record, &changing, audience);
     let entry = LogEntry { entry: DeliverEntry::Event(event), recipients, reach };
-    scene.draft.event(scene.slot, record, payload_hash, entry);
+    let is_by_outsider = append.sender != APP && scene.conversation.member(append.sender).is_none();
+    scene.draft.event(store::NewEvent { slot: scene.slot, record, payload_hash, is_by_outsider }, entry);
     expiry::note(scene, Cause::Event { timer });
     Decision::Commit(Due::Event(scene.draft.batch.events.len() - 1))
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use tertulia_shard_map::{ConversationId, Epoch, Seq, Slot, UserId};
-use tertulia_wire::{EventRecord, ReactionChange, Trace, cluster::DeliverEntry};
+use tertulia_wire::{ReactionChange, Trace, cluster::DeliverEntry};
 
 use crate::store::{
     AppendBatch, NewEvent, WrittenConversation, WrittenExpiry, WrittenMember, WrittenReaction, WrittenStanding,
@@ -19,7 +19,7 @@ pub struct Draft {
     pub keys: HashSet<(ConversationId, UserId, String)>,
     conversations: HashMap<ConversationId, usize>,
     members: HashMap<(ConversationId, UserId), usize>,
-    standings: HashMap<(ConversationId, UserId), (usize, Slot, usize)>,
+    standings: HashMap<(ConversationId, UserId), usize>,
 }
 
 impl Draft {
@@ -58,9 +58,10 @@ impl Draft {
         }
     }
 
-    pub fn event(&mut self, slot: Slot, record: EventRecord, payload_hash: i64, entry: LogEntry) {
+    pub fn event(&mut self, event: NewEvent, entry: LogEntry) {
+        let NewEvent { slot, ref record, .. } = event;
         self.keys.insert((record.conversation, record.sender, record.temp_id.clone()));
-        self.batch.events.push(NewEvent { slot, record, payload_hash });
+        self.batch.events.push(event);
         self.entries.entry(slot).or_default().push(entry);
     }
 
@@ -106,14 +107,11 @@ impl Draft {
         let key = (conversation, standing.user);
         let written = WrittenStanding { slot, conversation, id, standing };
         let entries = self.entries.entry(slot).or_default();
-        let place = match self.standings.get(&key) {
-            Some(&(place, _, at)) => {
-                self.batch.standings[place] = written;
+        match self.standings.get(&key) {
+            Some(&place) => {
+                let replaced = std::mem::replace(&mut self.batch.standings[place], written);
                 // To the end, as its id is: it may tell of events that came after it.
-                let before = entries.remove(at);
-                for (_, of, at_of) in self.standings.values_mut().filter(|(_, of, _)| *of == slot) {
-                    *at_of -= usize::from(*of == slot && *at_of > at);
-                }
+                let before = entries.remove(entries.partition_point(|it| it.id() < replaced.id));
                 if let DeliverEntry::Standing(before) = &before.entry
                     && before.origin != told.origin
                 {
@@ -121,14 +119,12 @@ impl Draft {
                 }
                 let missing = before.recipients.iter().filter(|it| !entry.recipients.contains(it));
                 entry.recipients = entry.recipients.iter().chain(missing).copied().collect();
-                place
             }
             None => {
+                self.standings.insert(key, self.batch.standings.len());
                 self.batch.standings.push(written);
-                self.batch.standings.len() - 1
             }
-        };
-        self.standings.insert(key, (place, slot, entries.len()));
+        }
         entries.push(entry);
     }
 }

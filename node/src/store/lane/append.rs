@@ -53,6 +53,17 @@ pub struct NewEvent {
     pub slot: Slot,
     pub record: EventRecord,
     pub payload_hash: i64,
+    /// The sender may never have been a member, so exports and erasures need another way to find the event.
+    pub is_by_outsider: bool,
+}
+
+impl NewEvent {
+    /// As `flag_events` reads them.
+    fn flags(&self) -> i16 {
+        i16::from(self.record.is_on_behalf())
+            + 2 * i16::from(self.record.is_silent())
+            + 4 * i16::from(self.is_by_outsider)
+    }
 }
 
 /// A reaction that came or went.
@@ -111,7 +122,9 @@ impl AppendBatch {
             || !expiries.is_empty();
         !has_others
             && !events.is_empty()
-            && events.iter().all(|event| event.record.target.is_none() && !event.record.is_silent())
+            && events
+                .iter()
+                .all(|event| event.record.target.is_none() && !event.record.is_silent() && !event.is_by_outsider)
     }
 }
 
@@ -190,7 +203,7 @@ impl Lane {
             &collect(cursors, |k| k.1.as_str()),
             &collect(cursors, |k| event_column(k.2)),
             &collect(conversations, |c| c.settings.bytes()),
-            &collect(events, |e| i16::from(e.record.is_on_behalf()) + 2 * i16::from(e.record.is_silent())),
+            &collect(events, NewEvent::flags),
         ];
         if !batch.expiries.is_empty() || !batch.pasts.is_empty() {
             // Boxed: the size of this future is paid for every batch.

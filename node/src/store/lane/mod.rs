@@ -20,9 +20,9 @@ use std::{collections::HashMap, time::Instant};
 use tertulia_backoff::Backoff;
 use tertulia_runtime::telemetry::{Recurring, Trouble};
 use tertulia_shard_map::{Epoch, Slot, StoreId};
-use tokio_postgres::{Client, Row, Statement, types::ToSql};
+use tokio_postgres::{Row, Statement, types::ToSql};
 
-use super::{PLANNING, REPLY_TIMEOUT, Store, StoreError, column, slot_column};
+use super::{PLANNING, REPLY_TIMEOUT, Store, StoreError, column, idle::LaneClient, slot_column};
 pub use append::{
     AppendBatch, DIRECT, GROUP, NewEvent, WrittenConversation, WrittenKind, WrittenMember, WrittenReaction,
     WrittenStanding,
@@ -102,7 +102,7 @@ pub struct Lane {
 }
 
 struct Open {
-    client: Client,
+    client: LaneClient,
     append: Statement,
     messages: Statement,
     fold: Statement,
@@ -122,10 +122,6 @@ impl Lane {
 
     pub fn store_id(&self) -> StoreId {
         self.store.id
-    }
-
-    pub fn is_open(&self) -> bool {
-        self.open.as_ref().is_some_and(|open| !open.client.is_closed())
     }
 
     /// Whether it has never been opened.
@@ -181,13 +177,15 @@ impl Lane {
         };
         let (append, messages, fold, notices) =
             tokio::time::timeout(REPLY_TIMEOUT, opening).await.map_err(|_| StoreError::Unavailable(None))??;
+        let client = self.store.lane_clients.add(client);
         self.open = Some(Open { client, append, messages, fold, notices, others: HashMap::new() });
         Ok(())
     }
 
     async fn run(&self, statement: &Statement, params: &[&(dyn ToSql + Sync)]) -> Result<(), StoreError> {
         let open = self.open.as_ref().ok_or(StoreError::Unavailable(None))?;
-        let query = open.client.execute(statement, params);
+        let client = open.client.get()?;
+        let query = client.execute(statement, params);
         tokio::time::timeout(REPLY_TIMEOUT, query).await.map_err(|_| StoreError::Unavailable(None))??;
         Ok(())
     }
@@ -195,16 +193,17 @@ impl Lane {
     /// A statement that answers rows.
     async fn ask(&mut self, sql: &'static str, params: &[&(dyn ToSql + Sync)]) -> Result<Vec<Row>, StoreError> {
         let open = self.open.as_mut().ok_or(StoreError::Unavailable(None))?;
+        let client = open.client.get()?;
         let asking = async {
             let statement = match open.others.get(sql) {
                 Some(known) => known.clone(),
                 None => {
-                    let statement = open.client.prepare(sql).await?;
+                    let statement = client.prepare(sql).await?;
                     open.others.insert(sql, statement.clone());
                     statement
                 }
             };
-            open.client.query(&statement, params).await
+            client.query(&statement, params).await
         };
         Ok(tokio::time::timeout(REPLY_TIMEOUT, asking).await.map_err(|_| StoreError::Unavailable(None))??)
     }

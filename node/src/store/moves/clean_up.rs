@@ -17,7 +17,11 @@ const HALF_DETACHED: &str = "SELECT p.relname::text, c.relname::text FROM pg_inh
      WHERE i.inhdetachpending AND pg_table_is_visible(p.oid)";
 const ATTACHED: &str = "SELECT p.relname::text FROM pg_inherits i \
      JOIN pg_class p ON p.oid = i.inhparent WHERE i.inhrelid = to_regclass($1)";
-const LEAVES: &str = "SELECT leaf FROM slot_leaves($1) AS leaf WHERE to_regclass(leaf) IS NOT NULL";
+/// The log first: `tertuliactl` locks it while it reads a slot.
+const LEAVES: &str = "SELECT leaf FROM slot_leaves($1) AS leaf WHERE to_regclass(leaf) IS NOT NULL \
+     ORDER BY NOT starts_with(leaf, 'event_')";
+const FORGET_CHANGES: &str = "DELETE FROM changed_unit WHERE ctid = ANY (ARRAY( \
+     SELECT c.ctid FROM slot_fence f JOIN changed_unit c USING (slot) WHERE f.publications = '{}' LIMIT 50000))";
 const IS_GIVEN_UP: &str = "SELECT 1 FROM slot_move WHERE slot = $1 AND move_id = $2 AND NOT filling";
 /// Finds leftover objects of any kind. Only their names identify them.
 const LEFT_BEHIND: &str = "SELECT DISTINCT split_part(name, '_', 4) FROM (\
@@ -70,8 +74,9 @@ impl MoveEnd {
         }
         for row in self.client.query(PUBLICATIONS, &[&self.prefix]).await? {
             let name: String = row.try_get(0)?;
-            self.client.batch_execute(&format!("DROP PUBLICATION {name}")).await?;
+            self.client.execute("SELECT unpublish_move($1)", &[&name]).await?;
         }
+        while self.client.execute(FORGET_CHANGES, &[]).await? > 0 {}
         Ok(())
     }
 
@@ -96,6 +101,13 @@ impl MoveEnd {
         let dropped = self.drop_locked(slot).await;
         self.store.unlock_schema(&self.client).await?;
         dropped
+    }
+
+    /// Deletes what a slot that was given up has in shared tables, in short transactions.
+    pub async fn delete_rows(&self, slot: Slot) -> Result<(), StoreError> {
+        let params: [&(dyn ToSql + Sync); 2] = [&self.id_column(), &slot_column(slot)];
+        while self.client.query_one("SELECT clear_slot($1, $2)", &params).await?.try_get(0)? {}
+        Ok(())
     }
 
     async fn drop_locked(&self, slot: Slot) -> Result<(), StoreError> {

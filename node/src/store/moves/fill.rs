@@ -1,19 +1,18 @@
-//! Fills the partitions of a move's slots in the target.
+//! Copies the rows of a move's slots to the target.
 
-use std::collections::BTreeSet;
+use tokio_postgres::{Row, types::ToSql};
 
-use tertulia_shard_map::Slot;
-use tokio_postgres::types::ToSql;
-
-use super::{MoveEnd, columns};
-use crate::store::{Store, StoreError, counter, slot_from_column};
+use super::MoveEnd;
+use crate::store::{Store, StoreError, counter};
 
 const FILLING: &str = "SELECT fill, bool_and(filling), min(source_timeline), min(target_timeline), count(*) FROM slot_move \
      WHERE slot = ANY ($1) AND move_id = $2 GROUP BY fill";
-const LEAVES: &str = "SELECT string_agg(format('TABLE %I', leaf), ', ') FROM slot_leaves($1) AS leaf";
-const SIZE: &str = "SELECT coalesce(sum(pg_relation_size(leaf::regclass)), 0)::bigint, \
-            coalesce(sum(pg_stat_get_live_tuples(leaf::regclass)), 0)::bigint FROM slot_leaves($1) AS leaf";
-const ANALYZE: &str = "SELECT string_agg(format('%I', leaf), ', ') FROM slot_leaves($1) AS leaf";
+const TABLES: &str = "SELECT t.name, t.slot IS NOT NULL, t.bytes, t.rows, EXISTS (SELECT 1 FROM pg_publication_rel r \
+         JOIN pg_publication p ON p.oid = r.prpubid WHERE p.pubname = $2 AND r.prrelid = to_regclass(t.name)) AS is_published \
+     FROM move_tables($1) WITH ORDINALITY t ORDER BY is_published DESC, t.ordinality";
+/// Statistics that say "empty" give worse plans than none.
+const TO_ANALYZE: &str = "SELECT string_agg(format('%I', name), ', ') \
+     FROM (SELECT slot_leaves($1) UNION SELECT unnest(slot_parents())) t (name) WHERE pg_relation_size(name::regclass) > 0";
 const SYNCED: &str = "SELECT count(*) FILTER (WHERE r.srsubstate <> 'r'), bool_or(NOT s.subenabled) \
      FROM pg_subscription s JOIN pg_subscription_rel r ON r.srsubid = s.oid WHERE s.subname = $1";
 /// Tables that are copied, and still to catch up by a replication slot of their own, which is named in the source as Postgres
@@ -24,11 +23,9 @@ const CATCHING_UP: &str = "SELECT format('pg_%s_sync_%s_%s', r.srsubid, r.srreli
 const THERE: &str = "SELECT slot_name::text FROM pg_replication_slots WHERE slot_name = ANY ($1)";
 const IS_SUBSCRIBED: &str = "SELECT EXISTS (SELECT 1 FROM pg_subscription s JOIN pg_database d \
      ON d.oid = s.subdbid AND d.datname = current_database() WHERE s.subname = $1 AND s.subenabled)";
-const IS_PUBLISHED: &str = "SELECT EXISTS (SELECT 1 FROM pg_publication WHERE pubname = $1) \
+/// Not if a node of 0.2.0 has begun: it publishes partitions.
+const IS_PUBLISHED: &str = "SELECT EXISTS (SELECT 1 FROM pg_publication WHERE pubname = $1 AND pubviaroot) \
      AND EXISTS (SELECT 1 FROM pg_replication_slots WHERE slot_name = $1 AND wal_status <> 'lost')";
-/// Whole slots are published, so one of the partitions tells.
-const PUBLISHED_SLOTS: &str = "SELECT substr(tablename, length('event_s') + 1)::int FROM pg_publication_tables \
-     WHERE pubname = $1 AND starts_with(tablename, 'event_s')";
 const RECEIVED: &str = "SELECT pg_wal_lsn_diff(t.received_lsn, '0/0')::bigint FROM pg_stat_subscription t \
      WHERE t.subname = $1 AND t.relid IS NULL AND t.received_lsn IS NOT NULL";
 const WRITTEN: &str = "SELECT pg_wal_lsn_diff(pg_current_wal_lsn(), '0/0')::bigint";
@@ -58,6 +55,22 @@ pub struct Mark {
 pub struct Copied {
     pub bytes: u64,
     pub rows: u64,
+}
+
+impl Copied {
+    pub fn of(tables: &[MoveTable]) -> Self {
+        Self { bytes: tables.iter().map(|it| it.size.bytes).sum(), rows: tables.iter().map(|it| it.size.rows).sum() }
+    }
+}
+
+/// The log of one of a move's slots, or the rows of all of them in another table.
+#[derive(Debug, Clone)]
+pub struct MoveTable {
+    name: String,
+    /// As Postgres estimates it.
+    size: Copied,
+    pub is_log: bool,
+    pub is_published: bool,
 }
 
 /// Bytes of the source's WAL that have not come to the target.
@@ -162,10 +175,11 @@ impl MoveEnd {
         rows.iter().map(|row| Ok(row.try_get(0)?)).collect()
     }
 
-    /// New tables have no statistics, and so no good plans.
-    pub async fn analyze(&self, slots: &[Slot]) -> Result<(), StoreError> {
-        let leaves: String = self.client.query_one(ANALYZE, &[&columns(slots)]).await?.try_get(0)?;
-        Ok(self.client.batch_execute(&format!("ANALYZE {leaves}")).await?)
+    /// The statistics lack the new slots, and give no good plans for them.
+    pub async fn analyze(&self) -> Result<(), StoreError> {
+        let tables: Option<String> = self.client.query_one(TO_ANALYZE, &[&self.slot_columns()]).await?.try_get(0)?;
+        let Some(tables) = tables else { return Ok(()) };
+        Ok(self.client.batch_execute(&format!("ANALYZE {tables}")).await?)
     }
 
     pub async fn close_fill(&self, filling: Filling) -> Result<(), StoreError> {
@@ -193,10 +207,8 @@ impl MoveEnd {
     /// Publishes the move's marker, and keeps from now on what is written, until it has arrived.
     pub async fn publish(&self, filling: Filling) -> Result<(), StoreError> {
         let (name, id) = (self.name(filling), self.id_column());
-        let publication = format!(
-            "CREATE PUBLICATION {name} FOR TABLE move_marker WHERE (move_id = {id}) WITH (publish = 'insert, update, delete')"
-        );
-        self.client.batch_execute(&publication).await?;
+        self.client.execute("SELECT publish_move($1, $2, $3)", &[&name, &id, &self.slot_columns()]).await?;
+        // This waits for the commits in flight, which may not record their changes yet.
         self.client.execute("SELECT pg_create_logical_replication_slot($1, 'pgoutput')", &[&name]).await?;
         Ok(())
     }
@@ -206,22 +218,21 @@ impl MoveEnd {
         Ok(self.client.query_one(IS_PUBLISHED, &[&self.name(filling)]).await?.try_get(0)?)
     }
 
-    pub async fn published_slots(&self, filling: Filling) -> Result<BTreeSet<Slot>, StoreError> {
-        let rows = self.client.query(PUBLISHED_SLOTS, &[&self.name(filling)]).await?;
-        rows.iter().map(|row| slot_from_column(row.try_get(0)?)).collect()
+    /// All that the move copies, the published tables first.
+    pub async fn tables(&self, filling: Filling) -> Result<Vec<MoveTable>, StoreError> {
+        let rows = self.client.query(TABLES, &[&self.slot_columns(), &self.name(filling)]).await?;
+        let table = |row: &Row| {
+            let size = Copied { bytes: counter(row.try_get(2)?), rows: counter(row.try_get(3)?) };
+            Ok(MoveTable { name: row.try_get(0)?, is_log: row.try_get(1)?, size, is_published: row.try_get(4)? })
+        };
+        rows.iter().map(table).collect()
     }
 
-    /// Publishes some of the slots. Whole slots, so that a row and what it refers to go together.
-    pub async fn publish_slots(&self, filling: Filling, slots: &[Slot]) -> Result<(), StoreError> {
-        let leaves: String = self.client.query_one(LEAVES, &[&columns(slots)]).await?.try_get(0)?;
-        let add = format!("ALTER PUBLICATION {} ADD {leaves}", self.name(filling));
-        Ok(self.client.batch_execute(&add).await?)
-    }
-
-    /// The slots' size, as Postgres estimates it.
-    pub async fn size(&self, slots: &[Slot]) -> Result<Copied, StoreError> {
-        let row = self.client.query_one(SIZE, &[&columns(slots)]).await?;
-        Ok(Copied { bytes: counter(row.try_get(0)?), rows: counter(row.try_get(1)?) })
+    pub async fn publish_tables(&self, filling: Filling, tables: &[MoveTable]) -> Result<(), StoreError> {
+        let filter = format!("WHERE (slot = ANY (ARRAY{:?}))", self.slot_columns());
+        let table = |it: &MoveTable| format!("TABLE {} {}", it.name, if it.is_log { "" } else { &filter });
+        let tables = Vec::from_iter(tables.iter().map(table)).join(", ");
+        Ok(self.client.batch_execute(&format!("ALTER PUBLICATION {} ADD {tables}", self.name(filling))).await?)
     }
 }
 

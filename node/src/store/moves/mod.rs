@@ -16,14 +16,14 @@ use super::{Store, StoreError, column, slot_column};
 
 pub use self::{
     compare::{Differing, Position},
-    fill::{Copied, Filling, Mark, ReplicationLag},
+    fill::{Copied, Filling, Mark, MoveTable, ReplicationLag},
     seal::Drained,
 };
 
 /// Statements of a move may take long, and nobody waits behind them. A commit in the target must be durable: it stands for all
 /// that replication brought before it.
-const SETTINGS: &str =
-    "SET statement_timeout = '10min'; SET synchronous_commit = on; SET plan_cache_mode = force_custom_plan";
+const SETTINGS: &str = "SET statement_timeout = '10min'; SET synchronous_commit = on; SET plan_cache_mode = force_custom_plan; SET enable_hashjoin = off; \
+     SET enable_mergejoin = off";
 
 /// A store, for one move. It has a connection of its own.
 pub struct MoveEnd {

@@ -6,7 +6,7 @@ use crate::fixtures::chatting::Chatting;
 use tertulia_shard_map::ClusterId;
 use tertulia_test_support::{Cluster, Member, eventually, eventually_within};
 
-/// Half of them move: two lots, one copied after the other.
+/// Half of them move.
 const SLOTS: u32 = 16;
 /// Dozens of tables, each with a worker of its own, on whatever disk there is.
 const COPIES_WITHIN: Duration = Duration::from_secs(60);
@@ -46,7 +46,7 @@ async fn assert_clean(cluster: &Arc<Cluster>, store: u32, gone: &BTreeSet<u64>) 
     let objects = "SELECT (SELECT count(*) FROM pg_subscription s JOIN pg_database d ON d.oid = s.subdbid \
                             WHERE d.datname = current_database()) + (SELECT count(*) FROM pg_publication) \
                           + (SELECT count(*) FROM pg_replication_slots WHERE database = current_database()) \
-                          + (SELECT count(*) FROM move_marker)";
+                          + (SELECT count(*) FROM move_marker) + (SELECT count(*) FROM slot_fence WHERE publications <> '{}')";
     let left: i64 = client.query_one(objects, &[]).await.expect("it answers").get(0);
     assert_eq!(left, 0, "replication objects in store {store}");
     for slot in gone {
@@ -54,6 +54,8 @@ async fn assert_clean(cluster: &Arc<Cluster>, store: u32, gone: &BTreeSet<u64>) 
         let found: bool =
             client.query_one("SELECT to_regclass($1) IS NOT NULL", &[&leaf]).await.expect("it answers").get(0);
         assert!(!found, "{leaf} is still in store {store}");
+        let rows = client.query(&format!("SELECT parent FROM all_units('{{{slot}}}')"), &[]).await.expect("it answers");
+        assert!(rows.is_empty(), "slot {slot} still has rows in store {store}: {rows:?}");
     }
 }
 
@@ -82,8 +84,42 @@ async fn slots_move_to_another_store_and_back_under_chat() {
 }
 
 #[tokio::test]
+async fn stores_are_converted_under_chat_and_slots_move_between_all_layouts() {
+    let cluster = Arc::new(Cluster::builder().patient().nodes(2).stores(2).slots(8).start_unconverted().await);
+    let chatting = Chatting::start(&cluster).await;
+    let moving = slots_of(&cluster, 1).await;
+    let move_to = async |store: u32| {
+        succeeded(&ctl(&cluster, &["move", &list(&moving), "--to", &store.to_string()]).await);
+        assert_clean(&cluster, 3 - store, &moving).await;
+        succeeded(&ctl(&cluster, &["verify", "--no-rest"]).await);
+    };
+    let convert = async |store| succeeded(&ctl(&cluster, &["store", "convert", store, "--yes"]).await);
+    move_to(2).await;
+    let unconfirmed = ctl(&cluster, &["store", "convert", "2"]).await;
+    assert!(String::from_utf8_lossy(&unconfirmed.stderr).contains("store 2 will wait"), "{unconfirmed:?}");
+    assert!(convert("2").await.contains("is converted"));
+    assert!(convert("2").await.contains("already"));
+    move_to(1).await;
+    move_to(2).await;
+
+    let (sql, open) = (
+        cluster.sql(1).await,
+        "SELECT count(*) FROM pg_stat_activity \
+         WHERE datname = current_database() AND application_name LIKE 'tertulia node-%'",
+    );
+    eventually("each node to keep one connection to the store without slots", async || {
+        (sql.query_one(open, &[]).await.expect("it answers").get::<_, i64>(0) == 2).then_some(())
+    })
+    .await;
+    assert!(convert("1").await.contains("is converted"));
+    move_to(1).await;
+    chatting.check().await;
+    cluster.assert_no_errors();
+}
+
+#[tokio::test]
 async fn a_move_goes_on_under_another_leader() {
-    let slow = Cluster::builder().nodes(3).stores(2).slots(SLOTS).set("node.move_bytes_per_second", 65_536);
+    let slow = Cluster::builder().nodes(3).stores(2).slots(SLOTS).set("node.move_bytes_per_second", 16_384);
     let cluster = Arc::new(slow.start().await);
     let chatting = Chatting::start(&cluster).await;
     let moving = slots_of(&cluster, 1).await;
@@ -111,7 +147,7 @@ async fn a_move_goes_on_under_another_leader() {
 
 #[tokio::test]
 async fn a_move_that_an_operator_has_aborted_begins_again_and_so_does_a_copy_that_a_crash_has_stranded() {
-    let slow = Cluster::builder().patient().nodes(3).stores(2).slots(SLOTS).set("node.move_bytes_per_second", 131_072);
+    let slow = Cluster::builder().patient().nodes(3).stores(2).slots(SLOTS).set("node.move_bytes_per_second", 32_768);
     let cluster = Arc::new(slow.start().await);
     let chatting = Chatting::start(&cluster).await;
     let moving = slots_of(&cluster, 1).await;

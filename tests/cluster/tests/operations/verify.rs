@@ -243,10 +243,10 @@ async fn what_a_cluster_has_written_holds_and_each_thing_that_is_broken_is_found
         of_direct(
             "origins",
             format!(
-                "CREATE TABLE kept AS SELECT * FROM conversation_s{slot} WHERE id = {id};
-                 DELETE FROM conversation_s{slot} WHERE id = {id}"
+                "CREATE TABLE kept AS SELECT * FROM conversation WHERE id = {id};
+                 DELETE FROM conversation WHERE id = {id}"
             ),
-            format!("INSERT INTO conversation_s{slot} SELECT * FROM kept; DROP TABLE kept"),
+            "INSERT INTO conversation SELECT * FROM kept; DROP TABLE kept".to_owned(),
         ),
         of_direct(
             "contents",
@@ -255,18 +255,18 @@ async fn what_a_cluster_has_written_holds_and_each_thing_that_is_broken_is_found
         ),
         of_direct(
             "contents",
-            format!("INSERT INTO reaction_s{slot} VALUES ({slot}, {id}, 5, {}, '👍')", hex(scene.bea.to_u128())),
-            format!("DELETE FROM reaction_s{slot} WHERE conversation_id = {id} AND message_seq = 5"),
+            format!("INSERT INTO reaction VALUES ({slot}, {id}, 5, {}, '👍')", hex(scene.bea.to_u128())),
+            format!("DELETE FROM reaction WHERE conversation_id = {id} AND message_seq = 5"),
         ),
         of_direct(
             "contents",
-            format!("INSERT INTO reaction_s{slot} VALUES ({slot}, {id}, 4, {}, '💔')", hex(scene.bea.to_u128())),
-            format!("DELETE FROM reaction_s{slot} WHERE conversation_id = {id} AND emoji = '💔'"),
+            format!("INSERT INTO reaction VALUES ({slot}, {id}, 4, {}, '💔')", hex(scene.bea.to_u128())),
+            format!("DELETE FROM reaction WHERE conversation_id = {id} AND emoji = '💔'"),
         ),
         of_direct(
             "members",
-            format!("UPDATE conversation_s{slot} SET members = 3 WHERE id = {id}"),
-            format!("UPDATE conversation_s{slot} SET members = 2 WHERE id = {id}"),
+            format!("UPDATE conversation SET members = 3 WHERE id = {id}"),
+            format!("UPDATE conversation SET members = 2 WHERE id = {id}"),
         ),
     ];
     let others = async {
@@ -311,22 +311,22 @@ async fn broken_places(scene: &Scene) {
             other,
             format!(
                 "SELECT create_slot({slot});
-                 INSERT INTO schedule_s{slot} VALUES ({slot}, {0}, 0, 'sent', {0}, 't', NULL, NULL, false, NULL, 0, 0, NULL, 0)",
+                 INSERT INTO schedule VALUES ({slot}, {0}, 0, 'sent', {0}, 't', NULL, NULL, false, NULL, 0, 0, NULL, 0)",
                 hex(scene.ana.to_u128())
             ),
             // What is empty is as good as not there.
-            format!("DELETE FROM schedule_s{slot}"),
+            "DELETE FROM schedule".to_owned(),
         ))
         .await;
     // A group that hashes elsewhere.
     let elsewhere = (1..).map(ConversationId::from_u128).find(|id| scene.slots().of_conversation(*id) != slot);
     let elsewhere = elsewhere.expect("most do");
     let damage = format!(
-        "INSERT INTO conversation_s{slot} VALUES ({slot}, {}, 2, NULL, NULL, 'lost', 0, false, {}, 0)",
+        "INSERT INTO conversation VALUES ({slot}, {}, 2, NULL, NULL, 'lost', 0, false, {}, 0)",
         hex(elsewhere.to_u128()),
         hex(scene.ana.to_u128())
     );
-    let repair = format!("DELETE FROM conversation_s{slot} WHERE name = 'lost'");
+    let repair = "DELETE FROM conversation WHERE name = 'lost'".to_owned();
     let place = Place::Conversation(elsewhere);
     scene.break_one(Broken { check: "places", slot, store, place, damage, repair }).await;
     assert_ne!(elsewhere, direct);
@@ -342,10 +342,8 @@ async fn a_missing_row(scene: &Scene) {
         slot,
         store: scene.store_of(slot).await,
         place: Place::Conversation(scene.apart),
-        damage: format!(
-            "CREATE TABLE missing AS SELECT * FROM inbox_s{slot} WHERE {row}; DELETE FROM inbox_s{slot} WHERE {row}"
-        ),
-        repair: format!("INSERT INTO inbox_s{slot} SELECT * FROM missing; DROP TABLE missing"),
+        damage: format!("CREATE TABLE missing AS SELECT * FROM inbox WHERE {row}; DELETE FROM inbox WHERE {row}"),
+        repair: "INSERT INTO inbox SELECT * FROM missing; DROP TABLE missing".to_owned(),
     };
     scene.break_among(&scene.slots().of_conversation(scene.apart).to_string(), broken).await;
 }
@@ -358,12 +356,12 @@ async fn broken_inboxes(scene: &Scene) {
     let row = format!("user_id = {bea} AND conversation_id = {direct}");
     let cases = [
         (
-            format!("UPDATE inbox_s{slot} SET last_seq = last_seq + 1 WHERE {row}"),
-            format!("UPDATE inbox_s{slot} SET last_seq = last_seq - 1 WHERE {row}"),
+            format!("UPDATE inbox SET last_seq = last_seq + 1 WHERE {row}"),
+            format!("UPDATE inbox SET last_seq = last_seq - 1 WHERE {row}"),
         ),
         (
-            format!("UPDATE inbox_s{slot} SET read_message_no = read_message_no - 1 WHERE {row}"),
-            format!("UPDATE inbox_s{slot} SET read_message_no = read_message_no + 1 WHERE {row}"),
+            format!("UPDATE inbox SET read_message_no = read_message_no - 1 WHERE {row}"),
+            format!("UPDATE inbox SET read_message_no = read_message_no + 1 WHERE {row}"),
         ),
     ];
     for (damage, repair) in cases {
@@ -372,11 +370,11 @@ async fn broken_inboxes(scene: &Scene) {
     let slot = scene.slots().of_user(scene.dan);
     let (store, dan) = (scene.store_of(slot).await, hex(scene.dan.to_u128()));
     let damage = format!(
-        "INSERT INTO inbox_s{slot} SELECT slot, user_id, {direct}, NULL, 'strange', large, joined_seq, left_seq, \
+        "INSERT INTO inbox SELECT slot, user_id, {direct}, NULL, 'strange', large, joined_seq, left_seq, \
              last_event_id, last_seq, last_message_no, last_at_ms, read_seq, read_message_no, others_delivered_seq, \
-             others_read_seq, rev + 1000 FROM inbox_s{slot} WHERE user_id = {dan} LIMIT 1"
+             others_read_seq, rev + 1000 FROM inbox WHERE user_id = {dan} LIMIT 1"
     );
-    let repair = format!("DELETE FROM inbox_s{slot} WHERE name = 'strange'");
+    let repair = "DELETE FROM inbox WHERE name = 'strange'".to_owned();
     scene.break_one(Broken { check: "strangers", slot, store, place, damage, repair }).await;
 }
 

@@ -86,6 +86,16 @@ fn check(Inherited { cluster, files, .. }: &Inherited) {
     run(Command::new("python3").arg(files.join("check.py")).args(["--router", &cluster.router_url(1)]));
 }
 
+async fn convert_and_check(inherited: &Inherited) {
+    let cluster = &inherited.cluster;
+    super::upgrade::reaches_level(cluster, tertulia_wire::cluster::LEVEL.get()).await;
+    for store in ["1", "2"] {
+        let output = cluster.ctl(&["store", "convert", store, "--yes"]);
+        assert!(String::from_utf8_lossy(&output.stdout).contains("is converted"), "{output:?}");
+    }
+    check(inherited);
+}
+
 async fn the_cluster_data_is_intact_and_a_retry_is_recognised(release: Release) {
     let inherited = Inherited::start(release).await;
     let cluster = &inherited.cluster;
@@ -100,6 +110,7 @@ async fn the_cluster_data_is_intact_and_a_retry_is_recognised(release: Release) 
     assert_eq!(carla["disabled"], true, "{carla}");
     // None of this has changed anything.
     check(&inherited);
+    convert_and_check(&inherited).await;
 
     terminals_decrypt_their_history(&inherited).await;
     let next = cluster.connect(1, "ana").await.send(bruno.user, "today", "and on it goes").await;
@@ -112,6 +123,7 @@ async fn the_cluster_data_and_its_audit_log_are_intact(release: Release) {
     let inherited = Inherited::start(release).await;
     let cluster = &inherited.cluster;
     check(&inherited);
+    convert_and_check(&inherited).await;
     terminals_decrypt_their_history(&inherited).await;
 
     let sample = fs::read(inherited.files.join("sample.json")).expect("the archive has the users' tokens");

@@ -57,7 +57,7 @@ const STEPS: [(Member, As); 8] = [
     (Member::Router(2), As::Today),
 ];
 
-const LEVEL: u64 = 9;
+const LEVEL: u64 = 10;
 
 /// Ana, Bea and Caro, who have a group, and Dora, who is away and has a phone.
 struct Friends {
@@ -276,6 +276,8 @@ async fn with_rollbacks_while_people_chat(release: Release) {
     friends.live().await;
     verify(cluster.first_binary("tertuliactl"));
     assert_eq!(status(&cluster)["level"], release.level, "the worker is an old one");
+    let refused = cluster.ctl(&["store", "convert", "1", "--yes"]);
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("finish the upgrade"), "{refused:?}");
     let pinning = keep(friends.group, json!({ "pinned": true }));
     if release == Release::V0_1_0 {
         let sign_out = command("session:sign_out", &json!({ "scope": "everywhere" }));

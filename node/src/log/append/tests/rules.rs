@@ -86,3 +86,13 @@ fn of_two_conditional_messages_the_first_wins_and_a_silent_one_does_not_count() 
     );
     known(&lane.append(say_if(BEA, "me", 1)).0);
 }
+
+#[test]
+fn an_event_in_the_name_of_a_non_member_is_flagged() {
+    let mut lane = group();
+    let flags = [ANA, APP, EVE].map(|sender| {
+        let (_, draft) = lane.append(Append { authority: Authority::App, ..say(sender, "hello") });
+        draft.batch.events[0].is_by_outsider
+    });
+    assert_eq!(flags, [false, false, true]);
+}

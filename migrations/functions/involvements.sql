@@ -1,0 +1,42 @@
+-- === The conversations of a user ===
+-- Commits add members to `involvement`, and senders who are no members. A slot that was moved here, or written below level 10, is indexed by
+-- the first export, erasure or merge.
+
+-- Indexes the slot's next conversations, and returns whether all are indexed. It gives way to commits and moves.
+CREATE OR REPLACE FUNCTION index_involvements(p_slot integer, p_conversations integer) RETURNS boolean
+LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan SET lock_timeout = '100ms' AS $$
+DECLARE
+    members_max constant integer := 50000;
+    first_id    uuid;
+    ids         uuid[];
+BEGIN
+    IF EXISTS (SELECT 1 FROM involvement_cursor k WHERE k.slot = p_slot AND k.next_id IS NULL) THEN
+        RETURN true;
+    ELSIF (SELECT i.level >= 10 FROM store_identity i) IS NOT true THEN
+        RETURN false;
+    END IF;
+    INSERT INTO involvement_cursor AS k VALUES (p_slot, '00000000-0000-0000-0000-000000000000')
+        ON CONFLICT (slot) DO UPDATE SET next_id = k.next_id RETURNING k.next_id INTO first_id;
+    ids := ARRAY(SELECT page.id FROM (
+        SELECT c.id, sum(c.members) OVER (ORDER BY c.id) - c.members AS before FROM conversation c
+        WHERE c.slot = p_slot AND c.id >= first_id ORDER BY c.id LIMIT p_conversations) page WHERE page.before < members_max ORDER BY page.id);
+    -- One probe of (conversation_id, sender_id, temp_id) for each sender.
+    WITH RECURSIVE sender (conversation, id) AS (
+        SELECT c, (SELECT e.sender_id FROM event e WHERE e.slot = p_slot AND e.conversation_id = c ORDER BY e.sender_id LIMIT 1) FROM unnest(ids) AS c
+        UNION ALL SELECT s.conversation, (SELECT e.sender_id FROM event e
+                WHERE e.slot = p_slot AND e.conversation_id = s.conversation AND e.sender_id > s.id ORDER BY e.sender_id LIMIT 1)
+            FROM sender s WHERE s.id IS NOT NULL)
+    INSERT INTO involvement SELECT p_slot, s.id, s.conversation FROM sender s WHERE s.id IS NOT NULL
+        UNION SELECT p_slot, m.user_id, m.conversation_id FROM member m WHERE m.slot = p_slot AND m.conversation_id = ANY (ids)
+        ON CONFLICT DO NOTHING;
+    UPDATE involvement_cursor k
+        SET next_id = (SELECT c.id FROM conversation c WHERE c.slot = p_slot AND c.id > ids[cardinality(ids)] ORDER BY c.id LIMIT 1)
+        WHERE k.slot = p_slot RETURNING k.next_id INTO first_id;
+    -- Last, because a move may have removed the rows meanwhile.
+    IF NOT slot_is_here(p_slot) THEN
+        RAISE object_not_in_prerequisite_state;
+    END IF;
+    RETURN first_id IS NULL;
+EXCEPTION WHEN lock_not_available OR object_not_in_prerequisite_state THEN
+    RETURN false;
+END $$;

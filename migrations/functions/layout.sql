@@ -1,0 +1,79 @@
+-- === The two layouts ===
+-- See docs/adr/0051-only-the-log-is-partitioned.md. Migrations create partitioned tables, and share_tables replaces all but the log.
+--
+-- No function that reads these tables may be STABLE: after waiting for a conversion, its old snapshot would find them empty.
+
+-- Converts the store, and returns false if it was converted before. Reads and writes wait until the transaction ends.
+CREATE OR REPLACE FUNCTION share_tables() RETURNS boolean LANGUAGE plpgsql AS $$
+DECLARE
+    tables     text[] := array_remove(slot_parents(), 'event');
+    dependents text[];
+    definition text;
+    dropped    text;
+    parent     text;
+BEGIN
+    -- SCHEMA_LOCK of node/src/store/schema.rs.
+    PERFORM pg_advisory_xact_lock(x'74657274756c6961'::bigint);
+    IF tables_are_shared() THEN
+        RETURN false;
+    END IF;
+    -- Below deadlock_timeout, so that this gives way to a reader, which locks the tables in another order.
+    SET LOCAL lock_timeout = '500ms';
+    LOCK TABLE lane IN EXCLUSIVE MODE;
+    EXECUTE format('LOCK TABLE %s', array_to_string(tables, ', '));
+    IF EXISTS (SELECT 1 FROM (SELECT prrelid FROM pg_publication_rel UNION ALL SELECT srrelid FROM pg_subscription_rel) r (id)
+               WHERE pg_partition_root(r.id) = ANY (tables::regclass[]) OR r.id = 'move_marker'::regclass) THEN
+        RAISE EXCEPTION 'a publication or a subscription has tables of this store: wait until all moves have ended';
+    END IF;
+
+    -- Functions that take or return a table's rows.
+    SELECT array_agg(pg_get_functiondef(f.id)), string_agg(f.id::regprocedure::text, ', ') INTO dependents, dropped
+        FROM (SELECT DISTINCT d.objid FROM pg_depend d JOIN pg_class c ON c.reltype = d.refobjid
+              WHERE d.classid = 'pg_proc'::regclass AND d.refclassid = 'pg_type'::regclass AND c.oid = ANY (tables::regclass[])) f (id);
+    EXECUTE 'DROP FUNCTION ' || dropped;
+    FOREACH parent IN ARRAY tables LOOP
+        PERFORM share_table(parent);
+    END LOOP;
+    FOREACH definition IN ARRAY dependents LOOP
+        EXECUTE definition;
+    END LOOP;
+
+    CREATE INDEX ON member (slot, standing_id) WHERE standing_id IS NOT NULL;
+    CREATE INDEX ON key_message (sender_id, slot) WHERE body <> '';
+    CREATE INDEX ON schedule (slot, due_at_ms) WHERE due_at_ms IS NOT NULL;
+    CREATE UNIQUE INDEX ON audit (id);
+    CREATE INDEX ON expiry (slot, kind, due_at_ms) WHERE due_at_ms IS NOT NULL;
+    CREATE INDEX ON report (state, slot, created_at_ms, id);
+    CREATE INDEX ON report (subject_id, slot, state, created_at_ms, id);
+    CREATE INDEX ON report (slot, due_at_ms) WHERE due_at_ms IS NOT NULL;
+    CREATE INDEX ON personal_job (slot, due_at_ms) WHERE due_at_ms IS NOT NULL;
+    RETURN true;
+END $$;
+
+-- Replaces a partitioned table by a plain one with the same rows, primary key, owner and privileges.
+CREATE OR REPLACE FUNCTION share_table(p_table text) RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+    primary_key text := (SELECT pg_get_constraintdef(k.oid) FROM pg_constraint k WHERE k.conrelid = p_table::regclass AND k.contype = 'p');
+    before      record;
+    granted     record;
+    copied      bigint;
+BEGIN
+    SELECT c.relowner, c.relacl INTO before FROM pg_class c WHERE c.oid = p_table::regclass;
+    EXECUTE format('ALTER TABLE %I RENAME TO partitioned', p_table);
+    EXECUTE format('CREATE TABLE %I (LIKE partitioned INCLUDING ALL EXCLUDING INDEXES) WITH (fillfactor = %s)', p_table, fill_factor(p_table));
+    EXECUTE format('INSERT INTO %I SELECT * FROM partitioned', p_table);
+    GET DIAGNOSTICS copied = ROW_COUNT;
+    DROP TABLE partitioned;
+    EXECUTE format('ALTER TABLE %I ADD %s, OWNER TO %s', p_table, primary_key, before.relowner::regrole);
+    FOR granted IN SELECT * FROM aclexplode(before.relacl) LOOP
+        EXECUTE format('GRANT %s ON %I TO %s', granted.privilege_type, p_table, coalesce(nullif(granted.grantee, 0)::regrole::text, 'PUBLIC'));
+    END LOOP;
+    IF unit_seq(p_table) IS NULL THEN
+        EXECUTE format($q$CREATE TRIGGER note_change AFTER INSERT OR UPDATE OR DELETE ON %I FOR EACH ROW
+                          WHEN (current_setting('tertulia.copying', true) = 'on') EXECUTE FUNCTION note_change()$q$, p_table);
+    END IF;
+    -- Statistics that say "empty" give worse plans than none.
+    IF copied > 0 THEN
+        EXECUTE format('ANALYZE %I', p_table);
+    END IF;
+END $$;

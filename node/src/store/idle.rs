@@ -1,0 +1,51 @@
+//! Closes connections that a node no longer needs, so that a store's connections do not grow with every node that ever used it.
+
+use std::{
+    sync::{Arc, Mutex, PoisonError, Weak},
+    time::Duration,
+};
+
+use arc_swap::ArcSwapOption;
+use deadpool_postgres::Pool;
+use tokio_postgres::Client;
+
+use super::{Store, StoreError};
+
+/// A node without slots in a store keeps a read connection for so long after its last use.
+const READER_KEPT: Duration = Duration::from_secs(2);
+
+/// A lane's connection, which its store can close between two statements.
+pub(super) struct LaneClient(Arc<ArcSwapOption<Client>>);
+
+impl LaneClient {
+    pub fn get(&self) -> Result<Arc<Client>, StoreError> {
+        self.0.load_full().ok_or(StoreError::Unavailable(None))
+    }
+}
+
+/// The open lanes of a store.
+#[derive(Default)]
+pub(super) struct LaneClients(Mutex<Vec<Weak<ArcSwapOption<Client>>>>);
+
+impl LaneClients {
+    pub fn add(&self, client: Client) -> LaneClient {
+        let client = Arc::new(ArcSwapOption::from_pointee(client));
+        let mut open = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        open.retain(|other| other.strong_count() > 0);
+        open.push(Arc::downgrade(&client));
+        LaneClient(client)
+    }
+}
+
+impl Store {
+    /// For a node that serves no slot here. A lane that is needed again reopens, as after any lost connection.
+    pub fn close_idle_connections(&self) {
+        let lanes = std::mem::take(&mut *self.lane_clients.0.lock().unwrap_or_else(PoisonError::into_inner));
+        lanes.iter().filter_map(Weak::upgrade).for_each(|client| client.store(None));
+        [&self.pool, &self.loads].into_iter().for_each(close_idle);
+    }
+}
+
+fn close_idle(pool: &Pool) {
+    pool.retain(|_, used| used.last_used() < READER_KEPT);
+}
