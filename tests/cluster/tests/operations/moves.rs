@@ -123,7 +123,7 @@ async fn a_move_goes_on_under_another_leader() {
     let cluster = Arc::new(slow.start().await);
     let chatting = Chatting::start(&cluster).await;
     let moving = slots_of(&cluster, 1).await;
-    inflate(&cluster, &moving).await;
+    cluster.inflate_logs(1).await;
     let slots = list(&moving);
     // Stalls apart, all of them go in one move.
     let command = ["move", slots.as_str(), "--to", "2", "--slots-per-move", "32"];
@@ -152,7 +152,7 @@ async fn a_move_that_an_operator_has_aborted_begins_again_and_so_does_a_copy_tha
     let cluster = Arc::new(slow.start().await);
     let chatting = Chatting::start(&cluster).await;
     let moving = slots_of(&cluster, 1).await;
-    inflate(&cluster, &moving).await;
+    cluster.inflate_logs(1).await;
     let slots = list(&moving);
     let command = ["move", slots.as_str(), "--to", "2", "--slots-per-move", "32"];
     let (aborted, ()) = tokio::join!(ctl(&cluster, &command), async {
@@ -240,20 +240,6 @@ async fn a_store_that_seals_slowly_gets_the_time_that_is_configured() {
     cluster.sql(1).await.batch_execute(longer_than_the_default).await.unwrap();
     succeeded(&ctl(&cluster, &["move", &list(&slots_of(&cluster, 1).await), "--to", "2"]).await);
     assert_eq!(slots_of(&cluster, 1).await, BTreeSet::new());
-}
-
-/// Adds 64 KiB of dead rows to each log in store 1, so that a move at a limited rate takes seconds.
-async fn inflate(cluster: &Cluster, slots: &BTreeSet<u64>) {
-    let sql = cluster.sql(1).await;
-    for slot in slots {
-        let inflate = format!(
-            "BEGIN; ALTER TABLE event_s{slot} SET (autovacuum_enabled = off); COMMIT; BEGIN; \
-             INSERT INTO event (slot, conversation_id, id, sender_id, seq, message_no, created_at_ms, payload_hash, kind, temp_id, body) \
-                 SELECT {slot}, id, id, id, 1, 1, 0, 0, 1, '', repeat('x', 900)::bytea \
-                 FROM (SELECT gen_random_uuid() AS id FROM generate_series(1, 64)) ids; ROLLBACK"
-        );
-        sql.batch_execute(&inflate).await.expect("it answers");
-    }
 }
 
 /// Waits until some slots of a move are copied; its id.

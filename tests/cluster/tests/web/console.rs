@@ -189,6 +189,7 @@ async fn a_move_is_begun_watched_and_aborted_in_the_console() {
         .set("node.move_bytes_per_second", 65_536)
         .set("node.operator_token", TOKEN);
     let cluster = slow.start().await;
+    cluster.inflate_logs(1).await;
     let chatting = Chatting::start(&cluster).await;
     let browser = Browser::launch().await;
     let page = open(&browser, &cluster).await;

@@ -207,6 +207,21 @@ impl Cluster {
         }
     }
 
+    /// Adds 64 KiB of dead rows to each log in this store, so that a move at a limited rate takes seconds.
+    pub async fn inflate_logs(&self, store: u32) {
+        let sql = self.sql(store).await;
+        for row in sql.query("SELECT slot FROM slot_fence WHERE node <> 0", &[]).await.expect("it answers") {
+            let slot: i32 = row.get(0);
+            let inflate = format!(
+                "BEGIN; ALTER TABLE event_s{slot} SET (autovacuum_enabled = off); COMMIT; BEGIN; \
+                 INSERT INTO event (slot, conversation_id, id, sender_id, seq, message_no, created_at_ms, payload_hash, kind, temp_id, body) \
+                     SELECT {slot}, id, id, id, 1, 1, 0, 0, 1, '', repeat('x', 900)::bytea \
+                     FROM (SELECT gen_random_uuid() AS id FROM generate_series(1, 64)) ids; ROLLBACK"
+            );
+            sql.batch_execute(&inflate).await.expect("it answers");
+        }
+    }
+
     /// From now on, slots that are copied into this store lose a text on the way: the third event of each conversation's.
     pub async fn spoil_copies(&self, store: u32) {
         const SPOIL: &str = "
