@@ -39,7 +39,7 @@ use crate::{
     limits::Limits,
     metrics, moderation, personal,
     polling::{Hops, Lifetime, Polling},
-    session::{self, Detacher, Drain, HeldBytes, Meter, Policy, Registry, RouterInbox, Sessions, Shared},
+    session::{self, Detacher, Drain, HeldBytes, Meter, Pace, Policy, Registry, RouterInbox, Sessions, Shared},
 };
 
 /// Bytes of sends without an answer that one router holds, of all its sessions.
@@ -117,6 +117,7 @@ pub async fn start(
         routes: routes.clone(),
         held,
         meter,
+        pace: Pace::new(Duration::from_millis(tuning.receipt_delay_ms), Instant::now()),
         traces: traces.clone(),
     });
     let sessions = Sessions { shared, routes: routes.clone(), registry: registry.clone(), detacher: detacher.clone() };

@@ -5,12 +5,15 @@ use std::{
     time::{Duration, Instant},
 };
 
-use futures_util::SinkExt;
+use futures_util::{SinkExt, StreamExt};
 use tertulia_shard_map::{ConversationId, MapVersion, ShardMap, Slot};
 use tertulia_test_support::eventually;
 use tertulia_wire::{
     EventKind, MessageBody,
-    client::{Command, ErrorCode, Format, HistoryQuery, ProfileQuery, Push, Reply, Resync, ResyncReason, SetTyping},
+    client::{
+        Command, ErrorCode, Format, HistoryQuery, Outbound, ProfileQuery, Push, Reply, Resync, ResyncReason, SetTyping,
+        decode_outbound, encode_commands,
+    },
     cluster::{ProfileRecord, PushItem, Refusal},
     encode_message, limits,
 };
@@ -184,6 +187,42 @@ async fn what_the_new_owner_says_of_the_user_counts() {
     let id = alice.send(&message(user("bob"), "t", "hello")).await;
     ack(alice.reply(id).await);
     assert!(two.memory().typing.is_empty(), "the user shares no presence any more");
+    cluster.stop().await;
+}
+
+#[tokio::test]
+async fn a_busy_router_writes_what_can_wait_with_the_next_envelope_or_after_the_delay() {
+    let cluster = Cluster::start(&["router.receipt_delay_ms=1000"]).await;
+    let node = cluster.node(1).await;
+    let (mut alice, welcome) = TestClient::sign_in(cluster.router.address, "alice", Format::Json).await;
+    let typing = Command::Typing(SetTyping { conversation_id: ConversationId::from_u128(1), typing: true });
+    let make_busy = async |alice: &mut TestClient| {
+        let commands = Vec::from_iter((0..40).map(|id| (id, &typing)));
+        for _ in 0..50 {
+            let frame = String::from_utf8(encode_commands(Format::Json, &commands)).unwrap();
+            alice.socket.send(Message::text(frame)).await.unwrap();
+        }
+        let id = alice.send(&Command::Ping).await;
+        while alice.next().await != (Outbound::Reply { id: Some(id), reply: Reply::Pong }) {}
+    };
+    // A machine that stalls for a second finds the router quiet again, or the delay over.
+    eventually("a reply and a later message to share a frame", async || {
+        make_busy(&mut alice).await;
+        let id = alice.send(&typing).await;
+        tokio::time::sleep(Duration::from_millis(20)).await;
+        node.push(welcome.session_id, 5, "hi");
+        let frame = alice.socket.next().await.unwrap().unwrap().into_data();
+        match decode_outbound(Format::Json, &frame).unwrap()[..] {
+            [Outbound::Reply { id: first, reply: Reply::Ok }, Outbound::Push(Push::New(_))] => {
+                (first == Some(id)).then_some(())
+            }
+            _ => None,
+        }
+    })
+    .await;
+    make_busy(&mut alice).await;
+    let id = alice.send(&typing).await;
+    assert_eq!(alice.reply(id).await, Reply::Ok, "with nothing to take it along");
     cluster.stop().await;
 }
 

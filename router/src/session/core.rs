@@ -34,6 +34,7 @@ use tertulia_wire::{
 
 use self::{renew::Renewals, typing::Throttle};
 use super::{
+    delay::Pace,
     drain::Leave,
     held::{HeldBytes, HeldPermit},
     lanes::{Lanes, Ticket},
@@ -88,6 +89,7 @@ pub struct Shared {
     pub routes: Arc<Routes>,
     pub held: HeldBytes,
     pub meter: Meter,
+    pub pace: Pace,
     pub traces: Traces,
 }
 
@@ -115,6 +117,11 @@ impl Now {
 pub enum Effect {
     /// If encoding it misses the texts of user ids, it goes back to [`Core::fetch_texts`].
     Reply {
+        id: Option<CommandId>,
+        reply: Reply,
+    },
+    /// A reply that may [wait for the next write](super::delay). It names no user.
+    DelayableReply {
         id: Option<CommandId>,
         reply: Reply,
     },
@@ -410,7 +417,8 @@ impl Core {
         if let Some(attachments) = &self.shared.attachments {
             attachments.receipts().add_to_reply(&mut reply);
         }
-        effects.push(Effect::Reply { id, reply });
+        let is_delayable = matches!(reply, Reply::Marked(_)) || matches!(reply, Reply::Ok) && kind == "dm:typing";
+        effects.push(if is_delayable { Effect::DelayableReply { id, reply } } else { Effect::Reply { id, reply } });
     }
 
     /// An error that answers no known command.

@@ -32,6 +32,7 @@ use tokio_tungstenite::{
 use super::{
     closing::{Closing, READS_PER_POLL, fault},
     core::{Core, Effect, Job, Now, Shared},
+    delay::Output,
     encoding::{encoded_push, encoded_reply, resync_name},
     fragments::Fragments,
     lanes::Ticket,
@@ -42,6 +43,8 @@ use crate::{commands::Outcome, metrics::RESYNCS, pipe::Carrier};
 
 /// A message with several envelopes is not made larger than this.
 const FRAME_BYTES: usize = 64 * 1024;
+/// Far below the smallest `router.session_queue_bytes`, so that what waits never keeps a session from reading.
+const DELAYED_BYTES_MAX: usize = 8 * 1024;
 
 /// Boxed, because [`FuturesUnordered`] keeps room for one future even where it has none.
 type Running<F> = FuturesUnordered<Pin<Box<F>>>;
@@ -57,6 +60,7 @@ pub(super) struct Driver<S, F> {
     /// Encoded envelopes for the client, and their bytes.
     out: VecDeque<Bytes>,
     out_bytes: usize,
+    output: Output,
     /// What was taken out of them last.
     fragments: Fragments,
     ping: bool,
@@ -65,6 +69,7 @@ pub(super) struct Driver<S, F> {
     blocked: Option<Instant>,
     timer: Pin<Box<Sleep>>,
     armed: Instant,
+    is_armed_for_delay: bool,
     closing: Option<Closing>,
 }
 
@@ -92,12 +97,14 @@ where
             effects: Vec::new(),
             out: VecDeque::new(),
             out_bytes: 0,
+            output: Output::Nothing,
             fragments: Fragments::default(),
             ping: false,
             unflushed: false,
             blocked: None,
             timer: Box::pin(tokio::time::sleep_until(armed.into())),
             armed,
+            is_armed_for_delay: false,
             closing: None,
         }
     }
@@ -133,6 +140,9 @@ where
         let room = if self.core.is_active() { self.room() } else { 0 };
         let taken = self.push_queue.take(room, &mut self.out);
         self.out_bytes += self.out.iter().skip(before).map(Bytes::len).sum::<usize>();
+        if self.out.len() > before {
+            if taken.has_only_receipts { self.delay(0) } else { self.output = Output::Due }
+        }
         if let Some(reason) = taken.resync {
             metrics::counter!(RESYNCS, "reason" => resync_name(reason)).increment(1);
             self.push(&Push::Resync(Resync { reason }));
@@ -198,6 +208,12 @@ where
                     self.perform(fetch);
                 }
             },
+            Effect::DelayableReply { id, reply } => {
+                let envelope = encoded_reply(self.push_queue.format, id, &reply).0;
+                self.out_bytes += envelope.len();
+                self.out.push_back(envelope);
+                self.delay(1);
+            }
             Effect::FetchedReply { id, reply } => self.queue(encoded_reply(self.push_queue.format, id, &reply).0),
             Effect::Push(push) => self.push(&push),
             Effect::SignIn(user) => self.push_queue.sign_in(user),
@@ -221,6 +237,15 @@ where
     fn queue(&mut self, envelope: Bytes) {
         self.out_bytes += envelope.len();
         self.out.push_back(envelope);
+        self.output = Output::Due;
+    }
+
+    /// What was just queued may wait for the next write.
+    fn delay(&mut self, replies: u8) {
+        self.output.add_delayable(replies, &self.shared.pace, Instant::now());
+        if self.out_bytes >= DELAYED_BYTES_MAX {
+            self.output = Output::Due;
+        }
     }
 
     /// Writes what is queued, as few frames in as few writes as possible.
@@ -261,7 +286,8 @@ where
     }
 
     fn next_kind(&self) -> Option<Next> {
-        if !self.out.is_empty() || self.fragments.bytes_left() > 0 {
+        let is_due = self.output == Output::Due || self.ping || self.closing.is_some();
+        if is_due && !self.out.is_empty() || self.fragments.bytes_left() > 0 {
             return Some(Next::Envelopes);
         }
         match &self.closing {
@@ -314,6 +340,7 @@ where
         };
         if self.out.is_empty() {
             self.out_bytes = 0;
+            self.output = Output::Nothing;
             self.out.shrink_to(OUT_IDLE_CAPACITY);
         }
         payload
@@ -334,11 +361,15 @@ where
                 return Some(End::Closed(closing.code));
             }
             let due = self.next_deadline(now);
-            if due < self.armed {
+            // A delay that has ended early must not wake the task.
+            if due < self.armed || self.is_armed_for_delay && self.output.delayed_until().is_none() {
                 self.arm(due);
             }
             if self.timer.as_mut().poll(cx).is_pending() {
                 return None;
+            }
+            if self.output.delayed_until().is_some_and(|until| until <= now.instant + TICK_MIN) {
+                self.output = Output::Due;
             }
             self.core.tick(now, &mut self.effects);
             self.apply();
@@ -352,7 +383,8 @@ where
             Some(closing) => closing.until,
             None => self.core.next_deadline(now),
         };
-        self.blocked.map_or(due, |blocked| due.min(blocked + self.stall()))
+        let stalled = self.blocked.map(|blocked| blocked + self.stall());
+        stalled.into_iter().chain(self.output.delayed_until()).fold(due, Instant::min)
     }
 
     fn stall(&self) -> Duration {
@@ -361,6 +393,7 @@ where
 
     fn arm(&mut self, due: Instant) {
         self.armed = due;
+        self.is_armed_for_delay = self.output.delayed_until() == Some(due);
         self.timer.as_mut().reset(due.into());
     }
 

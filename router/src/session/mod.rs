@@ -8,6 +8,7 @@ mod attachments;
 mod closing;
 mod core;
 mod deferred_pushes;
+mod delay;
 mod detaches;
 mod drain;
 mod driver;
@@ -29,6 +30,7 @@ mod watches;
 pub use self::{
     attachments::reattach,
     core::{Core, Effect, Job, Now, Policy, ProfileFlags, Shared},
+    delay::Pace,
     detaches::{Detacher, Ended, detach},
     drain::{Drain, Leave, let_go},
     held::{HeldBytes, HeldPermit},

@@ -50,6 +50,8 @@ pub struct PushQueue {
 struct State {
     pushes: VecDeque<Bytes>,
     queued_bytes: usize,
+    /// Whether one of the pushes is no receipt.
+    has_urgent: bool,
     resync: Option<ResyncReason>,
     /// Until the session's task has taken it.
     leave: Option<Box<Leave>>,
@@ -91,6 +93,7 @@ pub enum Pushed {
 /// What the session's task takes out.
 #[derive(Default)]
 pub struct Taken {
+    pub has_only_receipts: bool,
     pub resync: Option<ResyncReason>,
     pub leave: Option<Box<Leave>>,
     pub flags: Option<ProfileFlags>,
@@ -109,6 +112,15 @@ impl PushQueue {
     }
 
     pub fn push(&self, envelope: Bytes) -> Pushed {
+        self.queue(envelope, true)
+    }
+
+    /// A receipt may [wait for the next write](super::delay).
+    pub fn push_receipt(&self, envelope: Bytes) -> Pushed {
+        self.queue(envelope, false)
+    }
+
+    fn queue(&self, envelope: Bytes, is_urgent: bool) -> Pushed {
         let cost = envelope.len() + PUSH_OVERHEAD_BYTES;
         let outcome = {
             let mut state = self.state();
@@ -118,6 +130,7 @@ impl PushQueue {
                 Pushed::Dropped
             } else {
                 state.queued_bytes += cost;
+                state.has_urgent |= is_urgent;
                 state.pushes.push_back(envelope);
                 Pushed::Queued
             }
@@ -165,6 +178,7 @@ impl PushQueue {
             return Pushed::Dropped;
         }
         state.queued_bytes += cost;
+        state.has_urgent = true;
         state.pushes.push_back(envelope);
         Pushed::Queued
     }
@@ -361,6 +375,8 @@ impl PushQueue {
             taken_bytes += envelope.len();
             into.push_back(envelope);
         }
+        let has_only_receipts = !state.has_urgent;
+        state.has_urgent &= !state.pushes.is_empty();
         let resync = if bytes_max > 0 && state.pushes.is_empty() {
             // A burst must not hold its memory for as long as the session lives.
             state.pushes.shrink_to(IDLE_CAPACITY);
@@ -368,7 +384,7 @@ impl PushQueue {
         } else {
             None
         };
-        Taken { resync, leave: state.leave.take(), flags: state.flags.take().map(|it| *it) }
+        Taken { has_only_receipts, resync, leave: state.leave.take(), flags: state.flags.take().map(|it| *it) }
     }
 
     fn state(&self) -> MutexGuard<'_, State> {

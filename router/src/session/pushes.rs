@@ -156,6 +156,7 @@ impl RouterInbox {
             PushItem::Typing(_) | PushItem::KeysWaiting(_) | PushItem::Live(_) => {
                 (push_queue.push_ephemeral(envelope), &self.ephemeral_dropped)
             }
+            PushItem::Receipt { .. } => (push_queue.push_receipt(envelope), &self.dropped),
             _ => (push_queue.push(envelope), &self.dropped),
         };
         match (pushed, item) {

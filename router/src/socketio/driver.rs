@@ -279,7 +279,9 @@ where
                     self.perform(fetch);
                 }
             },
-            Effect::FetchedReply { id, reply } => self.answer(id, encoded_reply(Format::Json, None, &reply).0),
+            Effect::DelayableReply { id, reply } | Effect::FetchedReply { id, reply } => {
+                self.answer(id, encoded_reply(Format::Json, None, &reply).0);
+            }
             Effect::Push(push) => self.push(&push),
             Effect::SignIn(user) => self.push_queue.sign_in(user),
             Effect::Start { ticket, job, deadline, trace } => {

@@ -210,6 +210,8 @@ pub struct RouterTuning {
     pub session_queue_bytes: usize,
     /// The most unanswered commands per session. Further ones get `overloaded`.
     pub commands_in_flight: usize,
+    /// The longest that a busy router keeps a receipt, or the reply to a mark or to typing, for the session's next write.
+    pub receipt_delay_ms: u64,
     /// How long a command is held while its slot has no owner.
     pub hold_ms: u64,
     /// The longest that a stopping router takes to finish accepted work.
@@ -232,6 +234,7 @@ impl Default for RouterTuning {
             ping_interval_ms: 25_000,
             session_queue_bytes: 256 * 1024,
             commands_in_flight: 64,
+            receipt_delay_ms: 250,
             hold_ms: 5_000,
             drain_ms: 5_000,
         }

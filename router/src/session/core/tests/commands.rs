@@ -87,11 +87,13 @@ fn marks_of_a_conversation_are_merged_and_each_is_answered() {
         Outcome::Answered(Answer::Mark(Marked { delivered: Seq::new(delivered), read: Seq::new(read) }))
     };
     let effects = it.done(ticket(&first), marked(3, 0));
-    assert!(matches!(effects[0], Effect::Reply { id: Some(1), reply: Reply::Marked(_) }), "{effects:?}");
+    assert!(matches!(effects[0], Effect::DelayableReply { id: Some(1), reply: Reply::Marked(_) }), "{effects:?}");
     let Call::Mark(merged) = call(&effects) else { panic!("{effects:?}") };
     assert_eq!((merged.delivered, merged.read), (Seq::new(4), Seq::new(2)));
     let effects = it.done(ticket(&effects), marked(4, 2));
-    let [Effect::Reply { id: Some(2), reply }, Effect::Reply { id: Some(3), reply: other }] = &effects[..] else {
+    let [Effect::DelayableReply { id: Some(2), reply }, Effect::DelayableReply { id: Some(3), reply: other }] =
+        &effects[..]
+    else {
         panic!("{effects:?}")
     };
     assert_eq!(reply, other);
@@ -121,7 +123,7 @@ fn marks_of_many_conversations_wait_for_each_other() {
         for effect in it.done(ticket, Outcome::Answered(Answer::Mark(marked))) {
             match effect {
                 Effect::Start { ticket, .. } => under_way.push(ticket),
-                Effect::Reply { .. } => answered += 1,
+                Effect::DelayableReply { .. } => answered += 1,
                 other => panic!("{other:?}"),
             }
         }
@@ -152,7 +154,7 @@ fn a_merged_mark_is_given_up_when_its_own_time_is_over() {
 #[test]
 fn typing_is_answered_at_once_and_passed_on_once_a_second() {
     let mut it = Fixture::attached();
-    let ok = Effect::Reply { id: Some(1), reply: Reply::Ok };
+    let ok = Effect::DelayableReply { id: Some(1), reply: Reply::Ok };
     let effects = typing(&mut it, 5);
     assert!(matches!(call(&effects), Call::Typing(typing) if typing.typing && typing.origin == Some(SESSION)));
     assert_eq!(effects.last(), Some(&ok));
@@ -189,7 +191,7 @@ fn typing_of_a_user_who_does_not_share_presence_stays_here() {
 fn typing_is_dropped_while_the_session_is_busy() {
     let mut it = Fixture::attached();
     (0..5).for_each(|id| drop(it.send(id)));
-    assert_eq!(typing(&mut it, 5), [Effect::Reply { id: Some(1), reply: Reply::Ok }]);
+    assert_eq!(typing(&mut it, 5), [Effect::DelayableReply { id: Some(1), reply: Reply::Ok }]);
 }
 
 #[test]

@@ -75,6 +75,7 @@ impl Fixture {
             routes: tertulia_cluster_client::Routes::new(),
             held,
             meter,
+            pace: Pace::new(Duration::ZERO, Instant::now()),
             traces,
         });
         let start = Instant::now();
