@@ -1,4 +1,4 @@
-//! Small writes that are answered once committed. One task per store takes what has queued and commits it in one round trip.
+//! Small writes. One task per store takes what has queued, commits it in one round trip, and then answers those who wait.
 //!
 //! A [`Writer`] says what a round is made of. This module has the queue, the fence and the recovery from a failed write.
 
@@ -19,9 +19,6 @@ use crate::{
     store::{Lane, LaneId, Recovery, Store, StoreError},
 };
 
-/// Writes that wait for the commit of one store; beyond, callers are told `Overloaded`. Each has about 128 KiB at most.
-const CHANNEL: usize = 256;
-const AT_ONCE: usize = 64;
 const RETRY_AFTER_MS: u64 = 250;
 
 /// One kind of data that is written in rounds, on a lane of its own.
@@ -30,6 +27,9 @@ pub trait Writer: Send + 'static {
     const LANE: LaneId;
     /// For the names of tasks, and for logs.
     const WHAT: &str;
+    /// Writes that wait for the commit of one store; beyond, callers are told `Overloaded`. The default suits writes of 128 KiB.
+    const WAITING_MAX: usize = 256;
+    const AT_ONCE: usize = 64;
 
     /// Called once for each write, in the order of their arrival.
     fn receive(&mut self, _write: &mut Self::Write) {}
@@ -57,7 +57,20 @@ struct Work<T> {
     slot: Slot,
     epoch: Epoch,
     write: T,
-    reply: Responder,
+    /// A write without one is tried until its store is back.
+    reply: Option<Responder>,
+}
+
+impl<T> Work<T> {
+    fn answer(self, answer: Answer) {
+        if let Some(reply) = self.reply {
+            reply.send(answer);
+        }
+    }
+
+    fn refuse(self, refusal: Refusal) {
+        self.answer(Answer::Refused(refusal));
+    }
 }
 
 /// Starts a task for each store.
@@ -67,7 +80,7 @@ pub fn start<W: Writer>(
     writer: impl Fn() -> W,
 ) -> BatchWriterHandle<W::Write> {
     let start = |(&id, store): (&StoreId, &Store)| {
-        let (sender, inputs) = mpsc::channel(CHANNEL);
+        let (sender, inputs) = mpsc::channel(W::WAITING_MAX);
         let task = run(writer(), Lane::new(store.clone(), W::LANE), inputs, supervisor.token());
         supervisor.spawn(TaskSpec::fatal(format!("{} of store {id}", W::WHAT)), task);
         (id, sender)
@@ -75,13 +88,35 @@ pub fn start<W: Writer>(
     BatchWriterHandle { queues: Arc::new(stores.iter().map(start).collect()) }
 }
 
+impl<T> Clone for BatchWriterHandle<T> {
+    fn clone(&self) -> Self {
+        Self { queues: self.queues.clone() }
+    }
+}
+
 impl<T> BatchWriterHandle<T> {
+    #[cfg(test)]
+    pub fn without_stores() -> Self {
+        Self { queues: Arc::default() }
+    }
+
     /// Answered once committed. The write is valid, and of this slot.
     pub fn write(&self, slot: Slot, serving: Serving, write: T, reply: Responder) {
         let Some(queue) = self.queues.get(&serving.store) else { return reply.refuse(Refusal::Internal) };
-        if let Err(error) = queue.try_send(Work { slot, epoch: serving.epoch, write, reply }) {
-            error.into_inner().reply.refuse(Refusal::Overloaded { retry_after_ms: RETRY_AFTER_MS });
+        if let Err(error) = queue.try_send(Work { slot, epoch: serving.epoch, write, reply: Some(reply) }) {
+            error.into_inner().refuse(Refusal::Overloaded { retry_after_ms: RETRY_AFTER_MS });
         }
+    }
+
+    /// Queues a write that nobody waits for. Returns whether there was room.
+    pub fn offer(&self, slot: Slot, serving: Serving, write: T) -> bool {
+        let work = Work { slot, epoch: serving.epoch, write, reply: None };
+        self.queues.get(&serving.store).is_some_and(|queue| queue.try_send(work).is_ok())
+    }
+
+    /// Whether the rest of the store's queue should be left to writes that matter more.
+    pub fn is_busy(&self, store: StoreId) -> bool {
+        self.queues.get(&store).is_none_or(|queue| queue.capacity() < queue.max_capacity() / 2)
     }
 }
 
@@ -97,7 +132,7 @@ async fn run<W: Writer>(
         tokio::select! {
             biased;
             () = stop.cancelled() => break,
-            count = inputs.recv_many(&mut received, AT_ONCE) => if count == 0 { break },
+            count = inputs.recv_many(&mut received, W::AT_ONCE) => if count == 0 { break },
         }
         received.iter_mut().for_each(|work| writer.receive(&mut work.write));
         while !received.is_empty() {
@@ -135,7 +170,7 @@ impl<T> Round<T> {
             if *round.slots.entry(work.slot).or_insert(work.epoch) == work.epoch {
                 round.works.push(work);
             } else {
-                work.reply.refuse(Refusal::NotServing);
+                work.refuse(Refusal::NotServing);
             }
         }
         round
@@ -147,7 +182,7 @@ impl<T> Round<T> {
             let writes: Vec<(Slot, &T)> = self.works.iter().map(|it| (it.slot, &it.write)).collect();
             let failure = match writer.commit(lane, &slots, &writes).await {
                 Ok(answers) => {
-                    self.works.drain(..).zip(answers).for_each(|(work, answer)| work.reply.send(answer));
+                    self.works.drain(..).zip(answers).for_each(|(work, answer)| work.answer(answer));
                     break;
                 }
                 Err(failure) => failure,
@@ -155,13 +190,15 @@ impl<T> Round<T> {
             match lane.recover(failure).await? {
                 Recovery::Repeat => {}
                 Recovery::Unreachable => {
-                    self.refuse_all(&Refusal::StoreUnavailable);
+                    for work in self.works.extract_if(.., |it| it.reply.is_some()) {
+                        work.refuse(Refusal::StoreUnavailable);
+                    }
                     lane.pause().await;
                 }
                 Recovery::Deposed(fenced) => {
                     self.slots.retain(|slot, _| !fenced.contains(slot));
                     for work in self.works.extract_if(.., |it| fenced.contains(&it.slot)) {
-                        work.reply.refuse(Refusal::NotServing);
+                        work.refuse(Refusal::NotServing);
                     }
                 }
                 Recovery::Refused(error) => {
@@ -175,7 +212,7 @@ impl<T> Round<T> {
 
     fn refuse_all(&mut self, refusal: &Refusal) {
         for work in self.works.drain(..) {
-            work.reply.refuse(refusal.clone());
+            work.refuse(refusal.clone());
         }
     }
 }

@@ -18,16 +18,19 @@ use tokio_util::sync::CancellationToken;
 
 use super::{
     load::{Loaded, load},
-    pending::{Due, Fact, Item, PendingNotifications, PendingSettings, Wish},
+    pending::{Due, Fact, Handled, Item, PendingNotifications, PendingSettings, Wish},
     shown::ShownNotifications,
-    writer::{NoticeWriterHandle, Work},
+    writer::Write,
 };
 use crate::{
     clock,
-    cluster::peers::Peers,
-    jobs::enqueue::{AT_ONCE, Ended, Enqueuer, OfferOutcome},
+    cluster::{peers::Peers, slots::Serving},
+    jobs::{
+        batch_writer::BatchWriterHandle,
+        enqueue::{AT_ONCE, Ended, Enqueuer, OfferOutcome},
+    },
     metrics as names,
-    store::{Store, StoredShown},
+    store::{Store, StoredShown, WrittenNotice},
 };
 
 /// Lots of facts that are taken together.
@@ -83,7 +86,7 @@ pub(super) struct DriverParts {
     pub outcomes: mpsc::Receiver<OfferOutcome<Offer>>,
     pub stores: Arc<BTreeMap<StoreId, Store>>,
     pub peers: Peers,
-    pub writers: Arc<BTreeMap<StoreId, NoticeWriterHandle>>,
+    pub writers: BatchWriterHandle<Write>,
 }
 
 struct Driver {
@@ -93,7 +96,7 @@ struct Driver {
     enqueuer: Enqueuer<Offer>,
     stores: Arc<BTreeMap<StoreId, Store>>,
     peers: Peers,
-    writers: Arc<BTreeMap<StoreId, NoticeWriterHandle>>,
+    writers: BatchWriterHandle<Write>,
     loads: JoinSet<(Slot, Epoch, Option<Loaded>)>,
     /// Slots that are being loaded, or not to be loaded before then.
     loading: HashMap<Slot, (Epoch, i64)>,
@@ -212,9 +215,9 @@ impl Driver {
             due.into_iter().map(Offer::Notification).chain(withdrawals).collect()
         });
         for handled in self.tracker.take_handled(MARKS_AT_ONCE) {
-            if let Some(writer) = self.writers.get(&handled.store)
-                && writer.try_send(Work::Handled(handled)).is_some()
-            {
+            let Handled { slot, epoch, store, user, conversation, seq } = handled;
+            let notice = WrittenNotice::handled(user, conversation, seq);
+            if !self.writers.offer(slot, Serving { epoch, store }, Write::Notice(notice)) {
                 self.tracker.not_noted(handled);
             }
         }

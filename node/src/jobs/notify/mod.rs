@@ -26,7 +26,7 @@ use tertulia_runtime::{
 use tertulia_shard_map::{Epoch, Slot, StoreId, UserId};
 use tertulia_wire::{
     DeviceJob, PushJob,
-    cluster::{DeviceWork, PushAttempt, Refusal, SetNotifications},
+    cluster::{DeviceWork, PushAttempt, SetNotifications},
     encode_job,
 };
 use tokio::sync::{mpsc, oneshot};
@@ -35,18 +35,20 @@ pub use self::pending::{Fact, Item, PendingSettings, Wish};
 use self::{
     driver::{NotifyInput, Offer, run},
     pending::Due,
-    writer::{NoticeWriterHandle, Work},
+    writer::{NoticeWriter, Write},
 };
 use crate::{
-    cluster::peers::Peers,
-    jobs::enqueue::{Enqueuer, Offered},
+    cluster::{peers::Peers, slots::Serving},
+    jobs::{
+        batch_writer::{self, BatchWriterHandle},
+        enqueue::{Enqueuer, Offered},
+    },
     metrics as names,
-    store::{Lane, LaneId, Store},
+    store::{Store, WrittenNotice},
 };
 
 /// The most queued batches of facts. Further ones are read from the store later.
 const LOTS: usize = 1024;
-const RETRY_AFTER_MS: u64 = 250;
 
 const OFFERED: Offered<Offer> = Offered {
     name: "notifications",
@@ -80,7 +82,7 @@ pub struct NotifyParts {
 #[derive(Clone)]
 pub struct NotifyHandle {
     told: Option<Tell>,
-    writers: Arc<BTreeMap<StoreId, NoticeWriterHandle>>,
+    writers: BatchWriterHandle<Write>,
 }
 
 #[derive(Clone)]
@@ -96,18 +98,7 @@ pub fn start(parts: NotifyParts, supervisor: &Supervisor) -> NotifyHandle {
     let token = supervisor.token();
     let (facts, received) = mpsc::channel(LOTS);
     let (control, told) = mpsc::unbounded_channel();
-    let mut writers = BTreeMap::new();
-    for (&id, store) in stores.iter() {
-        let (handle, inputs) = NoticeWriterHandle::new();
-        let lane = Lane::new(store.clone(), LaneId::NOTICES);
-        let registered = tracker.map(|_| control.clone());
-        supervisor.spawn(
-            TaskSpec::fatal(format!("notifications of store {id}")),
-            writer::run(lane, inputs, registered, token.clone()),
-        );
-        writers.insert(id, handle);
-    }
-    let writers = Arc::new(writers);
+    let writers = batch_writer::start(&stores, supervisor, || NoticeWriter::new(tracker.map(|_| control.clone())));
     let told = tracker.map(|settings| {
         let (enqueuer, outcomes) = Enqueuer::start(OFFERED, redis, supervisor);
         let parts = driver::DriverParts {
@@ -130,7 +121,7 @@ impl NotifyHandle {
     /// A handle that sends no notifications.
     #[cfg(test)]
     pub fn off() -> Self {
-        Self { told: None, writers: Arc::default() }
+        Self { told: None, writers: BatchWriterHandle::without_stores() }
     }
 
     pub fn is_on(&self) -> bool {
@@ -185,40 +176,34 @@ impl NotifyHandle {
         change: DeviceWork,
         reply: Responder,
     ) {
-        self.keep(store, Work::Device { slot, epoch, user, change, reply });
+        self.writers.write(slot, Serving { epoch, store }, Write::Device(user, change), reply);
     }
 
     /// Answered once committed.
     pub fn set(&self, (slot, epoch, store): (Slot, Epoch, StoreId), change: SetNotifications, reply: Responder) {
-        self.keep(store, Work::Settings { slot, epoch, change, reply });
+        self.writers.write(slot, Serving { epoch, store }, Write::Settings(change), reply);
     }
 
     /// Erases the push tokens of the user's signed-out devices, which are already not notified. Dropped under load: the
     /// next change of the user's devices does the same.
     pub fn erase_signed_out(&self, (slot, epoch, store): (Slot, Epoch, StoreId), user: UserId) {
-        self.keep(store, Work::Erase { slot, epoch, user });
+        self.writers.offer(slot, Serving { epoch, store }, Write::Erase(user));
     }
 
     /// The notification goes to a device that takes withdrawals.
     pub fn shown(&self, (epoch, store): (Epoch, StoreId), item: Item) {
         self.tell(NotifyInput::Shown(item));
-        self.keep_unless_busy(store, Work::Shown { epoch, item });
+        let notice = WrittenNotice::shown(item.user, item.conversation, item.seq);
+        self.offer_unless_busy((item.slot, epoch, store), Write::Notice(notice));
     }
 
-    pub fn record(&self, (slot, epoch, store): (Slot, Epoch, StoreId), user: UserId, attempts: Vec<PushAttempt>) {
-        self.keep_unless_busy(store, Work::Attempts { slot, epoch, user, attempts });
+    pub fn record(&self, place: (Slot, Epoch, StoreId), user: UserId, attempts: Vec<PushAttempt>) {
+        self.offer_unless_busy(place, Write::Attempts(user, attempts));
     }
 
-    fn keep_unless_busy(&self, store: StoreId, work: Work) {
-        if self.writers.get(&store).is_some_and(|writer| !writer.is_busy()) {
-            self.keep(store, work);
-        }
-    }
-
-    fn keep(&self, store: StoreId, work: Work) {
-        let Some(writer) = self.writers.get(&store) else { return work.refuse(&Refusal::Internal) };
-        if let Some(work) = writer.try_send(work) {
-            work.refuse(&Refusal::Overloaded { retry_after_ms: RETRY_AFTER_MS });
+    fn offer_unless_busy(&self, (slot, epoch, store): (Slot, Epoch, StoreId), write: Write) {
+        if !self.writers.is_busy(store) {
+            self.writers.offer(slot, Serving { epoch, store }, write);
         }
     }
 
