@@ -435,6 +435,24 @@ async fn a_store_of_another_cluster_is_refused() {
     assert!(matches!(store.prepare(reshuffled, Layout::Shared).await, Err(StoreError::Foreign(_))));
 }
 
+#[tokio::test]
+async fn a_guest_reads_through_one_connection_until_it_takes_a_slot() {
+    const READERS: &str =
+        "SELECT 1 FROM pg_stat_activity WHERE application_name LIKE '% read' AND query LIKE '%pg_database_size%'";
+    let cluster = Cluster::builder().start_servers().await;
+    let store = Store::new(StoreId::new(1), &cluster.dsn(1), writer(1, 1), 4).expect("a sound DSN");
+    store.prepare(stamp(), Layout::Shared).await.expect("the store is ours");
+    let sql = cluster.sql(1).await;
+    let connections_used = async || {
+        futures_util::future::try_join_all([(); 4].map(|()| store.size_bytes())).await.expect("the store answers");
+        sql.query(READERS, &[]).await.expect("the store answers").len()
+    };
+    store.set_guest(true);
+    assert_eq!(connections_used().await, 1);
+    store.take_slots(&[]).await.expect("the store answers");
+    assert_eq!(connections_used().await, 4);
+}
+
 /// Until somebody waits for a lock.
 pub async fn wait_for_blocked(client: &mut tokio_postgres::Client) {
     tertulia_test_support::eventually("somebody to wait for the lock", async || {

@@ -29,6 +29,8 @@ use crate::{
 const PAUSE: Duration = Duration::from_millis(500);
 /// A node that has lost its last slot in a store keeps its lanes for so long: the slots may only be changing their epoch.
 const LANES_KEPT: Duration = Duration::from_secs(5);
+/// Up to so many nodes, each may use its whole pool in every store: Postgres has the connections, and searches need them.
+const SMALL_CLUSTER_NODES: usize = 16;
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 
 /// Cheap to clone; all clones are one.
@@ -134,9 +136,13 @@ impl StoreProbe {
             }
             if self.table.serves_in(store.id()) {
                 served_at = now;
-            } else if now - served_at > LANES_KEPT {
+            }
+            let is_idle = now - served_at > LANES_KEPT;
+            if is_idle {
                 store.close_idle_connections();
             }
+            store
+                .set_guest(is_idle && map.borrow().as_ref().is_some_and(|map| map.nodes().len() > SMALL_CLUSTER_NODES));
             // Its fence would refuse this owner for good. A lane notices only lost events, and only when it writes.
             if let Some((slot, epoch)) = sign.lost_take_over(|| self.table.of_store(store.id()), ANSWER_WITHIN).await {
                 tracing::error!(store = %store.id(), %slot, "the store has lost a slot's take-over, and perhaps messages; check whether a lagging standby was promoted or a backup restored");

@@ -38,6 +38,7 @@ impl Store {
     /// Makes this node, in this incarnation, the owner of the slots at the given epochs, waiting for whatever the old
     /// owners have in flight. Slots that somebody took at a later epoch are missing from the result.
     pub async fn take_slots(&self, wanted: &[(Slot, Epoch)]) -> Result<Vec<TakenSlot>, StoreError> {
+        self.set_guest(false);
         let slots: Vec<Slot> = wanted.iter().map(|&(slot, _)| slot).collect();
         self.ensure_partitions(&slots).await?;
         // Not one of the pool's: a take-over does not wait behind reads.

@@ -1,7 +1,7 @@
-//! Closes connections that a node no longer needs, so that a store's connections do not grow with every node that ever used it.
+//! Bounds the connections of a node that serves no slot in a store, so that they do not add up in a large cluster.
 
 use std::{
-    sync::{Arc, Mutex, PoisonError, Weak},
+    sync::{Arc, Mutex, PoisonError, Weak, atomic::Ordering},
     time::Duration,
 };
 
@@ -9,7 +9,7 @@ use arc_swap::ArcSwapOption;
 use deadpool_postgres::Pool;
 use tokio_postgres::Client;
 
-use super::{Store, StoreError};
+use super::{Store, StoreError, Turns};
 
 /// A node without slots in a store keeps a read connection for so long after its last use.
 const READER_KEPT: Duration = Duration::from_secs(2);
@@ -38,6 +38,15 @@ impl LaneClients {
 }
 
 impl Store {
+    /// A guest's reads go one at a time, and so share one connection. Taking a slot over ends that.
+    pub fn set_guest(&self, is_guest: bool) {
+        self.is_guest.store(is_guest, Ordering::Relaxed);
+    }
+
+    pub(super) fn turns_now(&self) -> &Turns {
+        if self.is_guest.load(Ordering::Relaxed) { &self.guest_turn } else { &self.turns }
+    }
+
     /// For a node that serves no slot here. A lane that is needed again reopens, as after any lost connection.
     pub fn close_idle_connections(&self) {
         let lanes = std::mem::take(&mut *self.lane_clients.0.lock().unwrap_or_else(PoisonError::into_inner));

@@ -233,6 +233,9 @@ pub struct Store {
     turns: Turns,
     /// Searches have half of those turns at most.
     search_turns: Turns,
+    /// The only turn while this node is a [guest](Self::set_guest).
+    guest_turn: Turns,
+    is_guest: Arc<AtomicBool>,
     search_step: Arc<search_step::SearchStep>,
     /// For what an owner must know before it writes: never waits behind clients.
     loads: Pool,
@@ -281,6 +284,8 @@ impl Store {
             pool,
             turns,
             search_turns,
+            guest_turn: Turns::new(1),
+            is_guest: Arc::default(),
             search_step: Arc::new(search_step::SearchStep::new()),
             loads,
             standbys,
@@ -353,7 +358,7 @@ impl Store {
 
     /// For as long as it is kept, there is a connection for a read of this user's.
     async fn turn(&self, user: Option<UserId>) -> Result<Turn, StoreError> {
-        let turn = timeout(POOL_TIMEOUT, self.turns.take(user)).await.ok().flatten();
+        let turn = timeout(POOL_TIMEOUT, self.turns_now().take(user)).await.ok().flatten();
         turn.ok_or(StoreError::Pool(PoolError::Timeout(TimeoutType::Wait)))
     }
 
