@@ -210,6 +210,8 @@ async fn all_the_same(cluster: &Cluster, name: &str, phone: &mut Device, laptop:
 async fn who_comes_and_goes_ends_with_what_everybody_has() {
     let seed = seed();
     let cluster = Cluster::builder().patient().start().await;
+    // Until then, pushes give a new member the edits of older messages, which history does not.
+    cluster.wait_for_level().await;
     for round in 0..ROUNDS {
         let mut dice = StdRng::seed_from_u64(seed.wrapping_add(round));
         let names = ["ana", "bea", "caro", "dana"].map(|name| format!("{name}{round}"));
