@@ -169,10 +169,7 @@ impl Ownership {
                 self.fanout.open(taken, store);
                 let new_consumers = self.webhooks.open(&taken, store, &cursors);
                 if let Some(lane) = self.lanes.of(store, taken.slot) {
-                    lane.open(taken);
-                    for consumer in new_consumers {
-                        lane.begin_cursor(taken.slot, taken.epoch, consumer, taken.last_entry);
-                    }
+                    lane.open(taken, new_consumers);
                 }
                 held.insert(taken.slot, Serving { store, epoch: taken.epoch });
             }

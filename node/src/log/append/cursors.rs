@@ -11,11 +11,23 @@ use crate::store::{AppendBatch, Consumer};
 #[derive(Debug, Default)]
 pub struct Cursors {
     waiting: BTreeMap<(Slot, Consumer), (Epoch, EventId)>,
+    is_urgent: bool,
 }
 
 impl Cursors {
     pub fn is_empty(&self) -> bool {
         self.waiting.is_empty()
+    }
+
+    /// Whether they must go with the next batch, because a consumer may have no cursor in the store yet.
+    pub const fn is_urgent(&self) -> bool {
+        self.is_urgent
+    }
+
+    /// Records where a new consumer begins. No later event may be committed without it, or the next owner would skip that event.
+    pub fn begin(&mut self, slot: Slot, epoch: Epoch, consumer: Consumer, event: EventId) {
+        self.advance(slot, epoch, consumer, event);
+        self.is_urgent = true;
     }
 
     /// Records a consumer's position. The last call wins.
@@ -30,6 +42,7 @@ impl Cursors {
 
     /// Adds all pending cursors to this batch.
     pub fn go_with(&mut self, batch: &mut AppendBatch) {
+        self.is_urgent = false;
         for ((slot, consumer), (epoch, event)) in mem::take(&mut self.waiting) {
             if !batch.slots.iter().any(|&(it, _)| it == slot) {
                 batch.slots.push((slot, epoch));
@@ -40,6 +53,7 @@ impl Cursors {
 
     /// The batch was not committed: those that were to go with it go with a later one, unless their consumers are farther by now.
     pub fn take_back(&mut self, batch: &AppendBatch) {
+        self.is_urgent |= !batch.cursors.is_empty();
         for &(slot, consumer, event) in &batch.cursors {
             if let Some(&(_, epoch)) = batch.slots.iter().find(|&&(it, _)| it == slot) {
                 self.waiting.entry((slot, consumer)).or_insert((epoch, event));
@@ -66,6 +80,19 @@ mod tests {
         cursors.go_with(&mut batch);
         assert!(cursors.is_empty());
         batch
+    }
+
+    #[test]
+    fn a_first_cursor_is_urgent_until_a_batch_with_it_is_committed() {
+        let mut cursors = Cursors::default();
+        cursors.advance(SLOT, EPOCH, MAILBOX, event(1));
+        assert!(!cursors.is_urgent());
+        cursors.begin(SLOT, EPOCH, WEBHOOK, event(1));
+        assert!(cursors.is_urgent());
+        let refused = sent(&mut cursors);
+        assert!(!cursors.is_urgent());
+        cursors.take_back(&refused);
+        assert!(cursors.is_urgent());
     }
 
     #[test]

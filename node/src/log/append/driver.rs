@@ -191,9 +191,12 @@ impl Committer {
 
     fn told(&mut self, told: Control, cursors_waiting: &AtomicUsize) {
         match told {
-            Control::Open(taken) => {
+            Control::Open { taken, new_consumers } => {
                 self.retries_until = Instant::now() + RETRIES_COME_FOR;
                 self.log.open_slot(&taken);
+                for consumer in new_consumers {
+                    self.cursors.begin(taken.slot, taken.epoch, consumer, taken.last_entry);
+                }
             }
             Control::Close(slot) => self.close_slot(slot),
             Control::Cursor { slot, epoch, consumer, event } => {
@@ -219,7 +222,7 @@ impl Committer {
 
     /// One commit: of the oldest commands, up to the bounds.
     async fn cycle(&mut self, stop: &CancellationToken) -> anyhow::Result<()> {
-        let cursors_go = Instant::now() >= self.cursors_due;
+        let cursors_go = self.cursors.is_urgent() || Instant::now() >= self.cursors_due;
         if cursors_go {
             self.cursors_due = Instant::now() + CURSOR_INTERVAL;
         }

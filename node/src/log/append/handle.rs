@@ -100,7 +100,7 @@ pub(super) struct Queued {
 /// What the node itself tells a lane. Has a channel of its own, so that it never waits behind clients while the store is
 /// away; as long as the map changes and cursors move, no longer.
 pub(super) enum Control {
-    Open(TakenSlot),
+    Open { taken: TakenSlot, new_consumers: Vec<Consumer> },
     Close(Slot),
     Cursor { slot: Slot, epoch: Epoch, consumer: Consumer, event: EventId },
 }
@@ -176,21 +176,14 @@ impl LaneHandle {
         self.queue.max_capacity() - self.queue.capacity()
     }
 
-    /// From now on the lane writes the slot.
-    pub fn open(&self, taken: TakenSlot) {
+    /// From now on the lane writes the slot. The new consumers begin at its log's end, which the lane's next commit records.
+    pub fn open(&self, taken: TakenSlot, new_consumers: Vec<Consumer>) {
         // A lane that has ended takes its process down with it: nobody is left to be told.
-        let _ = self.control.send(Control::Open(taken));
+        let _ = self.control.send(Control::Open { taken, new_consumers });
     }
 
     pub fn close(&self, slot: Slot) {
         let _ = self.control.send(Control::Close(slot));
-    }
-
-    /// A consumer begins after this entry of a slot that was just opened: written down with the next commit of the slot, so that
-    /// no other owner begins later.
-    pub fn begin_cursor(&self, slot: Slot, epoch: Epoch, consumer: Consumer, event: EventId) {
-        self.cursors_waiting.fetch_add(1, Ordering::Relaxed);
-        let _ = self.control.send(Control::Cursor { slot, epoch, consumer, event });
     }
 
     /// Records that a consumer has handled the slot up to this entry. It is dropped if too many are queued, because the
