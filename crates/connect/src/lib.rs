@@ -9,11 +9,9 @@ mod lineage;
 mod options;
 mod primary;
 mod redis;
-mod redis_link;
 mod schema;
 mod trust;
 
 pub use dsn::{Dsn, InvalidDsn, LoginRefused};
 pub use lineage::PrimaryRefused;
-pub use redis::{RedisClient, redis_client};
-pub use redis_link::RedisLink;
+pub use redis::{KeyScan, RedisClient, RedisLink, RedisMode, RedisServer, redis_client};

@@ -1,11 +1,8 @@
 //! Rate-limit windows in Redis, shared by all routers.
 
-use std::{
-    sync::OnceLock,
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant};
 
-use redis::{ErrorKind, RedisResult, ServerErrorKind};
+use redis::{ErrorKind, RedisResult, Script, ServerErrorKind};
 use tertulia_connect::{RedisClient, RedisLink};
 use tertulia_runtime::telemetry::Recurring;
 use tokio_util::sync::CancellationToken;
@@ -65,8 +62,8 @@ pub struct SharedWindows {
     link: RedisLink,
     /// Longest time that a command waits.
     patience: Duration,
-    /// The hash by which Redis knows [`COUNT`].
-    script: OnceLock<String>,
+    /// [`COUNT`], with the hash by which Redis knows it.
+    script: Script,
     failures: Recurring,
     /// These two make the members of this router's reports.
     salt: u128,
@@ -78,7 +75,7 @@ impl SharedWindows {
         Self {
             link: RedisLink::optional(client),
             patience,
-            script: OnceLock::new(),
+            script: Script::new(COUNT),
             failures: Recurring::default(),
             salt: rand::random(),
             started: Instant::now(),
@@ -108,7 +105,10 @@ impl SharedWindows {
     }
 
     pub async fn clock(&self) -> Option<RedisClock> {
-        let (seconds, us): (u64, u64) = self.checked(self.link.command(&redis::cmd("TIME"), REPORT_PATIENCE).await)?;
+        // A plain `TIME` would go to every primary of a cluster.
+        let mut time = redis::cmd("EVAL");
+        time.arg("return redis.call('TIME')").arg(0);
+        let (seconds, us): (u64, u64) = self.checked(self.link.command(&time, REPORT_PATIENCE).await)?;
         Some(RedisClock { unix_us: seconds * 1_000_000 + us, at: Instant::now() })
     }
 
@@ -142,26 +142,23 @@ impl SharedWindows {
         result.ok()
     }
 
-    /// Loads the script if Redis lacks it, as after a restart.
+    /// Sends the script's text if Redis lacks it, as after a restart.
     async fn run_script(&self, deed: Deed, limit: Limit, earlier: &[Instant]) -> RedisResult<(u32, u32, u64)> {
         let (started, member) = (Instant::now(), rand::random::<[u8; 16]>());
-        let left = || self.patience.saturating_sub(started.elapsed());
-        let call = |script: &String| {
-            let mut call = redis::cmd("EVALSHA");
+        let call = |command: &str, script: &str| {
+            let mut call = redis::cmd(command);
             call.arg(script).arg(1).arg(name(deed)).arg(limit.count).arg(limit.window.as_millis() as u64).arg(&member);
             for (nth, at) in earlier.iter().enumerate() {
                 call.arg((started - *at).as_micros() as u64).arg(&self.member(nth, *at));
             }
             call
         };
-        if let Some(script) = self.script.get() {
-            match self.link.command(&call(script), self.patience).await {
-                Err(error) if error.kind() == ErrorKind::Server(ServerErrorKind::NoScript) => {}
-                outcome => return outcome,
+        match self.link.command(&call("EVALSHA", self.script.get_hash()), self.patience).await {
+            Err(error) if error.kind() == ErrorKind::Server(ServerErrorKind::NoScript) => {
+                self.link.command(&call("EVAL", COUNT), self.patience.saturating_sub(started.elapsed())).await
             }
+            outcome => outcome,
         }
-        let script: String = self.link.command(redis::cmd("SCRIPT").arg("LOAD").arg(COUNT), left()).await?;
-        self.link.command(&call(self.script.get_or_init(|| script)), left()).await
     }
 
     /// Forgets the newest of these deeds. If Redis does not answer, it counts until it leaves the window.

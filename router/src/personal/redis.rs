@@ -5,12 +5,11 @@
 
 use std::{collections::HashSet, time::Duration};
 
-use redis::{AsyncConnectionConfig, RedisResult};
-use tertulia_connect::RedisClient;
+use redis::RedisResult;
+use tertulia_connect::{RedisClient, RedisLink};
 use tertulia_queue::{Operator, QueueError, QueueName};
 use tertulia_shard_map::{ConversationId, UserId};
 
-const KEYS_AT_ONCE: usize = 1000;
 const PATIENCE: Duration = Duration::from_secs(5);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -47,14 +46,9 @@ pub(super) async fn erase_keys(
     user: UserId,
     conversations: &HashSet<ConversationId>,
 ) -> RedisResult<u64> {
-    let config =
-        AsyncConnectionConfig::new().set_connection_timeout(Some(PATIENCE)).set_response_timeout(Some(PATIENCE));
-    let mut connection = redis.connect_with(&config).await?;
-    let (user, mut cursor, mut erased) = (user.to_string(), 0, 0);
-    loop {
-        let mut scan = redis::cmd("SCAN");
-        scan.arg(cursor).arg("COUNT").arg(KEYS_AT_ONCE);
-        let (next, keys): (u64, Vec<Vec<u8>>) = scan.query_async(&mut connection).await?;
+    let (mut scan, link) = (redis.scan(PATIENCE).await?, RedisLink::required(redis.clone()));
+    let (user, mut erased) = (user.to_string(), 0);
+    while let Some(keys) = scan.page().await? {
         let mut commands = redis::pipe();
         for key in &keys {
             match treatment(&String::from_utf8_lossy(key), &user, conversations) {
@@ -64,13 +58,10 @@ pub(super) async fn erase_keys(
             };
         }
         if !commands.is_empty() {
-            erased += commands.query_async::<Vec<u64>>(&mut connection).await?.into_iter().sum::<u64>();
-        }
-        cursor = next;
-        if cursor == 0 {
-            return Ok(erased);
+            erased += link.pipeline::<Vec<u64>>(&commands, PATIENCE).await?.into_iter().sum::<u64>();
         }
     }
+    Ok(erased)
 }
 
 fn treatment(key: &str, user: &str, conversations: &HashSet<ConversationId>) -> Option<Treatment> {

@@ -17,7 +17,7 @@ use super::{
 };
 
 /// `*` is any id or name.
-const SECRETS: [&str; 21] = [
+const SECRETS: &[&str] = &[
     "attachments.receipt_key",
     "attachments.secret_access_key",
     "auth.issuers.*.keys.*.secret",
@@ -34,6 +34,7 @@ const SECRETS: [&str; 21] = [
     "push.apps.*.apns.sandbox_key",
     "push.apps.*.expo.access_token",
     "push.apps.*.webhook.secret",
+    "redis.sentinel_password",
     "redis.url",
     "stores.*.dsn",
     "stores.*.replication_dsn",

@@ -23,6 +23,15 @@ impl Address {
         &self.0
     }
 
+    /// Without the brackets of an IPv6 address.
+    pub fn host(&self) -> &str {
+        self.0.rsplit_once(':').map_or("", |(host, _)| host.trim_matches(['[', ']']))
+    }
+
+    pub fn port(&self) -> u16 {
+        self.0.rsplit_once(':').and_then(|(_, port)| port.parse().ok()).unwrap_or_default()
+    }
+
     /// The first address that the name resolves to. Blocks where the name has to be looked up.
     pub fn resolve(&self) -> io::Result<SocketAddr> {
         use std::net::ToSocketAddrs;

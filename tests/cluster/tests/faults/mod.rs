@@ -7,6 +7,7 @@ pub mod fencing;
 pub mod losses;
 pub mod lost_nodes;
 pub mod recovery;
+pub mod redis;
 pub mod restart;
 pub mod soak;
 pub mod stores;

@@ -107,6 +107,15 @@ pub struct RouterConfig {
 pub struct RedisConfig {
     /// `redis://USER:PASSWORD@HOST:PORT/DATABASE`; `rediss://` with TLS.
     pub url: Secret,
+    /// More nodes of a Redis Cluster, or more Sentinels, for when the one in `url` is down.
+    #[serde(default)]
+    pub addresses: Vec<Address>,
+    /// The name by which Sentinels know the primary. With it, the hosts of `url` and `addresses` are Sentinels.
+    #[serde(default)]
+    pub master_name: Option<String>,
+    /// The Sentinels' own password. The login in `url` is for the primary.
+    #[serde(default)]
+    pub sentinel_password: Option<Secret>,
     /// The authority that verifies Redis's certificate, instead of the system's.
     #[serde(default)]
     pub ca_file: Option<PathBuf>,

@@ -5,22 +5,21 @@
 
 use std::{io, sync::Arc, time::Duration};
 
-use redis::{Cmd, FromRedisValue, Pipeline, RedisError, RedisResult, aio::MultiplexedConnection};
+use redis::{Cmd, FromRedisValue, Pipeline, RedisError, RedisResult};
 use tokio::{
     sync::{Mutex, watch},
     time::{Instant, sleep, timeout},
 };
 
-use crate::RedisClient;
+use super::{RedisClient, connection::Connection, servers::CONNECT_TIMEOUT};
 
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
 const RECONNECT_PAUSE: Duration = Duration::from_secs(1);
 
 /// Concurrent requests share the connection.
 pub struct RedisLink {
     client: RedisClient,
     is_optional: bool,
-    open: watch::Sender<Option<Arc<MultiplexedConnection>>>,
+    open: watch::Sender<Option<Arc<Connection>>>,
     connecting: Mutex<()>,
 }
 
@@ -62,6 +61,7 @@ impl RedisLink {
         self.send(Request::Command(command), patience).await
     }
 
+    /// Commands of one key run in order. A transaction must keep to one hash tag.
     pub async fn pipeline<T: FromRedisValue>(&self, pipeline: &Pipeline, patience: Duration) -> RedisResult<T> {
         self.send(Request::Pipeline(pipeline), patience).await
     }
@@ -84,11 +84,11 @@ impl RedisLink {
 
     async fn attempt<T: FromRedisValue>(
         &self,
-        used: &Arc<MultiplexedConnection>,
+        used: &Arc<Connection>,
         request: Request<'_>,
         patience: Duration,
     ) -> RedisResult<T> {
-        let mut connection = MultiplexedConnection::clone(used);
+        let mut connection = Connection::clone(used);
         let outcome: RedisResult<T> = match request {
             Request::Command(command) => within(patience, command.query_async(&mut connection)).await,
             Request::Pipeline(pipeline) => within(patience, pipeline.query_async(&mut connection)).await,
@@ -100,26 +100,26 @@ impl RedisLink {
         outcome
     }
 
-    async fn connect(&self) -> RedisResult<Arc<MultiplexedConnection>> {
+    async fn connect(&self) -> RedisResult<Arc<Connection>> {
         let _turn = within(CONNECT_TIMEOUT, async { Ok(self.connecting.lock().await) }).await?;
         if let Some(kept) = self.kept() {
             return Ok(kept);
         }
-        let connection = Arc::new(within(CONNECT_TIMEOUT, self.client.connect()).await?);
+        let connection = Arc::new(self.client.0.get().connect().await?);
         self.open.send_replace(Some(connection.clone()));
         Ok(connection)
     }
 
-    fn kept(&self) -> Option<Arc<MultiplexedConnection>> {
+    fn kept(&self) -> Option<Arc<Connection>> {
         self.open.borrow().clone()
     }
 }
 
-/// After a fail-over, an open connection can lead to a replica while the address leads to the new primary.
+/// After a fail-over, an open connection can lead to a replica while the address, or Sentinel, leads to the new primary.
 fn needs_new_connection(error: &RedisError) -> bool {
     error.is_io_error() || error.is_unrecoverable_error() || error.to_string().contains("read only replica")
 }
 
-async fn within<T>(limit: Duration, work: impl Future<Output = RedisResult<T>>) -> RedisResult<T> {
+pub(super) async fn within<T>(limit: Duration, work: impl Future<Output = RedisResult<T>>) -> RedisResult<T> {
     timeout(limit, work).await.unwrap_or_else(|_| Err(io::Error::from(io::ErrorKind::TimedOut).into()))
 }
