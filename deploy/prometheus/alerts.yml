@@ -14,7 +14,7 @@ groups:
           runbook: docs/operate/recovery.md#alerts
 
       - alert: TertuliaCertificateExpires
-        expr: min by (process) (tertulia_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
+        expr: min by (process) ({__name__=~"tertulia_(certificate|router_tls)_expiry_timestamp_seconds"}) - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
           summary: "A certificate of {{ $labels.process }} expires soon"

@@ -13,14 +13,18 @@ use bytes::Bytes;
 use hyper::upgrade::{OnUpgrade, Parts};
 use hyper_util::rt::TokioIo;
 use tertulia_wire::{Trace, TraceId, client::Format, limits};
-use tokio::net::TcpStream;
 use tokio_tungstenite::{
     WebSocketStream,
     tungstenite::{handshake::derive_accept_key, protocol::Role, protocol::WebSocketConfig},
 };
 use tokio_util::sync::CancellationToken;
 
-use crate::{admission::ConnectionPermit, metrics::HANDSHAKES, pipe::Carrier, session::Client};
+use crate::{
+    admission::ConnectionPermit,
+    metrics::HANDSHAKES,
+    pipe::{Carrier, ClientSocket},
+    session::Client,
+};
 
 /// Allocated per session for as long as it lives, and filled with zeros before each read: small, and large enough for almost every frame.
 pub(crate) const READ_BUFFER_BYTES: usize = 1024;
@@ -147,8 +151,8 @@ impl Upgrading {
 
 /// The bare stream of an upgraded connection, and what was read of it already. `None` where the peer left before the
 /// answer.
-pub(crate) async fn stream(connection: OnUpgrade) -> Option<(TcpStream, Bytes)> {
-    let Parts { io, read_buf, .. } = connection.await.ok()?.downcast::<TokioIo<TcpStream>>().ok()?;
+pub(crate) async fn stream(connection: OnUpgrade) -> Option<(ClientSocket, Bytes)> {
+    let Parts { io, read_buf, .. } = connection.await.ok()?.downcast::<TokioIo<ClientSocket>>().ok()?;
     Some((io.into_inner(), read_buf))
 }
 

@@ -49,6 +49,7 @@ pub const WATCHES_RENEWED: &str = "tertulia_router_presence_watches_renewed_tota
 pub const DETACHES_DROPPED: &str = "tertulia_router_detaches_dropped_total";
 pub const STORAGE_REQUESTS: &str = "tertulia_router_storage_requests_total";
 pub const STORAGE_LATENCY: &str = "tertulia_router_storage_latency_seconds";
+pub const CLIENT_CERTIFICATE_EXPIRY_SECONDS: &str = "tertulia_router_tls_expiry_timestamp_seconds";
 pub const SWEEPS: &str = "tertulia_router_upload_sweeps_total";
 pub const RELEASED_FILES: &str = "tertulia_router_released_files_total";
 pub const UPLOADS_SWEPT: &str = "tertulia_router_uploads_swept_total";
@@ -70,6 +71,7 @@ pub fn describe() {
          the request was invalid"
     );
     describe_counter!(JWKS_FETCHES, "Fetches of token signing keys, by {issuer} and {outcome}: ok or failed");
+    describe_gauge!(CLIENT_CERTIFICATE_EXPIRY_SECONDS, Unit::Seconds, "Expiry of router.tls_cert_file, as Unix time");
     describe_gauge!(POLLING_SESSIONS, "Sessions that use long polling");
     describe_counter!(
         PASSED_ON,

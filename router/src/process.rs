@@ -35,7 +35,7 @@ use crate::{
     auth::{Loader, dev::DevSigner, staff::StaffAuth},
     background::spawn,
     device_owners::DeviceOwners,
-    edge::{self, Closing, Cors, Port, Web},
+    edge::{self, ClientTls, Closing, Cors, Port, Web},
     limits::Limits,
     metrics, moderation, personal,
     polling::{Hops, Lifetime, Polling},
@@ -90,6 +90,7 @@ pub async fn start(
     let (id, own) = own_section(config, name)?;
     let dev = DevSigner::configured(&config.auth, &own.client_address)?;
     let desk = StaffAuth::start(config, supervisor)?;
+    let client_tls = ClientTls::start(config, supervisor)?;
     let identity = Identity::load(name, &config.tls)?;
     let endpoint = Endpoint::bind(EndpointConfig::client(Arc::new(identity)), supervisor)?.beside(neighbours);
 
@@ -189,7 +190,7 @@ pub async fn start(
         None => app = app.merge(scraping),
     }
     let cors = Cors::new(&tuning.allowed_origins, &tuning.dev_origins);
-    let port = Port::new(app, cors).with_routers(polling.routes_for_routers(), hops);
+    let port = Port::new(app, cors).with_tls(client_tls).with_routers(polling.routes_for_routers(), hops);
     let port = edge::serve(listener, port, (admission, limits.clone()), closing.clone(), tasks.clone());
     let stop = stop(closing, (registry, polling), tasks, drain, tuning.handshakes_per_second);
     supervisor.spawn(TaskSpec::fatal("client port"), async move {

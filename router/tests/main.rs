@@ -19,5 +19,6 @@ mod rest;
 mod sessions;
 mod socketio;
 mod start;
+mod tls;
 mod tokens;
 mod user_ids;

@@ -59,6 +59,11 @@ impl PeerName {
         Self::from_short(name)
     }
 
+    /// Whether a TLS client that asks for this server name wants a process of a cluster, and not a public site.
+    pub fn is_internal(dns_name: &str) -> bool {
+        dns_name.ends_with(DOMAIN)
+    }
+
     fn from_short(name: &str) -> Option<Self> {
         if name == OPERATOR {
             return Some(Self::Operator);

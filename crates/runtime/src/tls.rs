@@ -105,13 +105,9 @@ impl Identity {
         Ok((!is_same).then_some(now))
     }
 
-    /// When the first of its certificates does, or of the authorities: since 1970.
-    pub(crate) fn expires_at(&self) -> Duration {
-        let certificates = self.chain.iter().chain(&self.authorities);
-        // What cannot be parsed here TLS refuses as well.
-        let parsed = certificates.filter_map(|it| x509_cert::Certificate::from_der(it).ok());
-        let ends = parsed.map(|it| it.tbs_certificate.validity.not_after.to_unix_duration());
-        ends.min().unwrap_or_default()
+    /// When the first of its certificates or authorities expires, since 1970.
+    pub fn expires_at(&self) -> Duration {
+        expiry(self.chain.iter().chain(&self.authorities))
     }
 
     pub fn name(&self) -> PeerName {
@@ -194,6 +190,13 @@ pub(crate) fn peer_name(
         [] => Err(PeerNameError::Stranger(all())),
         _ => Err(PeerNameError::Ambiguous(all())),
     }
+}
+
+/// When the first of these certificates expires, since 1970.
+pub fn expiry<'a>(certificates: impl IntoIterator<Item = &'a CertificateDer<'static>>) -> Duration {
+    // What cannot be parsed here TLS refuses as well.
+    let parsed = certificates.into_iter().filter_map(|it| x509_cert::Certificate::from_der(it).ok());
+    parsed.map(|it| it.tbs_certificate.validity.not_after.to_unix_duration()).min().unwrap_or_default()
 }
 
 fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, IdentityError> {

@@ -13,29 +13,31 @@ use axum::{
     Router,
     body::Body,
     extract::Request,
-    http::{HeaderMap, header},
+    http::{HeaderMap, StatusCode, header},
     response::{IntoResponse, Response},
 };
 use futures_util::FutureExt;
 use hyper::{body::Incoming, service::service_fn};
 use hyper_util::rt::TokioIo;
 use tertulia_http::Acceptor;
+use tertulia_runtime::PeerName;
 use tertulia_wire::client::ErrorCode;
 use tokio::{
-    io::{AsyncRead, AsyncWrite},
     net::{TcpListener, TcpStream},
     time::timeout,
 };
+use tokio_rustls::{LazyConfigAcceptor, StartHandshake, rustls};
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 use tower::ServiceExt;
 
-use super::Cors;
+use super::{ClientTls, Cors};
 use crate::{
     admission::{Admission, Arrival, ConnectionPermit, Moment, Permit, Refused},
     handshake::has_token,
     limits::{Deed, Limits},
     metrics::{ACCEPT_ERRORS, CONNECTIONS_REFUSED, HANDSHAKES},
-    polling::{Hops, TLS_HANDSHAKE, continues_session, is_session_path},
+    pipe::ClientSocket,
+    polling::{Hops, continues_session, is_session_path},
     rest::{self, Problem},
 };
 
@@ -44,6 +46,10 @@ const REQUEST: Duration = Duration::from_secs(15);
 
 /// A connection must have sent its first byte by then.
 const FIRST_BYTE: Duration = Duration::from_secs(10);
+/// And completed a TLS handshake within so much more.
+const TLS_WITHIN: Duration = Duration::from_secs(10);
+/// The first byte of a TLS connection. No HTTP request begins with it.
+const TLS_HANDSHAKE: u8 = 0x16;
 
 /// What the client port serves.
 pub struct Port {
@@ -51,11 +57,16 @@ pub struct Port {
     cors: Cors,
     /// The routes for other routers, and how those are recognised.
     routers: Option<(Router, Hops)>,
+    tls: Option<ClientTls>,
 }
 
 impl Port {
     pub fn new(app: Router, cors: Cors) -> Self {
-        Self { app, cors, routers: None }
+        Self { app, cors, routers: None, tls: None }
+    }
+
+    pub(crate) fn with_tls(self, tls: Option<ClientTls>) -> Self {
+        Self { tls, ..self }
     }
 
     pub(crate) fn with_routers(self, app: Router, hops: Hops) -> Self {
@@ -246,20 +257,52 @@ async fn connection(stream: TcpStream, peer: IpAddr, edge: Arc<Edge>, permit: Pe
     let Some(Ok(Ok(_))) = closed.run_until_cancelled(timeout(FIRST_BYTE, stream.peek(&mut first))).await else {
         return;
     };
-    if let Some((app, hops)) = edge.port.routers.as_ref().filter(|_| first == [TLS_HANDSHAKE]) {
-        return Box::pin(router_connection(stream, app, hops, permit, &closed)).await;
-    }
-    let permit = Arc::new(permit);
-    let answer = move |request| {
-        let (edge, permit) = (edge.clone(), permit.clone());
-        async move { edge.answer(peer, permit, request).await }
+    let is_plain = first != [TLS_HANDSHAKE];
+    let socket = if is_plain {
+        ClientSocket::Left(stream)
+    } else {
+        // Boxed, so that connections without TLS do not pay for its state.
+        match Box::pin(closed.run_until_cancelled(timeout(TLS_WITHIN, accept_tls(stream, &edge.port)))).await {
+            Some(Ok(Some(Secured::Client(socket)))) => socket,
+            Some(Ok(Some(Secured::Router(socket, app)))) => {
+                return Box::pin(router_connection(socket, app, permit, &closed)).await;
+            }
+            _ => return,
+        }
     };
-    serve_http(stream, answer, &closed).await;
+    let (permit, lacks_tls) = (Arc::new(permit), is_plain && edge.port.tls.is_some());
+    let answer = move |request: hyper::Request<Incoming>| {
+        let (edge, permit) = (edge.clone(), permit.clone());
+        async move {
+            let path = request.uri().path();
+            if lacks_tls && !path.starts_with("/health/") && path != "/metrics" {
+                return (StatusCode::BAD_REQUEST, "this port requires TLS: use https:// or wss://\n").into_response();
+            }
+            edge.answer(peer, permit, request).await
+        }
+    };
+    serve_http(socket, answer, &closed).await;
+}
+
+enum Secured<'a> {
+    Client(ClientSocket),
+    /// With the routes that routers may call.
+    Router(ClientSocket, &'a Router),
+}
+
+/// Routers and clients are told apart by the server name that they ask for.
+async fn accept_tls(stream: TcpStream, port: &Port) -> Option<Secured<'_>> {
+    let start: StartHandshake<_> = LazyConfigAcceptor::new(rustls::server::Acceptor::default(), stream).await.ok()?;
+    if start.client_hello().server_name().is_some_and(PeerName::is_internal) {
+        let (app, hops) = port.routers.as_ref()?;
+        return Some(Secured::Router(ClientSocket::Right(Box::new(hops.accept(start).await?)), app));
+    }
+    let stream = start.into_stream(port.tls.as_ref()?.config()).await.ok()?;
+    Some(Secured::Client(ClientSocket::Right(Box::new(stream))))
 }
 
 /// Serves requests that another router passes on. That router has applied the limits of the client's address.
-async fn router_connection(stream: TcpStream, app: &Router, hops: &Hops, permit: Permit, closed: &CancellationToken) {
-    let Some(stream) = hops.accept(stream).await else { return };
+async fn router_connection(stream: ClientSocket, app: &Router, permit: Permit, closed: &CancellationToken) {
     let (app, permit) = (app.clone(), ConnectionPermit::of_router(Arc::new(permit.without_address())));
     let answer = move |request: hyper::Request<Incoming>| {
         let mut request = request.map(Body::new);
@@ -270,7 +313,7 @@ async fn router_connection(stream: TcpStream, app: &Router, hops: &Hops, permit:
 }
 
 async fn serve_http<F: Future<Output = Response>>(
-    stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
+    stream: ClientSocket,
     answer: impl Fn(hyper::Request<Incoming>) -> F,
     closed: &CancellationToken,
 ) {

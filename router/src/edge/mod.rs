@@ -4,8 +4,10 @@
 
 mod accept;
 mod cors;
+mod tls;
 mod web;
 
 pub use accept::{Closing, Port, serve};
 pub use cors::Cors;
+pub use tls::ClientTls;
 pub use web::{Web, app, health, scraping};

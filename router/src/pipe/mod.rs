@@ -23,13 +23,17 @@ use tokio::{
     net::TcpStream,
     sync::Notify,
 };
+use tokio_rustls::server::TlsStream;
 use tokio_util::either::Either;
 
 use self::frames::Written;
 pub use self::{end::PipeEnd, frames::Said};
 
+/// A connection to the client port.
+pub type ClientSocket = Either<TcpStream, Box<TlsStream<TcpStream>>>;
+
 /// What a session's WebSocket runs on.
-pub type Carrier = Either<TcpStream, PipeEnd>;
+pub type Carrier = Either<ClientSocket, PipeEnd>;
 
 /// The counterpart of a socket's send buffer.
 const WAITING_BYTES: usize = 64 * 1024;

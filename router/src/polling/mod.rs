@@ -30,7 +30,7 @@ use bytes::Bytes;
 use tertulia_shard_map::RouterId;
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
-pub(crate) use self::hop::{Hops, TLS_HANDSHAKE};
+pub(crate) use self::hop::Hops;
 use self::{
     sid::Sid,
     table::{Entry, Table},

@@ -140,6 +140,15 @@ impl Config {
     fn check_router(&self, check: &Check<'_>) -> Result<(), ConfigError> {
         let router = &self.router;
         check.range("router.worker_threads", router.worker_threads, 0..=256)?;
+        match (&router.tls_cert_file, &router.tls_key_file) {
+            (Some(_), None) => {
+                check.refuse_because("router.tls_key_file", "not set", "the key of router.tls_cert_file")?
+            }
+            (None, Some(_)) => {
+                check.refuse_because("router.tls_cert_file", "not set", "the certificate of router.tls_key_file")?
+            }
+            _ => {}
+        }
         check.range("router.sessions_max", router.sessions_max, 1..=1_000_000)?;
         check.range("router.connections_per_address", router.connections_per_address, 1..=1_000_000)?;
         check.range("router.handshakes_per_second", router.handshakes_per_second, 1..=1_000_000)?;

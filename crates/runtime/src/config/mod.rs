@@ -259,6 +259,8 @@ impl Config {
             &mut self.redis.ca_file,
             &mut self.redis.cert_file,
             &mut self.redis.key_file,
+            &mut self.router.tls_cert_file,
+            &mut self.router.tls_key_file,
         ];
         files.into_iter().flatten().for_each(resolve);
         self.push.apps.values_mut().filter_map(|app| app.fcm_service_account_file.as_mut()).for_each(resolve);

@@ -1,7 +1,7 @@
 //! Passes a request on to the router that has its session.
 //!
 //! The hop is HTTP/1.1 in the cluster's mutual TLS, to the other router's client port, which tells it from a client's
-//! connection by its first byte. Only routers of this router's configuration are called, and only certificates of
+//! connection by the server name. Only routers of this router's configuration are called, and only certificates of
 //! routers are accepted. A request carries nothing but its method, query and body: the client's token and address
 //! were taken when the session was opened, by the router that has it.
 
@@ -26,7 +26,7 @@ use tertulia_runtime::{
 };
 use tertulia_shard_map::RouterId;
 use tokio::{net::TcpStream, time::timeout};
-use tokio_rustls::server::TlsStream;
+use tokio_rustls::{StartHandshake, server::TlsStream};
 
 use self::peers::Peers;
 use super::{Lifetime, read};
@@ -37,8 +37,6 @@ use crate::{
     session::HeldBytes,
 };
 
-/// The first byte of a TLS connection. No HTTP request begins with it.
-pub(crate) const TLS_HANDSHAKE: u8 = 0x16;
 /// Longer than the other router lets a request wait, and shorter than this one does.
 const ANSWER_WITHIN: Duration = Duration::from_secs(13);
 /// The bodies that are being passed on. Nobody has checked their sessions yet.
@@ -83,8 +81,8 @@ impl Hops {
     }
 
     /// Completes the TLS handshake of a connection to the client port. `None` unless it comes from a router.
-    pub(crate) async fn accept(&self, stream: TcpStream) -> Option<TlsStream<TcpStream>> {
-        self.0.peers.accept(stream).await
+    pub(crate) async fn accept(&self, start: StartHandshake<TcpStream>) -> Option<TlsStream<TcpStream>> {
+        self.0.peers.accept(start).await
     }
 
     /// Passes on a poll, or a request with a body of at most `body_bytes_max`.

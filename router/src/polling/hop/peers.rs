@@ -24,7 +24,7 @@ use tokio::{
     net::{TcpStream, lookup_host},
     time::timeout,
 };
-use tokio_rustls::{TlsAcceptor, server::TlsStream};
+use tokio_rustls::{StartHandshake, rustls::ServerConfig, server::TlsStream};
 
 /// For TCP and TLS together.
 const CONNECT_WITHIN: Duration = Duration::from_secs(3);
@@ -44,7 +44,7 @@ pub(super) struct Peers {
 struct Tls {
     identity: Arc<Identity>,
     client: reqwest::Client,
-    acceptor: TlsAcceptor,
+    accepting: Arc<ServerConfig>,
 }
 
 impl Peers {
@@ -65,9 +65,9 @@ impl Peers {
     }
 
     /// Any router of the cluster may connect, so that a new one works before the others' configuration lists it.
-    pub(super) async fn accept(&self, stream: TcpStream) -> Option<TlsStream<TcpStream>> {
+    pub(super) async fn accept(&self, start: StartHandshake<TcpStream>) -> Option<TlsStream<TcpStream>> {
         let tls = self.tls()?;
-        let stream = timeout(CONNECT_WITHIN, tls.acceptor.accept(stream)).await.ok()?.ok()?;
+        let stream = timeout(CONNECT_WITHIN, start.into_stream(tls.accepting.clone())).await.ok()?.ok()?;
         let name = tls.identity.name_in(stream.get_ref().1.peer_certificates()?).ok()?;
         matches!(name, PeerName::Router(_)).then_some(stream)
     }
@@ -99,7 +99,7 @@ impl Tls {
             .pool_idle_timeout(IDLE_MAX)
             .pool_max_idle_per_host(IDLE_CONNECTIONS_MAX)
             .build()?;
-        Ok(Self { acceptor: TlsAcceptor::from(Arc::new(identity.accepting()?)), client, identity })
+        Ok(Self { accepting: Arc::new(identity.accepting()?), client, identity })
     }
 }
 

@@ -195,6 +195,9 @@ impl Default for NodeTuning {
 pub struct RouterTuning {
     /// Threads that run tasks; 0: one per core.
     pub worker_threads: usize,
+    /// With these two PEM files, clients must use TLS.
+    pub tls_cert_file: Option<PathBuf>,
+    pub tls_key_file: Option<PathBuf>,
     /// The most sessions on one router. Further ones are refused.
     pub sessions_max: usize,
     /// The most connections from one address (for IPv6, one /64). Further ones are refused.
@@ -231,6 +234,8 @@ impl Default for RouterTuning {
     fn default() -> Self {
         Self {
             worker_threads: 0,
+            tls_cert_file: None,
+            tls_key_file: None,
             sessions_max: 16_000,
             connections_per_address: 4_096,
             handshakes_per_second: 1_000,
