@@ -105,7 +105,7 @@ pub async fn start(
     let moderation = moderation::start(config, redis.clone(), supervisor)?;
     let (limits, device_owners) = (Limits::new(config.limits, redis.clone()), Some(DeviceOwners::new(redis)));
     let (held, meter) = (HeldBytes::new(HELD_BYTES_MAX), Meter::new());
-    let attachments = Attachments::new(&config.attachments)?;
+    let attachments = Attachments::new(&config.attachments, supervisor)?;
     let shared = Arc::new(Shared {
         policy,
         verifier,

@@ -16,6 +16,8 @@
 //! [`crate::limits`] bounds a
 //! user's uploads per day.
 
+mod copies;
+mod credentials;
 pub(crate) mod mac;
 mod media;
 mod path;
@@ -29,17 +31,18 @@ mod uploads;
 use std::{sync::Arc, time::Duration};
 
 use tertulia_runtime::{
-    config::{AttachmentsConfig, Config, Unusable},
+    config::{AttachmentsConfig, BucketCredentials, Config, Unusable},
     reload,
     tasks::Supervisor,
 };
 
-use self::{media::Allowed, storage::Storage};
+use self::{copies::Copies, credentials::BucketKeys, media::Allowed, storage::Storage};
 pub use self::{
     personal::{FileContent, Folder},
     receipts::Receipts,
     uploads::{Link, Upload, Wanted},
 };
+use crate::background::spawn;
 
 /// How long a URL of the bucket's is good for.
 pub const URL_VALID: Duration = Duration::from_secs(5 * 60);
@@ -54,6 +57,8 @@ pub struct Attachments {
 
 struct Inner {
     storage: Storage,
+    keys: BucketKeys,
+    copies: Copies,
     receipts: Receipts,
     allowed: Allowed,
     /// Without a slash at its end.
@@ -63,12 +68,22 @@ struct Inner {
 
 impl Attachments {
     /// `None` where there are none.
-    pub fn new(config: &AttachmentsConfig) -> Result<Option<Self>, Unusable> {
+    pub fn new(config: &AttachmentsConfig, supervisor: &Supervisor) -> Result<Option<Self>, Unusable> {
         if !config.enabled {
             return Ok(None);
         }
+        let keys = BucketKeys::default();
+        match config.credentials {
+            BucketCredentials::Keys => keys.take_configured(config),
+            role => {
+                let renewing = keys.clone().follow_role(role, config.region.clone(), reqsign_core::OsEnv);
+                spawn(supervisor, "bucket credentials", renewing);
+            }
+        }
         let inner = Inner {
-            storage: Storage::new(config)?,
+            storage: Storage::new(config, keys.clone())?,
+            keys,
+            copies: Copies::new(supervisor.clone()),
             receipts: Receipts::new(&config.receipt_key),
             allowed: Allowed { types: config.content_types.clone(), max_bytes: config.max_bytes },
             cdn_base_url: config.cdn_base_url.as_deref().map(|url| url.trim_end_matches('/').to_owned()),
@@ -79,8 +94,10 @@ impl Attachments {
 
     /// Takes new credentials of the bucket and a new receipt key while the router runs.
     pub fn follow(&self, config: &Config, supervisor: &Supervisor) {
-        let secrets =
-            |it: &AttachmentsConfig| (it.access_key_id.clone(), it.secret_access_key.clone(), it.receipt_key.clone());
+        let secrets = |it: &AttachmentsConfig| {
+            (it.access_key_id.clone(), it.secret_access_key.clone(), it.session_token.clone(), it.receipt_key.clone())
+        };
+        let has_role = config.attachments.credentials != BucketCredentials::Keys;
         let (inner, mut in_use) = (self.inner.clone(), secrets(&config.attachments));
         reload::follow(config, "attachments", supervisor, move |config| {
             let wanted = &config.attachments;
@@ -88,7 +105,9 @@ impl Attachments {
             if !wanted.enabled || secrets(wanted) == in_use {
                 return Ok(false);
             }
-            inner.storage.renew(wanted);
+            if !has_role && wanted.credentials == BucketCredentials::Keys {
+                inner.keys.take_configured(wanted);
+            }
             inner.receipts.renew(&wanted.receipt_key);
             in_use = secrets(wanted);
             Ok(true)
@@ -97,7 +116,7 @@ impl Attachments {
 
     /// The origins of the URLs that clients get: the bucket's, and the CDN's.
     pub fn origins(&self) -> Vec<String> {
-        let urls = [Some(self.inner.storage.download_url("any")), self.inner.cdn_base_url.clone()];
+        let urls = [Some(self.inner.storage.origin()), self.inner.cdn_base_url.clone()];
         let parsed = urls.into_iter().flatten().filter_map(|url| reqwest::Url::parse(&url).ok());
         parsed.map(|url| url.origin().ascii_serialization()).collect()
     }

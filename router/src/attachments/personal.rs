@@ -8,6 +8,7 @@
 use std::time::Duration;
 
 use tertulia_shard_map::UserId;
+use tertulia_wire::client::ErrorReply;
 use tertulia_wire::{
     Attachment,
     cluster::{ExportPart, ListedErasure},
@@ -128,13 +129,19 @@ impl Attachments {
     }
 
     /// An object as a download of an export that is kept for `valid`.
-    pub fn export_part(&self, name: String, key: String, size_bytes: u64, valid: Duration) -> ExportPart {
-        ExportPart { url: self.inner.storage.lasting_url(&key, valid), name, key, size_bytes }
+    pub fn export_part(
+        &self,
+        name: String,
+        key: String,
+        size_bytes: u64,
+        valid: Duration,
+    ) -> Result<ExportPart, StorageError> {
+        Ok(ExportPart { url: self.inner.storage.download_url(&key, valid)?, name, key, size_bytes })
     }
 
     /// A URL for a part that lasts [`URL_VALID`](super::URL_VALID).
-    pub fn export_url(&self, part: &ExportPart) -> String {
-        self.inner.storage.download_url(&part.key)
+    pub fn export_url(&self, part: &ExportPart) -> Result<String, ErrorReply> {
+        self.inner.storage.download_url(&part.key, super::URL_VALID).map_err(super::uploads::failed)
     }
 
     pub async fn list_erasure(&self, erasure: ListedErasure) -> Result<(), StorageError> {

@@ -1,23 +1,20 @@
 //! The bucket: presigned URLs for clients, and the router's own requests, each with a timeout and a size limit.
 
-use std::{str::FromStr, time::Duration};
+use std::{str::FromStr, sync::Arc, time::Duration};
 
 use reqwest::{Client, Method, Response, StatusCode, header, redirect::Policy};
 use rusty_s3::{Bucket, Credentials, S3Action, UrlStyle, actions::ListObjectsV2};
-use tertulia_runtime::{
-    config::{AttachmentsConfig, BucketUrlStyle, ServerSideEncryption, Unusable},
-    reload::Live,
-};
+use tertulia_runtime::config::{AttachmentsConfig, BucketUrlStyle, ServerSideEncryption, Unusable};
 use tokio::time::Instant;
 
-use super::{URL_VALID, media::MediaType};
+use super::{URL_VALID, credentials::BucketKeys, media::MediaType};
 use crate::metrics::{STORAGE_LATENCY, STORAGE_REQUESTS};
 
 const CONNECT_PATIENCE: Duration = Duration::from_secs(2);
 const REQUEST_PATIENCE: Duration = Duration::from_secs(3);
-/// The store copies the bytes meanwhile. With the two requests before it, and a margin, below what the client port gives a
-/// request.
+/// A copy gets this, and the time that its bytes take at the slowest rate: nine minutes for 5 GiB.
 const COPY_PATIENCE: Duration = Duration::from_secs(6);
+const COPY_BYTES_PER_SECOND_MIN: u64 = 10 * 1024 * 1024;
 /// For the bytes of a file, or of an export's part.
 const TRANSFER_PATIENCE: Duration = Duration::from_secs(120);
 /// The lifetime of the router's own URLs, which covers the slowest request and clock skew.
@@ -28,9 +25,11 @@ const ANSWER_BYTES_MAX: usize = 1024 * 1024;
 
 const ENCRYPTION: &str = "x-amz-server-side-encryption";
 
+pub type Headers = Vec<(&'static str, String)>;
+
 pub struct Storage {
     bucket: Bucket,
-    credentials: Live<Credentials>,
+    keys: BucketKeys,
     /// The value of [`ENCRYPTION`].
     encryption: Option<&'static str>,
     http: Client,
@@ -45,6 +44,8 @@ pub enum StorageError {
     Refused(StatusCode),
     #[error("invalid response from the attachment store")]
     Unreadable,
+    #[error("the router has no valid credentials for the attachment store")]
+    NoCredentials,
 }
 
 /// An object's metadata.
@@ -57,14 +58,15 @@ pub struct Object {
 }
 
 /// What an object is to be a copy of.
-pub struct Copy<'a> {
-    pub from: &'a str,
+pub struct Copy {
+    pub from: String,
     /// The entity tag when the object was checked. Different content is not copied.
-    pub etag: &'a str,
-    pub to: &'a str,
-    pub content_type: &'a MediaType,
+    pub etag: String,
+    pub size_bytes: u64,
+    pub to: String,
+    pub content_type: String,
     /// `content-disposition`, for all who read it.
-    pub disposition: &'a str,
+    pub disposition: String,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -81,12 +83,8 @@ pub struct Page {
     pub next: Option<String>,
 }
 
-fn credentials(config: &AttachmentsConfig) -> Credentials {
-    Credentials::new(config.access_key_id.clone(), config.secret_access_key.expose())
-}
-
 impl Storage {
-    pub fn new(config: &AttachmentsConfig) -> Result<Self, Unusable> {
+    pub fn new(config: &AttachmentsConfig, keys: BucketKeys) -> Result<Self, Unusable> {
         const ENDPOINT: &str = "attachments.endpoint";
         let endpoint = reqwest::Url::from_str(&config.endpoint).map_err(|error| Unusable::value(ENDPOINT, error))?;
         let style = match config.url_style {
@@ -99,7 +97,7 @@ impl Storage {
         let http = Client::builder().connect_timeout(CONNECT_PATIENCE).redirect(Policy::none());
         Ok(Self {
             bucket,
-            credentials: Live::new(credentials(config)),
+            keys,
             encryption: match config.server_side_encryption {
                 ServerSideEncryption::None => None,
                 ServerSideEncryption::Aes256 => Some("AES256"),
@@ -108,8 +106,13 @@ impl Storage {
         })
     }
 
-    pub fn renew(&self, config: &AttachmentsConfig) {
-        self.credentials.set(credentials(config));
+    /// Of all URLs.
+    pub fn origin(&self) -> String {
+        self.bucket.base_url().origin().ascii_serialization()
+    }
+
+    fn credentials(&self) -> Result<Arc<Credentials>, StorageError> {
+        self.keys.get().ok_or(StorageError::NoCredentials)
     }
 
     /// A URL that takes this one file, and the headers to send along: they are signed, and without them it takes nothing.
@@ -118,33 +121,28 @@ impl Storage {
         key: &str,
         content_type: &MediaType,
         size_bytes: u64,
-    ) -> (String, Vec<(&'static str, String)>) {
+    ) -> Result<(String, Headers), StorageError> {
         let mut headers =
             vec![("content-type", content_type.as_str().to_owned()), ("content-length", size_bytes.to_string())];
         headers.extend(self.encryption.map(|it| (ENCRYPTION, it.to_owned())));
-        let credentials = self.credentials.get();
+        let credentials = self.credentials()?;
         let mut put = self.bucket.put_object(Some(&credentials), key);
         for (name, value) in &headers {
             put.headers_mut().insert(*name, value.clone());
         }
-        (put.sign(URL_VALID).into(), headers)
+        Ok((put.sign(URL_VALID).into(), headers))
     }
 
-    /// A URL to read an object by.
-    pub fn download_url(&self, key: &str) -> String {
-        self.bucket.get_object(Some(&self.credentials.get()), key).sign(URL_VALID).into()
-    }
-
-    /// A URL to read an object by, for up to a week.
-    pub fn lasting_url(&self, key: &str, valid: Duration) -> String {
-        self.bucket.get_object(Some(&self.credentials.get()), key).sign(valid).into()
+    /// A URL to read an object by, for up to a week. It ends with temporary credentials.
+    pub fn download_url(&self, key: &str, valid: Duration) -> Result<String, StorageError> {
+        Ok(self.bucket.get_object(Some(&*self.credentials()?), key).sign(valid).into())
     }
 
     /// Writes a whole object.
     pub async fn put(&self, key: &str, content_type: &str, bytes: Vec<u8>) -> Result<(), StorageError> {
         let mut headers = vec![("content-type", content_type.to_owned()), ("content-length", bytes.len().to_string())];
         headers.extend(self.encryption.map(|it| (ENCRYPTION, it.to_owned())));
-        let credentials = self.credentials.get();
+        let credentials = self.credentials()?;
         let mut put = self.bucket.put_object(Some(&credentials), key);
         for (name, value) in &headers {
             put.headers_mut().insert(*name, value.clone());
@@ -155,7 +153,7 @@ impl Storage {
 
     /// Begins to read an object. `None` where there is no such object.
     pub async fn get(&self, key: &str) -> Result<Option<Response>, StorageError> {
-        let credentials = self.credentials.get();
+        let credentials = self.credentials()?;
         match self.ask("get", &self.bucket.get_object(Some(&credentials), key), &[], TRANSFER_PATIENCE).await {
             Err(StorageError::Refused(StatusCode::NOT_FOUND)) => Ok(None),
             answer => answer.map(Some),
@@ -164,7 +162,7 @@ impl Storage {
 
     /// `None` where there is no such object.
     pub async fn head(&self, key: &str) -> Result<Option<Object>, StorageError> {
-        let credentials = self.credentials.get();
+        let credentials = self.credentials()?;
         let head = self.bucket.head_object(Some(&credentials), key);
         let response = match self.ask("head", &head, &[], REQUEST_PATIENCE).await {
             Ok(response) => response,
@@ -182,34 +180,31 @@ impl Storage {
 
     /// Copies an object unless the target exists. Some buckets cannot guarantee that, and copy twice for concurrent
     /// requests.
-    pub async fn copy(&self, copy: &Copy<'_>) -> Result<Copied, StorageError> {
+    pub async fn copy(&self, copy: &Copy) -> Result<Copied, StorageError> {
         match self.copy_on(Some(("if-none-match", "*".to_owned())), copy).await {
             Err(StorageError::Refused(StatusCode::NOT_IMPLEMENTED)) => self.copy_on(None, copy).await,
             copied => copied,
         }
     }
 
-    async fn copy_on(
-        &self,
-        condition: Option<(&'static str, String)>,
-        copy: &Copy<'_>,
-    ) -> Result<Copied, StorageError> {
+    async fn copy_on(&self, condition: Option<(&'static str, String)>, copy: &Copy) -> Result<Copied, StorageError> {
         let mut headers = vec![
-            ("content-disposition", copy.disposition.to_owned()),
-            ("content-type", copy.content_type.as_str().to_owned()),
+            ("content-disposition", copy.disposition.clone()),
+            ("content-type", copy.content_type.clone()),
             ("x-amz-copy-source", format!("/{}/{}", self.bucket.name(), copy.from)),
-            ("x-amz-copy-source-if-match", copy.etag.to_owned()),
+            ("x-amz-copy-source-if-match", copy.etag.clone()),
             // Nothing of what the client said of the file beside its type.
             ("x-amz-metadata-directive", "REPLACE".to_owned()),
         ];
         headers.extend(condition);
         headers.extend(self.encryption.map(|it| (ENCRYPTION, it.to_owned())));
-        let credentials = self.credentials.get();
-        let mut put = self.bucket.put_object(Some(&credentials), copy.to);
+        let credentials = self.credentials()?;
+        let mut put = self.bucket.put_object(Some(&credentials), &copy.to);
         for (name, value) in &headers {
             put.headers_mut().insert(*name, value.clone());
         }
-        let response = match self.ask("copy", &put, &headers, COPY_PATIENCE).await {
+        let patience = COPY_PATIENCE + Duration::from_secs(copy.size_bytes / COPY_BYTES_PER_SECOND_MIN);
+        let response = match self.ask("copy", &put, &headers, patience).await {
             Ok(response) => response,
             Err(StorageError::Refused(StatusCode::PRECONDITION_FAILED | StatusCode::NOT_FOUND)) => {
                 return Ok(Copied::Changed);
@@ -223,7 +218,7 @@ impl Storage {
 
     /// Also of what is not there.
     pub async fn delete(&self, key: &str) -> Result<(), StorageError> {
-        let credentials = self.credentials.get();
+        let credentials = self.credentials()?;
         let delete = self.bucket.delete_object(Some(&credentials), key);
         match self.ask("delete", &delete, &[], REQUEST_PATIENCE).await {
             Ok(_) | Err(StorageError::Refused(StatusCode::NOT_FOUND)) => Ok(()),
@@ -233,7 +228,7 @@ impl Storage {
 
     /// A page of the keys that begin with `prefix`.
     pub async fn list(&self, prefix: &str, from: Option<&str>) -> Result<Page, StorageError> {
-        let credentials = self.credentials.get();
+        let credentials = self.credentials()?;
         let mut list = self.bucket.list_objects_v2(Some(&credentials));
         list.with_prefix(prefix);
         list.with_max_keys(PAGE_OBJECTS);
@@ -241,7 +236,7 @@ impl Storage {
             list.with_continuation_token(from);
         }
         let answer = read(self.ask("list", &list, &[], REQUEST_PATIENCE).await?).await?;
-        let page = ListObjectsV2::parse_response(&answer).map_err(|_| StorageError::Unreadable)?;
+        let page = ListObjectsV2::parse_response(&in_namespace_of_s3(&answer)).map_err(|_| StorageError::Unreadable)?;
         let keys = page.contents.into_iter().map(|object| object.key).collect();
         Ok(Page { keys, next: page.next_continuation_token })
     }
@@ -284,6 +279,13 @@ impl Storage {
     }
 }
 
+/// Google Cloud Storage gives its listings another XML namespace, and some stores none.
+fn in_namespace_of_s3(listing: &str) -> String {
+    let rest = listing.split_once("<ListBucketResult").and_then(|(_, rest)| rest.split_once('>'));
+    let root = r#"<ListBucketResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/">"#;
+    rest.map(|(_, rest)| format!("{root}{rest}")).unwrap_or_default()
+}
+
 const fn method(method: rusty_s3::Method) -> Method {
     match method {
         rusty_s3::Method::Head => Method::HEAD,
@@ -303,4 +305,21 @@ async fn read(mut response: Response) -> Result<String, StorageError> {
         answer.extend_from_slice(&chunk);
     }
     String::from_utf8(answer).map_err(|_| StorageError::Unreadable)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_listing_of_google_cloud_storage_is_read() {
+        let listing = "<?xml version='1.0' encoding='UTF-8'?><ListBucketResult xmlns='http://doc.s3.amazonaws.com/2006-03-01'>\
+            <Name>files</Name><Prefix>uploads/</Prefix><KeyCount>1</KeyCount><NextContinuationToken>more</NextContinuationToken>\
+            <IsTruncated>true</IsTruncated><Contents><Key>uploads/a.png</Key><Generation>1360887659327000</Generation>\
+            <MetaGeneration>1</MetaGeneration><LastModified>2026-02-15T00:20:59.327Z</LastModified>\
+            <ETag>\"5d41402abc4b2a76b9719d911017c592\"</ETag><Size>5</Size></Contents></ListBucketResult>";
+        let page = ListObjectsV2::parse_response(&in_namespace_of_s3(listing)).unwrap();
+        assert_eq!((&*page.contents[0].key, page.next_continuation_token.as_deref()), ("uploads/a.png", Some("more")));
+        assert!(ListObjectsV2::parse_response(&in_namespace_of_s3("<Error></Error>")).is_err());
+    }
 }

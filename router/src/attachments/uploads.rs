@@ -15,7 +15,7 @@ use super::{
     storage::{Copied, Copy, Object, StorageError},
 };
 
-/// For the whole of a completion: below what the client port gives a request.
+/// For one request to complete: below what the client port gives a request. A longer copy goes on.
 const COMPLETION_PATIENCE: Duration = Duration::from_secs(9);
 /// For what the sweep does later otherwise.
 const DELETION_PATIENCE: Duration = Duration::from_secs(1);
@@ -54,7 +54,8 @@ impl Attachments {
         let name = FileName::read(&wanted.filename)?;
         let content_type = self.inner.allowed.check(name.display(), &wanted.content_type, wanted.size_bytes)?;
         let path = FilePath { user, id: new_id(now_ms, random), name: &name };
-        let (url, headers) = self.inner.storage.upload_url(&path.upload_key(), &content_type, wanted.size_bytes);
+        let (url, headers) =
+            self.inner.storage.upload_url(&path.upload_key(), &content_type, wanted.size_bytes).map_err(failed)?;
         let announced = Announced { content_type, size_bytes: wanted.size_bytes };
         let ticket = self.inner.receipts.ticket(&path, &announced, now_ms + millis(UPLOAD_KEPT));
         Ok(Upload { id: path.id, url, headers, expires_at_ms: now_ms + millis(URL_VALID), ticket })
@@ -103,36 +104,46 @@ impl Attachments {
             return kept().await?.ok_or_else(nothing);
         };
         check(&object, &announced)?;
+        let content_type = announced.content_type.as_str().to_owned();
         let copy = Copy {
-            from: &upload,
-            etag: &object.etag,
-            to: &path.key(),
-            content_type: &announced.content_type,
-            disposition: &disposition(&announced.content_type, path.name),
+            from: upload,
+            etag: object.etag.clone(),
+            size_bytes: object.size_bytes,
+            to: path.key(),
+            content_type: content_type.clone(),
+            disposition: disposition(&announced.content_type, path.name),
         };
-        let object = match storage.copy(&copy).await.map_err(failed)? {
+        match self.inner.copies.run(path.key(), self.clone().move_upload(copy)).await.ok_or_else(unavailable)? {
             // As a later completion would read it.
-            Copied::Done => Object { content_type: announced.content_type.as_str().to_owned(), ..object },
-            Copied::Changed => kept().await?.ok_or_else(unavailable)?,
-        };
-        if !matches!(timeout(DELETION_PATIENCE, storage.delete(&upload)).await, Ok(Ok(()))) {
+            Copied::Done => Ok(Object { content_type, ..object }),
+            Copied::Changed => kept().await?.ok_or_else(unavailable),
+        }
+    }
+
+    async fn move_upload(self, copy: Copy) -> Option<Copied> {
+        let storage = &self.inner.storage;
+        let copied = storage.copy(&copy).await.map_err(failed).ok()?;
+        if copied == Copied::Done && !matches!(timeout(DELETION_PATIENCE, storage.delete(&copy.from)).await, Ok(Ok(())))
+        {
             tracing::debug!("failed to delete the temporary copy of a completed upload; a sweep will delete it");
         }
-        Ok(object)
+        Some(copied)
     }
 
     /// A download link for a file in a message of `sender`. `None` if the file is not in the bucket, because the
     /// message was sent while attachments were unchecked.
-    pub fn link(&self, sender: UserId, file: &FileAttachment, now_ms: i64) -> Option<Link> {
-        proven_uploader(sender, file)?;
+    pub fn link(&self, sender: UserId, file: &FileAttachment, now_ms: i64) -> Result<Option<Link>, ErrorReply> {
+        if proven_uploader(sender, file).is_none() {
+            return Ok(None);
+        }
         let key = &file.key;
-        Some(match &self.inner.cdn_base_url {
+        Ok(Some(match &self.inner.cdn_base_url {
             Some(base) => Link { url: format!("{base}/{key}"), expires_at_ms: None },
             None => {
-                let url = self.inner.storage.download_url(key);
+                let url = self.inner.storage.download_url(key, URL_VALID).map_err(failed)?;
                 Link { url, expires_at_ms: Some(now_ms + millis(URL_VALID)) }
             }
-        })
+        }))
     }
 }
 
@@ -172,7 +183,7 @@ fn disposition(content_type: &MediaType, name: &FileName) -> String {
     format!("{plain}; filename*=UTF-8''{}", utf8_percent_encode(name.display(), NAME))
 }
 
-fn failed(error: StorageError) -> ErrorReply {
+pub(super) fn failed(error: StorageError) -> ErrorReply {
     tracing::warn!(%error, cause = ?error.source(), "attachment store request failed");
     unavailable()
 }

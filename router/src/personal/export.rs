@@ -126,7 +126,7 @@ impl Export<'_> {
 
     fn add_part(&mut self, name: String, key: String, size_bytes: u64) -> anyhow::Result<()> {
         ensure!(self.parts.len() < PARTS_MAX, Impossible("the export has more than 4,096 parts"));
-        self.parts.push(self.bucket.export_part(name, key, size_bytes, self.attempt.means.export_ttl));
+        self.parts.push(self.bucket.export_part(name, key, size_bytes, self.attempt.means.export_ttl)?);
         Ok(())
     }
 

@@ -33,3 +33,18 @@ async fn the_buckets_secret_and_the_receipt_key_are_replaced_without_a_restart()
     ana.send("2", json!([ana.file("b.png", "image/png", b"hello").await])).await.success();
     cluster.stop().await;
 }
+
+#[tokio::test]
+async fn a_session_token_is_signed_into_urls_and_a_role_without_credentials_is_a_reason_to_retry() {
+    let with_token = cluster("http://127.0.0.1:1", &["attachments.session_token=temporary"]).await;
+    let _node = with_token.node(1).await;
+    let announced = Asker::user(&with_token, "ana").await.announce("a.png", "image/png", 5).await.success();
+    assert!(announced.to_string().contains("X-Amz-Security-Token=temporary"), "{announced}");
+    with_token.stop().await;
+
+    let without_role = cluster("http://127.0.0.1:1", &["attachments.credentials=web_identity"]).await;
+    let _node = without_role.node(1).await;
+    let refused = Asker::user(&without_role, "ana").await.announce("a.png", "image/png", 5).await;
+    assert_eq!(refused.problem(503), "unavailable");
+    without_role.stop().await;
+}

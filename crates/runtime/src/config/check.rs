@@ -10,7 +10,7 @@ use std::{collections::BTreeMap, fmt::Display, ops::RangeInclusive};
 
 use tertulia_wire::limits::CLIENT_INFO_BYTES;
 
-use super::{Config, ConfigError, Problem, secret_files::SecretFile, tree::Node};
+use super::{BucketCredentials, Config, ConfigError, Problem, secret_files::SecretFile, tree::Node};
 
 const MILLISECONDS_MAX: u64 = 600_000;
 const NAME_BYTES_MAX: usize = 64;
@@ -282,12 +282,14 @@ impl Config {
             let expected = "a name of 3 to 63 characters of a-z, 0-9, . and -";
             return check.refuse("attachments.bucket", &format!("{:?}", it.bucket), expected);
         }
-        for (key, text) in [("attachments.region", &it.region), ("attachments.access_key_id", &it.access_key_id)] {
-            if text.is_empty() {
-                return check.refuse(key, "\"\"", "a non-empty string");
-            }
+        let has_keys = it.credentials == BucketCredentials::Keys;
+        if it.region.is_empty() {
+            return check.refuse("attachments.region", "\"\"", "a non-empty string");
         }
-        if it.secret_access_key.expose().is_empty() {
+        if has_keys && it.access_key_id.is_empty() {
+            return check.refuse("attachments.access_key_id", "\"\"", "a non-empty string");
+        }
+        if has_keys && it.secret_access_key.expose().is_empty() {
             return check.refuse_because("attachments.secret_access_key", "not set", "a non-empty string");
         }
         if it.receipt_key.expose().len() < RECEIPT_KEY_BYTES_MIN {

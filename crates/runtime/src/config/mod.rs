@@ -38,10 +38,10 @@ pub use origins::{InvalidOrigin, OriginPattern};
 pub use push_templates::{Language, PushTemplates, TemplateSet, fill_template};
 pub use secret_files::read_text;
 pub use sections::{
-    AndroidMessages, ApiKeyConfig, AttachmentsConfig, AuthConfig, BucketUrlStyle, CacheConfig, ClusterConfig,
-    IssuerConfig, LimitsConfig, LogConfig, LogFormat, MetricsConfig, NodeConfig, NodeTuning, PushConfig, QueueConfig,
-    RedisConfig, ReportsConfig, RouterConfig, RouterTuning, SearchConfig, ServerSideEncryption, StoreConfig, TlsConfig,
-    TokenKeyConfig, TracesConfig, WebhooksConfig, WorkerConfig, WorkerTuning,
+    AndroidMessages, ApiKeyConfig, AttachmentsConfig, AuthConfig, BucketCredentials, BucketUrlStyle, CacheConfig,
+    ClusterConfig, IssuerConfig, LimitsConfig, LogConfig, LogFormat, MetricsConfig, NodeConfig, NodeTuning, PushConfig,
+    QueueConfig, RedisConfig, ReportsConfig, RouterConfig, RouterTuning, SearchConfig, ServerSideEncryption,
+    StoreConfig, TlsConfig, TokenKeyConfig, TracesConfig, WebhooksConfig, WorkerConfig, WorkerTuning,
 };
 pub use sections::{ApnsConfig, ExpoConfig, PushAppConfig, PushWebhookConfig};
 pub use sections::{ConversationsConfig, DeskConfig, RoleHolders};

@@ -20,6 +20,7 @@ use super::{
 const SECRETS: &[&str] = &[
     "attachments.receipt_key",
     "attachments.secret_access_key",
+    "attachments.session_token",
     "auth.issuers.*.keys.*.secret",
     "auth.issuers.*.secret",
     "desk.client_secret",

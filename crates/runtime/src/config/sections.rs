@@ -15,8 +15,8 @@ pub use auth::{ApiKeyConfig, AuthConfig, IssuerConfig, TokenKeyConfig};
 pub use conversations::ConversationsConfig;
 pub use desk::{DeskConfig, RoleHolders};
 pub use features::{
-    AndroidMessages, AttachmentsConfig, BucketUrlStyle, CacheConfig, LimitsConfig, PushConfig, QueueConfig,
-    ReportsConfig, SearchConfig, ServerSideEncryption,
+    AndroidMessages, AttachmentsConfig, BucketCredentials, BucketUrlStyle, CacheConfig, LimitsConfig, PushConfig,
+    QueueConfig, ReportsConfig, SearchConfig, ServerSideEncryption,
 };
 pub use moderation::{HookConfig, ListAction, ListConfig, ModerationConfig, NewUserRule, NewUsersConfig, Unanswered};
 pub use processes::{

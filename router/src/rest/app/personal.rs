@@ -131,13 +131,15 @@ impl From<PersonalJob> for Erasure {
 }
 
 impl UserExport {
-    fn of(job: &PersonalJob, bucket: &Attachments) -> Self {
+    fn of(job: &PersonalJob, bucket: &Attachments) -> Result<Self, Problem> {
         let (PersonalJob { started_at_ms, ended_at_ms, .. }, state) = (job.clone(), job.state(unix_ms()));
         let JobProgress { percent, problem, parts, expires_at_ms, .. } = job.progress.value();
-        let part =
-            |it: ExportPart| UserExportPart { url: bucket.export_url(&it), name: it.name, size_bytes: it.size_bytes };
-        let parts = parts.into_iter().filter(|_| state == PersonalJobState::Done).map(part).collect();
-        Self { state, percent, started_at_ms, ended_at_ms, problem, expires_at_ms, parts }
+        let part = |it: ExportPart| {
+            Ok(UserExportPart { url: bucket.export_url(&it)?, name: it.name, size_bytes: it.size_bytes })
+        };
+        let parts =
+            parts.into_iter().filter(|_| state == PersonalJobState::Done).map(part).collect::<Result<_, Problem>>()?;
+        Ok(Self { state, percent, started_at_ms, ended_at_ms, problem, expires_at_ms, parts })
     }
 }
 
@@ -187,7 +189,7 @@ pub async fn export_user_as_app(
     let (ask, user, kind) = (app.ask(), path.user_id, PersonalJobKind::Export);
     let bucket = available(&ask)?;
     let job = job(&app, user, PersonalCall::Start { user, kind }).await?;
-    Ok((StatusCode::ACCEPTED, Json(UserExport::of(&job, bucket))))
+    Ok((StatusCode::ACCEPTED, Json(UserExport::of(&job, bucket)?)))
 }
 
 /// Get a user's export
@@ -198,7 +200,7 @@ pub async fn export_user_as_app(
 pub async fn get_export_as_app(app: AsApp, Path(path): Path<UserPath>) -> Result<Json<UserExport>, Problem> {
     let (ask, user, kind) = (app.ask(), path.user_id, PersonalJobKind::Export);
     let bucket = available(&ask)?;
-    Ok(Json(UserExport::of(&job(&app, user, PersonalCall::Job { user, kind }).await?, bucket)))
+    Ok(Json(UserExport::of(&job(&app, user, PersonalCall::Job { user, kind }).await?, bucket)?))
 }
 
 /// Merge a user into another

@@ -72,9 +72,10 @@ pub async fn get_report_attachment_as_app(
     let attachments = available(&app.ask())?;
     let ReportAnswer::Report(report) = ask(&app, ReportCall::Get(report_id)).await? else { return Err(unexpected()) };
     let message = ReportDetails::from(report).evidence.and_then(|evidence| evidence.message);
-    let link = message.and_then(|it| attachments.link(it.sender_id, it.attachments.get(index as usize)?, unix_ms()));
+    let link = message
+        .and_then(|it| attachments.link(it.sender_id, it.attachments.get(index as usize)?, unix_ms()).transpose());
     let Link { url, expires_at_ms } =
-        link.ok_or_else(|| Problem::new(ErrorCode::NotFound, "the report's evidence has no such file"))?;
+        link.transpose()?.ok_or_else(|| Problem::new(ErrorCode::NotFound, "the report's evidence has no such file"))?;
     Ok(Json(AttachmentLink { url, expires_at_ms }))
 }
 

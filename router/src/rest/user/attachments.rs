@@ -148,9 +148,9 @@ pub fn link(attachments: &Attachments, path: &FilePath, page: &HistoryPage) -> R
     let message = page.events.iter().find(|it| it.seq == path.seq && it.kind == ClientEventKind::Message);
     let file = message.and_then(|message| {
         let file = message.attachments.get(path.index as usize)?;
-        attachments.link(message.sender_id, file, unix_ms())
+        attachments.link(message.sender_id, file, unix_ms()).transpose()
     });
-    let Link { url, expires_at_ms } = file.ok_or_else(no_file)?;
+    let Link { url, expires_at_ms } = file.ok_or_else(no_file)??;
     Ok(Json(AttachmentLink { url, expires_at_ms }))
 }
 

@@ -78,8 +78,11 @@ pub struct AttachmentsConfig {
     pub region: String,
     pub bucket: String,
     pub url_style: BucketUrlStyle,
+    pub credentials: BucketCredentials,
     pub access_key_id: String,
     pub secret_access_key: Secret,
+    /// Goes with temporary keys.
+    pub session_token: Option<Secret>,
     /// The key that signs upload receipts. It must be the same on all routers.
     pub receipt_key: Secret,
     /// The maximum file size.
@@ -104,8 +107,10 @@ impl Default for AttachmentsConfig {
             region: "us-east-1".to_owned(),
             bucket: String::new(),
             url_style: BucketUrlStyle::Path,
+            credentials: BucketCredentials::Keys,
             access_key_id: String::new(),
             secret_access_key: Secret::new(""),
+            session_token: None,
             receipt_key: Secret::new(""),
             max_bytes: 25 * 1024 * 1024,
             content_types: [
@@ -124,6 +129,20 @@ impl Default for AttachmentsConfig {
             export_ttl_ms: 604_800_000,
         }
     }
+}
+
+/// Where a router gets its credentials for the bucket. The roles are found as AWS's own tools find them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum BucketCredentials {
+    /// From the configuration.
+    Keys,
+    /// From STS, for the token of a Kubernetes service account.
+    WebIdentity,
+    /// From the agent of ECS, or of EKS Pod Identity.
+    Container,
+    /// From the metadata service of the machine.
+    Instance,
 }
 
 /// Where an object's URL has the bucket's name.
