@@ -7,10 +7,16 @@ scope: store-a
 bootstrap:
   # Read only when the store is created. Change it later with `patronictl edit-config`.
   dcs:
-    # A primary loses its role after this many seconds without contact to etcd. Patroni's minimum is 20.
+    # A standby takes over when the primary has not renewed its lock in etcd for this many seconds. Patroni's minimum is 20.
     ttl: 20
     loop_wait: 2
+    # A primary that cannot reach etcd for this many seconds steps down, unless every other machine still answers it (failsafe_mode).
     retry_timeout: 5
+    failsafe_mode: true
+    # Patroni drops the replication slots that it does not know. These are the ones of moves between stores.
+    ignore_slots:
+      - type: logical
+        plugin: pgoutput
     # If Postgres crashes but its machine stays up, fail over at once. That is faster than crash recovery.
     primary_start_timeout: 0
     # A commit is acknowledged once a standby has it, and only a standby that has every commit is promoted. With two machines, the

@@ -94,6 +94,7 @@ impl Stage<'_> {
         // Of earlier fillings.
         target.unsubscribe().await?;
         source.unpublish().await?;
+        source.drop_sync_slots(Some(target)).await?;
         target.empty_partitions(filling).await?;
         source.publish(filling).await?;
         target.subscribe(filling, source).await?;
@@ -265,6 +266,7 @@ impl Stage<'_> {
         source.forget_marker().await?;
         let target = self.end_to_clean(self.target).await?;
         target.unsubscribe().await?;
+        source.drop_sync_slots(Some(&target)).await?;
         self.drop_slots(&target).await
     }
 

@@ -11,6 +11,13 @@ const SUBSCRIPTIONS: &str = "SELECT s.subname::text FROM pg_subscription s \
 const PUBLICATIONS: &str = "SELECT pubname::text FROM pg_publication WHERE starts_with(pubname, $1)";
 const REPLICATION_SLOTS: &str = "SELECT slot_name::text, active_pid FROM pg_replication_slots \
      WHERE database = current_database() AND starts_with(slot_name, $1)";
+/// The slots of single tables' copies, which a subscription that is dropped without its source leaves behind. Postgres names
+/// them `pg_SUBSCRIPTION_sync_TABLE_SYSTEM`.
+const SYNC_SLOTS: &str = "SELECT slot_name::text, active_pid, NOT EXISTS (SELECT FROM pg_publication) \
+     FROM pg_replication_slots WHERE database = current_database() AND slot_name ~ '^pg_[0-9]+_sync_[0-9]+_[0-9]+$'";
+/// Whether this server made the sync slot, for a subscription that is gone.
+const IS_ORPHANED: &str = "SELECT split_part($1, '_', 5) = system_identifier::text \
+     AND NOT EXISTS (SELECT FROM pg_subscription WHERE oid::text = split_part($1, '_', 2)) FROM pg_control_system()";
 /// A detachment that was interrupted blocks every other of the same parent.
 const HALF_DETACHED: &str = "SELECT p.relname::text, c.relname::text FROM pg_inherits i \
      JOIN pg_class p ON p.oid = i.inhparent JOIN pg_class c ON c.oid = i.inhrelid \
@@ -66,17 +73,37 @@ impl MoveEnd {
     /// In the source: stops retaining data for the target.
     pub async fn unpublish(&self) -> Result<(), StoreError> {
         for row in self.client.query(REPLICATION_SLOTS, &[&self.prefix]).await? {
-            let (name, pid): (String, Option<i32>) = (row.try_get(0)?, row.try_get(1)?);
-            if let Some(pid) = pid {
-                self.client.execute("SELECT pg_terminate_backend($1, 2000)", &[&pid]).await?;
-            }
-            self.client.execute("SELECT pg_drop_replication_slot($1)", &[&name]).await?;
+            self.drop_replication_slot(&row).await?;
         }
         for row in self.client.query(PUBLICATIONS, &[&self.prefix]).await? {
             let name: String = row.try_get(0)?;
             self.client.execute("SELECT unpublish_move($1)", &[&name]).await?;
         }
         while self.client.execute(FORGET_CHANGES, &[]).await? > 0 {}
+        self.drop_sync_slots(None).await
+    }
+
+    /// In the source: drops the sync slots that nobody will read. Without the target, that is known only if nothing is published.
+    pub async fn drop_sync_slots(&self, target: Option<&Self>) -> Result<(), StoreError> {
+        for row in self.client.query(SYNC_SLOTS, &[]).await? {
+            let (name, mut is_orphaned): (&str, bool) = (row.try_get(0)?, row.try_get(2)?);
+            if let Some(target) = target.filter(|_| !is_orphaned) {
+                is_orphaned = target.client.query_one(IS_ORPHANED, &[&name]).await?.try_get(0)?;
+            }
+            if is_orphaned {
+                self.drop_replication_slot(&row).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The row begins with the slot's name and its reader.
+    async fn drop_replication_slot(&self, row: &Row) -> Result<(), StoreError> {
+        let (name, reader): (&str, Option<i32>) = (row.try_get(0)?, row.try_get(1)?);
+        if let Some(reader) = reader {
+            self.client.execute("SELECT pg_terminate_backend($1, 2000)", &[&reader]).await?;
+        }
+        self.client.execute("SELECT pg_drop_replication_slot($1)", &[&name]).await?;
         Ok(())
     }
 

@@ -157,6 +157,12 @@ async fn a_move_that_an_operator_has_aborted_begins_again_and_so_does_a_copy_tha
     let command = ["move", slots.as_str(), "--to", "2", "--slots-per-move", "32"];
     let (aborted, ()) = tokio::join!(ctl(&cluster, &command), async {
         let id = copying(&cluster).await;
+        // As if a table were being copied. Another subscriber's slot must stay, and is dropped here once the move has ended.
+        let source = cluster.sql(1).await;
+        let sync_slots = "SELECT pg_create_logical_replication_slot(format('pg_%s_sync_1_%s', s.oid, system), 'pgoutput') \
+                          FROM pg_subscription s, pg_control_system(), unnest(ARRAY[system_identifier, 7]) system";
+        source.batch_execute("CREATE PUBLICATION of_the_app").await.expect("it can be made");
+        assert_eq!(source.execute(sync_slots, &[]).await.expect("they can be made"), 2);
         // A clean-up that is stuck says so, and goes on once it can.
         let holder = cluster.sql(2).await;
         holder.batch_execute("BEGIN; LOCK slot_move IN SHARE MODE").await.expect("it is locked");
@@ -174,6 +180,12 @@ async fn a_move_that_an_operator_has_aborted_begins_again_and_so_does_a_copy_tha
     assert!(aborted.status.code() == Some(1) && complaints.contains("an operator wanted it"), "{complaints}");
     assert_eq!(slots_of(&cluster, 1).await, moving);
     assert_clean(&cluster, 2, &moving).await;
+    let source = cluster.sql(1).await;
+    let left =
+        source.query("SELECT slot_name::text, pg_drop_replication_slot(slot_name) FROM pg_replication_slots", &[]);
+    let left: Vec<String> = left.await.expect("it answers").iter().map(|row| row.get(0)).collect();
+    assert!(matches!(&left[..], [other] if other.ends_with("_sync_1_7")), "{left:?}");
+    source.batch_execute("DROP PUBLICATION of_the_app").await.expect("it can be dropped");
     let fill = "SELECT max(fill) FROM slot_move";
     let target = cluster.sql(2).await;
     let before: Option<i32> = target.query_one(fill, &[]).await.expect("it answers").get(0);
