@@ -2,13 +2,16 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, bail, ensure};
 use clap::Args;
-use tertulia_runtime::{config::Config, rpc::CallError};
-use tertulia_shard_map::{ClusterId, NodeId};
-use tertulia_wire::cluster::{Answer, Call, NodeStatus};
+use tertulia_runtime::{
+    config::{Config, StoreConfig},
+    rpc::CallError,
+};
+use tertulia_shard_map::{ClusterId, NewStore, NodeId, StoreId, Topology, Weight};
+use tertulia_wire::cluster::{Answer, Call, Founding, NodeStatus};
 
-use crate::{nodes::Nodes, output};
+use crate::{found::found, location::LocationArgs, membership::with_nodes, nodes::Nodes, output};
 
 #[derive(Debug, Args)]
 pub struct InitArgs {
@@ -18,27 +21,49 @@ pub struct InitArgs {
     /// Adopt the stores, with all their data, of a cluster whose nodes have all lost their folders
     #[arg(long)]
     adopt: bool,
+    /// The first store, for nodes that were started with --join
+    #[command(flatten)]
+    location: LocationArgs,
 }
 
 /// The call waits for an election and for the first map to be applied.
 const INITIALISE_LIMIT: Duration = Duration::from_secs(15);
 /// The same, after adopting every store.
-const ADOPT_LIMIT: Duration = Duration::from_secs(60);
-const RETRY_INTERVAL: Duration = Duration::from_millis(200);
+pub const ADOPT_LIMIT: Duration = Duration::from_secs(60);
+pub const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
 pub async fn run(config: &Config, args: &InitArgs) -> anyhow::Result<()> {
-    let nodes = Nodes::connect(config)?;
-    let deadline = Instant::now() + Duration::from_secs(args.wait);
-    let outcome = initialise(&nodes, args.adopt, deadline).await;
-    nodes.close().await;
-    let outcome = outcome?;
+    let store =
+        |(&id, store): (&StoreId, &StoreConfig)| NewStore { id, name: store.name.clone(), weight: store.weight };
+    let (slots, stores) = (config.cluster.slots, config.stores.iter().map(store).collect());
+    let mut founding = Founding { slots, stores, topology: Topology::default(), adopts: args.adopt };
+    if let Some(location) = args.location.over(None)? {
+        ensure!(
+            config.nodes.is_empty() && config.stores.is_empty(),
+            "--dsn is for a configuration without [nodes] and [stores]"
+        );
+        let id = StoreId::new(1);
+        founding.stores.push(NewStore { id, name: format!("store-{id}"), weight: Weight::ONE });
+        founding.topology.locations.insert(id, location);
+    }
+    ensure!(!founding.stores.is_empty(), "the cluster needs a store: give --dsn");
+    let outcome = create(config, &founding, Duration::from_secs(args.wait)).await?;
     output::print(|out| match outcome {
         Initialisation::Made(cluster) => writeln!(out, "created cluster {cluster}"),
         Initialisation::Existed(cluster) => writeln!(out, "already initialised, as cluster {cluster}: nothing to do"),
     })
 }
 
-enum Initialisation {
+/// Configured nodes go by their own configuration, and take only `adopts` from the founding.
+pub async fn create(config: &Config, founding: &Founding, wait: Duration) -> anyhow::Result<Initialisation> {
+    let deadline = Instant::now() + wait;
+    if config.nodes.is_empty() {
+        return found(config, founding, deadline).await;
+    }
+    with_nodes(config, async |nodes| initialise(nodes, founding.adopts, deadline).await).await
+}
+
+pub enum Initialisation {
     Made(ClusterId),
     Existed(ClusterId),
 }

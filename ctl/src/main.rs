@@ -8,20 +8,27 @@
 
 mod api_key;
 mod audit;
+mod backup;
 mod convert;
 mod copies;
+mod discover;
+mod doctor;
 mod endpoints;
 mod export;
+mod found;
 mod hot;
 mod import;
 mod init;
+mod join_token;
 mod lines;
+mod location;
 mod map;
 mod members;
 mod membership;
 mod moves;
 mod nodes;
 mod output;
+mod pause;
 mod personal;
 mod progress;
 mod push;
@@ -34,11 +41,16 @@ mod top;
 mod trace;
 mod verify;
 
-use std::{path::Path, process::ExitCode};
+use std::{
+    path::{Path, PathBuf},
+    process::ExitCode,
+};
 
 use clap::{Args, CommandFactory, Parser, Subcommand};
 use tertulia_runtime::{PeerName, cli, cli::ConfigArgs, config::Config, pki::DevPki};
 use tertulia_wire::audit::{Act, Outcome};
+
+use crate::discover::{Passwords, complete};
 
 const BINARY: &str = "tertuliactl";
 const ABOUT: &str = "Operates a Tertulia cluster";
@@ -68,10 +80,12 @@ enum Command {
 /// The commands that need a configuration.
 #[derive(Debug, Subcommand)]
 enum ClusterCommand {
-    /// Initialise a new cluster from the configured nodes and stores; waits until the nodes are reachable
+    /// Initialise a new cluster from the configured nodes, or those at --join; waits until the nodes are reachable
     Init(init::InitArgs),
     /// Show each node's status; exit code 1 if anything is unhealthy
     Status(OutputArgs),
+    /// Check stores, Redis, the bucket, push credentials, clocks and certificates; exit code 1 if something does not work
+    Doctor(OutputArgs),
     /// Show the cluster every second: nodes, stores, moves and the busiest slots
     Top(top::TopArgs),
     /// Show each slot's owner and store
@@ -84,18 +98,23 @@ enum ClusterCommand {
     Plan(OutputArgs),
     /// Add a configured, running node, and wait until it has its share of the slots
     Join(membership::JoinArgs),
+    /// Create, list or revoke the tokens with which processes join by address
+    #[command(subcommand)]
+    JoinToken(join_token::JoinTokenCommand),
     /// Move all slots off a node, and give it no new ones
     Drain(membership::DrainArgs),
     /// Give a node a larger or smaller share of the slots
     Weight(membership::WeightArgs),
-    /// Remove a drained node permanently
+    /// Set the store whose slots a node prefers
+    Home(membership::HomeArgs),
+    /// Remove a node permanently
     Remove(membership::RemoveArgs),
-    /// Add, drain or remove a store, or set its weight
+    /// Add, drain or remove a store, or set its address or weight
     #[command(subcommand)]
     Store(stores::StoreCommand),
     /// Move slots to another store without downtime; exit code 1 if the move is aborted
     Move(moves::MoveArgs),
-    /// Move slots between stores as planned, a few at a time; exit code 1 if a move is aborted
+    /// Have the cluster move slots between stores as planned, a few at a time; exit code 1 if a move is aborted
     Rebalance(moves::RebalanceArgs),
     /// Show the moves in progress
     Moves(OutputArgs),
@@ -113,6 +132,10 @@ enum ClusterCommand {
     User(personal::UserCommand),
     /// Mark one moment in all stores, so that their backups can be restored to it together
     RestorePoint(restore_point::RestorePointArgs),
+    /// Dump all stores at one moment, with the cluster's topology
+    Backup(backup::BackupArgs),
+    /// Load a backup into empty stores, and make a new cluster of them
+    Restore(backup::RestoreArgs),
     /// Inspect the workers' pending jobs, and retry or drop dead letters
     #[command(subcommand)]
     Queue(queue::QueueCommand),
@@ -125,7 +148,14 @@ enum ClusterCommand {
     #[command(subcommand)]
     Raft(members::RaftCommand),
     /// Create a development certificate authority, certificates for all configured processes, and token keys
-    Pki,
+    Pki {
+        /// Also create the issuer with which nodes admit processes, and a certificate with which each role can join
+        #[arg(long)]
+        issuer: bool,
+        /// Create them in this folder, and read no configuration
+        #[arg(long, value_name = "FOLDER")]
+        dir: Option<PathBuf>,
+    },
     /// Print a token that is signed with the development key, for a name or for any user id
     Token(token::TokenArgs),
     /// Print the address of every configured process, one per line, for scripts
@@ -149,31 +179,68 @@ fn main() -> ExitCode {
     let config = move || anyhow::Ok(arguments.config.load()?);
     cli::block_on(BINARY, 1, async move {
         match arguments.command {
-            Command::OfCluster(command) if command.is_witnessed() => {
-                let config = config()?;
-                witnessed(&config, act, run(command, &config)).await
+            Command::OfCluster(ClusterCommand::Pki { issuer, dir: Some(dir) }) => {
+                make_pki(&dir, None, issuer).map(|()| ExitCode::SUCCESS)
             }
-            Command::OfCluster(command) => run(command, &config()?).await,
+            Command::OfCluster(command) => {
+                let config = match command.needs_map() {
+                    Some(passwords) => complete(config()?, passwords).await?,
+                    None => config()?,
+                };
+                if command.is_witnessed() {
+                    witnessed(&config, act, run(command, &config)).await
+                } else {
+                    run(command, &config).await
+                }
+            }
             Command::ApiKey(args) => {
                 let text = api_key::make(&args);
                 output::print(|out| out.write_all(text.as_bytes()))?;
                 Ok(ExitCode::SUCCESS)
             }
-            Command::Audit(command) if command.is_witnessed() => {
-                witnessed(&config()?, act.clone(), audit::run(&command, act, &config)).await
+            Command::Audit(command) => {
+                // Some need no configuration.
+                let completed = async { complete(config()?, Passwords::Unneeded).await }.await.ok();
+                let config = || completed.clone().map_or_else(&config, Ok);
+                match command.is_witnessed() {
+                    true => witnessed(&config()?, act.clone(), audit::run(&command, act, &config)).await,
+                    false => audit::run(&command, act, config).await,
+                }
             }
-            Command::Audit(command) => audit::run(&command, act, config).await,
         }
     })
 }
 
 impl ClusterCommand {
+    /// `None` for a command that works without a running cluster, or asks for the map by itself.
+    const fn needs_map(&self) -> Option<Passwords> {
+        use self::stores::StoreCommand::{Convert, Set};
+        match self {
+            Self::Init(_)
+            | Self::Restore(_)
+            | Self::Doctor(_)
+            | Self::Trace(_)
+            | Self::Pki { .. }
+            | Self::Token(_)
+            | Self::Endpoints => None,
+            Self::Queue(queue::QueueCommand::List(_) | queue::QueueCommand::Show(_)) => None,
+            Self::Verify(_)
+            | Self::Export(_)
+            | Self::RestorePoint(_)
+            | Self::Backup(_)
+            | Self::Store(Convert(_) | Set(_)) => Some(Passwords::Needed),
+            _ => Some(Passwords::Unneeded),
+        }
+    }
+
     /// Whether it goes into the audit log: all do, except those that only show the cluster's state or work locally.
     const fn is_witnessed(&self) -> bool {
-        use self::{members::RaftCommand, queue::QueueCommand};
+        use self::{join_token::JoinTokenCommand, members::RaftCommand, queue::QueueCommand};
         !matches!(
             self,
             Self::Status(_)
+                | Self::Doctor(_)
+                | Self::JoinToken(JoinTokenCommand::List(_))
                 | Self::Top(_)
                 | Self::Map(_)
                 | Self::Nodes(_)
@@ -184,7 +251,7 @@ impl ClusterCommand {
                 | Self::Queue(QueueCommand::List(_) | QueueCommand::Show(_))
                 | Self::Trace(_)
                 | Self::Raft(RaftCommand::Members(_))
-                | Self::Pki
+                | Self::Pki { .. }
                 | Self::Token(_)
                 | Self::Endpoints
         )
@@ -199,7 +266,10 @@ async fn witnessed(
     let witness = audit::Witness::begin(config, act).await;
     let done = command.await;
     witness
-        .end(if done.as_ref().is_ok_and(|code| *code == ExitCode::SUCCESS) { Outcome::Ok } else { Outcome::Failed })
+        .end(
+            config,
+            if done.as_ref().is_ok_and(|code| *code == ExitCode::SUCCESS) { Outcome::Ok } else { Outcome::Failed },
+        )
         .await;
     done
 }
@@ -210,6 +280,8 @@ async fn run(command: ClusterCommand, config: &Config) -> anyhow::Result<ExitCod
         ClusterCommand::Verify(_)
             | ClusterCommand::Export(_)
             | ClusterCommand::RestorePoint(_)
+            | ClusterCommand::Backup(_)
+            | ClusterCommand::Restore(_)
             | ClusterCommand::Endpoints
     ) {
         config.require_secrets("stores")?;
@@ -220,16 +292,19 @@ async fn run(command: ClusterCommand, config: &Config) -> anyhow::Result<ExitCod
     match command {
         ClusterCommand::Init(args) => init::run(config, &args).await?,
         ClusterCommand::Status(output) => return status::run(config, &output).await,
+        ClusterCommand::Doctor(output) => return doctor::run(config, &output).await,
         ClusterCommand::Top(args) => top::run(config, &args).await?,
         ClusterCommand::Map(output) => map::run(config, &output).await?,
         ClusterCommand::Nodes(output) => members::nodes(config, &output).await?,
         ClusterCommand::Stores(output) => return members::stores(config, &output).await,
         ClusterCommand::Plan(output) => return members::plan_of(config, &output).await,
         ClusterCommand::Join(args) => membership::join(config, &args).await?,
+        ClusterCommand::JoinToken(command) => join_token::run(config, &command).await?,
+        ClusterCommand::Home(args) => membership::home(config, &args).await?,
         ClusterCommand::Drain(args) => membership::drain(config, &args).await?,
         ClusterCommand::Weight(args) => membership::weigh(config, &args).await?,
         ClusterCommand::Remove(args) => membership::remove(config, &args).await?,
-        ClusterCommand::Store(command) => stores::run(config, &command).await?,
+        ClusterCommand::Store(command) => return stores::run(config, &command).await,
         ClusterCommand::Move(args) => return moves::move_slots(config, &args).await,
         ClusterCommand::Rebalance(args) => return moves::rebalance(config, &args).await,
         ClusterCommand::Moves(output) => moves::list(config, &output).await?,
@@ -239,11 +314,13 @@ async fn run(command: ClusterCommand, config: &Config) -> anyhow::Result<ExitCod
         ClusterCommand::Export(args) => export::run(config, &args).await?,
         ClusterCommand::User(command) => personal::run(config, &command).await?,
         ClusterCommand::RestorePoint(args) => restore_point::run(config, &args).await?,
+        ClusterCommand::Backup(args) => backup::backup(config, &args).await?,
+        ClusterCommand::Restore(args) => backup::restore(config, &args).await?,
         ClusterCommand::Queue(command) => queue::run(config, &command).await?,
         ClusterCommand::Push(command) => return push::run(config, &command).await,
         ClusterCommand::Trace(args) => trace::run(config, &args)?,
         ClusterCommand::Raft(command) => return members::raft(config, &command).await,
-        ClusterCommand::Pki => make_pki(config)?,
+        ClusterCommand::Pki { issuer, .. } => make_pki(&config.tls.dir, Some(config), issuer)?,
         ClusterCommand::Token(args) => {
             let token = token::mint(config, &args)?;
             output::print(|out| writeln!(out, "{token}"))?;
@@ -256,11 +333,16 @@ async fn run(command: ClusterCommand, config: &Config) -> anyhow::Result<ExitCod
     Ok(ExitCode::SUCCESS)
 }
 
-fn make_pki(config: &Config) -> anyhow::Result<()> {
-    let nodes = config.nodes.keys().map(|id| PeerName::Node(*id));
-    let routers = config.routers.keys().map(|id| PeerName::Router(*id));
-    let workers = config.workers.keys().map(|id| PeerName::Worker(*id));
-    let dir: &Path = &config.tls.dir;
-    DevPki::create(dir, config.tls.cluster.as_ref(), nodes.chain(routers).chain(workers).chain([PeerName::Operator]))?;
+fn make_pki(dir: &Path, config: Option<&Config>, with_issuer: bool) -> anyhow::Result<()> {
+    let mut names = vec![PeerName::Operator];
+    if let Some(config) = config {
+        names.extend(config.nodes.keys().copied().map(PeerName::Node));
+        names.extend(config.routers.keys().copied().map(PeerName::Router));
+        names.extend(config.workers.keys().copied().map(PeerName::Worker));
+    }
+    let pki = DevPki::create(dir, config.and_then(|it| it.tls.cluster.as_ref()), names)?;
+    if with_issuer {
+        pki.add_issuer()?;
+    }
     output::print(|out| writeln!(out, "certificates and keys are in {}", dir.display()))
 }

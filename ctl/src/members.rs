@@ -177,7 +177,7 @@ fn as_json(plan: &Plan, hot: &[BusySlot]) -> serde_json::Value {
 pub enum RaftCommand {
     /// List the members and their progress; exit code 1 if a voter does not answer
     Members(OutputArgs),
-    /// Make a configured node a voter; tertuliactl join does this too
+    /// Make a configured node a member, and a voter unless five vote; tertuliactl join does this too
     Add(RaftNodeArgs),
     /// Remove a node's vote; tertuliactl remove does this too
     Remove(RaftRemoveArgs),
@@ -217,7 +217,7 @@ pub async fn raft(config: &Config, command: &RaftCommand) -> anyhow::Result<Exit
         RaftCommand::Add(RaftNodeArgs { node }) => {
             let entry = config.nodes.get(node).with_context(|| format!("the configuration has no [nodes.{node}]"))?;
             let address = entry.cluster_address.to_string();
-            (MembershipChange::Add { node: *node, address }, format!("node-{node} is a voter"))
+            (MembershipChange::Add { node: *node, address }, format!("node-{node} is a Raft member"))
         }
         RaftCommand::Remove(RaftRemoveArgs { node, yes }) => {
             if !yes {

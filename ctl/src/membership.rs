@@ -1,4 +1,4 @@
-//! `tertuliactl join`, `drain`, `weight` and `remove`: set which nodes own slots, and how many. The cluster's
+//! `tertuliactl join`, `drain`, `weight`, `home` and `remove`: set which nodes own slots, and how many. The cluster's
 //! controller moves the slots while the command shows the progress.
 
 use std::{
@@ -9,8 +9,8 @@ use std::{
 use anyhow::{Context as _, bail, ensure};
 use clap::Args;
 use tertulia_runtime::config::Config;
-use tertulia_shard_map::{Change, NewNode, NodeId, NodeState, ShardMap, Weight, plan};
-use tertulia_wire::cluster::MembershipChange;
+use tertulia_shard_map::{Change, NewNode, NodeId, NodeState, ShardMap, StoreId, TopologyChange, Weight, plan};
+use tertulia_wire::cluster::{MembershipChange, TOPOLOGY};
 use tokio::time::{Instant, sleep};
 
 use crate::{nodes::Nodes, output};
@@ -73,9 +73,24 @@ pub struct WeightArgs {
 pub struct RemoveArgs {
     #[arg(value_parser = parse_node)]
     node: NodeId,
+    /// Drain it first
+    #[arg(long)]
+    drain: bool,
     /// Do not ask for confirmation
     #[arg(long)]
     yes: bool,
+    #[command(flatten)]
+    watching: Watching,
+}
+
+#[derive(Debug, Args)]
+pub struct HomeArgs {
+    #[arg(value_parser = parse_node)]
+    node: NodeId,
+    /// The number of the store whose slots it is to prefer
+    store: u32,
+    #[command(flatten)]
+    watching: Watching,
 }
 
 pub async fn join(config: &Config, args: &JoinArgs) -> anyhow::Result<()> {
@@ -113,15 +128,30 @@ pub async fn weigh(config: &Config, args: &WeightArgs) -> anyhow::Result<()> {
     .await
 }
 
+pub async fn home(config: &Config, args: &HomeArgs) -> anyhow::Result<()> {
+    with_nodes(config, async |nodes| {
+        nodes.propose(Change::SetNodeHome { node: args.node, store: StoreId::new(args.store) }).await?;
+        until_balanced(nodes, &args.watching, args.node).await
+    })
+    .await
+}
+
 pub async fn remove(config: &Config, args: &RemoveArgs) -> anyhow::Result<()> {
     let id = args.node;
     with_nodes(config, async |nodes| {
         let map = nodes.newest_map().await?;
         ensure!(map.node(id).is_some(), "the cluster has no node-{id}");
         let owned = map.owned_by(id).count();
-        ensure!(owned == 0, "node-{id} still owns {owned} slots: run tertuliactl drain node-{id} first");
+        ensure!(
+            owned == 0 || args.drain,
+            "node-{id} still owns {owned} slots: run tertuliactl drain node-{id} first, or add --drain"
+        );
         if !args.yes {
             confirm(&format!("node-{id} will be removed permanently, and its id cannot be reused."))?;
+        }
+        if map.level() >= TOPOLOGY || args.drain {
+            nodes.change_topology(TopologyChange::RetireNode { node: id }).await?;
+            return until_removed(nodes, &args.watching, id, map.topology().joined.contains_key(&id)).await;
         }
         nodes.change_membership(MembershipChange::Remove { node: id }).await?;
         nodes.propose(Change::RemoveNode { node: id }).await?;
@@ -157,6 +187,31 @@ async fn until_balanced(nodes: &Nodes, watching: &Watching, node: NodeId) -> any
         if Instant::now() > deadline {
             bail!("timed out after {} s: {told}; the controller continues in the background", watching.wait);
         }
+        sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Watches the leader, which drains and removes the node.
+async fn until_removed(nodes: &Nodes, watching: &Watching, node: NodeId, has_joined: bool) -> anyhow::Result<()> {
+    let deadline = Instant::now() + Duration::from_secs(watching.wait);
+    loop {
+        let map = nodes.next_map().await?;
+        if map.was_node_removed(node) {
+            let rest = if has_joined { "folder" } else { "section from the configuration" };
+            return output::print(|out| {
+                writeln!(out, "node-{node} is removed, and stops by itself: delete its {rest}")
+            });
+        }
+        ensure!(map.topology().leaving.contains(&node), "somebody has told node-{node} to stay");
+        if watching.no_wait {
+            return output::print(|out| writeln!(out, "node-{node} is leaving"));
+        }
+        ensure!(
+            Instant::now() < deadline,
+            "timed out after {} s: {}; the leader continues in the background",
+            watching.wait,
+            progress(&map, node)
+        );
         sleep(POLL_INTERVAL).await;
     }
 }

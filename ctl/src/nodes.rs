@@ -1,9 +1,9 @@
-//! Calls the configured nodes as the operator.
+//! Calls the nodes as the operator.
 
 use std::{sync::Arc, time::Duration};
 
 use anyhow::{Context as _, bail};
-use futures_util::future::join_all;
+use futures_util::{StreamExt, future::join_all, stream::FuturesUnordered};
 use tertulia_runtime::{
     PeerName,
     config::Config,
@@ -11,9 +11,12 @@ use tertulia_runtime::{
     tasks::Supervisor,
     tls::Identity,
 };
-use tertulia_shard_map::{Change, ChangeRefused, MapVersion, MoveStep, NodeId, ShardMap, Slot};
-use tertulia_wire::cluster::{Answer, Call, MembershipChange, MoveProgress, NodeLoad, NodeStatus, Refusal};
-use tokio::time::{Instant, sleep};
+use tertulia_shard_map::{Change, ChangeRefused, MapVersion, MoveStep, NodeId, ShardMap, Slot, TopologyChange};
+use tertulia_wire::cluster::{
+    Answer, Call, Check, MembershipChange, MoveProgress, NodeLoad, NodeStatus, ProcessAnswer, ProcessCall, Refusal,
+    TOPOLOGY,
+};
+use tokio::time::{Instant, sleep, timeout};
 
 /// Nodes answer from memory, so one that takes longer is considered down.
 const CALL_LIMIT: Duration = Duration::from_secs(2);
@@ -30,8 +33,15 @@ const OWNER_CALL_LIMIT: Duration = Duration::from_secs(10);
 /// For how long a slot may be without an owner.
 const OWNER_LIMIT: Duration = Duration::from_secs(60);
 const OWNER_POLL: Duration = Duration::from_millis(500);
+/// Longer than a node waits for the checks of other processes.
+const CHECK_LIMIT: Duration = Duration::from_secs(20);
 
-/// Clients of all configured nodes.
+pub fn operator(config: &Config) -> anyhow::Result<Identity> {
+    Identity::load(PeerName::Operator, &config.tls)
+        .context("cannot load the operator's certificate (tertuliactl pki creates one for development)")
+}
+
+/// Clients of all nodes.
 pub struct Nodes {
     clients: Vec<(NodeId, Client)>,
     // Owns the connections' tasks.
@@ -41,9 +51,7 @@ pub struct Nodes {
 
 impl Nodes {
     pub fn connect(config: &Config) -> anyhow::Result<Self> {
-        let identity = Identity::load(PeerName::Operator, &config.tls)
-            .context("cannot load the operator's certificate (tertuliactl pki creates one for development)")?;
-        let supervisor = Supervisor::new();
+        let (identity, supervisor) = (operator(config)?, Supervisor::new());
         let endpoint = Endpoint::bind(EndpointConfig::client(Arc::new(identity)), &supervisor)?;
         let clients = config
             .nodes
@@ -135,6 +143,40 @@ impl Nodes {
         }
     }
 
+    /// The newest map of those that come no later than `others_within` after the first.
+    pub async fn prompt_map(&self, others_within: Duration) -> Option<Box<ShardMap>> {
+        let ask = |id| self.call(id, Call::WatchMap { have: MapVersion::ZERO }, CALL_LIMIT);
+        let answers: FuturesUnordered<_> = self.ids().map(ask).collect();
+        let map = |answer| std::future::ready(if let Ok(Answer::WatchMap(map)) = answer { Some(map) } else { None });
+        let mut maps = answers.filter_map(map);
+        let mut newest = maps.next().await?;
+        let _all_or_late = timeout(others_within, async {
+            while let Some(map) = maps.next().await {
+                newest = newest.take().into_iter().chain(map).max_by_key(|map| map.version());
+            }
+        })
+        .await;
+        newest
+    }
+
+    /// The nodes that answer, and whose release runs checks.
+    pub async fn checkers(&self) -> Vec<NodeId> {
+        checkers(&self.statuses().await)
+    }
+
+    pub async fn check(&self, node: NodeId, call: ProcessCall) -> anyhow::Result<Vec<Check>> {
+        match self
+            .call(node, Call::Processes(Box::new(call)), CHECK_LIMIT)
+            .await
+            .with_context(|| format!("node-{node}"))?
+        {
+            Answer::Processes(answer) => {
+                Ok(if let ProcessAnswer::Checks(checks) = *answer { checks } else { Vec::new() })
+            }
+            _ => bail!("unexpected response from node-{node}"),
+        }
+    }
+
     /// The same for a command that watches work in progress. The work survives a stall or restart of the nodes, so the command waits for them.
     pub async fn next_map(&self) -> anyhow::Result<Box<ShardMap>> {
         let deadline = Instant::now() + SILENCE_LIMIT;
@@ -159,6 +201,17 @@ impl Nodes {
             Err(error) => Err(error.into()),
             Ok(_) => Ok(()),
         }
+    }
+
+    /// The same for the topology, which nodes of an older release could not even read.
+    pub async fn change_topology(&self, change: TopologyChange) -> anyhow::Result<()> {
+        self.map_with_topology().await?;
+        self.propose(change.into()).await
+    }
+
+    pub async fn map_with_topology(&self) -> anyhow::Result<Box<ShardMap>> {
+        let map = self.newest_map().await?;
+        if map.level() < TOPOLOGY { Err(ChangeRefused::LevelTooLow(TOPOLOGY).into()) } else { Ok(map) }
     }
 
     /// Has the leader change Raft's membership.
@@ -205,6 +258,12 @@ impl Nodes {
     }
 }
 
+/// A node's own level is the first that it lists.
+pub fn checkers(statuses: &[(NodeId, Result<NodeStatus, CallError>)]) -> Vec<NodeId> {
+    let level = |status: &Result<NodeStatus, _>| Some(status.as_ref().ok()?.levels.as_ref()?.processes.first()?.level);
+    statuses.iter().filter(|(_, status)| level(status) >= Some(TOPOLOGY)).map(|(id, _)| *id).collect()
+}
+
 /// Whether the map already reflects a change that would be refused if repeated. Ids are never reused, so a missing
 /// member was removed.
 fn is_in_force(change: &Change, map: &ShardMap) -> bool {
@@ -214,6 +273,12 @@ fn is_in_force(change: &Change, map: &ShardMap) -> bool {
         Change::RemoveNode { node } => map.node(*node).is_none(),
         Change::RemoveStore { store } => map.store(*store).is_none(),
         Change::AbortMove { id, .. } => map.move_entry(*id).is_some_and(|it| matches!(it.step, MoveStep::Aborted(_))),
+        Change::Topology(change) => match &**change {
+            TopologyChange::AddStore { store, location } => map.topology().locations.get(&store.id) == Some(location),
+            TopologyChange::RetireNode { node } => map.was_node_removed(*node),
+            TopologyChange::RevokeToken { id } => map.topology().is_revoked(*id),
+            _ => false,
+        },
         _ => false,
     }
 }

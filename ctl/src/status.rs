@@ -9,12 +9,12 @@ use std::{
 use serde::Serialize;
 use tertulia_runtime::config::Config;
 use tertulia_shard_map::{ClusterId, Level, NodeId, StoreId};
-use tertulia_wire::cluster::{Levels, NodeStatus, ProcessLevel};
+use tertulia_wire::cluster::{Check, CheckScope, Levels, NodeStatus, ProcessCall, ProcessLevel, Severity};
 
 use crate::{
     OutputArgs,
     copies::{Short, short},
-    nodes::Nodes,
+    nodes::{Nodes, checkers},
     output,
 };
 
@@ -26,6 +26,9 @@ struct Report {
     /// The stores whose acknowledged messages are on fewer machines than configured.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     stores_short: Vec<Short>,
+    /// As a node finds it. It does not count for `healthy`, because people can chat without it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    redis: Option<Check>,
     /// The cluster's level; 0 if no node reports it.
     level: Level,
     processes: Vec<Process>,
@@ -66,6 +69,12 @@ struct State {
 pub async fn run(config: &Config, args: &OutputArgs) -> anyhow::Result<ExitCode> {
     let nodes = Nodes::connect(config)?;
     let (map, mut statuses) = tokio::join!(nodes.newest_map(), nodes.statuses());
+    let redis = match checkers(&statuses).first() {
+        Some(node) => {
+            nodes.check(*node, ProcessCall::Check(CheckScope::Redis)).await.unwrap_or_default().into_iter().next()
+        }
+        None => None,
+    };
     nodes.close().await;
     let takes_part = |store: StoreId| map.as_ref().is_ok_and(|map| map.store(store).is_some());
     for status in statuses.iter_mut().filter_map(|(_, status)| status.as_mut().ok()) {
@@ -82,7 +91,7 @@ pub async fn run(config: &Config, args: &OutputArgs) -> anyhow::Result<ExitCode>
         Ok(status) => Line { node, error: None, state: Some(state(&status)) },
         Err(error) => Line { node, error: Some(error.to_string()), state: None },
     });
-    let report = Report { healthy, cluster, nodes: lines.collect(), stores_short, level, processes };
+    let report = Report { healthy, cluster, nodes: lines.collect(), stores_short, redis, level, processes };
     if args.json {
         let text = serde_json::to_string_pretty(&report)?;
         output::print(|out| writeln!(out, "{text}"))?;
@@ -156,12 +165,15 @@ fn write_text(out: &mut dyn Write, report: &Report) -> io::Result<()> {
         }
     }
     report.stores_short.iter().try_for_each(|short| writeln!(out, "{short}"))?;
+    if let Some(Check { severity, text, .. }) = &report.redis {
+        writeln!(out, "Redis: {}{text}", if *severity == Severity::Ok { "" } else { "unusable: " })?;
+    }
     if !report.processes.is_empty() {
-        writeln!(out, "\nlevel {}\n{:<12} {:<9} {:>5}", report.level, "process", "version", "level")?;
+        writeln!(out, "\nlevel {}\n{:<16} {:<9} {:>5}", report.level, "process", "version", "level")?;
     }
     for process in &report.processes {
         let version = process.version.as_deref().unwrap_or("before 0.2");
-        writeln!(out, "{:<12} {version:<9} {:>5}", process.process, process.level)?;
+        writeln!(out, "{:<16} {version:<9} {:>5}", process.process, process.level)?;
     }
     Ok(())
 }

@@ -1,36 +1,74 @@
-//! `tertuliactl store`: sets which stores take part, and their share of the slots. `tertuliactl rebalance` then moves
-//! the slots.
+//! `tertuliactl store`: sets which stores take part, where they are, and their share of the slots.
+
+use std::{process::ExitCode, time::Duration};
 
 use anyhow::{Context as _, ensure};
 use clap::{Args, Subcommand};
-use tertulia_runtime::config::Config;
-use tertulia_shard_map::{Change, NewStore, StoreId, StoreState, Weight};
+use tertulia_connect::{Dsn, locate_store};
+use tertulia_runtime::config::{Config, StoreConfig};
+use tertulia_shard_map::{Change, NewStore, NodeId, StoreId, StoreLocation, StoreState, TopologyChange, Weight};
+use tertulia_wire::cluster::ProcessCall;
+use tokio::time::{Instant, sleep, timeout};
+use tokio_postgres::config::TargetSessionAttrs;
 
 use crate::{
-    convert,
+    OutputArgs, convert, doctor,
+    location::LocationArgs,
     membership::{confirm, parse_weight, with_nodes},
-    moves::all_know_the_store,
+    moves::{Pace, all_know_the_store, rebalance_with},
+    nodes::Nodes,
     output,
 };
 
+/// Nodes read their configuration again every two seconds.
+const OPENED_WITHIN: Duration = Duration::from_secs(6);
+const OPENED_POLL: Duration = Duration::from_millis(200);
+const PRIMARY_WITHIN: Duration = Duration::from_secs(5);
+/// Differs between two running servers, even if one is a copy of the other.
+const SERVER_START: &str = "SELECT extract(epoch FROM pg_postmaster_start_time())::text";
+
 #[derive(Debug, Subcommand)]
 pub enum StoreCommand {
-    /// Add a store that is in every process's configuration; tertuliactl rebalance then gives it slots
-    Add(StoreArgs),
+    /// Add a store: one at --dsn, or one that is in every node's configuration
+    Add(AddArgs),
+    /// Change a store's address or other connection settings; no process restarts
+    Set(SetArgs),
     /// Give a store no more slots; tertuliactl rebalance then empties it
     Drain(DrainArgs),
     /// Give a store a larger or smaller share of the slots
     Weight(WeightArgs),
     /// Remove an empty store permanently
-    Remove(ConfirmedArgs),
+    Remove(RemoveArgs),
     /// Give a store of an earlier release the faster layout of new ones; its reads and writes wait meanwhile
     Convert(ConfirmedArgs),
 }
 
 #[derive(Debug, Args)]
-pub struct StoreArgs {
+pub struct AddArgs {
+    /// The store's number; with --dsn, the default is the next one
+    #[arg(required_unless_present = "dsn")]
+    store: Option<u32>,
+    #[command(flatten)]
+    location: LocationArgs,
+    /// Its name; the default is store-N
+    #[arg(long, requires = "dsn")]
+    name: Option<String>,
+    /// Its share of the slots relative to the other stores: 0.01 to 16
+    #[arg(long, requires = "dsn", value_parser = parse_weight)]
+    weight: Option<Weight>,
+    /// Give it its share of the slots, as tertuliactl rebalance does
+    #[arg(long)]
+    rebalance: bool,
+    #[command(flatten)]
+    pace: Pace,
+}
+
+#[derive(Debug, Args)]
+pub struct SetArgs {
     /// The store's number
     store: u32,
+    #[command(flatten)]
+    location: LocationArgs,
 }
 
 #[derive(Debug, Args)]
@@ -52,6 +90,17 @@ pub struct WeightArgs {
 }
 
 #[derive(Debug, Args)]
+pub struct RemoveArgs {
+    #[command(flatten)]
+    confirmed: ConfirmedArgs,
+    /// Move its slots to the other stores first
+    #[arg(long)]
+    drain: bool,
+    #[command(flatten)]
+    pace: Pace,
+}
+
+#[derive(Debug, Args)]
 pub struct ConfirmedArgs {
     /// The store's number
     store: u32,
@@ -60,23 +109,10 @@ pub struct ConfirmedArgs {
     yes: bool,
 }
 
-pub async fn run(config: &Config, command: &StoreCommand) -> anyhow::Result<()> {
+pub async fn run(config: &Config, command: &StoreCommand) -> anyhow::Result<ExitCode> {
     with_nodes(config, async |nodes| match command {
-        StoreCommand::Add(args) => {
-            let id = StoreId::new(args.store);
-            let entry = config.stores.get(&id).with_context(|| format!("the configuration has no [stores.{id}]"))?;
-            all_know_the_store(nodes, &*nodes.newest_map().await?, id).await?;
-            for (node, status) in nodes.statuses().await {
-                let is_away = status.is_ok_and(|status| status.stores_away().any(|store| store == id));
-                ensure!(
-                    !is_away,
-                    "store {id} is unreachable from node {node}: check its DSN and that its database exists"
-                );
-            }
-            let store = NewStore { id, name: entry.name.clone(), weight: entry.weight };
-            nodes.propose(Change::AddStore(store)).await?;
-            done(&format!("store {id} is added; run tertuliactl rebalance to give it its share of the slots"))
-        }
+        StoreCommand::Add(args) => add(config, nodes, args).await,
+        StoreCommand::Set(args) => set(config, nodes, args).await,
         StoreCommand::Drain(args) => {
             let id = StoreId::new(args.store);
             let state = if args.undo { StoreState::Active } else { StoreState::Draining };
@@ -96,25 +132,124 @@ pub async fn run(config: &Config, command: &StoreCommand) -> anyhow::Result<()> 
             let ask = |what: &str| if args.yes { Ok(()) } else { confirm(what) };
             done(&convert::run(config, &*nodes.newest_map().await?, StoreId::new(args.store), ask).await?)
         }
-        StoreCommand::Remove(args) => {
-            let id = StoreId::new(args.store);
-            let map = nodes.newest_map().await?;
-            ensure!(map.store(id).is_some(), "the cluster has no store {id}");
-            let held = map.held_by(id).count();
-            ensure!(
-                held == 0,
-                "store {id} still has {held} slots: run tertuliactl store drain {id}, then tertuliactl rebalance"
-            );
-            if !args.yes {
-                confirm(&format!("Store {id} will be removed permanently, and its id cannot be reused."))?;
-            }
-            nodes.propose(Change::RemoveStore { store: id }).await?;
-            done(&format!("store {id} is removed: delete it from the configuration, then stop it"))
-        }
+        StoreCommand::Remove(args) => remove(nodes, args).await,
     })
     .await
 }
 
-fn done(line: &str) -> anyhow::Result<()> {
-    output::print(|out| writeln!(out, "{line}"))
+async fn add(config: &Config, nodes: &Nodes, args: &AddArgs) -> anyhow::Result<ExitCode> {
+    let map = nodes.newest_map().await?;
+    let location = args.location.over(None)?;
+    // The same command again finds the store that it has added.
+    let same =
+        map.topology().locations.iter().find(|(_, known)| location.as_ref().is_some_and(|it| it.dsn == known.dsn));
+    let id = args.store.map(StoreId::new).or(same.map(|(id, _)| *id)).unwrap_or_else(|| map.next_store_id());
+    ensure!(same.is_none_or(|(known, _)| *known == id), "another store has that DSN");
+    if let Some(location) = location {
+        let name = args.name.clone().unwrap_or_else(|| format!("store-{id}"));
+        check_location(nodes, id, &location).await?;
+        let store = NewStore { id, name, weight: args.weight.unwrap_or_default() };
+        nodes.change_topology(TopologyChange::AddStore { store, location }).await?;
+        until_open(nodes, id).await?;
+    } else {
+        let entry =
+            config.stores.get(&id).with_context(|| format!("the configuration has no [stores.{id}]; or give --dsn"))?;
+        until_open(nodes, id).await?;
+        nodes.propose(Change::AddStore(NewStore { id, name: entry.name.clone(), weight: entry.weight })).await?;
+    }
+    if args.rebalance {
+        eprintln!("store {id} is added");
+        return rebalance_with(nodes, &args.pace, &OutputArgs { json: false }).await;
+    }
+    done(&match map.topology().auto_rebalance {
+        Some(_) => format!("store {id} is added, and gets its share of the slots: see tertuliactl moves"),
+        None => format!("store {id} is added; run tertuliactl rebalance to give it its share of the slots"),
+    })
+}
+
+/// Waits until every node has opened the store, and reaches it.
+async fn until_open(nodes: &Nodes, id: StoreId) -> anyhow::Result<()> {
+    let began = Instant::now();
+    loop {
+        let look = async {
+            all_know_the_store(nodes, &*nodes.newest_map().await?, id).await?;
+            for (node, status) in nodes.statuses().await {
+                let is_away = status.is_ok_and(|status| status.stores_away().any(|store| store == id));
+                ensure!(
+                    !is_away,
+                    "store {id} is unreachable from node {node}: check its DSN and that its database exists"
+                );
+            }
+            Ok(())
+        };
+        match look.await {
+            Err(_) if began.elapsed() < OPENED_WITHIN => sleep(OPENED_POLL).await,
+            outcome => return outcome,
+        }
+    }
+}
+
+/// Every node that answers must be able to use it.
+async fn check_location(nodes: &Nodes, store: StoreId, location: &StoreLocation) -> anyhow::Result<()> {
+    nodes.map_with_topology().await?;
+    let asked: Vec<NodeId> = nodes.checkers().await;
+    doctor::require(nodes, &asked, ProcessCall::CheckLocation { store, location: location.clone() }).await
+}
+
+async fn set(config: &Config, nodes: &Nodes, args: &SetArgs) -> anyhow::Result<ExitCode> {
+    let (id, map) = (StoreId::new(args.store), nodes.newest_map().await?);
+    let name = &map.store(id).with_context(|| format!("the cluster has no store {id}"))?.name;
+    let location = args.location.over(map.topology().locations.get(&id))?.context("give --dsn")?;
+    check_location(nodes, id, &location).await?;
+    // Nodes switch one after the other, so two primaries would each get some of the writes.
+    let new = locate_store(name, &location, &config.cluster.secrets_dir)?;
+    if let Some(old) = config.stores.get(&id)
+        && let (Some(old), new) = tokio::join!(primary_of(old), primary_of(&new))
+    {
+        ensure!(Some(old) == new, "another server still takes writes for store {id} at its old address: stop it first");
+    }
+    nodes.change_topology(TopologyChange::SetStoreLocation { store: id, location }).await?;
+    done(&format!("the nodes now reach store {id} with these settings"))
+}
+
+/// `None` if no server takes writes there.
+async fn primary_of(store: &StoreConfig) -> Option<String> {
+    let mut dsn = Dsn::parse(store.dsn.expose()).ok()?;
+    dsn.target_session_attrs(TargetSessionAttrs::ReadWrite);
+    let ask = async { dsn.connect().await?.query_one(SERVER_START, &[]).await?.try_get(0) };
+    timeout(PRIMARY_WITHIN, ask).await.ok()?.ok()
+}
+
+async fn remove(nodes: &Nodes, args: &RemoveArgs) -> anyhow::Result<ExitCode> {
+    let (id, map) = (StoreId::new(args.confirmed.store), nodes.newest_map().await?);
+    ensure!(map.store(id).is_some(), "the cluster has no store {id}");
+    let held = map.held_by(id).count();
+    ensure!(
+        held == 0 || args.drain,
+        "store {id} still has {held} slots: run tertuliactl store drain {id}, then tertuliactl rebalance; or add --drain"
+    );
+    ensure!(
+        map.stores().any(|(other, it)| other != id && it.state == StoreState::Active),
+        "no other store could have the slots"
+    );
+    if !args.confirmed.yes {
+        confirm(&format!("Store {id} will be removed permanently, and its id cannot be reused."))?;
+    }
+    nodes.propose(Change::SetStoreState { store: id, state: StoreState::Draining }).await?;
+    if args.drain && rebalance_with(nodes, &args.pace, &OutputArgs { json: false }).await? != ExitCode::SUCCESS {
+        return Ok(ExitCode::FAILURE);
+    }
+    for (node, _) in map.nodes().filter(|(_, node)| node.home_store == id) {
+        let store = nodes.next_map().await?.home_for_new_node().context("the cluster has no store")?;
+        nodes.propose(Change::SetNodeHome { node, store }).await?;
+    }
+    nodes.propose(Change::RemoveStore { store: id }).await?;
+    done(&match map.topology().locations.contains_key(&id) {
+        true => format!("store {id} is removed: you can drop its database"),
+        false => format!("store {id} is removed: delete it from the configuration, then stop it"),
+    })
+}
+
+fn done(line: &str) -> anyhow::Result<ExitCode> {
+    output::print(|out| writeln!(out, "{line}")).map(|()| ExitCode::SUCCESS)
 }

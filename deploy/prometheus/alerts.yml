@@ -21,6 +21,15 @@ groups:
           description: "It expires in {{ $value | humanizeDuration }}. Connections between this process and its peers will then fail."
           runbook: docs/operate/recovery.md#alerts
 
+      - alert: TertuliaCertificateNotRenewed
+        expr: max by (process) (tertulia_certificate_renewal_pending) > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.process }} cannot renew its certificate"
+          description: "No node has issued one for ten minutes. Once the old one expires, the process can open no connection."
+          runbook: docs/operate/recovery.md#alerts
+
       - alert: TertuliaCopiesMissing
         expr: max by (store) (tertulia_node_store_copies_missing) > 0
         for: 1m

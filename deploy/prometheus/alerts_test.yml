@@ -46,6 +46,22 @@ tests:
               description: It expires in 13d 23h 55m 0s. Connections between this process and its peers will then fail.
               runbook: docs/operate/recovery.md#alerts
 
+  - name: a renewal takes five minutes, and a later one fails
+    interval: 1m
+    input_series:
+      - series: tertulia_certificate_renewal_pending{job="tertulia-router", instance="r:1", process="router-1"}
+        values: 1x4 0x4 1x20
+    alert_rule_test:
+      - {alertname: TertuliaCertificateNotRenewed, eval_time: 15m}
+      - alertname: TertuliaCertificateNotRenewed
+        eval_time: 25m
+        exp_alerts:
+          - exp_labels: {severity: critical, process: router-1}
+            exp_annotations:
+              summary: router-1 cannot renew its certificate
+              description: No node has issued one for ten minutes. Once the old one expires, the process can open no connection.
+              runbook: docs/operate/recovery.md#alerts
+
   - name: a standby is down for half a minute, and later stays down
     interval: 15s
     input_series:

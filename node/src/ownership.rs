@@ -21,13 +21,14 @@ use crate::{
     cluster::{
         controller::Levels,
         slots::{Serving, SlotTable},
+        store_catalog::StoreCatalog,
     },
     fanout::FanoutHandle,
     jobs::webhooks::WebhooksHandle,
     log::lanes::Lanes,
     mailbox::MailboxHandle,
     metrics as names,
-    store::{Stamp, Store, StoreError, StoredCursors, TakenSlot, Writer},
+    store::{Stamp, Store, StoreError, StoredCursors, Stores, TakenSlot, Writer},
 };
 
 /// Slots of a store that are taken over together. They serve while the next ones are taken, and however many there are, each step fits into
@@ -43,7 +44,8 @@ const RETRY_PAUSE: Duration = Duration::from_millis(250);
 /// The parts of the node in which slots are opened.
 pub struct Ownership {
     pub writer: Writer,
-    pub stores: Arc<BTreeMap<StoreId, Store>>,
+    pub stores: Stores,
+    pub catalog: StoreCatalog,
     pub lanes: Lanes,
     pub fanout: FanoutHandle,
     pub mailboxes: MailboxHandle,
@@ -63,7 +65,10 @@ pub async fn run(
     loop {
         let current = map.borrow_and_update().clone();
         let complete = match current {
-            Some(ref current) => ownership.follow(current, &mut held, &mut prepared).await?,
+            Some(ref current) => {
+                ownership.catalog.follow(current);
+                ownership.follow(current, &mut held, &mut prepared).await?
+            }
             None => true,
         };
         let prepare_ahead = async {
@@ -90,7 +95,8 @@ impl Ownership {
 
     /// The other stores of the map as well, so that a take-over there need not. What fails is tried again when it is needed.
     async fn prepare_ahead(&self, map: &ShardMap, prepared: &mut HashSet<StoreId>) {
-        for (&id, store) in self.stores.iter().filter(|(id, _)| map.store(**id).is_some()) {
+        let stores = self.stores.all();
+        for (&id, store) in stores.iter().filter(|(id, _)| map.store(**id).is_some()) {
             if prepared.contains(&id) {
                 continue;
             }
@@ -188,12 +194,12 @@ impl Ownership {
             let store = self
                 .stores
                 .get(&id)
-                .ok_or(StoreError::Unreadable("a store in the shard map has no [stores] entry in the configuration"))?;
+                .ok_or(StoreError::Unreadable("this node cannot open the store: see tertuliactl doctor"))?;
             if let Some(map) = map {
-                self.prepare(store, map).await?;
+                self.prepare(&store, map).await?;
             }
             let taken = store.take_slots(now).await?;
-            let cursors = self.webhooks.cursors(store, &taken).await?;
+            let cursors = self.webhooks.cursors(&store, &taken).await?;
             Ok((taken, cursors))
         };
         // A store that hangs must not keep the others' slots closed for ever.

@@ -1,6 +1,6 @@
 //! Assembles a node and runs it.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use anyhow::Context;
 use tertulia_connect::redis_client;
@@ -8,14 +8,14 @@ use tertulia_queue::{BestEffort, WebhookQueues};
 use tertulia_runtime::{
     PeerName,
     cli::Start,
-    config::{Config, Unusable},
+    config::Config,
     reload,
-    rpc::{Class, Endpoint, EndpointConfig, NoInbox, PeerAddress},
-    tasks::{ExitReason, Supervisor, TaskSpec},
-    tls::Identity,
+    report::keep_reporting,
+    rpc::{Class, NoInbox, PeerAddress},
+    setup::Setup,
+    tasks::{ExitReason, TaskSpec},
 };
-use tertulia_shard_map::{Change, StoreId};
-use tertulia_wire::cluster::LEVEL;
+use tertulia_wire::cluster::{LEVEL, ProcessReport, TOPOLOGY};
 use tokio::{net::TcpListener, sync::mpsc};
 
 use crate::{
@@ -26,15 +26,19 @@ use crate::{
         port::{self, Admin},
     },
     cluster::{
+        announce::Announcement,
+        arrival::Arrival,
         controller::{Controller, Levels},
+        directory::Directory,
         losses::{self, Losses},
         moves::{Mover, Progresses},
         peer_versions::PeerVersions,
         peers::Peers,
         raft::{self, Raft, RaftConfig},
         slots::SlotTable,
+        store_catalog::StoreCatalog,
         store_probe::StoreProbe,
-        stored_level,
+        stored_level, upkeep,
     },
     fanout::{self, Backlog, COMMITTED_CHANNEL, Fanout, FanoutHandle, LIVE_CHANNEL, TYPING_CHANNEL},
     features::{
@@ -46,79 +50,44 @@ use crate::{
         notify::{self, NotifyParts, PendingSettings},
         webhooks::{self, RowWebhooks, WebhookParts},
     },
-    log::{
-        append::{self, LaneHandle, LaneSettings, Outlets},
-        expiring::Expiring,
-        lanes::Lanes,
-        load::Meter,
-    },
+    log::{append::Outlets, expiring::Expiring, lanes::Lanes, load::Meter},
     mailbox::{self, InboxWriterSettings, MailboxParts},
     metrics,
     ownership::{self, Ownership},
-    service::{self, Load, NodeService, Parts},
-    store::{Lane, LaneId, Store, Writer, cache},
+    service::{Load, NodeService, Parts},
+    store::{Stores, Writer, cache},
 };
 
 /// The most pending notifications on one node. Further ones are read from the stores later.
 const NOTIFICATIONS_MAX: usize = 200_000;
 
-/// Lets each store take a new user and password. A store that refuses them does not hold up the others.
-fn follow_logins(config: &Config, stores: Arc<BTreeMap<StoreId, Store>>, supervisor: &Supervisor) {
-    let (runtime, mut in_use) = (tokio::runtime::Handle::current(), config.stores.clone());
-    reload::follow(config, "stores", supervisor, move |config| {
-        let mut outcome = Ok(false);
-        for (id, store) in stores.iter() {
-            let Some(wanted) = config.stores.get(id).filter(|wanted| in_use.get(id) != Some(wanted)) else { continue };
-            match runtime.block_on(store.renew_logins(wanted)) {
-                Ok(is_new) => {
-                    in_use.insert(*id, wanted.clone());
-                    outcome = outcome.map(|others| others || is_new);
-                }
-                Err(error) => outcome = Err(Unusable::value(format!("stores.{id}.dsn"), error)),
-            }
-        }
-        outcome
-    });
-}
-
 /// Runs until a signal, or until a part fails without which a node is of no use.
 pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
-    let Start { name, config, metrics: rendered, traces, supervisor, neighbours } = start;
+    let Start { name, joined, config, metrics: rendered, traces, supervisor, neighbours } = start;
     let PeerName::Node(node) = name else { anyhow::bail!("{name} is not a node") };
     let config = Arc::new(config);
-    let own = config.nodes.get(&node).context("this node has no [nodes] entry in the configuration")?.clone();
     let tuning = &config.node;
     metrics::describe();
 
     // All of the configuration first: where it is wrong, nobody has heard of this process, and nothing else is logged.
-    let identity = Arc::new(Identity::load(name, &config.tls)?);
+    let setup = joined.map_or_else(|| Setup::configured(name, &config), Ok)?;
+    let (Some(listen), Some(admin_address)) = (&setup.address, &setup.admin_address) else {
+        anyhow::bail!("{name} has no address")
+    };
+    let address = setup.report.address.clone().unwrap_or_else(|| listen.to_string());
     let redis = redis_client(&config.redis)?;
     redis.follow(&config, &supervisor);
-    let dir = config.cluster.data_dir.join(name.to_string());
+    let dir = setup.folder.clone();
     let incarnation = raft::next_incarnation(&dir)?;
     let writer = Writer { node, incarnation };
-    let mut stores = BTreeMap::new();
-    for (&id, store) in &config.stores {
-        let opened = Store::new(id, store.dsn.expose(), writer, tuning.pool_size);
-        let opened = opened.map_err(|error| Unusable::value(format!("stores.{id}.dsn"), error))?;
-        let opened = if store.standby_reads { opened } else { opened.without_standbys() };
-        stores.insert(
-            id,
-            match &store.replication_dsn {
-                Some(dsn) => opened.with_replication_dsn(dsn.expose()),
-                None => opened,
-            },
-        );
-    }
-    let stores = Arc::new(stores);
-    follow_logins(&config, stores.clone(), &supervisor);
+    let stores = Stores::new(&supervisor);
+    let catalog = StoreCatalog::new(stores.clone(), &config, writer)?;
 
-    let listen = own.cluster_address.resolve()?;
-    let endpoint = Endpoint::bind(EndpointConfig { listen, identity }, &supervisor)?.beside(neighbours);
+    let endpoint = setup.bind(&supervisor)?.beside(neighbours);
     tracing::info!(%node, %incarnation, "starting");
-    let admin_listener = TcpListener::bind(own.admin_address.resolve()?)
+    let admin_listener = TcpListener::bind(admin_address.resolve()?)
         .await
-        .with_context(|| format!("cannot listen on {}", own.admin_address))?;
+        .with_context(|| format!("cannot listen on {admin_address}"))?;
 
     let raft_config = RaftConfig {
         node,
@@ -134,6 +103,8 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
     };
     let raft = Raft::start(raft_config, Arc::new(make_client), &supervisor).await?;
     let peers = Peers::new(endpoint.clone(), raft.map());
+    catalog.start(raft.map(), &config, &supervisor);
+    supervisor.spawn(TaskSpec::fatal("reports").abort_last(), report_to(peers.clone(), setup.report.clone()));
 
     let audit = audit::start(&stores, &peers, &supervisor);
     let auditor = audit.auditor.clone();
@@ -144,40 +115,14 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
     let (live, live_receiver) = mpsc::channel(LIVE_CHANNEL);
     let (losses, found) = Losses::new();
     supervisor.spawn(TaskSpec::fatal("losses"), losses::run(raft.clone(), found, token.clone()));
-    let meter = Meter::new(stores.keys().copied());
+    let meter = Meter::default();
     supervisor.spawn(TaskSpec::fatal("load"), meter.clone().run(token.clone()));
     let expiring = Expiring::default();
-    let mut lanes = BTreeMap::new();
-    for (&id, store) in stores.iter() {
-        let of_store: Vec<LaneHandle> = (0..tuning.append_lanes_per_store)
-            .map(|index| {
-                let (handle, inputs) = LaneHandle::new(tuning.append_queue_bytes);
-                let lane = Lane::new(store.clone(), LaneId::append(index as u8));
-                let settings = LaneSettings {
-                    batch_max: tuning.append_batch_max,
-                    mark_interval: Duration::from_millis(tuning.mark_interval_ms),
-                    fanout_limit: tuning.fanout_limit,
-                    conversations: config.conversations,
-                };
-                let outlets = Outlets {
-                    committed: committed.clone(),
-                    typing: typing.clone(),
-                    live: live.clone(),
-                    meter: meter.clone(),
-                    losses: losses.clone(),
-                    expiring: expiring.clone(),
-                };
-                let task = append::run(lane, settings, inputs, outlets, token.clone());
-                supervisor.spawn(TaskSpec::fatal(format!("append lane {index} of store {id}")), task);
-                handle
-            })
-            .collect();
-        lanes.insert(id, of_store);
-    }
-    drop((committed, typing, live));
+    let outlets =
+        Outlets { committed, typing, live, meter: meter.clone(), losses: losses.clone(), expiring: expiring.clone() };
+    let lanes = Lanes::start(&config, &stores, outlets);
     let backlog = Backlog::default();
     let load = Load { meter, lanes: lanes.clone(), backlog: backlog.clone() };
-    let lanes = Lanes::new(lanes);
     let settings = InboxWriterSettings { interval: Duration::from_millis(tuning.fold_interval_ms) };
     let is_notifying = config.queue.enabled && config.push.enabled;
     let notify = notify::start(
@@ -208,7 +153,7 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
         stores: stores.clone(),
         peers: peers.clone(),
         map: raft.map(),
-        presence_redis: tuning.presence_in_redis.then_some(redis),
+        presence_redis: tuning.presence_in_redis.then(|| redis.clone()),
         notify: notify.clone(),
         webhooks: webhooks.clone(),
         cache: cache.clone(),
@@ -217,7 +162,7 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
         settings,
     };
     let mailboxes = mailbox::start(parts, &supervisor);
-    let keys = keys::start(&stores, &mailboxes, &supervisor);
+    let keys = keys::start(&stores, &mailboxes);
 
     let (fanout, fanout_inputs) = FanoutHandle::new();
     let parts = Fanout {
@@ -240,6 +185,7 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
     let ownership = Ownership {
         writer,
         stores: stores.clone(),
+        catalog: catalog.clone(),
         lanes: lanes.clone(),
         fanout: fanout.clone(),
         mailboxes: mailboxes.clone(),
@@ -249,10 +195,15 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
     };
     supervisor.spawn(TaskSpec::fatal("slots"), ownership::run(ownership, raft.map(), token.clone()));
 
-    let store_probe = StoreProbe::start(&stores, &config.stores, &raft.map(), table.clone(), losses, &supervisor);
-    stored_level::start(&stores, &raft.map(), &supervisor);
+    let store_probe = StoreProbe::start(&stores, raft.map(), table.clone(), losses);
+    stored_level::start(&stores, raft.map());
+    let arrival = Arrival::new(node, raft.clone());
+    supervisor
+        .spawn(TaskSpec::fatal("arrival").abort_last(), arrival.clone().watch(peers.clone(), peer_versions.clone()));
     let node_timeout = Duration::from_millis(tuning.node_timeout_ms);
-    let controller = Controller::new(node, raft.clone(), node_timeout, levels.clone(), store_probe.clone());
+    let controller =
+        Controller::new(node, raft.clone(), node_timeout, levels.clone(), store_probe.clone(), arrival.clone());
+    supervisor.spawn(TaskSpec::fatal("upkeep").abort_last(), upkeep::run(raft.clone(), controller.absent()));
     let pulses = controller.pulses();
     supervisor.spawn(TaskSpec::fatal("heartbeats"), controller.clone().beat(token.clone()));
     supervisor.spawn(TaskSpec::fatal("controller"), controller.clone().run(token.clone()));
@@ -279,11 +230,16 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
     supervisor.spawn(TaskSpec::fatal("moves"), mover.run(token.clone()));
 
     let retention = RetentionParts { stores: stores.clone(), table: table.clone(), map: raft.map(), expiring };
-    let reports = reports::start(&stores, &table, &peers, &row_webhooks, &supervisor);
-    let personal_webhooks = personal_webhooks::start(&stores, &table, row_webhooks, &supervisor);
+    let reports = reports::start(&stores, &table, &peers, &row_webhooks);
+    let personal_webhooks = personal_webhooks::start(&stores, &table, row_webhooks);
     let parts = Parts {
         node,
+        setup: setup.clone(),
         config: config.clone(),
+        endpoint: endpoint.clone(),
+        redis,
+        catalog,
+        directory: Directory::default(),
         raft: raft.clone(),
         audit,
         table: table.clone(),
@@ -292,12 +248,12 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
         fanout,
         notify,
         keys,
-        retention: retention::start(&config, retention, &supervisor),
-        personal: personal::start(&stores, &reports, &personal_webhooks, &supervisor),
+        retention: retention::start(&config, retention),
+        personal: personal::start(&stores, &reports, &personal_webhooks),
         reports,
-        schedule: schedule::start(&stores, &table, &peers, &supervisor),
-        external_ids: external_ids::start(&stores, &supervisor),
-        search: search::start(config.search, &stores, &raft, &supervisor),
+        schedule: schedule::start(&stores, &table, &peers),
+        external_ids: external_ids::start(&stores),
+        search: search::start(config.search, &stores, &raft),
         cache,
         peers: peers.clone(),
         stores,
@@ -328,14 +284,11 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
     supervisor.spawn(TaskSpec::log_and_end("console history"), console.clone().sample(token.clone()));
     endpoint.serve(Arc::new(service));
 
-    let started = Change::NodeStarted { node, incarnation, address: own.cluster_address.to_string() };
-    let is_announced =
-        move |map: &tertulia_shard_map::ShardMap| map.node(node).is_some_and(|n| n.incarnation == incarnation);
-    supervisor
-        .spawn(TaskSpec::fatal("announce"), service::announce(raft.clone(), started, is_announced, token.clone()));
+    let announcement = Announcement { writer, address, zone: setup.zone.clone() };
+    supervisor.spawn(TaskSpec::fatal("announce"), announcement.run(raft.clone(), token.clone()));
 
     let is_stopping = controller.is_stopping();
-    let admin = Admin { writer, raft: raft.clone(), table, store_probe, is_stopping, metrics: rendered };
+    let admin = Admin { writer, raft: raft.clone(), table, store_probe, arrival, is_stopping, metrics: rendered };
     supervisor.spawn(TaskSpec::fatal("admin"), port::run(admin, console, admin_listener, token));
 
     let reason = supervisor.wait_for_end().await?;
@@ -347,6 +300,12 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
     raft.shutdown().await;
     endpoint.close().await;
     Ok(reason)
+}
+
+async fn report_to(peers: Peers, report: ProcessReport) -> anyhow::Result<()> {
+    let map = || peers.map().borrow().clone().filter(|map| map.level() >= TOPOLOGY);
+    keep_reporting(report, || map().map(|map| peers.others(&map)).unwrap_or_default(), peers.map()).await;
+    Ok(())
 }
 
 fn pending_settings(config: &Config) -> PendingSettings {

@@ -24,6 +24,7 @@ pub mod admission;
 pub mod attachments;
 pub mod auth;
 mod background;
+mod checks;
 mod clock;
 pub mod commands;
 pub mod device_owners;

@@ -10,19 +10,19 @@ use std::{
 
 use anyhow::{Context as _, bail};
 use socket2::SockRef;
-use tertulia_cluster_client::{Follower, Offers, Routes, Seed};
+use tertulia_cluster_client::{Follower, Offers, Routes};
 use tertulia_connect::redis_client;
 use tertulia_runtime::{
     PeerName,
     cli::Start,
-    config::{Address, Config, RouterConfig, RouterTuning},
+    config::{Address, Config, RouterTuning},
     reload,
-    rpc::{Endpoint, EndpointConfig, Neighbours},
+    rpc::{Endpoint, Neighbours},
+    setup::Setup,
     tasks::{ExitReason, Supervisor, TaskSpec},
     telemetry::{Metrics, traces::Traces},
-    tls::Identity,
 };
-use tertulia_shard_map::{RouterId, SlotCount};
+use tertulia_shard_map::SlotCount;
 use tokio::{
     net::{TcpListener, TcpSocket},
     time::{sleep, timeout},
@@ -34,6 +34,7 @@ use crate::{
     attachments::Attachments,
     auth::{Loader, dev::DevSigner, staff::StaffAuth},
     background::spawn,
+    checks::Checks,
     device_owners::DeviceOwners,
     edge::{self, ClientTls, Closing, Cors, Port, Web},
     limits::Limits,
@@ -66,8 +67,9 @@ pub struct Listening {
 
 /// Runs a router until it is asked to stop.
 pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
-    let Start { name, config, metrics, traces, supervisor, neighbours } = start;
-    let listening = self::start(name, &config, Some(metrics), traces, (&supervisor, neighbours)).await?;
+    let Start { name, joined, config, metrics, traces, supervisor, neighbours } = start;
+    let setup = joined.map_or_else(|| Setup::configured(name, &config), Ok)?;
+    let listening = self::start(&setup, &config, Some(metrics), traces, (&supervisor, neighbours)).await?;
     personal::start(&config, &listening.sessions, &supervisor)?;
     tracing::info!(address = %listening.address, "router listening");
     let reason = supervisor.run_until_shutdown(listening.drain + DRAIN_MARGIN).await?;
@@ -77,7 +79,7 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
 
 /// Starts all tasks of a router under the supervisor.
 pub async fn start(
-    name: PeerName,
+    setup: &Setup,
     config: &Config,
     telemetry: Option<Metrics>,
     traces: Traces,
@@ -87,15 +89,16 @@ pub async fn start(
     admission::count_from_zero();
     let mut auth = Loader::new(&config.auth, supervisor)?;
     let (verifier, api_keys) = (auth.verifier(), auth.api_keys());
-    let (id, own) = own_section(config, name)?;
-    let dev = DevSigner::configured(&config.auth, &own.client_address)?;
+    let (PeerName::Router(id), Some(configured)) = (setup.name(), &setup.address) else {
+        bail!("{} is not a router", setup.name())
+    };
+    let dev = DevSigner::configured(&config.auth, configured)?;
     let desk = StaffAuth::start(config, supervisor)?;
     let client_tls = ClientTls::start(config, supervisor)?;
-    let identity = Identity::load(name, &config.tls)?;
-    let endpoint = Endpoint::bind(EndpointConfig::client(Arc::new(identity)), supervisor)?.beside(neighbours);
+    let endpoint = setup.bind(supervisor)?.beside(neighbours);
 
     let tuning = &config.router;
-    let policy = policy(tuning, config.cluster.slots);
+    let policy = policy(tuning, setup.slots);
     let drain = Duration::from_millis(tuning.drain_ms);
     let routes = Routes::new();
     let registry = Registry::new();
@@ -103,7 +106,7 @@ pub async fn start(
     let redis = redis_client(&config.redis)?;
     redis.follow(config, supervisor);
     let moderation = moderation::start(config, redis.clone(), supervisor)?;
-    let (limits, device_owners) = (Limits::new(config.limits, redis.clone()), Some(DeviceOwners::new(redis)));
+    let (limits, device_owners) = (Limits::new(config.limits, redis.clone()), Some(DeviceOwners::new(redis.clone())));
     let (held, meter) = (HeldBytes::new(HELD_BYTES_MAX), Meter::new());
     let attachments = Attachments::new(&config.attachments, supervisor)?;
     let shared = Arc::new(Shared {
@@ -123,7 +126,6 @@ pub async fn start(
     });
     let sessions = Sessions { shared, routes: routes.clone(), registry: registry.clone(), detacher: detacher.clone() };
 
-    let configured = &own.client_address;
     let listener = listen(configured, sessions.shared.policy.ping_interval)
         .await
         .with_context(|| format!("cannot listen on {configured}"))?;
@@ -145,8 +147,17 @@ pub async fn start(
     let (inbox, deferred) = RouterInbox::new(registry.clone(), offers.clone(), traces, receipts);
     let inbox = Arc::new(inbox);
     spawn(supervisor, "deferred pushes", deferred.run(routes.clone(), inbox.clone()));
-    let seeds = config.nodes.iter().map(|(&node, entry)| Seed { node, address: entry.cluster_address.to_string() });
-    let follower = Follower::new(routes.clone(), endpoint.clone(), inbox, offers, seeds.collect(), supervisor.clone());
+    let checks = Checks {
+        endpoint: endpoint.clone(),
+        redis,
+        client_tls: client_tls.clone(),
+        attachments: attachments.clone(),
+        has_dev_sign_in: dev.is_some(),
+    };
+    let (reporter, report, asked) = (routes.clone(), setup.report.clone(), offers.clone());
+    spawn(supervisor, "reports", async move { reporter.report(report, &asked, || checks.run()).await });
+    let follower =
+        Follower::new(routes.clone(), endpoint.clone(), inbox, offers, setup.nodes.clone(), supervisor.clone());
     // These go on while sessions say goodbye.
     let never = CancellationToken::new();
     spawn(supervisor, "shard map follower", follower.run(never.clone()));
@@ -176,10 +187,10 @@ pub async fn start(
     let admission = Admission::new(admission_limits(tuning), Instant::now());
     let Closing { draining, closed } = closing.clone();
     let lifetime = Lifetime { tasks: tasks.clone(), draining, drain, closed };
-    let hops = Hops::new(id, config, endpoint.clone(), admission.clone(), lifetime.clone());
+    let hops = Hops::new(id, config, (endpoint.clone(), routes), admission.clone(), lifetime.clone());
     let polling = Polling::new(id, sessions.clone(), hops.clone(), lifetime);
     let mut app = edge::app(web).merge(polling.routes()).merge(health.clone());
-    match &own.admin_address {
+    match &setup.admin_address {
         Some(admin) => {
             let listener =
                 TcpListener::bind(admin.as_str()).await.with_context(|| format!("cannot listen on {admin}"))?;
@@ -250,11 +261,6 @@ fn policy(tuning: &RouterTuning, slots: SlotCount) -> Policy {
         slots,
         min_client_version: tuning.min_client_version.clone(),
     }
-}
-
-fn own_section(config: &Config, name: PeerName) -> anyhow::Result<(RouterId, &RouterConfig)> {
-    let PeerName::Router(id) = name else { bail!("{name} is not a router") };
-    Ok((id, config.routers.get(&id).with_context(|| format!("the configuration has no {name}"))?))
 }
 
 async fn listen(address: &Address, ping_interval: Duration) -> io::Result<TcpListener> {

@@ -5,13 +5,17 @@ use std::{fs, net::SocketAddr, path::Path, sync::Arc};
 use futures_util::{SinkExt, StreamExt};
 use serde_json::{Value, json};
 use tertulia_test_support::{eventually, http};
+use tertulia_wire::client::Format;
 use tokio::net::TcpStream;
 use tokio_rustls::{
     TlsConnector,
     client::TlsStream,
     rustls::{ClientConfig, RootCertStore, crypto::aws_lc_rs},
 };
-use tokio_tungstenite::{WebSocketStream, client_async, tungstenite::Message};
+use tokio_tungstenite::{
+    WebSocketStream, client_async,
+    tungstenite::{Message, client::IntoClientRequest},
+};
 
 use crate::fake::{Cluster, polling::Poller};
 
@@ -43,7 +47,11 @@ impl Site {
     }
 
     async fn socket(&self, address: SocketAddr, path: &str) -> WebSocketStream<TlsStream<TcpStream>> {
-        client_async(format!("wss://localhost{path}"), self.connect(address).await.unwrap()).await.unwrap().0
+        let mut request = format!("wss://localhost{path}").into_client_request().unwrap();
+        if path == "/v1/ws" {
+            request.headers_mut().insert("sec-websocket-protocol", Format::Json.subprotocol().parse().unwrap());
+        }
+        client_async(request, self.connect(address).await.unwrap()).await.unwrap().0
     }
 }
 

@@ -26,10 +26,13 @@ NEEDS=(
     'bindings' ' (clients::(bindings|client_guide|five_clients)|operations::packages)::| releases::.*python'
     'schemathesis' ' edge::openapi::'
     'sandbox' ' operations::packages::'
+    'chart' ' operations::packages::the_(image|chart)'
+    'api_server' ' operations::packages::the_chart'
     'baseline' '^tertulia-test-instructions::baseline '
     'faults disks' ' (clients::phone_disk|faults::(disks|chaos))::'
     'faults strace' ' (clients::phone_disk|faults::(disks|chaos))::|failed_to_sync'
     'faults network' ' faults::chaos::|::harness .*datagrams'
+    'faults hosts' ' operations::joining::'
     'patroni' ' faults::failover::'
     'release 0.1.0' ' releases::(old_clients|upgrade)::v0_1_0::| web::.*v0_1_0'
     'release 0.2.0' ' releases::(old_clients|upgrade|search)::v0_2_0::'
@@ -42,6 +45,8 @@ need_program() { want "$1" "$1" && install_wanted; }
 need_relays() { want socat socat && want ss iproute2 && install_wanted; }
 need_servers() { want_servers && install_wanted; }
 need_schemathesis() { install_schemathesis; }
+need_chart() { want pkill procps && install_wanted && install_chart_tools; }
+need_api_server() { want openssl openssl && install_wanted && conda_tools kubernetes kubernetes-server kubernetes-client etcd; }
 need_web_encryption() { "$ROOT/scripts/web-encryption"; }
 
 need_bindings() {

@@ -4,17 +4,20 @@
 //! reach the same map or the same refusal. A change without effect is also refused ([`ChangeRefused::Unchanged`]), so
 //! each version of the map differs from the previous one.
 //!
-//! Not here: the rules of moves between stores, which have a file of their own.
+//! Not here: the rules of moves between stores and of the topology, which have files of their own.
+
+mod refused;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+pub use self::refused::ChangeRefused;
 use crate::{
     AbortReason, ClusterId, Epoch, Incarnation, Level, MapVersion, MoveId, MoveStep, NewMove, NodeEntry, NodeId,
-    NodeState, Rev, ShardMap, Slot, SlotCount, SlotEntry, StoreEntry, StoreId, StoreState, Weight,
+    NodeState, Rev, ShardMap, Slot, SlotCount, SlotEntry, StoreEntry, StoreId, StoreState, Topology, TopologyChange,
+    Weight,
     map::{self, MAX_COUNTER, MAX_NODES, MAX_RETIRED_IDS, MAX_STORES},
-    moves::{MAX_MOVES, MAX_SLOTS_PER_MOVE},
     plan,
 };
 
@@ -133,9 +136,17 @@ pub enum Change {
         /// Higher than any rev ever sent to a client: see [`ShardMap::told_rev`].
         revs_from: Rev,
     },
+    /// Since level 11.
+    Topology(Box<TopologyChange>),
 }
 
-/// The existing state of adopted stores.
+impl From<TopologyChange> for Change {
+    fn from(change: TopologyChange) -> Self {
+        Self::Topology(Box::new(change))
+    }
+}
+
+/// What a cluster begins with beside its members: the state of adopted stores, or a topology.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Inherited {
     pub slots: Vec<HeldSlot>,
@@ -144,6 +155,9 @@ pub struct Inherited {
     /// The level at which the cluster starts. Only nodes that support level 7 read it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub level: Option<Level>,
+    /// Since level 11, and only with `level`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub topology: Option<Box<Topology>>,
 }
 
 /// A slot that a store holds, and the last epoch at which it had an owner there.
@@ -152,87 +166,6 @@ pub struct HeldSlot {
     pub slot: Slot,
     pub store: StoreId,
     pub epoch: Epoch,
-}
-
-/// Why a change was refused.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
-pub enum ChangeRefused {
-    #[error("the cluster is not initialised")]
-    NotInitialised,
-    #[error("the cluster is already initialised, as {0}")]
-    AlreadyInitialised(ClusterId),
-    #[error("a cluster needs at least one store")]
-    NoStores,
-    #[error("a cluster needs at least one node")]
-    NoNodes,
-    #[error("a cluster can have at most {MAX_STORES} stores")]
-    TooManyStores,
-    #[error("a cluster can have at most {MAX_NODES} nodes")]
-    TooManyNodes,
-    #[error("at most {MAX_RETIRED_IDS} stores and {MAX_RETIRED_IDS} nodes can ever be removed from a cluster")]
-    TooManyRetired,
-    #[error("store {0} already exists")]
-    StoreExists(StoreId),
-    #[error("store {0} does not exist")]
-    UnknownStore(StoreId),
-    #[error("store {0} was removed and its id cannot be reused; choose a new id")]
-    StoreRetired(StoreId),
-    #[error("invalid name for store {0}: expected 1 to {max} bytes of a-z, 0-9, _ and -", max = map::MAX_NAME_BYTES)]
-    BadStoreName(StoreId),
-    #[error("store {0} already uses that name")]
-    StoreNameTaken(StoreId),
-    #[error("store {store} holds {slots} slots; drain it first")]
-    StoreHoldsSlots { store: StoreId, slots: u32 },
-    #[error("store {store} is the home store of node {node}; change the node's home store first")]
-    StoreIsHome { store: StoreId, node: NodeId },
-    #[error("node {0} already exists")]
-    NodeExists(NodeId),
-    #[error("node {0} does not exist")]
-    UnknownNode(NodeId),
-    #[error("node {0} was removed and its id cannot be reused; choose a new id")]
-    NodeRetired(NodeId),
-    #[error("invalid address for node {0}: expected host:port")]
-    BadAddress(NodeId),
-    #[error("node {0} already uses that address")]
-    AddressTaken(NodeId),
-    #[error("node {node} owns {slots} slots; drain it first")]
-    NodeOwnsSlots { node: NodeId, slots: u32 },
-    #[error("node {0} is the last node and cannot be removed")]
-    LastNode(NodeId),
-    #[error("node {node} has already started as incarnation {known}: expected a higher incarnation")]
-    StaleIncarnation { node: NodeId, known: Incarnation },
-    #[error("incarnation {0} is out of range")]
-    IncarnationOutOfRange(Incarnation),
-    #[error("slot {0} does not exist in this cluster")]
-    UnknownSlot(Slot),
-    #[error("slot {0} is listed twice")]
-    SlotTwice(Slot),
-    #[error("epoch mismatch: slot {slot} is at epoch {current}")]
-    EpochMismatch { slot: Slot, current: Epoch },
-    #[error("slot {slot} is already owned by node {node}")]
-    AlreadyOwner { slot: Slot, node: NodeId },
-    #[error("node {0} is draining")]
-    NodeDraining(NodeId),
-    #[error("store {0} is draining")]
-    StoreDraining(StoreId),
-    #[error("store {store} is involved in move {id}; wait for the move to end")]
-    StoreInMove { store: StoreId, id: MoveId },
-    #[error("store {0} cannot be both the source and the target of a move")]
-    MoveToItself(StoreId),
-    #[error("a move can have at most {MAX_SLOTS_PER_MOVE} slots")]
-    TooManySlots,
-    #[error("at most {MAX_MOVES} moves can be in progress; wait for one to end")]
-    TooManyMoves,
-    #[error("slot {slot} is in store {store}, not in the source store")]
-    SlotElsewhere { slot: Slot, store: StoreId },
-    #[error("slot {slot} is already part of move {id}")]
-    SlotInMove { slot: Slot, id: MoveId },
-    #[error("move {0} not found: it has ended or never started")]
-    UnknownMove(MoveId),
-    #[error("move {id} is {step}")]
-    MoveIsAt { id: MoveId, step: MoveStep },
-    #[error("no change: the shard map is already in that state")]
-    Unchanged,
 }
 
 /// Returns the map after the change. Pass `None` for a cluster that is not initialised yet.
@@ -259,7 +192,10 @@ pub fn apply(map: Option<&ShardMap>, change: &Change) -> Result<ShardMap, Change
             next.known_store(*store)?;
             set(&mut next.known_node(*node)?.home_store, *store)?;
         }
-        Change::SetNodeState { node, state } => set(&mut next.known_node(*node)?.state, *state)?,
+        Change::SetNodeState { node, state } => {
+            set(&mut next.known_node(*node)?.state, *state)?;
+            next.topology.leaving.remove(node);
+        }
         Change::SetStoreWeight { store, weight } => set(&mut next.known_store(*store)?.weight, *weight)?,
         Change::SetStoreState { store, state } => set(&mut next.known_store(*store)?.state, *state)?,
         Change::Reassign { slots } => next.reassign(slots)?,
@@ -275,6 +211,10 @@ pub fn apply(map: Option<&ShardMap>, change: &Change) -> Result<ShardMap, Change
             next.slots.iter_mut().filter(|slot| slot.owner.is_some()).for_each(|slot| slot.epoch = slot.epoch.next());
         }
         Change::GoBack { .. } => return Err(ChangeRefused::Unchanged),
+        Change::Topology(change) => next.change_topology(change)?,
+    }
+    if matches!(change, Change::AddStore(_) | Change::SetStoreWeight { .. } | Change::SetStoreState { .. }) {
+        next.stores_changed();
     }
     Ok(next)
 }
@@ -298,6 +238,7 @@ fn genesis(
         moves: BTreeMap::new(),
         level: inherited.and_then(|inherited| inherited.level).unwrap_or(Level::ZERO),
         revs_from: inherited.map_or(Rev::ZERO, |inherited| inherited.revs_from),
+        topology: inherited.and_then(|inherited| inherited.topology.as_deref().cloned()).unwrap_or_default(),
     };
     stores.iter().try_for_each(|store| map.add_store(store))?;
     nodes.iter().try_for_each(|node| map.add_node(node))?;
@@ -306,6 +247,9 @@ fn genesis(
     }
     if map.nodes.is_empty() {
         return Err(ChangeRefused::NoNodes);
+    }
+    if !map.is_topology_sound() {
+        return Err(ChangeRefused::BadTopology);
     }
     let first = Epoch::ZERO.next();
     let placed = plan::place_all(slot_count, &map.stores, &map.nodes);
@@ -324,7 +268,7 @@ fn genesis(
 
 /// The rules, one function per change. Each works on a copy that `apply` discards on an error.
 impl ShardMap {
-    fn known_node(&mut self, node: NodeId) -> Result<&mut NodeEntry, ChangeRefused> {
+    pub(crate) fn known_node(&mut self, node: NodeId) -> Result<&mut NodeEntry, ChangeRefused> {
         self.nodes.get_mut(&node).ok_or(ChangeRefused::UnknownNode(node))
     }
 
@@ -353,7 +297,7 @@ impl ShardMap {
         Ok(())
     }
 
-    fn add_node(&mut self, new: &NewNode) -> Result<(), ChangeRefused> {
+    pub(crate) fn add_node(&mut self, new: &NewNode) -> Result<(), ChangeRefused> {
         let id = new.id;
         if self.nodes.contains_key(&id) {
             return Err(ChangeRefused::NodeExists(id));
@@ -367,7 +311,9 @@ impl ShardMap {
         if !map::is_address(&new.address) {
             return Err(ChangeRefused::BadAddress(id));
         }
-        if let Some((other, _)) = self.nodes().find(|(_, entry)| entry.address == new.address) {
+        if let Some((other, _)) =
+            self.nodes().find(|(other, entry)| entry.address == new.address && !self.topology.leaving.contains(other))
+        {
             return Err(ChangeRefused::AddressTaken(other));
         }
         self.known_store(new.home_store)?;
@@ -396,10 +342,11 @@ impl ShardMap {
         }
         self.nodes.remove(&node);
         self.retired_nodes.insert(node);
+        self.topology.forget_node(node);
         Ok(())
     }
 
-    fn add_store(&mut self, new: &NewStore) -> Result<(), ChangeRefused> {
+    pub(crate) fn add_store(&mut self, new: &NewStore) -> Result<(), ChangeRefused> {
         let id = new.id;
         if self.stores.contains_key(&id) {
             return Err(ChangeRefused::StoreExists(id));
@@ -436,6 +383,7 @@ impl ShardMap {
         }
         self.stores.remove(&store);
         self.retired_stores.insert(store);
+        self.topology.locations.remove(&store);
         Ok(())
     }
 
@@ -465,7 +413,7 @@ impl ShardMap {
     }
 }
 
-fn set<T: PartialEq>(field: &mut T, value: T) -> Result<(), ChangeRefused> {
+pub(crate) fn set<T: PartialEq>(field: &mut T, value: T) -> Result<(), ChangeRefused> {
     if *field == value {
         return Err(ChangeRefused::Unchanged);
     }

@@ -6,7 +6,7 @@
 
 use std::{collections::BTreeMap, fmt::Write as _};
 
-use crate::{Change, MapVersion, NodeId, NodeState, OwnerChange, ShardMap, StoreId, StoreState};
+use crate::{Change, MapVersion, NodeId, NodeState, OwnerChange, ShardMap, StoreId, StoreState, TopologyChange};
 
 /// The most owner-to-owner transfers, and reasons, that are listed. Further transfers are only counted.
 const WAYS_MAX: usize = 6;
@@ -58,6 +58,7 @@ impl Change {
             Self::EndMove { id } => format!("move {id} has ended and was cleaned up"),
             Self::RaiseLevel { to } => format!("the cluster is at level {to}"),
             Self::GoBack { .. } => "all slots are reopened and clients must resync".to_owned(),
+            Self::Topology(change) => return ChangeDescription { what: change.describe(before), why: None },
         };
         let why = match self {
             Self::AbortMove { reason, .. } => Some(reason.to_string()),
@@ -73,6 +74,31 @@ impl Change {
             _ => Some("requested by an operator".to_owned()),
         };
         ChangeDescription { what, why }
+    }
+}
+
+impl TopologyChange {
+    /// A sentence without its full stop, given the map that the change was applied to.
+    pub fn describe(&self, before: Option<&ShardMap>) -> String {
+        match self {
+            Self::JoinNode { address, .. } => {
+                format!("node-{} joined from {address}", before.map(ShardMap::next_node_id).unwrap_or_default())
+            }
+            Self::SetZone { node, zone: Some(zone) } => format!("node-{node} is in zone {zone}"),
+            Self::SetZone { node, zone: None } => format!("node-{node} is in no zone"),
+            Self::NodeStopping { node } => format!("node-{node} is stopping"),
+            Self::RetireNode { node } => format!("node-{node} is leaving"),
+            Self::AddStore { store, .. } => format!("store {} ({}) was added", store.id, store.name),
+            Self::SetStoreLocation { store, .. } => format!("store {store} has new connection settings"),
+            Self::AddToken(token) => format!("a join token for {}s was created", token.role),
+            Self::ExpireToken { id } => format!("join token {id} admits no more processes"),
+            Self::RevokeToken { id } => format!("join token {id} was revoked"),
+            Self::BeginRebalance(_) => "rebalancing has begun".to_owned(),
+            Self::EndRebalance(end) => format!("rebalancing {end}"),
+            Self::SetAutoRebalance(pace) => {
+                format!("automatic rebalancing is {}", if pace.is_some() { "on" } else { "off" })
+            }
+        }
     }
 }
 

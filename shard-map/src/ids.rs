@@ -249,6 +249,10 @@ number_id!(
     /// A move of slots between stores. The id is the map version at its start, so it is never reused.
     MoveId, u64
 );
+number_id!(
+    /// A join token. Tokens are counted from 1, so an id is never reused.
+    JoinTokenId, u32
+);
 counter!(
     /// Counts a node's starts. An owner is (node, incarnation), so a restart is a change of owner.
     Incarnation

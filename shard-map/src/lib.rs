@@ -25,9 +25,12 @@ mod moves;
 mod openapi;
 mod outages;
 mod plan;
+mod rebalance;
 mod report;
 mod ring;
 mod slot;
+mod topology;
+mod voters;
 mod weight;
 
 pub use change::{Change, ChangeRefused, HeldSlot, Inherited, NewNode, NewStore, OwnerChange, apply};
@@ -40,8 +43,8 @@ pub use generations::Generations;
 pub use group::derived_group_id;
 pub use ids::{
     AttachmentId, ClusterId, ConversationId, DeviceId, DeviceMessageId, Epoch, EventId, Incarnation, InvalidId,
-    KeyDeviceId, Level, MapVersion, MessageNo, MoveId, NodeId, QueuePosition, ReportId, Rev, RouterId, SanctionId, Seq,
-    SessionId, SignInId, StoreId, UserId, WorkerId,
+    JoinTokenId, KeyDeviceId, Level, MapVersion, MessageNo, MoveId, NodeId, QueuePosition, ReportId, Rev, RouterId,
+    SanctionId, Seq, SessionId, SignInId, StoreId, UserId, WorkerId,
 };
 pub use map::{
     MAX_ADDRESS_BYTES, MAX_NAME_BYTES, MAX_NODES, MAX_RETIRED_IDS, MAX_STORES, NodeEntry, NodeState, Owner, ShardMap,
@@ -52,5 +55,11 @@ pub use outages::Outages;
 pub use plan::{
     MoveReason, OwnerReason, Plan, PlannedOwnerChange, STORE_SLACK_PERCENT, StoreMove, plan, plan_around, take_over,
 };
+pub use rebalance::{Pace, Rebalance, RebalanceEnd, STALLS_MAX};
 pub use slot::{InvalidSlotCount, Slot, SlotCount};
+pub use topology::{
+    JoinToken, JoinedNode, MAX_DSN_BYTES, MAX_JOIN_TOKENS, ProcessRole, SecretHash, StoreLocation, Topology,
+    TopologyChange, UnknownRole, is_label,
+};
+pub use voters::{MAX_VOTERS, MemberStep, RaftMembers, next_member_step};
 pub use weight::{InvalidWeight, Weight};

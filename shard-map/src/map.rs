@@ -4,7 +4,7 @@
 //! invariants. Decoding runs it too, so every map in memory is valid.
 //!
 //! Not here: load bounds, which are a goal of [`plan()`](crate::plan()) (an unbalanced map still routes), and
-//! connection strings, which are secret and come from each process's configuration.
+//! passwords, which each node has in its configuration or in a file.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -15,7 +15,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser::Serialize
 
 use crate::{
     ClusterId, ConversationId, Epoch, Incarnation, Level, MapVersion, MoveEntry, MoveId, NodeId, Rev, Slot, SlotCount,
-    StoreId, UserId, Weight,
+    StoreId, Topology, UserId, Weight,
     moves::{MAX_MOVES, MAX_SLOTS_PER_MOVE},
 };
 
@@ -110,16 +110,19 @@ pub struct ShardMap {
     pub(crate) level: Level,
     #[serde(default)]
     pub(crate) revs_from: Rev,
+    #[serde(default)]
+    pub(crate) topology: Topology,
 }
 
 /// Fields added after the first release come last and are omitted while empty, so the bytes then match the first
 /// release's. In a positional format, every field before a present one must be present too.
 impl Serialize for ShardMap {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let has_revs = self.revs_from > Rev::ZERO;
+        let has_topology = self.topology != Topology::default();
+        let has_revs = has_topology || self.revs_from > Rev::ZERO;
         let has_level = has_revs || self.level > Level::ZERO;
         let has_moves = has_level || !self.moves.is_empty();
-        let later = [has_moves, has_level, has_revs].into_iter().map(usize::from).sum::<usize>();
+        let later = [has_moves, has_level, has_revs, has_topology].into_iter().map(usize::from).sum::<usize>();
         let mut map = serializer.serialize_struct("ShardMap", 8 + later)?;
         map.serialize_field("cluster", &self.cluster)?;
         map.serialize_field("version", &self.version)?;
@@ -137,6 +140,9 @@ impl Serialize for ShardMap {
         }
         if has_revs {
             map.serialize_field("revs_from", &self.revs_from)?;
+        }
+        if has_topology {
+            map.serialize_field("topology", &self.topology)?;
         }
         map.end()
     }
@@ -200,6 +206,8 @@ pub enum UnsoundMap {
     MoveSlots { id: MoveId, slots: usize },
     #[error("move {id} includes slot {slot}, which is not in the expected store")]
     MoveSlot { id: MoveId, slot: Slot },
+    #[error("the topology names a node or store that does not exist, or exceeds a limit")]
+    Topology,
 }
 
 impl ShardMap {
@@ -220,7 +228,7 @@ impl ShardMap {
     /// The map for processes of a release without levels.
     #[must_use]
     pub fn without_level(&self) -> Self {
-        Self { level: Level::ZERO, revs_from: Rev::ZERO, ..self.clone() }
+        Self { level: Level::ZERO, revs_from: Rev::ZERO, topology: Topology::default(), ..self.clone() }
     }
 
     /// The offset that [`Self::told_rev`] adds.
@@ -314,6 +322,9 @@ impl ShardMap {
         self.check_stores()?;
         self.check_nodes()?;
         self.slots().try_for_each(|(slot, entry)| self.check_slot(slot, entry))?;
+        if !self.is_topology_sound() {
+            return Err(UnsoundMap::Topology);
+        }
         self.check_moves()
     }
 

@@ -220,6 +220,8 @@ impl ShardMap {
             let slot = &mut self.slots[slot.index()];
             *slot = entry.slot_entry(id, *slot);
         }
+        let slots = entry.slots.len();
+        self.count_move(id, step, slots);
         Ok(())
     }
 

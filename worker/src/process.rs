@@ -2,18 +2,16 @@
 
 use std::{sync::Arc, time::Duration};
 
-use anyhow::{Context, bail};
-use tertulia_cluster_client::{Follower, Offers, Routes, Seed};
+use anyhow::Context;
+use tertulia_cluster_client::{Follower, Offers, Routes};
 use tertulia_connect::redis_client;
 use tertulia_queue::{Consumer, Operator, QueueName, Rules, Taken, WebhookQueues};
 use tertulia_runtime::{
-    PeerName,
     cli::Start,
     config::{Config, Unusable, WebhookReceiver},
     reload,
-    rpc::{Endpoint, EndpointConfig},
+    setup::Setup,
     tasks::{ExitReason, TaskSpec},
-    tls::Identity,
 };
 use tertulia_wire::WebhookEvent;
 use tokio::net::TcpListener;
@@ -35,11 +33,10 @@ const DRAIN_MARGIN: Duration = Duration::from_secs(5);
 
 /// Runs a worker until it is asked to stop.
 pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
-    let Start { name, config, metrics: rendered, traces, supervisor, neighbours } = start;
-    let PeerName::Worker(worker) = name else { bail!("{name} is not a worker") };
-    let own = config.workers.get(&worker).with_context(|| format!("the configuration has no {name}"))?.clone();
+    let Start { name, joined, config, metrics: rendered, traces, supervisor, neighbours } = start;
     metrics::describe();
-    let identity = Identity::load(name, &config.tls)?;
+    let setup = joined.map_or_else(|| Setup::configured(name, &config), Ok)?;
+    let admin_address = setup.admin_address.as_ref().context("the worker has no admin address")?;
     let redis = redis_client(&config.redis)?;
     redis.follow(&config, &supervisor);
     let services = Arc::new(Services::new(&config)?);
@@ -50,19 +47,29 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
     } else if !services.reaches_phones() {
         tracing::warn!("[push] has no FCM, APNs, Expo or webhook: Android and iOS devices are not notified");
     }
-    let listener = TcpListener::bind(own.admin_address.resolve()?)
+    let listener = TcpListener::bind(admin_address.resolve()?)
         .await
-        .with_context(|| format!("cannot listen on {}", own.admin_address))?;
+        .with_context(|| format!("cannot listen on {admin_address}"))?;
 
-    let endpoint = Endpoint::bind(EndpointConfig::client(Arc::new(identity)), &supervisor)?.beside(neighbours);
+    let endpoint = setup.bind(&supervisor)?.beside(neighbours);
     let (routes, offers) = (Routes::new(), Offers::new());
-    let seeds = config.nodes.iter().map(|(&node, entry)| Seed { node, address: entry.cluster_address.to_string() });
+    let (reporter, report, asked) = (routes.clone(), setup.report.clone(), offers.clone());
+    let checked = (endpoint.clone(), redis.clone(), services.clone());
+    supervisor.spawn(TaskSpec::fatal("reports").abort_last(), async move {
+        let (endpoint, redis, services) = &checked;
+        let check = move || async move {
+            let (redis, push) = tokio::join!(redis.check(), services.check());
+            [redis, push, vec![endpoint.identity().check()]].concat()
+        };
+        reporter.report(report, &asked, check).await;
+        Ok(())
+    });
     let follower = Follower::new(
         routes.clone(),
         endpoint.clone(),
         Arc::new(offers.clone()),
         offers,
-        seeds.collect(),
+        setup.nodes.clone(),
         supervisor.clone(),
     );
     // Goes on while jobs end.
@@ -159,7 +166,7 @@ pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
         Ok(())
     });
     supervisor.spawn(TaskSpec::fatal("admin"), admin::run(admin, listener, token));
-    tracing::info!(address = %own.admin_address, "worker started");
+    tracing::info!(address = %admin_address, "worker started");
     let reason = supervisor.run_until_shutdown(drain + DRAIN_MARGIN).await?;
     endpoint.close().await;
     Ok(reason)

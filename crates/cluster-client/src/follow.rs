@@ -16,7 +16,7 @@ use tertulia_runtime::{
 use tertulia_shard_map::{ClusterId, MapVersion, NodeId, ShardMap};
 use tertulia_wire::cluster::{Answer, Call, Notice};
 use tokio::{
-    sync::watch,
+    sync::{Notify, watch},
     time::{sleep, sleep_until},
 };
 use tokio_util::sync::CancellationToken;
@@ -34,17 +34,12 @@ const BEHIND_PATIENCE: Duration = Duration::from_millis(300);
 /// At most one log line about foreign maps in this time.
 const FOREIGN_LOG_EVERY: Duration = Duration::from_secs(10);
 
-/// A node as configured, for the time before the first map.
-#[derive(Debug, Clone)]
-pub struct Seed {
-    pub node: NodeId,
-    pub address: String,
-}
-
 /// Collects the maps that nodes send, keeping each cluster's newest regardless of arrival order.
 #[derive(Clone)]
 pub struct Offers {
     newest: Arc<watch::Sender<BTreeMap<ClusterId, Arc<ShardMap>>>>,
+    /// Set off by a node that wants this process to run its checks.
+    pub(crate) check_wanted: Arc<Notify>,
 }
 
 /// There is one, unless somebody's configuration is wrong.
@@ -52,7 +47,11 @@ const CLUSTERS_MAX: usize = 4;
 
 impl Offers {
     pub fn new() -> Self {
-        Self { newest: Arc::new(watch::Sender::new(BTreeMap::new())) }
+        Self { newest: Arc::new(watch::Sender::new(BTreeMap::new())), check_wanted: Arc::default() }
+    }
+
+    pub fn want_check(&self) {
+        self.check_wanted.notify_one();
     }
 
     pub fn offer(&self, map: Box<ShardMap>) {
@@ -67,11 +66,13 @@ impl Offers {
     }
 }
 
-/// For who wants to hear of nothing but maps.
+/// For a process without sessions.
 impl Inbox for Offers {
     fn notice(&self, _from: &PeerName, _generation: u64, notice: Notice) {
-        if let Notice::Map(map) = notice {
-            self.offer(map);
+        match notice {
+            Notice::Map(map) => self.offer(map),
+            Notice::Check => self.want_check(),
+            Notice::Push(_) => {}
         }
     }
 }
@@ -110,17 +111,17 @@ pub struct Follower {
 }
 
 impl Follower {
-    /// Starts to connect to the seeds.
+    /// Starts to connect to `seeds`, the nodes that are known before the first map.
     pub fn new(
         routes: Arc<Routes>,
         endpoint: Endpoint,
         inbox: Arc<dyn Inbox>,
         offers: Offers,
-        seeds: Vec<Seed>,
+        seeds: Vec<(NodeId, String)>,
         supervisor: Supervisor,
     ) -> Self {
         let follower = Self { routes, endpoint, inbox, offers, supervisor, foreign_logged: None };
-        let clients = seeds.into_iter().map(|seed| (seed.node, follower.connect(seed.node, seed.address))).collect();
+        let clients = seeds.into_iter().map(|(node, address)| (node, follower.connect(node, address))).collect();
         follower.routes.publish(Table::new(None, clients));
         follower
     }

@@ -11,10 +11,11 @@ mod erased;
 mod external_ids;
 mod follow;
 pub mod metrics;
+mod processes;
 mod routes;
 mod verdict;
 
 pub use external_ids::StoredExternalIds;
-pub use follow::{Follower, Offers, Seed};
+pub use follow::{Follower, Offers};
 pub use routes::{Attachment, Health, Key, Routes, Target};
 pub use verdict::{HoldReason, Verdict, backoff, judge};

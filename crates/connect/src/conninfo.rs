@@ -1,4 +1,6 @@
-//! Writes the connection string by which another Postgres reaches a store.
+//! Writes the connection string by which another Postgres, or one of its programs, reaches a store.
+
+use std::path::PathBuf;
 
 use tokio_postgres::config::{ChannelBinding, Host, TargetSessionAttrs};
 
@@ -10,17 +12,47 @@ use crate::{
 impl Dsn {
     /// Whether the server's certificate is checked. [`conninfo`](Self::conninfo) cannot pass that on.
     pub fn checks_certificate(&self) -> bool {
-        self.options.mode != SslMode::Disable && self.options.roots != Roots::None
+        let options = self.current().options;
+        options.mode != SslMode::Disable && options.roots != Roots::None
+    }
+
+    /// The environment in which libpq's programs reach the primary. Unlike an argument, it hides the password from other users.
+    pub fn libpq_environment(&self) -> Vec<(&'static str, String)> {
+        let now = self.current();
+        let path = |path: &PathBuf| path.display().to_string();
+        let mode = match now.options.mode {
+            SslMode::Unsaid | SslMode::Disable => "disable",
+            SslMode::Prefer => "prefer",
+            SslMode::Require => "require",
+            SslMode::VerifyCa => "verify-ca",
+            SslMode::VerifyFull => "verify-full",
+        };
+        let roots = match &now.options.roots {
+            Roots::None => String::new(),
+            Roots::System => "system".to_owned(),
+            Roots::File(file) => path(file),
+        };
+        let variables = [
+            ("PGHOST", list(now.get_hosts().iter().map(host))),
+            ("PGHOSTADDR", list(now.get_hostaddrs())),
+            ("PGPORT", list(now.get_ports())),
+            ("PGUSER", list(now.get_user())),
+            ("PGPASSWORD", list(now.get_password().map(String::from_utf8_lossy))),
+            ("PGDATABASE", list(now.get_dbname())),
+            ("PGOPTIONS", list(&now.given_options)),
+            ("PGTARGETSESSIONATTRS", "read-write".to_owned()),
+            ("PGSSLMODE", mode.to_owned()),
+            ("PGSSLROOTCERT", roots),
+            ("PGSSLCERT", list(now.options.identity.iter().map(|(certificate, _)| path(certificate)))),
+            ("PGSSLKEY", list(now.options.identity.iter().map(|(_, key)| path(key)))),
+        ];
+        variables.into_iter().filter(|(_, value)| !value.is_empty()).collect()
     }
 
     /// Has the password, but not `sslrootcert`, `sslcert` and `sslkey`: the other machine lacks their files.
     pub fn conninfo(&self) -> String {
         let config = self.current();
-        let host = |host: &Host| match host {
-            Host::Tcp(name) => name.clone(),
-            Host::Unix(path) => path.display().to_string(),
-        };
-        let sslmode = match self.options.mode {
+        let sslmode = match config.options.mode {
             SslMode::Disable => "disable",
             SslMode::Unsaid | SslMode::Prefer => "prefer",
             SslMode::Require | SslMode::VerifyCa | SslMode::VerifyFull => "require",
@@ -32,7 +64,7 @@ impl Dsn {
         };
         let wants_primary = config.get_target_session_attrs() == TargetSessionAttrs::ReadWrite;
         // Copying a table is one long statement.
-        let options = self.given_options.as_ref().map(|given| format!("{given} -c statement_timeout=0"));
+        let options = config.given_options.as_ref().map(|given| format!("{given} -c statement_timeout=0"));
         let pairs = [
             ("host", list(config.get_hosts().iter().map(host))),
             ("hostaddr", list(config.get_hostaddrs())),
@@ -50,6 +82,13 @@ impl Dsn {
             .map(|(key, value)| format!("{key}='{}'", value.replace('\\', "\\\\").replace('\'', "\\'")))
             .collect();
         format!("{} sslmode={sslmode} connect_timeout=5", words.join(" "))
+    }
+}
+
+fn host(host: &Host) -> String {
+    match host {
+        Host::Tcp(name) => name.clone(),
+        Host::Unix(path) => path.display().to_string(),
     }
 }
 

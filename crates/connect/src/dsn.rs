@@ -12,6 +12,7 @@ use tokio_postgres::{
     config::{self, Config, Host, LoadBalanceHosts, TargetSessionAttrs},
 };
 use tokio_postgres_rustls::MakeRustlsConnect;
+use tokio_util::task::AbortOnDropHandle;
 
 use crate::{
     carry::carry,
@@ -32,11 +33,14 @@ pub struct Dsn {
     pub(crate) options: TlsOptions,
     /// The connection string's own `options`.
     pub(crate) given_options: Option<String>,
+    own_options: Option<String>,
     schema_warning: Arc<Once>,
     tls: MakeRustlsConnect,
     newest: Newest,
-    /// Overrides `config`. All clones share it.
+    /// Overrides `config`. All clones share it, as the next.
     login: watch::Sender<Login>,
+    /// Overrides all but the caller's own settings.
+    moved_to: watch::Sender<Option<Arc<Self>>>,
 }
 
 #[derive(Clone, PartialEq, Eq)]
@@ -80,10 +84,12 @@ impl Dsn {
             config,
             options,
             given_options,
+            own_options: None,
             schema_warning: Arc::new(Once::new()),
             tls,
             newest: Newest::default(),
             login,
+            moved_to: watch::Sender::new(None),
         })
     }
 
@@ -96,15 +102,16 @@ impl Dsn {
     pub fn own_options(&mut self, own: &str) -> &mut Self {
         self.config
             .options(self.given_options.as_ref().map_or_else(|| own.to_owned(), |given| format!("{given} {own}")));
+        self.own_options = Some(own.to_owned());
         self
     }
 
     /// Takes the user and password of `text` for new connections of all clones, if Postgres accepts them. Returns whether
     /// they are new.
     pub async fn renew_login(&self, text: &str) -> Result<bool, LoginRefused> {
-        let new = Self::parse(text)?;
+        let (new, now) = (Self::parse(text)?, self.current());
         if (new.get_hosts(), new.get_hostaddrs(), new.get_ports(), new.get_dbname())
-            != (self.get_hosts(), self.get_hostaddrs(), self.get_ports(), self.get_dbname())
+            != (now.get_hosts(), now.get_hostaddrs(), now.get_ports(), now.get_dbname())
         {
             return Err(LoginRefused::Elsewhere);
         }
@@ -121,10 +128,25 @@ impl Dsn {
         Ok(true)
     }
 
-    /// A copy whose [`Config`] shows the user and password that are in use now.
+    /// Makes all clones use `text` from now on, and closes their connections. The caller answers for it being the same database.
+    pub fn move_to(&self, text: &str) -> Result<(), InvalidDsn> {
+        let new = Self::parse(text)?;
+        self.login.send_replace(new.login.borrow().clone());
+        self.moved_to.send_replace(Some(Arc::new(new)));
+        Ok(())
+    }
+
+    /// A copy whose [`Config`] shows the hosts, user and password that are in use now.
     #[must_use]
     pub fn current(&self) -> Self {
         let (mut current, Login { user, password }) = (self.clone(), self.login.borrow().clone());
+        if let Some(new) = &*self.moved_to.borrow() {
+            current = Self { login: current.login, moved_to: current.moved_to, ..Self::clone(new) };
+            copy_own_settings(&self.config, &mut current.config);
+            if let Some(own) = &self.own_options {
+                current.own_options(own);
+            }
+        }
         if let Some(user) = user {
             current.user(user);
         }
@@ -143,12 +165,15 @@ impl Dsn {
 
     /// Connects, and also returns the task that ends with the connection.
     pub async fn open(&self) -> Result<(Client, JoinHandle<()>), tokio_postgres::Error> {
-        let (client, carrying) = if self.wants_primary_of_several() {
-            self.newest.connect(&self.hosts(TargetSessionAttrs::ReadWrite), &self.tls).await?
-        } else {
-            let (client, connection) = self.current().config.connect(self.tls.clone()).await?;
-            (client, tokio::spawn(carry(connection)))
+        let mut moves = self.moved_to.subscribe();
+        let (client, carrying) = loop {
+            let now = self.current();
+            tokio::select! {
+                opened = now.open_here() => break opened?,
+                _moved = moves.changed() => {}
+            }
         };
+        let carrying = end_on_move(carrying, moves);
         if let Some(schema) = schema::enter(&client).await? {
             let database = self.get_dbname();
             self.schema_warning.call_once(|| {
@@ -158,22 +183,29 @@ impl Dsn {
         Ok((client, carrying))
     }
 
-    /// Why connecting waits although a primary answers.
-    pub fn refusal(&self) -> Option<PrimaryRefused> {
-        self.newest.refusal()
+    async fn open_here(&self) -> Result<(Client, JoinHandle<()>), tokio_postgres::Error> {
+        if self.wants_primary_of_several() {
+            return self.newest.connect(&self.hosts(TargetSessionAttrs::ReadWrite), &self.tls).await;
+        }
+        let (client, connection) = self.config.connect(self.tls.clone()).await?;
+        Ok((client, tokio::spawn(carry(connection))))
     }
 
-    /// Tracks which host is the primary while it is polled. Returns at once if there is nothing to track.
+    /// Why connecting waits although a primary answers.
+    pub fn refusal(&self) -> Option<PrimaryRefused> {
+        self.current().newest.refusal()
+    }
+
+    /// Tracks which of several hosts is the primary, for as long as it is polled.
     pub async fn follow_primary(&self) {
-        if !self.wants_primary_of_several() {
-            return;
-        }
-        let mut logins = self.login.subscribe();
+        let (mut logins, mut moves) = (self.login.subscribe(), self.moved_to.subscribe());
         loop {
-            let hosts = self.hosts(TargetSessionAttrs::Any);
+            let now = self.current();
+            let hosts = now.hosts(TargetSessionAttrs::Any);
             tokio::select! {
-                () = self.newest.follow(&hosts, &self.tls) => return,
+                () = now.newest.follow(&hosts, &now.tls), if now.wants_primary_of_several() => return,
                 _renewed = logins.changed() => {}
+                _moved = moves.changed() => {}
             }
         }
     }
@@ -192,8 +224,7 @@ impl Dsn {
 
     /// Each host by itself.
     fn hosts(&self, wanted: TargetSessionAttrs) -> Vec<Config> {
-        let all = self.current().config;
-        (0..all.get_hosts().len()).map(|index| one_host(&all, index, wanted)).collect()
+        (0..self.get_hosts().len()).map(|index| one_host(&self.config, index, wanted)).collect()
     }
 }
 
@@ -250,7 +281,6 @@ fn one_host(all: &Config, index: usize, wanted: TargetSessionAttrs) -> Config {
         (all.get_user(), Config::user as fn(&mut Config, String) -> &mut Config),
         (all.get_dbname(), Config::dbname),
         (all.get_options(), Config::options),
-        (all.get_application_name(), Config::application_name),
     ];
     for (value, set) in text {
         if let Some(value) = value {
@@ -260,25 +290,46 @@ fn one_host(all: &Config, index: usize, wanted: TargetSessionAttrs) -> Config {
     if let Some(password) = all.get_password() {
         one.password(password);
     }
-    if let Some(timeout) = all.get_connect_timeout() {
-        one.connect_timeout(*timeout);
-    }
-    if let Some(timeout) = all.get_tcp_user_timeout() {
-        one.tcp_user_timeout(*timeout);
-    }
-    if let Some(interval) = all.get_keepalives_interval() {
-        one.keepalives_interval(interval);
-    }
-    if let Some(retries) = all.get_keepalives_retries() {
-        one.keepalives_retries(retries);
-    }
-    one.keepalives(all.get_keepalives())
-        .keepalives_idle(all.get_keepalives_idle())
-        .ssl_mode(all.get_ssl_mode())
+    one.ssl_mode(all.get_ssl_mode())
         .ssl_negotiation(all.get_ssl_negotiation())
-        .channel_binding(all.get_channel_binding())
-        .target_session_attrs(wanted);
+        .channel_binding(all.get_channel_binding());
+    copy_own_settings(all, &mut one);
+    one.target_session_attrs(wanted);
     one
+}
+
+/// The settings that callers make, and that say nothing about a server.
+fn copy_own_settings(from: &Config, to: &mut Config) {
+    if let Some(name) = from.get_application_name() {
+        to.application_name(name);
+    }
+    if let Some(timeout) = from.get_connect_timeout() {
+        to.connect_timeout(*timeout);
+    }
+    if let Some(timeout) = from.get_tcp_user_timeout() {
+        to.tcp_user_timeout(*timeout);
+    }
+    if let Some(interval) = from.get_keepalives_interval() {
+        to.keepalives_interval(interval);
+    }
+    if let Some(retries) = from.get_keepalives_retries() {
+        to.keepalives_retries(retries);
+    }
+    to.keepalives(from.get_keepalives())
+        .keepalives_idle(from.get_keepalives_idle())
+        .load_balance_hosts(from.get_load_balance_hosts())
+        .target_session_attrs(from.get_target_session_attrs());
+}
+
+fn end_on_move(carrying: JoinHandle<()>, mut moves: watch::Receiver<Option<Arc<Dsn>>>) -> JoinHandle<()> {
+    let carrying = AbortOnDropHandle::new(carrying);
+    tokio::spawn(async move {
+        tokio::select! {
+            _ended = carrying => {}
+            // Not where the last `Dsn` was dropped: a client may outlive it.
+            Ok(()) = moves.changed() => {}
+        }
+    })
 }
 
 #[cfg(test)]

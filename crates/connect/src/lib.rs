@@ -6,12 +6,16 @@ mod carry;
 mod conninfo;
 mod dsn;
 mod lineage;
+mod location;
 mod options;
 mod primary;
 mod redis;
 mod schema;
+mod store_check;
 mod trust;
 
 pub use dsn::{Dsn, InvalidDsn, LoginRefused};
 pub use lineage::PrimaryRefused;
-pub use redis::{KeyScan, RedisClient, RedisLink, RedisMode, RedisServer, redis_client};
+pub use location::{has_password, locate_store};
+pub use redis::{KeyScan, RedisClient, RedisLink, redis_client};
+pub use store_check::{StoreUse, check_store};

@@ -53,9 +53,12 @@ pub enum InvalidOption {
 
 /// Splits the string into its non-TLS part, in the same syntax, and its TLS options.
 pub fn part(text: &str) -> Result<(String, TlsOptions), InvalidOption> {
-    let is_url = ["postgres://", "postgresql://"].iter().any(|scheme| text.starts_with(scheme));
-    let (rest, about_tls) = if is_url { part_url(text)? } else { part_words(text)? };
+    let (rest, about_tls) = if is_url(text) { part_url(text)? } else { part_words(text)? };
     Ok((rest, read(about_tls)?))
+}
+
+pub fn is_url(text: &str) -> bool {
+    ["postgres://", "postgresql://"].iter().any(|scheme| text.starts_with(scheme))
 }
 
 fn is_about_tls(key: &str) -> bool {

@@ -10,6 +10,7 @@ use tokio::{
 };
 use tokio_postgres::{Client, Config, Error, SimpleQueryMessage};
 use tokio_postgres_rustls::MakeRustlsConnect;
+use tokio_util::task::AbortOnDropHandle;
 
 use crate::{
     carry::carry,
@@ -88,16 +89,15 @@ impl Newest {
     }
 
     /// With the connection, or once there is a newer primary.
-    fn end_with(&self, identity: Identity, mut carrying: JoinHandle<()>) -> JoinHandle<()> {
-        let mut lineage = self.lineage.subscribe();
+    fn end_with(&self, identity: Identity, carrying: JoinHandle<()>) -> JoinHandle<()> {
+        let (mut lineage, carrying) = (self.lineage.subscribe(), AbortOnDropHandle::new(carrying));
         tokio::spawn(async move {
             let mut deposed = pin!(lineage.wait_for(|lineage| lineage.is_replaced(identity)));
             tokio::select! {
-                _ended = &mut carrying => {}
+                _ended = carrying => {}
                 // Not where nobody looks for a newer one any more.
                 Ok(_newer) = &mut deposed => {
                     tracing::debug!(?identity, "the primary has changed; closing a connection to the old one");
-                    carrying.abort();
                 }
             }
         })

@@ -6,21 +6,25 @@ use std::{
     future::Future,
     path::{Path, PathBuf},
     process::ExitCode,
+    sync::Arc,
     time::Duration,
 };
 
 use clap::{Args, CommandFactory, FromArgMatches, Parser, ValueEnum};
-use tertulia_shard_map::{NodeId, RouterId, WorkerId};
+use tertulia_shard_map::{NodeId, ProcessRole, RouterId, WorkerId};
 use tertulia_wire::cluster::Outdated;
 use tokio::runtime::Runtime;
 
 use crate::{
     PeerName,
-    config::{Config, ConfigError, Unusable},
+    config::{Config, ConfigError, JoinConfig, Unusable},
+    join::{Joiner, NoCredential},
+    launch::Launch,
     roles::NoRole,
     rpc::{BindError, Neighbours},
+    setup::Setup,
     tasks::{ExitReason, Supervisor},
-    telemetry::{Metrics, TelemetryError, init_logs, traces::Traces},
+    telemetry::{Metrics, TelemetryError, init_logs, log_as, traces::Traces},
     tls::IdentityError,
 };
 
@@ -39,6 +43,9 @@ pub struct ConfigArgs {
     /// Override a configuration key; can be repeated
     #[arg(long = "set", value_name = "SECTION.KEY=VALUE", global = true)]
     pub sets: Vec<String>,
+    /// Find the cluster at these nodes (join.seeds); the default port is 7101
+    #[arg(long, value_name = "HOST[:PORT],…", value_delimiter = ',', global = true)]
+    pub join: Vec<String>,
 }
 
 /// The file in the current folder, or else the one that a package has installed.
@@ -52,10 +59,22 @@ fn default_config() -> &'static str {
 impl ConfigArgs {
     /// Loads the file, then applies the environment and the flags.
     pub fn load(&self) -> Result<Config, ConfigError> {
+        self.load_with(Vec::new())
+    }
+
+    fn load_with(&self, mut sets: Vec<String>) -> Result<Config, ConfigError> {
+        let with_port = |seed: &String| match seed.ends_with(']') || !seed.contains(':') {
+            true => format!("{seed}:{}", JoinConfig::CLUSTER_PORT),
+            false => seed.clone(),
+        };
+        if !self.join.is_empty() {
+            sets.push(format!("join.seeds={}", self.join.iter().map(with_port).collect::<Vec<_>>().join(",")));
+        }
+        sets.extend(self.sets.iter().cloned());
         // Not `vars()`, which panics where any variable is not UTF-8.
         let variables =
             std::env::vars_os().filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)));
-        Config::load(&self.config, variables, &self.sets)
+        Config::load(&self.config, variables, &sets)
     }
 }
 
@@ -64,10 +83,38 @@ impl ConfigArgs {
 pub struct ProcessArgs {
     #[command(flatten)]
     pub config: ConfigArgs,
-    /// This process's id among the configured nodes, routers or workers
+    /// This process's id in the configuration; without one, it joins by address
     #[arg(long, value_name = "ID")]
-    pub id: u32,
+    pub id: Option<u32>,
+    /// The file with the join token (join.token_file)
+    #[arg(long, value_name = "FILE", conflicts_with = "id")]
+    token_file: Option<PathBuf>,
+    /// The name or IP address at which others reach this process (join.host)
+    #[arg(long, value_name = "HOST", conflicts_with = "id")]
+    advertise: Option<String>,
+    /// The zone of a node: nodes that may fail together share one (join.zone)
+    #[arg(long, value_name = "NAME", conflicts_with = "id")]
+    zone: Option<String>,
 }
+
+impl ProcessArgs {
+    pub(crate) fn load(&self) -> anyhow::Result<Config> {
+        // A path in the configuration would start at that file's folder.
+        let token_file = self.token_file.as_deref().map(std::path::absolute).transpose()?;
+        let token_file = token_file.map(|file| file.display().to_string());
+        let flags = [("token_file", &token_file), ("host", &self.advertise), ("zone", &self.zone)];
+        let sets = flags.into_iter().filter_map(|(key, value)| Some(format!("join.{key}={}", value.as_ref()?)));
+        let config = self.config.load_with(sets.collect())?;
+        if self.id.is_none() && config.join.seeds.is_empty() {
+            return Err(NoId.into());
+        }
+        Ok(config)
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("give --id for a process of the configuration, or --join with the address of a node")]
+struct NoId;
 
 /// The role of a long-running process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -83,6 +130,14 @@ impl Role {
             Self::Node => "nodes",
             Self::Router => "routers",
             Self::Worker => "workers",
+        }
+    }
+
+    pub(crate) const fn in_map(self) -> ProcessRole {
+        match self {
+            Self::Node => ProcessRole::Node,
+            Self::Router => ProcessRole::Router,
+            Self::Worker => ProcessRole::Worker,
         }
     }
 
@@ -127,6 +182,8 @@ impl Role {
 #[derive(Debug)]
 pub struct Start {
     pub name: PeerName,
+    /// `None` if the configuration has a section for the process.
+    pub joined: Option<Setup>,
     pub config: Config,
     pub metrics: Metrics,
     pub traces: Traces,
@@ -156,23 +213,20 @@ where
         Ok(args) => args,
         Err(code) => return code,
     };
-    let prepared = prepare(&args, role);
-    let (name, config, metrics, traces) = match prepared {
-        Ok(prepared) => prepared,
-        Err(error) => return fail(binary, &error),
+    let run = || {
+        let (config, launch) = prepare(&args, role)?;
+        init_logs(&config.log, &launch.name().map_or_else(|| role.in_map().to_string(), |name| name.to_string()))?;
+        let metrics = Metrics::install(&config.metrics, VERSION)?;
+        let Some((name, launch)) = launch.named(&config)? else { return Ok(ExitReason::Requested) };
+        let label: Arc<str> = name.to_string().into();
+        let traces = Traces::start(&config.traces, &label, VERSION)
+            .map_err(|error| Unusable::value("traces.endpoint", error))?;
+        log_as(&label);
+        let runtime = build_runtime(role.worker_threads(&config), move || log_as(&label))?;
+        let (supervisor, neighbours) = (Supervisor::new(), Neighbours::default());
+        launch.run(runtime, Start { name, joined: None, config, metrics, traces, supervisor, neighbours }, main)
     };
-    let worker_threads = role.worker_threads(&config);
-    let recorded = traces.clone();
-    let code = block_on(binary, worker_threads, async move {
-        let supervisor = Supervisor::new();
-        metrics.spawn_upkeep(&supervisor);
-        let reason =
-            main(Start { name, config, metrics, traces, supervisor, neighbours: Neighbours::default() }).await?;
-        tracing::info!(%reason, "stopped");
-        Ok(ExitCode::from(reason.exit_code()))
-    });
-    recorded.finish();
-    code
+    run().map_or_else(|error| fail(binary, &error), |reason| ExitCode::from(reason.exit_code()))
 }
 
 /// Parses the arguments of any binary. `Err` is the exit code after help, version or a complaint has been printed.
@@ -216,26 +270,20 @@ pub(crate) fn build_runtime(
     builder.enable_all().build()
 }
 
-fn prepare(args: &ProcessArgs, role: Role) -> anyhow::Result<(PeerName, Config, Metrics, Traces)> {
-    let config = args.config.load()?;
+fn prepare(args: &ProcessArgs, role: Role) -> anyhow::Result<(Config, Launch)> {
+    let (config, file) = (args.load()?, args.config.config.display().to_string());
     let present = role.ids(&config);
-    if !present.contains(&args.id) {
-        let present: Vec<String> = present.iter().map(ToString::to_string).collect();
-        return Err(UnknownProcess {
-            id: args.id,
-            file: args.config.config.display().to_string(),
-            section: role.section(),
-            present: if present.is_empty() { "none".to_owned() } else { present.join(", ") },
+    let launch = match args.id {
+        Some(id) if present.contains(&id) => Launch::Configured(role.name(id)),
+        Some(id) => {
+            let present: Vec<String> = present.iter().map(ToString::to_string).collect();
+            let present = if present.is_empty() { "none".to_owned() } else { present.join(", ") };
+            return Err(UnknownProcess { id, file, section: role.section(), present }.into());
         }
-        .into());
-    }
+        None => Launch::Joining(Box::new(Joiner::new(role.in_map(), &config)?)),
+    };
     role.require_secrets(&config)?;
-    let name = role.name(args.id);
-    init_logs(&config.log, &name.to_string())?;
-    let metrics = Metrics::install(&config.metrics, VERSION)?;
-    let traces = Traces::start(&config.traces, &name.to_string(), VERSION)
-        .map_err(|error| Unusable::value("traces.endpoint", error))?;
-    Ok((name, config, metrics, traces))
+    Ok((config, launch))
 }
 
 /// Prints the error as one line on stderr, and returns the exit code.
@@ -252,6 +300,8 @@ fn exit_code(error: &anyhow::Error) -> u8 {
         cause.is::<ConfigError>()
             || cause.is::<Unusable>()
             || cause.is::<UnknownProcess>()
+            || cause.is::<NoId>()
+            || cause.is::<NoCredential>()
             || cause.is::<NoRole>()
             || cause.is::<IdentityError>()
             || cause.is::<Outdated>()
@@ -268,7 +318,8 @@ mod tests {
     fn args(id: u32, sets: &[&str]) -> ProcessArgs {
         let config = concat!(env!("CARGO_MANIFEST_DIR"), "/../../cluster.toml").into();
         let sets = sets.iter().map(|set| (*set).to_owned()).collect();
-        ProcessArgs { config: ConfigArgs { config, sets }, id }
+        let config = ConfigArgs { config, sets, join: Vec::new() };
+        ProcessArgs { config, id: Some(id), token_file: None, advertise: None, zone: None }
     }
 
     #[test]
@@ -282,7 +333,8 @@ mod tests {
     fn a_wrong_configuration_or_log_level_is_a_usage_error_and_anything_else_is_not() {
         let wrong = prepare(&args(1, &["node.pool_size=0"]), Role::Node).unwrap_err();
         assert_eq!(exit_code(&wrong.context("starting")), 2);
-        assert_eq!(exit_code(&prepare(&args(1, &["log.level=a=b=c"]), Role::Router).unwrap_err()), 2);
+        let (config, _) = prepare(&args(1, &["log.level=a=b=c"]), Role::Router).unwrap();
+        assert_eq!(exit_code(&init_logs(&config.log, "router-1").unwrap_err().into()), 2);
         let unusable = Unusable::file("auth.public_key_file", "jwt.pub.pem".as_ref(), "not a key");
         let unusable = anyhow::Error::from(unusable);
         assert_eq!(format!("{unusable:#}"), "auth.public_key_file = jwt.pub.pem cannot be used: not a key");

@@ -9,16 +9,21 @@ pub mod audit;
 pub mod cli;
 pub mod config;
 pub mod health;
+pub mod issuer;
+pub mod join;
 pub mod metrics;
 pub mod pki;
 pub mod reload;
+pub mod report;
 pub mod roles;
 pub mod rpc;
+pub mod setup;
 pub mod tasks;
 pub mod telemetry;
 pub mod tls;
 
+mod launch;
 mod peer;
 mod process_status;
 
-pub use peer::{ClusterName, InvalidClusterName, InvalidPeerName, PeerName};
+pub use peer::{ClusterName, Holder, InvalidClusterName, InvalidPeerName, PeerName};

@@ -12,6 +12,7 @@ pub const PROCESS_OPEN_FDS: &str = "process_open_fds";
 pub const PROCESS_MAX_FDS: &str = "process_max_fds";
 pub const PROCESS_START_TIME_SECONDS: &str = "process_start_time_seconds";
 pub const CERTIFICATE_EXPIRY_SECONDS: &str = "tertulia_certificate_expiry_timestamp_seconds";
+pub const CERTIFICATE_RENEWAL_PENDING: &str = "tertulia_certificate_renewal_pending";
 pub const MEMORY_LIMIT_BYTES: &str = "tertulia_memory_limit_bytes";
 pub const BUILD_INFO: &str = "tertulia_build_info";
 pub const RPC_CALLS_TOTAL: &str = "tertulia_rpc_calls_total";
@@ -50,6 +51,7 @@ pub fn describe() {
         Unit::Seconds,
         "Earliest expiry of the cluster certificates that the process presents or trusts, as Unix time"
     );
+    describe_gauge!(CERTIFICATE_RENEWAL_PENDING, "1 while a process that has joined waits for its next certificate");
     describe_gauge!(BUILD_INFO, "Always 1, labelled with the running {version}");
     describe_counter!(
         RPC_CALLS_TOTAL,

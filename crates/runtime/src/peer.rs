@@ -3,10 +3,11 @@
 use std::{fmt, str::FromStr};
 
 use serde::Deserialize;
-use tertulia_shard_map::{NodeId, RouterId, WorkerId};
+use tertulia_shard_map::{JoinTokenId, NodeId, ProcessRole, RouterId, WorkerId};
 
 const DOMAIN: &str = ".tertulia.internal";
 const OPERATOR: &str = "operator";
+const TOKEN: &str = "token-";
 
 /// The name of a process. Its DNS form is a subject alternative name of its certificate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -44,19 +45,22 @@ impl TryFrom<String> for ClusterName {
 impl PeerName {
     /// As in a certificate: `node-1.tertulia.internal`, or `node-1.prod.tertulia.internal` in the cluster `prod`.
     pub fn dns_name(&self, cluster: Option<&ClusterName>) -> String {
-        match cluster {
-            Some(ClusterName(cluster)) => format!("{self}.{cluster}{DOMAIN}"),
-            None => format!("{self}{DOMAIN}"),
-        }
+        dns_name(self, cluster)
     }
 
     /// From a certificate's DNS name, which must be written exactly as [`PeerName::dns_name`] does.
     pub fn from_dns_name(name: &str, cluster: Option<&ClusterName>) -> Option<Self> {
-        let mut name = name.strip_suffix(DOMAIN)?;
-        if let Some(ClusterName(cluster)) = cluster {
-            name = name.strip_suffix(cluster.as_str())?.strip_suffix('.')?;
+        Self::from_short(label_of(name, cluster)?)
+    }
+
+    /// `None` of the operator.
+    pub const fn role(&self) -> Option<ProcessRole> {
+        match self {
+            Self::Node(_) => Some(ProcessRole::Node),
+            Self::Router(_) => Some(ProcessRole::Router),
+            Self::Worker(_) => Some(ProcessRole::Worker),
+            Self::Operator => None,
         }
-        Self::from_short(name)
     }
 
     /// Whether a TLS client that asks for this server name wants a process of a cluster, and not a public site.
@@ -81,6 +85,57 @@ impl PeerName {
             _ => None,
         }
     }
+}
+
+/// What a certificate says about its holder.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Holder {
+    Process {
+        name: PeerName,
+        /// The join token that the process has its certificate from. It is a second name: `token-3.tertulia.internal`.
+        token: Option<JoinTokenId>,
+    },
+    /// `router.tertulia.internal`: any process of a role. It can only ask for a process's certificate.
+    Role(ProcessRole),
+}
+
+impl Holder {
+    pub(crate) fn dns_names(self, cluster: Option<&ClusterName>) -> Vec<String> {
+        match self {
+            Self::Process { name, token } => {
+                let token = token.map(|token| dns_name(format_args!("{TOKEN}{token}"), cluster));
+                [name.dns_name(cluster)].into_iter().chain(token).collect()
+            }
+            Self::Role(role) => vec![dns_name(role, cluster)],
+        }
+    }
+
+    /// Each process that the names stand for, or else each role. Other names count for nothing: a certificate may have
+    /// names in two clusters while one of them gets its name.
+    pub(crate) fn all_in(dns_names: &[&str], cluster: Option<&ClusterName>) -> Vec<Self> {
+        let labels = || dns_names.iter().filter_map(|name| label_of(name, cluster));
+        let token = labels().find_map(|label| label.strip_prefix(TOKEN)?.parse().ok()).map(JoinTokenId::new);
+        let processes = labels().filter_map(PeerName::from_short).map(|name| Self::Process { name, token });
+        let processes: Vec<Self> = processes.collect();
+        if processes.is_empty() {
+            labels().filter_map(|label| label.parse().ok()).map(Self::Role).collect()
+        } else {
+            processes
+        }
+    }
+}
+
+/// The domain that all names of a cluster are in.
+pub(crate) fn domain(cluster: Option<&ClusterName>) -> String {
+    cluster.map_or_else(|| DOMAIN[1..].to_owned(), |ClusterName(cluster)| format!("{cluster}{DOMAIN}"))
+}
+
+fn dns_name(label: impl fmt::Display, cluster: Option<&ClusterName>) -> String {
+    format!("{label}.{}", domain(cluster))
+}
+
+fn label_of<'a>(dns_name: &'a str, cluster: Option<&ClusterName>) -> Option<&'a str> {
+    dns_name.strip_suffix(domain(cluster).as_str())?.strip_suffix('.')
 }
 
 /// The short form, as in logs and file names: `node-1`.

@@ -6,17 +6,20 @@ use std::{
     io::{self, Write},
     os::unix::fs::{DirBuilderExt, OpenOptionsExt},
     path::{Path, PathBuf},
+    time::Duration,
 };
 
 use rcgen::{
-    BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
-    KeyUsagePurpose, PKCS_ECDSA_P256_SHA256,
+    BasicConstraints, CertificateParams, GeneralSubtree, IsCa, Issuer, KeyPair, KeyUsagePurpose, NameConstraints,
 };
+use tertulia_shard_map::ProcessRole;
 
 use crate::{
-    ClusterName, PeerName,
+    ClusterName, Holder, PeerName,
     config::TlsConfig,
-    tls::{Identity, IdentityError, PeerNameError},
+    issuer::{self, common_name, leaf_params, new_key},
+    peer::domain,
+    tls::{Identity, IdentityError, PeerNameError, unix_time},
 };
 
 pub const CA_FILE: &str = "ca.pem";
@@ -25,6 +28,8 @@ pub const CA_KEY_FILE: &str = "ca.key";
 pub const JWT_KEY_FILE: &str = "jwt.key.pem";
 /// Its public half, which every router has.
 pub const JWT_PUBLIC_KEY_FILE: &str = "jwt.pub.pem";
+/// Of the issuer and of the roles' certificates.
+const JOIN_LIFETIME: Duration = Duration::from_secs(3 * 365 * 86_400);
 
 #[derive(Debug, thiserror::Error)]
 pub enum PkiError {
@@ -51,14 +56,45 @@ impl DevPki {
     ) -> Result<Self, PkiError> {
         let io_error = |source| PkiError::Io { path: dir.to_owned(), source };
         fs::DirBuilder::new().recursive(true).mode(0o700).create(dir).map_err(io_error)?;
-        let pki =
-            Self { files: TlsConfig { ca_file: dir.join(CA_FILE), dir: dir.to_owned(), cluster: cluster.cloned() } };
+        let pki = Self {
+            files: TlsConfig {
+                ca_file: dir.join(CA_FILE),
+                dir: dir.to_owned(),
+                cluster: cluster.cloned(),
+                ..TlsConfig::default()
+            },
+        };
         let issuer = pki.issuer()?;
         for name in names {
             pki.certificate(name, &issuer)?;
         }
         pki.token_keys()?;
         Ok(pki)
+    }
+
+    /// Creates the [issuer](crate::issuer) for nodes, and a certificate with which each role can join. Existing ones stay.
+    pub fn add_issuer(&self) -> Result<(), PkiError> {
+        let (root, cluster) = (self.issuer()?, self.files.cluster.as_ref());
+        let mut params = CertificateParams::default();
+        params.distinguished_name = common_name("Tertulia issuer");
+        params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
+        params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
+        params.use_authority_key_identifier_extension = true;
+        params.name_constraints = Some(NameConstraints {
+            permitted_subtrees: vec![GeneralSubtree::DnsName(domain(cluster))],
+            excluded_subtrees: vec![GeneralSubtree::DnsName(PeerName::Operator.dns_name(cluster))],
+        });
+        let roles = ProcessRole::ALL.map(|role| (role.as_str(), leaf_params(Holder::Role(role), cluster)));
+        for (stem, params) in roles.into_iter().chain([(issuer::FILE_STEM, Ok(params))]) {
+            let path = self.files.dir.join(format!("{stem}.pem"));
+            if !path.exists() {
+                let failed = |source| PkiError::Certificate { name: stem.to_owned(), source };
+                let (mut params, key) = (params.map_err(failed)?, self.key_pair(&format!("{stem}.key"))?);
+                params.not_after = rcgen::date_time_ymd(1970, 1, 1) + unix_time() + JOIN_LIFETIME;
+                write_new(&path, &params.signed_by(&key, &root).map_err(failed)?.pem())?;
+            }
+        }
+        Ok(())
     }
 
     /// Where processes find all of it.
@@ -70,7 +106,7 @@ impl DevPki {
         let key = self.key_pair(CA_KEY_FILE)?;
         let mut params = CertificateParams::default();
         params.distinguished_name = common_name("Tertulia development authority");
-        params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
+        params.is_ca = IsCa::Ca(BasicConstraints::Constrained(1));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         let path = &self.files.ca_file;
         if !path.exists() {
@@ -93,11 +129,7 @@ impl DevPki {
             return Ok(());
         }
         let failed = |source| PkiError::Certificate { name: name.to_string(), source };
-        let mut params = CertificateParams::new(vec![name.dns_name(self.files.cluster.as_ref())]).map_err(failed)?;
-        params.distinguished_name = common_name(&name.to_string());
-        params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
-        params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth, ExtendedKeyUsagePurpose::ServerAuth];
-        params.use_authority_key_identifier_extension = true;
+        let params = leaf_params(Holder::Process { name, token: None }, self.files.cluster.as_ref()).map_err(failed)?;
         let certificate = params.signed_by(&key, issuer).map_err(failed)?;
         write_new(&path, &certificate.pem())
     }
@@ -113,8 +145,7 @@ impl DevPki {
         match fs::read_to_string(&path) {
             Ok(pem) => KeyPair::from_pem(&pem).map_err(|source| PkiError::Key { path, source }),
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)
-                    .map_err(|source| PkiError::Key { path: path.clone(), source })?;
+                let key = new_key().map_err(|source| PkiError::Key { path: path.clone(), source })?;
                 write_new(&path, &key.serialize_pem())?;
                 Ok(key)
             }
@@ -123,14 +154,8 @@ impl DevPki {
     }
 }
 
-fn common_name(name: &str) -> DistinguishedName {
-    let mut distinguished = DistinguishedName::new();
-    distinguished.push(DnType::CommonName, name);
-    distinguished
-}
-
 /// Readable by the owner alone, and complete or absent: a crash leaves no half-written key behind.
-fn write_new(path: &Path, text: &str) -> Result<(), PkiError> {
+pub(crate) fn write_new(path: &Path, text: &str) -> Result<(), PkiError> {
     let io_error = |source| PkiError::Io { path: path.to_owned(), source };
     let mut partial = path.as_os_str().to_owned();
     partial.push(".partial");

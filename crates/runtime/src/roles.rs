@@ -17,8 +17,10 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     PeerName,
-    cli::{ConfigArgs, RUNTIME_SHUTDOWN, Role, Start, VERSION, build_runtime, fail, parse},
+    cli::{ProcessArgs, Role, Start, VERSION, build_runtime, fail, parse},
     config::{Config, Unusable},
+    join::{Joiner, NoCredential},
+    launch::Launch,
     rpc::Neighbours,
     tasks::{ExitReason, Supervisor, signalled},
     telemetry::{Metrics, init_logs, log_as, traces::Traces},
@@ -27,11 +29,8 @@ use crate::{
 #[derive(Debug, Clone, Parser)]
 struct ServerArgs {
     #[command(flatten)]
-    config: ConfigArgs,
-    /// Run the node, router and worker configured with this id
-    #[arg(long, value_name = "ID")]
-    id: u32,
-    /// Run only these roles
+    process: ProcessArgs,
+    /// Run only these roles; the default is all that have this id, or a credential to join with
     #[arg(long, value_name = "ROLE", value_enum, value_delimiter = ',')]
     roles: Vec<Role>,
 }
@@ -63,7 +62,7 @@ impl Part {
     }
 }
 
-/// Runs the roles that are configured under this process's id. The node stops last, because the others need it.
+/// Runs the roles that are configured under this process's id, or that can join. The node stops last, because the others need it.
 pub fn run_parts(binary: &'static str, about: &'static str, parts: Vec<Part>) -> ExitCode {
     let args = match parse::<ServerArgs>(binary, about) {
         Ok(args) => args,
@@ -75,24 +74,50 @@ pub fn run_parts(binary: &'static str, about: &'static str, parts: Vec<Part>) ->
     }
 }
 
-fn run(args: &ServerArgs, mut parts: Vec<Part>) -> Ended {
-    let config = args.config.load()?;
+/// The roles to run.
+fn choose(args: &ServerArgs, config: &Config, mut parts: Vec<Part>) -> anyhow::Result<Vec<(Part, Launch)>> {
     parts.retain(|part| args.roles.is_empty() || args.roles.contains(&part.role));
-    let wanted: Vec<String> = parts.iter().map(|part| format!("{:?}", part.role).to_lowercase()).collect();
-    parts.retain(|part| part.role.ids(&config).contains(&args.id));
-    if parts.is_empty() {
-        let file = args.config.config.display().to_string();
-        return Err(NoRole { id: args.id, file, wanted: wanted.join(" or ") }.into());
+    let (mut chosen, mut lacking) = (Vec::new(), None);
+    if let Some(id) = args.process.id {
+        let wanted: Vec<&str> = parts.iter().map(|part| part.role.in_map().as_str()).collect();
+        let file = args.process.config.config.display().to_string();
+        lacking = Some(NoRole { id, file, wanted: wanted.join(" or ") }.into());
     }
-    parts.iter().try_for_each(|part| part.role.require_secrets(&config))?;
-    init_logs(&config.log, &format!("server-{}", args.id))?;
-    let nodes = parts.iter().filter(|part| part.role == Role::Node);
-    let neighbours = Neighbours::new(nodes.map(|part| part.role.name(args.id)));
+    for part in parts {
+        let launch = match args.process.id {
+            Some(id) if part.role.ids(config).contains(&id) => Launch::Configured(part.role.name(id)),
+            Some(_) => continue,
+            None => match Joiner::new(part.role.in_map(), config) {
+                Ok(joiner) => Launch::Joining(Box::new(joiner)),
+                Err(error) if args.roles.is_empty() && error.is::<NoCredential>() => {
+                    lacking.get_or_insert(error);
+                    continue;
+                }
+                Err(error) => return Err(error),
+            },
+        };
+        part.role.require_secrets(config)?;
+        chosen.push((part, launch));
+    }
+    lacking.filter(|_| chosen.is_empty()).map_or(Ok(chosen), Err)
+}
+
+fn run(args: &ServerArgs, parts: Vec<Part>) -> Ended {
+    let config = args.process.load()?;
+    let chosen = choose(args, &config, parts)?;
+    init_logs(&config.log, &args.process.id.map_or_else(|| "server".to_owned(), |id| format!("server-{id}")))?;
+    let mut named = Vec::new();
+    for (part, launch) in chosen {
+        let Some(launch) = launch.named(&config)? else { return Ok(ExitReason::Requested) };
+        named.push((part, launch));
+    }
+    let neighbours =
+        Neighbours::new(named.iter().map(|(_, (name, _))| *name).filter(|it| matches!(it, PeerName::Node(_))));
 
     let one_has_ended = CancellationToken::new();
     let mut running = Vec::new();
-    for part in parts {
-        let started = Running::start(part, args.id, &config, &neighbours, running.is_empty(), &one_has_ended);
+    for (part, launch) in named {
+        let started = Running::start(part, launch, &config, &neighbours, running.is_empty(), &one_has_ended);
         running.push(started?);
     }
     let waiting = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
@@ -131,13 +156,13 @@ struct Running {
 impl Running {
     fn start(
         part: Part,
-        id: u32,
+        (name, launch): (PeerName, Launch),
         config: &Config,
         neighbours: &Neighbours,
         shows_process: bool,
         has_ended: &CancellationToken,
     ) -> anyhow::Result<Self> {
-        let (name, config, neighbours) = (part.role.name(id), config.clone(), neighbours.clone());
+        let (config, neighbours) = (config.clone(), neighbours.clone());
         let label: Arc<str> = name.to_string().into();
         let (metrics, recorder) = Metrics::of_role(&config.metrics, VERSION, shows_process)?;
         let traces = Traces::start(&config.traces, &label, VERSION)
@@ -157,16 +182,11 @@ impl Running {
             let _tells = has_ended.drop_guard();
             join();
             let runtime = build_runtime(part.role.worker_threads(&config), join)?;
-            let recorded = traces.clone();
-            let reason = runtime.block_on(async move {
-                metrics.spawn_upkeep(&supervisor);
-                (part.main)(Start { name, config, metrics, traces, supervisor, neighbours }).await
-            });
-            runtime.shutdown_timeout(RUNTIME_SHUTDOWN);
-            recorded.finish();
-            let reason = reason?;
-            tracing::info!(%reason, "stopped");
-            Ok(reason)
+            launch.run(
+                runtime,
+                Start { name, joined: None, config, metrics, traces, supervisor, neighbours },
+                part.main,
+            )
         };
         let thread = thread::Builder::new().name(label.to_string()).spawn(run)?;
         Ok(Self { name, told, thread })

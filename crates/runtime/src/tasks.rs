@@ -16,6 +16,7 @@ use std::{
     time::Duration,
 };
 
+use futures_util::future::OptionFuture;
 use tokio::{
     signal::unix::{SignalKind, signal},
     sync::watch,
@@ -103,6 +104,8 @@ impl fmt::Display for ExitReason {
 #[derive(Debug, Clone, Default)]
 pub struct Supervisor {
     inner: Arc<Inner>,
+    /// Aborts the tasks that this handle has started.
+    scope: Option<CancellationToken>,
 }
 
 #[derive(Debug, Default)]
@@ -159,12 +162,18 @@ impl Supervisor {
 
     /// Creates the supervisor of one of a process's roles, which stop in turn. `told` is its stop signal.
     pub fn told_by(told: CancellationToken) -> Self {
-        Self { inner: Arc::new(Inner { told: Some(told), ..Inner::default() }) }
+        Self { inner: Arc::new(Inner { told: Some(told), ..Inner::default() }), scope: None }
+    }
+
+    /// The same supervisor for a part that can go before the process does: its tasks are aborted when `end` is cancelled.
+    #[must_use]
+    pub fn until(&self, end: CancellationToken) -> Self {
+        Self { inner: self.inner.clone(), scope: Some(end) }
     }
 
     /// Starts a task, on the runtime of the caller. A task that ends with `Ok` before the shutdown has done its work.
     pub fn spawn(&self, spec: TaskSpec, task: impl Future<Output = anyhow::Result<()>> + Send + 'static) {
-        let inner = self.inner.clone();
+        let (inner, scope) = (self.inner.clone(), self.scope.clone());
         let tracker = match spec.on_shutdown {
             OnShutdown::Wait => &self.inner.waited,
             OnShutdown::AbortLast => &self.inner.aborted,
@@ -175,6 +184,11 @@ impl Supervisor {
             let mut join = tokio::spawn(task);
             let outcome = tokio::select! {
                 biased;
+                // Before its outcome: it may fail only because another task of the scope has gone.
+                Some(()) = OptionFuture::from(scope.as_ref().map(CancellationToken::cancelled)) => {
+                    join.abort();
+                    Ok(Ok(()))
+                }
                 outcome = &mut join => outcome,
                 () = inner.abort.cancelled() => {
                     join.abort();

@@ -7,7 +7,7 @@ use std::{
     fmt, io,
     path::{Path, PathBuf},
     sync::Arc,
-    time::Duration,
+    time::{Duration, SystemTime},
 };
 
 use quinn::crypto::{
@@ -23,21 +23,41 @@ use rustls::{
     },
     server::WebPkiClientVerifier,
 };
-use rustls_pki_types::{CertificateDer, PrivateKeyDer, pem::PemObject};
-use tertulia_wire::cluster::ALPN;
+use rustls_pki_types::{CertificateDer, PrivateKeyDer, UnixTime, pem::PemObject};
+use tertulia_shard_map::JoinTokenId;
+use tertulia_wire::cluster::{
+    ALPN, Check,
+    join::{self, JoinSecret},
+};
 use x509_cert::der::Decode;
 
-use crate::{ClusterName, PeerName, config::TlsConfig};
+use crate::{ClusterName, Holder, PeerName, config::TlsConfig, issuer::Issuer, report::check_expiry};
 
 /// Certificate, key and trusted authority of this process.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Identity {
     name: PeerName,
-    files: TlsConfig,
-    authorities: Vec<CertificateDer<'static>>,
-    chain: Vec<CertificateDer<'static>>,
-    key: PrivateKeyDer<'static>,
-    roots: Arc<RootCertStore>,
+    token: Option<JoinTokenId>,
+    config: TlsConfig,
+    keys: Keys,
+    origin: Origin,
+    /// Whether peers without a certificate may ask for one.
+    has_issuer: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Origin {
+    Files,
+    /// By a node, for a short time. A node's secret outlasts its keys.
+    Issued(Option<JoinSecret>),
+}
+
+/// A certificate chain with its key, and the authorities that its holder trusts.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Keys {
+    pub(crate) authorities: Vec<CertificateDer<'static>>,
+    pub(crate) chain: Vec<CertificateDer<'static>>,
+    pub(crate) key: Arc<PrivateKeyDer<'static>>,
 }
 
 /// Names the section of the configuration that it comes from.
@@ -76,47 +96,95 @@ pub enum TlsError {
     Suite(#[from] quinn::crypto::rustls::NoInitialCipherSuite),
 }
 
+impl Keys {
+    /// Reads `<stem>.pem` and `<stem>.key` in the folder, and the authority.
+    pub(crate) fn load(stem: impl fmt::Display, config: &TlsConfig) -> Result<Self, IdentityError> {
+        let chain = read_certificates(&config.dir.join(format!("{stem}.pem")))?;
+        let path = config.dir.join(format!("{stem}.key"));
+        let key = PrivateKeyDer::from_pem_file(&path).map_err(|source| IdentityError::Unreadable { path, source })?;
+        let authorities = read_certificates(&config.ca_file)?;
+        roots(&authorities).map_err(|source| IdentityError::Unusable { path: config.ca_file.clone(), source })?;
+        Ok(Self { authorities, chain, key: Arc::new(key) })
+    }
+
+    /// The time until one of the chain's certificates expires.
+    pub(crate) fn time_left(&self) -> Duration {
+        expiry(&self.chain).saturating_sub(unix_time())
+    }
+
+    pub(crate) fn accepting(&self, admits_strangers: bool) -> Result<rustls::ServerConfig, TlsError> {
+        let provider = provider();
+        let verifier = WebPkiClientVerifier::builder_with_provider(roots(&self.authorities)?, provider.clone());
+        let verifier = if admits_strangers { verifier.allow_unauthenticated() } else { verifier };
+        let mut config = rustls::ServerConfig::builder_with_provider(provider)
+            .with_protocol_versions(&[&rustls::version::TLS13])?
+            .with_client_cert_verifier(verifier.build()?)
+            .with_single_cert(self.chain.clone(), self.key.clone_key())?;
+        config.send_tls13_tickets = 0;
+        Ok(config)
+    }
+}
+
 impl Identity {
     /// Reads `<name>.pem` and `<name>.key` in the folder, and the authority, and checks that the certificate is the one of `name`.
-    pub fn load(name: PeerName, files: &TlsConfig) -> Result<Self, IdentityError> {
-        let TlsConfig { dir, ca_file, cluster } = files;
-        let chain_path = dir.join(format!("{name}.pem"));
-        let key_path = dir.join(format!("{name}.key"));
-        let chain = read_certificates(&chain_path)?;
-        let key = PrivateKeyDer::from_pem_file(&key_path)
-            .map_err(|source| IdentityError::Unreadable { path: key_path, source })?;
-        let (mut roots, authorities) = (RootCertStore::empty(), read_certificates(ca_file)?);
-        for root in &authorities {
-            roots.add(root.clone()).map_err(|source| IdentityError::Unusable { path: ca_file.clone(), source })?;
+    pub fn load(name: PeerName, config: &TlsConfig) -> Result<Self, IdentityError> {
+        let (keys, path) = (Keys::load(name, config)?, config.dir.join(format!("{name}.pem")));
+        match Self::new(keys, config, Origin::Files) {
+            Ok(identity) if identity.name == name => Ok(identity),
+            Ok(other) => Err(IdentityError::WrongName { path, expected: name, found: other.name }),
+            Err(source) => Err(IdentityError::Nameless { path, source }),
         }
-        let found = peer_name(&chain, cluster.as_ref())
-            .map_err(|source| IdentityError::Nameless { path: chain_path.clone(), source })?;
-        if found != name {
-            return Err(IdentityError::WrongName { path: chain_path, expected: name, found });
-        }
-        Ok(Self { name, files: files.clone(), authorities, chain, key, roots: Arc::new(roots) })
+    }
+
+    pub(crate) fn new(keys: Keys, config: &TlsConfig, origin: Origin) -> Result<Self, PeerNameError> {
+        let (name, token) = process_in(&keys.chain, config.cluster.as_ref())?;
+        let has_issuer = matches!(name, PeerName::Node(_)) && Issuer::is_there(config);
+        Ok(Self { name, token, config: config.clone(), keys, origin, has_issuer })
     }
 
     /// Reloads the identity from its files. Returns `None` if they have not changed.
     pub(crate) fn read_again(&self) -> Result<Option<Self>, IdentityError> {
-        let now = Self::load(self.name, &self.files)?;
-        let is_same = (&now.chain, &now.authorities, now.key.secret_der())
-            == (&self.chain, &self.authorities, self.key.secret_der());
-        Ok((!is_same).then_some(now))
+        let now = match self.origin {
+            Origin::Files => Self::load(self.name, &self.config)?,
+            Origin::Issued(_) => return Ok(None),
+        };
+        Ok((now.keys != self.keys || now.has_issuer != self.has_issuer).then_some(now))
     }
 
-    /// When the first of its certificates or authorities expires, since 1970.
+    /// When the first certificate expires that the process does not renew by itself, since 1970.
     pub fn expires_at(&self) -> Duration {
-        expiry(self.chain.iter().chain(&self.authorities))
+        let renewed = usize::from(self.origin != Origin::Files);
+        expiry(self.keys.chain.iter().skip(renewed).chain(&self.keys.authorities))
+    }
+
+    /// For `tertuliactl doctor`.
+    pub fn check(&self) -> Check {
+        match self.origin {
+            Origin::Issued(_) if self.keys.time_left().is_zero() => {
+                let fix = "start a node that has issuer.pem and issuer.key in tls.dir; the process's log has the cause";
+                Check::problem("certificate", "has expired, and no node has renewed it", fix)
+            }
+            Origin::Issued(_) => check_expiry("certificate", self.expires_at(), "replace the nodes' issuer, or the CA"),
+            Origin::Files => check_expiry("certificate", self.expires_at(), "replace the files in tls.dir"),
+        }
     }
 
     pub fn name(&self) -> PeerName {
         self.name
     }
 
+    /// The join token that the process has its certificate from.
+    pub fn token(&self) -> Option<JoinTokenId> {
+        self.token
+    }
+
+    pub fn keys(&self) -> &Keys {
+        &self.keys
+    }
+
     /// That its peers must be of too.
     pub(crate) fn cluster(&self) -> Option<&ClusterName> {
-        self.files.cluster.as_ref()
+        self.config.cluster.as_ref()
     }
 
     /// For the side that connects; which peer it wants it says when it connects.
@@ -130,29 +198,22 @@ impl Identity {
     pub fn connecting(&self) -> Result<rustls::ClientConfig, TlsError> {
         let mut config = rustls::ClientConfig::builder_with_provider(provider())
             .with_protocol_versions(&[&rustls::version::TLS13])?
-            .with_root_certificates(self.roots.clone())
-            .with_client_auth_cert(self.chain.clone(), self.key.clone_key())?;
+            .with_root_certificates(roots(&self.keys.authorities)?)
+            .with_client_auth_cert(self.keys.chain.clone(), self.keys.key.clone_key())?;
         config.resumption = rustls::client::Resumption::disabled();
         Ok(config)
     }
 
-    /// For the side that accepts; any process of the cluster may connect, see [`peer_name`].
+    /// For the side that accepts; any process of the cluster may connect, and with an issuer, any that wants to join.
     pub(crate) fn server_config(&self) -> Result<Arc<QuicServerConfig>, TlsError> {
-        let mut config = self.accepting()?;
-        config.alpn_protocols = ALPN.iter().map(|name| name.to_vec()).collect();
+        let mut config = self.keys.accepting(self.has_issuer)?;
+        config.alpn_protocols = ALPN.iter().chain([&join::ALPN]).map(|name| name.to_vec()).collect();
         Ok(Arc::new(config.try_into()?))
     }
 
-    /// The same for TLS over TCP. [`Identity::name_in`] says who has connected.
+    /// The same for TLS over TCP. [`Identity::process_in`] says who has connected.
     pub fn accepting(&self) -> Result<rustls::ServerConfig, TlsError> {
-        let provider = provider();
-        let verifier = WebPkiClientVerifier::builder_with_provider(self.roots.clone(), provider.clone()).build()?;
-        let mut config = rustls::ServerConfig::builder_with_provider(provider)
-            .with_protocol_versions(&[&rustls::version::TLS13])?
-            .with_client_cert_verifier(verifier)
-            .with_single_cert(self.chain.clone(), self.key.clone_key())?;
-        config.send_tls13_tickets = 0;
-        Ok(config)
+        self.keys.accepting(false)
     }
 
     /// The name in the certificate of another process of this cluster.
@@ -160,36 +221,67 @@ impl Identity {
         peer.dns_name(self.cluster())
     }
 
-    /// The process of this cluster that a verified certificate chain belongs to.
-    pub fn name_in(&self, chain: &[CertificateDer<'_>]) -> Result<PeerName, PeerNameError> {
-        peer_name(chain, self.cluster())
+    /// The process of this cluster that a verified certificate chain belongs to, and its join token.
+    pub fn process_in(&self, chain: &[CertificateDer<'_>]) -> Result<(PeerName, Option<JoinTokenId>), PeerNameError> {
+        process_in(chain, self.cluster())
     }
 
     /// A key that survives restarts, so that a restarted process can reset its peers' old connections at once. Without
     /// it they would wait for the idle timeout.
     pub(crate) fn reset_key(&self) -> Option<Arc<dyn HmacKey>> {
         let hkdf = TLS13_AES_128_GCM_SHA256.tls13()?.hkdf_provider;
-        let secret = hkdf.extract_from_secret(Some(b"tertulia/stateless-reset/v1"), self.key.secret_der());
+        let lasting = match &self.origin {
+            Origin::Issued(Some(JoinSecret(secret))) => secret,
+            _ => self.keys.key.secret_der(),
+        };
+        let secret = hkdf.extract_from_secret(Some(b"tertulia/stateless-reset/v1"), lasting);
         Some(Arc::new(ResetKey { hkdf, key: secret.expand_block(&[b"hmac"]) }))
     }
 }
 
-/// The process of the cluster that a verified certificate chain belongs to. What else the certificate names counts for nothing: it may
-/// have names in two clusters while the one gets its name.
-pub(crate) fn peer_name(
+/// The process of the cluster that a verified certificate chain belongs to, and its join token.
+pub(crate) fn process_in(
     chain: &[CertificateDer<'_>],
     cluster: Option<&ClusterName>,
-) -> Result<PeerName, PeerNameError> {
+) -> Result<(PeerName, Option<JoinTokenId>), PeerNameError> {
+    match holder_of(chain, cluster)? {
+        Holder::Process { name, token } => Ok((name, token)),
+        role @ Holder::Role(_) => Err(PeerNameError::Stranger(role.dns_names(cluster))),
+    }
+}
+
+/// The chain must have been verified.
+pub(crate) fn holder_of(chain: &[CertificateDer<'_>], cluster: Option<&ClusterName>) -> Result<Holder, PeerNameError> {
     let leaf = chain.first().ok_or(PeerNameError::NoCertificate)?;
     let certificate = webpki::EndEntityCert::try_from(leaf).map_err(PeerNameError::Unparsable)?;
     let names: Vec<&str> = certificate.valid_dns_names().collect();
-    let processes: Vec<PeerName> = names.iter().filter_map(|name| PeerName::from_dns_name(name, cluster)).collect();
+    let holders = Holder::all_in(&names, cluster);
     let all = || names.into_iter().map(str::to_owned).collect();
-    match processes[..] {
-        [name] => Ok(name),
+    match holders[..] {
+        [holder] => Ok(holder),
         [] => Err(PeerNameError::Stranger(all())),
         _ => Err(PeerNameError::Ambiguous(all())),
     }
+}
+
+/// Checks that a chain is valid now and leads to one of the authorities, as a handshake does.
+pub(crate) fn verify(chain: &[CertificateDer<'_>], authorities: &[CertificateDer<'_>]) -> Result<(), webpki::Error> {
+    let (leaf, intermediates) = chain.split_first().ok_or(webpki::Error::BadDer)?;
+    let anchors: Vec<_> = authorities.iter().map(webpki::anchor_from_trusted_cert).collect::<Result<_, _>>()?;
+    let (algorithms, usage) = (provider().signature_verification_algorithms.all, webpki::KeyUsage::server_auth());
+    let leaf = webpki::EndEntityCert::try_from(leaf)?;
+    leaf.verify_for_usage(algorithms, &anchors, intermediates, UnixTime::now(), usage, None, None).map(drop)
+}
+
+fn roots(authorities: &[CertificateDer<'static>]) -> Result<Arc<RootCertStore>, rustls::Error> {
+    let mut roots = RootCertStore::empty();
+    authorities.iter().try_for_each(|authority| roots.add(authority.clone()))?;
+    Ok(Arc::new(roots))
+}
+
+/// The time since 1970.
+pub fn unix_time() -> Duration {
+    SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default()
 }
 
 /// When the first of these certificates expires, since 1970.
@@ -199,7 +291,7 @@ pub fn expiry<'a>(certificates: impl IntoIterator<Item = &'a CertificateDer<'sta
     parsed.map(|it| it.tbs_certificate.validity.not_after.to_unix_duration()).min().unwrap_or_default()
 }
 
-fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, IdentityError> {
+pub(crate) fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, IdentityError> {
     let unreadable = |source| IdentityError::Unreadable { path: path.to_owned(), source };
     let chain: Vec<_> =
         CertificateDer::pem_file_iter(path).map_err(unreadable)?.collect::<Result<_, _>>().map_err(unreadable)?;
@@ -210,7 +302,7 @@ fn read_certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, Identi
     Ok(chain)
 }
 
-fn provider() -> Arc<CryptoProvider> {
+pub(crate) fn provider() -> Arc<CryptoProvider> {
     Arc::new(CryptoProvider { cipher_suites: vec![TLS13_AES_128_GCM_SHA256], ..aws_lc_rs::default_provider() })
 }
 

@@ -258,7 +258,12 @@ async fn the_certificate_of_another_authority_is_refused_on_both_sides() {
     for file in ["router-1.pem", "router-1.key"] {
         std::fs::copy(theirs.dir().join(file), forged.path().join(file)).unwrap();
     }
-    let files = TlsConfig { dir: forged.path().to_owned(), ca_file: ours.dir().join("ca.pem"), cluster: None };
+    let files = TlsConfig {
+        dir: forged.path().to_owned(),
+        ca_file: ours.dir().join("ca.pem"),
+        cluster: None,
+        ..TlsConfig::default()
+    };
     let identity = Identity::load(ROUTER, &files).unwrap();
     let supervisor = Supervisor::new();
     let endpoint = Endpoint::bind(EndpointConfig::client(Arc::new(identity)), &supervisor).unwrap();
@@ -353,7 +358,7 @@ async fn a_process_that_is_too_old_for_the_cluster_ends() {
     let client = router.client_of(&node, Class::Data);
     assert_eq!(client.call(echo(1), PATIENT).await, Err(CallError::Unreachable));
     let ended = timeout(SOON, router.supervisor.wait_for_end()).await.unwrap().unwrap();
-    assert!(matches!(&ended, ExitReason::TaskFailed { task } if task == "level"), "{ended:?}");
+    assert!(matches!(&ended, ExitReason::TaskFailed { task } if task == "membership"), "{ended:?}");
     assert!(node.service.calls.lock().unwrap().is_empty());
 }
 

@@ -14,7 +14,8 @@ use tertulia_shard_map::Level;
 /// - 8: [`APP_RULES`].
 /// - 9: [`MOBILE`].
 /// - 10: [`SHARED_TABLES`].
-pub const LEVEL: Level = SHARED_TABLES;
+/// - 11: [`TOPOLOGY`].
+pub const LEVEL: Level = TOPOLOGY;
 
 /// The level of settings, kept state, threads, forwarding, mentions of all, scheduled messages, and `custom`.
 pub const OPEN_FIELDS: Level = Level::new(2);
@@ -45,3 +46,6 @@ pub const MOBILE: Level = Level::new(9);
 
 /// The level of stores in which only the log is partitioned, and of the index of each user's conversations.
 pub const SHARED_TABLES: Level = Level::new(10);
+
+/// The level at which the map has the topology, processes join by address, and the leader chooses voters and carries out plans.
+pub const TOPOLOGY: Level = Level::new(11);

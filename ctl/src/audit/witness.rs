@@ -13,7 +13,10 @@ use tertulia_wire::{
     cluster::{Answer, Call, SAFETY},
 };
 
-use crate::nodes::Nodes;
+use crate::{
+    discover::{Passwords, complete},
+    nodes::Nodes,
+};
 
 const CALL_LIMIT: Duration = Duration::from_secs(2);
 
@@ -62,7 +65,11 @@ impl Witness {
     }
 
     /// Warns if a command took effect without an entry. One that failed has said enough.
-    pub async fn end(self, outcome: Outcome) {
+    pub async fn end(mut self, config: &Config, outcome: Outcome) {
+        // The command may have created the cluster.
+        if outcome == Outcome::Ok && self.nodes.as_ref().is_some_and(|nodes| nodes.ids().next().is_none()) {
+            self.nodes = complete(config.clone(), Passwords::Unneeded).await.and_then(|it| Nodes::connect(&it)).ok();
+        }
         if !self.tell(outcome).await && outcome == Outcome::Ok {
             eprintln!("tertuliactl: failed to record this command in the audit log: no node accepted the entry");
         }

@@ -3,24 +3,26 @@
 //! Deliberately absent: the free space of a store's machine. Postgres does not report it.
 
 use std::{
-    collections::BTreeMap,
     fs, io,
     path::{Path, PathBuf},
-    sync::Arc,
     time::Duration,
 };
 
 use metrics::gauge;
 use rustix::fs::statvfs;
 use tertulia_runtime::tasks::{Supervisor, TaskSpec};
-use tertulia_shard_map::StoreId;
 use tokio::{
     sync::watch,
     task::spawn_blocking,
     time::{Instant, sleep},
 };
 
-use crate::{clock, cluster::raft::Leadership, metrics as names, store::Store};
+use crate::{
+    clock,
+    cluster::raft::Leadership,
+    metrics as names,
+    store::{Store, Stores},
+};
 
 const FOLDER_EVERY: Duration = Duration::from_secs(30);
 const STORE_EVERY: Duration = Duration::from_secs(60);
@@ -37,17 +39,13 @@ struct FolderUsage {
     size_bytes: u64,
 }
 
-pub fn start(
-    folder: PathBuf,
-    stores: &Arc<BTreeMap<StoreId, Store>>,
-    leadership: &watch::Receiver<Leadership>,
-    supervisor: &Supervisor,
-) {
+pub fn start(folder: PathBuf, stores: &Stores, leadership: &watch::Receiver<Leadership>, supervisor: &Supervisor) {
     supervisor.spawn(TaskSpec::log_and_end("size of the data folder").abort_last(), watch_folder(folder));
-    for (id, store) in stores.iter() {
+    let leadership = leadership.clone();
+    stores.each(move |store, tasks| {
         let watching = watch_store(store.clone(), leadership.clone());
-        supervisor.spawn(TaskSpec::log_and_end(format!("size of store {id}")).abort_last(), watching);
-    }
+        tasks.spawn(TaskSpec::log_and_end(format!("size of store {}", store.id())).abort_last(), watching);
+    });
 }
 
 async fn watch_folder(folder: PathBuf) -> anyhow::Result<()> {

@@ -1,23 +1,23 @@
 //! Metrics that are read at scrape time instead of being counted.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
 use metrics::gauge;
-use tertulia_shard_map::{ShardMap, StoreId};
+use tertulia_shard_map::ShardMap;
 use tokio::{sync::watch, time::Instant};
 
 use crate::{
     cluster::{raft::Leadership, slots::SlotTable},
     metrics as names,
     service::Load,
-    store::{PoolUse, Store},
+    store::{PoolUse, Stores},
 };
 
 pub struct Gauges {
     pub map: watch::Receiver<Option<Arc<ShardMap>>>,
     pub leadership: watch::Receiver<Leadership>,
     pub table: SlotTable,
-    pub stores: Arc<BTreeMap<StoreId, Store>>,
+    pub stores: Stores,
     pub load: Load,
 }
 
@@ -33,7 +33,7 @@ impl Gauges {
         self.record_slots();
         gauge!(names::DELIVERY_LAG_SECONDS).set(self.load.backlog.lag().unwrap_or_default().as_secs_f64());
         gauge!(names::STREAMS_BEHIND).set(self.load.backlog.streams_behind() as f64);
-        for (id, store) in self.stores.iter() {
+        for (id, store) in self.stores.all().iter() {
             let store_label = id.to_string();
             for PoolUse { pool, max, busy, waiting } in store.pools() {
                 for (state, count) in [("max", max), ("busy", busy), ("waiting", waiting)] {
@@ -41,8 +41,7 @@ impl Gauges {
                         .set(count as f64);
                 }
             }
-            let lanes = self.load.lanes.get(id).into_iter().flatten();
-            let queued: usize = lanes.map(|lane| lane.queued_bytes()).sum();
+            let queued = self.load.lanes.queued_bytes(*id);
             gauge!(names::LANE_QUEUED_BYTES, "store" => store_label).set(queued as f64);
         }
     }

@@ -6,7 +6,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     admin::console::Console,
-    cluster::{raft::Raft, slots::SlotTable, store_probe::StoreProbe},
+    cluster::{arrival::Arrival, raft::Raft, slots::SlotTable, store_probe::StoreProbe},
     store::Writer,
 };
 
@@ -17,6 +17,7 @@ pub struct Admin {
     pub raft: Raft,
     pub table: SlotTable,
     pub store_probe: StoreProbe,
+    pub arrival: Arrival,
     pub is_stopping: watch::Receiver<bool>,
     pub metrics: Metrics,
 }
@@ -41,7 +42,8 @@ impl Admin {
         }
         let owned = map.owned_by(self.writer.node).count();
         let missing = owned.saturating_sub(self.table.len());
-        let reasons = reasons(*self.is_stopping.borrow(), self.raft.is_led(), owned, missing);
+        let mut reasons = reasons(*self.is_stopping.borrow(), self.raft.is_led(), owned, missing);
+        reasons.extend(self.arrival.obstacle(&map));
         let mut findings = Findings { has_started: true, reasons, warnings: Vec::new() };
         self.store_probe.report(&map, &mut findings);
         findings

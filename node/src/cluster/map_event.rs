@@ -96,6 +96,10 @@ impl MapEvent {
                 format!("Store {} {verb} draining", store(id))
             }
             Change::RaiseLevel { to } => format!("The cluster's level was raised to {to}"),
+            Change::Topology(change) => match change.describe(before) {
+                text if text.starts_with("node-") => text,
+                text => text[..1].to_uppercase() + &text[1..],
+            },
         };
         Some(Self::Setting(setting))
     }

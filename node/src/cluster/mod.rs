@@ -3,7 +3,10 @@
 //! [`raft`] replicates the map. On the leader, [`controller`] reassigns the slots of dead nodes, and [`moves`] moves slots
 //! between stores.
 
+pub mod announce;
+pub mod arrival;
 pub mod controller;
+pub mod directory;
 #[cfg(test)]
 pub(crate) mod fixtures;
 pub(crate) mod losses;
@@ -13,5 +16,7 @@ pub(crate) mod peer_versions;
 pub mod peers;
 pub mod raft;
 pub mod slots;
+pub(crate) mod store_catalog;
 pub(crate) mod store_probe;
 pub(crate) mod stored_level;
+pub(crate) mod upkeep;

@@ -14,7 +14,7 @@ use tertulia_runtime::{
     rpc::{Connection, ConnectionId},
 };
 use tertulia_shard_map::{Level, NodeId, ShardMap};
-use tertulia_wire::cluster::{Introduction, LEVEL, ProcessLevel};
+use tertulia_wire::cluster::{Dismissal, Introduction, LEVEL, Outdated, ProcessLevel, TOPOLOGY};
 use tokio::time::Instant;
 
 /// How long a process that has gone still counts: long enough for a restart by a service manager.
@@ -67,10 +67,12 @@ impl PeerVersions {
         self.seen().here.remove(&connection.id());
     }
 
-    /// Hangs up on those that a cluster of this level has no use for; they learn why as they connect again.
-    pub fn dismiss_below(&self, level: Level) {
-        for guest in self.seen().here.values().filter(|guest| guest.level() < level) {
-            guest.connection.close("the process is too old for the cluster: upgrade it");
+    /// Hangs up on those that this map has no use for; they learn why as they connect again.
+    pub fn dismiss(&self, map: &ShardMap) {
+        for guest in
+            self.seen().here.values().filter(|guest| dismissal(map, &guest.connection, guest.level()).is_some())
+        {
+            guest.connection.close("the process is too old, revoked or removed");
         }
     }
 
@@ -105,6 +107,18 @@ impl PeerVersions {
 
     fn seen(&self) -> MutexGuard<'_, Seen> {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Why the peer, which supports this level, must stop. An operator's command never must.
+pub fn dismissal(map: &ShardMap, peer: &Connection, process: Level) -> Option<Dismissal> {
+    match (peer.peer(), peer.token()) {
+        (PeerName::Operator, _) => None,
+        _ if process < map.level() => Some(Outdated { cluster: map.level(), process }.into()),
+        (PeerName::Node(node), _) if map.level() >= TOPOLOGY && map.was_node_removed(node) => {
+            Some(Dismissal::Removed(node))
+        }
+        (_, token) => token.filter(|token| map.topology().is_revoked(*token)).map(Dismissal::Revoked),
     }
 }
 

@@ -45,9 +45,13 @@ impl Peers {
 
     /// Connects to every other node of the map, so that nothing has to wait for that later.
     pub fn connect_all(&self, map: &ShardMap) {
-        for (node, _) in map.nodes().filter(|(node, _)| PeerName::Node(*node) != self.inner.endpoint.name()) {
-            self.data(node);
-        }
+        self.others(map);
+    }
+
+    /// The clients of all other nodes.
+    pub fn others(&self, map: &ShardMap) -> Vec<Client> {
+        let others = map.nodes().filter(|(node, _)| PeerName::Node(*node) != self.inner.endpoint.name());
+        others.filter_map(|(node, _)| self.data(node)).collect()
     }
 
     /// The client for bulk data and commands, or `None` if the map has no such node.

@@ -1,17 +1,13 @@
 //! Probes every store continuously. Heartbeats carry the result, so that the controller can give slots to nodes that
 //! reach their store.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Duration,
-};
+use std::{sync::Arc, time::Duration};
 
 use metrics::gauge;
 use tertulia_runtime::{
-    config::StoreConfig,
     health::Findings,
-    tasks::{Supervisor, TaskSpec},
+    reload::Live,
+    tasks::TaskSpec,
     telemetry::{Recurring, Trouble},
 };
 use tertulia_shard_map::{ShardMap, StoreId};
@@ -23,7 +19,7 @@ use crate::{
     clock,
     cluster::{losses::Losses, slots::SlotTable},
     metrics::STORE_COPIES_MISSING,
-    store::{SignOfLife, Store},
+    store::{PerStore, SignOfLife, Store, Stores},
 };
 
 const PAUSE: Duration = Duration::from_millis(500);
@@ -36,51 +32,55 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 /// Cheap to clone; all clones are one.
 #[derive(Clone)]
 pub struct StoreProbe {
-    /// `None` before the first answer, or its absence.
-    answers: Arc<Mutex<BTreeMap<StoreId, Option<StoreSeen>>>>,
-    stores: Arc<BTreeMap<StoreId, Store>>,
+    answers: PerStore<Answer>,
+    stores: Stores,
+}
+
+/// `None` before the first answer, or its absence.
+type Answer = Live<Option<StoreSeen>>;
+
+/// What the probes of all stores work with.
+#[derive(Clone)]
+struct Prober {
+    map: watch::Receiver<Option<Arc<ShardMap>>>,
     table: SlotTable,
     losses: Losses,
 }
 
 impl StoreProbe {
     pub fn start(
-        stores: &BTreeMap<StoreId, Store>,
-        config: &BTreeMap<StoreId, StoreConfig>,
-        map: &watch::Receiver<Option<Arc<ShardMap>>>,
+        stores: &Stores,
+        map: watch::Receiver<Option<Arc<ShardMap>>>,
         table: SlotTable,
         losses: Losses,
-        supervisor: &Supervisor,
     ) -> Self {
-        let answers = stores.keys().map(|store| (*store, None)).collect();
-        let store_probe =
-            Self { answers: Arc::new(Mutex::new(answers)), stores: Arc::new(stores.clone()), table, losses };
-        for (id, store) in stores {
-            let wanted = config.get(id).map_or(1, |store| store.copies.get());
-            let watching = store_probe.clone().watch(store.clone(), wanted, map.clone(), supervisor.token());
-            supervisor.spawn(TaskSpec::fatal(format!("probe of store {id}")), watching);
-            let store = store.clone();
-            supervisor.spawn(TaskSpec::log_and_end(format!("hosts of store {id}")).abort_last(), async move {
+        let prober = Prober { map, table, losses };
+        let answers = stores.each(move |store, tasks| {
+            let (id, store, answer) = (store.id(), store.clone(), Answer::default());
+            let watching = prober.clone().watch(store.clone(), answer.clone(), tasks.token());
+            tasks.spawn(TaskSpec::fatal(format!("probe of store {id}")), watching);
+            tasks.spawn(TaskSpec::log_and_end(format!("hosts of store {id}")).abort_last(), async move {
                 store.follow_hosts().await;
                 Ok(())
             });
-        }
-        store_probe
+            answer
+        });
+        Self { answers, stores: stores.clone() }
     }
 
-    /// The result of each store's last probe. Stores that were not probed yet, or are in the map but not configured,
+    /// The result of each store's last probe. Stores that were not probed yet, or are in the map but not open,
     /// count as unreachable.
     pub fn seen(&self, map: Option<&ShardMap>) -> Vec<StoreSeen> {
-        let answers = self.lock();
+        let answers = self.answers.all();
         let silent = |store| StoreSeen { store, copies: None };
-        let asked = answers.iter().map(|(store, seen)| seen.unwrap_or(silent(*store)));
+        let asked = answers.iter().map(|(store, seen)| seen.get().unwrap_or(silent(*store)));
         let unknown = map.into_iter().flat_map(ShardMap::stores).map(|(store, _)| store);
         asked.chain(unknown.filter(|store| !answers.contains_key(store)).map(silent)).collect()
     }
 
     /// Stores that do not answer, once all have been asked.
     pub fn away(&self, map: Option<&ShardMap>) -> Option<Vec<StoreId>> {
-        let knows_all = self.lock().values().all(Option::is_some);
+        let knows_all = self.answers.all().values().all(|seen| seen.get().is_some());
         let silent = || self.seen(map).into_iter().filter(|seen| seen.copies.is_none());
         knows_all.then(|| silent().map(|seen| seen.store).collect())
     }
@@ -88,20 +88,17 @@ impl StoreProbe {
     /// Adds the map's stores that failed their last probe. A refusal is this node's own verdict, and makes it unready.
     pub fn report(&self, map: &ShardMap, findings: &mut Findings) {
         for id in self.away(Some(map)).into_iter().flatten().filter(|id| map.store(*id).is_some()) {
-            match self.stores.get(&id).and_then(Store::refusal) {
+            match self.stores.get(&id).and_then(|store| store.refusal()) {
                 Some(reason) => findings.reasons.push(format!("store {id} is refused: {reason}")),
                 None => findings.warnings.push(format!("store {id} is not responding")),
             }
         }
     }
+}
 
-    async fn watch(
-        self,
-        store: Store,
-        copies_wanted: u32,
-        map: watch::Receiver<Option<Arc<ShardMap>>>,
-        stop: CancellationToken,
-    ) -> anyhow::Result<()> {
+impl Prober {
+    async fn watch(self, store: Store, answer: Answer, stop: CancellationToken) -> anyhow::Result<()> {
+        let map = &self.map;
         let (mut sign, trouble) = (SignOfLife::new(store.clone()), Recurring::default());
         let missing = gauge!(STORE_COPIES_MISSING, "store" => store.id().to_string());
         let (mut refusal, mut served_at) = (None, std::time::Instant::now());
@@ -111,7 +108,7 @@ impl StoreProbe {
                 asked = sign.ask(ANSWER_WITHIN) => asked,
             };
             let copies = asked.as_ref().ok().copied();
-            self.lock().insert(store.id(), Some(StoreSeen { store: store.id(), copies }));
+            answer.set(Some(StoreSeen { store: store.id(), copies }));
             // One that is yet to join may not be there yet.
             let takes_part = map.borrow().as_ref().is_some_and(|map| map.store(store.id()).is_some());
             let now = std::time::Instant::now();
@@ -121,7 +118,7 @@ impl StoreProbe {
             }
             match asked {
                 Ok(copies) => {
-                    missing.set(copies_wanted.saturating_sub(copies));
+                    missing.set(store.copies_wanted().saturating_sub(copies));
                     if let Some(Trouble { failures, seconds }) = trouble.worked(now) {
                         tracing::info!(store = %store.id(), failures, seconds, "the store has recovered");
                     }
@@ -153,9 +150,5 @@ impl StoreProbe {
                 () = sleep(PAUSE) => {}
             }
         }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<StoreId, Option<StoreSeen>>> {
-        self.answers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -1,13 +1,16 @@
 //! Records the cluster's level in every store, so that a cluster that adopts the stores starts at that level.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
-use tertulia_runtime::tasks::{Supervisor, TaskSpec};
-use tertulia_shard_map::{Level, ShardMap, StoreId};
+use tertulia_runtime::tasks::TaskSpec;
+use tertulia_shard_map::{Level, ShardMap};
 use tertulia_wire::cluster::{LEVEL, MERGES};
 use tokio::{sync::watch, time::timeout};
 
-use crate::{clock, store::Store};
+use crate::{
+    clock,
+    store::{Store, Stores},
+};
 
 const RETRY_PAUSE: Duration = Duration::from_secs(2);
 /// The level of the last release that recorded none.
@@ -15,11 +18,11 @@ const UNRECORDED: Level = MERGES;
 
 type Maps = watch::Receiver<Option<Arc<ShardMap>>>;
 
-pub fn start(stores: &BTreeMap<StoreId, Store>, maps: &Maps, supervisor: &Supervisor) {
-    for (id, store) in stores {
-        let spec = TaskSpec::log_and_end(format!("level of store {id}")).abort_last();
-        supervisor.spawn(spec, record(store.clone(), maps.clone()));
-    }
+pub fn start(stores: &Stores, maps: Maps) {
+    stores.each(move |store, tasks| {
+        let spec = TaskSpec::log_and_end(format!("level of store {}", store.id())).abort_last();
+        tasks.spawn(spec, record(store.clone(), maps.clone()));
+    });
 }
 
 async fn record(store: Store, mut maps: Maps) -> anyhow::Result<()> {

@@ -35,7 +35,7 @@ use crate::{
     jobs::webhooks::WebhooksHandle,
     log::{append::Committed, lanes::Lanes},
     mailbox::MailboxHandle,
-    store::{Consumer, Store, StoreError, TakenSlot, entry::LogEntry},
+    store::{Consumer, StoreError, Stores, TakenSlot, entry::LogEntry},
 };
 use announce::{AnnounceCall, Announcer};
 pub use backlog::Backlog;
@@ -117,7 +117,7 @@ impl FanoutHandle {
 /// What fan-out works with.
 pub struct Fanout {
     pub node: NodeId,
-    pub stores: Arc<BTreeMap<StoreId, Store>>,
+    pub stores: Stores,
     pub lanes: Lanes,
     pub mailboxes: MailboxHandle,
     pub webhooks: WebhooksHandle,
@@ -333,7 +333,7 @@ impl Driver {
                         continue;
                     }
                     let Some((store, tail)) = self.tails.get(&slot) else { continue };
-                    let Some(store) = self.fanout.stores.get(store).cloned() else { continue };
+                    let Some(store) = self.fanout.stores.get(store) else { continue };
                     let epoch = tail.epoch();
                     let turn = self.turns.entry(store.id()).or_insert_with(|| Arc::new(Semaphore::new(PAGES_AT_ONCE)));
                     let turn = turn.clone();

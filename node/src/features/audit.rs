@@ -1,13 +1,13 @@
 //! Writes the [audit log](tertulia_wire::audit) while this node owns its slot, and takes the node's own acts there.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::time::Duration;
 
 use tertulia_runtime::{
     audit::{Auditor, NotStored},
     rpc::CallOptions,
     tasks::Supervisor,
 };
-use tertulia_shard_map::{Epoch, Slot, StoreId};
+use tertulia_shard_map::{Epoch, Slot};
 use tertulia_wire::{
     audit::{AuditAnswer, AuditCall, SLOT, Stamped},
     cluster::{Answer, Call, SAFETY},
@@ -16,7 +16,7 @@ use tertulia_wire::{
 use crate::{
     cluster::peers::Peers,
     jobs::batch_writer::{self, BatchWriterHandle, Writer},
-    store::{Lane, LaneId, Store, StoreError},
+    store::{Lane, LaneId, StoreError, Stores},
 };
 
 const APPEND_WITHIN: Duration = Duration::from_secs(2);
@@ -33,10 +33,10 @@ pub struct Audit {
 }
 
 /// Starts the tasks.
-pub fn start(stores: &BTreeMap<StoreId, Store>, peers: &Peers, supervisor: &Supervisor) -> Audit {
+pub fn start(stores: &Stores, peers: &Peers, supervisor: &Supervisor) -> Audit {
     let peers = peers.clone();
     let auditor = Auditor::start(supervisor, move |acts| append(peers.clone(), acts));
-    Audit { log: batch_writer::start(stores, supervisor, || LogWriter), auditor }
+    Audit { log: batch_writer::start(stores, || LogWriter), auditor }
 }
 
 async fn append(peers: Peers, acts: Vec<Stamped>) -> Result<(), NotStored> {

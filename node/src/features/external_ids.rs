@@ -1,14 +1,11 @@
 //! Stores the texts of user ids that are no ULIDs, each in its user's slot. A text never changes.
 
-use std::collections::BTreeMap;
-
-use tertulia_runtime::tasks::Supervisor;
-use tertulia_shard_map::{Epoch, Slot, StoreId, UserId};
+use tertulia_shard_map::{Epoch, Slot, UserId};
 use tertulia_wire::cluster::Answer;
 
 use crate::{
     jobs::batch_writer::{self, BatchWriterHandle, Writer},
-    store::{Lane, LaneId, Store, StoreError},
+    store::{Lane, LaneId, StoreError, Stores},
 };
 
 /// Users of one slot, each with the text that its id is the hash of.
@@ -16,8 +13,8 @@ pub type ExternalIds = Vec<(UserId, String)>;
 pub type ExternalIdsHandle = BatchWriterHandle<ExternalIds>;
 
 /// Starts the tasks.
-pub fn start(stores: &BTreeMap<StoreId, Store>, supervisor: &Supervisor) -> ExternalIdsHandle {
-    batch_writer::start(stores, supervisor, || TextWriter)
+pub fn start(stores: &Stores) -> ExternalIdsHandle {
+    batch_writer::start(stores, || TextWriter)
 }
 
 struct TextWriter;

@@ -6,7 +6,7 @@
 //! Not here: the work itself, which routers do.
 
 use std::{
-    collections::{BTreeMap, HashSet, VecDeque},
+    collections::{HashSet, VecDeque},
     sync::{
         Arc, Mutex, MutexGuard, PoisonError,
         atomic::{AtomicU64, Ordering},
@@ -15,8 +15,8 @@ use std::{
 };
 
 use futures_util::future::join_all;
-use tertulia_runtime::{rpc::Responder, tasks::Supervisor};
-use tertulia_shard_map::{Epoch, Slot, StoreId};
+use tertulia_runtime::rpc::Responder;
+use tertulia_shard_map::{Epoch, Slot};
 use tertulia_wire::cluster::{Answer, ErasedRows, ListedErasure, PersonalCall};
 use tokio::time::timeout;
 
@@ -25,7 +25,7 @@ use crate::{
     cluster::slots::{Serving, SlotTable},
     features::{personal_webhooks::PersonalWebhooks, reports::ReportsHandle},
     jobs::batch_writer::{self, BatchWriterHandle, Writer},
-    store::{Lane, LaneId, Store, StoreError},
+    store::{Lane, LaneId, PerStore, Store, StoreError, Stores},
 };
 
 /// Covers a write that was committed after its failure was reported.
@@ -39,7 +39,7 @@ const ERASED_MAX: usize = 1024;
 pub struct PersonalHandle {
     writes: BatchWriterHandle<PersonalCall>,
     written: Arc<Written>,
-    agendas: Vec<(Store, tokio::sync::Mutex<Option<Agenda>>)>,
+    agendas: PerStore<(Store, tokio::sync::Mutex<Option<Agenda>>)>,
 }
 
 /// What the writers tell those who read.
@@ -59,20 +59,12 @@ struct Agenda {
 }
 
 /// Starts the tasks.
-pub fn start(
-    stores: &BTreeMap<StoreId, Store>,
-    reports: &ReportsHandle,
-    webhooks: &PersonalWebhooks,
-    supervisor: &Supervisor,
-) -> PersonalHandle {
+pub fn start(stores: &Stores, reports: &ReportsHandle, webhooks: &PersonalWebhooks) -> PersonalHandle {
     let written = Arc::<Written>::default();
-    let writes = batch_writer::start(stores, supervisor, || PersonalWriter {
-        written: written.clone(),
-        reports: reports.clone(),
-        webhooks: webhooks.clone(),
-    });
-    let agendas = stores.values().map(|store| (store.clone(), tokio::sync::Mutex::default())).collect();
-    PersonalHandle { writes, written, agendas }
+    let (told, reports, webhooks) = (written.clone(), reports.clone(), webhooks.clone());
+    let writer = move || PersonalWriter { written: told.clone(), reports: reports.clone(), webhooks: webhooks.clone() };
+    let agendas = stores.each(|store, _| (store.clone(), tokio::sync::Mutex::default()));
+    PersonalHandle { writes: batch_writer::start(stores, writer), written, agendas }
 }
 
 impl PersonalHandle {
@@ -83,8 +75,8 @@ impl PersonalHandle {
 
     /// The served slots that have a job to claim, in the stores that answer.
     pub async fn due(&self, table: &SlotTable) -> Vec<Slot> {
-        let mut reads = Vec::new();
-        for (store, agenda) in &self.agendas {
+        let (agendas, mut reads) = (self.agendas.all(), Vec::new());
+        for (store, agenda) in agendas.values().map(Arc::as_ref) {
             reads.push(self.due_in(store, agenda, table.of_store(store.id())));
         }
         join_all(reads).await.into_iter().flatten().flatten().collect()

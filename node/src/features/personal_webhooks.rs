@@ -3,7 +3,7 @@
 //! Invariants: a job's row records its webhook before the job ends. The webhook is offered only after the end, and until
 //! every receiver has finished it. A dead letter stays recorded, because Redis may lose it.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::time::Duration;
 
 use tertulia_queue::JobStage;
 use tertulia_runtime::tasks::{Supervisor, TaskSpec};
@@ -24,7 +24,7 @@ use crate::{
         scheduler::{Claim, Duty, Owned, Scheduler, Work},
         webhooks::RowWebhooks,
     },
-    store::{EndingJob, JobWebhooks, Lane, LaneId, Store, StoreError},
+    store::{EndingJob, JobWebhooks, Lane, LaneId, PerStore, Store, StoreError, Stores},
 };
 
 const EVENTS: [WebhookEvent; 3] = [WebhookEvent::UserExported, WebhookEvent::UserErased, WebhookEvent::UserMerged];
@@ -38,24 +38,20 @@ const FIRST_OFFER_AFTER_MS: i64 = 100;
 #[derive(Clone)]
 pub struct PersonalWebhooks {
     webhooks: RowWebhooks,
-    schedulers: Arc<BTreeMap<StoreId, mpsc::Sender<Work<Offers>>>>,
+    schedulers: PerStore<mpsc::Sender<Work<Offers>>>,
 }
 
 /// Starts the tasks, if a receiver wants one of the events.
-pub fn start(
-    stores: &BTreeMap<StoreId, Store>,
-    table: &SlotTable,
-    webhooks: RowWebhooks,
-    supervisor: &Supervisor,
-) -> PersonalWebhooks {
+pub fn start(stores: &Stores, table: &SlotTable, webhooks: RowWebhooks) -> PersonalWebhooks {
     let is_wanted = EVENTS.into_iter().any(|event| webhooks.wants(event));
-    let start = |(&id, store): (&StoreId, &Store)| {
+    let (table, offered) = (table.clone(), webhooks.clone());
+    let start = move |store: &Store, tasks: &Supervisor| {
         let (sender, inputs) = mpsc::channel(CHANNEL);
-        let scheduler = Scheduler::new(Offers(webhooks.clone()), store.clone(), table.clone(), inputs);
-        supervisor.spawn(TaskSpec::fatal(format!("user webhooks of store {id}")).abort_last(), scheduler.run());
-        (id, sender)
+        let scheduler = Scheduler::new(Offers(offered.clone()), store.clone(), table.clone(), inputs);
+        tasks.spawn(TaskSpec::fatal(format!("user webhooks of store {}", store.id())).abort_last(), scheduler.run());
+        sender
     };
-    let schedulers = Arc::new(stores.iter().filter(|_| is_wanted).map(start).collect());
+    let schedulers = if is_wanted { stores.each(start) } else { PerStore::default() };
     PersonalWebhooks { webhooks, schedulers }
 }
 

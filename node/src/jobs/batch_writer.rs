@@ -2,12 +2,9 @@
 //!
 //! A [`Writer`] says what a round is made of. This module has the queue, the fence and the recovery from a failed write.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::collections::BTreeMap;
 
-use tertulia_runtime::{
-    rpc::Responder,
-    tasks::{Supervisor, TaskSpec},
-};
+use tertulia_runtime::{rpc::Responder, tasks::TaskSpec};
 use tertulia_shard_map::{Epoch, Slot, StoreId};
 use tertulia_wire::cluster::{Answer, Refusal};
 use tokio::sync::mpsc;
@@ -16,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     clock,
     cluster::slots::Serving,
-    store::{Lane, LaneId, Recovery, Store, StoreError},
+    store::{Lane, LaneId, PerStore, Recovery, StoreError, Stores},
 };
 
 const RETRY_AFTER_MS: u64 = 250;
@@ -50,7 +47,7 @@ pub trait Writer: Send + 'static {
 
 /// Cheap to clone.
 pub struct BatchWriterHandle<T> {
-    queues: Arc<BTreeMap<StoreId, mpsc::Sender<Work<T>>>>,
+    queues: PerStore<mpsc::Sender<Work<T>>>,
 }
 
 struct Work<T> {
@@ -74,18 +71,14 @@ impl<T> Work<T> {
 }
 
 /// Starts a task for each store.
-pub fn start<W: Writer>(
-    stores: &BTreeMap<StoreId, Store>,
-    supervisor: &Supervisor,
-    writer: impl Fn() -> W,
-) -> BatchWriterHandle<W::Write> {
-    let start = |(&id, store): (&StoreId, &Store)| {
+pub fn start<W: Writer>(stores: &Stores, writer: impl Fn() -> W + Send + 'static) -> BatchWriterHandle<W::Write> {
+    let queues = stores.each(move |store, tasks| {
         let (sender, inputs) = mpsc::channel(W::WAITING_MAX);
-        let task = run(writer(), Lane::new(store.clone(), W::LANE), inputs, supervisor.token());
-        supervisor.spawn(TaskSpec::fatal(format!("{} of store {id}", W::WHAT)), task);
-        (id, sender)
-    };
-    BatchWriterHandle { queues: Arc::new(stores.iter().map(start).collect()) }
+        let task = run(writer(), Lane::new(store.clone(), W::LANE), inputs, tasks.token());
+        tasks.spawn(TaskSpec::fatal(format!("{} of store {}", W::WHAT, store.id())), task);
+        sender
+    });
+    BatchWriterHandle { queues }
 }
 
 impl<T> Clone for BatchWriterHandle<T> {
@@ -97,7 +90,7 @@ impl<T> Clone for BatchWriterHandle<T> {
 impl<T> BatchWriterHandle<T> {
     #[cfg(test)]
     pub fn without_stores() -> Self {
-        Self { queues: Arc::default() }
+        Self { queues: PerStore::default() }
     }
 
     /// Answered once committed. The write is valid, and of this slot.

@@ -1,25 +1,49 @@
-//! Finds the lane that commits a slot.
+//! Starts the lanes of each store, and finds the one that commits a slot.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::time::Duration;
 
+use tertulia_runtime::{config::Config, tasks::TaskSpec};
 use tertulia_shard_map::{Slot, StoreId};
 
-use super::append::LaneHandle;
+use super::append::{self, LaneHandle, LaneSettings, Outlets};
+use crate::store::{Lane, LaneId, PerStore, Stores};
 
 /// The append lanes of every store. Cheap to clone.
 #[derive(Clone)]
 pub struct Lanes {
-    by_store: Arc<BTreeMap<StoreId, Vec<LaneHandle>>>,
+    by_store: PerStore<Vec<LaneHandle>>,
 }
 
 impl Lanes {
-    pub fn new(by_store: BTreeMap<StoreId, Vec<LaneHandle>>) -> Self {
-        Self { by_store: Arc::new(by_store) }
+    pub fn start(config: &Config, stores: &Stores, outlets: Outlets) -> Self {
+        let (tuning, conversations) = (config.node.clone(), config.conversations);
+        let by_store = stores.each(move |store, tasks| {
+            let start = |index: usize| {
+                let (handle, inputs) = LaneHandle::new(tuning.append_queue_bytes);
+                let settings = LaneSettings {
+                    batch_max: tuning.append_batch_max,
+                    mark_interval: Duration::from_millis(tuning.mark_interval_ms),
+                    fanout_limit: tuning.fanout_limit,
+                    conversations,
+                };
+                let lane = Lane::new(store.clone(), LaneId::append(index as u8));
+                let task = append::run(lane, settings, inputs, outlets.clone(), tasks.token());
+                tasks.spawn(TaskSpec::fatal(format!("append lane {index} of store {}", store.id())), task);
+                handle
+            };
+            (0..tuning.append_lanes_per_store).map(start).collect()
+        });
+        Self { by_store }
     }
 
     /// A slot always goes to the same lane.
-    pub fn of(&self, store: StoreId, slot: Slot) -> Option<&LaneHandle> {
+    pub fn of(&self, store: StoreId, slot: Slot) -> Option<LaneHandle> {
         let lanes = self.by_store.get(&store)?;
-        lanes.get(slot.index() % lanes.len().max(1))
+        lanes.get(slot.index() % lanes.len().max(1)).cloned()
+    }
+
+    /// What waits in a store's lanes, or is being committed.
+    pub fn queued_bytes(&self, store: StoreId) -> u64 {
+        self.by_store.get(&store).map_or(0, |lanes| lanes.iter().map(|lane| lane.queued_bytes() as u64).sum())
     }
 }

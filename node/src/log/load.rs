@@ -6,8 +6,8 @@
 use std::{
     collections::BTreeMap,
     sync::{
-        Arc,
-        atomic::{AtomicU32, AtomicU64, Ordering},
+        Arc, Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicU32, Ordering},
     },
     time::Duration,
 };
@@ -27,20 +27,17 @@ const SHORTEST: Duration = Duration::from_secs(1);
 struct Counters {
     /// By slot: events. Of all slots that a cluster can have, so that the map need not be known: 64 KiB.
     events: Box<[AtomicU32]>,
-    commits: BTreeMap<StoreId, Commits>,
+    commits: Mutex<Commits>,
 }
 
-#[derive(Default)]
-struct Commits {
-    count: AtomicU32,
-    micros: AtomicU64,
-}
+/// By store: how many, and how many microseconds they took.
+type Commits = BTreeMap<StoreId, (u32, u64)>;
 
 /// The counters as they were.
 struct Mark {
     at: Instant,
     events: Vec<u32>,
-    commits: BTreeMap<StoreId, (u32, u64)>,
+    commits: Commits,
 }
 
 /// Cheap to clone.
@@ -51,15 +48,16 @@ pub struct Meter {
     since: Arc<ArcSwap<Mark>>,
 }
 
-impl Meter {
-    pub fn new(stores: impl IntoIterator<Item = StoreId>) -> Self {
+impl Default for Meter {
+    fn default() -> Self {
         let events = (0..SlotCount::MAX).map(|_| AtomicU32::new(0)).collect();
-        let commits = stores.into_iter().map(|store| (store, Commits::default())).collect();
-        let counters = Arc::new(Counters { events, commits });
+        let counters = Arc::new(Counters { events, commits: Mutex::default() });
         let since = Arc::new(ArcSwap::from_pointee(counters.mark(Instant::now())));
         Self { counters, since }
     }
+}
 
+impl Meter {
     /// A group of events, of these slots, is committed.
     pub fn committed(&self, store: StoreId, slots: impl Iterator<Item = Slot>, took: Duration) {
         for slot in slots {
@@ -67,10 +65,9 @@ impl Meter {
                 events.fetch_add(1, Ordering::Relaxed);
             }
         }
-        if let Some(commits) = self.counters.commits.get(&store) {
-            commits.count.fetch_add(1, Ordering::Relaxed);
-            commits.micros.fetch_add(took.as_micros() as u64, Ordering::Relaxed);
-        }
+        let mut commits = self.counters.commits();
+        let (count, micros) = commits.entry(store).or_default();
+        (*count, *micros) = (count.wrapping_add(1), micros.wrapping_add(took.as_micros() as u64));
     }
 
     /// Remembers the counters from time to time, until `stop`.
@@ -106,7 +103,7 @@ impl Meter {
     pub fn store(&self, store: StoreId, queued_bytes: u64, now: Instant) -> StoreLoad {
         let since = self.since.load();
         let seconds = since.seconds_until(now);
-        let (count, micros) = self.counters.commits.get(&store).map_or((0, 0), Commits::now);
+        let (count, micros) = self.counters.commits().get(&store).copied().unwrap_or_default();
         let (count_then, micros_then) = since.commits.get(&store).copied().unwrap_or_default();
         let commits = count.wrapping_sub(count_then);
         let micros = micros.wrapping_sub(micros_then) as f64;
@@ -124,20 +121,18 @@ impl Counters {
         Mark {
             at,
             events: self.events.iter().map(|events| events.load(Ordering::Relaxed)).collect(),
-            commits: self.commits.iter().map(|(&store, commits)| (store, commits.now())).collect(),
+            commits: self.commits().clone(),
         }
+    }
+
+    fn commits(&self) -> MutexGuard<'_, Commits> {
+        self.commits.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 impl Mark {
     fn seconds_until(&self, now: Instant) -> f64 {
         now.duration_since(self.at).max(SHORTEST).as_secs_f64()
-    }
-}
-
-impl Commits {
-    fn now(&self) -> (u32, u64) {
-        (self.count.load(Ordering::Relaxed), self.micros.load(Ordering::Relaxed))
     }
 }
 
@@ -159,7 +154,7 @@ mod tests {
 
     #[test]
     fn a_rate_is_of_the_last_moments() {
-        let meter = Meter::new([STORE]);
+        let meter = Meter::default();
         let start = Instant::now();
         let mut last = meter.since.load_full();
         commit(&meter, 50);
@@ -181,7 +176,7 @@ mod tests {
 
     #[test]
     fn a_counter_that_begins_anew_is_no_matter() {
-        let (meter, start) = (Meter::new([STORE]), Instant::now());
+        let (meter, start) = (Meter::default(), Instant::now());
         meter.counters.events[BUSY.index()].store(u32::MAX, Ordering::Relaxed);
         meter.turn(Arc::new(meter.counters.mark(start)), start);
         commit(&meter, 20);

@@ -22,12 +22,9 @@ mod presence;
 mod pushes;
 mod sessions;
 
-use std::{
-    collections::BTreeMap,
-    sync::{
-        Arc,
-        atomic::{AtomicU64, Ordering},
-    },
+use std::sync::{
+    Arc,
+    atomic::{AtomicU64, Ordering},
 };
 
 use tertulia_connect::RedisClient;
@@ -58,7 +55,7 @@ use crate::{
     cluster::{losses::Losses, peers::Peers},
     jobs::{notify::NotifyHandle, webhooks::WebhooksHandle},
     metrics as names,
-    store::{Lane, LaneId, Store, cache::Cache},
+    store::{Lane, LaneId, PerStore, Stores, cache::Cache},
 };
 
 pub use inbox_writer::{InboxWriterHandle, InboxWriterSettings, SignOutJob, SignOutTarget};
@@ -73,7 +70,7 @@ const RETRY_AFTER_MS: u64 = 250;
 
 /// What the mailboxes of a node work with.
 pub struct MailboxParts {
-    pub stores: Arc<BTreeMap<StoreId, Store>>,
+    pub stores: Stores,
     pub peers: Peers,
     pub map: watch::Receiver<Option<Arc<ShardMap>>>,
     /// Where to publish who is online, if anywhere.
@@ -93,7 +90,7 @@ pub struct MailboxHandle {
     control: mpsc::UnboundedSender<Control>,
     passing: mpsc::Sender<Passing>,
     arrivals: Budget,
-    inbox_writers: Arc<BTreeMap<StoreId, InboxWriterHandle>>,
+    inbox_writers: PerStore<InboxWriterHandle>,
     presence: PresenceHandle,
     attached: Arc<AtomicU64>,
 }
@@ -104,29 +101,16 @@ pub fn start(parts: MailboxParts, supervisor: &Supervisor) -> MailboxHandle {
     let token = supervisor.token();
     let (news, told) = mpsc::channel(NEWS);
     let (presence, presence_inputs) = PresenceHandle::new();
-    let mut inbox_writers = BTreeMap::new();
-    for (&id, store) in stores.iter() {
-        let (handle, inputs) = InboxWriterHandle::new();
+    let shared = (peers.clone(), presence.clone(), notify.clone(), news.clone());
+    let inbox_writers = stores.each(move |store, tasks| {
+        let ((handle, inputs), (peers, presence, notify, news)) = (InboxWriterHandle::new(), shared.clone());
+        let (map, webhooks, cache, losses) = (map.clone(), webhooks.clone(), cache.clone(), losses.clone());
         let lane = Lane::new(store.clone(), LaneId::FOLD);
-        let parts = InboxWriterParts {
-            lane,
-            peers: peers.clone(),
-            map: map.clone(),
-            settings,
-            presence: presence.clone(),
-            notify: notify.clone(),
-            webhooks: webhooks.clone(),
-            cache: cache.clone(),
-            losses: losses.clone(),
-            news: news.clone(),
-        };
-        supervisor.spawn(
-            TaskSpec::fatal(format!("inbox writer of store {id}")),
-            inbox_writer::run(parts, inputs, token.clone()),
-        );
-        inbox_writers.insert(id, handle);
-    }
-    let inbox_writers = Arc::new(inbox_writers);
+        let parts = InboxWriterParts { lane, peers, map, settings, presence, notify, webhooks, cache, losses, news };
+        let task = inbox_writer::run(parts, inputs, tasks.token());
+        tasks.spawn(TaskSpec::fatal(format!("inbox writer of store {}", store.id())), task);
+        handle
+    });
 
     let (redis_handle, redis_inputs) = RedisHandle::new();
     if let Some(redis) = presence_redis {
@@ -164,7 +148,7 @@ impl MailboxHandle {
     }
 
     /// The inbox writer of a store, for reads that must see what was delivered before.
-    pub fn inbox_writer(&self, store: StoreId) -> Option<&InboxWriterHandle> {
+    pub fn inbox_writer(&self, store: StoreId) -> Option<Arc<InboxWriterHandle>> {
         self.inbox_writers.get(&store)
     }
 

@@ -1,7 +1,8 @@
 //! The table of calls: who may make each, and which part of the node handles it.
 
 use tertulia_runtime::PeerName;
-use tertulia_wire::cluster::{Call, NotifyCall, ReportCall};
+use tertulia_shard_map::{Change, TopologyChange};
+use tertulia_wire::cluster::{Call, NotifyCall, ProcessCall, ReportCall};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Part {
@@ -18,6 +19,7 @@ pub enum Part {
     Reports,
     Retention,
     Personal,
+    Processes,
     Schedule,
     ExternalIds,
     Relayed,
@@ -56,13 +58,20 @@ impl Callers {
 }
 
 /// A router cannot write mailboxes directly, a node cannot pose as an operator.
-pub const fn place(call: &Call) -> (Callers, Part) {
+pub fn place(call: &Call) -> (Callers, Part) {
     match call {
         Call::Ping | Call::Introduce(_) | Call::WatchMap { .. } | Call::Status => (EVERYBODY, Part::Cluster),
         Call::Raft(_) | Call::Heartbeat { .. } => (NODES, Part::Cluster),
+        Call::Propose(change) => (proposers(change), Part::Cluster),
+        Call::Processes(call) => match **call {
+            ProcessCall::Report(_) => (ALL_BUT_OPERATORS, Part::Processes),
+            ProcessCall::Findings(_) => (ROUTERS_AND_WORKERS, Part::Processes),
+            ProcessCall::Routers => (ROUTERS, Part::Processes),
+            ProcessCall::Check(_) | ProcessCall::CheckLocation { .. } => (OPERATORS, Part::Processes),
+        },
         // Nodes, for the operator who looks at the console of one.
-        Call::Propose(_) | Call::Load | Call::Moves => (NODES_AND_OPERATORS, Part::Cluster),
-        Call::ChangeMembership(_) | Call::Initialise | Call::Adopt => (OPERATORS, Part::Cluster),
+        Call::Load | Call::Moves => (NODES_AND_OPERATORS, Part::Cluster),
+        Call::ChangeMembership(_) | Call::Initialise | Call::Adopt | Call::Found(_) => (OPERATORS, Part::Cluster),
         Call::Audit(_) => (EVERYBODY, Part::Audit),
         Call::Import(_) | Call::ImportProfile(_) => (OPERATORS, Part::Import),
         Call::Mark(_)
@@ -113,6 +122,16 @@ pub const fn place(call: &Call) -> (Callers, Part) {
     }
 }
 
+/// Nodes admit other nodes. The rest of the topology says where passwords go and who may join, and is the operator's.
+fn proposers(change: &Change) -> Callers {
+    use TopologyChange::{JoinNode, NodeStopping, SetZone};
+    match change {
+        Change::Topology(it) if matches!(**it, JoinNode { .. } | SetZone { .. } | NodeStopping { .. }) => NODES,
+        Change::Topology(_) => OPERATORS,
+        _ => NODES_AND_OPERATORS,
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use tertulia_shard_map::{NodeId, RouterId, SessionId, Slot, UserId, WorkerId};
@@ -135,6 +154,7 @@ mod tests {
             (Call::Heads(vec![]), [false, true, false, false]),
             (Call::Announce(vec![]), [false, true, false, false]),
             (Call::Initialise, [false, false, false, true]),
+            (Call::Propose(Box::new(TopologyChange::SetAutoRebalance(None).into())), [false, false, false, true]),
             (Call::Load, [false, true, false, true]),
             (detach, [true, false, false, false]),
             (profiles, [true, true, true, false]),

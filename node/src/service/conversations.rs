@@ -124,7 +124,7 @@ impl NodeService {
 }
 
 impl Shared {
-    pub(super) fn store(&self, serving: Serving) -> Result<&Store, Refusal> {
+    pub(super) fn store(&self, serving: Serving) -> Result<Arc<Store>, Refusal> {
         self.stores.get(&serving.store).ok_or(Refusal::Internal)
     }
 }
@@ -136,7 +136,8 @@ fn is_on_behalf(caller: PeerName, append: &Append) -> bool {
 
 async fn history(shared: Arc<Shared>, slot: Slot, serving: Serving, mut read: HistoryRead) -> Result<Answer, Refusal> {
     read.limit = read.limit.clamp(1, HISTORY_PAGE_MAX);
-    let at = At { store: shared.store(serving)?, slot, epoch: serving.epoch };
+    let store = shared.store(serving)?;
+    let at = At { store: &store, slot, epoch: serving.epoch };
     let page = shared.cache.history(at, &read).await;
     page.map_err(|error| shared.refusal(&error))?.map(Answer::History).ok_or(Refusal::NotFound)
 }

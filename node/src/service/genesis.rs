@@ -1,51 +1,99 @@
 //! Builds a cluster's first map, from empty stores or from the stores of a cluster that lost its nodes.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use tertulia_runtime::config::{Config, StoreConfig};
 use tertulia_shard_map::{
-    Change, ChangeRefused, ClusterId, HeldSlot, Inherited, NewNode, NewStore, Slot, SlotCount, StoreId,
+    Change, ChangeRefused, ClusterId, HeldSlot, Inherited, JoinedNode, NewNode, NewStore, Rev, Slot, SlotCount, StoreId,
 };
-use tertulia_wire::cluster::{Answer, Refusal};
+use tertulia_wire::cluster::{Answer, Founding, LEVEL, Refusal};
 use tokio::time::timeout;
 
-use super::Shared;
+use super::{Shared, processes::refuse_password_in};
 use crate::{
     clock,
     cluster::{losses, stored_level},
     store::{Former, Stamp, Store, StoreError},
 };
 
+type OpenStores = BTreeMap<StoreId, Arc<Store>>;
+
 /// A store that is away is none that is known to be of another cluster.
 const LOOK_WITHIN: Duration = Duration::from_secs(2);
 
-/// Refused where a store holds something already.
+/// Makes a cluster of the configured nodes and stores.
 pub async fn initialise(shared: &Shared) -> Result<Answer, Refusal> {
+    let stores = configured_stores(shared)?;
+    let cluster = new_cluster(&stores).await?;
+    begin(shared, cluster, None).await
+}
+
+/// The same, from the stores of a cluster that lost all its nodes.
+pub async fn adopt(shared: &Shared) -> Result<Answer, Refusal> {
+    let (cluster, inherited) = take_over(shared, &configured_stores(shared)?, shared.config.cluster.slots).await?;
+    begin(shared, cluster, Some(inherited)).await
+}
+
+/// Makes a cluster of this node alone, which has joined by address. It begins at this release's level.
+pub async fn found(shared: &Shared, founding: Founding) -> Result<Answer, Refusal> {
     refuse_where_there_is_one(shared)?;
-    for (id, store) in &*shared.stores {
+    let Founding { slots, stores, mut topology, adopts } = founding;
+    let (Some(secret), Some(address), Some(home)) =
+        (shared.setup.secret, shared.setup.report.address.clone(), stores.first())
+    else {
+        return Err(Refusal::Invalid("expected a store, and a node that was started with --join".to_owned()));
+    };
+    for NewStore { id, .. } in &stores {
+        let location = topology.locations.get(id);
+        location.map(refuse_password_in).transpose()?;
+        shared
+            .catalog
+            .open_for_founding(*id, location)
+            .map_err(|it| Refusal::Invalid(clock::chain(&it).to_string()))?;
+    }
+    let open = stores.iter().filter_map(|store| Some((store.id, shared.stores.get(&store.id)?))).collect();
+    let (cluster, inherited) = match adopts {
+        true => take_over(shared, &open, slots).await?,
+        false => (
+            new_cluster(&open).await?,
+            Inherited { slots: Vec::new(), revs_from: Rev::ZERO, level: None, topology: None },
+        ),
+    };
+    topology.joined = [(shared.node, JoinedNode { secret, token: None })].into();
+    let inherited = Some(Inherited { level: Some(LEVEL), topology: Some(Box::new(topology)), ..inherited });
+    let join = &shared.config.join;
+    let node =
+        NewNode { id: shared.node, address, home_store: join.home_store.unwrap_or(home.id), weight: join.weight };
+    create(shared, Change::Genesis { cluster, slots, stores, nodes: vec![node], inherited }).await
+}
+
+fn configured_stores(shared: &Shared) -> Result<OpenStores, Refusal> {
+    refuse_where_there_is_one(shared)?;
+    Ok(shared.config.stores.keys().filter_map(|id| Some((*id, shared.stores.get(id)?))).collect())
+}
+
+/// Refused where a store holds something already.
+async fn new_cluster(stores: &OpenStores) -> Result<ClusterId, Refusal> {
+    for (id, store) in stores {
         if let Ok(Ok(Some(Former { cluster, .. }))) = timeout(LOOK_WITHIN, store.former()).await {
             let reason =
                 format!("store {id} belongs to cluster {cluster}: run init --adopt to keep its data in a new cluster");
             return Err(Refusal::Invalid(reason));
         }
     }
-    let cluster =
-        ClusterId::from_u128((u128::from(clock::unix_ms().unsigned_abs()) << 80) | (rand::random::<u128>() >> 48));
-    begin(shared, cluster, None).await
+    Ok(ClusterId::from_u128((u128::from(clock::unix_ms().unsigned_abs()) << 80) | (rand::random::<u128>() >> 48)))
 }
 
-/// Adopts the stores of a cluster that lost all its nodes. It can be repeated after an interruption.
-pub async fn adopt(shared: &Shared) -> Result<Answer, Refusal> {
-    refuse_where_there_is_one(shared)?;
+/// Stamps the stores for the cluster that follows theirs. It can be repeated after an interruption.
+async fn take_over(shared: &Shared, stores: &OpenStores, slots: SlotCount) -> Result<(ClusterId, Inherited), Refusal> {
     let refuse =
         |id: StoreId| move |error: StoreError| Refusal::Invalid(format!("store {id}: {}", clock::chain(&error)));
     let mut formers = BTreeMap::new();
-    for (id, store) in &*shared.stores {
+    for (id, store) in stores {
         if let Some(former) = store.former().await.map_err(refuse(*id))? {
             formers.insert(*id, former);
         }
     }
-    let slots = shared.config.cluster.slots;
     let (from, cluster) = succession(&formers, slots).map_err(Refusal::Invalid)?;
     let recorded = formers.values().filter_map(|former| former.level).max();
     let connected = shared.peer_versions.processes().into_iter().map(|process| process.level);
@@ -56,8 +104,7 @@ pub async fn adopt(shared: &Shared) -> Result<Answer, Refusal> {
     let mut unowned: BTreeMap<Slot, HeldSlot> = BTreeMap::new();
     let mut left_over: BTreeMap<StoreId, Vec<Slot>> = BTreeMap::new();
     for id in formers.keys() {
-        let store: &Store = &shared.stores[id];
-        let estate = store.take_over(from, Stamp { cluster, slots }).await.map_err(refuse(*id))?;
+        let estate = stores[id].take_over(from, Stamp { cluster, slots }).await.map_err(refuse(*id))?;
         for (slot, epoch) in estate.unowned {
             let found = unowned.entry(slot).or_insert(HeldSlot { slot, store: *id, epoch });
             found.epoch = found.epoch.max(epoch);
@@ -75,15 +122,19 @@ pub async fn adopt(shared: &Shared) -> Result<Answer, Refusal> {
         }
     }
     for (id, slots) in left_over {
-        shared.stores[&id].disown(&slots).await.map_err(refuse(id))?;
+        stores[&id].disown(&slots).await.map_err(refuse(id))?;
     }
     for (slot, found) in unowned {
         held.entry(slot).or_insert(found);
     }
     // The stores may have been put back to an earlier state.
-    let inherited =
-        Inherited { slots: held.into_values().collect(), revs_from: losses::new_revs(), level: Some(level) };
-    begin(shared, cluster, Some(inherited)).await
+    let inherited = Inherited {
+        slots: held.into_values().collect(),
+        revs_from: losses::new_revs(),
+        level: Some(level),
+        topology: None,
+    };
+    Ok((cluster, inherited))
 }
 
 /// Before any store is touched.
@@ -133,10 +184,13 @@ async fn begin(shared: &Shared, cluster: ClusterId, inherited: Option<Inherited>
         let address = node.cluster_address.to_string();
         nodes.push(NewNode { id, address, home_store: node.home_store, weight: node.weight });
     }
+    create(shared, Change::Genesis { cluster, slots: config.cluster.slots, stores, nodes, inherited }).await
+}
+
+async fn create(shared: &Shared, genesis: Change) -> Result<Answer, Refusal> {
+    let Change::Genesis { nodes, .. } = &genesis else { return Err(Refusal::Internal) };
     let members = nodes.iter().map(|node| (node.id, node.address.clone())).collect();
-    let genesis = Change::Genesis { cluster, slots: config.cluster.slots, stores, nodes, inherited };
-    let cluster = shared.raft.initialise(members, genesis).await?;
-    Ok(Answer::Initialise { cluster })
+    Ok(Answer::Initialise { cluster: shared.raft.initialise(members, genesis).await? })
 }
 
 #[cfg(test)]

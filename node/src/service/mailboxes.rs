@@ -260,7 +260,7 @@ async fn profiles(shared: Arc<Shared>, slot: Slot, serving: Serving, users: Vec<
         return Err(Refusal::Invalid(format!("expected at most {PROFILES_MAX} users")));
     }
     let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
-    let at = At { store, slot, epoch: serving.epoch };
+    let at = At { store: &store, slot, epoch: serving.epoch };
     shared.cache.profiles(at, &users).await.map(Answer::Profiles).map_err(|error| shared.refusal(&error))
 }
 

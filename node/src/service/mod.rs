@@ -1,7 +1,9 @@
 //! Authorises and dispatches calls from routers, nodes, workers and operators.
 
+mod admission;
 mod audit;
 mod calls;
+mod checks;
 mod conversations;
 mod external_ids;
 mod feed;
@@ -13,6 +15,7 @@ mod mailboxes;
 mod notifications;
 mod own;
 mod personal;
+mod processes;
 mod push_attempts;
 mod reads;
 mod relayed;
@@ -24,30 +27,34 @@ mod strangers;
 mod unread;
 
 use std::{
-    collections::{BTreeMap, HashMap},
+    collections::HashMap,
+    ops::Deref,
     sync::{Arc, Mutex, PoisonError},
-    time::{self, Duration},
+    time::{self},
 };
 
+use futures_util::{FutureExt, future::BoxFuture};
+use tertulia_connect::RedisClient;
 use tertulia_runtime::{
-    PeerName,
+    Holder, PeerName,
     config::Config,
-    rpc::{Connection, ConnectionId, Responder, Service},
+    rpc::{Connection, ConnectionId, Endpoint, Responder, Service},
+    setup::Setup,
     telemetry::{Recurring, Trouble, traces::Traces},
 };
-use tertulia_shard_map::{Change, Level, NodeId, ShardMap, Slot, StoreId};
+use tertulia_shard_map::{Level, NodeId, ShardMap, Slot};
 use tertulia_wire::{
     Trace,
     cluster::{
-        Answer, Call, Introduction, LEVEL, Levels, NodeLoad, NodeStatus, Notice, Outdated, ProcessLevel, Refusal,
-        SlotLoad,
+        Answer, Call, Dismissal, Introduction, LEVEL, Levels, NodeLoad, NodeStatus, Notice, ProcessLevel, Refusal,
+        SlotLoad, join,
     },
 };
 use tokio::{
     sync::{Semaphore, watch},
-    time::{Instant, sleep},
+    time::Instant,
 };
-use tokio_util::{sync::CancellationToken, task::TaskTracker};
+use tokio_util::task::TaskTracker;
 use tracing::Instrument;
 
 pub use self::own::Own;
@@ -56,11 +63,13 @@ use crate::{
     clock,
     cluster::{
         controller::{Pulse, Pulses},
+        directory::Directory,
         moves::Progresses,
-        peer_versions::PeerVersions,
+        peer_versions::{PeerVersions, dismissal},
         peers::Peers,
         raft::{Leadership, Raft},
         slots::{Serving, SlotTable},
+        store_catalog::StoreCatalog,
         store_probe::StoreProbe,
     },
     fanout::{Backlog, FanoutHandle},
@@ -69,16 +78,14 @@ use crate::{
         reports::ReportsHandle, retention::RetentionHandle, schedule::ScheduleHandle, search::Search,
     },
     jobs::notify::NotifyHandle,
-    log::{append::LaneHandle, lanes::Lanes, load::Meter},
+    log::{lanes::Lanes, load::Meter},
     mailbox::MailboxHandle,
-    store::{Store, StoreError, cache::Cache},
+    store::{PerStore, StoreError, Stores, cache::Cache},
 };
 
 /// The limit for reads of conversations' heads, over all stores.
 const HEAD_READS_MAX: usize = 1024;
 const RETRY_AFTER_MS: u64 = 250;
-const PROPOSE_WITHIN: Duration = Duration::from_secs(5);
-const ANNOUNCE_PAUSE: Duration = Duration::from_millis(250);
 
 /// The node's side of the cluster protocol.
 pub struct NodeService {
@@ -87,43 +94,33 @@ pub struct NodeService {
     tasks: TaskTracker,
 }
 
+/// The [`Parts`], and what only the service has.
 struct Shared {
-    node: NodeId,
-    config: Arc<Config>,
-    raft: Raft,
-    audit: Audit,
-    table: SlotTable,
-    lanes: Lanes,
-    mailboxes: MailboxHandle,
-    fanout: FanoutHandle,
-    notify: NotifyHandle,
-    keys: KeysHandle,
-    reports: ReportsHandle,
-    retention: RetentionHandle,
-    personal: PersonalHandle,
-    schedule: ScheduleHandle,
-    external_ids: ExternalIdsHandle,
-    search: Search,
-    cache: Cache,
-    peers: Peers,
-    stores: Arc<BTreeMap<StoreId, Store>>,
-    store_probe: StoreProbe,
-    pulses: Pulses,
-    peer_versions: PeerVersions,
-    load: Load,
-    moves: Progresses,
-    traces: Traces,
+    parts: Parts,
     map: watch::Receiver<Option<Arc<ShardMap>>>,
-    reads: BTreeMap<StoreId, Reads>,
+    reads: PerStore<Reads>,
     head_reads: Arc<Semaphore>,
     feed_waits: Arc<Semaphore>,
     failed_reads: Recurring,
 }
 
+impl Deref for Shared {
+    type Target = Parts;
+
+    fn deref(&self) -> &Parts {
+        &self.parts
+    }
+}
+
 /// What the service works with.
 pub struct Parts {
     pub node: NodeId,
+    pub setup: Setup,
     pub config: Arc<Config>,
+    pub endpoint: Endpoint,
+    pub redis: RedisClient,
+    pub catalog: StoreCatalog,
+    pub directory: Directory,
     pub raft: Raft,
     pub audit: Audit,
     pub table: SlotTable,
@@ -140,7 +137,7 @@ pub struct Parts {
     pub search: Search,
     pub cache: Cache,
     pub peers: Peers,
-    pub stores: Arc<BTreeMap<StoreId, Store>>,
+    pub stores: Stores,
     pub store_probe: StoreProbe,
     pub pulses: Pulses,
     pub peer_versions: PeerVersions,
@@ -153,69 +150,16 @@ pub struct Parts {
 #[derive(Clone)]
 pub struct Load {
     pub meter: Meter,
-    pub lanes: BTreeMap<StoreId, Vec<LaneHandle>>,
+    pub lanes: Lanes,
     pub backlog: Backlog,
 }
 
 impl NodeService {
     pub fn new(parts: Parts) -> Self {
-        let Parts {
-            node,
-            config,
-            raft,
-            audit,
-            table,
-            lanes,
-            mailboxes,
-            fanout,
-            notify,
-            keys,
-            reports,
-            retention,
-            personal,
-            schedule,
-            external_ids,
-            search,
-            cache,
-            peers,
-            stores,
-            store_probe,
-            pulses,
-            peer_versions,
-            load,
-            moves,
-            traces,
-        } = parts;
-        let map = raft.map();
-        let reads = stores.keys().map(|store| (*store, Reads::default())).collect();
         let shared = Shared {
-            node,
-            config,
-            raft,
-            audit,
-            table,
-            lanes,
-            mailboxes,
-            fanout,
-            notify,
-            keys,
-            reports,
-            retention,
-            personal,
-            schedule,
-            external_ids,
-            search,
-            cache,
-            peers,
-            stores,
-            store_probe,
-            pulses,
-            peer_versions,
-            load,
-            moves,
-            traces,
-            map,
-            reads,
+            map: parts.raft.map(),
+            reads: parts.stores.each(|_, _| Reads::default()),
+            parts,
             head_reads: Arc::new(Semaphore::new(HEAD_READS_MAX)),
             feed_waits: Arc::new(Semaphore::new(feed::WAITS_MAX)),
             failed_reads: Recurring::default(),
@@ -231,7 +175,7 @@ impl NodeService {
         async move {
             while map.changed().await.is_ok() {
                 let Some(current) = map.borrow_and_update().clone() else { continue };
-                peer_versions.dismiss_below(current.level());
+                peer_versions.dismiss(&current);
                 let watchers: Vec<Connection> =
                     watchers.lock().unwrap_or_else(PoisonError::into_inner).values().cloned().collect();
                 for watcher in watchers {
@@ -289,23 +233,29 @@ impl Service for NodeService {
             Part::Personal => self.personal_call(from.peer(), trace, call, reply),
             Part::Schedule => self.schedule_call(trace, call, reply),
             Part::ExternalIds => self.external_ids_call(trace, call, reply),
+            Part::Processes => self.process_call(from, trace, call, reply),
             Part::Relayed => self.relayed_call(trace, call, reply),
             Part::Cluster => self.cluster_call(from, trace, call, reply),
         }
     }
 
-    fn introduced(&self, from: &Connection, introduction: Option<&Introduction>) -> Result<(), Outdated> {
+    fn introduced(&self, from: &Connection, introduction: Option<&Introduction>) -> Result<(), Dismissal> {
         self.shared.peer_versions.came(from, introduction);
-        let process = introduction.map_or(Level::ZERO, |it| it.level);
-        let cluster = self.shared.map.borrow().as_ref().map_or(Level::ZERO, |map| map.level());
-        if process >= cluster || from.peer() == PeerName::Operator {
+        let level = introduction.map_or(Level::ZERO, |it| it.level);
+        let Some(reason) = self.shared.map.borrow().as_ref().and_then(|map| dismissal(map, from, level)) else {
             return Ok(());
-        }
+        };
         self.shared.peer_versions.forget(from);
-        Err(Outdated { cluster, process })
+        Err(reason)
+    }
+
+    fn join(&self, from: Option<Holder>, request: join::Request) -> BoxFuture<'static, join::Answer> {
+        let shared = self.shared.clone();
+        async move { admission::answer(&shared, from, request).await.unwrap_or_else(join::Answer::Refused) }.boxed()
     }
 
     fn closed(&self, from: &Connection) {
+        self.shared.directory.went(from);
         self.shared.peer_versions.went(from, Instant::now());
         self.watchers.lock().unwrap_or_else(PoisonError::into_inner).remove(&from.id());
         if let PeerName::Router(_) = from.peer() {
@@ -336,6 +286,9 @@ impl NodeService {
                 reply.send(Answer::Heartbeat);
             }
             Call::Propose(change) => {
+                if let Err(refusal) = processes::refuse_passwords(&change) {
+                    return reply.refuse(refusal);
+                }
                 let raft = self.shared.raft.clone();
                 self.spawn(trace, async move {
                     reply.send(match raft.propose(*change).await {
@@ -361,6 +314,11 @@ impl NodeService {
             Call::Adopt => {
                 let shared = self.shared.clone();
                 let made = async move { genesis::adopt(&shared).await };
+                self.spawn(trace, async move { reply.send(made.await.unwrap_or_else(Answer::Refused)) });
+            }
+            Call::Found(founding) => {
+                let shared = self.shared.clone();
+                let made = async move { genesis::found(&shared, *founding).await };
                 self.spawn(trace, async move { reply.send(made.await.unwrap_or_else(Answer::Refused)) });
             }
             Call::Status => reply.send(Answer::Status(Box::new(self.shared.status()))),
@@ -435,34 +393,8 @@ impl Shared {
         let slots = served.into_iter().zip(rates).map(|(slot, events_per_s)| SlotLoad { slot, events_per_s });
         let Load { meter, lanes, backlog } = &self.load;
         let delivery_lag_ms = backlog.lag().map(|lag| lag.as_millis() as u64);
-        let queued = |lanes: &[LaneHandle]| lanes.iter().map(|lane| lane.queued_bytes() as u64).sum();
-        let stores = lanes.iter().map(|(&store, lanes)| meter.store(store, queued(lanes), now));
+        let open = self.stores.all();
+        let stores = open.keys().map(|&store| meter.store(store, lanes.queued_bytes(store), now));
         NodeLoad { slots: slots.collect(), stores: stores.collect(), delivery_lag_ms }
-    }
-}
-
-/// Registers this incarnation in the map, and again whenever the map names another: only then are its slots its own.
-pub async fn announce(
-    raft: Raft,
-    started: Change,
-    is_announced: impl Fn(&ShardMap) -> bool + Send,
-    stop: CancellationToken,
-) -> anyhow::Result<()> {
-    let mut map = raft.map();
-    loop {
-        let current = map.borrow_and_update().clone();
-        let pending = current.is_some_and(|map| !is_announced(&map));
-        if pending {
-            match raft.propose_anywhere(started.clone(), PROPOSE_WITHIN).await {
-                Ok(version) => tracing::info!(%version, "announced this incarnation"),
-                // Perhaps because an earlier try was applied after all: the map, once here, tells.
-                Err(error) => tracing::debug!(error = %clock::chain(&error), "could not announce this incarnation"),
-            }
-        }
-        tokio::select! {
-            () = stop.cancelled() => return Ok(()),
-            changed = map.changed() => changed?,
-            () = sleep(ANNOUNCE_PAUSE), if pending => {}
-        }
     }
 }

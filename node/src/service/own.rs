@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
-use tertulia_wire::cluster::{Answer, MoveProgress, NodeLoad, NodeStatus};
+use tertulia_wire::cluster::{Answer, Check, CheckScope, MoveProgress, NodeLoad, NodeStatus};
 
 use super::{NodeService, Shared};
+use crate::cluster::directory::Directory;
 
 /// Cheap to clone.
 #[derive(Clone)]
@@ -25,6 +26,16 @@ impl Own {
 
     pub fn load(&self) -> NodeLoad {
         self.shared.load()
+    }
+
+    /// What this node and the processes that are connected to it find wrong.
+    pub async fn findings(&self) -> Vec<Check> {
+        let (own, others) = tokio::join!(self.shared.check(CheckScope::Node), self.shared.check(CheckScope::Processes));
+        own.into_iter().chain(others).collect()
+    }
+
+    pub fn directory(&self) -> &Directory {
+        &self.shared.directory
     }
 
     /// `None` where this node does not lead, and so drives none.

@@ -44,12 +44,12 @@ pub(super) async fn find(
         if read.others.is_empty() {
             break;
         }
-        let (mut stores, mut asked) = (Vec::new(), Vec::new());
+        let (open, mut stores, mut asked) = (shared.stores.all(), Vec::new(), Vec::new());
         for (slot, ids) in part {
             let store = map.slot(*slot).store;
             if !failed_stores.contains_key(&store) {
                 stores.push(store);
-                asked.push(shared.stores.get(&store).ok_or(Refusal::StoreUnavailable)?.fellows(*slot, ids, &read));
+                asked.push(open.get(&store).ok_or(Refusal::StoreUnavailable)?.fellows(*slot, ids, &read));
             }
         }
         let (answers, mut fellows) = (join_all(asked).await, HashSet::new());

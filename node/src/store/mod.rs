@@ -31,6 +31,7 @@ mod look_up;
 mod meter;
 mod moves;
 mod notices;
+mod open;
 mod overview;
 mod partitions;
 mod personal;
@@ -61,9 +62,10 @@ use deadpool_postgres::{
     Connect, Manager, ManagerConfig, Object, Pool, PoolError, RecyclingMethod, Runtime, TimeoutType,
 };
 use futures_util::{FutureExt, future::BoxFuture};
-use tertulia_connect::{Dsn, InvalidDsn, LoginRefused, PrimaryRefused};
+use tertulia_connect::{Dsn, InvalidDsn, LoginRefused, PrimaryRefused, StoreUse, check_store};
 use tertulia_runtime::{config::StoreConfig, reload::Live};
 use tertulia_shard_map::{ClusterId, ConversationId, EventId, Incarnation, NodeId, Slot, SlotCount, StoreId, UserId};
+use tertulia_wire::cluster::Check;
 use tokio::{task::JoinHandle, time::timeout};
 use tokio_postgres::{
     Client,
@@ -100,6 +102,7 @@ pub use moves::{Copied, Differing, Drained, Filling, Mark, MoveEnd, MoveTable, P
 pub use notices::{
     DeviceState, HOT_NOTICE_STATEMENTS, NoticeFacts, StoredDevice, StoredNotice, Untold, UntoldEvent, WrittenNotice,
 };
+pub use open::{PerStore, Stores};
 pub use planned::PLANNING;
 pub use previews::PreviewDetail;
 pub use profiles::{NameFrom, StoredProfile};
@@ -245,6 +248,7 @@ pub struct Store {
     feed_ends: Arc<FeedEnds>,
     lane_clients: Arc<idle::LaneClients>,
     has_shared_tables: Arc<AtomicBool>,
+    copies_wanted: Live<u32>,
 }
 
 impl Store {
@@ -293,7 +297,14 @@ impl Store {
             feed_ends: Arc::default(),
             lane_clients: Arc::default(),
             has_shared_tables: Arc::default(),
+            copies_wanted: Live::new(1),
         })
+    }
+
+    pub fn configured(id: StoreId, config: &StoreConfig, writer: Writer, pool_size: usize) -> Result<Self, InvalidDsn> {
+        let store = Self::new(id, config.dsn.expose(), writer, pool_size)?;
+        store.take_settings(config);
+        Ok(if config.standby_reads { store } else { store.without_standbys() })
     }
 
     /// Sends all reads to the primary.
@@ -302,16 +313,30 @@ impl Store {
         Self { standbys: None, ..self }
     }
 
-    /// The Postgres of other stores connects by this string of libpq's, whose files are on its machine.
-    #[must_use]
-    pub fn with_replication_dsn(self, dsn: &str) -> Self {
-        Self { replication_dsn: Live::new(Some(dsn.to_owned())), ..self }
-    }
-
     /// Takes new passwords, and returns whether there were any. Open connections stay.
     pub async fn renew_logins(&self, config: &StoreConfig) -> Result<bool, LoginRefused> {
         let is_new = self.dsn.renew_login(config.dsn.expose()).await?;
-        Ok(self.replication_dsn.update(config.replication_dsn.as_ref().map(|dsn| dsn.expose().to_owned())) || is_new)
+        Ok(self.take_settings(config) || is_new)
+    }
+
+    /// Closes all connections, as a fail-over would, and opens later ones at the new address.
+    pub fn move_to(&self, config: &StoreConfig) -> Result<(), InvalidDsn> {
+        self.take_settings(config);
+        self.dsn.move_to(config.dsn.expose())
+    }
+
+    fn take_settings(&self, config: &StoreConfig) -> bool {
+        self.copies_wanted.set(config.copies.get());
+        self.replication_dsn.update(config.replication_dsn.as_ref().map(|dsn| dsn.expose().to_owned()))
+    }
+
+    /// How many machines should have a commit.
+    pub fn copies_wanted(&self) -> u32 {
+        *self.copies_wanted.get()
+    }
+
+    pub async fn check(&self, purpose: StoreUse, slots: SlotCount) -> Vec<Check> {
+        check_store(&format!("store {}", self.id), &self.dsn, purpose, slots).await
     }
 
     pub fn id(&self) -> StoreId {

@@ -16,6 +16,7 @@
 //! [`crate::limits`] bounds a
 //! user's uploads per day.
 
+mod check;
 mod copies;
 mod credentials;
 pub(crate) mod mac;

@@ -164,6 +164,8 @@ impl Deed {
             | Call::ChangeMembership(_)
             | Call::Initialise
             | Call::Adopt
+            | Call::Found(_)
+            | Call::Processes(_)
             | Call::Status
             | Call::Load
             | Call::Moves

@@ -175,6 +175,7 @@ impl Inbox for RouterInbox {
     fn notice(&self, _from: &PeerName, _generation: u64, notice: Notice) {
         match notice {
             Notice::Map(map) => self.offers.offer(map),
+            Notice::Check => self.offers.want_check(),
             Notice::Push(batch) => self.deliver(&batch),
         }
     }

@@ -20,7 +20,8 @@ use std::{
 use tempfile::TempDir;
 use tertulia_router::Listening;
 use tertulia_runtime::{
-    PeerName, config::Config, pki::DevPki, rpc::Neighbours, tasks::Supervisor, telemetry::traces::Traces, tls::Identity,
+    PeerName, config::Config, pki::DevPki, rpc::Neighbours, setup::Setup, tasks::Supervisor, telemetry::traces::Traces,
+    tls::Identity,
 };
 use tertulia_shard_map::{
     Change, ClusterId, Incarnation, NewNode, NewStore, NodeId, OwnerChange, RouterId, ShardMap, Slot, SlotCount,
@@ -53,9 +54,9 @@ impl Cluster {
         let addresses: Vec<SocketAddr> = (0..2).map(|_| (Ipv4Addr::LOCALHOST, ports.take()).into()).collect();
         let config = config(folder.path(), &addresses, ports.take(), settings);
         let supervisor = Supervisor::new();
-        let name = PeerName::Router(RouterId::new(1));
+        let setup = Setup::configured(PeerName::Router(RouterId::new(1)), &config).unwrap();
         let router =
-            tertulia_router::start(name, &config, None, Traces::default(), (&supervisor, Neighbours::default()))
+            tertulia_router::start(&setup, &config, None, Traces::default(), (&supervisor, Neighbours::default()))
                 .await
                 .unwrap();
         let map = map(&addresses);
@@ -68,9 +69,10 @@ impl Cluster {
         let own = format!("routers.2.client_address={own}");
         let config =
             config(self.folder.path(), &[a, b], self.router.address.port(), &[&[own.as_str()], settings].concat());
-        let (name, supervisor) = (PeerName::Router(RouterId::new(2)), Supervisor::new());
+        let (setup, supervisor) =
+            (Setup::configured(PeerName::Router(RouterId::new(2)), &config).unwrap(), Supervisor::new());
         let start =
-            tertulia_router::start(name, &config, None, Traces::default(), (&supervisor, Neighbours::default()));
+            tertulia_router::start(&setup, &config, None, Traces::default(), (&supervisor, Neighbours::default()));
         (start.await.unwrap(), supervisor)
     }
 

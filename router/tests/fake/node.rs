@@ -18,7 +18,8 @@ use tertulia_wire::{
     cluster::{
         Action, Answer, Append, Appended, Attached, Block, BlocksPage, Call, ConversationRecord, ConversationView,
         GroupSize, HistoryEvents, InboxPosition, InboxRow, InboxRows, Mark, Marked, MemberRecord, MembersPage, Notice,
-        Presence, ProfileRecord, PushBatch, PushItem, PushTarget, Reader, Refusal, SyncRows, Typing, WatchPresence,
+        Presence, ProcessAnswer, ProfileRecord, PushBatch, PushItem, PushTarget, Reader, Refusal, SyncRows, Typing,
+        WatchPresence,
     },
     encode_group, encode_message, encode_reaction,
 };
@@ -329,6 +330,7 @@ impl Service for Scripted {
                 memory.keys.push(call);
                 reply.send(answer);
             }
+            Call::Processes(_) => reply.send(Answer::Processes(Box::new(ProcessAnswer::Report))),
             other => panic!("no router makes this call: {other:?}"),
         }
         drop(memory);

@@ -187,7 +187,7 @@ fn inherited_map(revs_from: u64) -> ShardMap {
     else {
         unreachable!("it is one")
     };
-    let inherited = Some(Inherited { slots: Vec::new(), revs_from: Rev::new(revs_from), level: None });
+    let inherited = Some(Inherited { slots: Vec::new(), revs_from: Rev::new(revs_from), level: None, topology: None });
     crate::apply(None, &Change::Genesis { cluster, slots, stores, nodes, inherited }).unwrap()
 }
 

@@ -11,7 +11,7 @@ use tokio::time::sleep;
 
 use crate::{
     run::{HEAL_POLL, Run},
-    schedule::{Kind, NODES, Planned},
+    schedule::{Kind, NODES, Planned, ROUTERS},
 };
 
 /// Of packets, between any two hosts.
@@ -56,12 +56,21 @@ impl Run<'_> {
                 signal("CONT", &backends);
                 cluster.start(victim);
             }
-            Kind::PauseNode | Kind::PauseRedis => {
+            Kind::PauseNode | Kind::PauseRedis | Kind::ExpireCertificate => {
                 cluster.pause(victim);
                 sleep(hold).await;
                 cluster.resume(victim);
             }
             Kind::RestartNode | Kind::RestartRouter => self.restart(victim).await,
+            Kind::ReplaceRouters => {
+                self.note_counters(victim).await;
+                cluster.kill(victim);
+                for router in (1..=ROUTERS).map(Member::Router).filter(|router| *router != victim) {
+                    self.restart(router).await;
+                }
+                sleep(hold).await;
+                cluster.start(victim);
+            }
             Kind::RollingRestart => {
                 for node in (1..=NODES).map(Member::Node) {
                     self.restart(node).await;

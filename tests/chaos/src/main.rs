@@ -86,7 +86,8 @@ impl Options {
     /// The kinds of faults to be, at least one.
     fn faults(&self) -> anyhow::Result<Vec<Kind>> {
         let named = !self.faults.is_empty();
-        let comes_unasked = |kind: &Kind| kind.needs() != Need::Machines && *kind != Kind::ConvertStore;
+        let comes_unasked =
+            |kind: &Kind| kind.needs() != Need::Machines && *kind != Kind::ConvertStore && !kind.needs_joining();
         let unasked = || Kind::value_variants().iter().copied().filter(comes_unasked).collect();
         let mut kinds: Vec<Kind> = if named { self.faults.clone() } else { unasked() };
         let needs: BTreeSet<Need> = kinds.iter().map(|kind| kind.needs()).collect();

@@ -31,7 +31,7 @@ use crate::{
     course::Course,
     outage::{SlotWait, Window},
     report::{Happened, Observed, Report},
-    schedule::{Effect, Kind, NODES, Need, Planned, ROUTERS, STORES, Schedule, WORKERS},
+    schedule::{CERTIFICATE_LIFETIME, Effect, Kind, NODES, Need, Planned, ROUTERS, STORES, Schedule, WORKERS},
 };
 
 const SLOTS: u32 = 64;
@@ -68,6 +68,8 @@ pub async fn chaos(options: &Options) -> anyhow::Result<Report> {
     // Routers on hosts of their own cannot reach the development bucket.
     let cluster = if needs(Need::Hosts) || needs(Need::Datagrams) { cluster.on_hosts() } else { cluster.with_bucket() };
     let cluster = if needs(Need::Disks) { cluster.on_disks() } else { cluster };
+    let has_joiners = faults.iter().any(|kind| kind.needs_joining());
+    let cluster = if has_joiners { cluster.routers_joining(CERTIFICATE_LIFETIME) } else { cluster };
     let machines = if needs(Need::Machines) {
         let store = Patroni::start().await;
         store.create_database(DATABASE).await;

@@ -82,6 +82,11 @@ pub enum Kind {
     SwitchPrimary,
     /// A store gets the current layout. Only if it is named: the stores then begin with that of 0.2.0.
     ConvertStore,
+    /// Both routers go, one by SIGKILL, and new ones join by address. Only if it is named, as the next: routers then have no
+    /// sections, and certificates that last a few seconds.
+    ReplaceRouters,
+    /// A router is frozen until its certificate has expired, and must get a new one.
+    ExpireCertificate,
 }
 
 impl Kind {
@@ -127,8 +132,14 @@ impl Kind {
             | Self::KillPrimaryAndPatroni
             | Self::CutOffPrimary
             | Self::ConvertStore
+            | Self::ReplaceRouters
+            | Self::ExpireCertificate
             | Self::SwitchPrimary => Effect::Other,
         }
+    }
+
+    pub const fn needs_joining(self) -> bool {
+        matches!(self, Self::ReplaceRouters | Self::ExpireCertificate)
     }
 
     /// What it is done with.
@@ -151,6 +162,8 @@ impl Kind {
             | Self::MoveSlots
             | Self::MoveSlotsKillNode
             | Self::ConvertStore
+            | Self::ReplaceRouters
+            | Self::ExpireCertificate
             | Self::MoveSlotsCrashPostgres => Need::Nothing,
             Self::CutOffNode
             | Self::DeafenNode
@@ -239,6 +252,8 @@ pub const NODES: u32 = 3;
 pub const ROUTERS: u32 = 2;
 pub const WORKERS: u32 = 2;
 pub const STORES: u32 = 2;
+/// Of routers that join by address.
+pub const CERTIFICATE_LIFETIME: Duration = Duration::from_secs(6);
 /// The longest that a process is stopped.
 const PAUSE_MAX: Duration = Duration::from_secs(30);
 const DOWN_MAX: Duration = Duration::from_secs(3);
@@ -292,7 +307,8 @@ impl Iterator for Schedule {
             Kind::KillNode | Kind::KillNodeFreezeLanes => (node, down),
             Kind::PauseNode => (node, stopped),
             Kind::RestartNode | Kind::RollingRestart => (node, Duration::ZERO),
-            Kind::KillRouter => (router, down),
+            Kind::KillRouter | Kind::ReplaceRouters => (router, down),
+            Kind::ExpireCertificate => (router, CERTIFICATE_LIFETIME + down),
             Kind::RestartRouter => (router, Duration::ZERO),
             Kind::CrashPostgres => (Member::Postgres, down / 3),
             Kind::KillRedis | Kind::FlushRedis | Kind::PauseRedis | Kind::FullRedis => (Member::Redis, down),

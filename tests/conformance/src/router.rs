@@ -5,7 +5,7 @@ use std::net::{SocketAddr, TcpListener};
 use anyhow::Context as _;
 use tempfile::TempDir;
 use tertulia_runtime::{
-    PeerName, config::Config, pki::DevPki, rpc::Neighbours, tasks::Supervisor, telemetry::traces::Traces,
+    PeerName, config::Config, pki::DevPki, rpc::Neighbours, setup::Setup, tasks::Supervisor, telemetry::traces::Traces,
 };
 use tertulia_shard_map::RouterId;
 
@@ -54,9 +54,9 @@ async fn try_start() -> anyhow::Result<Router> {
         "#
     );
     let config = Config::read(&text, &folder.path().join("cluster.toml"), [], &[])?;
-    let supervisor = Supervisor::new();
+    let (setup, supervisor) = (Setup::configured(name, &config)?, Supervisor::new());
     let listening =
-        tertulia_router::start(name, &config, None, Traces::default(), (&supervisor, Neighbours::default()))
+        tertulia_router::start(&setup, &config, None, Traces::default(), (&supervisor, Neighbours::default()))
             .await
             .context("the router does not start")?;
     Ok(Router { address: listening.address, _supervisor: supervisor, _folder: folder })

@@ -2,11 +2,14 @@
 
 use std::{
     fmt,
-    fs::OpenOptions,
+    fs::{self, OpenOptions},
     path::{Path, PathBuf},
     process::{Child, Command, ExitStatus, Stdio},
     time::{Duration, Instant},
 };
+
+/// What a failed test prints of each log.
+const TAIL_LINES: usize = 15;
 
 /// Which process. Nodes, routers and workers are counted from 1, as in the configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -146,7 +149,32 @@ pub fn target_folder() -> PathBuf {
     profile_folder().parent().expect("a profile's folder lies in the build's").to_owned()
 }
 
-/// Where logs of failed tests are kept.
 pub fn kept_logs_folder() -> PathBuf {
     target_folder().join("test-logs")
+}
+
+/// Keeps the files of a failed test, and prints the end of our own processes' logs.
+pub fn keep_logs(files: impl IntoIterator<Item = PathBuf>) {
+    // Test threads carry the test's name.
+    let test = std::thread::current().name().unwrap_or("unnamed").replace("::", ".");
+    let kept = kept_logs_folder().join(test);
+    let _ = fs::remove_dir_all(&kept);
+    let _ = fs::create_dir_all(&kept);
+    for file in files {
+        let (Some(name), Ok(text)) = (file.file_name(), fs::read_to_string(&file)) else { continue };
+        let _ = fs::write(kept.join(name), &text);
+        let lines: Vec<&str> = text.lines().collect();
+        if text.contains(r#""process":"#) {
+            eprintln!(
+                "--- the end of {}\n{}",
+                name.display(),
+                lines[lines.len().saturating_sub(TAIL_LINES)..].join("\n")
+            );
+        }
+    }
+    eprintln!("--- all logs are kept in {}", kept.display());
+}
+
+pub fn is_error(line: &str) -> bool {
+    line.contains(r#""level":"ERROR""#) || line.contains(" ERROR ") || line.contains("panicked at")
 }

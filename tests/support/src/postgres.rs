@@ -79,6 +79,13 @@ impl PostgresFolder {
         this
     }
 
+    /// Before the server starts.
+    pub fn require_password_of(&self, role: &str) {
+        let file = self.data.join("pg_hba.conf");
+        let rules = fs::read_to_string(&file).expect("the rules can be read");
+        fs::write(&file, format!("host all {role} all scram-sha-256\n{rules}")).expect("the rules can be written");
+    }
+
     /// By `initdb` the first time, which takes a second of processor time; all others get a copy of that, kept beside the binaries.
     fn fill(&self) {
         let name = self.programs.to_string_lossy().replace('/', "-");

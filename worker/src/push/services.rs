@@ -1,5 +1,7 @@
 //! The push services of every app: builds them from the configuration, and chooses one for each device.
 
+mod check;
+
 use std::{
     collections::BTreeMap,
     sync::Arc,

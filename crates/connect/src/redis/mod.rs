@@ -16,13 +16,12 @@ use tertulia_runtime::{
     reload::{self, Live},
     tasks::Supervisor,
 };
+use tertulia_wire::cluster::Check;
 
 use self::servers::Servers;
-pub use self::{
-    link::RedisLink,
-    scan::KeyScan,
-    server::{RedisMode, RedisServer},
-};
+pub use self::{link::RedisLink, scan::KeyScan};
+
+const CHECK_PATIENCE: Duration = Duration::from_secs(1);
 
 /// Opens connections with the user and password that are configured at the time. Cheap to clone; all clones are one.
 #[derive(Clone)]
@@ -40,9 +39,34 @@ pub fn redis_client(config: &RedisConfig) -> Result<RedisClient, Unusable> {
 }
 
 impl RedisClient {
-    /// What answers now. It fails as a link's attempt to connect would.
-    pub async fn describe(&self) -> RedisResult<RedisServer> {
-        Ok(self.0.get().find().await?.server)
+    /// Says what answers now, and whether it runs scripts and keeps what it is given.
+    pub async fn check(&self) -> Vec<Check> {
+        const SUBJECT: &str = "Redis";
+        let link = RedisLink::required(self.clone());
+        let tried = async {
+            let server = self.0.get().find().await?.server;
+            let mut write = redis::cmd("EVAL");
+            write.arg("return redis.call('SET', KEYS[1], 1, 'PX', 1)").arg(1).arg("tertulia:doctor");
+            link.command::<()>(&write, CHECK_PATIENCE).await.map(|()| server)
+        };
+        let mut checks = match tried.await {
+            Ok(server) => vec![Check::ok(SUBJECT, server.to_string())],
+            Err(error) => {
+                let text = error.detail().map_or_else(|| error.to_string(), str::to_owned);
+                return vec![Check::problem(
+                    SUBJECT,
+                    text,
+                    "check [redis], and that the server runs and has free memory",
+                )];
+            }
+        };
+        // Managed services refuse `CONFIG`.
+        let policy = link.command(redis::cmd("CONFIG").arg("GET").arg("maxmemory-policy"), CHECK_PATIENCE).await;
+        if let Some((_, policy)) = policy.ok().filter(|(_, policy): &(String, String)| policy.starts_with("allkeys")) {
+            let text = format!("maxmemory-policy is {policy}, so a full Redis drops dead letters");
+            checks.push(Check::warning(SUBJECT, text, "CONFIG SET maxmemory-policy noeviction"));
+        }
+        checks
     }
 
     /// Begins to list all keys. Each request may take `patience`.

@@ -2,6 +2,7 @@
 
 mod auth;
 mod desk;
+mod join;
 mod moderation;
 mod push_apps;
 mod webhooks;
@@ -42,6 +43,7 @@ impl Config {
     pub(super) fn check(&self, tree: &Node) -> Result<(), ConfigError> {
         let check = Check { tree, secret_files: &self.secret_files };
         self.check_topology(&check)?;
+        join::check(self, &check)?;
         desk::check(&self.desk, &check)?;
         self.check_node(&check)?;
         self.check_router(&check)?;
@@ -72,11 +74,16 @@ impl Config {
     }
 
     fn check_topology(&self, check: &Check<'_>) -> Result<(), ConfigError> {
-        if self.stores.is_empty() {
-            return check.refuse_because("stores", "not set", "at least one section [stores.ID]");
+        let joins = !self.join.seeds.is_empty();
+        if self.stores.is_empty() && !joins {
+            return check.refuse_because(
+                "stores",
+                "not set",
+                "at least one section [stores.ID], or join.seeds (--join)",
+            );
         }
-        if self.nodes.is_empty() {
-            return check.refuse_because("nodes", "not set", "at least one section [nodes.ID]");
+        if self.nodes.is_empty() && !joins {
+            return check.refuse_because("nodes", "not set", "at least one section [nodes.ID], or join.seeds (--join)");
         }
         let mut names = Unique::default();
         for (id, store) in &self.stores {
@@ -91,7 +98,7 @@ impl Config {
         for (id, node) in &self.nodes {
             udp.insert(check, &format!("nodes.{id}.cluster_address"), node.cluster_address.as_str())?;
             tcp.insert(check, &format!("nodes.{id}.admin_address"), node.admin_address.as_str())?;
-            if !self.stores.contains_key(&node.home_store) {
+            if !joins && !self.stores.contains_key(&node.home_store) {
                 let ids: Vec<String> = self.stores.keys().map(ToString::to_string).collect();
                 let expected = format!("the id of a store: {}", ids.join(", "));
                 return check.refuse(&format!("nodes.{id}.home_store"), &node.home_store.to_string(), &expected);

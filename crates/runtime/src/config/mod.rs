@@ -44,7 +44,7 @@ pub use sections::{
     StoreConfig, TlsConfig, TokenKeyConfig, TracesConfig, WebhooksConfig, WorkerConfig, WorkerTuning,
 };
 pub use sections::{ApnsConfig, ExpoConfig, PushAppConfig, PushWebhookConfig};
-pub use sections::{ConversationsConfig, DeskConfig, RoleHolders};
+pub use sections::{ConversationsConfig, DeskConfig, JoinConfig, RoleHolders};
 pub use sections::{HookConfig, ListAction, ListConfig, ModerationConfig, NewUserRule, NewUsersConfig, Unanswered};
 pub use sections::{KindRetention, RetentionConfig};
 pub use sections::{ReceiverConfig, WebhookReceiver};
@@ -96,9 +96,12 @@ pub struct Config {
     pub auth: AuthConfig,
     #[serde(default)]
     pub desk: DeskConfig,
-    /// At least one.
+    #[serde(default)]
+    pub join: JoinConfig,
+    /// At least one, as of `nodes`, unless `join.seeds` is set.
+    #[serde(default)]
     pub stores: BTreeMap<StoreId, StoreConfig>,
-    /// At least one.
+    #[serde(default)]
     pub nodes: BTreeMap<NodeId, NodeConfig>,
     #[serde(default)]
     pub routers: BTreeMap<RouterId, RouterConfig>,
@@ -249,6 +252,7 @@ impl Config {
     fn resolve_paths(&mut self, folder: &Path) {
         let resolve = |path: &mut PathBuf| *path = folder.join(&*path);
         resolve(&mut self.cluster.data_dir);
+        resolve(&mut self.cluster.secrets_dir);
         resolve(&mut self.tls.ca_file);
         resolve(&mut self.tls.dir);
         self.auth.resolve_paths(folder);

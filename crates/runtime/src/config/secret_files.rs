@@ -25,6 +25,7 @@ const SECRETS: &[&str] = &[
     "auth.issuers.*.secret",
     "desk.client_secret",
     "desk.session_key",
+    "join.token",
     "moderation.hook.secret",
     "node.operator_token",
     "push.apns.key",

@@ -4,6 +4,7 @@ mod auth;
 mod conversations;
 mod desk;
 mod features;
+mod join;
 mod moderation;
 mod processes;
 mod push_apps;
@@ -18,6 +19,7 @@ pub use features::{
     AndroidMessages, AttachmentsConfig, BucketCredentials, BucketUrlStyle, CacheConfig, LimitsConfig, PushConfig,
     QueueConfig, ReportsConfig, SearchConfig, ServerSideEncryption,
 };
+pub use join::JoinConfig;
 pub use moderation::{HookConfig, ListAction, ListConfig, ModerationConfig, NewUserRule, NewUsersConfig, Unanswered};
 pub use processes::{
     ClusterConfig, NodeConfig, NodeTuning, RedisConfig, RouterConfig, RouterTuning, StoreConfig, TlsConfig,

@@ -10,7 +10,7 @@ use tertulia_shard_map::{NodeId, RouterId, SlotCount, StoreId, Weight};
 use super::*;
 
 const REPOSITORY_FILE: &str = include_str!("../../../../cluster.toml");
-const KUBERNETES_FILE: &str = include_str!("../../../../deploy/kubernetes/cluster.toml");
+const JOINING: &str = "[join]\nseeds = [\"node:7101\"]\nzone = \"a\"\n[redis]\nurl = \"redis://r\"\n";
 
 const SMALLEST: &str = r#"[stores.1]
 name = "a"
@@ -32,7 +32,7 @@ fn read(text: &str, variables: &[(&str, &str)], sets: &[&str]) -> Result<Config,
 #[test]
 fn fuzz_configuration() {
     let bare = |text: &str| text.lines().filter(|line| !line.starts_with('#')).collect::<Vec<_>>().join("\n");
-    tertulia_test_fuzz::run("configuration", [SMALLEST, REPOSITORY_FILE, KUBERNETES_FILE].map(bare), |bytes| {
+    tertulia_test_fuzz::run("configuration", [SMALLEST, REPOSITORY_FILE, JOINING].map(bare), |bytes| {
         // Keys that name a file would be followed.
         let text: String =
             String::from_utf8_lossy(bytes).split_inclusive('\n').filter(|it| !it.contains("file")).collect();
@@ -78,8 +78,8 @@ fn the_file_in_the_repository_shows_every_default() {
 }
 
 #[test]
-fn the_file_for_kubernetes_is_valid_and_lets_nobody_sign_in_as_anybody() {
-    assert_eq!(read(KUBERNETES_FILE, &[], &[]).unwrap().auth.dev_signing_key_file, None);
+fn seeds_alone_are_a_configuration_which_lets_nobody_sign_in_as_anybody() {
+    assert_eq!(read(JOINING, &[], &[]).unwrap().auth.dev_signing_key_file, None);
 }
 
 #[test]
@@ -149,11 +149,15 @@ fn what_is_wrong_in_the_file_is_refused_with_its_line_and_what_is_allowed() {
     let add = |text: &str| format!("{SMALLEST}{text}\n");
     let first_added = SMALLEST.lines().count() + 1;
     let cases = [
-        ("[cluster]\nslotz = 1", 1, "unknown key \"slotz\" in [cluster]; allowed: slots, data_dir, level_max"),
+        (
+            "[cluster]\nslotz = 1",
+            1,
+            "unknown key \"slotz\" in [cluster]; allowed: slots, data_dir, secrets_dir, level_max",
+        ),
         (
             "[clutser]",
             0,
-            "unknown key \"clutser\" in the file; allowed: cluster, tls, auth, desk, stores, nodes, routers, workers, redis, node, router, worker, limits, attachments, queue, push, webhooks, moderation, cache, reports, search, conversations, retention, log, metrics, traces",
+            "unknown key \"clutser\" in the file; allowed: cluster, tls, auth, desk, join, stores, nodes, routers, workers, redis, node, router, worker, limits, attachments, queue, push, webhooks, moderation, cache, reports, search, conversations, retention, log, metrics, traces",
         ),
         ("[cluster]\nslots = 3", 1, "cluster.slots: slots = 3 is not allowed: expected a power of two from 1 to 16384"),
         ("[node]\n\npool_size = 'four'", 2, "node.pool_size = \"four\" has the wrong type; expected a whole number"),
@@ -205,12 +209,12 @@ fn what_is_wrong_in_the_file_is_refused_with_its_line_and_what_is_allowed() {
 
 #[test]
 fn a_file_without_a_store_or_a_node_is_refused() {
-    assert_eq!(refused("", &[], &[]), "cluster.toml: missing key \"stores\" in the file");
+    assert_eq!(refused("", &[], &[]), "cluster.toml: missing key \"redis\" in the file");
     let no_nodes = SMALLEST.replace("[nodes.1]", "[routers.1]").replace("home_store = 1", "");
     assert!(refused(&no_nodes, &[], &[]).contains("unknown key"));
     assert_eq!(
         refused("[stores]\n[nodes]\n[redis]\nurl=''", &[], &[]),
-        "cluster.toml:1: stores: not set; expected at least one section [stores.ID]"
+        "cluster.toml:1: stores: not set; expected at least one section [stores.ID], or join.seeds (--join)"
     );
 }
 
@@ -228,7 +232,7 @@ fn a_wrong_override_names_the_variable_or_the_flag() {
     let variable = "environment variable TERTULIA__CLUSTER__SLOTZ";
     assert_eq!(
         refused(SMALLEST, &[("TERTULIA__CLUSTER__SLOTZ", "1")], &[]),
-        format!("{variable}: unknown key \"slotz\" in [cluster]; allowed: slots, data_dir, level_max")
+        format!("{variable}: unknown key \"slotz\" in [cluster]; allowed: slots, data_dir, secrets_dir, level_max")
     );
     let cases = [
         ("node.pool_size=many", "node.pool_size = \"many\" has the wrong type; expected a whole number"),

@@ -19,6 +19,16 @@ pub struct Address(String);
 pub struct InvalidAddress(String);
 
 impl Address {
+    /// An IPv6 address gets its brackets here.
+    pub fn new(host: &str, port: u16) -> Self {
+        Self(if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") })
+    }
+
+    /// Whether it stands for all interfaces, and so tells others nothing.
+    pub fn is_wildcard(&self) -> bool {
+        self.host().parse::<IpAddr>().is_ok_and(|address| address.is_unspecified())
+    }
+
     pub fn as_str(&self) -> &str {
         &self.0
     }

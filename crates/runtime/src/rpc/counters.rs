@@ -88,6 +88,8 @@ call_kinds! {
     Notification: Call::Notification(_) => "notification",
     CheckUnread: Call::CheckUnread(_) => "check_unread",
     Notify: Call::Notify(_) => "notify",
+    Processes: Call::Processes(_) => "processes",
+    Found: Call::Found(_) => "found",
     ReadKeys: Call::ReadKeys(_) => "read_keys",
     WriteKeys: Call::WriteKeys(_) => "write_keys",
     Thread: Call::Thread(_) => "thread",

@@ -1,4 +1,4 @@
-//! An endpoint's certificate, key and trusted authority, as currently stored in their files.
+//! An endpoint's certificate, key and trusted authority, which are replaced while it runs.
 
 use std::{
     net::SocketAddr,
@@ -75,11 +75,16 @@ impl Credentials {
     /// Reloads the files. New connections use the changed credentials, and existing ones continue.
     pub fn renew(&self, endpoint: &quinn::Endpoint) -> Result<bool, RenewError> {
         let Some(identity) = self.identity().read_again()? else { return Ok(false) };
+        self.replace(identity, endpoint)?;
+        Ok(true)
+    }
+
+    pub fn replace(&self, identity: Identity, endpoint: &quinn::Endpoint) -> Result<(), TlsError> {
         self.held.send_replace(hold(Arc::new(identity), &self.transport)?);
         if self.is_serving.load(Ordering::Relaxed) {
             self.serve(endpoint);
         }
-        Ok(true)
+        Ok(())
     }
 
     /// Reloads the files periodically, so that replacing them needs no restart.

@@ -19,7 +19,7 @@ use super::{
     counters::{Counters, Side},
     credentials::{Credentials, RenewError},
     line::{In, Line, Neighbours, NobodyThere, Out},
-    link::{self, Outdating, Shared},
+    link::{self, Dismissals, Shared},
     server::{self, Acceptor},
 };
 use crate::{
@@ -68,7 +68,7 @@ pub struct Endpoint {
     local_address: SocketAddr,
     supervisor: Supervisor,
     client_counters: Arc<Counters>,
-    outdated: Outdating,
+    dismissals: Dismissals,
     stop: CancellationToken,
 }
 
@@ -82,14 +82,21 @@ impl Endpoint {
         let quic = quinn::Endpoint::new(endpoint_config(&config.identity), None, socket, Arc::new(TokioRuntime))
             .map_err(socket_error)?;
         let local_address = quic.local_addr().map_err(socket_error)?;
-        let outdated = Outdating::default();
-        let mut told = outdated.subscribe();
-        supervisor.spawn(TaskSpec::fatal("level").abort_last(), async move {
+        let dismissals = Dismissals::default();
+        let mut told = dismissals.subscribe();
+        let stop = supervisor.token();
+        supervisor.spawn(TaskSpec::fatal("membership").abort_last(), async move {
             // Where the endpoint is gone, nobody will say it.
-            match told.wait_for(Option::is_some).await.ok().and_then(|reason| reason.clone()) {
-                Some(reason) => Err(anyhow::Error::msg(reason)),
-                None => Ok(()),
+            let Some(closed) = told.wait_for(Option::is_some).await.ok().and_then(|it| it.clone()) else {
+                return Ok(());
+            };
+            let reason = String::from_utf8_lossy(&closed.reason).into_owned();
+            if closed.error_code != close::REMOVED {
+                return Err(anyhow::Error::msg(reason));
             }
+            tracing::info!(reason, "this node's work is done");
+            stop.cancel();
+            Ok(())
         });
         credentials.clone().keep_renewing(quic.clone(), supervisor);
         Ok(Self {
@@ -100,7 +107,7 @@ impl Endpoint {
             local_address,
             supervisor: supervisor.clone(),
             client_counters: Arc::new(Counters::new(Side::Client)),
-            outdated,
+            dismissals,
             stop: CancellationToken::new(),
         })
     }
@@ -128,14 +135,10 @@ impl Endpoint {
     /// A client of one peer. The connection is made at the first call (or [`Client::watch_state`]) and kept from then on.
     pub fn peer(&self, peer: PeerAddress, class: Class, inbox: Arc<dyn Inbox>) -> Client {
         let stop = self.stop.child_token();
-        let shared = Arc::new(Shared::new(peer, class, inbox, self.client_counters.clone(), self.outdated.clone()));
+        let shared = Arc::new(Shared::new(peer, class, inbox, self.client_counters.clone(), self.dismissals.clone()));
         let (keeping, keeper) = (shared.clone(), stop.clone().drop_guard());
-        let way = Way {
-            quic: self.quic.clone(),
-            credentials: self.credentials.clone(),
-            name: self.name,
-            neighbours: self.neighbours.clone(),
-        };
+        let way =
+            Way { quic: self.quic.clone(), credentials: self.credentials.clone(), neighbours: self.neighbours.clone() };
         self.supervisor.spawn(TaskSpec::log_and_end(format!("rpc to {}", shared.peer())).abort_last(), async move {
             link::keep(keeping, way, stop).await;
             Ok(())
@@ -146,8 +149,7 @@ impl Endpoint {
     /// Accepts connections from now on and hands their calls to `service`. To be called once.
     pub fn serve(&self, service: Arc<dyn Service>) {
         self.credentials.serve(&self.quic);
-        let cluster = self.credentials.identity().cluster().cloned();
-        let acceptor = Arc::new(Acceptor::new(cluster, service, self.supervisor.token()));
+        let acceptor = Arc::new(Acceptor::new(self.credentials.clone(), service, self.supervisor.token()));
         let receiving = server::receive(self.neighbours.visitors(self.name), acceptor.clone(), self.supervisor.clone());
         let accepting = server::accept(self.quic.clone(), acceptor, self.supervisor.clone());
         self.supervisor.spawn(TaskSpec::fatal("rpc accept").abort_last(), async move {
@@ -166,6 +168,11 @@ impl Endpoint {
         self.credentials.renew(&self.quic)
     }
 
+    /// Uses a renewed certificate for new connections.
+    pub(crate) fn set_identity(&self, identity: Identity) -> Result<(), TlsError> {
+        self.credentials.replace(identity, &self.quic)
+    }
+
     /// Closes every connection, and waits (bounded) until the peers have been told.
     pub async fn close(&self) {
         self.stop.cancel();
@@ -180,14 +187,13 @@ impl Endpoint {
 pub(super) struct Way {
     quic: quinn::Endpoint,
     credentials: Credentials,
-    name: PeerName,
     neighbours: Neighbours,
 }
 
 impl Way {
     /// Connects through memory, or returns `None` if the peer is another process.
     pub fn through_memory(&self, peer: PeerName, class: Class) -> Option<Result<(Line, Out, In), NobodyThere>> {
-        self.neighbours.connect(self.name, peer, class)
+        self.neighbours.connect(&self.credentials.identity(), peer, class)
     }
 
     pub fn connect(&self, address: SocketAddr, peer: PeerName) -> Result<quinn::Connecting, quinn::ConnectError> {
@@ -212,7 +218,7 @@ fn bind_socket(address: SocketAddr) -> io::Result<UdpSocket> {
     Ok(socket.into())
 }
 
-fn transport() -> TransportConfig {
+pub(crate) fn transport() -> TransportConfig {
     let mut transport = TransportConfig::default();
     let mut congestion = CubicConfig::default();
     congestion.initial_window(INITIAL_CONGESTION_WINDOW_BYTES);

@@ -12,12 +12,13 @@ use bytes::{Bytes, BytesMut};
 use quinn::{
     ApplicationClose, ConnectionError, RecvStream, SendStream, VarInt, WriteError, crypto::rustls::HandshakeData,
 };
+use tertulia_shard_map::JoinTokenId;
 use tertulia_wire::cluster::Version;
 use tokio::{io::AsyncReadExt, sync::mpsc};
 use tokio_util::sync::CancellationToken;
 
 use super::Class;
-use crate::PeerName;
+use crate::{PeerName, tls::Identity};
 
 /// Batches under way in memory. More wait in the outbox, which has the bound in bytes.
 const BATCHES: usize = 4;
@@ -41,8 +42,7 @@ impl Line {
     /// The negotiated version. Without negotiation it is the first release's.
     pub fn version(&self) -> Version {
         let Self::Quic(connection) = self else { return Version::V3 };
-        let handshake = connection.handshake_data().and_then(|data| data.downcast::<HandshakeData>().ok());
-        handshake.and_then(|data| Version::from_alpn(&data.protocol?)).unwrap_or(Version::V1)
+        alpn_of(connection).and_then(|name| Version::from_alpn(&name)).unwrap_or(Version::V1)
     }
 
     pub fn close(&self, code: VarInt, reason: &[u8]) {
@@ -72,6 +72,10 @@ impl Line {
             }
         }
     }
+}
+
+pub(super) fn alpn_of(connection: &quinn::Connection) -> Option<Vec<u8>> {
+    connection.handshake_data()?.downcast::<HandshakeData>().ok()?.protocol
 }
 
 pub(super) enum Out {
@@ -138,6 +142,7 @@ struct Door {
 /// A role that connects to another.
 pub(super) struct Visitor {
     pub peer: PeerName,
+    pub token: Option<JoinTokenId>,
     pub class: Class,
     pub line: Line,
     pub out: Out,
@@ -170,7 +175,7 @@ impl Neighbours {
     /// `None` where the peer is not in this process.
     pub(super) fn connect(
         &self,
-        from: PeerName,
+        from: &Identity,
         to: PeerName,
         class: Class,
     ) -> Option<Result<(Line, Out, In), NobodyThere>> {
@@ -178,7 +183,14 @@ impl Neighbours {
         let ((there, from_here), (here, from_there)) = (mpsc::channel(BATCHES), mpsc::channel(BATCHES));
         let ending = Arc::new(Ending::default());
         let line = Line::Memory(ending.clone());
-        let visitor = Visitor { peer: from, class, line, out: Out::Memory(here), into: In::Memory(from_here) };
+        let visitor = Visitor {
+            peer: from.name(),
+            token: from.token(),
+            class,
+            line,
+            out: Out::Memory(here),
+            into: In::Memory(from_here),
+        };
         let opened = door.knock.try_send(visitor).map_err(|_| NobodyThere);
         Some(opened.map(|()| (Line::Memory(ending), Out::Memory(there), In::Memory(from_there))))
     }

@@ -37,8 +37,8 @@ const BACKOFF: Backoff = Backoff::from_millis(20, 1_000);
 /// A connection that lived this long was a good one: after it, the backoff is reset.
 const STABLE_AFTER: Duration = Duration::from_secs(1);
 
-/// Where it is said that this process is too old for its cluster, and why.
-pub(super) type Outdating = Arc<watch::Sender<Option<String>>>;
+/// Where it is said that a node has told this process to exit, and why.
+pub(super) type Dismissals = Arc<watch::Sender<Option<quinn::ApplicationClose>>>;
 
 /// What the users of a peer and the task that keeps its connection share.
 pub(super) struct Shared {
@@ -47,7 +47,7 @@ pub(super) struct Shared {
     address: watch::Sender<String>,
     inbox: Arc<dyn Inbox>,
     counters: Arc<Counters>,
-    outdated: Outdating,
+    dismissals: Dismissals,
     wanted: Notify,
     phase: watch::Sender<Phase>,
     state: watch::Sender<LinkState>,
@@ -85,13 +85,12 @@ enum ConnectError {
 }
 
 impl ConnectError {
-    /// What the peer says where this process is too old for the cluster.
-    fn outdated(&self) -> Option<String> {
+    fn dismissal(&self) -> Option<quinn::ApplicationClose> {
         match self {
             Self::Connect(quinn::ConnectionError::ApplicationClosed(closed))
-                if closed.error_code == close::OUTDATED =>
+                if [close::DISMISSED, close::REMOVED].contains(&closed.error_code) =>
             {
-                Some(String::from_utf8_lossy(&closed.reason).into_owned())
+                Some(closed.clone())
             }
             _ => None,
         }
@@ -104,7 +103,7 @@ impl Shared {
         class: Class,
         inbox: Arc<dyn Inbox>,
         counters: Arc<Counters>,
-        outdated: Outdating,
+        dismissals: Dismissals,
     ) -> Self {
         Self {
             name: peer.name,
@@ -112,7 +111,7 @@ impl Shared {
             address: watch::Sender::new(peer.address),
             inbox,
             counters,
-            outdated,
+            dismissals,
             wanted: Notify::new(),
             phase: watch::Sender::new(Phase::Idle),
             state: watch::Sender::new(LinkState::Down),
@@ -204,8 +203,8 @@ async fn keep_for_ever(shared: &Arc<Shared>, way: &Way) {
             }
             Err(error) => {
                 shared.counters.attempted(shared.class, "failed");
-                if let Some(reason) = error.outdated() {
-                    shared.outdated.send_replace(Some(reason));
+                if let Some(reason) = error.dismissal() {
+                    shared.dismissals.send_replace(Some(reason));
                 }
                 let error = anyhow::Error::from(error);
                 let known = matches!(&*shared.phase.borrow(), Phase::Unreachable);

@@ -10,7 +10,7 @@
 //! - Calls in flight, queued bytes, frames, connections and the rate of attempts are all bounded.
 //! - A link is `Up` only after its first call is answered, because TLS alone does not prove that the peer accepted our
 //!   certificate.
-//! - That call announces the process's level. A process that is too old for the cluster is disconnected with the
+//! - That call announces the process's level. A process that is too old, revoked or removed is disconnected with the
 //!   reason, and exits.
 //! - A lost connection fails every call in flight at once with [`CallError::Closed`], an unknown outcome.
 //!
@@ -30,8 +30,10 @@ mod stream;
 pub use client::{CallError, CallOptions, Client, Inbox, LinkState, NoInbox, PeerAddress};
 pub use counters::CallKind;
 pub use credentials::RenewError;
+pub(crate) use endpoint::transport;
 pub use endpoint::{BindError, Endpoint, EndpointConfig};
 pub use line::Neighbours;
+pub(crate) use server::chain_of;
 pub use server::{Connection, ConnectionId, NotifyError, Responder, Service};
 
 use std::time::Duration;
@@ -78,6 +80,8 @@ const SERVED_IN_FLIGHT_MAX: usize = CALLS_IN_FLIGHT_MAX * 2;
 pub const QUEUE_BYTES_MAX: usize = 32 * 1024 * 1024;
 /// Connections that one process accepts.
 const CONNECTIONS_MAX: usize = 1024;
+/// Of those, connections in the join protocol, which need no certificate.
+const JOINING_MAX: usize = 128;
 /// How long an accepted connection goes on at shutdown, for answers that are owed.
 const CLOSE_DRAIN: Duration = Duration::from_secs(2);
 
@@ -91,6 +95,8 @@ mod close {
     pub const ENDED: VarInt = VarInt::from_u32(0);
     pub const PROTOCOL_ERROR: VarInt = VarInt::from_u32(1);
     pub const UNWELCOME: VarInt = VarInt::from_u32(2);
-    /// The other side is too old for the cluster, and must exit.
-    pub const OUTDATED: VarInt = VarInt::from_u32(3);
+    /// The other side is too old for the cluster, or its join token was revoked. It must exit.
+    pub const DISMISSED: VarInt = VarInt::from_u32(3);
+    /// The other side is a node that has left the cluster. Its work is done.
+    pub const REMOVED: VarInt = VarInt::from_u32(4);
 }

@@ -4,16 +4,18 @@ use std::{
     fmt,
     sync::{
         Arc,
-        atomic::{AtomicU64, AtomicUsize, Ordering},
+        atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering},
     },
     time::{Duration, Instant},
 };
 
+use futures_util::{FutureExt, future::BoxFuture};
 use quinn::{Incoming, VarInt};
 use rustls_pki_types::CertificateDer;
+use tertulia_shard_map::JoinTokenId;
 use tertulia_wire::{
     Trace,
-    cluster::{Answer, Call, CodecError, Frame, Introduction, Notice, Outdated, Refusal, UnknownFrame},
+    cluster::{Answer, Call, CodecError, Dismissal, Frame, Introduction, Notice, Refusal, UnknownFrame, join},
 };
 use tokio::{
     sync::{Notify, Semaphore, mpsc},
@@ -22,16 +24,18 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    CLOSE_DRAIN, CONNECT_TIMEOUT, CONNECTIONS_MAX, CallKind, Class, QUEUE_BYTES_MAX, SERVED_IN_FLIGHT_MAX, close,
+    CLOSE_DRAIN, CONNECT_TIMEOUT, CONNECTIONS_MAX, CallKind, Class, JOINING_MAX, QUEUE_BYTES_MAX, SERVED_IN_FLIGHT_MAX,
+    close,
     counters::{CallEnd, Counters, Side},
-    line::{In, Line, Out, Visitor},
+    credentials::Credentials,
+    line::{In, Line, Out, Visitor, alpn_of},
     outbox::{Bound, Outbox, PushError},
     stream::{FrameReader, ReadFrameError, write_batches},
 };
 use crate::{
-    ClusterName, PeerName,
+    Holder, PeerName,
     tasks::{Supervisor, TaskSpec},
-    tls::{PeerNameError, peer_name},
+    tls::PeerNameError,
 };
 
 /// How long the last bytes of a connection may take to arrive at the peer.
@@ -44,9 +48,15 @@ pub trait Service: Send + Sync + 'static {
     fn call(&self, from: &Connection, trace: Option<Trace>, call: Call, reply: Responder);
 
     /// A peer is there, and about to make its first call; `None` where it is of a release that does not introduce itself.
-    fn introduced(&self, from: &Connection, introduction: Option<&Introduction>) -> Result<(), Outdated> {
+    fn introduced(&self, from: &Connection, introduction: Option<&Introduction>) -> Result<(), Dismissal> {
         let (_from, _introduction) = (from, introduction);
         Ok(())
+    }
+
+    /// Answers a request of the join protocol. `from` is the holder of the peer's certificate, if it has shown one.
+    fn join(&self, from: Option<Holder>, request: join::Request) -> BoxFuture<'static, join::Answer> {
+        let (_from, _request) = (from, request);
+        std::future::ready(join::Answer::Refused(join::Refused::NotNow("the peer admits nobody".to_owned()))).boxed()
     }
 
     /// The connection is gone; after its last call, once.
@@ -66,6 +76,9 @@ pub struct Connection {
 struct Inner {
     id: ConnectionId,
     peer: PeerName,
+    token: Option<JoinTokenId>,
+    /// Set once the peer has closed the connection because it is stopping.
+    has_left: AtomicBool,
     class: Class,
     outbox: Outbox,
     in_flight: AtomicUsize,
@@ -91,6 +104,16 @@ impl Connection {
 
     pub fn peer(&self) -> PeerName {
         self.inner.peer
+    }
+
+    /// The join token that the peer has its certificate from.
+    pub fn token(&self) -> Option<JoinTokenId> {
+        self.inner.token
+    }
+
+    /// Whether the peer has ended the connection in order, and did not just fall silent.
+    pub fn has_left(&self) -> bool {
+        self.inner.has_left.load(Ordering::Relaxed)
     }
 
     pub fn class(&self) -> Class {
@@ -222,12 +245,17 @@ pub(super) async fn receive(mut visitors: mpsc::Receiver<Visitor>, acceptor: Arc
 }
 
 pub(super) struct Acceptor {
-    /// That peers must be of.
-    cluster: Option<ClusterName>,
+    credentials: Credentials,
+    joining: Semaphore,
     service: Arc<dyn Service>,
     counters: Arc<Counters>,
     last_id: AtomicU64,
     stop: CancellationToken,
+}
+
+enum Arrival {
+    Member(Visitor),
+    Joining(quinn::Connection),
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -245,14 +273,22 @@ enum AcceptError {
 }
 
 impl Acceptor {
-    pub fn new(cluster: Option<ClusterName>, service: Arc<dyn Service>, stop: CancellationToken) -> Self {
-        Self { cluster, service, counters: Arc::new(Counters::new(Side::Server)), last_id: AtomicU64::new(0), stop }
+    pub fn new(credentials: Credentials, service: Arc<dyn Service>, stop: CancellationToken) -> Self {
+        Self {
+            credentials,
+            joining: Semaphore::new(JOINING_MAX),
+            service,
+            counters: Arc::new(Counters::new(Side::Server)),
+            last_id: AtomicU64::new(0),
+            stop,
+        }
     }
 
     async fn serve(&self, incoming: Incoming) {
         let address = incoming.remote_address();
         match timeout(CONNECT_TIMEOUT, self.welcome(incoming)).await.unwrap_or(Err(AcceptError::Timeout)) {
-            Ok(visitor) => self.run(visitor).await,
+            Ok(Arrival::Member(visitor)) => self.run(visitor).await,
+            Ok(Arrival::Joining(quic)) => self.admit(&quic).await,
             Err(error) => {
                 let error = anyhow::Error::from(error);
                 tracing::info!(%address, error = format!("{error:#}"), "a peer failed to connect");
@@ -260,9 +296,21 @@ impl Acceptor {
         }
     }
 
-    async fn welcome(&self, incoming: Incoming) -> Result<Visitor, AcceptError> {
+    async fn admit(&self, quic: &quinn::Connection) {
+        let Ok(_place) = self.joining.try_acquire() else {
+            return quic.close(close::UNWELCOME, b"too many are joining");
+        };
+        let (identity, answer) = (self.credentials.identity(), |from, request| self.service.join(from, request));
+        let serving = crate::join::server::serve(quic, &identity.keys().authorities, identity.cluster(), answer);
+        self.stop.run_until_cancelled(serving).await;
+    }
+
+    async fn welcome(&self, incoming: Incoming) -> Result<Arrival, AcceptError> {
         let quic = incoming.await?;
-        let peer = match authenticated(&quic, self.cluster.as_ref()) {
+        if alpn_of(&quic).is_some_and(|name| name == join::ALPN) {
+            return Ok(Arrival::Joining(quic));
+        }
+        let (peer, token) = match self.credentials.identity().process_in(&chain_of(&quic)) {
             Ok(peer) => peer,
             Err(error) => {
                 quic.close(close::UNWELCOME, error.to_string().as_bytes());
@@ -276,15 +324,24 @@ impl Acceptor {
             quic.close(close::PROTOCOL_ERROR, b"unknown traffic class");
             return Err(AcceptError::UnknownClass(class[0]));
         };
-        Ok(Visitor { peer, class, line: Line::Quic(quic), out: Out::Quic(send), into: In::Quic(recv) })
+        Ok(Arrival::Member(Visitor {
+            peer,
+            token,
+            class,
+            line: Line::Quic(quic),
+            out: Out::Quic(send),
+            into: In::Quic(recv),
+        }))
     }
 
     async fn run(&self, visitor: Visitor) {
-        let Visitor { peer, class, line, mut out, into } = visitor;
+        let Visitor { peer, token, class, line, mut out, into } = visitor;
         let connection = Connection {
             inner: Arc::new(Inner {
                 id: ConnectionId(self.last_id.fetch_add(1, Ordering::Relaxed) + 1),
                 peer,
+                token,
+                has_left: AtomicBool::new(false),
                 class,
                 outbox: Outbox::new(QUEUE_BYTES_MAX, line.version()),
                 in_flight: AtomicUsize::new(0),
@@ -320,15 +377,18 @@ impl Acceptor {
                         tracing::warn!(peer = %connection.peer(), %error, "closing a connection after a protocol error");
                         (close::PROTOCOL_ERROR, format!("bad frame: {error}"))
                     }
-                    Some(Err(ReadFrameError::Outdated(outdated))) => {
-                        tracing::warn!(peer = %connection.peer(), %outdated, "rejecting a peer that runs an outdated release");
-                        (close::OUTDATED, outdated.to_string())
+                    Some(Err(ReadFrameError::Dismissed(removed @ Dismissal::Removed(_)))) => (close::REMOVED, removed.to_string()),
+                    Some(Err(ReadFrameError::Dismissed(reason))) => {
+                        tracing::warn!(peer = %connection.peer(), %reason, "rejecting a peer");
+                        (close::DISMISSED, reason.to_string())
                     }
                     Some(Err(_)) => (close::ENDED, "broken".to_owned()),
                 },
                 _ = &mut writing => (close::ENDED, "broken".to_owned()),
             }
         };
+        let has_left = matches!(line.close_reason(), Some(quinn::ConnectionError::ApplicationClosed(_)));
+        connection.inner.has_left.store(has_left, Ordering::Relaxed);
         drop(end);
         if self.stop.is_cancelled() && line.close_reason().is_none() {
             let _unacknowledged = timeout(FLUSH_TIMEOUT, out.finish()).await;
@@ -428,8 +488,7 @@ async fn read_calls(
     Ok(())
 }
 
-fn authenticated(quic: &quinn::Connection, cluster: Option<&ClusterName>) -> Result<PeerName, PeerNameError> {
-    let identity = quic.peer_identity().ok_or(PeerNameError::NoCertificate)?;
-    let chain = identity.downcast::<Vec<CertificateDer<'static>>>().map_err(|_| PeerNameError::NoCertificate)?;
-    peer_name(&chain, cluster)
+/// The peer's certificates; none if it has shown none.
+pub(crate) fn chain_of(quic: &quinn::Connection) -> Vec<CertificateDer<'static>> {
+    quic.peer_identity().and_then(|identity| identity.downcast().ok()).map_or_else(Vec::new, |chain| *chain)
 }

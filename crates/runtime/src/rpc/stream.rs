@@ -2,7 +2,7 @@
 
 use bytes::BytesMut;
 use quinn::WriteError;
-use tertulia_wire::cluster::{CodecError, Frame, Outdated, decode_frame};
+use tertulia_wire::cluster::{CodecError, Dismissal, Frame, decode_frame};
 
 use super::{
     line::{In, Out},
@@ -27,7 +27,7 @@ pub(super) enum ReadFrameError {
     #[error("the stream ended inside a frame")]
     Truncated,
     #[error(transparent)]
-    Outdated(#[from] Outdated),
+    Dismissed(#[from] Dismissal),
 }
 
 pub(super) struct FrameReader {

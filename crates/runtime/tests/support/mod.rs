@@ -22,7 +22,7 @@ use tertulia_runtime::{
 use tertulia_shard_map::{NodeId, RouterId, SessionId};
 use tertulia_wire::{
     Trace,
-    cluster::{Answer, Call, Introduction, Notice, Outdated, PushBatch, PushTarget, Refusal},
+    cluster::{Answer, Call, Dismissal, Introduction, Notice, Outdated, PushBatch, PushTarget, Refusal},
 };
 use tokio::{
     net::UdpSocket,
@@ -141,8 +141,8 @@ pub struct Scripted {
 }
 
 impl Service for Scripted {
-    fn introduced(&self, _from: &Connection, _introduction: Option<&Introduction>) -> Result<(), Outdated> {
-        self.outdated.lock().unwrap().map_or(Ok(()), Err)
+    fn introduced(&self, _from: &Connection, _introduction: Option<&Introduction>) -> Result<(), Dismissal> {
+        self.outdated.lock().unwrap().map_or(Ok(()), |outdated| Err(outdated.into()))
     }
 
     fn call(&self, from: &Connection, trace: Option<Trace>, call: Call, reply: Responder) {

@@ -3,7 +3,8 @@
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{
-    Change, ClusterId, ConversationId, DeviceId, Level, MapVersion, NodeId, SessionId, ShardMap, Slot, StoreId, UserId,
+    Change, ClusterId, ConversationId, DeviceId, Level, MapVersion, NewStore, NodeId, SessionId, ShardMap, Slot,
+    SlotCount, StoreId, Topology, UserId,
 };
 
 use super::*;
@@ -182,6 +183,10 @@ pub enum Call {
     Feed(Box<FeedCall>),
     /// Since level 9.
     Notify(Box<NotifyCall>),
+    /// Since level 11, as the next.
+    Processes(Box<ProcessCall>),
+    /// Makes a new cluster of the called node alone, which others then join. From an operator; answered like `Initialise`.
+    Found(Box<Founding>),
 }
 
 /// How long an interest in a large conversation holds, in milliseconds.
@@ -258,6 +263,18 @@ pub enum Answer {
     Live,
     Streams(Vec<crate::client::StreamDelta>),
     Notify(Box<NotifyAnswer>),
+    Processes(Box<ProcessAnswer>),
+}
+
+/// The first state of a cluster whose processes join by address.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Founding {
+    pub slots: SlotCount,
+    pub stores: Vec<NewStore>,
+    /// It names no node. A store without a location in it must be in the node's configuration.
+    pub topology: Topology,
+    /// Whether the stores hold the data of a former cluster.
+    pub adopts: bool,
 }
 
 /// A node that takes part in Raft.
@@ -266,14 +283,14 @@ pub struct RaftMember {
     pub node: NodeId,
     /// `host:port`
     pub address: String,
-    /// One that is joining receives the log, and has no vote yet.
+    /// Others only receive the log.
     pub is_voter: bool,
 }
 
 /// A change of who takes part in Raft; one at a time.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum MembershipChange {
-    /// Sends it the log, and gives it a vote once it has that.
+    /// Sends it the log, and gives it a vote once it has that, unless five nodes vote already.
     Add {
         node: NodeId,
         address: String,
@@ -292,6 +309,8 @@ pub enum Notice {
     Map(Box<ShardMap>),
     /// From a mailbox's owner to the router that holds the sessions.
     Push(PushBatch),
+    /// From a node to a router or a worker, which then sends `ProcessCall::Findings`. Since level 11.
+    Check,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

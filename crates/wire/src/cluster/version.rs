@@ -5,7 +5,7 @@
 //! adds to `level.rs`. It goes at the end, and is omitted while the cluster is below that level.
 
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::Level;
+use tertulia_shard_map::{JoinTokenId, Level, NodeId};
 
 use super::{
     Announcement, Answer, Call, Deliver, DeliverEntry, DeliverEvent, DeviceChange, DeviceWork, Frame, Notice,
@@ -66,6 +66,17 @@ pub struct Introduction {
 pub struct Outdated {
     pub cluster: Level,
     pub process: Level,
+}
+
+/// Why a process must stop.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+pub enum Dismissal {
+    #[error(transparent)]
+    Outdated(#[from] Outdated),
+    #[error("join token {0} was revoked")]
+    Revoked(JoinTokenId),
+    #[error("node-{0} was removed from the cluster")]
+    Removed(NodeId),
 }
 
 /// Protocol versions that this build speaks, the newest first, as ALPN names.
@@ -135,7 +146,7 @@ impl Frame {
             }
             Self::Notice(Notice::Push(PushBatch { traces, .. })) => traces.clear(),
             Self::Answer { answer: Answer::Load(load), .. } => load.delivery_lag_ms = None,
-            Self::Answer { .. } | Self::Notice(Notice::Map(_)) => {}
+            Self::Answer { .. } | Self::Notice(Notice::Map(_) | Notice::Check) => {}
         }
     }
 }

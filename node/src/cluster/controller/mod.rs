@@ -9,11 +9,13 @@
 mod pulse;
 mod reach;
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use futures_util::{FutureExt, future::BoxFuture};
-use tertulia_shard_map::{Change, Level, MapVersion, NodeId, Outages, Plan, ShardMap, plan_around, take_over};
-use tertulia_wire::cluster::{Call, SHARED_TABLES};
+use tertulia_shard_map::{
+    Change, Level, MapVersion, NodeId, Outages, Plan, ShardMap, TopologyChange, plan_around, take_over,
+};
+use tertulia_wire::cluster::{Call, SHARED_TABLES, TOPOLOGY};
 use tokio::{
     sync::watch,
     time::{Instant, MissedTickBehavior, interval, sleep, timeout},
@@ -24,6 +26,7 @@ pub use self::pulse::{Pulse, Pulses};
 use crate::{
     clock,
     cluster::{
+        arrival::Arrival,
         peer_versions::PeerVersions,
         raft::{Leadership, ProposeError, Raft},
         store_probe::StoreProbe,
@@ -39,6 +42,8 @@ const LOOKS_PER_TIMEOUT: u32 = 12;
 /// Slots go back to a node that returns once nobody has been absent for this long, so that one that keeps dying costs
 /// take-overs only.
 const BALANCE_AFTER: Duration = Duration::from_secs(5);
+/// The record is only for the console, so a stop waits little for it.
+const RECORD_STOP_WITHIN: Duration = Duration::from_millis(300);
 /// Slots that change hands at once to restore the balance, and the pause before the next of them.
 const BALANCE_SLOTS: usize = 16;
 const BALANCE_PAUSE: Duration = Duration::from_millis(250);
@@ -74,18 +79,42 @@ pub struct Controller {
     levels: Levels,
     node_timeout: Duration,
     store_probe: StoreProbe,
+    arrival: Arrival,
     pulses: Pulses,
+    absent: Arc<watch::Sender<BTreeSet<NodeId>>>,
     is_stopping: Arc<watch::Sender<bool>>,
 }
 
 impl Controller {
-    pub fn new(node: NodeId, raft: Raft, node_timeout: Duration, levels: Levels, store_probe: StoreProbe) -> Self {
+    pub fn new(
+        node: NodeId,
+        raft: Raft,
+        node_timeout: Duration,
+        levels: Levels,
+        store_probe: StoreProbe,
+        arrival: Arrival,
+    ) -> Self {
         let is_stopping = Arc::new(watch::Sender::new(false));
-        Self { node, raft, levels, node_timeout, store_probe, pulses: Pulses::default(), is_stopping }
+        Self {
+            node,
+            raft,
+            levels,
+            node_timeout,
+            store_probe,
+            arrival,
+            pulses: Pulses::default(),
+            absent: Arc::default(),
+            is_stopping,
+        }
     }
 
     pub fn pulses(&self) -> Pulses {
         self.pulses.clone()
+    }
+
+    /// The nodes that are silent, stopping or not reached yet. Only voters know.
+    pub fn absent(&self) -> watch::Receiver<BTreeSet<NodeId>> {
+        self.absent.subscribe()
     }
 
     /// Whether this node is about to stop.
@@ -104,8 +133,11 @@ impl Controller {
                 _ = ticks.tick() => {}
                 changed = is_stopping.changed() => changed?,
             }
-            let stores_away = self.store_probe.away(self.raft.map().borrow().as_deref());
-            let pulse = Pulse { is_stopping: *is_stopping.borrow_and_update(), stores_away };
+            let map = self.raft.map().borrow().clone();
+            let stores_away = self.store_probe.away(map.as_deref());
+            // To the leader both mean the same: the node is alive, and wants no slots.
+            let is_arriving = map.is_some_and(|map| self.arrival.obstacle(&map).is_some());
+            let pulse = Pulse { is_stopping: *is_stopping.borrow_and_update() || is_arriving, stores_away };
             self.pulses.heard(self.node, &pulse, Instant::now());
             let Pulse { is_stopping, stores_away } = pulse;
             self.raft.beat(&Call::Heartbeat { is_stopping, stores_away }, self.node_timeout);
@@ -130,6 +162,7 @@ impl Controller {
                     let outages = self.outages(&map);
                     if outages != known {
                         tell(&outages, &known);
+                        self.absent.send_replace(outages.absent.clone());
                         (known, balanced) = (outages, None);
                         calm_since = Instant::now();
                     }
@@ -143,6 +176,10 @@ impl Controller {
 
     /// Says that this node is about to stop, and waits until others own its slots, as long as somebody may.
     pub async fn hand_over(&self) {
+        if self.raft.map().borrow().as_ref().is_some_and(|map| map.level() >= TOPOLOGY) {
+            let stopping = TopologyChange::NodeStopping { node: self.node };
+            let _recorded_or_not = self.raft.propose_anywhere(stopping.into(), RECORD_STOP_WITHIN).await;
+        }
         self.pulses.heard(self.node, &Pulse { is_stopping: true, ..Pulse::default() }, Instant::now());
         self.is_stopping.send_replace(true);
         let is_done = async {
@@ -168,6 +205,10 @@ impl Controller {
     }
 
     fn outages(&self, map: &ShardMap) -> Outages {
+        if !self.raft.votes() {
+            self.pulses.forget();
+            return Outages::default();
+        }
         self.pulses.outages(map, self.node, self.node_timeout, Instant::now())
     }
 

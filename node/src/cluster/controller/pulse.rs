@@ -72,6 +72,11 @@ impl Pulses {
         Outages { absent, cut_off }
     }
 
+    /// For a node that hears no heartbeats. Once it does, everybody gets the whole timeout.
+    pub fn forget(&self) {
+        *self.lock() = Heard::default();
+    }
+
     fn lock(&self) -> MutexGuard<'_, Heard> {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -1,8 +1,8 @@
 //! Drives one move, step by step.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
-use tertulia_shard_map::{AbortReason, Change, MoveEntry, MoveId, MoveStep, ShardMap, StoreId};
+use tertulia_shard_map::{AbortReason, Change, MoveEntry, MoveId, MoveStep, ShardMap};
 use tokio::{
     sync::watch,
     time::{Instant, sleep, timeout},
@@ -13,7 +13,7 @@ use crate::{
     clock,
     cluster::{controller::Levels, raft::Raft},
     metrics as names,
-    store::{Store, StoreError},
+    store::{StoreError, Stores},
 };
 
 /// How long a copy may meet errors without getting on before it is aborted.
@@ -29,7 +29,7 @@ const ABORT_SHOWN: Duration = Duration::from_secs(3);
 pub struct Driver {
     pub id: MoveId,
     pub raft: Raft,
-    pub stores: Arc<BTreeMap<StoreId, Store>>,
+    pub stores: Stores,
     pub bytes_per_second: u64,
     pub sealed_max: Duration,
     pub progresses: Progresses,
@@ -141,10 +141,10 @@ impl Driver {
     ) -> Result<Change, StoreError> {
         let id = self.id;
         let (Some(source), Some(target)) = (self.stores.get(&entry.source), self.stores.get(&entry.target)) else {
-            return Err(StoreError::Unreadable("a store in the shard map has no [stores] entry in the configuration"));
+            return Err(StoreError::Unreadable("this node cannot open a store of the move: see tertuliactl doctor"));
         };
         let slots = entry.slots.iter().copied().collect();
-        let stage = Stage { driver: self, map, source, target, slots };
+        let stage = Stage { driver: self, map, source: &source, target: &target, slots };
         match entry.step {
             MoveStep::Copying => {
                 *compared = None;

@@ -14,9 +14,9 @@ mod driver;
 mod progress;
 mod steps;
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, time::Duration};
 
-use tertulia_shard_map::{MoveId, StoreId};
+use tertulia_shard_map::MoveId;
 use tokio::time::{MissedTickBehavior, interval};
 use tokio_util::{sync::CancellationToken, task::AbortOnDropHandle};
 
@@ -28,7 +28,7 @@ use crate::{
         controller::Levels,
         raft::{Leadership, Raft},
     },
-    store::{Store, StoreError},
+    store::{StoreError, Stores},
 };
 
 /// How often a driver that ended is looked for.
@@ -40,7 +40,7 @@ const SWEEP_INTERVAL: Duration = Duration::from_secs(60);
 
 pub struct Mover {
     pub raft: Raft,
-    pub stores: Arc<BTreeMap<StoreId, Store>>,
+    pub stores: Stores,
     /// What one move copies in a second.
     pub bytes_per_second: u64,
     /// How long a driver leaves slots sealed before it proposes to abort.
@@ -93,9 +93,9 @@ impl Mover {
     }
 }
 
-async fn sweep(raft: Raft, stores: Arc<BTreeMap<StoreId, Store>>) {
+async fn sweep(raft: Raft, stores: Stores) {
     let Some(cluster) = raft.map().borrow().as_ref().map(|map| map.cluster()) else { return };
-    for (id, store) in stores.iter() {
+    for (id, store) in stores.all().iter() {
         let swept = async {
             let found = store.moves_with_objects(cluster).await?;
             // After it: a move is in the map before anything is made for it.

@@ -3,23 +3,14 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use tertulia_runtime::tasks::Supervisor;
-use tertulia_shard_map::{Change, ChangeRefused, ClusterId, Incarnation, MapVersion, NodeId, ShardMap};
+use tertulia_shard_map::{ChangeRefused, ClusterId, Incarnation, MapVersion, NodeId, ShardMap};
 use tertulia_test_support::eventually;
 
 use super::{
     ProposeError, Raft, RaftConfig,
-    fixtures::genesis,
     test_cluster::{CLUSTER, Cluster, DEADLINE},
     types::LogId,
 };
-
-fn started(node: u32, incarnation: u64) -> Change {
-    Change::NodeStarted {
-        node: NodeId::new(node),
-        incarnation: Incarnation::new(incarnation),
-        address: format!("127.0.0.1:{}", 7100 + node),
-    }
-}
 
 fn has_started(node: u32, incarnation: u64) -> impl Fn(&ShardMap) -> bool {
     move |map| map.node(NodeId::new(node)).is_some_and(|node| node.incarnation == Incarnation::new(incarnation))
@@ -31,8 +22,8 @@ async fn a_change_through_any_member_reaches_the_map_of_all() {
     let leader = cluster.leader(None).await;
     let follower = &cluster.members[&cluster.any_but(leader)].raft;
 
-    assert_eq!(follower.propose(started(1, 1)).await, Err(ProposeError::NotLeader { leader: Some(leader) }));
-    let version = follower.propose_anywhere(started(1, 1), DEADLINE).await.unwrap();
+    assert_eq!(follower.propose(cluster.started(1, 1)).await, Err(ProposeError::NotLeader { leader: Some(leader) }));
+    let version = follower.propose_anywhere(cluster.started(1, 1), DEADLINE).await.unwrap();
     assert_eq!(version, MapVersion::new(2));
     for member in cluster.members.values() {
         member.wait_for_map(has_started(1, 1)).await;
@@ -40,9 +31,9 @@ async fn a_change_through_any_member_reaches_the_map_of_all() {
     }
 
     let stale = ChangeRefused::StaleIncarnation { node: NodeId::new(1), known: Incarnation::new(1) };
-    let refused = cluster.members[&leader].raft.propose(started(1, 1)).await;
+    let refused = cluster.members[&leader].raft.propose(cluster.started(1, 1)).await;
     assert_eq!(refused, Err(ProposeError::Refused(stale.clone())));
-    let refused = follower.propose_anywhere(started(1, 1), DEADLINE).await;
+    let refused = follower.propose_anywhere(cluster.started(1, 1), DEADLINE).await;
     assert_eq!(refused, Err(ProposeError::RefusedByLeader(stale.to_string())));
 
     let read = cluster.members[&leader].raft.read_linearizable().await.unwrap();
@@ -55,19 +46,19 @@ async fn a_change_through_any_member_reaches_the_map_of_all() {
 async fn a_cluster_is_initialised_once() {
     let cluster = Cluster::start().await;
     let first = &cluster.members[&NodeId::new(1)].raft;
-    assert_eq!(first.propose(started(1, 1)).await, Err(ProposeError::NotInitialised));
+    assert_eq!(first.propose(cluster.started(1, 1)).await, Err(ProposeError::NotInitialised));
     assert_eq!(first.status().members, BTreeMap::new());
 
     let mut others = cluster.addresses.clone();
     others.remove(&NodeId::new(1));
-    assert_eq!(first.initialise(others, genesis(CLUSTER)).await, Err(ProposeError::NotAMember));
+    assert_eq!(first.initialise(others, cluster.genesis(CLUSTER)).await, Err(ProposeError::NotAMember));
 
     let addresses = &cluster.addresses;
-    assert_eq!(first.initialise(addresses.clone(), genesis(CLUSTER)).await, Ok(ClusterId::from_u128(CLUSTER)));
+    assert_eq!(first.initialise(addresses.clone(), cluster.genesis(CLUSTER)).await, Ok(ClusterId::from_u128(CLUSTER)));
     let again = Err(ProposeError::Refused(ChangeRefused::AlreadyInitialised(ClusterId::from_u128(CLUSTER))));
     for member in cluster.members.values() {
         member.wait_for_map(|_| true).await;
-        assert_eq!(member.raft.initialise(addresses.clone(), genesis(8)).await, again);
+        assert_eq!(member.raft.initialise(addresses.clone(), cluster.genesis(8)).await, again);
     }
     let members = first.status().members;
     assert_eq!(
@@ -84,7 +75,7 @@ async fn the_loss_of_the_leader_is_survived_and_it_catches_up_when_it_is_back() 
     cluster.stop_member(lost).await;
 
     let survivor = cluster.any_but(lost);
-    let version = cluster.members[&survivor].raft.propose_anywhere(started(2, 1), DEADLINE).await.unwrap();
+    let version = cluster.members[&survivor].raft.propose_anywhere(cluster.started(2, 1), DEADLINE).await.unwrap();
     assert_ne!(cluster.leader(None).await, lost);
 
     cluster.start_member(lost).await;
@@ -92,7 +83,7 @@ async fn the_loss_of_the_leader_is_survived_and_it_catches_up_when_it_is_back() 
     assert!(back.version().is_some(), "the map of before is there at once");
     back.wait_for_map(has_started(2, 1)).await;
     assert_eq!(back.version(), Some(version));
-    let version = back.raft.propose_anywhere(started(lost.get(), 9), DEADLINE).await.unwrap();
+    let version = back.raft.propose_anywhere(cluster.started(lost.get(), 9), DEADLINE).await.unwrap();
     for member in cluster.members.values() {
         member.wait_for_map(|map| map.version() == version).await;
     }
@@ -107,7 +98,7 @@ async fn a_member_that_missed_the_log_gets_a_snapshot() {
     cluster.stop_member(late).await;
 
     let raft = &cluster.members[&leader].raft;
-    let version = raft.propose(started(2, 1)).await.unwrap();
+    let version = raft.propose(cluster.started(2, 1)).await.unwrap();
     // A linearizable read waits until the status shows what it read.
     raft.read_linearizable().await.unwrap();
     let applied = raft.status().applied;
@@ -145,12 +136,12 @@ async fn a_leader_that_is_cut_off_commits_nothing() {
     cluster.cut_off.send_replace(vec![cut_off]);
 
     let minority = cluster.members[&cut_off].raft.clone();
-    let (lost, read) = tokio::join!(minority.propose(started(3, 5)), minority.read_linearizable());
+    let (lost, read) = tokio::join!(minority.propose(cluster.started(3, 5)), minority.read_linearizable());
     assert!(matches!(lost, Err(ProposeError::Timeout | ProposeError::NotLeader { .. })), "{lost:?}");
     assert!(matches!(read, Err(ProposeError::Timeout | ProposeError::NotLeader { .. })), "{read:?}");
 
     let majority = cluster.leader(Some(cut_off)).await;
-    let version = cluster.members[&majority].raft.propose(started(3, 1)).await.unwrap();
+    let version = cluster.members[&majority].raft.propose(cluster.started(3, 1)).await.unwrap();
     assert_eq!(version, MapVersion::new(2), "what the minority wrote was never applied");
     assert_eq!(cluster.members[&cut_off].version(), Some(MapVersion::new(1)));
     eventually("it to notice that nobody answers", async || (!minority.is_led()).then_some(())).await;

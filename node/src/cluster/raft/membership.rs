@@ -1,4 +1,4 @@
-//! Raft membership. An operator adds and removes nodes one at a time.
+//! Raft membership: the changes that an operator asks for, and those of the leader's own [upkeep](crate::cluster::upkeep).
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -6,41 +6,105 @@ use openraft::{
     BasicNode, ChangeMembers,
     error::{ClientWriteError, RaftError},
 };
-use tertulia_wire::cluster::MembershipChange;
-use tokio::time::timeout;
+use tertulia_shard_map::{MAX_VOTERS, NodeId, RaftMembers};
+use tertulia_wire::cluster::{MembershipChange, TOPOLOGY};
+use tokio::{sync::MutexGuard, time::timeout};
 
-use super::{ProposeError, Raft, types::RaftNodeId};
+use super::{
+    ProposeError, Raft,
+    types::{LogId, RaftNodeId, node_id},
+};
 
 /// For the whole log, or a snapshot and what came after it.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(30);
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(5);
+/// A member that lacks no more entries than these has the log.
+const BEHIND_MAX: u64 = 16;
 
 type WriteError = RaftError<RaftNodeId, ClientWriteError<RaftNodeId, BasicNode>>;
+
+/// What becomes of those who lose their vote.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Former {
+    Learn,
+    Leave,
+}
+
+fn ids<'a>(nodes: impl IntoIterator<Item = &'a NodeId>) -> BTreeSet<RaftNodeId> {
+    nodes.into_iter().map(|node| node.get().into()).collect()
+}
 
 impl Raft {
     /// Carries the change out, where this node leads. Asking again for what was done is harmless.
     pub async fn change_membership(&self, change: MembershipChange) -> Result<(), ProposeError> {
+        let _turn = self.turn_to_change_members().await;
         match change {
             MembershipChange::Add { node, address } => {
-                let id = RaftNodeId::from(node.get());
                 // It has no vote before it has the log: else it would count against the quorum, and could not be one of it.
-                let learns = self.inner.raft.add_learner(id, BasicNode::new(address), true);
+                let learns = self.inner.raft.add_learner(node.get().into(), BasicNode::new(address), true);
                 let learned = timeout(CATCH_UP_TIMEOUT, learns).await.map_err(|_| ProposeError::Timeout)?;
                 learned.map_err(|error| self.membership_error(error))?;
-                self.change_voters(ChangeMembers::AddVoterIds(BTreeSet::from([id]))).await
+                let voters = self.members().map_or(0, |(members, _)| members.voters.len());
+                if voters >= MAX_VOTERS && self.level() >= TOPOLOGY {
+                    return Ok(());
+                }
+                self.change_members(ChangeMembers::AddVoterIds(ids([&node])), Former::Leave).await
             }
             MembershipChange::Remove { node } => {
-                let nodes = BTreeSet::from([RaftNodeId::from(node.get())]);
-                self.change_voters(ChangeMembers::RemoveVoters(nodes.clone())).await?;
+                self.change_members(ChangeMembers::RemoveVoters(ids([&node])), Former::Leave).await?;
                 // One that never got a vote.
-                self.change_voters(ChangeMembers::RemoveNodes(nodes)).await
+                self.remove_learner(node).await
             }
             MembershipChange::Snapshot => self.inner.raft.trigger().snapshot().await.map_err(|_| ProposeError::Stopped),
         }
     }
 
-    async fn change_voters(&self, change: ChangeMembers<RaftNodeId, BasicNode>) -> Result<(), ProposeError> {
-        let changes = self.inner.raft.change_membership(change, false);
+    /// Raft takes one change of members at a time.
+    pub async fn turn_to_change_members(&self) -> MutexGuard<'_, ()> {
+        self.inner.changing_members.lock().await
+    }
+
+    /// The members, of which none is `lost`, and whether a change of voters is half done. `None` unless this node leads.
+    pub fn members(&self) -> Option<(RaftMembers, bool)> {
+        let metrics = self.inner.raft.metrics().borrow().clone();
+        let (membership, last) = (metrics.membership_config.membership(), metrics.last_log_index?);
+        let has_log = |matched: &Option<LogId>| matched.is_some_and(|it| it.index + BEHIND_MAX >= last);
+        let members = RaftMembers {
+            leader: node_id(metrics.id),
+            voters: membership.voter_ids().map(node_id).collect(),
+            learners: membership.learner_ids().map(node_id).collect(),
+            ready: metrics
+                .replication
+                .as_ref()?
+                .iter()
+                .filter(|(_, it)| has_log(it))
+                .map(|(id, _)| node_id(*id))
+                .collect(),
+            lost: BTreeSet::new(),
+        };
+        Some((members, membership.get_joint_config().len() > 1))
+    }
+
+    /// Does not wait until the node has the log.
+    pub async fn add_learner(&self, node: NodeId, address: String) -> Result<(), ProposeError> {
+        let nodes = [(node.get().into(), BasicNode::new(address))].into();
+        self.change_members(ChangeMembers::AddNodes(nodes), Former::Learn).await
+    }
+
+    pub async fn set_voters(&self, voters: &BTreeSet<NodeId>) -> Result<(), ProposeError> {
+        self.change_members(ChangeMembers::ReplaceAllVoters(ids(voters)), Former::Learn).await
+    }
+
+    pub async fn remove_learner(&self, node: NodeId) -> Result<(), ProposeError> {
+        self.change_members(ChangeMembers::RemoveNodes(ids([&node])), Former::Leave).await
+    }
+
+    async fn change_members(
+        &self,
+        change: ChangeMembers<RaftNodeId, BasicNode>,
+        former: Former,
+    ) -> Result<(), ProposeError> {
+        let changes = self.inner.raft.change_membership(change, former == Former::Learn);
         let changed = timeout(CHANGE_TIMEOUT, changes).await.map_err(|_| ProposeError::Timeout)?;
         changed.map(drop).map_err(|error| self.membership_error(error))
     }

@@ -52,7 +52,7 @@ use tertulia_runtime::{
     rpc::CallOptions,
     tasks::{Supervisor, TaskSpec},
 };
-use tertulia_shard_map::{NodeId, ShardMap};
+use tertulia_shard_map::{Level, NodeId, ShardMap};
 use tertulia_wire::cluster::Call;
 use tokio::{
     sync::watch,
@@ -114,6 +114,7 @@ struct Inner {
     inbound: TaskTracker,
     disk: Weak<Disk>,
     history: History,
+    changing_members: tokio::sync::Mutex<()>,
 }
 
 impl Raft {
@@ -150,6 +151,8 @@ impl Raft {
         // Others may need the map while they drain.
         let follow = status::follow(raft.metrics(), leadership_sender.clone(), led_sender);
         supervisor.spawn(TaskSpec::fatal("raft").abort_last(), follow);
+        supervisor
+            .spawn(TaskSpec::fatal("raft addresses").abort_last(), peers::follow_addresses(peers.clone(), map.clone()));
         let inbound = TaskTracker::new();
         let _kept_open = (map_sender, leadership_sender);
         let inner = Inner {
@@ -163,6 +166,7 @@ impl Raft {
             inbound,
             disk: weak_disk,
             history,
+            changing_members: tokio::sync::Mutex::default(),
         };
         Ok(Self { inner: Arc::new(inner) })
     }
@@ -201,7 +205,29 @@ impl Raft {
     }
 
     pub fn status(&self) -> RaftStatus {
-        RaftStatus::of(&self.inner.raft.metrics().borrow())
+        let mut status = RaftStatus::of(&self.inner.raft.metrics().borrow());
+        for (node, member) in &mut status.members {
+            if let Some(address) = self.inner.peers.moved_to(*node) {
+                member.address = address;
+            }
+        }
+        status
+    }
+
+    /// Whether this node votes, and so hears the others' heartbeats.
+    pub fn votes(&self) -> bool {
+        let metrics = self.inner.raft.metrics();
+        let metrics = metrics.borrow();
+        metrics.membership_config.membership().voter_ids().any(|id| id == metrics.id)
+    }
+
+    /// A node has said where it is. It cannot write that into the map before the leader reaches it.
+    pub fn found_at(&self, node: NodeId, address: &str) {
+        self.inner.peers.moved(node, address);
+    }
+
+    fn level(&self) -> Level {
+        self.inner.map.borrow().as_ref().map_or(Level::ZERO, |map| map.level())
     }
 
     /// Stops taking part, answers nothing more, and closes the log.

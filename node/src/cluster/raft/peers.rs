@@ -2,11 +2,12 @@
 
 use std::{
     collections::HashMap,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
 use tertulia_runtime::rpc::Client;
-use tertulia_shard_map::NodeId;
+use tertulia_shard_map::{NodeId, ShardMap};
+use tokio::sync::watch;
 
 /// Makes the client of class Raft to a node, by its id and cluster address. Called once per node; must not wait for a
 /// connection.
@@ -16,8 +17,15 @@ pub type MakeClient = Arc<dyn Fn(NodeId, &str) -> Client + Send + Sync>;
 /// same connection.
 pub(super) struct Peers {
     make: MakeClient,
-    /// By node, with the address that it has now. As many as the cluster has members.
-    known: Mutex<HashMap<NodeId, (String, Client)>>,
+    /// As many as the cluster has members.
+    known: Mutex<HashMap<NodeId, Known>>,
+}
+
+#[derive(Default)]
+struct Known {
+    client: Option<Client>,
+    /// Raft's membership keeps the address that a node has joined with, so this one goes before it.
+    moved_to: Option<String>,
 }
 
 impl Peers {
@@ -25,13 +33,52 @@ impl Peers {
         Self { make, known: Mutex::default() }
     }
 
-    pub(super) fn client(&self, node: NodeId, address: &str) -> Client {
-        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
-        let (current, client) = known.entry(node).or_insert_with(|| (address.to_owned(), (self.make)(node, address)));
-        if current != address {
-            address.clone_into(current);
-            client.set_address(address.to_owned());
-        }
+    pub(super) fn client(&self, node: NodeId, joined_at: &str) -> Client {
+        let mut known = self.known();
+        let Known { client, moved_to } = known.entry(node).or_default();
+        let address = moved_to.as_deref().unwrap_or(joined_at);
+        let client = client.get_or_insert_with(|| (self.make)(node, address));
+        client.set_address(address.to_owned());
         client.clone()
+    }
+
+    pub(super) fn moved(&self, node: NodeId, address: &str) {
+        let mut known = self.known();
+        let Known { client, moved_to } = known.entry(node).or_default();
+        client.iter().for_each(|client| client.set_address(address.to_owned()));
+        *moved_to = Some(address.to_owned());
+    }
+
+    pub(super) fn moved_to(&self, node: NodeId) -> Option<String> {
+        self.known().get(&node)?.moved_to.clone()
+    }
+
+    /// Stops connecting to nodes that are gone for good.
+    pub(super) fn retain(&self, is_there: impl Fn(NodeId) -> bool) {
+        self.known().retain(|node, _| is_there(*node));
+    }
+
+    fn known(&self) -> MutexGuard<'_, HashMap<NodeId, Known>> {
+        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Takes over each address that changes in the map.
+pub(super) async fn follow_addresses(
+    peers: Arc<Peers>,
+    mut maps: watch::Receiver<Option<Arc<ShardMap>>>,
+) -> anyhow::Result<()> {
+    let mut before: Option<Arc<ShardMap>> = None;
+    loop {
+        let now = maps.borrow_and_update().clone();
+        if let Some(map) = &now {
+            let was = |node| before.as_ref().and_then(|map| map.node(node)).map(|entry| &entry.address);
+            for (node, entry) in map.nodes().filter(|(node, entry)| was(*node) != Some(&entry.address)) {
+                peers.moved(node, &entry.address);
+            }
+            peers.retain(|node| !map.was_node_removed(node));
+        }
+        before = now;
+        maps.changed().await?;
     }
 }

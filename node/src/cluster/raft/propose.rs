@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use openraft::error::{CheckIsLeaderError, ClientWriteError, RaftError};
 use tertulia_runtime::rpc::{CallError, CallOptions};
 use tertulia_shard_map::{Change, ChangeRefused, MapVersion, NodeId, ShardMap};
-use tertulia_wire::cluster::{Answer, Call, Refusal};
+use tertulia_wire::cluster::{Answer, Call, Refusal, TOPOLOGY};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::{
@@ -62,6 +62,9 @@ impl Raft {
     /// After [`ProposeError::Timeout`], and after [`ProposeError::NotLeader`] where the leadership was lost meanwhile,
     /// the change may still be applied. Proposing it again is safe: a change names what it expects.
     pub async fn propose(&self, change: Change) -> Result<MapVersion, ProposeError> {
+        if matches!(change, Change::Topology(_)) && self.level() < TOPOLOGY {
+            return Err(ProposeError::Refused(ChangeRefused::LevelTooLow(TOPOLOGY)));
+        }
         let written = timeout(COMMIT_TIMEOUT, self.inner.raft.client_write(change)).await;
         match written.map_err(|_| ProposeError::Timeout)? {
             Ok(response) => match response.data {

@@ -47,7 +47,6 @@ pub enum Voting {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Member {
-    /// Cluster address, as given when it joined.
     pub address: String,
     pub voting: Voting,
 }

@@ -16,7 +16,7 @@ use tertulia_runtime::{
     tasks::Supervisor,
     tls::Identity,
 };
-use tertulia_shard_map::{ClusterId, MapVersion, NodeId, ShardMap};
+use tertulia_shard_map::{Change, ClusterId, Incarnation, MapVersion, NodeId, ShardMap};
 use tertulia_wire::{
     Trace,
     cluster::{Answer, Call, Refusal},
@@ -117,9 +117,24 @@ impl Cluster {
 
     pub(super) async fn initialised() -> Self {
         let cluster = Self::start().await;
-        let made = cluster.members[&NodeId::new(1)].raft.initialise(cluster.addresses.clone(), genesis(CLUSTER)).await;
+        let made =
+            cluster.members[&NodeId::new(1)].raft.initialise(cluster.addresses.clone(), cluster.genesis(CLUSTER)).await;
         assert_eq!(made, Ok(ClusterId::from_u128(CLUSTER)));
         cluster
+    }
+
+    /// With the members' real addresses, as the next: Raft goes by those in the map.
+    pub(super) fn genesis(&self, cluster: u128) -> Change {
+        let mut change = genesis(cluster);
+        if let Change::Genesis { nodes, .. } = &mut change {
+            nodes.iter_mut().for_each(|node| node.address.clone_from(&self.addresses[&node.id]));
+        }
+        change
+    }
+
+    pub(super) fn started(&self, node: u32, incarnation: u64) -> Change {
+        let node = NodeId::new(node);
+        Change::NodeStarted { node, incarnation: Incarnation::new(incarnation), address: self.addresses[&node].clone() }
     }
 
     /// Starts a member, or starts it again on its old address and log.

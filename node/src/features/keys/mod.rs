@@ -9,22 +9,19 @@
 mod claims;
 mod writer;
 
-use std::collections::BTreeMap;
-
-use tertulia_runtime::tasks::Supervisor;
-use tertulia_shard_map::StoreId;
 use tertulia_wire::cluster::KeysWrite;
 
 use self::writer::KeyWriter;
 use crate::{
     jobs::batch_writer::{self, BatchWriterHandle},
     mailbox::MailboxHandle,
-    store::Store,
+    store::Stores,
 };
 
 pub type KeysHandle = BatchWriterHandle<KeysWrite>;
 
 /// Starts the tasks.
-pub fn start(stores: &BTreeMap<StoreId, Store>, mailboxes: &MailboxHandle, supervisor: &Supervisor) -> KeysHandle {
-    batch_writer::start(stores, supervisor, || KeyWriter::new(mailboxes.clone()))
+pub fn start(stores: &Stores, mailboxes: &MailboxHandle) -> KeysHandle {
+    let mailboxes = mailboxes.clone();
+    batch_writer::start(stores, move || KeyWriter::new(mailboxes.clone()))
 }

@@ -11,7 +11,7 @@ mod duty;
 pub mod evidence;
 mod removal;
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::time::Duration;
 
 use tertulia_runtime::tasks::{Supervisor, TaskSpec};
 use tertulia_shard_map::{Slot, StoreId};
@@ -31,7 +31,7 @@ use crate::{
         scheduler::{Owned, Scheduler, Work},
         webhooks::RowWebhooks,
     },
-    store::{Filing, Store},
+    store::{Filing, PerStore, Store, Stores},
 };
 
 /// Writes that wait for the commit of one store; beyond, callers are told `Overloaded`. Each has about 256 KiB at most.
@@ -54,25 +54,20 @@ pub enum ReportWrite {
 /// Cheap to clone.
 #[derive(Clone)]
 pub struct ReportsHandle {
-    schedulers: Arc<BTreeMap<StoreId, mpsc::Sender<Work<Reports>>>>,
+    schedulers: PerStore<mpsc::Sender<Work<Reports>>>,
 }
 
 /// Starts the tasks.
-pub fn start(
-    stores: &BTreeMap<StoreId, Store>,
-    table: &SlotTable,
-    peers: &Peers,
-    webhooks: &RowWebhooks,
-    supervisor: &Supervisor,
-) -> ReportsHandle {
-    let start = |(&id, store): (&StoreId, &Store)| {
+pub fn start(stores: &Stores, table: &SlotTable, peers: &Peers, webhooks: &RowWebhooks) -> ReportsHandle {
+    let (table, peers, webhooks) = (table.clone(), peers.clone(), webhooks.clone());
+    let start = move |store: &Store, tasks: &Supervisor| {
         let (sender, inputs) = mpsc::channel(CHANNEL);
         let clerk = Clerk { store: store.clone(), peers: peers.clone(), webhooks: webhooks.clone() };
         let scheduler = Scheduler::new(Reports(clerk), store.clone(), table.clone(), inputs);
-        supervisor.spawn(TaskSpec::fatal(format!("reports of store {id}")).abort_last(), scheduler.run());
-        (id, sender)
+        tasks.spawn(TaskSpec::fatal(format!("reports of store {}", store.id())).abort_last(), scheduler.run());
+        sender
     };
-    ReportsHandle { schedulers: Arc::new(stores.iter().map(start).collect()) }
+    ReportsHandle { schedulers: stores.each(start) }
 }
 
 impl ReportsHandle {

@@ -55,7 +55,7 @@ impl RetentionHandle {
     async fn released(&self) -> Result<Vec<ReleasedFile>, StoreError> {
         let before_ms = clock::unix_ms().saturating_sub(self.file_grace_ms);
         let mut files = Vec::new();
-        for (id, store) in self.parts.stores.iter() {
+        for (id, store) in self.parts.stores.all().iter() {
             let slots: Vec<Slot> = self.parts.table.of_store(*id).into_iter().map(|(slot, _)| slot).collect();
             if slots.is_empty() {
                 continue;

@@ -10,13 +10,10 @@
 mod files;
 mod sweeper;
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
-use tertulia_runtime::{
-    config::Config,
-    tasks::{Supervisor, TaskSpec},
-};
-use tertulia_shard_map::{ShardMap, StoreId};
+use tertulia_runtime::{config::Config, tasks::TaskSpec};
+use tertulia_shard_map::ShardMap;
 use tokio::sync::{Semaphore, mpsc, watch};
 
 use self::sweeper::{Settlement, Sweeper};
@@ -24,7 +21,7 @@ use crate::{
     cluster::slots::SlotTable,
     jobs::webhooks,
     log::expiring::Expiring,
-    store::{Consumer, Lane, LaneId, RetentionRules, Store},
+    store::{Consumer, Lane, LaneId, PerStore, RetentionRules, Stores},
 };
 
 /// Settlements of files that wait for the sweeper of one store; beyond, routers are told `Overloaded`.
@@ -33,7 +30,7 @@ const CHANNEL: usize = 16;
 /// What retention works with.
 #[derive(Clone)]
 pub struct RetentionParts {
-    pub stores: Arc<BTreeMap<StoreId, Store>>,
+    pub stores: Stores,
     pub table: SlotTable,
     pub map: watch::Receiver<Option<Arc<ShardMap>>>,
     pub expiring: Expiring,
@@ -43,14 +40,14 @@ pub struct RetentionParts {
 #[derive(Clone)]
 pub struct RetentionHandle {
     parts: RetentionParts,
-    sweepers: Arc<BTreeMap<StoreId, mpsc::Sender<Settlement>>>,
+    sweepers: PerStore<mpsc::Sender<Settlement>>,
     file_grace_ms: i64,
     /// One router at a time asks for files.
     looking: Arc<Semaphore>,
 }
 
 /// Starts the tasks.
-pub fn start(config: &Config, parts: RetentionParts, supervisor: &Supervisor) -> RetentionHandle {
+pub fn start(config: &Config, parts: RetentionParts) -> RetentionHandle {
     let ms = |value: u64| i64::try_from(value).unwrap_or(i64::MAX);
     let rules = RetentionRules {
         keep_ms: config.retention.keep_ms(),
@@ -59,13 +56,16 @@ pub fn start(config: &Config, parts: RetentionParts, supervisor: &Supervisor) ->
         interval_ms: ms(config.retention.interval_ms),
         consumers: [Consumer::Mailbox].into_iter().chain(webhooks::event_consumers(config)).collect(),
     };
-    let start = |(&id, store): (&StoreId, &Store)| {
+    let shared = parts.clone();
+    let sweepers = parts.stores.each(move |store, tasks| {
         let (sender, settlements) = mpsc::channel(CHANNEL);
-        let sweeper = Sweeper::new(Lane::new(store.clone(), LaneId::RETENTION), rules.clone(), parts.clone());
-        supervisor.spawn(TaskSpec::fatal(format!("retention of store {id}")).abort_last(), sweeper.run(settlements));
-        (id, sender)
-    };
-    let sweepers = Arc::new(parts.stores.iter().map(start).collect());
+        let sweeper = Sweeper::new(Lane::new(store.clone(), LaneId::RETENTION), rules.clone(), shared.clone());
+        tasks.spawn(
+            TaskSpec::fatal(format!("retention of store {}", store.id())).abort_last(),
+            sweeper.run(settlements),
+        );
+        sender
+    });
     let file_grace_ms = ms(config.retention.file_grace_ms);
     RetentionHandle { parts, sweepers, file_grace_ms, looking: Arc::new(Semaphore::new(1)) }
 }

@@ -10,13 +10,11 @@ mod courier;
 mod duty;
 mod redirect;
 
-use std::{collections::BTreeMap, sync::Arc};
-
 use tertulia_runtime::{
     rpc::Responder,
     tasks::{Supervisor, TaskSpec},
 };
-use tertulia_shard_map::{Slot, StoreId};
+use tertulia_shard_map::Slot;
 use tertulia_wire::{
     cluster::{Refusal, ScheduleChange},
     limits::SCHEDULED_DAYS_MAX,
@@ -31,7 +29,7 @@ use crate::{
         slots::{Serving, SlotTable},
     },
     jobs::scheduler::{Scheduler, Work},
-    store::Store,
+    store::{PerStore, Store, Stores},
 };
 
 /// Changes that wait for the commit of one store; beyond, clients are told `Overloaded`. Each has 64 KiB at most.
@@ -42,24 +40,20 @@ const DAY_MS: i64 = 86_400_000;
 /// Cheap to clone.
 #[derive(Clone)]
 pub struct ScheduleHandle {
-    schedulers: Arc<BTreeMap<StoreId, mpsc::Sender<Work<Schedule>>>>,
+    schedulers: PerStore<mpsc::Sender<Work<Schedule>>>,
 }
 
 /// Starts the tasks.
-pub fn start(
-    stores: &BTreeMap<StoreId, Store>,
-    table: &SlotTable,
-    peers: &Peers,
-    supervisor: &Supervisor,
-) -> ScheduleHandle {
-    let start = |(&id, store): (&StoreId, &Store)| {
+pub fn start(stores: &Stores, table: &SlotTable, peers: &Peers) -> ScheduleHandle {
+    let (table, peers) = (table.clone(), peers.clone());
+    let start = move |store: &Store, tasks: &Supervisor| {
         let (sender, inputs) = mpsc::channel(CHANNEL);
         let duty = Schedule { peers: peers.clone(), store: store.clone() };
         let scheduler = Scheduler::new(duty, store.clone(), table.clone(), inputs);
-        supervisor.spawn(TaskSpec::fatal(format!("schedule of store {id}")).abort_last(), scheduler.run());
-        (id, sender)
+        tasks.spawn(TaskSpec::fatal(format!("schedule of store {}", store.id())).abort_last(), scheduler.run());
+        sender
     };
-    ScheduleHandle { schedulers: Arc::new(stores.iter().map(start).collect()) }
+    ScheduleHandle { schedulers: stores.each(start) }
 }
 
 impl ScheduleHandle {

@@ -65,7 +65,8 @@ impl Search {
         let in_store = |(store, conversations): (StoreId, Vec<Located>)| {
             let (index, searching) = (self.indexes.get(&store), &searching);
             async move {
-                let found = searching.in_store(index.ok_or(StoreError::Unavailable(None))?, &conversations);
+                let index = index.ok_or(StoreError::Unavailable(None))?;
+                let found = searching.in_store(&index, &conversations);
                 timeout(STORE_TIMEOUT, found).await.map_err(|_| StoreError::Unavailable(None))?
             }
         };

@@ -11,17 +11,16 @@ mod messages;
 mod people;
 mod text;
 
-use std::{collections::BTreeMap, time::Duration};
+use std::time::Duration;
 
-use tertulia_runtime::{
-    config::SearchConfig,
-    tasks::{Supervisor, TaskSpec},
-};
-use tertulia_shard_map::StoreId;
+use tertulia_runtime::{config::SearchConfig, tasks::TaskSpec};
 use tokio::sync::{Semaphore, mpsc};
 
 use self::indexer::Unfinished;
-use crate::{cluster::raft::Raft, store::Store};
+use crate::{
+    cluster::raft::Raft,
+    store::{PerStore, Store, Stores},
+};
 
 /// How long a search indexes before it answers with what there is.
 const PATIENCE: Duration = Duration::from_secs(1);
@@ -29,7 +28,7 @@ const PATIENCE: Duration = Duration::from_secs(1);
 const UNFINISHED_MAX: usize = 256;
 
 pub struct Search {
-    indexes: BTreeMap<StoreId, Index>,
+    indexes: PerStore<Index>,
     /// One thread makes excerpts.
     quoting: Semaphore,
 }
@@ -40,13 +39,14 @@ struct Index {
 }
 
 /// Starts the tasks.
-pub fn start(config: SearchConfig, stores: &BTreeMap<StoreId, Store>, raft: &Raft, supervisor: &Supervisor) -> Search {
-    let start = |(&id, store): (&StoreId, &Store)| {
+pub fn start(config: SearchConfig, stores: &Stores, raft: &Raft) -> Search {
+    let map = raft.map();
+    let indexes = stores.each(move |store, tasks| {
         let (unfinished, inputs) = mpsc::channel(UNFINISHED_MAX);
-        let task = |what| TaskSpec::fatal(format!("{what} of store {id}")).abort_last();
-        supervisor.spawn(task("search index"), indexer::finish(store.clone(), raft.map(), unfinished.clone(), inputs));
-        supervisor.spawn(task("search index cleanup"), indexer::tidy(store.clone(), config, raft.map()));
-        (id, Index { store: store.clone(), unfinished })
-    };
-    Search { indexes: stores.iter().map(start).collect(), quoting: Semaphore::new(1) }
+        let task = |what| TaskSpec::fatal(format!("{what} of store {}", store.id())).abort_last();
+        tasks.spawn(task("search index"), indexer::finish(store.clone(), map.clone(), unfinished.clone(), inputs));
+        tasks.spawn(task("search index cleanup"), indexer::tidy(store.clone(), config, map.clone()));
+        Index { store: store.clone(), unfinished }
+    });
+    Search { indexes, quoting: Semaphore::new(1) }
 }

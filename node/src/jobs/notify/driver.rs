@@ -1,10 +1,6 @@
 //! Feeds the [pending notifications](super::pending) and performs the work that is due.
 
-use std::{
-    collections::{BTreeMap, HashMap},
-    sync::Arc,
-    time::Duration,
-};
+use std::{collections::HashMap, time::Duration};
 
 use tertulia_queue::JobStatus;
 use tertulia_shard_map::{Epoch, Seq, Slot, StoreId, UserId};
@@ -30,7 +26,7 @@ use crate::{
         enqueue::{AT_ONCE, Ended, Enqueuer, OfferOutcome},
     },
     metrics as names,
-    store::{Store, StoredShown, WrittenNotice},
+    store::{StoredShown, Stores, WrittenNotice},
 };
 
 /// Lots of facts that are taken together.
@@ -84,7 +80,7 @@ pub(super) struct DriverParts {
     pub told: mpsc::UnboundedReceiver<NotifyInput>,
     pub enqueuer: Enqueuer<Offer>,
     pub outcomes: mpsc::Receiver<OfferOutcome<Offer>>,
-    pub stores: Arc<BTreeMap<StoreId, Store>>,
+    pub stores: Stores,
     pub peers: Peers,
     pub writers: BatchWriterHandle<Write>,
 }
@@ -94,7 +90,7 @@ struct Driver {
     shown: ShownNotifications,
     settings: PendingSettings,
     enqueuer: Enqueuer<Offer>,
-    stores: Arc<BTreeMap<StoreId, Store>>,
+    stores: Stores,
     peers: Peers,
     writers: BatchWriterHandle<Write>,
     loads: JoinSet<(Slot, Epoch, Option<Loaded>)>,
@@ -229,7 +225,7 @@ impl Driver {
             if self.loading.contains_key(&slot) {
                 continue;
             }
-            let Some(store) = self.stores.get(&store).cloned() else { continue };
+            let Some(store) = self.stores.get(&store) else { continue };
             self.loading.insert(slot, (epoch, i64::MAX));
             self.tracker.loads(slot);
             let PendingSettings { expires_ms, items_max, .. } = self.settings;

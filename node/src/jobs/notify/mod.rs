@@ -15,8 +15,6 @@ mod pending;
 mod shown;
 mod writer;
 
-use std::{collections::BTreeMap, sync::Arc};
-
 use tertulia_connect::RedisClient;
 use tertulia_queue::{Job, QueueName};
 use tertulia_runtime::{
@@ -44,7 +42,7 @@ use crate::{
         enqueue::{Enqueuer, Offered},
     },
     metrics as names,
-    store::{Store, WrittenNotice},
+    store::{Stores, WrittenNotice},
 };
 
 /// The most queued batches of facts. Further ones are read from the store later.
@@ -71,7 +69,7 @@ fn job(offer: &Offer) -> Job {
 
 /// What notifications work with.
 pub struct NotifyParts {
-    pub stores: Arc<BTreeMap<StoreId, Store>>,
+    pub stores: Stores,
     pub peers: Peers,
     pub redis: RedisClient,
     /// `None` if notifications are off. Devices can still be registered.
@@ -98,7 +96,8 @@ pub fn start(parts: NotifyParts, supervisor: &Supervisor) -> NotifyHandle {
     let token = supervisor.token();
     let (facts, received) = mpsc::channel(LOTS);
     let (control, told) = mpsc::unbounded_channel();
-    let writers = batch_writer::start(&stores, supervisor, || NoticeWriter::new(tracker.map(|_| control.clone())));
+    let listener = tracker.map(|_| control.clone());
+    let writers = batch_writer::start(&stores, move || NoticeWriter::new(listener.clone()));
     let told = tracker.map(|settings| {
         let (enqueuer, outcomes) = Enqueuer::start(OFFERED, redis, supervisor);
         let parts = driver::DriverParts {

@@ -1,6 +1,6 @@
 //! Feeds the [`ledger`](super::ledger) and performs the work that is due.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use tertulia_queue::JobStatus;
 use tertulia_shard_map::{Epoch, EventId, ShardMap, Slot, StoreId};
@@ -21,7 +21,7 @@ use crate::{
     jobs::enqueue::{AT_ONCE, Ended, Enqueuer, OfferOutcome},
     log::lanes::Lanes,
     metrics as names,
-    store::{Store, StoreError, WebhookPage, WebhookSubject},
+    store::{StoreError, Stores, WebhookPage, WebhookSubject},
 };
 
 const LOTS_AT_ONCE: usize = 64;
@@ -49,7 +49,7 @@ pub(super) struct LedgerParts {
     pub map: watch::Receiver<Option<Arc<ShardMap>>>,
     pub enqueuer: Enqueuer<Due>,
     pub outcomes: mpsc::Receiver<OfferOutcome<Due>>,
-    pub stores: Arc<BTreeMap<StoreId, Store>>,
+    pub stores: Stores,
     pub lanes: Lanes,
 }
 
@@ -60,7 +60,7 @@ struct Driver {
     /// This follower's share of the gauge of pending webhooks.
     counted: usize,
     enqueuer: Enqueuer<Due>,
-    stores: Arc<BTreeMap<StoreId, Store>>,
+    stores: Stores,
     lanes: Lanes,
     reads: JoinSet<(Reading, Result<WebhookPage, StoreError>)>,
 }
@@ -157,7 +157,7 @@ impl Driver {
         }
         for reading in self.ledger.readings(now_ms, READS_AT_ONCE.saturating_sub(self.reads.len())) {
             let Reading { slot, epoch, store, after } = reading;
-            let Some(store) = self.stores.get(&store).cloned() else { continue };
+            let Some(store) = self.stores.get(&store) else { continue };
             let wanted = self.follower.wanted.clone();
             self.reads.spawn(async move {
                 let page = match wanted {

@@ -14,7 +14,7 @@ mod follower;
 mod ledger;
 mod rows;
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
 use tertulia_connect::RedisClient;
 use tertulia_queue::BestEffort;
@@ -36,7 +36,7 @@ use crate::{
     jobs::enqueue::{Enqueuer, Offered},
     log::{append::Committed, lanes::Lanes},
     metrics as names,
-    store::{Consumer, Store, StoreError, StoredCursors, TakenSlot},
+    store::{Consumer, Store, StoreError, StoredCursors, Stores, TakenSlot},
 };
 
 /// The most queued batches of a follower. Further ones are read from the store later.
@@ -49,7 +49,7 @@ const ASK_AFTER_MS: i64 = 1_000;
 
 /// What webhooks work with.
 pub struct WebhookParts {
-    pub stores: Arc<BTreeMap<StoreId, Store>>,
+    pub stores: Stores,
     pub lanes: Lanes,
     pub redis: RedisClient,
     pub map: watch::Receiver<Option<Arc<ShardMap>>>,

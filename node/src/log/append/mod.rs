@@ -53,6 +53,7 @@ use crate::{
 };
 
 /// The destinations of committed entries and of ephemeral notices.
+#[derive(Clone)]
 pub struct Outlets {
     pub committed: tokio::sync::mpsc::Sender<Committed>,
     /// Ephemeral: dropped where it is full.

@@ -1,14 +1,14 @@
 //! Performs the board's effects: looks up visibility, answers routers and pushes.
 
 use std::{
-    collections::{BTreeMap, HashMap, HashSet},
+    collections::{HashMap, HashSet},
     sync::Arc,
     time::Duration,
 };
 
 use futures_util::{FutureExt, StreamExt, future::BoxFuture, stream::FuturesUnordered};
 use tertulia_runtime::rpc::{Connection, ConnectionId, Responder};
-use tertulia_shard_map::{SessionId, StoreId, UserId};
+use tertulia_shard_map::{SessionId, UserId};
 use tertulia_wire::cluster::{Answer, PushItem, Refusal};
 use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
 use tokio_util::sync::CancellationToken;
@@ -21,7 +21,7 @@ use super::{
 };
 use crate::{
     clock,
-    store::{Store, StoreError},
+    store::{Store, StoreError, Stores},
 };
 
 const TICK: Duration = Duration::from_millis(250);
@@ -33,7 +33,7 @@ const LOAD_TIMEOUT: Duration = Duration::from_secs(3);
 
 pub struct PresenceParts {
     pub(in super::super) inputs: PresenceInputs,
-    pub(in super::super) stores: Arc<BTreeMap<StoreId, Store>>,
+    pub(in super::super) stores: Stores,
     pub(in super::super) redis: RedisHandle,
 }
 
@@ -91,7 +91,7 @@ pub async fn run(parts: PresenceParts, stop: CancellationToken) -> anyhow::Resul
         driver.perform(effects);
         driver.board.take_loads().into_iter().for_each(|load| loads.add(load));
         while let Some(load) = loads.start() {
-            let store = stores.get(&load.store).cloned();
+            let store = stores.get(&load.store);
             under_way.push(look_up(store, load).boxed());
         }
     }
@@ -112,7 +112,7 @@ fn now() -> Now {
     Now { at: Instant::now(), unix_ms: clock::unix_ms() }
 }
 
-async fn look_up(store: Option<Store>, load: Load) -> Loaded {
+async fn look_up(store: Option<Arc<Store>>, load: Load) -> Loaded {
     let Some(store) = store else { return (load, Err(Refusal::Internal)) };
     let asking = store.presence_is_shared(load.slot, load.epoch, &load.sights);
     let found = match timeout(LOAD_TIMEOUT, asking).await {

@@ -41,7 +41,7 @@ impl Sessions {
                 continue;
             }
             let epoch = mailboxes.epoch;
-            let Some(inbox_writer) = self.inbox_writers.get(&mailboxes.store).cloned() else { continue };
+            let Some(inbox_writer) = self.inbox_writers.get(&mailboxes.store) else { continue };
             let items = self.take(stream, &entries, &shared, pushes);
             let start = if stream.previous.is_none() { Start::Afresh } else { Start::Following };
             let (from, slot) = (stream.from, stream.to);

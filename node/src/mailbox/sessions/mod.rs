@@ -34,7 +34,7 @@ use super::{
     presence::PresenceHandle,
     pushes::Pushes,
 };
-use crate::{jobs::notify::NotifyHandle, metrics as names};
+use crate::{jobs::notify::NotifyHandle, metrics as names, store::PerStore};
 
 const INPUTS_AT_ONCE: usize = 256;
 
@@ -66,7 +66,7 @@ pub struct SessionsParts {
     pub(super) control: mpsc::UnboundedReceiver<Control>,
     pub(super) news: mpsc::Receiver<News>,
     pub(super) passing: mpsc::Receiver<Passing>,
-    pub(super) inbox_writers: Arc<BTreeMap<StoreId, InboxWriterHandle>>,
+    pub(super) inbox_writers: PerStore<InboxWriterHandle>,
     pub(super) presence: PresenceHandle,
     pub(super) notify: NotifyHandle,
     pub(super) interest: InterestHandle,
@@ -89,7 +89,7 @@ struct AttachedSession {
 }
 
 struct Sessions {
-    inbox_writers: Arc<BTreeMap<StoreId, InboxWriterHandle>>,
+    inbox_writers: PerStore<InboxWriterHandle>,
     slots: HashMap<Slot, MailboxSlot>,
     routers: HashMap<ConnectionId, Router>,
     /// The slot of each attached user, for inputs that name only users.

@@ -10,7 +10,7 @@ const HERE: StoreId = StoreId::new(2);
 fn sessions() -> (Sessions, [InboxWriterInputs; 2]) {
     let [(away, of_away), (here, of_here)] = [InboxWriterHandle::new(), InboxWriterHandle::new()];
     let mut sessions = Sessions {
-        inbox_writers: Arc::new([(AWAY, away), (HERE, here)].into()),
+        inbox_writers: [(AWAY, away), (HERE, here)].into_iter().collect(),
         slots: HashMap::new(),
         routers: HashMap::new(),
         slot_of: HashMap::new(),

@@ -1,10 +1,11 @@
 //! Passes a request on to the router that has its session.
 //!
 //! The hop is HTTP/1.1 in the cluster's mutual TLS, to the other router's client port, which tells it from a client's
-//! connection by the server name. Only routers of this router's configuration are called, and only certificates of
+//! connection by the server name. Only routers that the configuration or a node lists are called, and only certificates of
 //! routers are accepted. A request carries nothing but its method, query and body: the client's token and address
 //! were taken when the session was opened, by the router that has it.
 
+mod addresses;
 mod peers;
 mod tunnel;
 
@@ -19,6 +20,7 @@ use axum::{
     http::{StatusCode, Uri, header},
     response::{IntoResponse, Response},
 };
+use tertulia_cluster_client::Routes;
 use tertulia_runtime::{
     config::Config,
     rpc::Endpoint,
@@ -56,7 +58,7 @@ struct Inner {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum HopError {
-    /// The router is not in the configuration, or cannot be connected to.
+    /// The router is unknown, or cannot be connected to.
     Gone,
     /// The request may or may not have arrived.
     Interrupted,
@@ -66,11 +68,11 @@ impl Hops {
     pub(crate) fn new(
         own: RouterId,
         config: &Config,
-        endpoint: Endpoint,
+        (endpoint, routes): (Endpoint, Arc<Routes>),
         admission: Admission,
         lifetime: Lifetime,
     ) -> Self {
-        let peers = Peers::new(own, config, endpoint);
+        let peers = Peers::new(own, config, endpoint, routes);
         Self(Arc::new(Inner {
             peers,
             admission,
@@ -93,7 +95,7 @@ impl Hops {
         body_bytes_max: usize,
     ) -> Result<Response, HopError> {
         let (head, body) = request.into_parts();
-        let call = self.0.peers.request(to, head.method, target(&head.uri)).ok_or(HopError::Gone)?;
+        let call = self.0.peers.request(to, head.method, target(&head.uri)).await.ok_or(HopError::Gone)?;
         let announced = body.size_hint().upper().and_then(|bytes| usize::try_from(bytes).ok());
         let _held =
             self.0.bodies.try_hold(announced.unwrap_or(usize::MAX).min(body_bytes_max)).ok_or(HopError::Interrupted)?;
@@ -112,7 +114,8 @@ impl Hops {
     /// Passes on a WebSocket handshake, and then the socket's bytes for as long as it lives.
     pub(super) async fn pass_upgrade(&self, to: RouterId, mut request: Request) -> Result<Response, HopError> {
         let Inner { peers, admission, lifetime, .. } = &*self.0;
-        let mut call = peers.request(to, request.method().clone(), target(request.uri())).ok_or(HopError::Gone)?;
+        let (method, uri) = (request.method().clone(), request.uri().clone());
+        let mut call = peers.request(to, method, target(&uri)).await.ok_or(HopError::Gone)?;
         let Upgrade { connection, permit, response, .. } = match handshake::upgrade(&mut request, &lifetime.draining) {
             Ok(upgrade) => upgrade,
             Err(refused) => return Ok(refused.into_response()),
@@ -154,6 +157,7 @@ impl Hops {
                 ("ok", Ok(response))
             }
             Some(Ok(Err(error))) if error.is_connect() => {
+                self.0.peers.addresses.forget(to);
                 if let Some(Trouble { failures, .. }) = self.0.trouble.failed(Instant::now()) {
                     // The URL has the session's id.
                     let error = format!("{:#}", anyhow::Error::from(error.without_url()));
@@ -161,7 +165,7 @@ impl Hops {
                         router = %to,
                         error,
                         failures,
-                        "failed to forward requests to another router; if it is running, check its peer_address"
+                        "failed to forward requests to another router; if it is running, check its peer_address or --advertise"
                     );
                 }
                 ("unreachable", Err(HopError::Gone))

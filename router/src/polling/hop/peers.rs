@@ -1,8 +1,6 @@
-//! The other routers of the configuration, and mutual TLS with them. Renewed certificates apply to new connections.
+//! Mutual TLS with the other routers. Renewed certificates apply to new connections.
 
 use std::{
-    collections::BTreeMap,
-    net::{Ipv4Addr, SocketAddr},
     sync::{Arc, Mutex, PoisonError},
     time::Duration,
 };
@@ -13,18 +11,16 @@ use reqwest::{
     dns::{Addrs, Name, Resolve, Resolving},
     redirect,
 };
-use tertulia_runtime::{
-    PeerName,
-    config::{Config, RouterConfig},
-    rpc::Endpoint,
-    tls::Identity,
-};
+use tertulia_cluster_client::Routes;
+use tertulia_runtime::{PeerName, config::Config, rpc::Endpoint, tls::Identity};
 use tertulia_shard_map::RouterId;
 use tokio::{
     net::{TcpStream, lookup_host},
     time::timeout,
 };
 use tokio_rustls::{StartHandshake, rustls::ServerConfig, server::TlsStream};
+
+use super::addresses::Addresses;
 
 /// For TCP and TLS together.
 const CONNECT_WITHIN: Duration = Duration::from_secs(3);
@@ -34,8 +30,8 @@ const IDLE_MAX: Duration = Duration::from_secs(4);
 const IDLE_CONNECTIONS_MAX: usize = 16;
 
 pub(super) struct Peers {
-    /// `host:port` of each other router.
-    addresses: BTreeMap<RouterId, String>,
+    pub(super) addresses: Arc<Addresses>,
+    routes: Arc<Routes>,
     endpoint: Endpoint,
     tls: Mutex<Option<Arc<Tls>>>,
 }
@@ -48,35 +44,33 @@ struct Tls {
 }
 
 impl Peers {
-    pub(super) fn new(own: RouterId, config: &Config, endpoint: Endpoint) -> Self {
-        let others = config.routers.iter().filter(|(id, _)| **id != own);
-        Self {
-            addresses: others.map(|(id, router)| (*id, address_of(router))).collect(),
-            endpoint,
-            tls: Mutex::default(),
-        }
+    pub(super) fn new(own: RouterId, config: &Config, endpoint: Endpoint, routes: Arc<Routes>) -> Self {
+        let addresses = Arc::new(Addresses::new(own, config, routes.clone()));
+        Self { addresses, routes, endpoint, tls: Mutex::default() }
     }
 
-    /// `None` if the configuration has no such router. `target` is a path and a query.
-    pub(super) fn request(&self, to: RouterId, method: Method, target: &str) -> Option<RequestBuilder> {
-        let tls = self.addresses.contains_key(&to).then(|| self.tls())??;
+    /// `None` if no such router is known. `target` is a path and a query.
+    pub(super) async fn request(&self, to: RouterId, method: Method, target: &str) -> Option<RequestBuilder> {
+        self.addresses.find(to).await?;
+        let tls = self.tls()?;
         let host = tls.identity.dns_name_of(PeerName::Router(to));
         Some(tls.client.request(method, format!("https://{host}{target}")))
     }
 
-    /// Any router of the cluster may connect, so that a new one works before the others' configuration lists it.
+    /// Any router of the cluster may connect, unless its join token was revoked.
     pub(super) async fn accept(&self, start: StartHandshake<TcpStream>) -> Option<TlsStream<TcpStream>> {
         let tls = self.tls()?;
         let stream = timeout(CONNECT_WITHIN, start.into_stream(tls.accepting.clone())).await.ok()?.ok()?;
-        let name = tls.identity.name_in(stream.get_ref().1.peer_certificates()?).ok()?;
-        matches!(name, PeerName::Router(_)).then_some(stream)
+        let (name, token) = tls.identity.process_in(stream.get_ref().1.peer_certificates()?).ok()?;
+        let is_revoked = token.zip(self.routes.map()).is_some_and(|(token, map)| map.topology().is_revoked(token));
+        (matches!(name, PeerName::Router(_)) && !is_revoked).then_some(stream)
     }
 
     fn tls(&self) -> Option<Arc<Tls>> {
         let identity = self.endpoint.identity();
         let mut tls = self.tls.lock().unwrap_or_else(PoisonError::into_inner);
         if !tls.as_ref().is_some_and(|tls| Arc::ptr_eq(&tls.identity, &identity)) {
-            match Tls::new(identity, &self.addresses) {
+            match Tls::new(identity, self.addresses.clone()) {
                 Ok(new) => *tls = Some(Arc::new(new)),
                 Err(error) => tracing::error!(error = format!("{error:#}"), "cannot set up TLS between routers"),
             }
@@ -86,12 +80,10 @@ impl Peers {
 }
 
 impl Tls {
-    fn new(identity: Arc<Identity>, addresses: &BTreeMap<RouterId, String>) -> anyhow::Result<Self> {
-        let named =
-            addresses.iter().map(|(id, address)| (identity.dns_name_of(PeerName::Router(*id)), address.clone()));
+    fn new(identity: Arc<Identity>, addresses: Arc<Addresses>) -> anyhow::Result<Self> {
         let client = reqwest::Client::builder()
             .tls_backend_preconfigured(identity.connecting()?)
-            .dns_resolver(AddressBook(named.collect()))
+            .dns_resolver(AddressBook(addresses))
             .no_proxy()
             .redirect(redirect::Policy::none())
             .http1_only()
@@ -103,24 +95,17 @@ impl Tls {
     }
 }
 
-/// A router that listens on all interfaces is looked for on this machine. If another one answers there, its certificate
-/// shows that.
-fn address_of(router: &RouterConfig) -> String {
-    let address = router.peer_address.as_ref().unwrap_or(&router.client_address).as_str();
-    match address.parse::<SocketAddr>() {
-        Ok(any) if any.ip().is_unspecified() => SocketAddr::from((Ipv4Addr::LOCALHOST, any.port())).to_string(),
-        _ => address.to_owned(),
-    }
-}
-
-/// Resolves the names in routers' certificates to their configured addresses, and no other name.
-struct AddressBook(BTreeMap<String, String>);
+/// Resolves the names in routers' certificates to their addresses, and no other name.
+struct AddressBook(Arc<Addresses>);
 
 impl Resolve for AddressBook {
     fn resolve(&self, name: Name) -> Resolving {
-        let address = self.0.get(name.as_str()).cloned();
+        let address = match name.as_str().split('.').next().and_then(|label| label.parse().ok()) {
+            Some(PeerName::Router(id)) => self.0.known(id),
+            _ => None,
+        };
         Box::pin(async move {
-            let found = lookup_host(address.ok_or("the router is not in the configuration")?).await?;
+            let found = lookup_host(address.ok_or("the router is unknown")?).await?;
             Ok(Box::new(found.collect::<Vec<_>>().into_iter()) as Addrs)
         })
     }

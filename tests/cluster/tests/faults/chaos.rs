@@ -1,4 +1,4 @@
-//! What `scripts/chaos` does, for eight faults: routers, nodes, stores, Redis and the network fail, and no promise is broken.
+//! What `scripts/chaos` does, for a few faults: routers, nodes, stores, Redis and the network fail, and no promise is broken.
 
 use std::process::Command;
 
@@ -12,12 +12,21 @@ const FAULTS: u64 = 8;
 
 #[tokio::test]
 async fn faults_of_many_kinds_break_no_promise() {
+    break_no_promise(FAULTS, &[]).await;
+}
+
+#[tokio::test]
+async fn routers_that_come_and_go_and_certificates_that_expire_break_no_promise() {
+    break_no_promise(6, &["--faults", "replace-routers,expire-certificate,kill-node"]).await;
+}
+
+async fn break_no_promise(count: u64, flags: &[&str]) {
     let mut command = Command::new(binary("tertulia-chaos"));
     // It ends with the last fault, a minute and a half after the start, or much later on a slow day.
-    command.args(["--minutes", "8", "--count", &FAULTS.to_string(), "--every", "1", "--seed", SEED]);
+    command.args(["--minutes", "8", "--count", &count.to_string(), "--every", "1", "--seed", SEED]);
     command.args(["--people", "60", "--rate", "100", "--json", "-"]);
     // Other tests run beside it: how soon a cluster is whole again is for `scripts/chaos` to judge.
-    command.args(["--heal-within", "60", "--busy-machine"]);
+    command.args(["--heal-within", "60", "--busy-machine"]).args(flags);
     let output = tokio::task::spawn_blocking(move || command.output()).await.expect("no panic").expect("it starts");
     let course = String::from_utf8_lossy(&output.stderr);
     let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| panic!("{error}: {course}"));
@@ -28,7 +37,7 @@ async fn faults_of_many_kinds_break_no_promise() {
         assert_eq!(report["invariants"][format!("I{number}")], "ok", "{report:#}");
     }
     let faults = report["faults"].as_object().expect("counts").values().filter_map(Value::as_u64).sum::<u64>();
-    assert_eq!(faults, FAULTS, "{report:#}");
+    assert_eq!(faults, count, "{report:#}");
     assert!(report["acked"].as_u64() > Some(1_000), "{report:#}");
     assert_eq!(report["stale_writes_committed"], 0, "{report:#}");
     assert!(report["features"]["stories"].as_u64() > Some(0), "{report:#}");

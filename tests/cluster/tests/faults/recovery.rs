@@ -195,7 +195,7 @@ async fn whatever_is_destroyed_people_chat_on_from_what_was_kept() {
 #[tokio::test]
 async fn a_restore_point_is_tried_again_while_a_write_holds_up_one_of_the_stores() {
     const WAITING: &str = "SELECT l.waitstart::text FROM pg_locks l JOIN pg_stat_activity a USING (pid) \
-                           WHERE l.waitstart IS NOT NULL AND a.application_name = 'tertuliactl restore-point'";
+                           WHERE l.waitstart IS NOT NULL AND a.application_name = 'tertuliactl'";
     let cluster = Cluster::builder().nodes(1).routers(0).stores(2).slots(4).patient().start().await;
     let (writer, watcher) = (cluster.sql(2).await, cluster.sql(2).await);
     writer.batch_execute("BEGIN; LOCK TABLE lane IN ROW EXCLUSIVE MODE").await.unwrap();

@@ -2,6 +2,7 @@
 
 pub mod alerts;
 pub mod import;
+pub mod joining;
 pub mod load;
 pub mod logs;
 pub mod membership;

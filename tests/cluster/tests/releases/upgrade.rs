@@ -57,7 +57,7 @@ const STEPS: [(Member, As); 8] = [
     (Member::Router(2), As::Today),
 ];
 
-const LEVEL: u64 = 10;
+const LEVEL: u64 = 11;
 
 /// Ana, Bea and Caro, who have a group, and Dora, who is away and has a phone.
 struct Friends {

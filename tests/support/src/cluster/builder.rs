@@ -3,7 +3,7 @@
 use std::{
     collections::BTreeMap,
     fs,
-    net::{IpAddr, Ipv4Addr},
+    net::{IpAddr, Ipv4Addr, SocketAddr},
     sync::Mutex,
     time::Duration,
 };
@@ -43,6 +43,7 @@ pub struct Builder {
     on_hosts: bool,
     on_disks: bool,
     has_bucket: bool,
+    routers_join: bool,
     elsewhere: BTreeMap<u32, String>,
     release: Option<Release>,
 }
@@ -55,6 +56,7 @@ impl Default for Builder {
             on_hosts: false,
             on_disks: false,
             has_bucket: false,
+            routers_join: false,
             elsewhere: BTreeMap::new(),
             release: None,
         }
@@ -162,6 +164,12 @@ impl Builder {
         self
     }
 
+    /// Routers join by address, under a new id at each start, with certificates that last so long.
+    pub fn routers_joining(mut self, certificate_lifetime: Duration) -> Self {
+        self.routers_join = true;
+        self.set("tls.certificate_lifetime_ms", certificate_lifetime.as_millis())
+    }
+
     /// Starts everything, initialises the cluster, and waits until all is ready.
     pub async fn start(self) -> Cluster {
         let cluster = self.prepare();
@@ -223,6 +231,8 @@ impl Builder {
         if self.on_disks {
             postgres.add_disks(self.shape.stores);
         }
+        let joining = (1..=self.shape.routers).filter(|_| self.routers_join).map(Member::Router);
+        let joining = joining.map(|router| (router, SocketAddr::new(ip(router), ports.take()))).collect();
         let ours = self.shape.members().into_iter().filter(|member| member.is_ours());
         let earlier = self.release.map(|release| Earlier::new(release, ours));
         Cluster {
@@ -233,6 +243,7 @@ impl Builder {
             elsewhere: self.elsewhere,
             hosts,
             bucket,
+            joining,
             earlier,
             running: Mutex::new(BTreeMap::new()),
             folder,
@@ -247,7 +258,7 @@ impl Cluster {
         self.start(Member::Postgres);
         self.start(Member::Redis);
         if self.shape.nodes + self.shape.routers > 0 {
-            self.expect_ctl(&["pki"]);
+            self.expect_ctl(if self.joining.is_empty() { &["pki"] } else { &["pki", "--issuer"] });
         }
         self.wait_ready(Member::Postgres).await;
         self.wait_ready(Member::Redis).await;

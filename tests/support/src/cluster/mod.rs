@@ -52,6 +52,8 @@ pub struct Cluster {
     elsewhere: BTreeMap<u32, String>,
     hosts: Option<Hosts>,
     bucket: Option<Bucket>,
+    /// By router, if routers join by address: its admin port.
+    joining: BTreeMap<Member, SocketAddr>,
     /// Where the cluster began with an earlier release.
     earlier: Option<Earlier>,
     running: Mutex<BTreeMap<Member, Process>>,
@@ -66,6 +68,19 @@ pub struct Login {
     pub token: String,
     pub user: UserId,
     pub name: String,
+}
+
+impl Login {
+    pub(crate) fn of(response: &HttpResponse) -> Self {
+        assert_eq!(response.status, 200, "the sign-in: {}", response.body);
+        let answer = response.json();
+        let text = |value: &serde_json::Value| value.as_str().unwrap_or_else(|| panic!("odd: {answer}")).to_owned();
+        Self {
+            token: text(&answer["token"]),
+            user: text(&answer["user"]["user_id"]).parse().expect("a user id"),
+            name: text(&answer["user"]["name"]),
+        }
+    }
 }
 
 impl Cluster {
@@ -168,14 +183,7 @@ impl Cluster {
             None
         })
         .await;
-        assert_eq!(response.status, 200, "signing {name} in: {}", response.body);
-        let answer = response.json();
-        let text = |value: &serde_json::Value| value.as_str().unwrap_or_else(|| panic!("odd: {answer}")).to_owned();
-        Login {
-            token: text(&answer["token"]),
-            user: text(&answer["user"]["user_id"]).parse().expect("a user id"),
-            name: text(&answer["user"]["name"]),
-        }
+        Login::of(&response)
     }
 
     /// Somebody with an Android phone, whose token for notifications is the name.
@@ -279,7 +287,14 @@ impl Cluster {
         if let (Member::Router(_), Some(bucket)) = (member, &self.bucket) {
             bucket.configure(&mut command);
         }
-        command.args(["--id", &id.to_string()]);
+        match self.joining.get(&member) {
+            Some(admin) => {
+                let seeds = Vec::from_iter(self.addresses.cluster.values().map(ToString::to_string)).join(",");
+                command.args(["--join", &seeds, "--set", &format!("join.client_address={}", self.address(member))]);
+                command.args(["--set", &format!("join.router_admin_port={}", admin.port())])
+            }
+            None => command.args(["--id", &id.to_string()]),
+        };
         for (key, value) in &self.settings {
             command.arg("--set").arg(format!("{key}={value}"));
         }

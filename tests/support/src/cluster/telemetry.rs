@@ -3,10 +3,10 @@
 use std::{fs, path::Path};
 
 use super::Cluster;
-use crate::{Member, member::kept_logs_folder};
-
-/// Lines of each log that a failed test prints.
-const TAIL_LINES: usize = 15;
+use crate::{
+    Member,
+    member::{is_error, keep_logs},
+};
 
 impl Cluster {
     /// The value of a metric, added up over all its labels; 0 where it was never touched.
@@ -21,7 +21,8 @@ impl Cluster {
 
     /// The same of a process that may not answer.
     pub async fn try_metric(&self, member: Member, name: &str) -> std::io::Result<f64> {
-        let answer = self.get(member, "/metrics").await?;
+        let address = self.joining.get(&member).copied().unwrap_or_else(|| self.address(member));
+        let answer = crate::http::request(address, "GET", "/metrics", None).await?;
         let samples = answer.body.lines().filter(|line| {
             let rest = line.strip_prefix(name);
             rest.is_some_and(|rest| rest.starts_with([' ', '{']))
@@ -72,28 +73,6 @@ impl Cluster {
     }
 
     pub(super) fn keep_logs(&self) {
-        // Test threads carry the test's name.
-        let name = std::thread::current().name().unwrap_or("unnamed").replace("::", ".");
-        let kept = kept_logs_folder().join(name);
-        let _ = fs::remove_dir_all(&kept);
-        if fs::create_dir_all(&kept).is_err() {
-            return;
-        }
-        let _ = self.copy_logs(&kept);
-        for member in self.members() {
-            let log = self.log(member);
-            let lines: Vec<&str> = log.lines().collect();
-            if member.is_ours() && !lines.is_empty() {
-                eprintln!(
-                    "--- the end of {member}.log\n{}",
-                    lines[lines.len().saturating_sub(TAIL_LINES)..].join("\n")
-                );
-            }
-        }
-        eprintln!("--- all logs are kept in {}", kept.display());
+        keep_logs(self.members().into_iter().map(|member| self.log_path(member)).chain([self.config_path()]));
     }
-}
-
-fn is_error(line: &str) -> bool {
-    line.contains(r#""level":"ERROR""#) || line.contains(" ERROR ") || line.contains("panicked at")
 }

@@ -68,13 +68,17 @@ impl Device {
             Member::Router(id) => Some(cluster.ws_url(id)),
             _ => None,
         });
-        let login = cluster.login(name).await;
+        Self::among(routers.collect(), router as usize - 1, cluster.login(name).await, seed)
+    }
+
+    /// The same with the URLs of the routers, and the index of the first.
+    pub fn among(routers: Vec<String>, router: usize, login: Login, seed: u64) -> Self {
         let store = Store::in_memory(login.user).expect("a database in memory");
         let settings = Settings { client: client::hello(&login.token).client, seed };
         let engine = Engine::new(settings, store.reads().load().expect("it can be read"));
         let mut device = Self {
-            routers: routers.collect(),
-            router: router as usize - 1,
+            routers,
+            router,
             login,
             client: None,
             engine,
@@ -104,6 +108,10 @@ impl Device {
 
     pub fn user(&self) -> UserId {
         self.login.user
+    }
+
+    pub fn name(&self) -> &str {
+        &self.login.name
     }
 
     /// As `sync` has brought them.

@@ -123,6 +123,11 @@ impl Fcm {
         self.push(target, Push::Show(notification)).await
     }
 
+    /// Whether Google accepts the service account.
+    pub(super) async fn check(&self) -> Result<(), String> {
+        self.0.tokens.get().await.map(drop).map_err(|error| error.to_string())
+    }
+
     pub(super) async fn push(&self, target: &Target, push: Push<'_>) -> PushOutcome {
         match tokio::time::timeout(self.0.timeout, self.0.deliver(target, push)).await {
             Ok(Ok(outcome)) => outcome,

@@ -19,6 +19,8 @@ pub struct ClusterConfig {
     pub slots: SlotCount,
     /// The parent of each process's own data folder: `node-1`, …
     pub data_dir: PathBuf,
+    /// The folder with the passwords of stores that the shard map locates.
+    pub secrets_dir: PathBuf,
     /// Caps the cluster's level, so that you can still roll back to the release of that level. With `None`, it rises as
     /// far as all processes support.
     pub level_max: Option<Level>,
@@ -26,7 +28,12 @@ pub struct ClusterConfig {
 
 impl Default for ClusterConfig {
     fn default() -> Self {
-        Self { slots: SlotCount::DEFAULT, data_dir: ".tertulia/data".into(), level_max: None }
+        Self {
+            slots: SlotCount::DEFAULT,
+            data_dir: ".tertulia/data".into(),
+            secrets_dir: ".tertulia/secrets".into(),
+            level_max: None,
+        }
     }
 }
 
@@ -40,11 +47,18 @@ pub struct TlsConfig {
     pub dir: PathBuf,
     /// This cluster's name in certificates, if the authority also signs for other clusters.
     pub cluster: Option<ClusterName>,
+    /// Of the certificates that nodes issue. Processes renew theirs after half of it.
+    pub certificate_lifetime_ms: u64,
 }
 
 impl Default for TlsConfig {
     fn default() -> Self {
-        Self { ca_file: ".tertulia/pki/ca.pem".into(), dir: ".tertulia/pki".into(), cluster: None }
+        Self {
+            ca_file: ".tertulia/pki/ca.pem".into(),
+            dir: ".tertulia/pki".into(),
+            cluster: None,
+            certificate_lifetime_ms: 86_400_000,
+        }
     }
 }
 
@@ -82,6 +96,9 @@ pub struct NodeConfig {
     pub admin_address: Address,
     /// The store whose slots it prefers.
     pub home_store: StoreId,
+    /// Nodes that may fail together share a zone.
+    #[serde(default)]
+    pub zone: Option<String>,
     /// Share of its store's slots, relative to the other nodes.
     #[serde(default, deserialize_with = "weight")]
     pub weight: Weight,
@@ -289,6 +306,6 @@ const fn yes() -> bool {
     true
 }
 
-fn weight<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Weight, D::Error> {
+pub(super) fn weight<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Weight, D::Error> {
     Weight::try_from(f64::deserialize(deserializer)?).map_err(de::Error::custom)
 }

@@ -32,7 +32,7 @@ const COMPUTED: [(&str, &[&str]); 7] = [
 ];
 
 /// Calls whose own variants differ in who may make them.
-const FAMILIES: [&str; 4] = ["Audit", "Notify", "Personal", "Reports"];
+const FAMILIES: [&str; 5] = ["Audit", "Notify", "Personal", "Processes", "Reports"];
 const CONSOLE_CHANGES: &str = "/console/changes";
 /// In place of the method, for a handler that takes all.
 const ANY: &str = "*";

@@ -38,14 +38,15 @@ const ROUTERS: &str = "Append, Mark, Block, Conversation, Members, Typing, Live,
     HasWritten, List, Attach, Detach, Sync, Inbox, Blocks, Profiles, SetProfile, Sanction, Keep, WhoAdds, Strangers, WatchPresence, \
     UnwatchPresence, Devices, ChangeDevice, NotificationSettings, SetNotifications, ReadKeys, WriteKeys, ChangeSchedule, \
     Schedule, Relay, StoreUserTexts, UserTexts, Retention, Feed, Audit::Read, Personal::*, Reports::Hold, Reports::List, \
-    Reports::Get, Reports::Resolve, Reports::Remove, Reports::Removals, Notify::Attempts";
+    Reports::Get, Reports::Resolve, Reports::Remove, Reports::Removals, Notify::Attempts, Processes::Report, \
+    Processes::Findings, Processes::Routers";
 const NODES: &str = "Raft, Heartbeat, Propose, Load, Moves, Deliver, DeliverTyping, DeliverLive, Announce, Interest, Heads, Append, \
-    Conversation, Members, History, Thread, Profiles, Reports::Written";
+    Conversation, Members, History, Thread, Profiles, Reports::Written, Processes::Report";
 const WORKERS: &str = "History, Profiles, Devices, ChangeDevice, Notification, CheckUnread, StoreUserTexts, UserTexts, Personal::Erased, \
-    Notify::Heading, Notify::Unread, Notify::Counts, Notify::Targets, Notify::Record";
+    Notify::Heading, Notify::Unread, Notify::Counts, Notify::Targets, Notify::Record, Processes::Report, Processes::Findings";
 const OPERATORS: &str = "Propose, Load, Moves, ChangeMembership, Initialise, Adopt, Import, ImportProfile, \
     StoreUserTexts, UserTexts, Audit::Read, Audit::Trim, Audit::Note, Personal::Start, Personal::Job, \
-    Personal::Erasures, Personal::StartMerge, Notify::Explain";
+    Personal::Erasures, Personal::StartMerge, Notify::Explain, Found, Processes::Check, Processes::CheckLocation";
 
 /// A sentence for each rule that a cell of this line breaks.
 pub fn broken(surface: Surface, Line { row, cells, .. }: &Line<'_>) -> Vec<String> {

@@ -190,7 +190,8 @@ impl Process {
         };
         let dir = cluster.folder().join(if caller == Caller::OtherAuthority { "other-pki" } else { "pki" });
         DevPki::create(&dir, None, [name]).unwrap();
-        let files = TlsConfig { ca_file: cluster.folder().join("pki/ca.pem"), dir, cluster: None };
+        let files =
+            TlsConfig { ca_file: cluster.folder().join("pki/ca.pem"), dir, cluster: None, ..TlsConfig::default() };
         let identity = Arc::new(Identity::load(name, &files).unwrap());
         let config = EndpointConfig { listen: (Ipv4Addr::LOCALHOST, 0).into(), identity };
         let endpoint = Endpoint::bind(config, supervisor).unwrap();

@@ -1,0 +1,175 @@
+//! Checks that a Postgres database can be a store, and names everything that it lacks at once.
+
+use std::{error::Error, time::Duration};
+
+use tertulia_runtime::tls::unix_time;
+use tertulia_shard_map::SlotCount;
+use tertulia_wire::cluster::{Check, Severity};
+use tokio::time::timeout;
+use tokio_postgres::{Row, config::TargetSessionAttrs};
+
+use crate::Dsn;
+
+const ANSWER_WITHIN: Duration = Duration::from_secs(4);
+const VERSION_MIN: i32 = 15;
+/// One for a move's stream, and two for the tables that are being copied.
+const PER_MOVE: i64 = 3;
+/// A slot's partition of the log, with its indexes.
+const LOCKS_PER_SLOT: i64 = 8;
+const CLOCK_SKEW_MAX_S: f64 = 5.0;
+
+/// Managed services have no superuser, and give its rights to roles of their own.
+const FACTS: &str = "SELECT current_setting('server_version_num')::int / 10000 AS major, \
+       split_part(current_setting('server_version'), ' ', 1) AS version, current_setting('server_encoding') AS encoding, \
+       quote_ident(current_user) AS role, quote_ident(current_database()) AS database, \
+       has_database_privilege(current_database(), 'CREATE') AS may_publish, \
+       coalesce(has_schema_privilege(current_schema(), 'CREATE'), false) AS may_create, \
+       rolsuper OR rolreplication OR granted && '{rds_replication,rds_superuser}' AS may_replicate, \
+       rolsuper OR granted && '{pg_create_subscription,rds_superuser,cloudsqlsuperuser,azure_pg_admin}' AS may_subscribe, \
+       current_setting('wal_level') AS wal_level, current_setting('fsync')::bool AS fsync, \
+       current_setting('max_replication_slots')::int - (SELECT count(*) FROM pg_replication_slots) AS free_slots, \
+       current_setting('max_wal_senders')::int - (SELECT count(*) FROM pg_stat_replication) AS free_senders, \
+       current_setting('max_logical_replication_workers')::int8 AS workers, \
+       current_setting('max_connections')::int8 AS connections_max, \
+       (SELECT sum(numbackends) FROM pg_stat_database) AS connections, \
+       current_setting('max_locks_per_transaction')::int8 AS locks, \
+       extract(epoch FROM clock_timestamp())::float8 AS now \
+     FROM pg_roles, LATERAL (SELECT array_agg(r.rolname::text) FROM pg_roles r WHERE pg_has_role(r.oid, 'USAGE')) g (granted) \
+     WHERE rolname = current_user";
+
+/// What a store is about to be used for. What only moves need is a problem only then.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum StoreUse {
+    Serve,
+    MoveFrom,
+    MoveTo,
+}
+
+#[derive(Debug, Clone)]
+struct Facts {
+    major: i32,
+    version: String,
+    encoding: String,
+    role: String,
+    database: String,
+    may_publish: bool,
+    may_create: bool,
+    may_replicate: bool,
+    may_subscribe: bool,
+    wal_level: String,
+    fsync: bool,
+    free_slots: i64,
+    free_senders: i64,
+    workers: i64,
+    connections_max: i64,
+    connections: i64,
+    locks: i64,
+    clock_skew_s: f64,
+}
+
+/// Never empty: a store that lacks nothing gives one check that says so.
+pub async fn check_store(subject: &str, dsn: &Dsn, purpose: StoreUse, slots: SlotCount) -> Vec<Check> {
+    let mut dsn = dsn.clone();
+    dsn.target_session_attrs(TargetSessionAttrs::ReadWrite).application_name("tertulia doctor");
+    let ask = async { Facts::of(&dsn.connect().await?.query_one(FACTS, &[]).await?) };
+    let cause = match timeout(ANSWER_WITHIN, ask).await {
+        Ok(Ok(facts)) => return facts.judge(subject, purpose, slots),
+        Ok(Err(error)) => error.source().map_or_else(|| error.to_string(), ToString::to_string),
+        Err(_) => "no answer".to_owned(),
+    };
+    let fix = "check its DSN and password, that its database exists, and that pg_hba.conf admits the nodes";
+    vec![Check::problem(subject, format!("cannot connect to a primary: {cause}"), fix)]
+}
+
+impl Facts {
+    fn of(row: &Row) -> Result<Self, tokio_postgres::Error> {
+        Ok(Self {
+            major: row.try_get("major")?,
+            version: row.try_get("version")?,
+            encoding: row.try_get("encoding")?,
+            role: row.try_get("role")?,
+            database: row.try_get("database")?,
+            may_publish: row.try_get("may_publish")?,
+            may_create: row.try_get("may_create")?,
+            may_replicate: row.try_get("may_replicate")?,
+            may_subscribe: row.try_get("may_subscribe")?,
+            wal_level: row.try_get("wal_level")?,
+            fsync: row.try_get("fsync")?,
+            free_slots: row.try_get("free_slots")?,
+            free_senders: row.try_get("free_senders")?,
+            workers: row.try_get("workers")?,
+            connections_max: row.try_get("connections_max")?,
+            connections: row.try_get("connections")?,
+            locks: row.try_get("locks")?,
+            clock_skew_s: row.try_get::<_, f64>("now")? - unix_time().as_secs_f64(),
+        })
+    }
+
+    fn judge(&self, subject: &str, purpose: StoreUse, slots: SlotCount) -> Vec<Check> {
+        use Severity::{Problem, Warning};
+        let Self { role, database, version, encoding, .. } = self;
+        let needed_for = |move_end| match purpose {
+            StoreUse::Serve => Some(Warning),
+            _ => (purpose == move_end).then_some(Problem),
+        };
+        let (as_source, as_target) = (needed_for(StoreUse::MoveFrom), needed_for(StoreUse::MoveTo));
+        // A move needs one of each to get on at all.
+        let scarce =
+            |free: i64, severity: Option<Severity>| if free < 1 { severity } else { severity.and(Some(Warning)) };
+        let set = |setting: &str, value: &str| format!("ALTER SYSTEM SET {setting} = {value}; then restart Postgres");
+        let mut checks = Vec::new();
+        let mut lacks = |is_lacking: bool, severity: Option<Severity>, text: &str, fix: String| {
+            if let Some(severity) = severity.filter(|_| is_lacking) {
+                checks.push(Check { severity, ..Check::warning(subject, text, fix) });
+            }
+        };
+
+        let text = format!("PostgreSQL {version} is too old");
+        lacks(self.major < VERSION_MIN, Some(Problem), &text, format!("upgrade to PostgreSQL {VERSION_MIN} or later"));
+        let (text, fix) =
+            (format!("its encoding is {encoding}"), "CREATE DATABASE … ENCODING 'UTF8' TEMPLATE template0");
+        lacks(encoding != "UTF8", Some(if encoding == "SQL_ASCII" { Warning } else { Problem }), &text, fix.to_owned());
+        let own = format!("ALTER DATABASE {database} OWNER TO {role}");
+        lacks(!self.may_create, Some(Problem), &format!("the role {role} may not create tables"), own.clone());
+        let text = "fsync is off, so a power cut loses acknowledged messages";
+        lacks(!self.fsync, Some(Warning), text, "ALTER SYSTEM SET fsync = on; SELECT pg_reload_conf()".to_owned());
+        let text = format!("over 80 % of its {} connections are in use", self.connections_max);
+        let fix = set("max_connections", &(2 * self.connections_max).to_string());
+        lacks(5 * self.connections > 4 * self.connections_max, Some(Warning), &text, fix);
+        let locks = (i64::from(slots.get()) * LOCKS_PER_SLOT)
+            .cast_unsigned()
+            .div_ceil(self.connections_max.max(1).cast_unsigned());
+        let text = format!("its lock table is too small to migrate or dump {} slots", slots.get());
+        let fix = set("max_locks_per_transaction", &locks.next_power_of_two().to_string());
+        lacks(self.locks.cast_unsigned() < locks, Some(Warning), &text, fix);
+        let text = format!("its clock is more than {CLOCK_SKEW_MAX_S} s off");
+        lacks(self.clock_skew_s.abs() > CLOCK_SKEW_MAX_S, Some(Warning), &text, "timedatectl set-ntp true".to_owned());
+
+        let text = format!("slots cannot move out: wal_level is {}", self.wal_level);
+        lacks(self.wal_level != "logical", as_source, &text, set("wal_level", "logical"));
+        let text = format!("slots cannot move out: the role {role} may not replicate");
+        lacks(!self.may_replicate, as_source, &text, format!("ALTER ROLE {role} REPLICATION"));
+        let text =
+            format!("slots cannot move: the role {role} may not create publications and subscriptions in its database");
+        lacks(!self.may_publish && self.may_create, as_source.or(as_target), &text, own);
+        let grant = match self.major {
+            ..16 => format!("ALTER ROLE {role} SUPERUSER, or upgrade to PostgreSQL 16"),
+            _ => format!("GRANT pg_create_subscription TO {role}"),
+        };
+        lacks(
+            !self.may_subscribe,
+            as_target,
+            &format!("slots cannot move in: the role {role} may not subscribe"),
+            grant,
+        );
+        for (free, end, setting) in [
+            (self.free_slots, as_source.or(as_target), "max_replication_slots"),
+            (self.free_senders, as_source, "max_wal_senders"),
+            (self.workers, as_target, "max_logical_replication_workers"),
+        ] {
+            let text = format!("{setting} leaves fewer than the {PER_MOVE} that a move needs");
+            lacks(free < PER_MOVE, scarce(free, end), &text, set(setting, "32"));
+        }
+        if checks.is_empty() { vec![Check::ok(subject, format!("PostgreSQL {version}"))] } else { checks }
+    }
+}

@@ -1,0 +1,66 @@
+//! A node without an id waits to become the first of a new cluster. Only an operator decides that: a node that cannot reach
+//! its seeds must not conclude that there is no cluster.
+
+use std::{net::SocketAddr, sync::Arc};
+
+use anyhow::Context as _;
+use futures_util::{StreamExt, stream::FuturesUnordered};
+use quinn::crypto::rustls::QuicServerConfig;
+use tertulia_shard_map::ProcessRole;
+use tertulia_wire::cluster::join::{self, Answer, Members, Refused, Request};
+
+use super::server::serve;
+use crate::{Holder, PeerName, config::TlsConfig, issuer::Issuer, rpc::transport, tls::Keys};
+
+const CONNECTIONS_MAX: usize = 64;
+
+/// Returns once an operator has chosen this node. A node without an issuer never is, because nobody could join it.
+pub(super) async fn wait_to_be_chosen(listen: SocketAddr, tls: &TlsConfig) -> anyhow::Result<()> {
+    let endpoint = quinn::Endpoint::client(listen).with_context(|| format!("cannot listen on UDP {listen}"))?;
+    if Issuer::load(tls)?.is_none() {
+        return std::future::pending().await;
+    }
+    endpoint.set_server_config(Some(server_config(tls)?.0));
+    let mut connections = FuturesUnordered::new();
+    loop {
+        tokio::select! {
+            Some(incoming) = endpoint.accept(), if connections.len() < CONNECTIONS_MAX => {
+                connections.push(is_chosen_by(incoming, tls));
+            }
+            Some(is_chosen) = connections.next() => {
+                if is_chosen == Some(true) {
+                    return Ok(());
+                }
+            }
+        }
+    }
+}
+
+/// With a new certificate each time, because the wait may outlast one.
+fn server_config(tls: &TlsConfig) -> anyhow::Result<(quinn::ServerConfig, Keys)> {
+    let keys = Issuer::load(tls)?.context("the issuer is gone")?.issue_keys(Holder::Role(ProcessRole::Node))?;
+    let mut accepting = keys.accepting(true)?;
+    accepting.alpn_protocols = vec![join::ALPN.to_vec()];
+    let mut config = quinn::ServerConfig::with_crypto(Arc::new(QuicServerConfig::try_from(accepting)?));
+    config.transport_config(Arc::new(transport()));
+    Ok((config, keys))
+}
+
+async fn is_chosen_by(incoming: quinn::Incoming, tls: &TlsConfig) -> Option<bool> {
+    let (config, keys) = server_config(tls).ok()?;
+    let connection = incoming.accept_with(Arc::new(config)).ok()?.await.ok()?;
+    let is_chosen = std::cell::Cell::new(false);
+    let answer = |holder, request| {
+        let is_operator = matches!(holder, Some(Holder::Process { name: PeerName::Operator, .. }));
+        std::future::ready(match request {
+            Request::Members if is_operator => Answer::Members(Members::default()),
+            Request::BecomeFirst if is_operator => {
+                is_chosen.set(true);
+                Answer::BecomeFirst
+            }
+            _ => Answer::Refused(Refused::NotNow("the node is in no cluster; tertuliactl init creates one".to_owned())),
+        })
+    };
+    serve(&connection, &keys.authorities, tls.cluster.as_ref(), answer).await;
+    Some(is_chosen.get())
+}

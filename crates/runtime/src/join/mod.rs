@@ -1,0 +1,24 @@
+//! Joining by address: a process gets its name and a short-lived certificate from a node, and renews it while it runs.
+//!
+//! Invariants:
+//! - No secret is sent before the node has proved, by the CA in `tls.ca_file` or the one that the token pins, that it is one.
+//! - A private key never leaves its process. Routers and workers keep theirs in memory only.
+//!
+//! Not here: who may join, which the node decides (`node::service::admission`).
+
+mod applicant;
+mod client;
+mod first_node;
+mod node_file;
+pub(crate) mod server;
+mod token;
+
+pub(crate) use applicant::Joiner;
+pub use applicant::NoCredential;
+pub use client::{Contact, resolve};
+pub use token::{InvalidToken, TokenText};
+
+use std::time::Duration;
+
+/// For one connection, with all its requests. Adding a node waits for Raft.
+const EXCHANGE_WITHIN: Duration = Duration::from_secs(10);

@@ -1,0 +1,75 @@
+//! What every process tells the nodes about itself: where it is, what time it has, and how its certificate stands.
+
+use std::{collections::HashMap, time::Duration};
+
+use futures_util::future::join_all;
+use tertulia_wire::cluster::{Call, Check, ProcessCall, ProcessReport};
+use tokio::{
+    sync::watch,
+    time::{Instant, sleep},
+};
+
+use crate::{
+    PeerName,
+    rpc::{CallOptions, Client},
+    tls::unix_time,
+};
+
+const ANSWER_WITHIN: Duration = Duration::from_secs(1);
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// Keeps the nodes' idea of this process's clock current.
+const REPEAT_AFTER: Duration = Duration::from_secs(60);
+const EXPIRY_WARNING: Duration = Duration::from_secs(14 * 86_400);
+
+/// Sends the report on each new connection to one of `nodes`, which are none below the level that has reports. They may be
+/// others after each of the `changes`. Never returns.
+pub async fn keep_reporting<T>(
+    report: ProcessReport,
+    nodes: impl Fn() -> Vec<Client>,
+    mut changes: watch::Receiver<T>,
+) {
+    let mut sent: HashMap<PeerName, (u64, Instant)> = HashMap::new();
+    loop {
+        sent.retain(|_, (_, at)| at.elapsed() < REPEAT_AFTER);
+        let mut calls = Vec::new();
+        for node in nodes() {
+            let known = sent.get(&node.peer()).map(|(generation, _)| *generation);
+            let Some(generation) = node.generation().filter(|now| Some(*now) != known) else { continue };
+            let report = ProcessReport { clock_ms: unix_time().as_millis() as i64, ..report.clone() };
+            let call = Call::Processes(Box::new(ProcessCall::Report(report)));
+            calls.push(async move {
+                node.call(call, CallOptions::within(ANSWER_WITHIN)).await.ok()?;
+                Some((node.peer(), (generation, Instant::now())))
+            });
+        }
+        sent.extend(join_all(calls).await.into_iter().flatten());
+        tokio::select! {
+            Ok(()) = changes.changed() => {}
+            () = sleep(LOOK_EVERY) => {}
+        }
+    }
+}
+
+/// Judges a certificate that somebody must replace. `expires_at` is since 1970.
+pub fn check_expiry(subject: &str, expires_at: Duration, fix: &str) -> Check {
+    let date = jiff::Timestamp::from_second(expires_at.as_secs() as i64).unwrap_or(jiff::Timestamp::MAX).strftime("%F");
+    match expires_at.checked_sub(unix_time()) {
+        None => Check::problem(subject, format!("expired on {date}"), fix),
+        Some(left) if left < EXPIRY_WARNING => Check::warning(subject, format!("expires on {date}"), fix),
+        Some(_) => Check::ok(subject, format!("valid until {date}")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tertulia_wire::cluster::Severity;
+
+    use super::*;
+
+    #[test]
+    fn a_certificate_is_reported_two_weeks_before_it_expires() {
+        let (now, day) = (unix_time(), Duration::from_secs(86_400));
+        let judged = [now - day, now + 13 * day, now + 15 * day].map(|end| check_expiry("it", end, "renew").severity);
+        assert_eq!(judged, [Severity::Problem, Severity::Warning, Severity::Ok]);
+    }
+}

@@ -1,0 +1,93 @@
+//! Who a process is and where it listens: from its section of the configuration, or from [joining](crate::join).
+
+use std::{
+    net::{Ipv4Addr, SocketAddr},
+    path::PathBuf,
+    sync::Arc,
+};
+
+use anyhow::Context as _;
+use tertulia_shard_map::{NodeId, SecretHash, SlotCount};
+use tertulia_wire::cluster::ProcessReport;
+
+use crate::{
+    PeerName,
+    config::{Address, Config},
+    join::Joiner,
+    rpc::{Endpoint, EndpointConfig},
+    tasks::{Supervisor, TaskSpec},
+    tls::Identity,
+};
+
+#[derive(Debug, Clone)]
+pub struct Setup {
+    pub(crate) identity: Arc<Identity>,
+    /// Where a node's cluster port, or a router's client port, listens.
+    pub address: Option<Address>,
+    pub admin_address: Option<Address>,
+    /// Where others reach those two.
+    pub report: ProcessReport,
+    /// The nodes to ask for the first map.
+    pub nodes: Vec<(NodeId, String)>,
+    pub slots: SlotCount,
+    /// A node's data folder, as the next two are a node's.
+    pub folder: PathBuf,
+    pub zone: Option<String>,
+    /// Set if the node has no section, and gets its certificates for this secret.
+    pub secret: Option<SecretHash>,
+    pub(crate) joiner: Option<Joiner>,
+}
+
+impl Setup {
+    /// Of a process that has a section, and a certificate in `tls.dir`.
+    pub fn configured(name: PeerName, config: &Config) -> anyhow::Result<Self> {
+        let section = match name {
+            PeerName::Node(id) => {
+                config.nodes.get(&id).map(|it| (Some(&it.cluster_address), None, Some(&it.admin_address)))
+            }
+            PeerName::Router(id) => config
+                .routers
+                .get(&id)
+                .map(|it| (Some(&it.client_address), it.peer_address.as_ref(), it.admin_address.as_ref())),
+            PeerName::Worker(id) => config.workers.get(&id).map(|it| (None, None, Some(&it.admin_address))),
+            PeerName::Operator => None,
+        };
+        let (address, public, admin) = section.with_context(|| format!("the configuration has no {name}"))?;
+        let told = |address: Option<&Address>| address.filter(|it| !it.is_wildcard()).map(Address::to_string);
+        let node = if let PeerName::Node(id) = name { config.nodes.get(&id) } else { None };
+        Ok(Self {
+            identity: Arc::new(Identity::load(name, &config.tls)?),
+            address: address.cloned(),
+            admin_address: admin.cloned(),
+            report: ProcessReport {
+                address: told(public.or(address)),
+                metrics_address: told(admin.or(address)),
+                ..ProcessReport::default()
+            },
+            nodes: config.nodes.iter().map(|(id, node)| (*id, node.cluster_address.to_string())).collect(),
+            slots: config.cluster.slots,
+            folder: config.cluster.data_dir.join(name.to_string()),
+            zone: node.and_then(|node| node.zone.clone()),
+            secret: None,
+            joiner: None,
+        })
+    }
+
+    pub fn name(&self) -> PeerName {
+        self.identity.name()
+    }
+
+    /// Opens the process's QUIC endpoint, and keeps its certificate valid. Only a node's has a known port.
+    pub fn bind(&self, supervisor: &Supervisor) -> anyhow::Result<Endpoint> {
+        let listen = match (self.name(), &self.address) {
+            (PeerName::Node(_), Some(address)) => address.resolve()?,
+            _ => SocketAddr::from((Ipv4Addr::UNSPECIFIED, 0)),
+        };
+        let endpoint = Endpoint::bind(EndpointConfig { listen, identity: self.identity.clone() }, supervisor)?;
+        if let Some(joiner) = self.joiner.clone() {
+            supervisor
+                .spawn(TaskSpec::fatal("certificate renewal").abort_last(), joiner.keep_renewing(endpoint.clone()));
+        }
+        Ok(endpoint)
+    }
+}

@@ -1,0 +1,117 @@
+//! `tertuliactl backup`: dumps all stores at one moment, with `pg_dump`, and saves the topology beside them.
+
+mod manifest;
+mod restore;
+
+use std::{
+    fs,
+    io::ErrorKind,
+    os::unix::fs::DirBuilderExt,
+    path::{Path, PathBuf},
+    process::Stdio,
+};
+
+use anyhow::{Context as _, bail, ensure};
+use clap::Args;
+use futures_util::future::try_join_all;
+use tertulia_runtime::config::Config;
+use tertulia_shard_map::StoreId;
+use tokio::process::Command;
+use tokio_postgres::Client;
+
+use self::manifest::{Manifest, STREAM, dump_of};
+pub use self::restore::{RestoreArgs, restore};
+use crate::{
+    membership::with_nodes,
+    output,
+    pause::{connect_all, pause, primary_of},
+};
+
+/// A snapshot lasts as long as the transaction that exported it.
+const NO_TIMEOUTS: &str = "-c statement_timeout=0 -c idle_in_transaction_session_timeout=0";
+const BEGIN: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
+const EXPORT: &str = "SELECT pg_export_snapshot(), current_schema()::text";
+
+#[derive(Debug, Args)]
+pub struct BackupArgs {
+    /// A new or empty folder; with --topology-only also -, for standard output
+    folder: PathBuf,
+    /// Save no data, for stores that another tool backs up
+    #[arg(long)]
+    topology_only: bool,
+}
+
+struct Snapshot {
+    store: StoreId,
+    id: String,
+    schema: String,
+}
+
+pub async fn backup(config: &Config, args: &BackupArgs) -> anyhow::Result<()> {
+    let (map, folder) = (with_nodes(config, async |nodes| nodes.newest_map().await).await?, &args.folder);
+    ensure!(
+        args.topology_only || map.moves().len() == 0,
+        "slots are moving: try again when tertuliactl moves shows none"
+    );
+    let mut manifest = Manifest::of(&map);
+    if folder == Path::new(STREAM) {
+        ensure!(args.topology_only, "only the topology can go to standard output: give a folder, or --topology-only");
+        let text = serde_json::to_string_pretty(&manifest)?;
+        return output::print(|out| writeln!(out, "{text}"));
+    }
+    create_empty(folder)?;
+    if !args.topology_only {
+        let mut config = config.clone();
+        config.stores.retain(|id, _| map.store(*id).is_some());
+        let exporters = connect_all(&config, NO_TIMEOUTS).await?;
+        let snapshots = pause(&config, async |_| try_join_all(exporters.iter().map(export)).await).await?.result;
+        try_join_all(snapshots.iter().map(|snapshot| dump(&config, snapshot, folder))).await?;
+        for Snapshot { store, schema, .. } in snapshots {
+            manifest.stores.entry(store).and_modify(|saved| saved.schema = Some(schema));
+        }
+    }
+    manifest.write(folder)?;
+    let what = if args.topology_only { "the topology" } else { "the data and the topology" };
+    output::print(|out| writeln!(out, "saved {what} of {} stores in {}", manifest.stores.len(), folder.display()))
+}
+
+/// Only its owner may read it: it gets every message.
+fn create_empty(folder: &Path) -> anyhow::Result<()> {
+    let created = fs::DirBuilder::new().recursive(true).mode(0o700).create(folder).and_then(|()| fs::read_dir(folder));
+    let mut entries = created.with_context(|| format!("failed to create {}", folder.display()))?;
+    ensure!(entries.next().is_none(), "{} is not empty: give a new folder", folder.display());
+    Ok(())
+}
+
+async fn export((store, client): &(StoreId, Client)) -> anyhow::Result<Snapshot> {
+    client.batch_execute(BEGIN).await?;
+    let row = client.query_one(EXPORT, &[]).await.with_context(|| format!("store {store}"))?;
+    Ok(Snapshot { store: *store, id: row.try_get(0)?, schema: row.try_get(1)? })
+}
+
+async fn dump(config: &Config, snapshot: &Snapshot, folder: &Path) -> anyhow::Result<()> {
+    let mut command = Command::new("pg_dump");
+    command.args(["--format=custom", "--no-publications", "--no-subscriptions", "--snapshot", &snapshot.id]);
+    command.args(["--schema", &quoted(&snapshot.schema), "--file"]).arg(dump_of(folder, snapshot.store));
+    run_on(config, snapshot.store, command).await
+}
+
+fn quoted(name: &str) -> String {
+    format!("\"{}\"", name.replace('"', "\"\""))
+}
+
+/// The connection's settings go by the environment, where other users cannot see a password.
+async fn run_on(config: &Config, store: StoreId, mut command: Command) -> anyhow::Result<()> {
+    let program = command.as_std().get_program().display().to_string();
+    command.envs(primary_of(store, &config.stores[&store])?.libpq_environment()).arg("--no-password");
+    match command.stdin(Stdio::null()).kill_on_drop(true).output().await {
+        Ok(ended) if ended.status.success() => Ok(()),
+        Ok(ended) => bail!("{program} failed for store {store}: {}", String::from_utf8_lossy(&ended.stderr).trim()),
+        Err(error) if error.kind() == ErrorKind::NotFound => {
+            bail!(
+                "{program} is not installed: install the Postgres client programs, of the stores' version or a later one"
+            )
+        }
+        Err(error) => Err(error).with_context(|| format!("failed to run {program}")),
+    }
+}

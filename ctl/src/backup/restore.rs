@@ -1,0 +1,128 @@
+//! `tertuliactl restore`: loads a backup's dumps into empty stores, and has new nodes adopt them.
+
+use std::{
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+use anyhow::{Context as _, bail, ensure};
+use clap::Args;
+use futures_util::future::try_join_all;
+use tertulia_runtime::config::Config;
+use tertulia_shard_map::{StoreId, StoreLocation};
+use tokio::process::Command;
+use tokio_postgres::Client;
+
+use super::{
+    NO_TIMEOUTS,
+    manifest::{Manifest, dump_of},
+    quoted, run_on,
+};
+use crate::{
+    discover::{Passwords, add_store},
+    init::{self, Initialisation},
+    location, output,
+    pause::connect_all,
+};
+
+const HAS_TABLES: &str = "SELECT to_regclass('store_identity') IS NOT NULL";
+const HAS_SCHEMA: &str = "SELECT to_regnamespace($1::text) IS NOT NULL";
+
+#[derive(Debug, Args)]
+pub struct RestoreArgs {
+    /// The folder that tertuliactl backup wrote, or - for a topology on standard input
+    folder: PathBuf,
+    /// A store's new connection string, without a password; can be repeated
+    #[arg(long, value_name = "STORE=DSN", value_parser = store_and_dsn)]
+    dsn: Vec<(StoreId, String)>,
+    /// Leave stores that have data as they are: those that another tool, or an interrupted run, has restored
+    #[arg(long)]
+    keep_data: bool,
+    /// How long to wait for the nodes
+    #[arg(long, value_name = "SECONDS", default_value_t = 60)]
+    wait: u64,
+}
+
+fn store_and_dsn(text: &str) -> anyhow::Result<(StoreId, String)> {
+    let parts = text.split_once('=').and_then(|(store, dsn)| Some((StoreId::new(store.trim().parse().ok()?), dsn)));
+    let (store, dsn) = parts.context("expected a store's number, = and its DSN")?;
+    Ok((store, location::dsn(dsn)?))
+}
+
+pub async fn restore(config: &Config, args: &RestoreArgs) -> anyhow::Result<()> {
+    let mut manifest = Manifest::read(&args.folder)?;
+    for (id, dsn) in &args.dsn {
+        let store = manifest.stores.get_mut(id).with_context(|| format!("the backup has no store {id}"))?;
+        let before = store
+            .location
+            .take()
+            .with_context(|| format!("store {id} is found by its section in the configuration"))?;
+        store.location = Some(StoreLocation { dsn: dsn.clone(), replication_dsn: None, ..before });
+    }
+    let with_stores = with_stores_of(config, &manifest)?;
+    let clients = connect_all(&with_stores, NO_TIMEOUTS).await?;
+    let mut loads = Vec::new();
+    for (id, client) in &clients {
+        match (client.query_one(HAS_TABLES, &[]).await?.try_get(0)?, &manifest.stores[id].schema) {
+            (false, Some(schema)) => loads.push(load(&with_stores, (*id, client), schema, &args.folder)),
+            (false, None) => {
+                bail!("store {id} is empty, and the backup has only the topology: restore the store first")
+            }
+            (true, schema) => ensure!(
+                args.keep_data || schema.is_none(),
+                "store {id} is not empty: give it an empty database, or keep what it has with --keep-data"
+            ),
+        }
+    }
+    let loaded = try_join_all(loads).await?.len();
+    let created = init::create(config, &manifest.founding(), Duration::from_secs(args.wait)).await;
+    match created.context("the stores have their data, but there is no cluster yet: repeat this with --keep-data")? {
+        Initialisation::Made(cluster) => {
+            output::print(|out| writeln!(out, "loaded {loaded} stores, and created cluster {cluster}"))
+        }
+        Initialisation::Existed(cluster) => {
+            bail!(
+                "the nodes belong to cluster {cluster}: start them with empty folders, and repeat this with --keep-data"
+            )
+        }
+    }
+}
+
+/// The configuration with exactly the backup's stores.
+fn with_stores_of(config: &Config, manifest: &Manifest) -> anyhow::Result<Config> {
+    // Configured nodes make their first map from their own configuration.
+    let is_configured = !config.nodes.is_empty();
+    ensure!(
+        !is_configured || config.cluster.slots == manifest.slots,
+        "set cluster.slots to {}, as in the backup",
+        manifest.slots.get()
+    );
+    let mut config = config.clone();
+    config.stores.retain(|id, _| manifest.stores.contains_key(id));
+    for (&id, store) in &manifest.stores {
+        match &store.location {
+            Some(location) if !is_configured => add_store(&mut config, id, &store.name, location, Passwords::Needed)?,
+            _ => ensure!(
+                config.stores.contains_key(&id),
+                "the configuration needs a section [stores.{id}], for {}",
+                store.name
+            ),
+        }
+    }
+    Ok(config)
+}
+
+/// All of it or nothing.
+async fn load(config: &Config, (id, client): (StoreId, &Client), schema: &str, folder: &Path) -> anyhow::Result<()> {
+    let name = quoted(schema);
+    if !client.query_one(HAS_SCHEMA, &[&name]).await?.try_get::<_, bool>(0)? {
+        client.batch_execute(&format!("CREATE SCHEMA {name}")).await.with_context(|| format!("store {id}"))?;
+    }
+    let mut command = Command::new("pg_restore");
+    command.args(["--single-transaction", "--no-owner", "--no-privileges", "--schema", schema]);
+    // Without this flag it prints the SQL. The name comes from the environment.
+    command.args(["--dbname", "", "--exit-on-error"]).arg(dump_of(folder, id));
+    run_on(config, id, command).await?;
+    // A dump has no statistics.
+    client.batch_execute("ANALYZE").await.with_context(|| format!("store {id}"))
+}

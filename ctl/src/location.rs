@@ -1,0 +1,57 @@
+//! The flags that say where a store is.
+
+use std::num::NonZeroU32;
+
+use anyhow::ensure;
+use clap::Args;
+use tertulia_connect::has_password;
+use tertulia_shard_map::{StoreLocation, is_label};
+
+#[derive(Debug, Args)]
+pub struct LocationArgs {
+    /// The store's connection string, without a password; the shard map keeps it
+    #[arg(long, value_name = "DSN", value_parser = dsn)]
+    pub dsn: Option<String>,
+    /// The name of the file with its password, in cluster.secrets_dir on every node
+    #[arg(long, value_name = "NAME", value_parser = secret)]
+    password_secret: Option<String>,
+    /// How the other stores reach this one while slots move, if not by --dsn
+    #[arg(long, value_name = "DSN", value_parser = dsn)]
+    replication_dsn: Option<String>,
+    /// 1 plus its synchronous standbys; tertuliactl status reports fewer
+    #[arg(long, value_name = "N")]
+    copies: Option<NonZeroU32>,
+    /// Whether standbys in the DSN serve reads
+    #[arg(long, value_name = "true|false")]
+    standby_reads: Option<bool>,
+}
+
+impl LocationArgs {
+    /// What is not given stays as it was. `None` if no flag is given and there is no location.
+    pub fn over(&self, before: Option<&StoreLocation>) -> anyhow::Result<Option<StoreLocation>> {
+        let Some(dsn) = self.dsn.as_ref().or(before.map(|it| &it.dsn)) else {
+            let texts = self.password_secret.as_ref().or(self.replication_dsn.as_ref());
+            ensure!(texts.is_none() && self.copies.is_none() && self.standby_reads.is_none(), "these flags need --dsn");
+            return Ok(None);
+        };
+        // The former one leads to the former address.
+        let kept_replication = before.filter(|it| it.dsn == *dsn).and_then(|it| it.replication_dsn.clone());
+        Ok(Some(StoreLocation {
+            dsn: dsn.clone(),
+            replication_dsn: self.replication_dsn.clone().or(kept_replication),
+            password_secret: self.password_secret.clone().or_else(|| before?.password_secret.clone()),
+            copies: self.copies.or(before.map(|it| it.copies)).unwrap_or(NonZeroU32::MIN),
+            standby_reads: self.standby_reads.or(before.map(|it| it.standby_reads)).unwrap_or(true),
+        }))
+    }
+}
+
+/// Refused here, before the audit log records the command.
+pub fn dsn(text: &str) -> anyhow::Result<String> {
+    ensure!(!has_password(text)?, "it has a password: put that into a file on every node, and give --password-secret");
+    Ok(text.to_owned())
+}
+
+fn secret(text: &str) -> Result<String, &'static str> {
+    if is_label(text) { Ok(text.to_owned()) } else { Err("expected the name of a file, without a folder") }
+}

@@ -1,0 +1,103 @@
+//! What the connected processes have said about themselves. Routers and workers are known nowhere else.
+
+use std::{
+    collections::{BTreeMap, BTreeSet, HashMap},
+    mem,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use tertulia_runtime::{
+    PeerName,
+    rpc::{Connection, ConnectionId},
+};
+use tertulia_wire::cluster::{Check, Notice, ProcessReport};
+use tokio::time::{Instant, sleep};
+
+use crate::clock;
+
+/// Longer than a process gives the services that it checks.
+const FINDINGS_WITHIN: Duration = Duration::from_secs(12);
+const FINDINGS_POLL: Duration = Duration::from_millis(50);
+const LEFT_MAX: usize = 4_096;
+
+/// Cheap to clone; all clones are one.
+#[derive(Clone, Default)]
+pub struct Directory {
+    entries: Arc<Mutex<HashMap<ConnectionId, Entry>>>,
+    left: Arc<Mutex<BTreeSet<PeerName>>>,
+}
+
+struct Entry {
+    connection: Connection,
+    listing: Listing,
+    findings: Option<(Instant, Vec<Check>)>,
+}
+
+#[derive(Debug, Clone)]
+pub struct Listing {
+    pub report: ProcessReport,
+    /// How far its clock was ahead of this node's, less the time that the report took.
+    pub clock_ahead_ms: i64,
+}
+
+impl Directory {
+    pub fn reported(&self, connection: &Connection, report: ProcessReport) {
+        let listing = Listing { clock_ahead_ms: report.clock_ms.saturating_sub(clock::unix_ms()), report };
+        let mut entries = self.entries();
+        let findings = entries.remove(&connection.id()).and_then(|before| before.findings);
+        entries.insert(connection.id(), Entry { connection: connection.clone(), listing, findings });
+    }
+
+    pub fn found(&self, connection: &Connection, checks: Vec<Check>) {
+        if let Some(entry) = self.entries().get_mut(&connection.id()) {
+            entry.findings = Some((Instant::now(), checks));
+        }
+    }
+
+    pub fn went(&self, connection: &Connection) {
+        self.entries().remove(&connection.id());
+        let mut left = self.left.lock().unwrap_or_else(PoisonError::into_inner);
+        if connection.has_left() && left.len() < LEFT_MAX {
+            left.insert(connection.peer());
+        }
+    }
+
+    /// The processes that have closed a connection in order since the last call.
+    pub fn take_left(&self) -> BTreeSet<PeerName> {
+        mem::take(&mut self.left.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    /// Of a process that has restarted, the newer connection counts.
+    pub fn listings(&self) -> BTreeMap<PeerName, Listing> {
+        let entries = self.entries();
+        let in_order: BTreeMap<_, _> = entries.iter().collect();
+        in_order.into_values().map(|entry| (entry.connection.peer(), entry.listing.clone())).collect()
+    }
+
+    /// Has every router and worker run its checks. `None` for one that has not answered in time.
+    pub async fn ask_for_findings(&self) -> BTreeMap<PeerName, Option<Vec<Check>>> {
+        let is_asked = |entry: &&Entry| {
+            !matches!(entry.connection.peer(), PeerName::Node(_)) && entry.connection.notify(Notice::Check).is_ok()
+        };
+        let began = Instant::now();
+        let asked: Vec<ConnectionId> = self.entries().values().filter(is_asked).map(|it| it.connection.id()).collect();
+        let answers = || {
+            let entries = self.entries();
+            let answer =
+                |entry: &Entry| entry.findings.clone().filter(|(at, _)| *at >= began).map(|(_, checks)| checks);
+            asked.iter().filter_map(|id| entries.get(id)).map(|it| (it.connection.peer(), answer(it))).collect()
+        };
+        loop {
+            let answers: BTreeMap<_, _> = answers();
+            if answers.values().all(Option::is_some) || began.elapsed() > FINDINGS_WITHIN {
+                return answers;
+            }
+            sleep(FINDINGS_POLL).await;
+        }
+    }
+
+    fn entries(&self) -> MutexGuard<'_, HashMap<ConnectionId, Entry>> {
+        self.entries.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

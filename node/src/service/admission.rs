@@ -1,0 +1,164 @@
+//! Decides who may join, adds nodes to the map, and issues certificates. `docs/concepts/security.md` has the threat model.
+
+use std::{sync::Arc, time::Duration};
+
+use tertulia_runtime::{Holder, PeerName, issuer::Issuer};
+use tertulia_shard_map::{JoinTokenId, JoinedNode, NodeId, ProcessRole, SecretHash, ShardMap, TopologyChange};
+use tertulia_wire::cluster::{
+    TOPOLOGY,
+    join::{Answer, Applicant, CHOSEN_IDS, CertificateRequest, JoinSecret, Members, NodeApplicant, Refused, Request},
+};
+use tokio::time::timeout;
+
+use super::Shared;
+use crate::{clock, cluster::raft::ProposeError};
+
+const PROPOSE_WITHIN: Duration = Duration::from_secs(5);
+const APPLIED_WITHIN: Duration = Duration::from_secs(2);
+const PUBLIC_KEY_BYTES: usize = 65;
+
+#[derive(Debug, PartialEq, Eq)]
+enum Admitted<'a> {
+    Process(PeerName, Option<JoinTokenId>),
+    NewNode(&'a NodeApplicant, Option<JoinTokenId>),
+}
+
+pub async fn answer(shared: &Shared, from: Option<Holder>, request: Request) -> Result<Answer, Refused> {
+    let is_operator = matches!(from, Some(Holder::Process { name: PeerName::Operator, .. }));
+    match request {
+        Request::Members if is_operator => Ok(Answer::Members(members(shared))),
+        Request::Certificate(request) => certify(shared, from, &request).await,
+        _ => Err(Refused::Never("this node does not take that request from this peer".to_owned())),
+    }
+}
+
+fn members(shared: &Shared) -> Members {
+    let map = shared.map.borrow().clone();
+    let nodes = map.iter().flat_map(|map| map.nodes()).map(|(id, node)| (id, node.address.clone())).collect();
+    Members { own: Some(shared.node), slots: map.map(|map| map.slot_count()), nodes }
+}
+
+async fn certify(shared: &Shared, from: Option<Holder>, request: &CertificateRequest) -> Result<Answer, Refused> {
+    let not_now = |reason: &str| Refused::NotNow(reason.to_owned());
+    let map = shared.map.borrow().clone().ok_or_else(|| not_now("the cluster is not initialised"))?;
+    let admitted = admit(&map, from, request, clock::unix_ms()).map_err(|refused| match refused {
+        // This node's map may be old.
+        Refused::Never(reason) if !shared.raft.is_led() => Refused::NotNow(reason),
+        refused => refused,
+    })?;
+    // The cause names this machine's files, and is for `doctor`.
+    let issuer =
+        Issuer::load(&shared.config.tls).ok().flatten().ok_or_else(|| not_now("this node has no usable issuer"))?;
+    let (name, token) = match admitted {
+        Admitted::Process(name, token) => (name, token),
+        Admitted::NewNode(node, token) => (PeerName::Node(add_node(shared, &map, node, token).await?), token),
+    };
+    let chain =
+        issuer.issue(Holder::Process { name, token }, &request.public_key).map_err(|it| not_now(&it.to_string()))?;
+    tracing::debug!(%name, ?token, "issued a certificate");
+    Ok(Answer::Certificate {
+        chain: chain.into_iter().map(|it| it.to_vec().into()).collect(),
+        members: members(shared),
+    })
+}
+
+fn admit<'a>(
+    map: &ShardMap,
+    from: Option<Holder>,
+    request: &'a CertificateRequest,
+    now_ms: i64,
+) -> Result<Admitted<'a>, Refused> {
+    if map.level() < TOPOLOGY {
+        return Err(Refused::NotNow(format!(
+            "the cluster is at level {}, and joining needs level {TOPOLOGY}",
+            map.level()
+        )));
+    }
+    if request.public_key.len() != PUBLIC_KEY_BYTES {
+        return Err(Refused::Never("expected a public key of P-256".to_owned()));
+    }
+    let (name, id, role) = match &request.applicant {
+        Applicant::Router(id) => (PeerName::Router(*id), id.get(), ProcessRole::Router),
+        Applicant::Worker(id) => (PeerName::Worker(*id), id.get(), ProcessRole::Worker),
+        Applicant::Node(node) => {
+            return match (map.topology().node_with(SecretHash::of(&node.secret.0)), node.id) {
+                (Some((id, joined)), _) => Ok(Admitted::Process(PeerName::Node(id), joined.token)),
+                (None, Some(id)) => {
+                    Err(Refused::Never(format!("node-{id} is no member; delete its folder to join anew")))
+                }
+                (None, None) => {
+                    Ok(Admitted::NewNode(node, entitlement(map, ProcessRole::Node, from, request.token, now_ms)?))
+                }
+            };
+        }
+    };
+    if !CHOSEN_IDS.contains(&id) {
+        return Err(Refused::Never(format!("{name} is the name of a configured process")));
+    }
+    match from {
+        // A renewal, which an expired token still allows.
+        Some(Holder::Process { name: shown, token: Some(token) })
+            if shown == name && !map.topology().is_revoked(token) =>
+        {
+            Ok(Admitted::Process(name, Some(token)))
+        }
+        _ => Ok(Admitted::Process(name, entitlement(map, role, from, request.token, now_ms)?)),
+    }
+}
+
+/// The token that admits a new process of this role, or `None` if the role's certificate does.
+fn entitlement(
+    map: &ShardMap,
+    role: ProcessRole,
+    from: Option<Holder>,
+    secret: Option<JoinSecret>,
+    now_ms: i64,
+) -> Result<Option<JoinTokenId>, Refused> {
+    if from == Some(Holder::Role(role)) {
+        return Ok(None);
+    }
+    let secret =
+        secret.ok_or_else(|| Refused::Never(format!("a {role} needs a join token, or the certificate of its role")))?;
+    Err(Refused::Never(match map.topology().token_with(SecretHash::of(&secret.0)) {
+        None => "the join token is unknown, or was revoked".to_owned(),
+        Some((id, token)) if token.role != role => format!("join token {id} is for {}s, not for {role}s", token.role),
+        Some((id, token)) if token.expires_at_ms.is_some_and(|end| end <= now_ms) => {
+            format!("join token {id} has expired")
+        }
+        Some((id, _)) => return Ok(Some(id)),
+    }))
+}
+
+async fn add_node(
+    shared: &Shared,
+    map: &ShardMap,
+    node: &NodeApplicant,
+    token: Option<JoinTokenId>,
+) -> Result<NodeId, Refused> {
+    let NodeApplicant { address, home_store, weight, .. } = node.clone();
+    // The new node replaces one at its address, which must therefore be gone.
+    let running = shared.peer_versions.processes();
+    let is_running =
+        |id: NodeId| id == shared.node || running.iter().any(|it| it.name == PeerName::Node(id).to_string());
+    if let Some((id, _)) = map.nodes().find(|(id, entry)| entry.address == address && is_running(*id)) {
+        return Err(Refused::NotNow(format!(
+            "node-{id} is running at {address}; give this node its own with --advertise"
+        )));
+    }
+    let secret = SecretHash::of(&node.secret.0);
+    let change = TopologyChange::JoinNode { address, home_store, weight, joined: JoinedNode { secret, token } };
+    let proposed = shared.raft.propose_anywhere(change.into(), PROPOSE_WITHIN).await;
+    // A refusal may answer the repetition of a proposal that was applied.
+    let id_in = |map: &Option<Arc<ShardMap>>| Some(map.as_ref()?.topology().node_with(secret)?.0);
+    let mut maps = shared.map.clone();
+    let _applied_or_not = timeout(APPLIED_WITHIN, maps.wait_for(|map| id_in(map).is_some())).await.map(drop);
+    let id = id_in(&maps.borrow());
+    id.ok_or_else(|| match proposed {
+        Err(ProposeError::Refused(reason)) => Refused::Never(reason.to_string()),
+        Err(ProposeError::RefusedByLeader(reason)) => Refused::Never(reason),
+        _ => Refused::NotNow("no majority of the nodes has answered".to_owned()),
+    })
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,122 @@
+//! The checks of `tertuliactl doctor` that a node runs, or gathers from the processes that are connected to it.
+
+use std::collections::BTreeMap;
+
+use futures_util::future::join_all;
+use tertulia_connect::StoreUse;
+use tertulia_runtime::{PeerName, issuer::Issuer, report::check_expiry};
+use tertulia_shard_map::{SlotCount, StoreId, StoreLocation};
+use tertulia_wire::cluster::{Check, CheckScope, Severity};
+
+use super::Shared;
+use crate::{clock, store::Former};
+
+/// Tokens and certificates are judged by each machine's own clock.
+const CLOCK_SKEW_MAX_MS: u64 = 5_000;
+/// Of the processes that have found the same.
+const NAMED_MAX: usize = 3;
+
+impl Shared {
+    pub(super) async fn check(&self, scope: CheckScope) -> Vec<Check> {
+        match scope {
+            CheckScope::Node => {
+                let ids: Vec<StoreId> = match &*self.map.borrow() {
+                    Some(map) => map.stores().map(|(id, _)| id).collect(),
+                    None => self.stores.all().keys().copied().collect(),
+                };
+                let stores = join_all(ids.into_iter().map(|id| self.check_store(id, StoreUse::Serve)));
+                let (stores, redis) = tokio::join!(stores, self.redis.check());
+                [stores.concat(), redis, vec![self.endpoint.identity().check()], self.check_issuer()].concat()
+            }
+            CheckScope::Processes => self.check_processes().await,
+            CheckScope::Redis => self.redis.check().await,
+            CheckScope::Move { source, target } => {
+                let both = tokio::join!(
+                    self.check_store(source, StoreUse::MoveFrom),
+                    self.check_store(target, StoreUse::MoveTo)
+                );
+                [both.0, both.1].concat()
+            }
+        }
+    }
+
+    /// A store that the cluster has must be found there with its data. A new one must be empty, and able to receive slots.
+    pub(super) async fn check_location(&self, id: StoreId, location: &StoreLocation) -> Vec<Check> {
+        let subject = format!("store {id}");
+        let store = match self.catalog.trial(id, location) {
+            Ok(store) => store,
+            Err(error) => return vec![unopened(subject, &clock::chain(&error).to_string())],
+        };
+        let map = self.map.borrow().clone();
+        let is_known = map.as_ref().is_some_and(|map| map.store(id).is_some());
+        let purpose = if is_known || map.is_none() { StoreUse::Serve } else { StoreUse::MoveTo };
+        let mut checks = store.check(purpose, self.slots()).await;
+        let Some(map) = map.filter(|_| checks.iter().all(|check| check.severity != Severity::Problem)) else {
+            return checks;
+        };
+        let wrong = match store.former().await {
+            Ok(Some(Former { cluster, store, .. })) if (cluster, store) != (map.cluster(), id.get().into()) => {
+                format!("this database is store {store} of cluster {cluster}")
+            }
+            Ok(None) if map.held_by(id).next().is_some() => {
+                "this database is empty, but the store has slots".to_owned()
+            }
+            Ok(_) => return checks,
+            Err(error) => clock::chain(&error).to_string(),
+        };
+        checks.push(Check::problem(subject, wrong, "check the host and the database in --dsn"));
+        checks
+    }
+
+    async fn check_store(&self, id: StoreId, purpose: StoreUse) -> Vec<Check> {
+        match (self.catalog.failures().remove(&id), self.stores.get(&id)) {
+            (None, Some(store)) => store.check(purpose, self.slots()).await,
+            (failure, _) => vec![unopened(format!("store {id}"), failure.as_deref().unwrap_or("its DSN is unknown"))],
+        }
+    }
+
+    fn check_issuer(&self) -> Vec<Check> {
+        let fix = "delete issuer.pem and issuer.key beside the CA's key, run tertuliactl pki --issuer, and copy both to the nodes";
+        match Issuer::load(&self.config.tls) {
+            Ok(issuer) => issuer.map(|it| check_expiry(Check::ISSUER, it.expires_at(), fix)).into_iter().collect(),
+            Err(error) => vec![Check::problem(Check::ISSUER, clock::chain(&error).to_string(), fix)],
+        }
+    }
+
+    async fn check_processes(&self) -> Vec<Check> {
+        let mut found: BTreeMap<Check, Vec<PeerName>> = BTreeMap::new();
+        for (name, listing) in self.directory.listings() {
+            let check = match listing.clock_ahead_ms.unsigned_abs() {
+                ..=CLOCK_SKEW_MAX_MS => Check::ok("clocks", format!("within {} s", CLOCK_SKEW_MAX_MS / 1_000)),
+                ms => Check::warning(
+                    "clocks",
+                    format!("{} s off node-{}", ms / 1_000, self.node),
+                    "timedatectl set-ntp true",
+                ),
+            };
+            found.entry(check).or_default().push(name);
+        }
+        for (name, checks) in self.directory.ask_for_findings().await {
+            let silent = || vec![Check::warning("processes", "did not finish their checks", "see their logs")];
+            checks.unwrap_or_else(silent).into_iter().for_each(|check| found.entry(check).or_default().push(name));
+        }
+        let named = |(check, names): (Check, Vec<PeerName>)| {
+            let mut who: Vec<String> = names.iter().take(NAMED_MAX).map(PeerName::to_string).collect();
+            who.extend((names.len() > NAMED_MAX).then(|| format!("{} more", names.len() - NAMED_MAX)));
+            if check.severity == Severity::Ok {
+                check
+            } else {
+                Check { text: format!("{} ({})", check.text, who.join(", ")), ..check }
+            }
+        };
+        found.into_iter().map(named).collect()
+    }
+
+    fn slots(&self) -> SlotCount {
+        self.map.borrow().as_ref().map_or(self.config.cluster.slots, |map| map.slot_count())
+    }
+}
+
+fn unopened(subject: String, cause: &str) -> Check {
+    Check::problem(subject, cause, "give every node the password's file in cluster.secrets_dir, or the store's section")
+}

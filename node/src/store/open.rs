@@ -1,0 +1,132 @@
+//! The stores that a node has open. They come and go while it runs, and each part of the node starts its tasks for each.
+
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
+};
+
+use arc_swap::ArcSwap;
+use tertulia_runtime::tasks::{Supervisor, TaskSpec};
+use tertulia_shard_map::StoreId;
+use tokio_util::sync::CancellationToken;
+
+use super::Store;
+
+/// One value for each open store. Cheap to clone; all clones are one.
+pub struct PerStore<T>(Arc<ArcSwap<BTreeMap<StoreId, Arc<T>>>>);
+
+impl<T> Clone for PerStore<T> {
+    fn clone(&self) -> Self {
+        Self(self.0.clone())
+    }
+}
+
+impl<T> Default for PerStore<T> {
+    fn default() -> Self {
+        Self::from_iter([])
+    }
+}
+
+impl<T> FromIterator<(StoreId, T)> for PerStore<T> {
+    fn from_iter<I: IntoIterator<Item = (StoreId, T)>>(values: I) -> Self {
+        Self(Arc::new(ArcSwap::from_pointee(values.into_iter().map(|(id, value)| (id, Arc::new(value))).collect())))
+    }
+}
+
+impl<T> PerStore<T> {
+    pub fn get(&self, store: &StoreId) -> Option<Arc<T>> {
+        self.0.load().get(store).cloned()
+    }
+
+    /// Those that are open now.
+    pub fn all(&self) -> Arc<BTreeMap<StoreId, Arc<T>>> {
+        self.0.load_full()
+    }
+
+    /// Only under the registry's lock.
+    fn set(&self, store: StoreId, value: Option<T>) {
+        let mut values = BTreeMap::clone(&self.0.load());
+        match value {
+            Some(value) => values.insert(store, Arc::new(value)),
+            None => values.remove(&store),
+        };
+        self.0.store(Arc::new(values));
+    }
+}
+
+/// Cheap to clone; all clones are one.
+#[derive(Clone)]
+pub struct Stores {
+    open: PerStore<Store>,
+    registry: Arc<Mutex<Registry>>,
+    supervisor: Supervisor,
+}
+
+/// Starts a part for a store that has opened, or forgets it for one that has closed.
+type Part = Box<dyn Fn(StoreId, Option<(&Store, &Supervisor)>) + Send>;
+
+#[derive(Default)]
+struct Registry {
+    parts: Vec<Part>,
+    /// Each ends the tasks of a store.
+    ends: BTreeMap<StoreId, CancellationToken>,
+}
+
+impl Stores {
+    pub fn new(supervisor: &Supervisor) -> Self {
+        let stores = Self { open: PerStore::default(), registry: Arc::default(), supervisor: supervisor.clone() };
+        let (stopping, stop) = (stores.clone(), supervisor.token());
+        // The parts hold senders, and some tasks end only once those are gone.
+        supervisor.spawn(TaskSpec::fatal("open stores"), async move {
+            stop.cancelled().await;
+            stopping.registry().parts.clear();
+            Ok(())
+        });
+        stores
+    }
+
+    /// A store is here only once all its parts are.
+    pub fn get(&self, store: &StoreId) -> Option<Arc<Store>> {
+        self.open.get(store)
+    }
+
+    pub fn all(&self) -> Arc<BTreeMap<StoreId, Arc<Store>>> {
+        self.open.all()
+    }
+
+    /// Calls `start` for each store, now and whenever another opens. What it spawns on the supervisor ends when the store closes.
+    pub fn each<T: Send + Sync + 'static>(
+        &self,
+        start: impl Fn(&Store, &Supervisor) -> T + Send + 'static,
+    ) -> PerStore<T> {
+        let (mut registry, values) = (self.registry(), PerStore::default());
+        let shared = values.clone();
+        let part: Part = Box::new(move |id, opened| shared.set(id, opened.map(|(store, tasks)| start(store, tasks))));
+        for (id, store) in self.all().iter() {
+            part(*id, Some((store, &self.supervisor.until(registry.ends[id].clone()))));
+        }
+        registry.parts.push(part);
+        values
+    }
+
+    pub fn open(&self, store: Store) {
+        let (mut registry, id) = (self.registry(), store.id());
+        let tasks = self.supervisor.until(registry.ends.entry(id).or_default().clone());
+        registry.parts.iter().for_each(|part| part(id, Some((&store, &tasks))));
+        self.open.set(id, Some(store));
+    }
+
+    /// For a store in which the node serves no slot.
+    pub fn close(&self, store: StoreId) {
+        let mut registry = self.registry();
+        self.open.set(store, None);
+        if let Some(end) = registry.ends.remove(&store) {
+            end.cancel();
+        }
+        registry.parts.iter().for_each(|part| part(store, None));
+    }
+
+    fn registry(&self) -> MutexGuard<'_, Registry> {
+        self.registry.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

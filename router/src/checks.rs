@@ -1,0 +1,36 @@
+//! What only a router can check for `tertuliactl doctor`.
+
+use std::time::Duration;
+
+use tertulia_connect::RedisClient;
+use tertulia_runtime::{report::check_expiry, rpc::Endpoint};
+use tertulia_wire::cluster::Check;
+use tokio::time::timeout;
+
+use crate::{attachments::Attachments, edge::ClientTls};
+
+const BUCKET_WITHIN: Duration = Duration::from_secs(8);
+
+pub struct Checks {
+    pub endpoint: Endpoint,
+    pub redis: RedisClient,
+    pub client_tls: Option<ClientTls>,
+    pub attachments: Option<Attachments>,
+    pub has_dev_sign_in: bool,
+}
+
+impl Checks {
+    pub async fn run(&self) -> Vec<Check> {
+        let bucket = async {
+            let silent = |_| Check::problem("bucket", "does not answer", "check attachments.endpoint");
+            Some(timeout(BUCKET_WITHIN, self.attachments.as_ref()?.check()).await.unwrap_or_else(silent))
+        };
+        let (bucket, mut checks) = tokio::join!(bucket, self.redis.check());
+        let renew = "replace router.tls_cert_file and router.tls_key_file";
+        checks.extend(self.client_tls.as_ref().map(|tls| check_expiry("client TLS", tls.expires_at(), renew)));
+        let dev = || Check::warning("sign-in", "anybody can sign in as anybody", "remove auth.dev_signing_key_file");
+        checks
+            .extend(bucket.into_iter().chain(self.has_dev_sign_in.then(dev)).chain([self.endpoint.identity().check()]));
+        checks
+    }
+}

@@ -1,0 +1,52 @@
+//! `tertuliactl backup` and `restore`, as `docs/operate/recovery.md` has them.
+
+use std::fs;
+
+use tertulia_test_support::{
+    Fleet,
+    fleet::{ROUTER_ADMIN_PORT, STORE_ROLE},
+};
+
+use super::{failure, founded, say};
+
+fn lose_the_node(fleet: &Fleet) {
+    fleet.kill(1);
+    fs::remove_dir_all(fleet.folder_of(1).join("data")).unwrap();
+    fleet.join(1, "tertulia-server", "");
+}
+
+#[tokio::test]
+async fn a_backup_brings_stores_and_join_tokens_to_other_servers() {
+    let fleet = founded(2, 4).await;
+    fleet.ctl_with(&["store", "add", "--dsn", &fleet.dsn(2), "--password-secret", STORE_ROLE, "--rebalance"]).await;
+    let (token, revoked) = (fleet.token("router").await, fleet.token("router").await);
+    fleet.ctl("join-token revoke 2 --yes").await;
+    say(&fleet, 1, "kept").await;
+    let placed = async || Vec::from_iter(fleet.list("stores").await.into_iter().map(|store| store["slots"].clone()));
+    let before = placed().await;
+    fleet.ctl("backup saved").await;
+    assert!(failure(&fleet.try_ctl(&["backup", "saved"]).await).contains("is not empty"));
+    say(&fleet, 1, "lost").await;
+
+    lose_the_node(&fleet);
+    assert!(failure(&fleet.try_ctl(&["restore", "pki"]).await).contains("not a complete backup"));
+    assert!(failure(&fleet.try_ctl(&["restore", "saved"]).await).contains("store 1 is not empty"));
+    let [first, second] = [1, 2].map(|store| format!("--dsn={store}={}", fleet.dsn(store + 2)));
+    fleet.ctl_with(&["restore", "saved", &first, &second]).await;
+
+    fleet.join(2, "tertulia-router", &revoked);
+    assert!(!fleet.ended(2).await.success());
+    fleet.join(2, "tertulia-router", &token);
+    fleet.wait_ready(2, ROUTER_ADMIN_PORT).await;
+    assert_eq!(say(&fleet, 2, "new").await, ["kept", "new"]);
+    assert_eq!(placed().await, before);
+    fleet.ctl("verify").await;
+
+    // The stores survive, and the nodes do not.
+    let topology = fleet.ctl("backup --topology-only -").await;
+    fs::write(fleet.folder_of(0).join("cluster.json"), topology).unwrap();
+    fleet.kill(2);
+    lose_the_node(&fleet);
+    fleet.ctl("restore .").await;
+    assert_eq!(say(&fleet, 1, "again").await, ["kept", "new", "again"]);
+}

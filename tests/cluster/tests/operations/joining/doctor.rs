@@ -1,0 +1,49 @@
+//! `tertuliactl doctor`, and the checks before a store is added or slots move.
+
+use tertulia_test_support::fleet::STORE_ROLE;
+
+use super::{failure, founded};
+
+#[tokio::test]
+async fn everything_that_is_missing_is_named_at_once_with_its_fix() {
+    let fleet = founded(1, 2).await;
+    let sound = fleet.ctl("doctor").await;
+    for subject in
+        ["store 1", "Redis", "issuer", "clocks", "cannot survive the loss of a node", "phones are not notified"]
+    {
+        assert!(sound.contains(subject), "{subject}: {sound}");
+    }
+
+    let admin = fleet.sql(2, "postgres").await;
+    admin.batch_execute(&format!("ALTER ROLE {STORE_ROLE} NOSUPERUSER")).await.unwrap();
+    admin.batch_execute("CREATE DATABASE latin ENCODING 'LATIN1' TEMPLATE template0").await.unwrap();
+    let add = async |dsn: String, secret| {
+        failure(&fleet.try_ctl(&["store", "add", "--dsn", &dsn, "--password-secret", secret]).await)
+    };
+    let lacks = add(format!("{} dbname=latin", fleet.dsn(2)), STORE_ROLE).await;
+    for text in
+        ["its encoding is LATIN1", "ALTER DATABASE latin OWNER TO chat", "may not subscribe", "nothing was changed"]
+    {
+        assert!(lacks.contains(text), "{text}: {lacks}");
+    }
+    assert!(add(fleet.dsn(2), "missing").await.contains("cluster.secrets_dir"));
+    assert!(
+        add(format!("{} application_name=again", fleet.dsn(1)), STORE_ROLE).await.contains("is store 1 of cluster")
+    );
+    assert_eq!(fleet.list("stores").await.len(), 1);
+
+    admin.batch_execute(&format!("ALTER ROLE {STORE_ROLE} SUPERUSER")).await.unwrap();
+    fleet.ctl_with(&["store", "add", "--dsn", &fleet.dsn(2), "--password-secret", STORE_ROLE]).await;
+    for store in 1..=2 {
+        let managed = format!("ALTER DATABASE chat OWNER TO {STORE_ROLE}; ALTER ROLE {STORE_ROLE} NOSUPERUSER");
+        fleet.sql(store, "postgres").await.batch_execute(&managed).await.unwrap();
+    }
+    for command in [&["move", "0", "--to", "2"][..], &["rebalance"]] {
+        let lacks = failure(&fleet.try_ctl(command).await);
+        assert!(lacks.contains("ALTER ROLE chat REPLICATION") && lacks.contains("may not subscribe"), "{lacks}");
+    }
+
+    fleet.kill_redis();
+    let found = failure(&fleet.try_ctl(&["doctor"]).await);
+    assert!(found.starts_with("problem  Redis") && found.contains("fix: "), "{found}");
+}

@@ -1,0 +1,52 @@
+//! Who may join, and for how long.
+
+use tertulia_test_support::{Fleet, eventually, fleet::ROUTER_ADMIN_PORT};
+use tokio::time::sleep;
+
+use super::{CERTIFICATE_LIFETIME, failure, founded, nodes_serve, say};
+
+async fn is_refused(fleet: &Fleet, machine: u32, program: &str, flags: &str, reason: &str) {
+    let before = fleet.log(machine).len();
+    fleet.join(machine, program, flags);
+    assert_eq!(fleet.ended(machine).await.code(), Some(2), "{}", fleet.log(machine));
+    assert!(fleet.log(machine)[before..].contains(reason), "{}", fleet.log(machine));
+}
+
+#[tokio::test]
+async fn a_token_is_shown_only_to_the_cluster_that_it_pins() {
+    let (fleet, other) = tokio::join!(founded(2, 1), founded(1, 1));
+    fleet.join(2, "tertulia-router", &other.token("router").await);
+    let refusal = "the node has another CA than the one that the token pins";
+    eventually("the router to refuse the node", async || fleet.log(2).contains(refusal).then_some(())).await;
+}
+
+#[tokio::test]
+async fn a_token_admits_its_role_until_it_expires_and_revoking_it_stops_its_processes() {
+    let fleet = founded(4, 1).await;
+    let (token, other) = (fleet.token("router").await, fleet.token("router --no-expiry").await);
+    fleet.join(2, "tertulia-router", &token);
+    fleet.join(3, "tertulia-router", &other);
+    is_refused(&fleet, 4, "tertulia-router", "", "give a join token for routers").await;
+    is_refused(&fleet, 4, "tertulia-node", &token, "cannot join as a node").await;
+    for machine in [2, 3] {
+        fleet.wait_ready(machine, ROUTER_ADMIN_PORT).await;
+    }
+
+    fleet.ctl("join-token expire 1").await;
+    let mut session = fleet.connect(2, "ana").await;
+    let certificates_end = sleep(CERTIFICATE_LIFETIME);
+    is_refused(&fleet, 4, "tertulia-router", &token, "join token 1 has expired").await;
+    certificates_end.await;
+    session.send(fleet.login(2, "bea").await.user, "t", "renewed").await;
+
+    fleet.ctl("join-token revoke 1 --yes").await;
+    assert!(!fleet.ended(2).await.success());
+    assert!(fleet.log(2).contains("revoked"), "{}", fleet.log(2));
+    is_refused(&fleet, 4, "tertulia-router", &token, "unknown, or was revoked").await;
+    assert_eq!(say(&fleet, 3, "others go on").await, ["renewed", "others go on"]);
+
+    fleet.join(4, "tertulia-node", &fleet.token("node").await);
+    nodes_serve(&fleet, &[1, 2]).await;
+    assert!(failure(&fleet.try_ctl(&["join-token", "revoke", "3", "--yes"]).await).contains("node 2 has joined"));
+    fleet.assert_no_errors([1, 3]);
+}
