@@ -1,6 +1,7 @@
 // Entry point: lays the page out, and polls the node while the page is visible.
 
 import { chartsPane } from "./charts.js";
+import { checksPane } from "./checks.js";
 import { countWaiting, findings } from "./cluster.js";
 import { h, rows, setText } from "./dom.js";
 import { NO_HISTORY, RANGES, periodOf } from "./history.js";
@@ -46,6 +47,7 @@ const panes = {
   moves: movesPane((line) => state && operator.abort(line, state)),
   queues: queuesPane(),
   busy: busyPane(),
+  checks: checksPane(),
 };
 const move = h("button", { type: "button", class: "small for-operator", testid: "move-slots" }, "Move slots…");
 move.addEventListener("click", () => state && operator.move(ring.slot, state));
@@ -69,8 +71,9 @@ const main = h(
       { class: "column" },
       card("Slots", ring.element, legend()),
       card("Moves between stores", panes.moves.element, move),
-      card("Job queues", panes.queues.element),
+      card("Job queues in Redis", panes.queues.element),
       card("Busiest slots", panes.busy.element),
+      card("Checks", panes.checks.element),
     ),
   ),
   card("Processes", panes.processes.element),

@@ -4,7 +4,7 @@ import { total } from "./cluster.js";
 import { h, s, setPart, setText } from "./dom.js";
 import { HEIGHT, WIDTH, linearScale, logScale, nearest, partOf, pathOf } from "./history.js";
 import { PLOT } from "./spark.js";
-import { millis, number, size, span, time } from "./words.js";
+import { millis, number, size, span, tickTime, time } from "./words.js";
 
 /**
  * @typedef {object} Chart
@@ -19,6 +19,8 @@ import { millis, number, size, span, time } from "./words.js";
 
 /** The step of the last day's history, whose points are the highest value of their five minutes. */
 const PEAKS_STEP_MS = 300_000;
+/** Where the time axis has labels. */
+const TICKS = [0, 0.5, 1];
 
 /** @type {(id: "ack" | "delivery" | "commit", title: string) => Chart} */
 const latency = (id, title) => ({
@@ -123,9 +125,11 @@ function tile({ id, title, floor, scaleOf = linearScale, format, lines }, point)
     point((clientX - left) / width);
   });
   plot.addEventListener("pointerleave", () => point(null));
+  const ticks = TICKS.map(() => h("span", {}));
+  const axis = h("div", { class: "times", testid: "time-axis", "aria-hidden": "true" }, ...ticks);
   const readings = h("p", { class: "readings" }, headline, " ", h("span", { class: "others" }, ...others));
   return {
-    element: h("div", { class: "tile", testid: id }, h("h2", {}, title), readings, plot),
+    element: h("div", { class: "tile", testid: id }, h("h2", {}, title), readings, plot, axis),
     /**
      * Shows the values of the point at `index`, or the current ones for -1, and returns them in words.
      * @type {(state: State, period: Period, index: number) => string}
@@ -139,6 +143,8 @@ function tile({ id, title, floor, scaleOf = linearScale, format, lines }, point)
         setText(value, shown === null ? "no data" : format(shown));
         value.classList.toggle("unknown", shown === null);
       }
+      const lengthMs = period.toMs - period.fromMs;
+      TICKS.forEach((part, at) => setText(ticks[at], tickTime(period.fromMs + part * lengthMs, lengthMs)));
       const top = format(scale.top);
       setText(extent, scale.bottom > 0 ? `${format(scale.bottom)} to ${top}, log` : top);
       incidents.setAttribute("d", failOverLines(state, period));

@@ -14,6 +14,7 @@ const MEMORY_FULL_PART = 0.9;
 /** A disk is nearly full if both apply: a node needs little space, however large its disk is. */
 const [DISK_LOW_PART, DISK_LOW_BYTES] = [0.05, 1e9];
 
+const NO_ROUTER = "No router is connected, so clients cannot reach the cluster.";
 const LEVELS = ["bad", "warn", "good", "note"];
 
 /** @typedef {(level: Finding["level"], text: string) => void} Add */
@@ -60,6 +61,7 @@ export function findings(state, waiting) {
   for (const { move, progress } of state.moves) {
     if (progress?.error) add("warn", `Move ${move} is stuck: ${progress.error}.`);
   }
+  if (state.rebalance?.end === null) add("note", "The cluster is rebalancing its stores.");
   ofQueues(state.queues, add);
   if (found.every(({ level }) => level === "note")) add("good", allIsWell(state));
   return found.sort((a, b) => LEVELS.indexOf(a.level) - LEVELS.indexOf(b.level));
@@ -96,12 +98,14 @@ function ofStore({ name, slots, unreachable_from: cutOff, commits_per_s: commits
 
 /** @type {(processes: ProcessLine[], add: Add) => void} */
 function ofAbsent(processes, add) {
+  // Those that join by address are listed only while they are connected.
+  if (!processes.some((it) => it.role === "router")) add("bad", NO_ROUTER);
   for (const role of ["router", "worker"]) {
     const all = processes.filter((it) => it.role === role);
     const absent = all.filter((it) => !it.answers).map((it) => it.name);
     if (absent.length === 0) continue;
     if (absent.length < all.length) add("warn", `${list(absent)} ${absent.length === 1 ? "is" : "are"} not connected.`);
-    else if (role === "router") add("bad", "No router is connected, so clients cannot reach the cluster.");
+    else if (role === "router") add("bad", NO_ROUTER);
     else add("warn", "No worker is connected. Notifications and webhooks wait.");
   }
 }
@@ -161,6 +165,12 @@ function allIsWell({ nodes, slots, processes }) {
 export function total(values) {
   const known = values.filter((value) => value !== null);
   return known.length > 0 ? known.reduce((sum, value) => sum + value, 0) : null;
+}
+
+/** @param {NonNullable<State["rebalance"]>} plan */
+export function planText({ slots_moved: moved, slots_left: left, end }) {
+  if (end === null) return `Rebalancing: ${moved} of ${count(moved + left, "slot")} moved.`;
+  return `The last plan ${end}. It moved ${count(moved, "slot")}.`;
 }
 
 /**

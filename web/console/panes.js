@@ -1,6 +1,6 @@
 // The small panes: moves between stores, job queues and the busiest slots.
 
-import { progressOf } from "./cluster.js";
+import { planText, progressOf } from "./cluster.js";
 import { h, rows, setPart, setText, table } from "./dom.js";
 import { count, nodeName, number, slotRanges, span } from "./words.js";
 
@@ -17,6 +17,9 @@ const BUSIEST = 5;
  */
 export function movesPane(abort) {
   const none = h("p", { class: "quiet" }, "No slots are moving.");
+  const done = h("span", { class: "bar moving-bar", "aria-hidden": "true" });
+  const planned = h("strong", {});
+  const plan = h("p", { class: "plan", testid: "plan" }, planned, done);
   const list = h("ul", { class: "lines" });
   const show = rows(
     list,
@@ -24,8 +27,14 @@ export function movesPane(abort) {
     ({ line }) => moveRow(line, abort),
   );
   return {
-    element: h("div", { testid: "moves" }, none, list),
-    update: ({ moves, stores }) => {
+    element: h("div", { testid: "moves" }, plan, none, list),
+    update: ({ moves, stores, rebalance }) => {
+      plan.hidden = rebalance === null;
+      done.hidden = rebalance?.end !== null;
+      if (rebalance) {
+        setText(planned, planText(rebalance));
+        setPart(done, rebalance.slots_moved / Math.max(1, rebalance.slots_moved + rebalance.slots_left));
+      }
       none.hidden = moves.length > 0;
       show(moves.map((line) => ({ line, stores })));
     },
@@ -120,9 +129,9 @@ export function busyPane() {
 function busyRow({ slot }) {
   const [owner, figure] = [h("span", { class: "about" }), h("span", { class: "figure" })];
   const filled = h("span", { class: "bar", "aria-hidden": "true" });
-  const element = h("li", {}, h("span", {}, h("strong", {}, `${slot}`), " ", owner), filled, figure);
+  const element = h("li", {}, h("span", {}, h("strong", {}, `Slot ${slot}`), " ", owner), filled, figure);
   const update = (/** @type {BusyItem} */ line) => {
-    setText(owner, nodeName(line.owner));
+    setText(owner, `on ${nodeName(line.owner)}`);
     setText(figure, `${number(line.events_per_s)}/s`);
     setPart(filled, line.events_per_s / line.top);
   };

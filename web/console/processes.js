@@ -68,7 +68,7 @@ function processRow({ line: { name } }) {
 function aboutProcess({ answers, has_metrics: hasMetrics, http_address: address, started_ms: startedMs }, state) {
   if (!answers) return address ?? "";
   if (hasMetrics === false)
-    return address ? `no metrics from ${address}` : "no address of its own in the configuration";
+    return address ? `no metrics from ${address}` : "no address of its own";
   return startedMs === null ? "" : `up for ${span(Math.max(0, state.at_ms - startedMs) / 1_000)}`;
 }
 

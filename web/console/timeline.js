@@ -14,6 +14,9 @@ const KINDS = {
   setting: { label: "Setting", lane: "Other" },
 };
 
+/** The entries that are shown until the reader asks for all. */
+const LATEST = 6;
+
 /** @typedef {{ entry: TimelineEntry, state: State, period: Period }} Item */
 
 /** @returns {Pane} */
@@ -30,11 +33,23 @@ export function timelinePane() {
     ...lanes.flatMap(({ name, track }) => [h("span", {}, name), track]),
     h("div", { class: "axis" }, from, to),
   );
-  const list = h("ol", { class: "entries", testid: "timeline", tabindex: "0", "aria-label": "Events, newest first" });
+  const list = h("ol", { class: "entries", testid: "timeline", "aria-label": "Events, newest first" });
   const show = rows(list, idOf, entryRow);
   const none = h("p", { class: "quiet" });
+  const more = h("button", { type: "button", class: "small", testid: "all-events" });
+  let showsAll = false;
+  const unfold = () => {
+    const entries = [...list.querySelectorAll("li")];
+    entries.forEach((entry, index) => entry.classList.toggle("folded", !showsAll && index >= LATEST));
+    more.hidden = entries.length <= LATEST;
+    setText(more, showsAll ? "Show fewer" : `Show all ${entries.length}`);
+  };
+  more.addEventListener("click", () => {
+    showsAll = !showsAll;
+    unfold();
+  });
   return {
-    element: h("div", {}, picture, none, list),
+    element: h("div", {}, picture, none, list, more),
     update: (state, period) => {
       const items = state.timeline.map((entry) => ({ entry, state, period }));
       const inPeriod = items.filter(({ entry }) => (endOf(entry, state) ?? -Infinity) >= period.fromMs);
@@ -44,6 +59,7 @@ export function timelinePane() {
       none.hidden = items.length > 0;
       list.hidden = !none.hidden;
       show(items);
+      unfold();
     },
   };
 }

@@ -17,6 +17,15 @@ interface State {
   processes: ProcessLine[];
   latency: Record<"ack" | "delivery" | "commit", Percentiles | null>;
   timeline: TimelineEntry[];
+  rebalance: { slots_moved: number; slots_left: number; end: string | null } | null;
+  doctor: { at_ms: number; checks: Check[] } | null;
+}
+
+interface Check {
+  severity: "problem" | "warning" | "ok";
+  subject: string;
+  text: string;
+  fix: string | null;
 }
 
 interface Percentiles {

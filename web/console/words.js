@@ -8,6 +8,7 @@ const clock = new Intl.DateTimeFormat(undefined, {
   second: "2-digit",
   hourCycle: "h23",
 });
+const minute = new Intl.DateTimeFormat(undefined, { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
 const day = new Intl.DateTimeFormat(undefined, { day: "numeric", month: "short" });
 const together = new Intl.ListFormat("en-GB");
 
@@ -55,6 +56,12 @@ export function span(seconds) {
 
 /** @param {number} ms */
 export const clockTime = (ms) => clock.format(ms);
+
+/**
+ * For an axis of this length: with seconds only if it is short.
+ * @type {(ms: number, lengthMs: number) => string}
+ */
+export const tickTime = (ms, lengthMs) => (lengthMs < 600_000 ? clock : minute).format(ms);
 
 /**
  * With the day, unless that is today.

@@ -6,7 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use tertulia_shard_map::{
-    AbortReason, Change, MoveId, NodeId, NodeState, OwnerChange, ShardMap, Slot, StoreId, StoreState, plan,
+    AbortReason, Change, MoveId, NodeId, NodeState, OwnerChange, ShardMap, Slot, StoreId, StoreState, TopologyChange,
+    plan,
 };
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -22,6 +23,7 @@ pub enum MapEvent {
         node: NodeId,
         is_first: bool,
     },
+    NodeStopping(NodeId),
     /// A store lost its last commits.
     DataLoss,
     /// Any other change, as a sentence without a full stop.
@@ -40,6 +42,8 @@ pub struct Handover {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum HandoverCause {
     FailOver,
+    /// Only the timeline tells this from a fail-over, by the [`MapEvent::NodeStopping`] before it.
+    Stop,
     Drain,
     Balance,
 }
@@ -96,9 +100,10 @@ impl MapEvent {
                 format!("Store {} {verb} draining", store(id))
             }
             Change::RaiseLevel { to } => format!("The cluster's level was raised to {to}"),
-            Change::Topology(change) => match change.describe(before) {
-                text if text.starts_with("node-") => text,
-                text => text[..1].to_uppercase() + &text[1..],
+            Change::Topology(change) => match (&**change, change.describe(before)) {
+                (TopologyChange::NodeStopping { node }, _) => return Some(Self::NodeStopping(*node)),
+                (_, text) if text.starts_with("node-") => text,
+                (_, text) => text[..1].to_uppercase() + &text[1..],
             },
         };
         Some(Self::Setting(setting))

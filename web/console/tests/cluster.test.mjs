@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { countWaiting, findings, progressOf } from "../cluster.js";
+import { countWaiting, findings, planText, progressOf } from "../cluster.js";
 
 const node = (id, more = {}) => ({
   node: id,
@@ -145,4 +145,15 @@ test("a move says how far it is", () => {
   });
   assert.equal(progressOf({ step: "aborted (it took too long)", progress: copying }).part, null);
   assert.deepEqual(progressOf({ step: "copying", progress: null }), { part: null, text: "copying" });
+});
+
+test("a running plan is a note, and says how far it is", () => {
+  const rebalance = { slots_moved: 3, slots_left: 5, end: null };
+  assert.deepEqual(levels({ rebalance }), ["good", "note"]);
+  assert.equal(planText(rebalance), "Rebalancing: 3 of 8 slots moved.");
+  assert.equal(planText({ ...rebalance, end: "was cancelled" }), "The last plan was cancelled. It moved 3 slots.");
+});
+
+test("a cluster whose routers have all left has none", () => {
+  assert.deepEqual(levels({ processes: [process("node-1")] }), ["bad"]);
 });

@@ -22,6 +22,7 @@ pub static ASSETS: LazyLock<Vec<Asset>> = LazyLock::new(|| {
         "app.js",
         "charts.css",
         "charts.js",
+        "checks.js",
         "cluster.js",
         "console.css",
         "controls.css",

@@ -117,9 +117,7 @@ fn new_move(map: &ShardMap, nodes: &[Heard], slots: &[Slot], target: StoreId) ->
             return refused(format!("node-{node} does not answer, so it may not know store {target}"));
         };
         if !load.stores.iter().any(|it| it.store == target) {
-            return refused(format!(
-                "node-{node} has no [stores.{target}] in its configuration: add it and restart the node"
-            ));
+            return refused(format!("node-{node} has not opened store {target}: tertuliactl doctor says why"));
         }
     }
     Ok(NewMove { source, target, slots: moving })
@@ -260,7 +258,7 @@ mod tests {
             (refusal(of(2)[..1].to_vec(), 2, &all), "is in store 2"),
             (refusal(vec![of(1)[0], of(2)[0]], 3, &all), "several stores"),
             (refusal(of(1)[..1].to_vec(), 3, &all), "store 3 does not exist"),
-            (refusal(of(1)[..1].to_vec(), 2, &heard(&map, &[1])), "no [stores.2]"),
+            (refusal(of(1)[..1].to_vec(), 2, &heard(&map, &[1])), "has not opened store 2"),
             (refusal(of(1)[..1].to_vec(), 2, &all[..1]), "does not answer"),
         ];
         for (found, expected) in cases {

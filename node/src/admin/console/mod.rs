@@ -60,7 +60,7 @@ use self::{
     look::Sources,
     measure::{Scraper, Targets, Windows},
     past::{Columns, Past},
-    state::{Seen, State},
+    state::{Checked, Seen, State},
     timeline::{Observations, timeline},
 };
 use crate::{
@@ -101,8 +101,10 @@ struct Inner {
     /// Held while everybody is asked: who comes meanwhile gets the same.
     shown: Mutex<Option<(Instant, Bytes)>>,
     scraper: Scraper,
-    /// Tells the sampler that a page is open.
+    configured: Targets,
+    /// Both tell the sampler that a page is open.
     watched: Notify,
+    checks_wanted: Notify,
     recorded: sync::Mutex<Recorded>,
 }
 
@@ -111,6 +113,7 @@ struct Recorded {
     windows: Windows,
     past: Past,
     observations: Observations,
+    checked: Option<Checked>,
 }
 
 /// What became of a change.
@@ -137,6 +140,7 @@ impl Console {
             windows: Windows::default(),
             past: Past::new(sampler::STEP),
             observations: Observations::default(),
+            checked: None,
         };
         let inner = Inner {
             raft,
@@ -144,8 +148,10 @@ impl Console {
             guard: Guard::new(config.node.operator_token.clone()),
             auditor,
             shown: Mutex::new(None),
-            scraper: Scraper::new(PeerName::Node(node), metrics, Targets::of(&config))?,
+            scraper: Scraper::new(PeerName::Node(node), metrics)?,
+            configured: Targets::of(&config),
             watched: Notify::new(),
+            checks_wanted: Notify::new(),
             recorded: sync::Mutex::new(recorded),
         };
         Ok(Self { inner: Arc::new(inner) })
@@ -180,6 +186,11 @@ impl Console {
         self.inner.recorded.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    fn targets(&self) -> Targets {
+        let listings = self.inner.sources.own.directory().listings().into_iter();
+        self.inner.configured.with_reported(listings.filter_map(|(name, it)| Some((name, it.report.metrics_address?))))
+    }
+
     fn history(&self, range: fn(&Past) -> &Columns) -> Response {
         answer(StatusCode::OK, range(&self.recorded().past))
     }
@@ -187,6 +198,7 @@ impl Console {
     /// As JSON.
     async fn state(&self) -> Bytes {
         self.inner.watched.notify_one();
+        self.inner.checks_wanted.notify_waiters();
         let mut shown = self.inner.shown.lock().await;
         if let Some((at, state)) = &*shown
             && at.elapsed() < STATE_KEPT
@@ -200,7 +212,7 @@ impl Console {
     }
 
     async fn look(&self) -> State {
-        let Inner { raft, sources, guard, scraper, .. } = &*self.inner;
+        let Inner { raft, sources, guard, .. } = &*self.inner;
         let (map, status) = (raft.map().borrow().clone(), raft.status());
         let nodes = async {
             match &map {
@@ -210,9 +222,9 @@ impl Console {
         };
         let (nodes, moves, queues) = tokio::join!(nodes, sources.moves(status.leader), sources.queues());
         let changes = raft.history().newest_first();
-        let (measured, timeline) = {
+        let (measured, timeline, doctor) = {
             let recorded = self.recorded();
-            (recorded.windows.measured(), timeline(&changes, recorded.observations.entries()))
+            (recorded.windows.measured(), timeline(&changes, recorded.observations.entries()), recorded.checked.clone())
         };
         State::new(Seen {
             at_ms: clock::unix_ms(),
@@ -224,9 +236,10 @@ impl Console {
             moves: &moves,
             queues: queues.as_deref(),
             changes,
-            targets: scraper.targets(),
+            targets: &self.targets(),
             measured: &measured,
             timeline,
+            doctor,
         })
     }
 

@@ -5,14 +5,16 @@
 //! | each second | notes who is connected, from this node's memory |
 //! | each [`STEP`] | scrapes the connected processes and adds a point to the history |
 //! | each [`WATCHED_EVERY`], while a page is open | scrapes them |
+//! | each [`CHECK_EVERY`], while a page is open | runs the checks of `tertuliactl doctor` |
 
 use std::time::Duration;
 
 use tertulia_runtime::PeerName;
-use tokio::time::{Instant, MissedTickBehavior, interval, sleep_until, timeout_at};
+use tertulia_wire::cluster::{Check, Severity};
+use tokio::time::{Instant, MissedTickBehavior, interval, sleep, sleep_until, timeout_at};
 use tokio_util::sync::CancellationToken;
 
-use super::{Console, look::connected, timeline::View};
+use super::{Console, look::connected, state::Checked, timeline::View};
 use crate::clock;
 
 pub const STEP: Duration = Duration::from_secs(10);
@@ -20,6 +22,9 @@ pub const STEP: Duration = Duration::from_secs(10);
 const NODES_PER_STEP: usize = 10;
 const WATCHED_EVERY: Duration = Duration::from_secs(2);
 const OBSERVE_EVERY: Duration = Duration::from_secs(1);
+/// The checks call the bucket and the push services, so they run seldom, unless they have found a problem.
+const CHECK_EVERY: Duration = Duration::from_secs(300);
+const RECHECK_AFTER: Duration = Duration::from_secs(30);
 
 impl Console {
     /// Until `stop`.
@@ -28,6 +33,7 @@ impl Console {
             () = stop.cancelled() => {}
             () = self.observe() => {}
             () = self.measure() => {}
+            () = self.check() => {}
         }
         Ok(())
     }
@@ -38,8 +44,20 @@ impl Console {
         loop {
             ticks.tick().await;
             let Some(map) = self.inner.raft.map().borrow().clone() else { continue };
-            let view = View::of(&self.inner.sources.own.status(), &map);
+            let own = &self.inner.sources.own;
+            // In this order, so that whoever is gone is known to have left.
+            let view = View::of(&own.status(), &map, own.directory().take_left());
             self.recorded().observations.add(clock::unix_ms(), view);
+        }
+    }
+
+    async fn check(&self) {
+        loop {
+            self.inner.checks_wanted.notified().await;
+            let checks = Check::tidy(self.inner.sources.own.findings().await);
+            let has_problem = checks.iter().any(|check| check.severity == Severity::Problem);
+            self.recorded().checked = Some(Checked { at_ms: clock::unix_ms(), checks });
+            sleep(if has_problem { RECHECK_AFTER } else { CHECK_EVERY }).await;
         }
     }
 
@@ -63,7 +81,7 @@ impl Console {
     /// Only processes that are connected: the address of one that is gone may belong to somebody else by now.
     async fn scrape(&self) {
         let names: Vec<PeerName> = connected(&self.inner.sources.own.status()).map(|(name, _)| name).collect();
-        let round = self.inner.scraper.all(names).await;
+        let round = self.inner.scraper.all(names, &self.targets()).await;
         self.recorded().windows.add(round);
     }
 }

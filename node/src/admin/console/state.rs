@@ -8,10 +8,10 @@ use std::collections::BTreeMap;
 use serde::Serialize;
 use tertulia_runtime::PeerName;
 use tertulia_shard_map::{
-    ClusterId, Epoch, Level, MoveId, MoveStep, NodeEntry, NodeId, NodeState, Outages, ShardMap, Slot, StoreId,
-    StoreState,
+    ClusterId, Epoch, Level, MoveId, MoveStep, NodeEntry, NodeId, NodeState, Outages, Rebalance, ShardMap, Slot,
+    StoreId, StoreState, plan,
 };
-use tertulia_wire::cluster::{MoveProgress, StoreLoad};
+use tertulia_wire::cluster::{Check, MoveProgress, StoreLoad};
 
 use self::processes::{Latency, ProcessLine, Processes};
 use super::{
@@ -40,6 +40,14 @@ pub struct Seen<'a> {
     pub targets: &'a Targets,
     pub measured: &'a BTreeMap<PeerName, Option<Measured>>,
     pub timeline: Vec<TimelineEntry>,
+    pub doctor: Option<Checked>,
+}
+
+/// What this node, and the processes that are connected to it, have found.
+#[derive(Debug, Clone, Serialize)]
+pub struct Checked {
+    pub at_ms: i64,
+    pub checks: Vec<Check>,
 }
 
 #[derive(Debug, Serialize)]
@@ -67,6 +75,32 @@ pub struct State {
     latency: Latency,
     /// The newest first.
     timeline: Vec<TimelineEntry>,
+    /// The running plan, or the last one.
+    rebalance: Option<RebalanceLine>,
+    /// `None` until the first checks are done.
+    doctor: Option<Checked>,
+}
+
+#[derive(Debug, Serialize)]
+struct RebalanceLine {
+    slots_moved: u32,
+    /// With those that are moving; 0 once it has ended.
+    slots_left: usize,
+    /// How it ended, in words; `None` while it runs.
+    end: Option<String>,
+}
+
+impl RebalanceLine {
+    fn new(map: &ShardMap) -> Option<Self> {
+        let Rebalance { slots_moved, end, .. } = map.topology().rebalance?;
+        let moving = map.moves().filter(|(_, it)| matches!(it.step, MoveStep::Copying | MoveStep::Sealed));
+        let left = || plan(map).store_moves.len() + moving.map(|(_, it)| it.slots.len()).sum::<usize>();
+        Some(Self {
+            slots_moved,
+            slots_left: if end.is_none() { left() } else { 0 },
+            end: end.map(|end| end.to_string()),
+        })
+    }
 }
 
 /// By slot. Columns, because there may be 16,384 of them each second.
@@ -158,8 +192,21 @@ struct ChangeLine {
 
 impl State {
     pub fn new(seen: Seen<'_>) -> Self {
-        let Seen { at_ms, node, can_change, raft, map, nodes, moves, queues, changes, targets, measured, timeline } =
-            seen;
+        let Seen {
+            at_ms,
+            node,
+            can_change,
+            raft,
+            map,
+            nodes,
+            moves,
+            queues,
+            changes,
+            targets,
+            measured,
+            timeline,
+            doctor,
+        } = seen;
         let processes = Processes::new(map, nodes, targets, measured);
         let rates = rates(nodes);
         Self {
@@ -181,6 +228,8 @@ impl State {
             processes: processes.lines(),
             latency: processes.latency(),
             timeline,
+            rebalance: map.and_then(RebalanceLine::new),
+            doctor,
         }
     }
 }

@@ -229,6 +229,18 @@ async fn the_console_says_who_is_away_and_when_its_own_node_is() {
     page.wait_for(&says("verdict", "2 routers and 1 worker are connected")).await;
     page.wait_for(&format!("{}.includes('0 jobs running')", row("worker-1"))).await;
 
+    page.wait_for(&says("checks", "PostgreSQL")).await;
+    page.wait_for(&says("checks", "Redis")).await;
+    page.wait_for(&says("time-axis", ":")).await;
+
+    cluster.wait_for_level().await;
+    cluster.terminate(Member::Node(2)).await;
+    page.wait_for(&says("timeline", "handed over from node-2")).await;
+    page.wait_for(&says("timeline", "node-2 stopped")).await;
+    page.wait_for("!document.querySelector('[data-kind=fail_over], [data-kind=outage]')").await;
+    cluster.start(Member::Node(2));
+    page.wait_for(&says("timeline", "rebalanced from")).await;
+
     cluster.kill(Member::Node(3));
     cluster.kill(Member::Router(2));
     page.wait_for(&says("verdict", "router-2 is not connected")).await;

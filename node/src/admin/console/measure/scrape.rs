@@ -26,7 +26,6 @@ pub struct Scrape {
 pub struct Scraper {
     own: PeerName,
     metrics: Metrics,
-    targets: Targets,
     http: Client,
 }
 
@@ -36,28 +35,25 @@ struct Readiness {
 }
 
 impl Scraper {
-    pub fn new(own: PeerName, metrics: Metrics, targets: Targets) -> reqwest::Result<Self> {
-        // Plain HTTP, straight to the configured address. No connection stays open: on a router it would take a client's place.
+    pub fn new(own: PeerName, metrics: Metrics) -> reqwest::Result<Self> {
+        // Plain HTTP, straight to the process's address. No connection stays open: on a router it would take a client's place.
         let http = Client::builder().no_proxy().redirect(Policy::none()).tls_certs_only([]).pool_max_idle_per_host(0);
-        Ok(Self { own, metrics, targets, http: http.timeout(ANSWER_WITHIN).build()? })
-    }
-
-    pub fn targets(&self) -> &Targets {
-        &self.targets
+        Ok(Self { own, metrics, http: http.timeout(ANSWER_WITHIN).build()? })
     }
 
     /// `None` for a process that has no known address or does not answer in time.
-    pub async fn all(&self, names: Vec<PeerName>) -> Vec<(PeerName, Option<Scrape>)> {
-        let scrapes: Vec<_> = names.into_iter().map(|name| async move { (name, self.one(name).await) }).collect();
+    pub async fn all(&self, names: Vec<PeerName>, targets: &Targets) -> Vec<(PeerName, Option<Scrape>)> {
+        let scrapes: Vec<_> =
+            names.into_iter().map(|name| async move { (name, self.one(name, targets).await) }).collect();
         stream::iter(scrapes).buffer_unordered(AT_ONCE).collect().await
     }
 
-    async fn one(&self, name: PeerName) -> Option<Scrape> {
+    async fn one(&self, name: PeerName, targets: &Targets) -> Option<Scrape> {
         let scrape = |text: &str, not_ready| Scrape { at: Instant::now(), reading: Reading::parse(text), not_ready };
         if name == self.own {
             return Some(scrape(&self.metrics.render(), Vec::new()));
         }
-        let address = self.targets.address(name)?;
+        let address = targets.address(name)?;
         let not_ready = if matches!(name, PeerName::Node(_)) { None } else { self.not_ready(address).await };
         let text = body(self.get(address, "/metrics").await?.error_for_status().ok()?).await?;
         Some(scrape(&text, not_ready.unwrap_or_default()))

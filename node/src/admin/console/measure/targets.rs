@@ -1,10 +1,10 @@
-//! The processes of the configuration, and the address at which this node reaches the HTTP port of each.
+//! The processes that are configured or connected, and the address at which this node reaches the HTTP port of each.
 
 use std::{collections::BTreeMap, net::SocketAddr};
 
 use tertulia_runtime::{PeerName, config::Config};
 
-/// `host:port` by process; `None` if the configuration does not say where to find it.
+/// `host:port` by process; `None` if it is unknown.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Targets(BTreeMap<PeerName, Option<String>>);
 
@@ -28,6 +28,17 @@ impl Targets {
         let all: Vec<(PeerName, String)> = addresses.into_iter().collect();
         let is_unique = |address: &String| all.iter().filter(|(_, other)| other == address).count() == 1;
         Self(all.iter().map(|(name, address)| (*name, Some(address.clone()).filter(is_unique))).collect())
+    }
+
+    /// Adds what processes say of themselves, unless it is configured or somebody else's address.
+    pub fn with_reported(&self, reported: impl IntoIterator<Item = (PeerName, String)>) -> Self {
+        let is_plain =
+            |address: &str| address.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_:[]".contains(&byte));
+        let is_new = |(name, address): &(PeerName, String)| !self.0.contains_key(name) && is_plain(address);
+        let known = self.0.iter().filter_map(|(name, address)| Some((*name, address.clone()?)));
+        let mut all = Self::new(known.chain(reported.into_iter().filter(is_new)));
+        all.0.extend(self.0.clone());
+        all
     }
 
     pub fn names(&self) -> impl Iterator<Item = PeerName> {
@@ -56,6 +67,15 @@ mod tests {
         assert_eq!(reachable("admin.example:7201", Some("10.0.0.2:7100")), "admin.example:7201");
         assert_eq!(reachable("0.0.0.0:7201", Some("10.0.0.2:7100")), "10.0.0.2:7201");
         assert_eq!(reachable("[::]:8001", None), "127.0.0.1:8001");
+    }
+
+    #[test]
+    fn a_reported_address_counts_unless_it_is_configured_or_has_a_path() {
+        let of = |(process, address): (&str, &str)| (process.parse::<PeerName>().unwrap(), address.to_owned());
+        let reported =
+            [("router-1", "b:1"), ("router-2", "c:1"), ("router-3", "a:1"), ("router-4", "d/admin?x=:1")].map(of);
+        let targets = Targets::new([of(("router-1", "a:1"))]).with_reported(reported.clone());
+        assert_eq!(reported.map(|(name, _)| targets.address(name)), [Some("a:1"), Some("c:1"), None, None]);
     }
 
     #[test]

@@ -131,6 +131,7 @@ fn shown(map: Option<&ShardMap>) -> State {
         changes,
         targets: &Targets::new([(name("router-2"), "10.0.1.2:8000".to_owned())]),
         measured: &measured(),
+        doctor: Some(Checked { at_ms: NOW_MS, checks: vec![Check::ok("Redis", "7.0")] }),
     })
 }
 

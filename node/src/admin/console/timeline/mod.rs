@@ -4,7 +4,7 @@
 
 mod observed;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 use tertulia_shard_map::{AbortReason, MoveId};
@@ -42,7 +42,7 @@ enum EntryKind {
     Outage,
     Move,
     Rebalance,
-    /// Something started, came back, or became the leader.
+    /// Something started, stopped, came back, or became the leader.
     Process,
     Setting,
 }
@@ -69,9 +69,18 @@ pub fn timeline(changes: &[AppliedChange], observed: impl Iterator<Item = Timeli
 fn runs(changes: &[AppliedChange]) -> Vec<Run> {
     let mut runs: Vec<Run> = Vec::new();
     let mut moves: BTreeMap<MoveId, usize> = BTreeMap::new();
+    let mut stopping = BTreeSet::new();
     for change in changes.iter().rev() {
-        let Some(event) = &change.event else { continue };
-        let is_merged = match event {
+        let Some(mut event) = change.event.clone() else { continue };
+        match &mut event {
+            MapEvent::NodeStopping(node) => _ = stopping.insert(*node),
+            MapEvent::NodeStarted { node, .. } => _ = stopping.remove(node),
+            MapEvent::Handover(it) if it.cause == HandoverCause::FailOver && it.from.is_subset(&stopping) => {
+                it.cause = HandoverCause::Stop;
+            }
+            _ => {}
+        }
+        let is_merged = match &event {
             MapEvent::Move { id, .. } => {
                 let place = *moves.entry(*id).or_insert(runs.len());
                 runs.get_mut(place).map(|run| (run.until_ms, run.event) = (change.at_ms, event.clone())).is_some()
@@ -80,7 +89,7 @@ fn runs(changes: &[AppliedChange]) -> Vec<Run> {
             _ => false,
         };
         if !is_merged {
-            runs.push(Run { version: change.version.get(), at_ms: change.at_ms, until_ms: None, event: event.clone() });
+            runs.push(Run { version: change.version.get(), at_ms: change.at_ms, until_ms: None, event });
         }
     }
     runs
@@ -118,6 +127,7 @@ impl TimelineEntry {
             MapEvent::NodeStarted { node, is_first } => {
                 (EntryKind::Process, format!("node-{node} {}", if is_first { "started" } else { "restarted" }), None)
             }
+            MapEvent::NodeStopping(node) => (EntryKind::Process, format!("node-{node} was told to stop"), None),
             MapEvent::DataLoss => {
                 let detail = "Nodes reloaded all slots, and clients sync from the start.";
                 (EntryKind::Outage, "A store lost its last commits".to_owned(), Some(detail.to_owned()))
@@ -133,8 +143,9 @@ fn describe(handover: &Handover) -> (EntryKind, String, Option<String>) {
     let to = list(handover.to.iter().map(|(node, slots)| format!("node-{node} ({slots})")));
     let (kind, verb, why) = match handover.cause {
         HandoverCause::FailOver => {
-            (EntryKind::FailOver, "failed over", " The previous owner stopped, went silent or lost its store.")
+            (EntryKind::FailOver, "failed over", " The previous owner crashed, went silent or lost its store.")
         }
+        HandoverCause::Stop => (EntryKind::Rebalance, "handed over", ""),
         HandoverCause::Drain => (EntryKind::Rebalance, "drained", ""),
         HandoverCause::Balance => (EntryKind::Rebalance, "rebalanced", ""),
     };

@@ -16,6 +16,8 @@ const WARM_UP_VIEWS: u64 = 10;
 #[derive(Debug, Clone, Default)]
 pub struct View {
     connected: BTreeSet<PeerName>,
+    /// Those that have closed a connection in order since the last view.
+    left: BTreeSet<PeerName>,
     leader: Option<NodeId>,
     /// By name, whether it answers.
     stores: BTreeMap<String, bool>,
@@ -34,10 +36,11 @@ pub struct Observations {
 }
 
 impl View {
-    pub fn of(status: &NodeStatus, map: &ShardMap) -> Self {
+    pub fn of(status: &NodeStatus, map: &ShardMap, left: BTreeSet<PeerName>) -> Self {
         let answers = |store| !status.stores_away().any(|away| away == store);
         Self {
             connected: connected(status).map(|(name, _)| name).collect(),
+            left,
             leader: status.raft_leader,
             stores: map.stores().map(|(id, entry)| (entry.name.clone(), answers(id))).collect(),
         }
@@ -50,7 +53,11 @@ impl Observations {
         let is_warm = self.views > WARM_UP_VIEWS;
         let mut found = Vec::new();
         for name in self.last.connected.difference(&view.connected) {
-            found.push((EntryKind::Outage, format!("{name} disconnected")));
+            // A process has several connections, and a view may come between their ends.
+            found.push(match view.left.contains(name) || self.last.left.contains(name) {
+                true => (EntryKind::Process, format!("{name} stopped")),
+                false => (EntryKind::Outage, format!("{name} disconnected")),
+            });
             self.gone.extend(Some(*name).filter(|_| !is_warm));
         }
         for name in view.connected.difference(&self.last.connected) {
@@ -107,6 +114,15 @@ mod tests {
         let calm = std::iter::repeat_n(with(&["router-1"]), WARM_UP_VIEWS as usize);
         let views = early.into_iter().chain(calm).chain([with(&["router-1", "worker-1"])]);
         assert_eq!(texts(views), ["router-1 disconnected", "router-1 connected", "worker-1 connected"]);
+    }
+
+    #[test]
+    fn a_process_that_closes_its_connections_has_stopped_and_is_no_outage() {
+        let left = with(&["router-1"]).connected;
+        assert_eq!(
+            texts([with(&["router-1", "router-2"]), View { left, ..with(&[]) }]),
+            ["router-1 stopped", "router-2 disconnected"]
+        );
     }
 
     #[test]

@@ -56,3 +56,13 @@ fn changes_from_before_the_start_come_last_and_keep_their_order() {
     let entries = entries(vec![setting(None, "first"), setting(None, "second"), setting(Some(5), "third")]);
     assert_eq!(texts(&entries), ["third", "second", "first"]);
 }
+
+#[test]
+fn a_node_that_was_told_to_stop_hands_over_and_can_fail_again_after_its_start() {
+    let (node, lost) = (NodeId::new(3), sixteen(HandoverCause::FailOver));
+    let events = [MapEvent::NodeStopping(node), lost.clone(), MapEvent::NodeStarted { node, is_first: false }, lost];
+    let entries = entries((0..).map(Some).zip(events).collect());
+    assert_eq!(texts(&entries)[2..], ["16 slots handed over from node-3", "node-3 was told to stop"]);
+    let kinds = Vec::from_iter(entries.iter().map(|entry| entry.kind));
+    assert_eq!(kinds, [EntryKind::FailOver, EntryKind::Process, EntryKind::Rebalance, EntryKind::Process]);
+}
