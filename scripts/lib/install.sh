@@ -238,6 +238,18 @@ fetch_wasm_toolchain() {
         die "micromamba could not install Rust $1 for WebAssembly"
 }
 
+# conda_tools NAME PACKAGE…: installs packages of conda-forge into target/NAME.
+conda_tools() {
+    command -v micromamba >/dev/null || die "this needs micromamba, to install ${*:2}"
+    made_of "$ROOT/target/$1" "${*:2}" micromamba create --quiet --yes --prefix "$ROOT/target/$1" -c conda-forge "${@:2}"
+}
+
+# For the tests of the chart. Helm goes into target/helm, unless the user has one.
+install_chart_tools() {
+    python_tools "$ROOT/tests/packages/requirements.txt" "$ROOT/target/manifest-tools"
+    command -v helm >/dev/null || conda_tools helm kubernetes-helm
+}
+
 # For the wheels of scripts/package.
 install_package_tools() { python_tools "$ROOT/deploy/package/requirements.txt" "$ROOT/target/package-tools"; }
 

@@ -45,7 +45,7 @@ lay_out() {
     install -m 644 cluster.toml "$doc/cluster.reference.toml"
     # The manuals and the files that they link to.
     cp -r --no-preserve=mode README.md ARCHITECTURE.md CHANGELOG.md CONTRIBUTING.md docs "$doc"
-    cp -r --no-preserve=mode --parents deploy/{README.md,haproxy,kubernetes,patroni,prometheus,grafana/{dashboards,provisioning}} "$doc"
+    cp -rL --no-preserve=mode --parents compose.yaml Containerfile deploy/{README.md,haproxy,kubernetes,patroni,prometheus,grafana/{dashboards,provisioning}} "$doc"
 }
 
 make_deb() {

@@ -49,10 +49,14 @@ check_repository() {
     scripts/check-deps
     scripts/check-libraries
     if_changed lint_shell scripts .ci deploy tests/packages tests/releases/programs
-    promtool check config deploy/{prometheus,kubernetes}/prometheus.yml
+    promtool check config deploy/prometheus/prometheus.yml
     promtool test rules deploy/prometheus/alerts_test.yml
-    python_tools tests/packages/requirements.txt target/manifest-tools
-    target/manifest-tools/venv/bin/python3 -B tests/packages/manifests.py
+    if_changed check_chart deploy tests/packages Cargo.toml
+}
+
+check_chart() {
+    install_chart_tools
+    PATH=$PATH:$ROOT/target/helm/bin target/manifest-tools/venv/bin/python3 -B tests/packages/chart.py
 }
 
 # Checks the format and types of the web pages and the TypeScript client, and runs their tests that need no browser.

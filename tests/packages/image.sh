@@ -1,8 +1,9 @@
 # shellcheck shell=bash
-# The image, running the cluster of deploy/kubernetes/cluster.toml: tests/packages/sandbox bash "$PWD/tests/packages/image.sh"
+# The image, running the pods of the chart and then the services of compose.yaml: tests/packages/sandbox bash "$PWD/tests/packages/image.sh"
 # shellcheck source=tests/packages/lib.sh
 source "$(dirname "$0")/lib.sh"
 buildah() { command buildah --root /run/containers-root --runroot /run/containers-run --storage-driver vfs "$@"; }
+PATH=$PATH:$CHECKOUT/target/helm/bin
 
 step "packing and loading"
 package image
@@ -10,49 +11,68 @@ archive=$(echo tertulia-*.oci.tar)
 container=$(buildah from --quiet --pull-never "oci-archive:$archive")
 has_contents "$(buildah mount "$container")" usr/share/doc/tertulia tokio aws-lc-sys marked
 mapfile -t entry_point < <(buildah inspect "$container" | jq -r '.OCIv1.config.Entrypoint[]')
-mkdir config pki data /var/log/tertulia
-cp "$CHECKOUT/deploy/kubernetes/cluster.toml" config
-chown 10001:10001 pki data
+mkdir pki /var/log/tertulia
+chown 10001:10001 pki
 
-# in_image COMMAND…: as a pod would run it. `buildah run` takes the user and the working folder from the image, but no entry point.
+# in_image [OPTION…] -- COMMAND…: `buildah run` takes the user and the working folder from the image, but no entry point.
 in_image() {
-    buildah run --isolation chroot -v "$PWD/config:/etc/tertulia:ro" -v "$PWD/pki:/etc/tertulia-pki" -v "$PWD/data:/var/lib/tertulia" \
-        --env TERTULIA__CLUSTER__SLOTS=8 --env TERTULIA__NODE__NODE_TIMEOUT_MS=4000 --env "TERTULIA__STORES__1__DSN=${DSN:-}" \
-        "$container" -- "${entry_point[@]}" "$@"
+    local options=()
+    while [[ $1 != -- ]]; do options+=("$1") && shift; done
+    buildah run --isolation chroot "${options[@]}" "$container" -- "${entry_point[@]}" "${@:2}"
 }
+
+# run KIND NAME IP [COMMAND…]: runs a container of containers.py, or another command in it.
+run() {
+    local words
+    words=$("$CHECKOUT/target/manifest-tools/venv/bin/python3" -B "$HERE/containers.py" "${@:1:3}")
+    if (($# > 3)); then words=$(sed '/^--$/q' <<<"$words"); fi
+    mapfile -t words <<<"$words"
+    in_image "${words[@]}" "${@:4}"
+}
+
+start() { run "$@" >"/var/log/tertulia/$2.log" 2>&1 </dev/null & }
+probe() { curl --fail --silent --show-error --retry 90 --retry-delay 1 --retry-connrefused -o /dev/null "http://$1"; }
 
 step "it is not root, may open many files, and trusts the public authorities"
 # shellcheck disable=SC2016
-prints "Uid:	10001" in_image sh -c 'while read -r line; do echo "$line"; done </proc/self/status'
+prints "Uid:	10001" in_image -- sh -c 'while read -r line; do echo "$line"; done </proc/self/status'
 # shellcheck disable=SC2016
-(ulimit -Sn 256 && in_image sh -c '[ "$(ulimit -Sn)" = "$(ulimit -Hn)" ] && sleep 0')
+(ulimit -Sn 256 && in_image -- sh -c '[ "$(ulimit -Sn)" = "$(ulimit -Hn)" ] && sleep 0')
 (($(grep -c 'BEGIN CERTIFICATE' "$(buildah mount "$container")/etc/ssl/certs/ca-certificates.crt") > 100))
 
-step "every pod's name gets an address of its own"
-mapfile -t pods < <(grep -oP '"\Ktertulia-[^:]*' config/cluster.toml | uniq)
-for index in "${!pods[@]}"; do echo "127.0.1.$((index + 1)) ${pods[index]}"; done >>/etc/hosts
-echo "127.0.0.1 redis.example" >>/etc/hosts
+step "the Secrets of the chart's README"
+in_image "--volume=$PWD/pki:/pki" -- tertuliactl pki --issuer --dir /pki
+for holder in issuer router worker operator; do
+    install -D pki/ca.pem "secrets/tertulia-$holder-tls/ca.crt"
+    install "pki/$holder.pem" "secrets/tertulia-$holder-tls/tls.crt"
+    install "pki/$holder.key" "secrets/tertulia-$holder-tls/tls.key"
+done
+install -D -t secrets/tertulia-router pki/jwt.pub.pem
+install -D <(echo right) secrets/tertulia-node/store-1
+
+step "the pods become ready, and people chat across routers"
+nodes=tertulia-node.tertulia.svc.cluster.local
+for index in 0 1 2; do echo "127.0.1.$((index + 1)) tertulia-node-$index.$nodes $nodes"; done >>/etc/hosts
+printf '127.0.2.1 server\n127.0.0.1 postgres redis\n' >>/etc/hosts
 start_postgres
 service redis-server start >/dev/null 2>&1
-in_image tertuliactl pki
-for pod in "${pods[@]%%.*}"; do
-    in_image "${pod%-*}" --config /etc/tertulia/cluster.toml --id "${pod##*-}" >"/var/log/tertulia/$pod.log" 2>&1 </dev/null &
+pods=(node-0 node-1 node-2 router-0 router-1 worker-0 operator) ports=(7201 7201 7201 7401 7401 7301)
+for index in "${!pods[@]}"; do start pod "${pods[index]}" "127.0.1.$((index + 1))"; done
+for index in "${!ports[@]}"; do
+    for path in startup ready live; do probe "127.0.1.$((index + 1)):${ports[index]}/health/$path"; done
 done
-in_image tertuliactl init
+equal 2 "$(chat pki/jwt.key.pem http://127.0.1.{4,5}:8001)"
+prints "3, of which" run pod operator 127.0.1.7 tertuliactl doctor
+run pod verify 127.0.1.8
+pkill --uid 10001 --signal KILL
 
-step "the probes succeed, and people chat across routers"
-mapfile -t admin_ports < <(grep -oP '^admin_address = "\K[^"]*' config/cluster.toml)
-for address in "${admin_ports[@]}"; do
-    for probe in startup ready live; do
-        curl --fail --silent --show-error --retry 60 --retry-delay 1 --retry-connrefused -o /dev/null "http://$address/health/$probe"
-    done
-done
-# The users' ids are texts, which a new cluster takes once its level has risen.
-deadline=$((SECONDS + 60))
-until in_image tertuliactl status --json | jq --exit-status '.level == ([.processes[].level] | max)' >/dev/null; do
-    ((SECONDS < deadline)) || fail "the cluster's level did not rise"
-    sleep 0.5
-done
-mapfile -t routers < <(grep -oP '^client_address = "\K[^"]*' config/cluster.toml)
-equal 2 "$(chat pki/jwt.key.pem "${routers[@]/#/http://}")"
+step "compose.yaml"
+sed -i '1i host tertulia tertulia 127.0.0.1/32 trust' /etc/postgresql/*/main/pg_hba.conf
+(cd / && runuser -u postgres -- psql -Xq -c "CREATE ROLE tertulia LOGIN SUPERUSER" -c "CREATE DATABASE tertulia" -c "SELECT pg_reload_conf()")
+start service server 127.0.2.1
+run service ctl 127.0.2.2
+probe 127.0.2.1:7401/health/ready
+probe 127.0.2.1:7201/
+prints '"token"' curl --fail --silent --json '{"name": "ana"}' http://127.0.2.1:8001/v1/dev/login
+run service ctl 127.0.2.2 tertuliactl status
 step "done"

@@ -35,8 +35,13 @@ fn the_tarball_runs_with_the_operators_own_database() {
 }
 
 #[test]
-fn the_image_runs_the_cluster_of_the_kubernetes_manifests() {
+fn the_image_runs_the_pods_of_the_chart_and_the_services_of_the_compose_file() {
     run_in_sandbox(&[], "image.sh");
+}
+
+#[test]
+fn the_chart_is_installed_and_upgraded_on_a_real_api_server() {
+    run_in_sandbox(&[], "api-server.sh");
 }
 
 #[test]

@@ -1,0 +1,19 @@
+# Builds the servers and tertuliactl from source, on any machine with Docker or Podman. compose.yaml uses it.
+FROM rust:1-bookworm AS build
+# `quick` builds in minutes, and is too slow for measuring.
+ARG PROFILE=release
+WORKDIR /source
+COPY . .
+RUN cargo build --locked --profile "$PROFILE" --bins -p tertulia-node -p tertulia-router -p tertulia-worker -p tertulia-server -p tertulia-ctl \
+    && install -D -s -t /programs "target/$PROFILE"/tertulia-node "target/$PROFILE"/tertulia-router "target/$PROFILE"/tertulia-worker \
+        "target/$PROFILE"/tertulia-server "target/$PROFILE"/tertuliactl
+
+FROM debian:bookworm-slim
+COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/
+COPY --from=build /programs /usr/local/bin
+RUN useradd --uid 10001 --user-group --no-create-home tertulia && install -d -o tertulia -g tertulia /var/lib/tertulia
+USER 10001:10001
+WORKDIR /etc/tertulia
+# Each session on a router uses one file descriptor.
+ENTRYPOINT ["sh", "-c", "ulimit -n \"$(ulimit -Hn)\" && exec \"$@\"", "sh"]
+CMD ["tertulia-server", "--id", "1"]

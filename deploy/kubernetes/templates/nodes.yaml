@@ -1,0 +1,26 @@
+{{- $of := list $ "node" }}
+{{- $command := printf `exec tertulia-node --advertise "$POD_NAME.%s" ${ZONE:+--zone "$ZONE"}` (include "tertulia.nodes" $) -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata: {{- include "tertulia.metadata" $of | nindent 2 }}
+spec:
+  serviceName: {{ include "tertulia.name" $of }}
+  replicas: {{ .Values.node.replicas }}
+  podManagementPolicy: Parallel
+  # Leaves time for slots to return to their nodes, which happens five seconds after all nodes are back.
+  minReadySeconds: 10
+  # The folder of a removed node is of no use: a later pod of that name must join anew.
+  persistentVolumeClaimRetentionPolicy: {whenScaled: Delete, whenDeleted: Retain}
+  selector:
+    matchLabels: {{ include "tertulia.labels" $of }}
+  template: {{- include "tertulia.pod" (append $of (list "sh" "-c" $command)) | nindent 4 }}
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.node.storage.className }}
+        storageClassName: {{ . }}
+        {{- end }}
+        resources:
+          requests: {storage: {{ .Values.node.storage.size }}}

@@ -1,0 +1,50 @@
+# shellcheck shell=bash
+# Installs and upgrades the chart on a real API server, whose controllers create the pods. There is no kubelet, so they stay pending.
+# shellcheck source=tests/packages/lib.sh
+source "$(dirname "$0")/lib.sh"
+PATH=$CHECKOUT/target/kubernetes/bin:$PATH:$CHECKOUT/target/helm/bin
+export KUBECONFIG=$PWD/kubeconfig
+mkdir /var/log/tertulia
+
+step "the control plane"
+openssl genrsa -out accounts.key 2048 2>/dev/null
+echo "the-token-of-the-test,admin,admin,system:masters" >tokens.csv
+etcd --data-dir etcd --unsafe-no-fsync >/var/log/tertulia/etcd.log 2>&1 &
+kube-apiserver --etcd-servers http://127.0.0.1:2379 --bind-address 127.0.0.1 --advertise-address 127.0.0.1 --endpoint-reconciler-type none \
+    --cert-dir certs --token-auth-file tokens.csv --service-account-issuer https://kubernetes.default.svc \
+    --service-account-key-file accounts.key --service-account-signing-key-file accounts.key \
+    --service-cluster-ip-range 10.96.0.0/24 >/var/log/tertulia/api-server.log 2>&1 &
+kubectl config set-cluster test --server https://127.0.0.1:6443 --certificate-authority "$PWD/certs/apiserver.crt"
+kubectl config set-credentials test --token the-token-of-the-test
+kubectl config set-context test --cluster test --user test --namespace tertulia
+kubectl config use-context test
+
+eventually() {
+    local deadline=$((SECONDS + 120))
+    until "$@" >/dev/null 2>&1; do
+        ((SECONDS < deadline)) || "$@"
+        sleep 0.5
+    done
+}
+eventually kubectl get --raw /readyz
+kube-controller-manager --kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false \
+    --controllers statefulset,deployment,replicaset,serviceaccount,job >/var/log/tertulia/controllers.log 2>&1 &
+
+step "the restricted Pod Security level admits every pod"
+kubectl create namespace tertulia
+kubectl label namespace tertulia pod-security.kubernetes.io/{enforce,warn}=restricted
+eventually kubectl get serviceaccount default
+refuses Forbidden kubectl run control --image=none --dry-run=server
+# The definitions of cert-manager and of the Prometheus operator are not installed here.
+chart=(tertulia "$CHECKOUT/deploy/kubernetes" --values "$HERE/values.yaml" --set "certManager.enabled=false,monitoring.enabled=false")
+helm template "${chart[@]}" | kubectl apply --server-side --dry-run=server --validate=strict --warnings-as-errors -f -
+helm install "${chart[@]}"
+kubectl create job verify --from=cronjob/tertulia-verify
+has_pods() { equal "$1" "$(kubectl get pods -o json | jq -r '[.items[].metadata.labels["app.kubernetes.io/component"]] | sort | join(" ")')"; }
+eventually has_pods "job node node node operator router worker"
+
+step "an upgrade adds nodes, and replaces only the routers"
+helm upgrade "${chart[@]}" --set node.replicas=5,router.config.log.level=debug
+eventually has_pods "job node node node node node operator router router worker"
+equal 1 "$(kubectl get controllerrevisions -o json | jq '.items | length')"
+step "done"

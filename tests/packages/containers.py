@@ -1,0 +1,58 @@
+"""Writes a container's files as a kubelet or Docker would, and prints its arguments for `buildah run`, one per line.
+
+    containers.py pod NAME IP      a pod of the chart, such as node-0. Secrets are folders in ./secrets
+    containers.py service NAME IP  a service of compose.yaml
+
+All containers share one network here, so each listens on its own address of the loopback network.
+"""
+
+import shutil
+import sys
+from pathlib import Path
+
+import yaml
+from chart import ROOT, of_kind, pods, render
+
+
+def pod(name: str, ip: str) -> tuple[dict[Path, str], dict[str, str], list[str]]:
+    resources = render()
+    spec = pods(resources)[name.rstrip("-0123456789")]["spec"]
+    [container], volumes = spec["containers"], {it["name"]: it for it in spec["volumes"]}
+    mounts = {Path(name, it["name"]): it["mountPath"] for it in container["volumeMounts"]}
+    for folder in mounts:
+        folder.mkdir(parents=True, exist_ok=True)
+        volume = volumes.get(folder.name, {})
+        if "configMap" in volume:
+            for file, text in of_kind(resources, "ConfigMap")[volume["configMap"]["name"].removeprefix("tertulia-")][
+                "data"
+            ].items():
+                (folder / file).write_text(text)
+        elif "secret" in volume:
+            secret = Path("secrets", volume["secret"]["secretName"])
+            for item in volume["secret"].get("items", [{"key": it.name, "path": it.name} for it in secret.iterdir()]):
+                shutil.copyfile(secret / item["key"], folder / item["path"])
+    fields = {"metadata.name": f"tertulia-{name}", "status.podIP": ip}
+    variables = {it["name"]: fields.get(it["valueFrom"]["fieldRef"]["fieldPath"], "") for it in container["env"]}
+    return mounts, variables, [it.replace("$(POD_IP)", ip) for it in container["args"]]
+
+
+def service(name: str, _ip: str) -> tuple[dict[Path, str], dict[str, str], list[str]]:
+    compose = yaml.safe_load((ROOT / "compose.yaml").read_text())
+    own = compose["services"][name]
+    mounts = {Path("compose", volume): path for volume, path in (it.split(":") for it in own["volumes"])}
+    [config] = own["configs"]
+    mounts[Path("compose/config")] = str(Path(config["target"]).parent)
+    for folder in mounts:
+        folder.mkdir(parents=True, exist_ok=True)
+    Path("compose/config", Path(config["target"]).name).write_text(compose["configs"][config["source"]]["content"])
+    return mounts, {}, own["command"]
+
+
+if __name__ == "__main__":
+    kind, name, ip = sys.argv[1:]
+    mounts, variables, command = {"pod": pod, "service": service}[kind](name, ip)
+    variables |= {"TERTULIA__JOIN__LISTEN": ip, "TERTULIA__JOIN__CLIENT_ADDRESS": f"{ip}:8001"}
+    for folder, path in mounts.items():
+        shutil.chown(folder, 10001, 10001)
+        print(f"--volume={folder.resolve()}:{path}")
+    print(*(f"--env={key}={value}" for key, value in variables.items()), "--", *command, sep="\n")
