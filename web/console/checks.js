@@ -14,7 +14,10 @@ export function checksPane() {
     element: h("div", {}, list, when),
     update: ({ doctor, at_ms: nowMs }) => {
       show(doctor?.checks ?? []);
-      setText(when, doctor ? `Checked at ${time(doctor.at_ms, nowMs)}. To check now, run tertuliactl doctor.` : "Checking…");
+      setText(
+        when,
+        doctor ? `Checked at ${time(doctor.at_ms, nowMs)}. To check now, run tertuliactl doctor.` : "Checking…",
+      );
     },
   };
 }

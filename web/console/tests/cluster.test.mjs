@@ -79,11 +79,11 @@ test("one missing router is a warning, and all of them are an outage", () => {
   const routers = (...answers) => answers.map((it, index) => process(`router-${index + 1}`, { answers: it }));
   assert.deepEqual(texts({ processes: routers(true, false) }), ["router-2 is not connected."]);
   assert.deepEqual(levels({ processes: routers(false, false) }), ["bad"]);
-  assert.deepEqual(levels({ processes: [process("worker-1", { answers: false })] }), ["warn"]);
+  assert.deepEqual(levels({ processes: [...routers(true), process("worker-1", { answers: false })] }), ["warn"]);
 });
 
 test("memory, disk and readiness are warnings only near their limits", () => {
-  const of = (more) => levels({ processes: [process("node-1", more)] })[0];
+  const of = (more) => levels({ processes: [process("node-1", more), process("router-1")] })[0];
   const memory = (memory_bytes) => of({ memory_bytes, memory_limit_bytes: 100 });
   const disk = (disk_free_bytes, disk_size_bytes) => of({ disk_free_bytes, disk_size_bytes });
   assert.deepEqual([memory(80), memory(95)], ["good", "warn"]);
@@ -92,7 +92,7 @@ test("memory, disk and readiness are warnings only near their limits", () => {
 });
 
 test("an upgrade in progress is a note beside all is well", () => {
-  assert.deepEqual(levels({ processes: [process("node-1"), process("node-2", { version: "0.1.0" })] }), [
+  assert.deepEqual(levels({ processes: [process("node-1"), process("router-1", { version: "0.1.0" })] }), [
     "good",
     "note",
   ]);
