@@ -14,6 +14,7 @@ use crate::{
     PeerName,
     config::{Address, Config},
     join::Joiner,
+    metrics::CERTIFICATE_RENEWAL_PENDING,
     rpc::{Endpoint, EndpointConfig},
     tasks::{Supervisor, TaskSpec},
     tls::Identity,
@@ -84,6 +85,7 @@ impl Setup {
             _ => SocketAddr::from((Ipv4Addr::UNSPECIFIED, 0)),
         };
         let endpoint = Endpoint::bind(EndpointConfig { listen, identity: self.identity.clone() }, supervisor)?;
+        metrics::gauge!(CERTIFICATE_RENEWAL_PENDING).set(0.0);
         if let Some(joiner) = self.joiner.clone() {
             supervisor
                 .spawn(TaskSpec::fatal("certificate renewal").abort_last(), joiner.keep_renewing(endpoint.clone()));

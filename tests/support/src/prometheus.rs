@@ -141,7 +141,7 @@ fn configuration(cluster: &Cluster) -> String {
     for kind in ["node", "router", "worker"] {
         writeln!(text, "  - job_name: tertulia-{kind}\n    static_configs:").expect("writing into a string works");
         for member in cluster.members().into_iter().filter(|member| member.to_string().starts_with(kind)) {
-            let address = cluster.address(member);
+            let address = cluster.metrics_address(member);
             writeln!(text, "      - {{targets: [\"{address}\"], labels: {{process: {member}}}}}")
                 .expect("writing into a string works");
         }

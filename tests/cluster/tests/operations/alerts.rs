@@ -34,6 +34,7 @@ const PROCESSES_DIE: [&str; 8] = [
 const STANDBY_IS_AWAY: [&str; 1] = ["TertuliaCopiesMissing"];
 const PROCESS_FAILS: [&str; 1] = ["TertuliaProcessRestarts"];
 const CERTIFICATE_EXPIRES: [&str; 1] = ["TertuliaCertificateExpires"];
+const ISSUER_IS_GONE: [&str; 1] = ["TertuliaCertificateNotRenewed"];
 const TOKENS_ARE_WRONG: [&str; 1] = ["TertuliaSignInsFail"];
 const POSTGRES_IS_DOWN: [&str; 2] = ["TertuliaStoreUnreachable", "TertuliaSlotsNotServed"];
 const POSTGRES_IS_SLOW: [&str; 3] = ["TertuliaPoolBusy", "TertuliaApiSlow", "TertuliaQueriesSlow"];
@@ -51,7 +52,8 @@ const FCM_IS_SLOW: [&str; 2] = ["TertuliaJobsLate", "TertuliaPushSlow"];
 #[test]
 fn every_alert_has_its_fault_here() {
     let there: BTreeSet<&str> = ALERTS.lines().filter_map(|line| line.trim().strip_prefix("- alert: ")).collect();
-    let faults: [&[&str]; 17] = [
+    let faults: [&[&str]; 18] = [
+        &ISSUER_IS_GONE,
         &EXPO_REFUSES,
         &STANDBY_IS_AWAY,
         &PROCESSES_DIE,
@@ -71,6 +73,17 @@ fn every_alert_has_its_fault_here() {
         &FCM_IS_SLOW,
     ];
     assert_eq!(faults.concat().into_iter().collect::<BTreeSet<_>>(), there);
+}
+
+#[tokio::test]
+async fn a_certificate_that_no_node_renews_raises_an_alert() {
+    let watched = Watched::start(Cluster::builder().nodes(1).routers(1).routers_joining(Duration::from_secs(4))).await;
+    let [key, away] = ["issuer.key", "away.key"].map(|file| watched.cluster.folder().join("pki").join(file));
+    watched.cleared(&ISSUER_IS_GONE).await;
+    fs::rename(&key, &away).unwrap();
+    watched.raised(&ISSUER_IS_GONE).await;
+    fs::rename(&away, &key).unwrap();
+    watched.cleared(&ISSUER_IS_GONE).await;
 }
 
 #[tokio::test]

@@ -1,6 +1,6 @@
 //! What the processes of a cluster tell of themselves.
 
-use std::{fs, path::Path};
+use std::{fs, net::SocketAddr, path::Path};
 
 use super::Cluster;
 use crate::{
@@ -19,10 +19,13 @@ impl Cluster {
         self.metric(Member::Node(node), "tertulia_node_slots_serving").await
     }
 
-    /// The same of a process that may not answer.
+    pub fn metrics_address(&self, member: Member) -> SocketAddr {
+        self.joining.get(&member).copied().unwrap_or_else(|| self.address(member))
+    }
+
+    /// A metric of a process that may not answer.
     pub async fn try_metric(&self, member: Member, name: &str) -> std::io::Result<f64> {
-        let address = self.joining.get(&member).copied().unwrap_or_else(|| self.address(member));
-        let answer = crate::http::request(address, "GET", "/metrics", None).await?;
+        let answer = crate::http::request(self.metrics_address(member), "GET", "/metrics", None).await?;
         let samples = answer.body.lines().filter(|line| {
             let rest = line.strip_prefix(name);
             rest.is_some_and(|rest| rest.starts_with([' ', '{']))
