@@ -11,7 +11,7 @@ use tertulia_runtime::{
 use tertulia_shard_map::{ClusterId, NewStore, NodeId, StoreId, Topology, Weight};
 use tertulia_wire::cluster::{Answer, Call, Founding, NodeStatus};
 
-use crate::{found::found, location::LocationArgs, membership::with_nodes, nodes::Nodes, output};
+use crate::{found::found, location::LocationArgs, membership::with_nodes, nodes::Nodes, output, stores};
 
 #[derive(Debug, Args)]
 pub struct InitArgs {
@@ -43,7 +43,7 @@ pub async fn run(config: &Config, args: &InitArgs) -> anyhow::Result<()> {
             "--dsn is for a configuration without [nodes] and [stores]"
         );
         let id = StoreId::new(1);
-        founding.stores.push(NewStore { id, name: format!("store-{id}"), weight: Weight::ONE });
+        founding.stores.push(NewStore { id, name: stores::default_name(id), weight: Weight::ONE });
         founding.topology.locations.insert(id, location);
     }
     ensure!(!founding.stores.is_empty(), "the cluster needs a store: give --dsn");

@@ -50,7 +50,7 @@ pub struct AddArgs {
     store: Option<u32>,
     #[command(flatten)]
     location: LocationArgs,
-    /// Its name; the default is store-N
+    /// Its name; the default is db-N
     #[arg(long, requires = "dsn")]
     name: Option<String>,
     /// Its share of the slots relative to the other stores: 0.01 to 16
@@ -137,6 +137,10 @@ pub async fn run(config: &Config, command: &StoreCommand) -> anyhow::Result<Exit
     .await
 }
 
+pub fn default_name(id: StoreId) -> String {
+    format!("db-{id}")
+}
+
 async fn add(config: &Config, nodes: &Nodes, args: &AddArgs) -> anyhow::Result<ExitCode> {
     let map = nodes.newest_map().await?;
     let location = args.location.over(None)?;
@@ -146,7 +150,7 @@ async fn add(config: &Config, nodes: &Nodes, args: &AddArgs) -> anyhow::Result<E
     let id = args.store.map(StoreId::new).or(same.map(|(id, _)| *id)).unwrap_or_else(|| map.next_store_id());
     ensure!(same.is_none_or(|(known, _)| *known == id), "another store has that DSN");
     if let Some(location) = location {
-        let name = args.name.clone().unwrap_or_else(|| format!("store-{id}"));
+        let name = args.name.clone().unwrap_or_else(|| default_name(id));
         check_location(nodes, id, &location).await?;
         let store = NewStore { id, name, weight: args.weight.unwrap_or_default() };
         nodes.change_topology(TopologyChange::AddStore { store, location }).await?;
