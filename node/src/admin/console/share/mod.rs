@@ -139,7 +139,9 @@ impl<'a> Shares<'a> {
             " Rebalancing waits until every node answers.".to_owned()
         } else if !self.plan.store_moves.is_empty() {
             // The planner leaves a slot with its owner while it wants the slot in another store.
-            " The stores are out of balance, so shares may be uneven until you run tertuliactl rebalance.".to_owned()
+            let is_planned = self.map.topology().rebalance.is_some_and(|plan| plan.end.is_none());
+            let until = if is_planned { "the running plan is done" } else { "you run tertuliactl rebalance" };
+            format!(" The stores are out of balance, so shares may be uneven until {until}.")
         } else {
             String::new()
         }

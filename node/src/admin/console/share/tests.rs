@@ -1,4 +1,4 @@
-use tertulia_shard_map::{Change, take_over};
+use tertulia_shard_map::{Change, Pace, TopologyChange, take_over};
 
 use super::*;
 use crate::cluster::fixtures::{after, started};
@@ -67,6 +67,11 @@ fn a_node_that_cannot_reach_its_store_says_so() {
 #[test]
 fn stores_of_unequal_weight_are_named_and_so_is_the_move_that_they_wait_for() {
     let weigh = Change::SetStoreWeight { store: StoreId::new(2), weight: Weight::MAX };
-    let text = why(&after(&started(), &weigh), &Outages::default(), 2);
+    let map = after(&started(), &weigh);
+    let text = why(&map, &Outages::default(), 2);
     assert!(text.contains("store-2 (store weight 16)") && text.ends_with("run tertuliactl rebalance."), "{text}");
+
+    let begin = TopologyChange::BeginRebalance(Pace { moves_at_once: 1, slots_per_move: 1 });
+    let text = why(&after(&map, &begin.into()), &Outages::default(), 2);
+    assert!(text.ends_with("until the running plan is done."), "{text}");
 }
