@@ -204,11 +204,17 @@ impl Fleet {
     }
 
     pub async fn try_ctl(&self, arguments: &[&str]) -> Output {
+        let mut command = self.ctl_command(arguments);
+        tokio::task::spawn_blocking(move || command.output()).await.expect("no panic").expect("tertuliactl starts")
+    }
+
+    /// `tertuliactl`, on the operator's machine.
+    pub fn ctl_command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new(binary("tertuliactl"));
         command.current_dir(self.folder_of(0)).args(["--join", &self.hosts.ip(1).to_string()]).args(arguments);
         let path = std::env::var("PATH").unwrap_or_default();
         command.env("PATH", format!("{}:{path}", postgres::programs().display()));
-        tokio::task::spawn_blocking(move || command.output()).await.expect("no panic").expect("tertuliactl starts")
+        command
     }
 
     pub async fn login(&self, machine: u32, name: &str) -> Login {

@@ -1,6 +1,6 @@
 //! `tertuliactl backup` and `restore`, as `docs/operate/recovery.md` has them.
 
-use std::fs;
+use std::{fs, io};
 
 use tertulia_test_support::{
     Fleet,
@@ -43,10 +43,10 @@ async fn a_backup_brings_stores_and_join_tokens_to_other_servers() {
     fleet.ctl("verify").await;
 
     // The stores survive, and the nodes do not.
-    let topology = fleet.ctl("backup --topology-only -").await;
-    fs::write(fleet.folder_of(0).join("cluster.json"), topology).unwrap();
+    let (topology, pipe) = io::pipe().unwrap();
+    assert!(fleet.ctl_command(&["backup", "--topology-only", "-"]).stdout(pipe).status().unwrap().success());
     fleet.kill(2);
     lose_the_node(&fleet);
-    fleet.ctl("restore .").await;
+    assert!(fleet.ctl_command(&["restore", "-"]).stdin(topology).status().unwrap().success());
     assert_eq!(say(&fleet, 1, "again").await, ["kept", "new", "again"]);
 }
