@@ -24,6 +24,7 @@ pages! {
     encryption: "docs/build/encryption.md",
     encryption_api: "docs/reference/encryption-api.md",
     import: "docs/operate/import.md",
+    monitoring: "docs/operate/monitoring.md",
     notifications: "docs/build/notifications.md",
     operations: "docs/operate/operations.md",
     personal_data: "docs/moderate/personal-data.md",
@@ -36,6 +37,7 @@ pages! {
     sessions: "docs/build/sessions.md",
     terminal: "docs/start/terminal.md",
     retention: "docs/moderate/retention.md",
+    upgrading: "docs/operate/upgrading.md",
     uploads: "docs/build/uploads.md",
     webhooks: "docs/build/webhooks.md",
 }

@@ -1,5 +1,5 @@
 //! A cluster of an earlier release becomes one of today's while people chat: process by process, in the order that
-//! docs/operate/operations.md gives. Whatever it consists of meanwhile, it works, and a process may go back. Once the level has risen, none may.
+//! docs/operate/upgrading.md gives. Whatever it consists of meanwhile, it works, and a process may go back. Once the level has risen, none may.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
