@@ -125,10 +125,13 @@ impl PublicKeyData for P256<'_> {
 mod tests {
     use std::fs;
 
-    use tertulia_shard_map::{JoinTokenId, RouterId};
+    use tertulia_shard_map::{JoinTokenId, NodeId, RouterId};
 
     use super::*;
-    use crate::{pki::DevPki, tls::holder_of};
+    use crate::{
+        pki::DevPki,
+        tls::{Identity, Origin, holder_of},
+    };
 
     #[test]
     fn an_issuer_makes_short_lived_certificates_but_none_for_an_operator() {
@@ -144,6 +147,21 @@ mod tests {
         assert!((86_000..=86_400).contains(&keys.time_left().as_secs()));
         let operator = issuer.issue_keys(Holder::Process { name: PeerName::Operator, token: None }).unwrap();
         assert_eq!(verify(&operator.chain, &operator.authorities), Err(webpki::Error::NameConstraintViolation));
+    }
+
+    #[test]
+    fn a_node_that_has_joined_notices_an_issuer_before_its_next_renewal() {
+        let folder = tempfile::tempdir().unwrap();
+        let pki = DevPki::create(folder.path(), None, []).unwrap();
+        pki.add_issuer().unwrap();
+        let node = Holder::Process { name: PeerName::Node(NodeId::new(2)), token: None };
+        let keys = Issuer::load(pki.files()).unwrap().unwrap().issue_keys(node).unwrap();
+        let own = TlsConfig { dir: folder.path().join("later"), ..pki.files().clone() };
+        let identity = Identity::new(keys, &own, Origin::Issued(None)).unwrap();
+        assert!(identity.read_again().unwrap().is_none());
+
+        std::os::unix::fs::symlink(&pki.files().dir, &own.dir).unwrap();
+        assert_eq!(identity.read_again().unwrap().expect("it has changed").keys(), identity.keys());
     }
 
     #[test]

@@ -138,15 +138,14 @@ impl Identity {
 
     pub(crate) fn new(keys: Keys, config: &TlsConfig, origin: Origin) -> Result<Self, PeerNameError> {
         let (name, token) = process_in(&keys.chain, config.cluster.as_ref())?;
-        let has_issuer = matches!(name, PeerName::Node(_)) && Issuer::is_there(config);
-        Ok(Self { name, token, config: config.clone(), keys, origin, has_issuer })
+        Ok(Self { name, token, config: config.clone(), keys, origin, has_issuer: has_issuer(name, config) })
     }
 
     /// Reloads the identity from its files. Returns `None` if they have not changed.
     pub(crate) fn read_again(&self) -> Result<Option<Self>, IdentityError> {
         let now = match self.origin {
             Origin::Files => Self::load(self.name, &self.config)?,
-            Origin::Issued(_) => return Ok(None),
+            Origin::Issued(_) => Self { has_issuer: has_issuer(self.name, &self.config), ..self.clone() },
         };
         Ok((now.keys != self.keys || now.has_issuer != self.has_issuer).then_some(now))
     }
@@ -237,6 +236,10 @@ impl Identity {
         let secret = hkdf.extract_from_secret(Some(b"tertulia/stateless-reset/v1"), lasting);
         Some(Arc::new(ResetKey { hkdf, key: secret.expand_block(&[b"hmac"]) }))
     }
+}
+
+fn has_issuer(name: PeerName, config: &TlsConfig) -> bool {
+    matches!(name, PeerName::Node(_)) && Issuer::is_there(config)
 }
 
 /// The process of the cluster that a verified certificate chain belongs to, and its join token.
