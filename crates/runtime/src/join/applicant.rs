@@ -141,9 +141,10 @@ impl Joiner {
         }
     }
 
-    /// Where the process listens, and where others reach it.
+    /// Where the process listens, and where others reach it. Behind NAT, the advertised address is not this machine's.
     async fn addresses(&self) -> (IpAddr, String) {
-        if let (Some(listen), Some(host)) = (self.join.listen, &self.join.host) {
+        let advertised = || self.join.host.as_ref()?.parse().ok().filter(|ip| UdpSocket::bind((*ip, 0)).is_ok());
+        if let (Some(listen), Some(host)) = (self.join.listen.or_else(advertised), &self.join.host) {
             return (listen, host.clone());
         }
         let (mut retry, trouble) = (RETRY, Recurring::default());

@@ -17,7 +17,8 @@ pub struct JoinConfig {
     pub token: Option<Secret>,
     /// The name or IP address at which others reach this process. The default is its address towards the seeds.
     pub host: Option<String>,
-    /// Where the cluster and admin ports listen. The default is its address towards the seeds.
+    /// Where the cluster and admin ports listen. The default is `host` if that is an IP address of this machine, and
+    /// otherwise its address towards the seeds.
     pub listen: Option<IpAddr>,
     pub client_address: Address,
     pub cluster_port: u16,

@@ -26,12 +26,15 @@ async fn a_lost_disk_and_new_addresses_restart_no_other_process() {
     fleet.join(3, "tertulia-node", &token);
     nodes_serve(&fleet, &[1, 2, 4]).await;
 
-    // It needs no token any more.
+    // It needs no token any more. The new machine has two addresses, and sends from the other one.
+    let second = fleet.hosts().network().replace(".0/24", ".200");
+    let added = fleet.hosts().enter(4).args(["ip", "addr", "add", &format!("{second}/24"), "dev", "eth0"]).status();
+    assert!(added.unwrap().success());
     fleet.kill(2);
     fs::rename(fleet.folder_of(2).join("data"), fleet.folder_of(4).join("data")).unwrap();
-    fleet.join(4, "tertulia-node", "");
+    fleet.join(4, "tertulia-node", &format!("--advertise {second}"));
     let nodes = nodes_serve(&fleet, &[1, 2, 4]).await;
-    assert_eq!(nodes[1]["address"], fleet.address(4, 7101).to_string());
+    assert_eq!(nodes[1]["address"], format!("{second}:7101"));
 
     let wrong = fleet.try_ctl(&["store", "set", "1", "--dsn", &fleet.dsn(2)]).await;
     assert!(failure(&wrong).contains("this database is empty, but the store has slots"));
