@@ -9,15 +9,15 @@ use std::{
 
 use anyhow::{Context as _, bail, ensure};
 use futures_util::future::join_all;
-use quinn::crypto::rustls::QuicClientConfig;
+use quinn::{ConnectionError, TransportErrorCode, crypto::rustls::QuicClientConfig};
 use rustls::{
-    DigitallySignedStruct, SignatureScheme,
+    AlertDescription, DigitallySignedStruct, SignatureScheme,
     client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier},
     crypto::{WebPkiSupportedAlgorithms, verify_tls13_signature},
 };
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 use tertulia_shard_map::ProcessRole;
-use tertulia_wire::cluster::join::{self, ANSWER_BYTES_MAX, Answer, Request};
+use tertulia_wire::cluster::join::{self, ANSWER_BYTES_MAX, Answer, Refused, Request};
 use tokio::{net::lookup_host, time::timeout};
 
 use super::{EXCHANGE_WITHIN, TokenText};
@@ -28,6 +28,9 @@ use crate::{
 };
 
 const RESOLVE_WITHIN: Duration = Duration::from_secs(5);
+/// Such a node ends the handshake of a peer that has no certificate.
+const NO_ISSUER: &str =
+    "this node has no issuer: name one that has in --join, or put issuer.pem and issuer.key into its tls.dir";
 
 /// Every socket address that these `host:port` stand for. A name that does not resolve is left out.
 pub async fn resolve<A: AsRef<str>>(addresses: impl IntoIterator<Item = A>) -> BTreeSet<SocketAddr> {
@@ -97,7 +100,15 @@ impl Contact {
             send.finish()?;
             join::decode(&receive.read_to_end(ANSWER_BYTES_MAX).await?).context("unreadable answer")
         };
-        timeout(EXCHANGE_WITHIN, exchange).await.context("no answer")?
+        let answer = timeout(EXCHANGE_WITHIN, exchange).await.context("no answer")?;
+        answer.map_err(|error| match self.connection.close_reason() {
+            Some(ConnectionError::ConnectionClosed(close))
+                if close.error_code == TransportErrorCode::crypto(AlertDescription::CertificateRequired.into()) =>
+            {
+                Refused::NotNow(NO_ISSUER.to_owned()).into()
+            }
+            _ => error,
+        })
     }
 }
 

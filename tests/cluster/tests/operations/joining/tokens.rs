@@ -21,6 +21,19 @@ async fn a_token_is_shown_only_to_the_cluster_that_it_pins() {
 }
 
 #[tokio::test]
+async fn a_process_says_that_its_seed_has_no_issuer_and_joins_once_it_has_one() {
+    let fleet = founded(3, 1).await;
+    fleet.join(2, "tertulia-node", &fleet.token("node").await);
+    nodes_serve(&fleet, &[1, 2]).await;
+    fleet.hosts().cut(1, 3);
+    fleet.join(3, "tertulia-router", &format!("--join {} {}", fleet.hosts().ip(2), fleet.token("router").await));
+    let cause = "this node has no issuer";
+    eventually("the router to name the cause", async || fleet.log(3).contains(cause).then_some(())).await;
+    fleet.give_issuer(2);
+    fleet.wait_ready(3, ROUTER_ADMIN_PORT).await;
+}
+
+#[tokio::test]
 async fn a_token_admits_its_role_until_it_expires_and_revoking_it_stops_its_processes() {
     let fleet = founded(4, 1).await;
     let (token, other) = (fleet.token("router").await, fleet.token("router --no-expiry").await);
@@ -41,7 +54,8 @@ async fn a_token_admits_its_role_until_it_expires_and_revoking_it_stops_its_proc
 
     fleet.ctl("join-token revoke 1 --yes").await;
     assert!(!fleet.ended(2).await.success());
-    assert!(fleet.log(2).contains("revoked"), "{}", fleet.log(2));
+    // A router whose certificate ran out would end too, but with the words of the refusal below.
+    assert!(fleet.log(2).contains("join token 1 was revoked"), "{}", fleet.log(2));
     is_refused(&fleet, 4, "tertulia-router", &token, "unknown, or was revoked").await;
     assert_eq!(say(&fleet, 3, "others go on").await, ["renewed", "others go on"]);
 
