@@ -26,6 +26,8 @@ pub enum MapEvent {
     NodeStopping(NodeId),
     /// A store lost its last commits.
     DataLoss,
+    /// A plan of moves has begun or ended.
+    Plan(String),
     /// Any other change, as a sentence without a full stop.
     Setting(String),
 }
@@ -100,11 +102,17 @@ impl MapEvent {
                 format!("Store {} {verb} draining", store(id))
             }
             Change::RaiseLevel { to } => format!("The cluster's level was raised to {to}"),
-            Change::Topology(change) => match (&**change, change.describe(before)) {
-                (TopologyChange::NodeStopping { node }, _) => return Some(Self::NodeStopping(*node)),
-                (_, text) if text.starts_with("node-") => text,
-                (_, text) => text[..1].to_uppercase() + &text[1..],
-            },
+            Change::Topology(change) => {
+                let text = change.describe(before);
+                let text = if text.starts_with("node-") { text } else { text[..1].to_uppercase() + &text[1..] };
+                match **change {
+                    TopologyChange::NodeStopping { node } => return Some(Self::NodeStopping(node)),
+                    TopologyChange::BeginRebalance(_) | TopologyChange::EndRebalance(_) => {
+                        return Some(Self::Plan(text));
+                    }
+                    _ => text,
+                }
+            }
         };
         Some(Self::Setting(setting))
     }

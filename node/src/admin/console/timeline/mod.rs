@@ -132,6 +132,7 @@ impl TimelineEntry {
                 let detail = "Nodes reloaded all slots, and clients sync from the start.";
                 (EntryKind::Outage, "A store lost its last commits".to_owned(), Some(detail.to_owned()))
             }
+            MapEvent::Plan(text) => (EntryKind::Rebalance, text, None),
             MapEvent::Setting(text) => (EntryKind::Setting, text, None),
         };
         Self { id: format!("map-{version}"), kind, at_ms, until_ms, is_running, text, detail }

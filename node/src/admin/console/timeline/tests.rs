@@ -1,6 +1,7 @@
-use tertulia_shard_map::{ChangeDescription, MapVersion, NodeId};
+use tertulia_shard_map::{ChangeDescription, MapVersion, NodeId, RebalanceEnd, TopologyChange};
 
 use super::*;
+use crate::cluster::fixtures::started;
 
 /// `events` has the oldest first.
 fn entries(events: Vec<(Option<i64>, MapEvent)>) -> Vec<TimelineEntry> {
@@ -55,6 +56,13 @@ fn changes_from_before_the_start_come_last_and_keep_their_order() {
     let setting = |at_ms, text: &str| (at_ms, MapEvent::Setting(text.to_owned()));
     let entries = entries(vec![setting(None, "first"), setting(None, "second"), setting(Some(5), "third")]);
     assert_eq!(texts(&entries), ["third", "second", "first"]);
+}
+
+#[test]
+fn a_plan_is_in_the_lane_of_rebalances() {
+    let done = TopologyChange::EndRebalance(RebalanceEnd::Done).into();
+    let entries = entries(vec![(None, MapEvent::of(&done, Some(&started())).unwrap())]);
+    assert_eq!((entries[0].kind, entries[0].text.as_str()), (EntryKind::Rebalance, "Rebalancing is done"));
 }
 
 #[test]
