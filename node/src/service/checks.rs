@@ -118,5 +118,6 @@ impl Shared {
 }
 
 fn unopened(subject: String, cause: &str) -> Check {
-    Check::problem(subject, cause, "give every node the password's file in cluster.secrets_dir, or the store's section")
+    let fix = "give every node the store's DSN (tertuliactl store set, or a section), and its password's file in cluster.secrets_dir";
+    Check::problem(subject, cause, fix)
 }

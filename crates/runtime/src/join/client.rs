@@ -30,7 +30,7 @@ use crate::{
 const RESOLVE_WITHIN: Duration = Duration::from_secs(5);
 /// Such a node ends the handshake of a peer that has no certificate.
 const NO_ISSUER: &str =
-    "this node has no issuer: name one that has in --join, or put issuer.pem and issuer.key into its tls.dir";
+    "this node has no issuer: name one that has it in --join, or put issuer.pem and issuer.key into its tls.dir";
 
 /// Every socket address that these `host:port` stand for. A name that does not resolve is left out.
 pub async fn resolve<A: AsRef<str>>(addresses: impl IntoIterator<Item = A>) -> BTreeSet<SocketAddr> {
