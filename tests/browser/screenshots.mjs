@@ -69,7 +69,7 @@ async function saveConsole(browser, page, path) {
   };
   await Promise.all([() => write(chat, "Hello"), ...others.map((user) => () => user.write(ana, "Hello"))].map(repeat));
   await page.goto(process.env.TERTULIA_CONSOLE_URL);
-  await page.locator("main[data-ready]").waitFor();
+  await page.getByText("Checked at").waitFor();
   await save(page, path, { fullPage: true });
 }
 
