@@ -28,7 +28,7 @@ pub(crate) fn encode<T: Serialize>(body: &T, bytes_expected: usize) -> Bytes {
 pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, BodyError> {
     match bytes.split_first() {
         None => Err(BodyError::Empty),
-        Some((&FORMAT, rest)) => Ok(rmp_serde::from_slice(rest)?),
+        Some((&FORMAT, rest)) => Ok(crate::msgpack::read(rest)?.value),
         Some((&other, _)) => Err(BodyError::UnknownFormat(other)),
     }
 }

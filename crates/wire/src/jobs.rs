@@ -305,7 +305,7 @@ pub fn encode_job<T: Serialize>(job: &T) -> Vec<u8> {
 
 pub fn decode_job<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, JobError> {
     match bytes.split_first() {
-        Some((&VERSION, rest)) => rmp_serde::from_slice(rest).map_err(|_| JobError::Malformed),
+        Some((&VERSION, rest)) => crate::msgpack::read(rest).map(|it| it.value).map_err(|_| JobError::Malformed),
         Some((&version, _)) => Err(JobError::Version(version)),
         None => Err(JobError::Malformed),
     }

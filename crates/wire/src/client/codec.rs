@@ -17,6 +17,7 @@ use super::{
 use crate::{
     Trace,
     limits::{CLIENT_FRAME_BYTES, CLIENT_FRAME_ENVELOPES, ERROR_MESSAGE_BYTES, SERVER_FRAME_BYTES},
+    msgpack,
 };
 
 /// The encoding of frames, chosen by the WebSocket subprotocol.
@@ -152,11 +153,10 @@ fn in_json(format: Format, bytes: &[u8]) -> Cow<'_, [u8]> {
         Format::Json => bytes.into(),
         Format::MessagePack => {
             let mut json = Vec::with_capacity(2 * bytes.len());
-            // What cannot be written in JSON ends in the middle, and is said to do so.
-            let _cut = serde_transcode::transcode(
-                &mut message_pack_reader(bytes),
-                &mut serde_json::Serializer::new(&mut json),
-            );
+            let mut reader = rmp_serde::Deserializer::from_read_ref(bytes);
+            reader.set_max_depth(msgpack::CLIENT_DEPTH_MAX.into());
+            // What JSON cannot hold cuts the text short, and is reported as such.
+            let _cut = serde_transcode::transcode(&mut reader, &mut serde_json::Serializer::new(&mut json));
             json.into()
         }
     }
@@ -166,7 +166,7 @@ fn in_json(format: Format, bytes: &[u8]) -> Cow<'_, [u8]> {
 fn decode_value<T: DeserializeOwned>(format: Format, bytes: &[u8]) -> Result<T, ()> {
     match format {
         Format::Json => serde_json::from_slice(bytes).map_err(|_| ()),
-        Format::MessagePack => T::deserialize(&mut message_pack_reader(bytes)).map_err(|_| ()),
+        Format::MessagePack => msgpack::read_payload(bytes).map(|it| it.value).map_err(|_| ()),
     }
 }
 
@@ -179,20 +179,6 @@ fn explain<T: DeserializeOwned>(json: &[u8]) -> String {
     // Positions are relative to `data`, not to the frame: they would mislead.
     let problem = problem.rsplit_once(" at line ").map_or(problem.as_str(), |(before, _)| before);
     if path == "." { format!("`data`: {problem}") } else { format!("`data.{path}`: {problem}") }
-}
-
-type MessagePackReader<'a> = rmp_serde::Deserializer<
-    rmp_serde::decode::ReadRefReader<'a, [u8]>,
-    rmp_serde::config::HumanReadableConfig<rmp_serde::config::DefaultConfig>,
->;
-
-/// Deeper than any payload of the protocol.
-const MESSAGE_PACK_DEPTH: usize = 16;
-
-fn message_pack_reader(bytes: &[u8]) -> MessagePackReader<'_> {
-    let mut reader = rmp_serde::Deserializer::from_read_ref(bytes).with_human_readable();
-    reader.set_max_depth(MESSAGE_PACK_DEPTH);
-    reader
 }
 
 /// Appends one encoded envelope to `buffer`.

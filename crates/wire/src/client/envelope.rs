@@ -10,7 +10,11 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 
 use super::{CommandId, Format, FrameError};
-use crate::{Trace, limits::CLIENT_FRAME_ENVELOPES};
+use crate::{
+    Trace,
+    limits::CLIENT_FRAME_ENVELOPES,
+    msgpack::token::{Token, TokenError, take_token, take_value},
+};
 
 /// One envelope, its payloads still encoded.
 pub(super) struct Envelope<'a> {
@@ -81,23 +85,23 @@ fn json_envelope(text: &str) -> Result<Envelope<'_>, FrameError> {
 
 fn split_message_pack(frame: &[u8]) -> Result<Vec<Envelope<'_>>, FrameError> {
     let mut rest = frame;
-    let count = match read_head(&mut rest)? {
-        Head::Array(count) => {
-            check_count(count)?;
+    let count = match take_token(&mut rest)? {
+        Token::Array(count) => {
+            check_count(count.into())?;
             count
         }
-        Head::Map(_) => {
+        Token::Map(_) => {
             rest = frame;
             1
         }
-        Head::Scalar(_) => return Err(FrameError::NotAnEnvelope("expected a map or a list of maps")),
+        _ => return Err(FrameError::NotAnEnvelope("expected a map or a list of maps")),
     };
     let envelopes = (0..count).map(|_| message_pack_envelope(&mut rest)).collect::<Result<_, _>>()?;
     if rest.is_empty() { Ok(envelopes) } else { Err(FrameError::TrailingBytes) }
 }
 
 fn message_pack_envelope<'a>(rest: &mut &'a [u8]) -> Result<Envelope<'a>, FrameError> {
-    let Head::Map(entries) = read_head(rest)? else {
+    let Token::Map(entries) = take_token(rest)? else {
         return Err(FrameError::NotAnEnvelope("expected a map"));
     };
     let (mut id, mut trace, mut kind, mut data, mut error) = (None, None, None, None, None);
@@ -146,71 +150,11 @@ fn text_of(value: &[u8]) -> Option<&str> {
     rmp::decode::read_str_from_slice(value).ok().map(|(text, _)| text)
 }
 
-/// The header of a MessagePack value.
-enum Head {
-    /// This many values follow.
-    Array(u64),
-    /// This many keys with a value each follow.
-    Map(u64),
-    /// This many bytes follow.
-    Scalar(u64),
-}
-
-/// Takes one whole value off the front. It counts the remaining values instead of recursing.
-fn take_value<'a>(rest: &mut &'a [u8]) -> Result<&'a [u8], FrameError> {
-    let start = *rest;
-    let mut pending = 1_u64;
-    while pending > 0 {
-        pending -= 1;
-        match read_head(rest)? {
-            Head::Array(items) => pending += items,
-            Head::Map(entries) => pending += 2 * entries,
-            Head::Scalar(bytes) => {
-                take(rest, bytes)?;
-            }
-        }
-        // Each value takes a byte at least: a list cannot declare more items than there are bytes.
-        if pending > rest.len() as u64 {
-            return Err(FrameError::Truncated);
+impl From<TokenError> for FrameError {
+    fn from(error: TokenError) -> Self {
+        match error {
+            TokenError::Truncated => Self::Truncated,
+            TokenError::ReservedMarker => Self::Malformed("invalid MessagePack marker 0xc1".into()),
         }
     }
-    Ok(&start[..start.len() - rest.len()])
-}
-
-fn read_head(rest: &mut &[u8]) -> Result<Head, FrameError> {
-    let marker = take(rest, 1)?[0];
-    Ok(match marker {
-        0x00..=0x7f | 0xc0 | 0xc2 | 0xc3 | 0xe0..=0xff => Head::Scalar(0),
-        0x80..=0x8f => Head::Map(u64::from(marker & 0x0f)),
-        0x90..=0x9f => Head::Array(u64::from(marker & 0x0f)),
-        0xa0..=0xbf => Head::Scalar(u64::from(marker & 0x1f)),
-        0xc1 => return Err(FrameError::Malformed("invalid MessagePack marker 0xc1".into())),
-        0xc4 | 0xd9 => Head::Scalar(take_length(rest, 1)?),
-        0xc5 | 0xda => Head::Scalar(take_length(rest, 2)?),
-        0xc6 | 0xdb => Head::Scalar(take_length(rest, 4)?),
-        // Extensions carry a type byte before their data.
-        0xc7 => Head::Scalar(take_length(rest, 1)? + 1),
-        0xc8 => Head::Scalar(take_length(rest, 2)? + 1),
-        0xc9 => Head::Scalar(take_length(rest, 4)? + 1),
-        0xcc | 0xd0 => Head::Scalar(1),
-        0xcd | 0xd1 => Head::Scalar(2),
-        0xca | 0xce | 0xd2 => Head::Scalar(4),
-        0xcb | 0xcf | 0xd3 => Head::Scalar(8),
-        0xd4..=0xd8 => Head::Scalar((1 << (marker - 0xd4)) + 1),
-        0xdc => Head::Array(take_length(rest, 2)?),
-        0xdd => Head::Array(take_length(rest, 4)?),
-        0xde => Head::Map(take_length(rest, 2)?),
-        0xdf => Head::Map(take_length(rest, 4)?),
-    })
-}
-
-fn take_length(rest: &mut &[u8], bytes: u64) -> Result<u64, FrameError> {
-    Ok(take(rest, bytes)?.iter().fold(0, |length, byte| length << 8 | u64::from(*byte)))
-}
-
-fn take<'a>(rest: &mut &'a [u8], bytes: u64) -> Result<&'a [u8], FrameError> {
-    let bytes = usize::try_from(bytes).map_err(|_| FrameError::Truncated)?;
-    let (taken, after) = rest.split_at_checked(bytes).ok_or(FrameError::Truncated)?;
-    *rest = after;
-    Ok(taken)
 }

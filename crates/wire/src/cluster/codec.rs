@@ -6,7 +6,10 @@ use bytes::{Buf, BufMut, BytesMut};
 use serde::{Deserialize, Serialize, de::IgnoredAny};
 
 use super::Frame;
-use crate::limits::CLUSTER_FRAME_BYTES;
+use crate::{
+    limits::CLUSTER_FRAME_BYTES,
+    msgpack::{self, Read},
+};
 
 const LENGTH_BYTES: usize = size_of::<u32>();
 
@@ -49,9 +52,7 @@ enum Outline {
 impl UnknownFrame {
     /// `None` where the bytes are no frame at all.
     fn of(bytes: &[u8]) -> Option<Self> {
-        let mut body = rmp_serde::Deserializer::new(bytes);
-        let outline = Outline::deserialize(&mut body).ok().filter(|_| body.get_ref().is_empty())?;
-        Some(match outline {
+        Some(match msgpack::read_arrays(bytes).ok()?.whole()? {
             Outline::Call(id, ..) => Self::Call { id },
             Outline::Answer(id, _) => Self::Answer { id },
             Outline::Notice(_) => Self::Notice,
@@ -87,19 +88,16 @@ pub fn decode_frame(input: &mut BytesMut) -> Result<Option<Frame>, CodecError> {
         input.reserve(end - input.len());
         return Ok(None);
     }
-    // A reader, not `from_slice`: only a reader tells what it left over.
-    let mut body = rmp_serde::Deserializer::new(&input[LENGTH_BYTES..end]);
-    let frame = match Frame::deserialize(&mut body) {
-        Ok(frame) => frame,
+    let Read { value: frame, trailing_bytes } = match msgpack::read_arrays(&input[LENGTH_BYTES..end]) {
+        Ok(read) => read,
         Err(error) => {
             let unknown = UnknownFrame::of(&input[LENGTH_BYTES..end]).ok_or(error)?;
             input.advance(end);
             return Err(CodecError::Unknown(unknown));
         }
     };
-    let trailing = body.get_ref().len();
-    if trailing > 0 {
-        return Err(CodecError::TrailingBytes { bytes: trailing });
+    if trailing_bytes > 0 {
+        return Err(CodecError::TrailingBytes { bytes: trailing_bytes });
     }
     input.advance(end);
     Ok(Some(frame))

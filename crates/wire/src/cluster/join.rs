@@ -101,9 +101,7 @@ pub fn encode(message: &impl Serialize) -> Vec<u8> {
 }
 
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
-    let mut reader = rmp_serde::Deserializer::new(bytes);
-    reader.set_max_depth(16);
-    T::deserialize(&mut reader).ok().filter(|_| reader.get_ref().is_empty())
+    crate::msgpack::read(bytes).ok()?.whole()
 }
 
 #[cfg(test)]

@@ -4,6 +4,7 @@
 //! fields cannot absorb. Trailing bytes are refused: MessagePack would ignore them silently.
 
 use serde::{Serialize, de::DeserializeOwned};
+use tertulia_wire::msgpack::{self, Read};
 
 /// The only format so far, on disk and between nodes.
 pub(super) const FORMAT_VERSION: u8 = 1;
@@ -30,12 +31,12 @@ pub(super) fn encode<T: Serialize>(value: &T) -> Result<Vec<u8>, CodecError> {
 }
 
 pub(super) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
-    let (&found, mut rest) = bytes.split_first().ok_or(CodecError::Empty)?;
+    let (&found, rest) = bytes.split_first().ok_or(CodecError::Empty)?;
     if found != FORMAT_VERSION {
         return Err(CodecError::ForeignVersion { found });
     }
-    let value = T::deserialize(&mut rmp_serde::Deserializer::new(&mut rest)).map_err(CodecError::Malformed)?;
-    if rest.is_empty() { Ok(value) } else { Err(CodecError::Trailing { count: rest.len() }) }
+    let Read { value, trailing_bytes } = msgpack::read(rest).map_err(CodecError::Malformed)?;
+    if trailing_bytes == 0 { Ok(value) } else { Err(CodecError::Trailing { count: trailing_bytes }) }
 }
 
 #[cfg(test)]

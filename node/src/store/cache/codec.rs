@@ -3,7 +3,7 @@
 //! A value that does not decode, fails its checksum or names another key is a miss. The checksum detects corruption,
 //! not forgery, so this Redis needs the same protection as the stores.
 
-use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde::{Serialize, de::DeserializeOwned};
 use xxhash_rust::xxh3::xxh3_64;
 
 /// Values are laid down anew when it changes: those of another version are no values.
@@ -34,10 +34,8 @@ pub fn decode<T: DeserializeOwned>(key: &str, bytes: &[u8]) -> Option<T> {
     if !is_intact {
         return None;
     }
-    // A reader, not `from_slice`: only a reader tells what it left over.
-    let mut reader = rmp_serde::Deserializer::new(body);
-    let (named, value) = <(String, T)>::deserialize(&mut reader).ok()?;
-    (named == key && reader.get_ref().is_empty()).then_some(value)
+    let (named, value): (String, T) = tertulia_wire::msgpack::read_arrays(body).ok()?.whole()?;
+    (named == key).then_some(value)
 }
 
 #[cfg(test)]
