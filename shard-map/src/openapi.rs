@@ -9,8 +9,8 @@ use utoipa::{
 };
 
 use crate::{
-    AttachmentId, ConversationId, DeviceId, DeviceMessageId, EXTERNAL_ID_BYTES, EventId, KeyDeviceId, MessageNo,
-    QueuePosition, ReportId, Rev, SanctionId, Seq, SignInId, UserId,
+    AttachmentId, ConversationId, DeviceId, DeviceMessageId, EXTERNAL_ID_BYTES, EventId, KeyDeviceId, Level, MessageNo,
+    QueuePosition, ReportId, Rev, SanctionId, Seq, SessionId, SignInId, SlotCount, UserId,
 };
 
 /// Stores keep counters as signed 64-bit integers.
@@ -76,12 +76,15 @@ schemas! {
     EventId: ulid("0-7", "The id of an event, unique in the cluster: a ULID.", "01K8ZN2B9P5YJ2W8D0H7G4C1FE"),
     DeviceId: ulid("0-7", "The id of a device, derived from its platform and token.", "2J8MTEBM4SVJ5ZN7HWZVMQYH0F"),
     SignInId: ulid("0-7", "The id of a sign-in, from the list of sessions.", "5W3T8ZN2B9P5YJ2W8D0H7G4C1F"),
+    SessionId: ulid("0-7", "The id of one connection.", "01K8ZN1V9T0Y6XQ6W6K3N4R0BC"),
     SanctionId: ulid("0-7", "The id of a sanction.", "3D8MTEBM4SVJ5ZN7HWZVMQYH0F"),
     KeyDeviceId: ulid("0-7", "The id of a device with keys of its own: a ULID of the device's making.", "01K8ZN2B9P5YJ2W8D0H7G4C1FE"),
     DeviceMessageId: ulid("0-7", "The id of a message to a device: a ULID of the sender's making.", "01K8ZN2B9P5YJ2W8D0H7G4C1FE"),
     QueuePosition: counter("The place of a message in the queue of a device: contiguous from 1."),
     Seq: counter("The place of an event in its conversation: contiguous from 1, the same for every reader."),
     MessageNo: counter("Messages so far in a conversation, an event itself included; edits, reactions and the like do not count."),
+    Level: counter("A cluster's level, which says what commands and fields it accepts."),
+    SlotCount: counter("The number of a cluster's slots: a power of two."),
     Rev: counter("How far a mailbox has changed: the cursor of delta sync."),
 }
 

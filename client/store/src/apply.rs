@@ -81,7 +81,8 @@ impl Alteration {
 
     fn change(self, message: &mut Changing) {
         let Extra { thread, replies, .. } = message.extra;
-        let is_empty = self.content.is_none() && self.sealed.ciphertext.is_none() && self.extra.attachments.is_empty();
+        let is_empty =
+            self.content.is_none() && self.sealed.ciphertext.is_none() && self.extra.content.attachments.is_empty();
         match self.kind {
             // The server has emptied it, or the user may not read it.
             ClientEventKind::Edit if is_empty => {}

@@ -70,7 +70,7 @@ impl Reads<'_> {
         while let Some(row) = rows.next()? {
             let Json(extra) = row.get::<_, Json<Extra>>(1)?;
             counted.gone += u64::from(row.get::<_, bool>(0)?);
-            counted.mentions += u64::from(extra.mentions_all || extra.mentions.contains(&self.user));
+            counted.mentions += u64::from(extra.content.mentions_all || extra.content.mentions.contains(&self.user));
         }
         it.unread_visible = it.unread.saturating_sub(counted.gone);
         it.unread_mentions = counted.mentions.min(it.unread_visible);

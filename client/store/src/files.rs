@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use tertulia_client_engine::Order;
 use tertulia_shard_map::ConversationId;
 use tertulia_wire::{
-    client::{Command, FileAttachment},
+    client::{Command, FileAttachment, MessageContent},
     franking::EncryptedFile,
 };
 
@@ -124,14 +124,19 @@ pub fn queue(
 }
 
 impl Reads<'_> {
-    /// The placeholders of a message's attachments, whether it is sent or not.
+    /// All of a message's content, with its text decrypted. Empty if the message is gone.
     ///
     /// # Errors
     /// If the database fails.
-    pub fn placeholders(self, MessageId(id): MessageId) -> Result<Vec<Option<String>>, StoreError> {
-        let mut find = self.connection.prepare_cached("SELECT extra FROM messages WHERE message_id = ?1")?;
-        let extra = find.query_row([id], |row| row.get::<_, Option<String>>(0)).optional()?.flatten();
-        Ok(Extra::from_column(extra.as_deref())?.placeholders)
+    pub fn content(self, MessageId(id): MessageId) -> Result<MessageContent, StoreError> {
+        let find = "SELECT extra, content, reply_to FROM messages WHERE message_id = ?1";
+        let read = |row: &Row<'_>| {
+            let mut content = Extra::from_column(row.get_ref(0)?.as_str_or_null()?)?.content;
+            content.content = row.get(1)?;
+            content.reply_to = row.get::<_, Option<Id<_>>>(2)?.map(|Id(id)| id);
+            Ok(content)
+        };
+        Ok(self.connection.prepare_cached(find)?.query_row([id], read).optional()?.unwrap_or_default())
     }
 
     /// A message's conversation and uploads, or `None` if it has nothing to upload or is gone.

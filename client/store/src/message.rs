@@ -5,7 +5,10 @@ use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 use tertulia_wire::{
     Custom, ReactionChange,
-    client::{ClientEventKind, Event, FileAttachment, ForwardedFrom, MemberRole, Reactions, Replies, Timer},
+    client::{
+        ClientEventKind, Event, FileAttachment, ForwardedFrom, HasContent, MemberRole, MessageContent, Reactions,
+        Replies, Timer,
+    },
 };
 
 use crate::{
@@ -110,12 +113,9 @@ pub struct Message {
 /// Fields that few rows have.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Extra {
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub attachments: Vec<FileAttachment>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub placeholders: Vec<Option<String>>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub mentions: Vec<UserId>,
+    /// Without the fields that have columns.
+    #[serde(flatten)]
+    pub content: MessageContent,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub reactions: Vec<Reactions>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -126,12 +126,6 @@ pub struct Extra {
     pub name: Option<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub members: Vec<MemberRole>,
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub mentions_all: bool,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub forwarded_from: Option<ForwardedFrom>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub custom: Option<Custom>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub thread: Option<EventId>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -143,21 +137,24 @@ pub struct Extra {
 impl Extra {
     pub fn of(event: &Event) -> Self {
         Self {
-            attachments: event.attachments.clone(),
-            placeholders: event.placeholders.clone(),
-            mentions: event.mentions.clone(),
             reactions: event.reactions.clone(),
             emoji: event.emoji.clone(),
             change: event.change,
             name: event.name.clone(),
             members: event.members.clone(),
-            mentions_all: event.mentions_all,
-            forwarded_from: event.forwarded_from,
-            custom: event.custom.clone(),
             thread: event.thread,
             replies: event.replies.as_deref().copied(),
             changed: event.changed.clone(),
+            ..Self::of_content(event)
         }
+    }
+
+    pub fn of_content(message: &impl HasContent) -> Self {
+        let mut content = message.to_content();
+        [content.content, content.ciphertext, content.nonce, content.tag, content.key_version, content.algorithm] =
+            Default::default();
+        content.reply_to = None;
+        Self { content, ..Self::default() }
     }
 
     pub fn to_column(&self) -> Option<String> {
@@ -258,11 +255,11 @@ impl Message {
         let content = Content {
             text: row.get("content")?,
             reply_to: id("reply_to")?,
-            attachments: extra.attachments,
-            mentions: extra.mentions,
-            mentions_all: extra.mentions_all,
-            forwarded_from: extra.forwarded_from,
-            custom: extra.custom,
+            attachments: extra.content.attachments,
+            mentions: extra.content.mentions,
+            mentions_all: extra.content.mentions_all,
+            forwarded_from: extra.content.forwarded_from,
+            custom: extra.content.custom,
         };
         Ok(Self {
             id: MessageId(row.get("message_id")?),

@@ -336,16 +336,7 @@ fn show(
     encrypts: bool,
     now_ms: i64,
 ) -> Result<MessageId, StoreError> {
-    let extra = Extra {
-        attachments: message.attachments.clone(),
-        placeholders: message.placeholders.clone(),
-        mentions: message.mentions.clone(),
-        mentions_all: message.mentions_all,
-        forwarded_from: message.forwarded_from,
-        custom: message.custom.clone(),
-        thread: message.thread,
-        ..Extra::default()
-    };
+    let extra = Extra { thread: message.thread, ..Extra::of_content(message) };
     let decrypt_state = if encrypts { DecryptState::Decrypted } else { DecryptState::NotEncrypted };
     transaction.prepare_cached(SHOW)?.execute(named_params! {
         ":conversation_id": Id(conversation), ":kind": kind_column(ClientEventKind::Message), ":sender_id": Id(user),

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 pub use self::moderation::{Moderation, ModerationKind};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ErrorReply {
     pub code: ErrorCode,
     /// An English explanation for developers. Do not show it to users or parse it.

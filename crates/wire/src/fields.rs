@@ -4,28 +4,32 @@
 /// field is optional and an unknown one is refused. A field reads
 ///
 /// ```text
-/// name: Type = its default, since its level[, checked by a function][, described as its schema in a change];
+/// name: Type = its default, since its level[, in "the feature of its release"][, checked by a function][, described as its schema in a change];
 /// ```
 ///
 /// The braces of the state have those of its fields that no client sets directly.
 macro_rules! fields {
     (
-        $(#[doc = $state_doc:tt])* state $state:ident { $( $(#[$($own_attribute:tt)*])* $own:ident: $own_type:ident $(<$item:ident>)?, )* }
+        $(#[doc = $state_doc:tt])* state $state:ident { $( $(#[$($own_attribute:tt)*])* $own:ident: $own_type:ident $(<$item:ident>)? $(= in $own_api:literal)?, )* }
         $(#[doc = $change_doc:tt])* change $change:ident at $path:literal;
-        $( $(#[doc = $doc:tt])* $name:ident: $type:ident = $default:expr, since $level:expr $(, checked by $check:path)? $(, described as $schema:ident)?; )*
+        $( $(#[doc = $doc:tt])* $name:ident: $type:ident = $default:expr, since $level:expr $(, in $api:literal)?
+            $(, checked by $check:path)? $(, described as $schema:ident)?; )*
     ) => {
         $(#[doc = $state_doc])*
         #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
         #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
         #[serde(default)]
         pub struct $state {
-            $( $(#[$($own_attribute)*])* pub $own: $own_type $(<$item>)?, )*
-            $( $(#[doc = $doc])* pub $name: $type, )*
+            $( $(#[$($own_attribute)*])* $(#[cfg(feature = $own_api)])? pub $own: $own_type $(<$item>)?, )*
+            $( $(#[doc = $doc])* $(#[cfg(feature = $api)])? pub $name: $type, )*
         }
 
         impl Default for $state {
             fn default() -> Self {
-                Self { $( $own: Default::default(), )* $( $name: $default, )* }
+                Self {
+                    $( $(#[cfg(feature = $own_api)])? $own: Default::default(), )*
+                    $( $(#[cfg(feature = $api)])? $name: $default, )*
+                }
             }
         }
 
@@ -35,7 +39,7 @@ macro_rules! fields {
         #[serde(deny_unknown_fields)]
         pub struct $change {
             $(
-                $(#[doc = $doc])*
+                $(#[doc = $doc])* $(#[cfg(feature = $api)])?
                 $(#[cfg_attr(feature = "openapi", schema(value_type = Option<$schema>))])?
                 #[serde(skip_serializing_if = "Option::is_none")]
                 pub $name: Option<$type>,
@@ -49,20 +53,21 @@ macro_rules! fields {
 
             /// The lowest cluster level that accepts this change.
             pub fn level(&self) -> tertulia_shard_map::Level {
-                [$( self.$name.is_some().then_some($level), )*].into_iter().flatten().max().unwrap_or_default()
+                let levels = [$( $(#[cfg(feature = $api)])? self.$name.is_some().then_some($level), )*];
+                levels.into_iter().flatten().max().unwrap_or_default()
             }
 
             pub fn validate(&self) -> Result<(), $crate::errors::ErrorReply> {
-                $($( if let Some(value) = &self.$name {
+                $( $(#[cfg(feature = $api)])? { $( if let Some(value) = &self.$name {
                     $check(&concat!($path, stringify!($name)).replace("r#", ""), value)?;
-                } )?)*
+                } )? } )*
                 Ok(())
             }
 
             /// Applies the change, and returns the names of the fields whose values changed.
             pub fn apply(&self, state: &mut $state) -> Vec<&'static str> {
                 let mut changed = Vec::new();
-                $( if let Some(value) = self.$name.as_ref().filter(|value| **value != state.$name) {
+                $( $(#[cfg(feature = $api)])? if let Some(value) = self.$name.as_ref().filter(|value| **value != state.$name) {
                     state.$name.clone_from(value);
                     changed.push(stringify!($name).trim_start_matches("r#"));
                 } )*
@@ -72,7 +77,7 @@ macro_rules! fields {
             /// Merges an earlier change and this one into one.
             #[must_use]
             pub fn after(self, earlier: Self) -> Self {
-                Self { $( $name: self.$name.or(earlier.$name), )* }
+                Self { $( $(#[cfg(feature = $api)])? $name: self.$name.or(earlier.$name), )* }
             }
         }
     };

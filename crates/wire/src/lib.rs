@@ -8,6 +8,7 @@ pub mod audit;
 mod checks;
 pub mod client;
 pub mod cluster;
+mod content;
 mod custom;
 pub mod device_owners;
 mod encoding;
@@ -19,6 +20,7 @@ mod invariant;
 mod jobs;
 mod level;
 pub mod limits;
+pub mod msgpack;
 mod open;
 pub mod reports;
 mod role;
@@ -32,12 +34,13 @@ mod trace;
 mod unix_ms;
 pub mod words;
 
+pub use content::MessageBody;
 pub use custom::Custom;
 pub use encoding::BodyError;
 pub use event::{
-    Attachment, Encrypted, EventKind, EventRecord, GroupBody, GroupMember, LaterKind, MessageBody, ReactionBody,
-    ReactionChange, ReactionCount, Since, Succession, Target, decode_group, decode_message, decode_reaction,
-    encode_group, encode_message, encode_reaction, without_placeholders,
+    Attachment, Encrypted, EventKind, EventRecord, GroupBody, GroupMember, LaterKind, ReactionBody, ReactionChange,
+    ReactionCount, Since, Succession, Target, decode_group, decode_message, decode_reaction, encode_group,
+    encode_message, encode_reaction, without_placeholders,
 };
 pub use invariant::Invariant;
 pub use jobs::{

@@ -1,13 +1,12 @@
 //! Request bodies: the protocol's commands without the fields that are in the path.
 
 use serde::Deserialize;
-use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
+use tertulia_shard_map::{ConversationId, EventId, Seq, UserId};
 use tertulia_wire::{
-    Custom, ReactionChange,
+    ReactionChange,
     client::{
-        Command, ConversationChange, CreateConversation, EditMessage, ErrorCode, FileAttachment, ForwardedFrom, Mark,
-        MembersChange, ReactToMessage, RenameConversation, RoleChange, RoleName, SendMessage, SettingsChange,
-        UpdateConversation,
+        Command, ConversationChange, CreateConversation, EditMessage, ErrorCode, Mark, MembersChange, ReactToMessage,
+        RenameConversation, RoleChange, RoleName, SendMessage, SettingsChange, UpdateConversation,
     },
 };
 use utoipa::{
@@ -17,32 +16,21 @@ use utoipa::{
 
 use super::{Problem, schemas};
 
-/// A message. It has `content`, the five fields of an encrypted message, or attachments.
+/// A `dm:send` whose recipient is in the path.
 #[derive(Debug, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct NewMessage {
-    temp_id: String,
-    content: Option<String>,
-    ciphertext: Option<String>,
-    nonce: Option<String>,
-    tag: Option<String>,
-    key_version: Option<String>,
-    algorithm: Option<String>,
-    reply_to: Option<EventId>,
-    #[serde(default)]
-    attachments: Vec<FileAttachment>,
-    #[serde(default)]
-    placeholders: Vec<Option<String>>,
-    #[serde(default)]
-    mentions: Vec<UserId>,
-    #[serde(default)]
-    mentions_all: bool,
-    forwarded_from: Option<ForwardedFrom>,
-    custom: Option<Custom>,
-    thread: Option<EventId>,
-    if_last_message_no: Option<MessageNo>,
-    #[serde(default)]
-    silent: bool,
+#[serde(try_from = "SendMessage")]
+pub struct NewMessage(SendMessage);
+
+impl TryFrom<SendMessage> for NewMessage {
+    type Error = &'static str;
+
+    fn try_from(message: SendMessage) -> Result<Self, Self::Error> {
+        match (message.conversation_id, message.to) {
+            (None, None) => Ok(Self(message)),
+            (Some(_), _) => Err("unknown field `conversation_id`: the path names the recipient"),
+            (_, Some(_)) => Err("unknown field `to`: the path names the recipient"),
+        }
+    }
 }
 
 impl PartialSchema for NewMessage {
@@ -53,7 +41,7 @@ impl PartialSchema for NewMessage {
 
 impl ToSchema for NewMessage {
     fn schemas(schemas: &mut Vec<(String, RefOr<Schema>)>) {
-        schemas.push((FileAttachment::name().into_owned(), FileAttachment::schema()));
+        SendMessage::schemas(schemas);
     }
 }
 
@@ -147,62 +135,19 @@ pub struct Watermark {
 
 impl NewMessage {
     pub fn for_conversation(self, conversation: ConversationId) -> Command {
-        Command::Send(SendMessage { conversation_id: Some(conversation), ..self.message() })
+        Command::Send(SendMessage { conversation_id: Some(conversation), ..self.0 })
     }
 
     pub fn for_user(self, user: UserId) -> Command {
-        Command::Send(SendMessage { to: Some(user), ..self.message() })
+        Command::Send(SendMessage { to: Some(user), ..self.0 })
     }
 
     /// Builds the edit that replaces all content of that message with this one's.
     pub fn in_place_of(self, conversation_id: ConversationId, message_id: EventId) -> Result<Command, Problem> {
-        if self.if_last_message_no.is_some() {
+        if self.0.if_last_message_no.is_some() {
             return Err(Problem::new(ErrorCode::Forbidden, "an edit cannot have `if_last_message_no`"));
         }
-        Ok(Command::Edit(EditMessage::to(conversation_id, message_id, self.message())))
-    }
-
-    fn message(self) -> SendMessage {
-        let Self {
-            temp_id,
-            content,
-            ciphertext,
-            nonce,
-            tag,
-            key_version,
-            algorithm,
-            reply_to,
-            attachments,
-            placeholders,
-            mentions,
-            mentions_all,
-            forwarded_from,
-            custom,
-            thread,
-            if_last_message_no,
-            silent,
-        } = self;
-        SendMessage {
-            conversation_id: None,
-            to: None,
-            temp_id,
-            content,
-            ciphertext,
-            nonce,
-            tag,
-            key_version,
-            algorithm,
-            reply_to,
-            attachments,
-            placeholders,
-            mentions,
-            mentions_all,
-            forwarded_from,
-            custom,
-            thread,
-            if_last_message_no,
-            silent,
-        }
+        Ok(Command::Edit(EditMessage::to(conversation_id, message_id, self.0)))
     }
 }
 

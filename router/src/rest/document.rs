@@ -25,7 +25,7 @@ use super::{
     },
     problem::{MEDIA_TYPE, ProblemBody},
     schemas::attachment_limits,
-    scopes,
+    scopes, socket_payloads,
     user::{
         attachments, blocks, conversations, devices,
         keys::{backup, devices as key_devices, messages as device_messages},
@@ -215,8 +215,10 @@ fn complete(document: &mut openapi::OpenApi) {
     for (former, name) in FORMER_NAMES {
         components.schemas.insert(former.to_owned(), Ref::from_schema_name(name).into());
     }
+    let socket = socket_payloads::describe(components);
     limit_attachments(components.schemas.get_mut("FileAttachment"));
     forget_unknown(components.schemas.get_mut("ClientEventKind"));
+    document.extensions = Some([("x-socket", socket)].into_iter().collect());
     for (path, item) in &mut document.paths.paths {
         let scheme = if path.starts_with("/v1/app/") { API_KEY } else { USER_TOKEN };
         for (method, operation) in operations(item) {
@@ -361,6 +363,17 @@ mod tests {
                 see(path, method, operation);
             }
         }
+    }
+
+    #[test]
+    fn the_committed_openapi_document_is_current() {
+        let file = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/openapi.json");
+        let text = serde_json::to_string_pretty(&routes().1).unwrap() + "\n";
+        if std::env::var_os("UPDATE_DOCS").is_some() {
+            std::fs::write(file, &text).unwrap();
+        }
+        let is_current = std::fs::read_to_string(file).is_ok_and(|committed| committed == text);
+        assert!(is_current, "docs/reference/openapi.json is out of date: run scripts/generate");
     }
 
     #[test]

@@ -26,6 +26,7 @@ mod reference;
 mod schemas;
 mod scopes;
 mod sign_in;
+mod socket_payloads;
 mod user;
 
 use std::sync::{Arc, OnceLock};

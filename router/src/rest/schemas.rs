@@ -2,16 +2,15 @@
 //! bytes, so a value that the schema rejects is also invalid in the protocol. Violations that a schema cannot express
 //! are answered with 422.
 
-use tertulia_shard_map::{EventId, MessageNo, QueuePosition, Rev, Seq, UserId};
+use tertulia_shard_map::{QueuePosition, Rev, Seq, UserId};
 use tertulia_wire::{
-    Custom,
-    client::{FileAttachment, ForwardedFrom},
+    client::{FileAttachment, SendMessage},
     limits,
 };
 use utoipa::{
-    ToSchema,
+    PartialSchema, ToSchema,
     openapi::{
-        ArrayBuilder, KnownFormat, ObjectBuilder, OneOf, OneOfBuilder, Ref, SchemaFormat,
+        Array, ArrayBuilder, KnownFormat, Object, ObjectBuilder, OneOf, OneOfBuilder, Ref, RefOr, Schema, SchemaFormat,
         schema::{AdditionalProperties, SchemaType, Type},
     },
 };
@@ -145,6 +144,14 @@ pub fn emoji() -> ObjectBuilder {
 
 /// The alternative forms of a message body. Each allows `null` for the fields of the others.
 pub fn message() -> OneOf {
+    let RefOr::T(Schema::Object(send)) = SendMessage::schema() else { unreachable!("a struct is an object") };
+    let mut base = ObjectBuilder::new().additional_properties(Some(AdditionalProperties::FreeForm(false)));
+    for (name, schema) in send.properties.into_iter().filter(|(name, _)| name != "conversation_id" && name != "to") {
+        base = base.property(name, nullable(schema));
+    }
+    // The limits that a schema can state.
+    let base = base.property("temp_id", temp_id()).required("temp_id").property("attachments", attachments());
+    let base = base.property("placeholders", placeholders()).property("mentions", mentions());
     let content = text(limits::CONTENT_BYTES).description(Some("Plain text.")).examples(["¿Qué tal?"]);
     let sealed = || {
         [
@@ -156,52 +163,34 @@ pub fn message() -> OneOf {
         ]
     };
     let null = || ObjectBuilder::new().schema_type(Type::Null);
-    let form = |title: &str| {
-        let form =
-            ObjectBuilder::new().title(Some(title)).additional_properties(Some(AdditionalProperties::FreeForm(false)));
-        form.property("temp_id", temp_id()).required("temp_id")
-    };
-    let rest = |form: ObjectBuilder| {
-        let optional =
-            |schema: Ref, about: &str| OneOfBuilder::new().item(schema).item(null()).description(Some(about));
-        let all = or_null(ObjectBuilder::new(), Type::Boolean).description(Some("Mentions every member."));
-        let silent = or_null(ObjectBuilder::new(), Type::Boolean)
-            .description(Some("For the back end: no notification and no `message_no`. Ignored in an edit."));
-        let condition = "Send only if this is still the newest `message_no`; otherwise 409. Not for an edit.";
-        form.property(
-            "reply_to",
-            optional(reference::<EventId>(), "The event that this replies to. The server does not check it."),
-        )
-        .property("thread", optional(reference::<EventId>(), "The first message of the thread. Ignored in an edit."))
-        .property("placeholders", placeholders())
-        .property("mentions", mentions())
-        .property("mentions_all", all)
-        .property("silent", silent)
-        .property("if_last_message_no", optional(reference::<MessageNo>(), condition))
-        .property("forwarded_from", optional(reference::<ForwardedFrom>(), "The server does not check it."))
-        .property("custom", optional(reference::<Custom>(), "Your own data, stored and delivered unchanged."))
-    };
-    let all_null = |form| sealed().into_iter().fold(form, |form: ObjectBuilder, (name, _)| form.property(name, null()));
+    let base =
+        sealed().into_iter().fold(base.property("content", null()), |base, (name, _)| base.property(name, null()));
+    let base = base.build();
+    let form = |title: &str| ObjectBuilder::from(base.clone()).title(Some(title));
 
-    let plain = form("PlainTextMessage")
-        .property("content", content)
-        .required("content")
-        .property("attachments", attachments());
+    let plain = form("PlainTextMessage").property("content", content).required("content");
     let encrypted = sealed()
         .into_iter()
-        .fold(form("EncryptedMessage"), |form, (name, schema)| form.property(name, schema).required(name))
-        .property("content", null())
-        .property("attachments", attachments());
+        .fold(form("EncryptedMessage"), |form, (name, schema)| form.property(name, schema).required(name));
     let files = form("AttachmentsMessage")
         .property("attachments", attachments().schema_type(Type::Array).min_items(Some(1)))
-        .required("attachments")
-        .property("content", null());
+        .required("attachments");
     OneOfBuilder::new()
-        .item(rest(all_null(plain)))
-        .item(rest(encrypted))
-        .item(rest(all_null(files)))
+        .item(plain)
+        .item(encrypted)
+        .item(files)
         .description(Some("A message: plain text, or encrypted, or attachments."))
         .build()
+}
+
+/// Lets a list or a flag be `null`, as the schema of an `Option` does by itself.
+fn nullable(mut schema: RefOr<Schema>) -> RefOr<Schema> {
+    if let RefOr::T(Schema::Object(Object { schema_type, .. }) | Schema::Array(Array { schema_type, .. })) = &mut schema
+        && let SchemaType::Type(kind) = schema_type
+    {
+        *schema_type = SchemaType::from_iter([kind.clone(), Type::Null]);
+    }
+    schema
 }
 
 /// The id of a new group. Unlike a direct conversation's id, it is a real ULID.

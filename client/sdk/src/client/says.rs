@@ -12,9 +12,9 @@ use tertulia_wire::{
     ReactionChange,
     client::{
         ClientEventKind, Command, ConversationChange, CreateConversation, DeleteMessage, EditMessage, ForwardedFrom,
-        JoinConversation, KeepConversation, KeptChange, LeaveConversation, MembersChange, NewInvitation,
-        ReactToMessage, RenameConversation, RoleChange, RoleName, SendMessage, SettingsChange, ThreadMark,
-        UpdateConversation,
+        HasContent, JoinConversation, KeepConversation, KeptChange, LeaveConversation, MembersChange, MessageContent,
+        NewInvitation, ReactToMessage, RenameConversation, RoleChange, RoleName, SendMessage, SettingsChange,
+        ThreadMark, UpdateConversation,
     },
 };
 use ulid::Ulid;
@@ -108,23 +108,23 @@ impl Client {
         Ok((message.conversation, event))
     }
 
+    /// Returns all fields of a message's content, including those that [`Content`] lacks. The text is decrypted.
+    ///
+    /// # Errors
+    /// If the database cannot be read.
+    pub fn content(&self, id: MessageId) -> Result<MessageContent, ClientError> {
+        self.read(|reads| reads.content(id))
+    }
+
     /// Replaces the text of one of the user's own messages. Its other fields stay.
     ///
     /// # Errors
     /// If the message is not on this device or not sent yet, or as for [`send`](Self::send).
     pub fn edit(&self, id: MessageId, text: &str) -> Result<(), ClientError> {
         let (conversation, message_id) = self.sent(id)?;
-        let content = self.message(id)?.map(|message| message.content).unwrap_or_default();
-        let edit = EditMessage {
-            reply_to: content.reply_to,
-            attachments: content.attachments,
-            placeholders: self.placeholders(id)?,
-            mentions: content.mentions,
-            mentions_all: content.mentions_all,
-            forwarded_from: content.forwarded_from,
-            custom: content.custom,
-            ..EditMessage::plain(conversation, message_id, String::new(), text.to_owned())
-        };
+        let mut content = self.content(id)?;
+        content.content = Some(text.to_owned());
+        let edit = EditMessage::to(conversation, message_id, SendMessage::default().with_content(content));
         self.say(conversation, Command::Edit(edit)).map(|_| ())
     }
 

@@ -55,7 +55,7 @@ impl Client {
     /// # Errors
     /// If the database cannot be read.
     pub fn placeholders(&self, id: MessageId) -> Result<Vec<Option<String>>, ClientError> {
-        self.read(|reads| reads.placeholders(id))
+        Ok(self.content(id)?.placeholders)
     }
 
     pub(super) fn is_uploading(&self, id: MessageId) -> Result<bool, ClientError> {

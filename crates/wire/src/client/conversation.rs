@@ -30,6 +30,7 @@ pub struct MemberRole {
 
 /// `conversation:create`: creates a group. The creator becomes its owner.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct CreateConversation {
     /// A ULID that the client generates once per group and keeps across retries. If omitted, the id is derived from the
@@ -48,6 +49,7 @@ pub struct CreateConversation {
 
 /// `conversation:rename`: renames a group. By default only admins may.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct RenameConversation {
     pub conversation_id: ConversationId,
@@ -58,6 +60,7 @@ pub struct RenameConversation {
 /// `conversation:add` and `conversation:remove`: change a group's members. By default only admins may. Users who are
 /// already members, or already not, are skipped.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct MembersChange {
     pub conversation_id: ConversationId,
@@ -67,6 +70,7 @@ pub struct MembersChange {
 
 /// `conversation:role`: sets a member's role. Only an owner may.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct RoleChange {
     pub conversation_id: ConversationId,
@@ -78,6 +82,7 @@ pub struct RoleChange {
 /// `conversation:leave`: leaves a group. If the last owner leaves, the longest-standing admin becomes the owner, or
 /// else the longest-standing member.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct LeaveConversation {
     pub conversation_id: ConversationId,
@@ -86,6 +91,7 @@ pub struct LeaveConversation {
 
 /// `conversation:get`: returns one conversation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ConversationQuery {
     pub conversation_id: ConversationId,
@@ -116,6 +122,7 @@ pub struct ConversationInfo {
 
 /// `conversation:members`: lists the members, ordered by user id.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct MembersQuery {
     pub conversation_id: ConversationId,
@@ -147,6 +154,7 @@ pub struct Member {
 
 /// `conversation:update`: changes a conversation's name, settings, pins or invitations.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct UpdateConversation {
     pub conversation_id: ConversationId,
@@ -163,6 +171,7 @@ impl UpdateConversation {
 
 /// `conversation:join`: joins an open group, or any group with an invitation's code.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct JoinConversation {
     pub conversation_id: ConversationId,

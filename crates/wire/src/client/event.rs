@@ -3,112 +3,68 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 
-use super::{ConversationSettings, FileAttachment, ForwardedFrom, MemberRole, Replies, Timer, placeholders};
+use super::{ConversationSettings, MemberRole, Replies, Timer};
 use crate::{
-    BodyError, Custom, EventKind, EventRecord, MessageBody, ReactionChange, decode_group, decode_message,
-    decode_reaction,
+    BodyError, EventKind, EventRecord, MessageBody, ReactionChange,
+    content::{HasContent, content_fields, payload},
+    decode_group, decode_message, decode_reaction,
 };
 
-/// An event in a conversation. Its `kind` determines which fields are present.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-pub struct Event {
-    pub id: EventId,
-    pub conversation_id: ConversationId,
-    pub seq: Seq,
-    pub message_no: MessageNo,
-    pub kind: ClientEventKind,
-    pub sender_id: UserId,
-    pub created_at_ms: i64,
-    pub temp_id: String,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub content: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub ciphertext: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub nonce: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub tag: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub key_version: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub algorithm: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub reply_to: Option<EventId>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub attachments: Vec<FileAttachment>,
-    /// A base64 ThumbHash or null for each attachment, to show while it loads.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub placeholders: Vec<Option<String>>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub mentions: Vec<UserId>,
-    /// When the message was last edited. The content is the newest version.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub edited_at_ms: Option<i64>,
-    /// When the message was deleted. It then has no content.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub deleted_at_ms: Option<i64>,
-    /// The message's reactions at the time of the read.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub reactions: Vec<Reactions>,
-    /// The message that an edit, a deletion or a reaction refers to.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub message_id: Option<EventId>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub message_seq: Option<Seq>,
-    /// The emoji of a reaction.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub emoji: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub change: Option<ReactionChange>,
-    /// The name of a group that was created or renamed.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub name: Option<String>,
-    /// The users affected by a membership change.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub members: Vec<MemberRole>,
-    /// Whether this event made the group a large one.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub became_large: bool,
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub mentions_all: bool,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub forwarded_from: Option<ForwardedFrom>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub custom: Option<Custom>,
-    /// For a reply in a thread: the thread's first message.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub thread: Option<EventId>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub thread_seq: Option<Seq>,
-    /// For a thread's first message: its replies at the time of the read.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub replies: Option<Box<Replies>>,
-    /// For an update, and a creation with settings: all settings after the change.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub settings: Option<Box<ConversationSettings>>,
-    /// For an update: the names of the changed settings, and `name` if the name changed.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub changed: Vec<String>,
-    /// For a disappearing message and its edits: when their content goes.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub timer: Option<Timer>,
-    /// For a change that a merge of two accounts has made.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub merged: Option<Box<Merged>>,
-    /// Whether the server made the event in its sender's name: on schedule, after a review, or for the app's back end.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub on_behalf: bool,
-    /// Whether the message is silent: it has the `message_no` of the one before, and is never unread.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub silent: bool,
-    /// For `joined`: the first event that the new members may read, if they may read the past.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub first_seq: Option<Seq>,
-    /// For `left`: the conversation is deleted. All memberships end, and devices drop what they have of it.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub deleted: bool,
-}
+content_fields!(payload! {
+    /// An event in a conversation. Its `kind` determines which fields are present.
+    #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+    #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+    pub struct Event {
+        id: EventId,
+        conversation_id: ConversationId,
+        seq: Seq,
+        message_no: MessageNo,
+        kind: ClientEventKind,
+        sender_id: UserId,
+        created_at_ms: i64,
+        temp_id: String,
+        ..content,
+        /// When the message was last edited. The content is the newest version.
+        edited_at_ms: Option<i64>,
+        /// When the message was deleted. It then has no content.
+        deleted_at_ms: Option<i64>,
+        /// The message's reactions at the time of the read.
+        reactions: Vec<Reactions>,
+        /// The message that an edit, a deletion or a reaction refers to.
+        message_id: Option<EventId>,
+        message_seq: Option<Seq>,
+        /// The emoji of a reaction.
+        emoji: Option<String>,
+        change: Option<ReactionChange>,
+        /// The name of a group that was created or renamed.
+        name: Option<String>,
+        /// The users affected by a membership change.
+        members: Vec<MemberRole>,
+        /// Whether this event made the group a large one.
+        became_large: bool,
+        /// For a reply in a thread: the thread's first message.
+        thread: Option<EventId>,
+        thread_seq: Option<Seq>,
+        /// For a thread's first message: its replies at the time of the read.
+        replies: Option<Box<Replies>>,
+        /// For an update, and a creation with settings: all settings after the change.
+        settings: Option<Box<ConversationSettings>>,
+        /// For an update: the names of the changed settings, and `name` if the name changed.
+        changed: Vec<String>,
+        /// For a disappearing message and its edits: when their content goes.
+        timer: Option<Timer>,
+        /// For a change that a merge of two accounts has made.
+        merged: Option<Box<Merged>>,
+        /// Whether the server made the event in its sender's name: on schedule, after a review, or for the app's back end.
+        on_behalf: bool,
+        /// Whether the message is silent: it has the `message_no` of the one before, and is never unread.
+        silent: bool,
+        /// For `joined`: the first event that the new members may read, if they may read the past.
+        first_seq: Option<Seq>,
+        /// For `left`: the conversation is deleted. All memberships end, and devices drop what they have of it.
+        deleted: bool,
+    }
+});
 
 /// The user `into` takes the place of the user `from`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -263,68 +219,11 @@ impl Event {
     /// Creates an event without any kind-specific fields.
     pub fn new(head: EventHead) -> Self {
         let EventHead { id, conversation_id, seq, message_no, kind, sender_id, created_at_ms, temp_id } = head;
-        Self {
-            id,
-            conversation_id,
-            seq,
-            message_no,
-            kind,
-            sender_id,
-            created_at_ms,
-            temp_id,
-            content: None,
-            ciphertext: None,
-            nonce: None,
-            tag: None,
-            key_version: None,
-            algorithm: None,
-            reply_to: None,
-            attachments: Vec::new(),
-            placeholders: Vec::new(),
-            mentions: Vec::new(),
-            edited_at_ms: None,
-            deleted_at_ms: None,
-            reactions: Vec::new(),
-            message_id: None,
-            message_seq: None,
-            emoji: None,
-            change: None,
-            name: None,
-            members: Vec::new(),
-            became_large: false,
-            mentions_all: false,
-            forwarded_from: None,
-            custom: None,
-            thread: None,
-            thread_seq: None,
-            replies: None,
-            settings: None,
-            changed: Vec::new(),
-            timer: None,
-            merged: None,
-            first_seq: None,
-            deleted: false,
-            on_behalf: false,
-            silent: false,
-        }
+        Self::from_parts(id, conversation_id, seq, message_no, kind, sender_id, created_at_ms, temp_id)
     }
 
     /// Sets the content of a message or an edit.
     pub fn set_content(&mut self, body: MessageBody) {
-        self.placeholders = placeholders::listed(&body);
-        self.content = body.content;
-        if let Some(encrypted) = body.encrypted {
-            self.ciphertext = Some(encrypted.ciphertext);
-            self.nonce = Some(encrypted.nonce);
-            self.tag = Some(encrypted.tag);
-            self.key_version = Some(encrypted.key_version);
-            self.algorithm = Some(encrypted.algorithm);
-        }
-        self.reply_to = body.reply_to;
-        self.attachments = body.attachments.into_iter().map(FileAttachment::from).collect();
-        self.mentions = body.mentions;
-        self.mentions_all = body.mentions_all;
-        self.forwarded_from = body.forwarded_from;
-        self.custom = body.custom;
+        self.swap_content(&mut body.into());
     }
 }

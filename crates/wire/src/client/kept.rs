@@ -77,6 +77,7 @@ impl ThreadMark {
 
 /// `conversation:keep`: changes the user's own state of a conversation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct KeepConversation {
     pub conversation_id: ConversationId,

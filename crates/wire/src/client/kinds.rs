@@ -24,33 +24,45 @@ pub(super) trait WritePayload {
     fn payload<T: Serialize>(&mut self, kind: &'static str, payload: &T);
 }
 
+/// Visits each `type` with the Rust type of its `data`.
+#[cfg(feature = "openapi")]
+pub trait PayloadVisitor {
+    fn bare(&mut self, kind: &'static str);
+    fn payload<T: utoipa::ToSchema>(&mut self, kind: &'static str);
+}
+
+/// Defines an enum of payloads. An entry that is newer than 0.3.0 names the feature of its release: `= "name" in "v0_4"`.
 macro_rules! kinds {
     (
         $(#[$enum_doc:meta])*
         $enum:ident
         bare { $( $(#[$bare_doc:meta])* $bare:ident = $bare_name:literal, )* }
-        data { $( $(#[$doc:meta])* $variant:ident($payload:ty) = $name:literal, )* }
-        $( nested $nested:ident { $( $inner:ident = $inner_name:literal, )* } )?
+        data { $( $(#[$doc:meta])* $variant:ident($payload:ty) = $name:literal $(in $api:literal)?, )* }
+        $( nested $nested:ident { $( $inner:ident = $inner_name:literal $(in $inner_api:literal)?, )* } )?
     ) => {
         $(#[$enum_doc])*
         #[derive(Debug, Clone, PartialEq, Eq)]
         #[allow(clippy::large_enum_variant, reason = "the largest are the most frequent: a box would only cost an allocation")]
         pub enum $enum {
             $( $(#[$bare_doc])* $bare, )*
-            $( $(#[$doc])* $variant($payload), )*
+            $( $(#[$doc])* $(#[cfg(feature = $api)])? $variant($payload), )*
             $( $nested($nested), )?
         }
 
         impl $enum {
             /// The `type` of each, in the order of the list.
-            pub const TYPES: &'static [&'static str] = &[$($bare_name,)* $($name,)* $($($inner_name,)*)?];
+            pub const TYPES: &'static [&'static str] = &[
+                $( $bare_name, )*
+                $( $(#[cfg(feature = $api)])? $name, )*
+                $($( $(#[cfg(feature = $inner_api)])? $inner_name, )*)?
+            ];
 
             /// The envelope's `type`.
             pub const fn type_name(&self) -> &'static str {
                 match self {
                     $( Self::$bare => $bare_name, )*
-                    $( Self::$variant(_) => $name, )*
-                    $($( Self::$nested($nested::$inner(_)) => $inner_name, )*)?
+                    $( $(#[cfg(feature = $api)])? Self::$variant(_) => $name, )*
+                    $($( $(#[cfg(feature = $inner_api)])? Self::$nested($nested::$inner(_)) => $inner_name, )*)?
                 }
             }
 
@@ -58,8 +70,11 @@ macro_rules! kinds {
             pub(super) fn read<R: ReadPayload>(kind: &str, reader: &mut R) -> Option<Result<Self, R::Error>> {
                 Some(match kind {
                     $( $bare_name => reader.bare().map(|()| Self::$bare), )*
-                    $( $name => reader.payload().map(Self::$variant), )*
-                    $($( $inner_name => reader.payload().map($nested::$inner).map(Self::$nested), )*)?
+                    $( $(#[cfg(feature = $api)])? $name => reader.payload().map(Self::$variant), )*
+                    $($(
+                        $(#[cfg(feature = $inner_api)])?
+                        $inner_name => reader.payload().map($nested::$inner).map(Self::$nested),
+                    )*)?
                     _ => return None,
                 })
             }
@@ -67,9 +82,19 @@ macro_rules! kinds {
             pub(super) fn write(&self, writer: &mut impl WritePayload) {
                 match self {
                     $( Self::$bare => writer.bare($bare_name), )*
-                    $( Self::$variant(payload) => writer.payload($name, payload), )*
-                    $($( Self::$nested($nested::$inner(payload)) => writer.payload($inner_name, payload), )*)?
+                    $( $(#[cfg(feature = $api)])? Self::$variant(payload) => writer.payload($name, payload), )*
+                    $($(
+                        $(#[cfg(feature = $inner_api)])?
+                        Self::$nested($nested::$inner(payload)) => writer.payload($inner_name, payload),
+                    )*)?
                 }
+            }
+
+            #[cfg(feature = "openapi")]
+            pub fn visit_payloads(visitor: &mut impl PayloadVisitor) {
+                $( visitor.bare($bare_name); )*
+                $( $(#[cfg(feature = $api)])? visitor.payload::<$payload>($name); )*
+                $($( $(#[cfg(feature = $inner_api)])? visitor.payload::<$inner>($inner_name); )*)?
             }
         }
     };
@@ -82,35 +107,40 @@ macro_rules! commands {
         $(#[$enum_doc:meta])*
         $enum:ident
         bare $bare:tt
-        data { $( $(#[$doc:meta])* $variant:ident($payload:ty) = $name:literal $(once by $once:ident)? $(about $about:ident)?, )* }
-        relayed { $( $relayed:ident = $relayed_name:literal -> $reply:ty { $($description:tt)* } )* }
+        data { $(
+            $(#[$doc:meta])*
+            $variant:ident($payload:ty) = $name:literal $(in $api:literal)? $(once by $once:ident)? $(about $about:ident)?,
+        )* }
+        relayed { $( $relayed:ident = $relayed_name:literal $(in $relayed_api:literal)? -> $reply:ty { $($description:tt)* } )* }
     ) => {
         kinds! {
             $(#[$enum_doc])* $enum bare $bare
-            data { $( $(#[$doc])* $variant($payload) = $name, )* }
-            nested Relayed { $( $relayed = $relayed_name, )* }
+            data { $( $(#[$doc])* $variant($payload) = $name $(in $api)?, )* }
+            nested Relayed { $( $relayed = $relayed_name $(in $relayed_api)?, )* }
         }
-        relayed! { $( $relayed = $relayed_name -> $reply { $($description)* } )* }
+        relayed! { $( $relayed = $relayed_name $(in $relayed_api)? -> $reply { $($description)* } )* }
 
         impl $enum {
             /// Sets the `temp_id` of a command that creates an event, and validates it as a router would. Returns
             /// `None` for other commands.
             pub fn name_event(&mut self, temp_id: &str) -> Option<Result<(), ErrorReply>> {
-                match self {
-                    $($( Self::$variant(it) => {
+                $( $(#[cfg(feature = $api)])? { $(
+                    if let Self::$variant(it) = self {
                         temp_id.clone_into(&mut it.$once);
-                        Some(it.clone().validate().map(drop))
-                    } )?)*
-                    _ => None,
-                }
+                        return Some(it.clone().validate().map(drop));
+                    }
+                )? } )*
+                None
             }
 
             /// The message that this command changes, if any.
             pub const fn target(&self) -> Option<tertulia_shard_map::EventId> {
-                match self {
-                    $($( Self::$variant(it) => Some(it.$about), )?)*
-                    _ => None,
-                }
+                $( $(#[cfg(feature = $api)])? { $(
+                    if let Self::$variant(it) = self {
+                        return Some(it.$about);
+                    }
+                )? } )*
+                None
             }
         }
     };
@@ -126,10 +156,13 @@ pub trait ReplyData: Sized {
 
 /// [`kinds!`] for replies.
 macro_rules! replies {
-    ($(#[$enum_doc:meta])* $enum:ident bare $bare:tt data { $( $(#[$doc:meta])* $variant:ident($payload:ty) = $name:literal, )* }) => {
-        kinds! { $(#[$enum_doc])* $enum bare $bare data { $( $(#[$doc])* $variant($payload) = $name, )* } }
+    (
+        $(#[$enum_doc:meta])* $enum:ident bare $bare:tt
+        data { $( $(#[$doc:meta])* $variant:ident($payload:ty) = $name:literal $(in $api:literal)?, )* }
+    ) => {
+        kinds! { $(#[$enum_doc])* $enum bare $bare data { $( $(#[$doc])* $variant($payload) = $name $(in $api)?, )* } }
 
-        $(impl ReplyData for $payload {
+        $($(#[cfg(feature = $api)])? impl ReplyData for $payload {
             const TYPE: &str = $name;
 
             fn of(reply: Reply) -> Option<Self> {

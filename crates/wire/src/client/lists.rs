@@ -30,6 +30,7 @@ pub struct ConversationPreview {
 
 /// `badge:get`: returns the number for the app's icon.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct BadgeQuery {}
 
@@ -42,6 +43,7 @@ pub struct Badge {
 
 /// `reaction:list`: lists who reacted to a message, paged like the members.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ReactionsQuery {
     pub conversation_id: ConversationId,

@@ -12,6 +12,7 @@ use crate::{
 
 /// `signal:send`: sends an event of the app's own to the members who are online.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct SendSignal {
     pub conversation_id: ConversationId,
@@ -24,6 +25,7 @@ pub struct SendSignal {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Signal {
     pub conversation_id: ConversationId,
     pub sender_id: UserId,
@@ -34,6 +36,7 @@ pub struct Signal {
 
 /// `stream:append`: shows more of a message that is being written. A `dm:send` with the same `temp_id` commits it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct AppendStream {
     pub conversation_id: ConversationId,
@@ -51,6 +54,7 @@ pub struct AppendStream {
 
 /// `stream:cancel`: ends a stream without a message.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct CancelStream {
     pub conversation_id: ConversationId,

@@ -7,6 +7,7 @@ use super::{ConversationKind, ConversationPreview, Event, Kept};
 
 /// `sync`: returns the conversations that changed after `rev`. With 0 it returns all.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct SyncQuery {
     pub rev: Rev,
@@ -82,6 +83,7 @@ pub struct ConversationRow {
 /// `history`: returns a conversation's events in `seq` order. Give at most one of `after_seq` and `before_seq`. With
 /// neither, it returns the newest page.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct HistoryQuery {
     pub conversation_id: ConversationId,
@@ -107,6 +109,7 @@ pub struct HistoryPage {
 
 /// `history:batch`: returns the new events of many conversations. It is fastest if all are in the same slot.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct HistoryBatch {
     pub conversations: Vec<HistoryFrom>,
@@ -116,6 +119,7 @@ pub struct HistoryBatch {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct HistoryFrom {
     pub conversation_id: ConversationId,
@@ -127,12 +131,14 @@ pub struct HistoryFrom {
 /// One page for each conversation that fitted in the reply and whose owner answered. Request the others with `history`,
 /// which returns the error if one cannot be read.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct HistoryPages {
     pub pages: Vec<HistoryPage>,
 }
 
 /// `dm:delivered` and `dm:read`: mark all events up to `seq`. A lower `seq` than before has no effect.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Mark {
     pub conversation_id: ConversationId,
@@ -148,6 +154,7 @@ pub struct Marked {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Receipt {
     pub conversation_id: ConversationId,
     pub user_id: UserId,
@@ -159,6 +166,7 @@ pub struct Receipt {
 
 /// `block` and `unblock`: block or unblock a user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct BlockQuery {
     pub user_id: UserId,
@@ -166,6 +174,7 @@ pub struct BlockQuery {
 
 /// `block:list`: lists the blocked users, ordered by id.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ListBlocks {
     /// Return only ids above this one.
@@ -183,6 +192,7 @@ pub struct BlockList {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct BlockChanged {
     pub user_id: UserId,
     pub blocked: bool,

@@ -4,225 +4,104 @@ use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, UserId};
 
 use super::{Event, placeholders};
-use crate::{Attachment, Custom, MessageBody, ReactionChange, event::ForwardedFrom};
+use crate::{
+    Attachment, MessageBody, ReactionChange,
+    content::{HasContent, MessageContent, content_fields, payload},
+};
 
-/// `dm:send`: sends a message. Give exactly one of `conversation_id` and `to`. Give either `content` or the five
-/// encryption fields; a message with attachments may have neither.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(deny_unknown_fields)]
-pub struct SendMessage {
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub conversation_id: Option<ConversationId>,
-    /// The other user of a direct conversation, which the first message creates.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub to: Option<UserId>,
-    /// The idempotency key. The client chooses it once per message and keeps it across retries. It holds as long as
-    /// the message is kept, and at least for the cluster's retry window.
-    pub temp_id: String,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub content: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub ciphertext: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub nonce: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub tag: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub key_version: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub algorithm: Option<String>,
-    /// Id of an earlier event of the same conversation.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub reply_to: Option<EventId>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub attachments: Vec<FileAttachment>,
-    /// A base64 ThumbHash or null for each attachment, to show while it loads.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub placeholders: Vec<Option<String>>,
-    /// The users that the message mentions.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub mentions: Vec<UserId>,
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub mentions_all: bool,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub forwarded_from: Option<ForwardedFrom>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub custom: Option<Custom>,
-    /// The first message of the thread that this message replies in.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub thread: Option<EventId>,
-    /// Send only if this is still the conversation's newest `message_no`. Otherwise the error is `conflict`.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub if_last_message_no: Option<MessageNo>,
-    /// For the back end: the message causes no notification, and takes no `message_no`.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub silent: bool,
+content_fields!(payload! {
+    /// `dm:send`: sends a message. Give exactly one of `conversation_id` and `to`. Give either `content` or the five
+    /// encryption fields; a message with attachments may have neither.
+    #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+    #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+    #[serde(deny_unknown_fields)]
+    pub struct SendMessage {
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        conversation_id: Option<ConversationId>,
+        /// The other user of a direct conversation, which the first message creates.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        to: Option<UserId>,
+        /// The idempotency key. The client chooses it once per message and keeps it across retries. It holds as long as
+        /// the message is kept, and at least for the cluster's retry window.
+        temp_id: String,
+        ..content,
+        /// The first message of the thread that this message replies in. Ignored in an edit.
+        thread: Option<EventId>,
+        /// Send only if this is still the newest `message_no`, 0 if there is no message; otherwise `conflict`. The retry of a
+        /// send that succeeded still succeeds. Not for an edit.
+        if_last_message_no: Option<MessageNo>,
+        /// Only for the back end: the message causes no notification, and takes no `message_no`. Ignored in an edit.
+        silent: bool,
+    }
+});
+
+impl Default for SendMessage {
+    fn default() -> Self {
+        Self::from_parts(None, None, String::new())
+    }
 }
 
 /// Copies only the content.
 impl From<MessageBody> for SendMessage {
     fn from(body: MessageBody) -> Self {
-        let placeholders = placeholders::listed(&body);
-        let MessageBody { content, encrypted, reply_to, attachments, mentions, mentions_all, forwarded_from, custom } =
-            body;
-        let attachments = attachments.into_iter().map(FileAttachment::from).collect();
-        let open = Self {
-            content,
-            reply_to,
-            attachments,
-            placeholders,
-            mentions,
-            mentions_all,
-            forwarded_from,
-            custom,
-            ..Self::default()
-        };
-        let Some(it) = encrypted else { return open };
-        let [ciphertext, nonce, tag, key_version, algorithm] =
-            [it.ciphertext, it.nonce, it.tag, it.key_version, it.algorithm].map(Some);
-        Self { ciphertext, nonce, tag, key_version, algorithm, ..open }
+        Self::default().with_content(body.into())
     }
 }
 
-/// `dm:edit`: replaces the whole content of one of the user's own messages. The fields are those of `dm:send`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct EditMessage {
-    pub conversation_id: ConversationId,
-    pub message_id: EventId,
-    pub temp_id: String,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub content: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub ciphertext: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub nonce: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub tag: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub key_version: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub algorithm: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub reply_to: Option<EventId>,
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub attachments: Vec<FileAttachment>,
-    /// A base64 ThumbHash or null for each attachment, to show while it loads.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub placeholders: Vec<Option<String>>,
-    /// The users that the message mentions.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub mentions: Vec<UserId>,
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub mentions_all: bool,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub forwarded_from: Option<ForwardedFrom>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub custom: Option<Custom>,
-    /// Ignored: a message stays in its thread.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub thread: Option<EventId>,
+impl From<MessageBody> for MessageContent {
+    fn from(mut body: MessageBody) -> Self {
+        let mut content = Self { placeholders: placeholders::listed(&body), ..Self::default() };
+        body.swap_stored(&mut content);
+        (content.content, content.reply_to) = (body.content, body.reply_to);
+        content.attachments = body.attachments.into_iter().map(FileAttachment::from).collect();
+        if let Some(it) = body.encrypted {
+            [content.ciphertext, content.nonce, content.tag, content.key_version, content.algorithm] =
+                [it.ciphertext, it.nonce, it.tag, it.key_version, it.algorithm].map(Some);
+        }
+        content
+    }
 }
+
+content_fields!(payload! {
+    /// `dm:edit`: replaces the whole content of one of the user's own messages. The fields are those of `dm:send`.
+    #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+    #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+    #[serde(deny_unknown_fields)]
+    pub struct EditMessage {
+        conversation_id: ConversationId,
+        /// The `id` of the message's event.
+        message_id: EventId,
+        temp_id: String,
+        ..content,
+        /// Ignored: a message stays in its thread.
+        thread: Option<EventId>,
+    }
+});
 
 impl EditMessage {
     /// An edit that replaces the message's content with plain text.
     pub fn plain(conversation_id: ConversationId, message_id: EventId, temp_id: String, content: String) -> Self {
-        Self::to(conversation_id, message_id, SendMessage { temp_id, content: Some(content), ..SendMessage::default() })
+        Self { content: Some(content), ..Self::from_parts(conversation_id, message_id, temp_id) }
     }
 
     /// An edit that replaces the message's content with that of `new`.
-    pub fn to(conversation_id: ConversationId, message_id: EventId, new: SendMessage) -> Self {
-        let SendMessage {
-            conversation_id: _,
-            to: _,
-            if_last_message_no: _,
-            silent: _,
-            temp_id,
-            content,
-            ciphertext,
-            nonce,
-            tag,
-            key_version,
-            algorithm,
-            reply_to,
-            attachments,
-            placeholders,
-            mentions,
-            mentions_all,
-            forwarded_from,
-            custom,
-            thread,
-        } = new;
-        Self {
-            conversation_id,
-            message_id,
-            temp_id,
-            content,
-            ciphertext,
-            nonce,
-            tag,
-            key_version,
-            algorithm,
-            reply_to,
-            attachments,
-            placeholders,
-            mentions,
-            mentions_all,
-            forwarded_from,
-            custom,
-            thread,
-        }
+    pub fn to(conversation_id: ConversationId, message_id: EventId, mut new: SendMessage) -> Self {
+        let content = new.take_content();
+        Self { thread: new.thread, ..Self::from_parts(conversation_id, message_id, new.temp_id) }.with_content(content)
     }
 
     /// Converts the edit to a send with the same content.
-    pub fn into_message(self) -> SendMessage {
-        let Self {
-            conversation_id,
-            message_id: _,
-            temp_id,
-            content,
-            ciphertext,
-            nonce,
-            tag,
-            key_version,
-            algorithm,
-            reply_to,
-            attachments,
-            placeholders,
-            mentions,
-            mentions_all,
-            forwarded_from,
-            custom,
-            thread,
-        } = self;
-        SendMessage {
-            conversation_id: Some(conversation_id),
-            to: None,
-            if_last_message_no: None,
-            silent: false,
-            temp_id,
-            content,
-            ciphertext,
-            nonce,
-            tag,
-            key_version,
-            algorithm,
-            reply_to,
-            attachments,
-            placeholders,
-            mentions,
-            mentions_all,
-            forwarded_from,
-            custom,
-            thread,
-        }
+    pub fn into_message(mut self) -> SendMessage {
+        let content = self.take_content();
+        let message = SendMessage::from_parts(Some(self.conversation_id), None, self.temp_id);
+        SendMessage { thread: self.thread, ..message }.with_content(content)
     }
 }
 
 /// `dm:delete`: permanently removes a message's content for everyone. Users can delete their own messages; group admins
 /// can delete anyone's.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct DeleteMessage {
     pub conversation_id: ConversationId,
@@ -232,6 +111,7 @@ pub struct DeleteMessage {
 
 /// `dm:react`: adds a reaction to a message, or removes the user's own.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ReactToMessage {
     pub conversation_id: ConversationId,
@@ -285,11 +165,13 @@ pub struct Ack {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema), schema(as = NewMessagePush))]
 pub struct NewMessage {
     pub message: Event,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct EventPush {
     pub event: Event,
 }

@@ -38,6 +38,8 @@ pub use conversation::*;
 pub use event::*;
 pub use frame::FrameBuilder;
 pub use kept::*;
+#[cfg(feature = "openapi")]
+pub use kinds::PayloadVisitor;
 pub use kinds::{Command, Push, Relayed, Reply, ReplyData};
 pub use lenient::settle;
 pub use lists::*;
@@ -59,6 +61,7 @@ pub use version::{ClientVersion, InvalidVersion};
 
 pub use crate::{
     checks::is_blank,
+    content::{HasContent, MessageContent},
     errors::*,
     event::{ForwardedFrom, Replies},
     role::RoleName,

@@ -6,6 +6,7 @@ use tertulia_shard_map::{ConversationId, KeyDeviceId, UserId};
 use crate::{Custom, SignOuts, checks::check_custom, fields::fields, level::OPEN_FIELDS, sanctions::Sanctions};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ProfileQuery {
     pub user_ids: Vec<UserId>,
@@ -60,6 +61,7 @@ impl Profile {
 
 /// `profile:set`: changes the user's profile. Omitted fields keep their values.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ProfileChange {
     /// The display name. Once set, it overrides the token's `name`.
@@ -123,18 +125,21 @@ pub enum WhoAddsMe {
 
 /// `presence:subscribe`, `presence:unsubscribe`. Subscriptions end with the session.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct PresenceQuery {
     pub user_ids: Vec<UserId>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct PresenceList {
     /// The presence of every requested user. A user who does not share it with the caller appears offline.
     pub users: Vec<PresenceState>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct PresenceState {
     pub user_id: UserId,
     pub online: bool,
@@ -145,6 +150,7 @@ pub struct PresenceState {
 
 /// `dm:typing`: starts or stops the typing indicator. Repeat it every few seconds while the user types.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct SetTyping {
     pub conversation_id: ConversationId,
@@ -152,6 +158,7 @@ pub struct SetTyping {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct TypingState {
     pub conversation_id: ConversationId,
     pub user_id: UserId,
@@ -162,6 +169,7 @@ pub struct TypingState {
 
 /// A message is queued for this device of the user.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct KeysWaiting {
     pub device_id: KeyDeviceId,
 }

@@ -52,39 +52,43 @@ pub trait RelayedVisitor {
 }
 
 macro_rules! relayed {
-    ($( $command:ident = $name:literal -> $reply:ty { $($description:tt)* } )*) => {
+    ($( $command:ident = $name:literal $(in $api:literal)? -> $reply:ty { $($description:tt)* } )*) => {
         /// Any [`RelayedCommand`]. Serialises as its `data`.
         #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
         #[serde(untagged)]
         pub enum Relayed {
-            $( $command($command), )*
+            $( $(#[cfg(feature = $api)])? $command($command), )*
         }
 
         impl Relayed {
             pub const fn description(&self) -> CommandDescription {
                 match self {
-                    $( Self::$command(_) => $command::DESCRIPTION, )*
+                    $( $(#[cfg(feature = $api)])? Self::$command(_) => $command::DESCRIPTION, )*
                 }
             }
 
             pub fn validate(&self) -> Result<(), ErrorReply> {
                 match self {
-                    $( Self::$command(it) => it.validate(), )*
+                    $( $(#[cfg(feature = $api)])? Self::$command(it) => it.validate(), )*
                 }
             }
 
             #[cfg(feature = "openapi")]
+            #[allow(clippy::let_and_return, reason = "any of the steps may be absent")]
             pub fn visit_all<V: RelayedVisitor>(visitor: V) -> V {
-                visitor $( .visit::<$command>() )*
+                $( $(#[cfg(feature = $api)])? let visitor = visitor.visit::<$command>(); )*
+                visitor
             }
         }
 
         $(
+            $(#[cfg(feature = $api)])?
             impl RelayedCommand for $command {
                 type Reply = $reply;
                 const DESCRIPTION: CommandDescription = CommandDescription { name: $name, reply: <$reply>::TYPE, $($description)* };
             }
 
+            $(#[cfg(feature = $api)])?
             impl From<$command> for Command {
                 fn from(it: $command) -> Self {
                     Self::Relayed(Relayed::$command(it))

@@ -41,7 +41,7 @@ impl CancelSchedule {
 
 /// `schedule:list`: lists the user's scheduled messages.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams), into_params(parameter_in = Query))]
+#[cfg_attr(feature = "openapi", derive(utoipa::IntoParams, utoipa::ToSchema), into_params(parameter_in = Query))]
 #[serde(deny_unknown_fields)]
 pub struct ListSchedule {
     /// If omitted, all conversations are included.

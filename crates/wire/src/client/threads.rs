@@ -7,6 +7,7 @@ use super::{ErrorReply, Event, HistoryQuery, ValidHistory};
 
 /// `thread:get`: returns a message and its replies, paged like `history`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ThreadQuery {
     pub conversation_id: ConversationId,

@@ -11,15 +11,14 @@ use super::{
 };
 use crate::{
     Attachment, Encrypted, MessageBody,
-    checks::{
-        bad, check_bytes, check_custom, check_limit, check_name, check_shown, check_temp_id, check_text, check_url,
-    },
+    checks::{bad, check_bytes, check_limit, check_name, check_shown, check_temp_id, check_text, check_url},
+    content::{HasContent, MessageContent},
     limits::{
         ATTACHMENT_KEY_BYTES, ATTACHMENT_NAME_BYTES, ATTACHMENT_RECEIPT_BYTES, ATTACHMENTS_MAX, BLOCKS_PAGE_DEFAULT,
         BLOCKS_PAGE_MAX, CIPHERTEXT_BYTES, CLIENT_INFO_BYTES, CONTENT_BYTES, CONTENT_TYPE_BYTES, CRYPTO_FIELD_BYTES,
         EMOJI_BYTES, GROUP_CHANGE_USERS_MAX, HISTORY_BATCH_MAX, HISTORY_PAGE_DEFAULT, HISTORY_PAGE_MAX,
-        MEMBERS_PAGE_DEFAULT, MEMBERS_PAGE_MAX, MENTIONS_MAX, PRESENCE_USERS_MAX, PROFILES_MAX, SYNC_PAGE_DEFAULT,
-        SYNC_PAGE_MAX, TOKEN_BYTES,
+        MEMBERS_PAGE_DEFAULT, MEMBERS_PAGE_MAX, PRESENCE_USERS_MAX, PROFILES_MAX, SYNC_PAGE_DEFAULT, SYNC_PAGE_MAX,
+        TOKEN_BYTES,
     },
     sanctions::REASON_BYTES,
 };
@@ -63,22 +62,15 @@ pub struct ValidSync {
 }
 
 impl SendMessage {
-    pub fn validate(self) -> Result<ValidSend, ErrorReply> {
+    pub fn validate(mut self) -> Result<ValidSend, ErrorReply> {
         let target = match (self.conversation_id, self.to) {
             (Some(conversation), None) => SendTarget::Conversation(conversation),
             (None, Some(user)) => SendTarget::User(user),
             _ => return Err(bad("`data`: expected exactly one of `conversation_id` and `to`")),
         };
         check_temp_id(&self.temp_id)?;
-        let encrypted = encrypted(self.ciphertext, self.nonce, self.tag, self.key_version, self.algorithm)?;
-        let mut body = message_body(self.content, encrypted, self.attachments, self.mentions)?;
-        placeholders::assign(&mut body, self.placeholders)?;
-        let Self { reply_to, mentions_all, forwarded_from, custom, thread, temp_id, .. } = self;
-        if let Some(custom) = &custom {
-            check_custom("custom", custom)?;
-        }
-        let body = MessageBody { reply_to, mentions_all, forwarded_from, custom, ..body };
-        Ok(ValidSend { target, temp_id, body, thread })
+        let body = message_body(self.take_content())?;
+        Ok(ValidSend { target, temp_id: self.temp_id, body, thread: self.thread })
     }
 }
 
@@ -194,12 +186,11 @@ fn check_users(users: &[UserId], max: usize) -> Result<(), ErrorReply> {
     }
 }
 
-fn message_body(
-    content: Option<String>,
-    encrypted: Option<Encrypted>,
-    attachments: Vec<FileAttachment>,
-    mentions: Vec<UserId>,
-) -> Result<MessageBody, ErrorReply> {
+fn message_body(mut given: MessageContent) -> Result<MessageBody, ErrorReply> {
+    let mut stored = MessageBody::default();
+    stored.swap_stored(&mut given);
+    let MessageContent { content, reply_to, attachments, placeholders, .. } = given;
+    let encrypted = encrypted(given.ciphertext, given.nonce, given.tag, given.key_version, given.algorithm)?;
     if let Some(content) = &content {
         check_bytes("content", content, CONTENT_BYTES)?;
         check_shown("content", content)?;
@@ -220,11 +211,11 @@ fn message_body(
         )));
     }
     attachments.iter().try_for_each(check_attachment)?;
-    if mentions.len() > MENTIONS_MAX {
-        return Err(bad(format!("`data.mentions`: {} users, at most {MENTIONS_MAX} are allowed", mentions.len())));
-    }
+    stored.check_stored()?;
     let attachments = attachments.into_iter().map(Attachment::from).collect();
-    Ok(MessageBody { content, encrypted, attachments, mentions, ..MessageBody::default() })
+    let mut body = MessageBody { content, encrypted, reply_to, attachments, ..stored };
+    placeholders::assign(&mut body, placeholders)?;
+    Ok(body)
 }
 
 fn check_attachment(attachment: &FileAttachment) -> Result<(), ErrorReply> {

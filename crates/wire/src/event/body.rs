@@ -2,60 +2,13 @@
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{EventId, Level, MessageNo, Seq, UserId};
+use tertulia_shard_map::{MessageNo, Seq, UserId};
 
 use crate::{
-    Custom, Open, Role,
+    MessageBody, Open, Role,
     encoding::{BodyError, decode, encode},
-    level::{MOBILE, OPEN_FIELDS},
     settings::ConversationSettings,
 };
-
-/// The content of a message: plain text, or bytes that only the recipients can read, or attachments alone.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct MessageBody {
-    #[serde(rename = "c", default, skip_serializing_if = "Option::is_none")]
-    pub content: Option<String>,
-    #[serde(rename = "e", default, skip_serializing_if = "Option::is_none")]
-    pub encrypted: Option<Encrypted>,
-    #[serde(rename = "r", default, skip_serializing_if = "Option::is_none")]
-    pub reply_to: Option<EventId>,
-    #[serde(rename = "a", default, skip_serializing_if = "Vec::is_empty")]
-    pub attachments: Vec<Attachment>,
-    /// The users that the message mentions.
-    #[serde(rename = "m", default, skip_serializing_if = "Vec::is_empty")]
-    pub mentions: Vec<UserId>,
-    #[serde(rename = "l", default, skip_serializing_if = "std::ops::Not::not")]
-    pub mentions_all: bool,
-    #[serde(rename = "f", default, skip_serializing_if = "Option::is_none")]
-    pub forwarded_from: Option<ForwardedFrom>,
-    #[serde(rename = "x", default, skip_serializing_if = "Option::is_none")]
-    pub custom: Option<Custom>,
-}
-
-impl MessageBody {
-    pub fn has_placeholders(&self) -> bool {
-        self.attachments.iter().any(|file| file.placeholder.is_some())
-    }
-
-    /// The lowest level whose routers can show all its fields.
-    pub fn level(&self) -> Level {
-        if self.has_placeholders() {
-            return MOBILE;
-        }
-        let Self {
-            content: _,
-            encrypted: _,
-            reply_to: _,
-            attachments: _,
-            mentions: _,
-            mentions_all,
-            forwarded_from,
-            custom,
-        } = self;
-        if *mentions_all || forwarded_from.is_some() || custom.is_some() { OPEN_FIELDS } else { Level::ZERO }
-    }
-}
 
 /// The original sender and time of a forwarded message, as claimed by the user who forwards it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -213,6 +166,8 @@ pub fn decode_group(bytes: &[u8]) -> Result<GroupBody, BodyError> {
 
 #[cfg(test)]
 mod tests {
+    use tertulia_shard_map::EventId;
+
     use super::*;
 
     /// These bytes are in the stores, under hashes made of them: neither may ever change.

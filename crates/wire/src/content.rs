@@ -1,0 +1,226 @@
+//! A message's content, declared once: for sending, editing, events, REST, the stored body and the client's database.
+//!
+//! To add a field, add a line to `stored`, and follow "Add a field" in `CONTRIBUTING.md`.
+
+use serde::{Deserialize, Serialize};
+use tertulia_shard_map::{EventId, Level, UserId};
+
+use crate::{
+    Attachment, Custom, Encrypted,
+    checks::{bad, check_custom},
+    errors::ErrorReply,
+    level::{MOBILE, OPEN_FIELDS},
+    limits::MENTIONS_MAX,
+};
+
+/// Passes the fields to another macro, after that one's own input.
+///
+/// The `converted` fields have another shape in a [`MessageBody`]. The `stored` ones go there as they are, and read
+///
+/// ```text
+/// name: Type = "its stored key", since its level[, in "the feature of its release"][, checked by a function];
+/// ```
+///
+/// Types are named by their paths, because the fields are used in several modules. Stored keys and their order never change.
+macro_rules! content_fields {
+    ($then:ident! $input:tt) => {
+        $then! { $input
+            converted {
+                /// Plain text: 1 to 16,384 bytes.
+                content: Option<String>;
+                /// Encrypted content, stored and relayed unchanged: 1 to 32,768 bytes.
+                ciphertext: Option<String>;
+                /// Required with `ciphertext`: 1 to 256 bytes.
+                nonce: Option<String>;
+                /// Required with `ciphertext`: 1 to 256 bytes.
+                tag: Option<String>;
+                /// Required with `ciphertext`: 1 to 256 bytes.
+                key_version: Option<String>;
+                /// Required with `ciphertext`: 1 to 256 bytes.
+                algorithm: Option<String>;
+                /// The event that this message quotes or answers. The server does not check it.
+                reply_to: Option<tertulia_shard_map::EventId>;
+                /// Up to 10 files.
+                attachments: Vec<crate::client::FileAttachment>;
+                /// For each attachment, a base64 ThumbHash of up to 64 bytes to show while it loads, or null.
+                placeholders: Vec<Option<String>>;
+            }
+            stored {
+                /// Up to 50 users to notify.
+                mentions: Vec<tertulia_shard_map::UserId> = "m", since Level::ZERO, checked by check_mentions;
+                /// Mentions every member. Needs the role in `who_mentions_all`; in a large group, at least `admin`.
+                mentions_all: bool = "l", since OPEN_FIELDS;
+                /// The sender and time of the original. The server does not check them.
+                forwarded_from: Option<crate::client::ForwardedFrom> = "f", since OPEN_FIELDS;
+                /// The app's own data, stored and delivered unchanged.
+                custom: Option<crate::Custom> = "x", since OPEN_FIELDS, checked by check_own_data;
+            }
+        }
+    };
+}
+pub(crate) use content_fields;
+
+fn check_mentions(field: &str, users: &[UserId]) -> Result<(), ErrorReply> {
+    if users.len() > MENTIONS_MAX {
+        return Err(bad(format!("`data.{field}`: {} users, at most {MENTIONS_MAX} are allowed", users.len())));
+    }
+    Ok(())
+}
+
+fn check_own_data(field: &str, custom: &Option<Custom>) -> Result<(), ErrorReply> {
+    custom.iter().try_for_each(|custom| check_custom(field, custom))
+}
+
+/// A payload that has the fields of [`MessageContent`] among its own.
+pub trait HasContent {
+    fn swap_content(&mut self, other: &mut MessageContent);
+
+    fn take_content(&mut self) -> MessageContent {
+        let mut content = MessageContent::default();
+        self.swap_content(&mut content);
+        content
+    }
+
+    /// Replaces all content fields.
+    #[must_use]
+    fn with_content(mut self, mut content: MessageContent) -> Self
+    where
+        Self: Sized,
+    {
+        self.swap_content(&mut content);
+        self
+    }
+
+    fn to_content(&self) -> MessageContent;
+}
+
+pub(crate) fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
+}
+
+/// Defines a payload: its own first fields, then the content, then its own optional fields. `from_parts` takes the first ones.
+macro_rules! payload {
+    (
+        {
+            $(#[$($attribute:tt)*])*
+            pub struct $name:ident {
+                $( $(#[$($first_attribute:tt)*])* $first:ident: $first_type:ty, )*
+                ..content,
+                $( $(#[doc = $last_doc:tt])* $last:ident: $last_type:ty $(= in $last_api:literal)?, )*
+            }
+        }
+        converted { $( $(#[doc = $converted_doc:tt])* $converted:ident: $converted_type:ty; )* }
+        stored { $(
+            $(#[doc = $doc:tt])* $field:ident: $type:ty = $key:tt, since $level:expr $(, in $api:literal)? $(, checked by $check:path)?;
+        )* }
+    ) => {
+        $(#[$($attribute)*])*
+        pub struct $name {
+            $( $(#[$($first_attribute)*])* pub $first: $first_type, )*
+            $(
+                $(#[doc = $converted_doc])*
+                #[serde(default, skip_serializing_if = "crate::content::is_default")]
+                pub $converted: $converted_type,
+            )*
+            $(
+                $(#[doc = $doc])* $(#[cfg(feature = $api)])?
+                #[serde(default, skip_serializing_if = "crate::content::is_default")]
+                pub $field: $type,
+            )*
+            $(
+                $(#[doc = $last_doc])* $(#[cfg(feature = $last_api)])?
+                #[serde(default, skip_serializing_if = "crate::content::is_default")]
+                pub $last: $last_type,
+            )*
+        }
+
+        impl $name {
+            #[allow(clippy::too_many_arguments, reason = "one for each required field")]
+            fn from_parts($( $first: $first_type ),*) -> Self {
+                Self {
+                    $( $first, )*
+                    $( $converted: Default::default(), )*
+                    $( $(#[cfg(feature = $api)])? $field: Default::default(), )*
+                    $( $(#[cfg(feature = $last_api)])? $last: Default::default(), )*
+                }
+            }
+        }
+
+        impl $crate::content::HasContent for $name {
+            fn swap_content(&mut self, other: &mut $crate::content::MessageContent) {
+                $( std::mem::swap(&mut self.$converted, &mut other.$converted); )*
+                $( $(#[cfg(feature = $api)])? std::mem::swap(&mut self.$field, &mut other.$field); )*
+            }
+
+            fn to_content(&self) -> $crate::content::MessageContent {
+                let mut content = $crate::content::MessageContent::default();
+                $( content.$converted.clone_from(&self.$converted); )*
+                $( $(#[cfg(feature = $api)])? content.$field.clone_from(&self.$field); )*
+                content
+            }
+        }
+    };
+}
+pub(crate) use payload;
+
+/// Defines the content alone, as clients see it and as it is stored. Neither depends on a feature.
+macro_rules! content_and_body {
+    (
+        {}
+        converted { $( $(#[doc = $converted_doc:tt])* $converted:ident: $converted_type:ty; )* }
+        stored { $(
+            $(#[doc = $doc:tt])* $field:ident: $type:ty = $key:tt, since $level:expr $(, in $api:literal)? $(, checked by $check:path)?;
+        )* }
+    ) => {
+        /// What a message says: `content`, or the five fields of an encrypted one, or attachments alone.
+        #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+        #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+        #[non_exhaustive]
+        pub struct MessageContent {
+            $( $(#[doc = $converted_doc])* #[serde(default, skip_serializing_if = "is_default")] pub $converted: $converted_type, )*
+            $( $(#[doc = $doc])* #[serde(default, skip_serializing_if = "is_default")] pub $field: $type, )*
+        }
+
+        /// The stored content of a message: plain text, or bytes that only the recipients can read, or attachments alone.
+        #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+        pub struct MessageBody {
+            #[serde(rename = "c", default, skip_serializing_if = "is_default")]
+            pub content: Option<String>,
+            #[serde(rename = "e", default, skip_serializing_if = "is_default")]
+            pub encrypted: Option<Encrypted>,
+            #[serde(rename = "r", default, skip_serializing_if = "is_default")]
+            pub reply_to: Option<EventId>,
+            #[serde(rename = "a", default, skip_serializing_if = "is_default")]
+            pub attachments: Vec<Attachment>,
+            $( $(#[doc = $doc])* #[serde(rename = $key, default, skip_serializing_if = "is_default")] pub $field: $type, )*
+        }
+
+        impl MessageBody {
+            /// The lowest level whose routers can show all its fields.
+            pub fn level(&self) -> Level {
+                let mut level = if self.has_placeholders() { MOBILE } else { Level::ZERO };
+                $( if !is_default(&self.$field) {
+                    level = level.max($level);
+                } )*
+                level
+            }
+
+            pub(crate) fn swap_stored(&mut self, content: &mut MessageContent) {
+                $( std::mem::swap(&mut self.$field, &mut content.$field); )*
+            }
+
+            pub(crate) fn check_stored(&self) -> Result<(), ErrorReply> {
+                $($( $check(stringify!($field), &self.$field)?; )?)*
+                Ok(())
+            }
+        }
+    };
+}
+
+content_fields!(content_and_body! {});
+
+impl MessageBody {
+    pub fn has_placeholders(&self) -> bool {
+        self.attachments.iter().any(|file| file.placeholder.is_some())
+    }
+}
