@@ -4,9 +4,10 @@ FROM rust:1-bookworm AS build
 ARG PROFILE=release
 WORKDIR /source
 COPY . .
-RUN cargo build --locked --profile "$PROFILE" --bins -p tertulia-node -p tertulia-router -p tertulia-worker -p tertulia-server -p tertulia-ctl \
-    && install -D -s -t /programs "target/$PROFILE"/tertulia-node "target/$PROFILE"/tertulia-router "target/$PROFILE"/tertulia-worker \
-        "target/$PROFILE"/tertulia-server "target/$PROFILE"/tertuliactl
+# Without default features, the program has no development bucket.
+RUN cargo build --locked --profile "$PROFILE" -p tertulia-server --no-default-features \
+    && install -D -s -t /programs "target/$PROFILE/tertulia-server" \
+    && for name in tertulia-node tertulia-router tertulia-worker tertuliactl; do ln -s tertulia-server "/programs/$name"; done
 
 FROM debian:bookworm-slim
 COPY --from=build /etc/ssl/certs/ca-certificates.crt /etc/ssl/certs/

@@ -32,11 +32,16 @@ const INITIALISE_LIMIT: Duration = Duration::from_secs(15);
 pub const ADOPT_LIMIT: Duration = Duration::from_secs(60);
 pub const RETRY_INTERVAL: Duration = Duration::from_millis(200);
 
-pub async fn run(config: &Config, args: &InitArgs) -> anyhow::Result<()> {
+/// A new cluster of the configured stores.
+pub fn founding(config: &Config) -> Founding {
     let store =
         |(&id, store): (&StoreId, &StoreConfig)| NewStore { id, name: store.name.clone(), weight: store.weight };
     let (slots, stores) = (config.cluster.slots, config.stores.iter().map(store).collect());
-    let mut founding = Founding { slots, stores, topology: Topology::default(), adopts: args.adopt };
+    Founding { slots, stores, topology: Topology::default(), adopts: false }
+}
+
+pub async fn run(config: &Config, args: &InitArgs) -> anyhow::Result<()> {
+    let mut founding = Founding { adopts: args.adopt, ..founding(config) };
     if let Some(location) = args.location.over(None)? {
         ensure!(
             config.nodes.is_empty() && config.stores.is_empty(),

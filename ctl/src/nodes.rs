@@ -38,7 +38,7 @@ const CHECK_LIMIT: Duration = Duration::from_secs(20);
 
 pub fn operator(config: &Config) -> anyhow::Result<Identity> {
     Identity::load(PeerName::Operator, &config.tls)
-        .context("cannot load the operator's certificate (tertuliactl pki creates one for development)")
+        .context("cannot load the operator's certificate (name the cluster with --config or TERTULIA_DATA; for a new one, run tertuliactl pki)")
 }
 
 /// Clients of all nodes.

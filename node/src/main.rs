@@ -1,11 +1,8 @@
-use std::process::ExitCode;
-
-use tertulia_node::process;
-use tertulia_runtime::cli::{Role, run_process};
+//! The node alone, for `cargo install tertulia-node`. Packages and scripts link this name to `tertulia-server`.
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-fn main() -> ExitCode {
-    run_process("tertulia-node", "Owns slots of a Tertulia cluster", Role::Node, process::run)
+fn main() -> std::process::ExitCode {
+    tertulia_runtime::cli::run_process(tertulia_node::process::part())
 }

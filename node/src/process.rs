@@ -7,10 +7,11 @@ use tertulia_connect::redis_client;
 use tertulia_queue::{BestEffort, WebhookQueues};
 use tertulia_runtime::{
     PeerName,
-    cli::Start,
+    cli::{Role, Start},
     config::Config,
     reload,
     report::keep_reporting,
+    roles::Part,
     rpc::{Class, NoInbox, PeerAddress},
     setup::Setup,
     tasks::{ExitReason, TaskSpec},
@@ -61,8 +62,13 @@ use crate::{
 /// The most pending notifications on one node. Further ones are read from the stores later.
 const NOTIFICATIONS_MAX: usize = 200_000;
 
+/// The node's role, for a program to run.
+pub fn part() -> Part {
+    Part::new(Role::Node, run)
+}
+
 /// Runs until a signal, or until a part fails without which a node is of no use.
-pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
+async fn run(start: Start) -> anyhow::Result<ExitReason> {
     let Start { name, joined, config, metrics: rendered, traces, supervisor, neighbours } = start;
     let PeerName::Node(node) = name else { anyhow::bail!("{name} is not a node") };
     let config = Arc::new(config);

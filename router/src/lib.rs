@@ -43,4 +43,4 @@ mod rest;
 pub mod session;
 mod socketio;
 
-pub use process::{Listening, run, start};
+pub use process::{Listening, part, start};

@@ -1,18 +1,8 @@
-//! `tertulia-router --config cluster.toml --id 1`
+//! The router alone, for `cargo install tertulia-router`. Packages and scripts link this name to `tertulia-server`.
 
-use std::process::ExitCode;
-
-use tertulia_runtime::cli::{Role, run_process};
-
-/// Sessions are many small allocations that live long: the system's allocator would fragment.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-fn main() -> ExitCode {
-    run_process(
-        "tertulia-router",
-        "Edge router of a Tertulia cluster: clients connect here",
-        Role::Router,
-        tertulia_router::run,
-    )
+fn main() -> std::process::ExitCode {
+    tertulia_runtime::cli::run_process(tertulia_router::part())
 }

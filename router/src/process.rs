@@ -9,14 +9,14 @@ use std::{
 };
 
 use anyhow::{Context as _, bail};
-use socket2::SockRef;
 use tertulia_cluster_client::{Follower, Offers, Routes};
 use tertulia_connect::redis_client;
 use tertulia_runtime::{
     PeerName,
-    cli::Start,
+    cli::{Role, Start},
     config::{Address, Config, RouterTuning},
     reload,
+    roles::Part,
     rpc::{Endpoint, Neighbours},
     setup::Setup,
     tasks::{ExitReason, Supervisor, TaskSpec},
@@ -65,8 +65,13 @@ pub struct Listening {
     pub drain: Duration,
 }
 
+/// The router's role, for a program to run.
+pub fn part() -> Part {
+    Part::new(Role::Router, run)
+}
+
 /// Runs a router until it is asked to stop.
-pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
+async fn run(start: Start) -> anyhow::Result<ExitReason> {
     let Start { name, joined, config, metrics, traces, supervisor, neighbours } = start;
     let setup = joined.map_or_else(|| Setup::configured(name, &config), Ok)?;
     let listening = self::start(&setup, &config, Some(metrics), traces, (&supervisor, neighbours)).await?;
@@ -272,9 +277,12 @@ async fn listen(address: &Address, ping_interval: Duration) -> io::Result<TcpLis
     // Connections inherit these.
     socket.set_send_buffer_size(SOCKET_BYTES)?;
     socket.set_recv_buffer_size(SOCKET_BYTES)?;
-    // Whoever takes no byte of what was sent for as long as a session may be silent is cut off, also one that has no
-    // session: nothing else ends a request whose answer is not read.
-    SockRef::from(&socket).set_tcp_user_timeout(Some(2 * ping_interval))?;
+    // A client that reads nothing for as long as a session may be silent is cut off, also one that has no session:
+    // nothing else ends a request whose answer is not read. Only Linux has this option.
+    #[cfg(target_os = "linux")]
+    socket2::SockRef::from(&socket).set_tcp_user_timeout(Some(2 * ping_interval))?;
+    #[cfg(not(target_os = "linux"))]
+    let _ = ping_interval;
     socket.bind(address)?;
     socket.listen(BACKLOG)
 }

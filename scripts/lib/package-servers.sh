@@ -2,19 +2,21 @@
 # The packages of the servers: the Debian package, the tarball and the image. Sourced by scripts/package; do not run it.
 # shellcheck disable=SC2153  # scripts/package sets VERSION
 
-SERVER_PROGRAMS=(tertulia-node tertulia-router tertulia-worker tertulia-server tertuliactl)
-SERVER_CRATES=(tertulia-node tertulia-router tertulia-worker tertulia-server tertulia-ctl)
+# The other names of tertulia-server.
+SERVER_LINKS=(tertulia-node tertulia-router tertulia-worker tertuliactl)
 ROLES=(node router worker server)
 
-# Puts the stripped programs into $WORK/bin, lists their crates, and sets GLIBC to the oldest version that runs them.
+# prepare_programs FEATURES: puts the stripped programs into $WORK/bin, lists their crates, and sets GLIBC to the oldest version that
+# runs them. FEATURES are those of tertulia-server: dev-bucket, or none.
 prepare_programs() {
-    local from=${TERTULIA_BIN:-$TARGET/package-build/release} crates=("${SERVER_CRATES[@]}" tertulia-terminal) program others
+    local from=${TERTULIA_BIN:-$TARGET/package-build/release} crates=(tertulia-server tertulia-terminal) program others
+    FEATURES=(--no-default-features ${1:+"--features=tertulia-server/$1"})
     if is_release; then
         # Not --workspace: the tests' crates would add features. Its own folder, because its flags differ from other builds'.
-        cargo build --locked --release --target-dir "$TARGET/package-build" --bins "${crates[@]/#/--package=}"
+        cargo build --locked --release --target-dir "$TARGET/package-build" --bins "${crates[@]/#/--package=}" "${FEATURES[@]}"
     fi
-    mkdir "$WORK/bin"
-    for program in "${SERVER_PROGRAMS[@]}" tertulia; do
+    rm -rf "${WORK:?}/bin" && mkdir "$WORK/bin"
+    for program in tertulia-server tertulia; do
         [[ -x $from/$program ]] || die "there is no $program in $from"
         strip --remove-section=.comment -o "$WORK/bin/$program" "$from/$program"
     done
@@ -24,14 +26,22 @@ prepare_programs() {
     others=$(awk '$1 == "NEEDED" && $2 !~ /^(libc|libm|libdl|librt|libpthread|libgcc_s|ld-linux.*)\.so/ { print $2 }' "$WORK/headers")
     [[ -z $others ]] || die "the programs need libraries that the packages do not declare: $others"
     GLIBC=$(grep -o 'GLIBC_[0-9][0-9.]*' "$WORK/headers" | cut -d_ -f2 | sort -V | tail -n 1)
-    deploy/package/notices.py "$WORK/crates" "$WORK/THIRD-PARTY-LICENSES" "${crates[@]}"
+    deploy/package/notices.py "$WORK/crates" "$WORK/THIRD-PARTY-LICENSES" "${crates[@]}" "${FEATURES[@]}"
+}
+
+# install_server FOLDER: puts tertulia-server there, with its other names.
+install_server() {
+    local name
+    ln "$WORK/bin/tertulia-server" "$1"
+    for name in "${SERVER_LINKS[@]}"; do ln -s tertulia-server "$1/$name"; done
 }
 
 # lay_out FOLDER PREFIX: fills the folder with what is installed under the prefix.
 lay_out() {
     local to=$1 prefix=$2 doc=$1/share/doc/tertulia role
     mkdir -p "$to"/{bin,sbin,lib/systemd/system,share/tertulia} "$doc"
-    ln "$WORK"/bin/* "$to/bin"
+    install_server "$to/bin"
+    ln "$WORK/bin/tertulia" "$to/bin"
     install -m 755 deploy/package/tertulia-setup "$to/sbin"
     install -m 755 scripts/from-slack "$to/bin/tertulia-from-slack"
     install -D -m 644 -t "$to/share/tertulia/from_slack" scripts/lib/from_slack/*.py
@@ -79,9 +89,9 @@ make_tarball() {
     is_release || ending=tar
     lay_out "$WORK/$name" /usr/local
     write_contents "$WORK/$name" share/doc/tertulia/CONTENTS "$WORK/crates"
-    # Only files: entries for folders would change the owner and mode of /usr/local/bin and the like.
+    # No folders: entries for folders would change the owner and mode of /usr/local/bin and the like.
     rm -f "$OUT/$name-linux-$(uname -m)"-glibc*
-    (cd "$WORK" && find "$name" -type f | LC_ALL=C sort |
+    (cd "$WORK" && find "$name" ! -type d | LC_ALL=C sort |
         tar --create --auto-compress --files-from=- --owner=0 --group=0 --numeric-owner --mtime="@$SOURCE_DATE_EPOCH" \
             --file "$OUT/$name-linux-$(uname -m)-glibc$GLIBC.$ending")
 }
@@ -110,7 +120,7 @@ lay_out_image() {
     local tree=$1 doc=usr/share/doc/tertulia library
     mkdir -p "$tree"/{usr/local/bin,etc/{ssl/certs,tertulia},var/lib,tmp} "$tree/$doc"
     chmod 1777 "$tree/tmp"
-    ln "${SERVER_PROGRAMS[@]/#/$WORK/bin/}" "$tree/usr/local/bin"
+    install_server "$tree/usr/local/bin"
     borrow "$tree" /bin/dash /bin/sh
     borrow "$tree" /bin/sleep /bin/sleep
     for library in $(ldd "$tree"/usr/local/bin/* "$tree"/bin/* | grep -oP '^\t(\S+ => )?\K/\S+' | sort -u); do
@@ -124,7 +134,7 @@ lay_out_image() {
     printf 'root:x:0:\ntertulia:x:10001:\n' >"$tree/etc/group"
     printf 'hosts: files dns\n' >"$tree/etc/nsswitch.conf"
     install -m 644 LICENSE "$tree/$doc"
-    deploy/package/notices.py "$WORK/image-crates" "$tree/$doc/THIRD-PARTY-LICENSES" "${SERVER_CRATES[@]}"
+    deploy/package/notices.py "$WORK/image-crates" "$tree/$doc/THIRD-PARTY-LICENSES" tertulia-server "${FEATURES[@]}"
     sort -u -o "$WORK/borrowed" "$WORK/borrowed"
     write_contents "$tree" "$doc/CONTENTS" "$WORK/image-crates" "$WORK/borrowed"
 }

@@ -1,9 +1,12 @@
-//! A node, a router and a worker in one process: `tertulia-server --config cluster.toml --id 1`.
+//! The one program that packages ship. It runs a node, a router and a worker in one process (`tertulia-server --id 1`), or a
+//! whole cluster for development (`tertulia-server dev`). Through a link named after one role, or `tertuliactl`, it is that program.
 
-use std::process::ExitCode;
+mod dev;
+
+use std::{env, path::PathBuf, process::ExitCode};
 
 use tertulia_runtime::{
-    cli::Role,
+    cli::run_process,
     roles::{Part, run_parts},
 };
 
@@ -11,11 +14,27 @@ use tertulia_runtime::{
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
+const PROGRAM: &str = "tertulia-server";
+const ABOUT: &str =
+    "Runs all of this machine's Tertulia services in one process. For development, run `tertulia-server dev`";
+
+fn parts() -> Vec<Part> {
+    vec![tertulia_node::process::part(), tertulia_router::part(), tertulia_worker::part()]
+}
+
 fn main() -> ExitCode {
-    let parts = vec![
-        Part::new(Role::Node, tertulia_node::process::run),
-        Part::new(Role::Router, tertulia_router::run),
-        Part::new(Role::Worker, tertulia_worker::run),
-    ];
-    run_parts("tertulia-server", "Runs all of this machine's Tertulia services in one process", parts)
+    let mut arguments = env::args_os();
+    let path = PathBuf::from(arguments.next().unwrap_or_default());
+    // Without an extension, so that a copy such as `tertuliactl.old` keeps its job.
+    let name = path.file_name().and_then(|name| name.to_str()?.split('.').next()).unwrap_or_default();
+    if let Some(part) = parts().into_iter().find(|part| part.role().program() == name) {
+        return run_process(part);
+    }
+    match name {
+        tertulia_ctl::BINARY => tertulia_ctl::main(),
+        #[cfg(feature = "dev-bucket")]
+        tertulia_bucket::PROGRAM => tertulia_bucket::main(),
+        _ if arguments.next().is_some_and(|first| first == "dev") => dev::main(),
+        _ => run_parts(PROGRAM, ABOUT, parts()),
+    }
 }

@@ -20,4 +20,4 @@ pub mod push;
 mod recent;
 mod webhook;
 
-pub use process::run;
+pub use process::part;

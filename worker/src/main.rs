@@ -1,14 +1,5 @@
-//! `tertulia-worker --config cluster.toml --id 1`
+//! The worker alone, for `cargo install tertulia-worker`. Packages and scripts link this name to `tertulia-server`.
 
-use std::process::ExitCode;
-
-use tertulia_runtime::cli::{Role, run_process};
-
-fn main() -> ExitCode {
-    run_process(
-        "tertulia-worker",
-        "Worker of a Tertulia cluster: sends queued push notifications and webhooks",
-        Role::Worker,
-        tertulia_worker::run,
-    )
+fn main() -> std::process::ExitCode {
+    tertulia_runtime::cli::run_process(tertulia_worker::part())
 }

@@ -7,9 +7,10 @@ use tertulia_cluster_client::{Follower, Offers, Routes};
 use tertulia_connect::redis_client;
 use tertulia_queue::{Consumer, Operator, QueueName, Rules, Taken, WebhookQueues};
 use tertulia_runtime::{
-    cli::Start,
+    cli::{Role, Start},
     config::{Config, Unusable, WebhookReceiver},
     reload,
+    roles::Part,
     setup::Setup,
     tasks::{ExitReason, TaskSpec},
 };
@@ -31,8 +32,13 @@ use crate::{
 /// What the process gets beyond the jobs' drain time.
 const DRAIN_MARGIN: Duration = Duration::from_secs(5);
 
+/// The worker's role, for a program to run.
+pub fn part() -> Part {
+    Part::new(Role::Worker, run)
+}
+
 /// Runs a worker until it is asked to stop.
-pub async fn run(start: Start) -> anyhow::Result<ExitReason> {
+async fn run(start: Start) -> anyhow::Result<ExitReason> {
     let Start { name, joined, config, metrics: rendered, traces, supervisor, neighbours } = start;
     metrics::describe();
     let setup = joined.map_or_else(|| Setup::configured(name, &config), Ok)?;

@@ -4,6 +4,7 @@
 //! Deliberately absent: TLS, addresses other than loopback, syncs to disk, encryption, quotas.
 
 mod cors;
+mod program;
 
 use std::{
     fs, io,
@@ -22,6 +23,8 @@ use s3s::{
 use s3s_fs::FileSystem;
 use tokio::{net::TcpListener, task::JoinSet};
 
+pub use program::{PROGRAM, main};
+
 /// The bucket's name, and the subfolder that holds its objects. Keep it this short: `s3s-fs` names a file after the bucket and
 /// the key, and the router's longest key then takes 253 of the 255 bytes that a file name may have.
 pub const NAME: &str = "files";
@@ -29,6 +32,20 @@ pub const KEY_ID: &str = "development";
 
 /// Further connections wait in the kernel's backlog.
 const CONNECTIONS_MAX: usize = 512;
+
+/// The keys of `[attachments]` that point a router at the bucket.
+pub fn router_settings(address: SocketAddr, secret: &str, receipt_key: &str) -> [(&'static str, String); 7] {
+    [
+        ("enabled", "true"),
+        ("endpoint", &format!("http://{address}")),
+        ("bucket", NAME),
+        ("url_style", "path"),
+        ("access_key_id", KEY_ID),
+        ("secret_access_key", secret),
+        ("receipt_key", receipt_key),
+    ]
+    .map(|(key, value)| (key, value.to_owned()))
+}
 
 pub struct Server {
     listener: TcpListener,

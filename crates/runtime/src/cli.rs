@@ -20,7 +20,7 @@ use crate::{
     config::{Config, ConfigError, JoinConfig, Unusable},
     join::{Joiner, NoCredential},
     launch::Launch,
-    roles::NoRole,
+    roles::{NoRole, Part},
     rpc::{BindError, Neighbours},
     setup::Setup,
     tasks::{ExitReason, Supervisor},
@@ -37,9 +37,9 @@ pub(crate) const RUNTIME_SHUTDOWN: Duration = Duration::from_millis(500);
 /// The configuration arguments of every binary.
 #[derive(Debug, Clone, Args)]
 pub struct ConfigArgs {
-    /// The cluster's configuration file; without one in the current folder, the default is /etc/tertulia/cluster.toml
-    #[arg(long, value_name = "FILE", default_value = default_config(), global = true)]
-    pub config: PathBuf,
+    /// The cluster's configuration file; the default is cluster.toml in the current folder, or else in /etc/tertulia
+    #[arg(long, value_name = "FILE", global = true)]
+    pub config: Option<PathBuf>,
     /// Override a configuration key; can be repeated
     #[arg(long = "set", value_name = "SECTION.KEY=VALUE", global = true)]
     pub sets: Vec<String>,
@@ -48,15 +48,26 @@ pub struct ConfigArgs {
     pub join: Vec<String>,
 }
 
-/// The file in the current folder, or else the one that a package has installed.
-fn default_config() -> &'static str {
-    let (here, installed) = ("cluster.toml", "/etc/tertulia/cluster.toml");
-    // If its folder is closed to this user, reading it says so.
-    let is_installed = Path::new(installed).try_exists().unwrap_or(true);
-    if is_installed && !Path::new(here).exists() { installed } else { here }
+pub const CONFIG_FILE: &str = "cluster.toml";
+/// Where a package installs the configuration.
+pub const INSTALLED_CONFIG: &str = "/etc/tertulia/cluster.toml";
+
+/// The environment variables that can override a configuration.
+pub fn environment() -> impl Iterator<Item = (String, String)> {
+    // Not `vars()`, which panics where any variable is not UTF-8.
+    std::env::vars_os().filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)))
 }
 
 impl ConfigArgs {
+    /// The given file, or the one in the current folder, or else the one that a package has installed.
+    pub fn file(&self) -> &Path {
+        self.config.as_deref().unwrap_or_else(|| {
+            let (here, installed) = (Path::new(CONFIG_FILE), Path::new(INSTALLED_CONFIG));
+            // If its folder is closed to this user, reading it reports that.
+            if installed.try_exists().unwrap_or(true) && !here.exists() { installed } else { here }
+        })
+    }
+
     /// Loads the file, then applies the environment and the flags.
     pub fn load(&self) -> Result<Config, ConfigError> {
         self.load_with(Vec::new())
@@ -71,10 +82,7 @@ impl ConfigArgs {
             sets.push(format!("join.seeds={}", self.join.iter().map(with_port).collect::<Vec<_>>().join(",")));
         }
         sets.extend(self.sets.iter().cloned());
-        // Not `vars()`, which panics where any variable is not UTF-8.
-        let variables =
-            std::env::vars_os().filter_map(|(name, value)| Some((name.into_string().ok()?, value.into_string().ok()?)));
-        Config::load(&self.config, variables, &sets)
+        Config::load(self.file(), environment(), &sets)
     }
 }
 
@@ -125,6 +133,23 @@ pub enum Role {
 }
 
 impl Role {
+    /// The name of the program that runs only this role.
+    pub const fn program(self) -> &'static str {
+        match self {
+            Self::Node => "tertulia-node",
+            Self::Router => "tertulia-router",
+            Self::Worker => "tertulia-worker",
+        }
+    }
+
+    const fn about(self) -> &'static str {
+        match self {
+            Self::Node => "Owns slots of a Tertulia cluster",
+            Self::Router => "Edge router of a Tertulia cluster: clients connect here",
+            Self::Worker => "Worker of a Tertulia cluster: sends queued push notifications and webhooks",
+        }
+    }
+
     const fn section(self) -> &'static str {
         match self {
             Self::Node => "nodes",
@@ -202,13 +227,9 @@ struct UnknownProcess {
     present: String,
 }
 
-/// Runs a node, a router or a worker: sets up arguments, configuration, logs, metrics and the runtime, then runs
-/// `main`.
-pub fn run_process<F, M>(binary: &'static str, about: &'static str, role: Role, main: M) -> ExitCode
-where
-    M: FnOnce(Start) -> F,
-    F: Future<Output = anyhow::Result<ExitReason>>,
-{
+/// Runs a node, a router or a worker as a process of its own: sets up arguments, configuration, logs, metrics and the runtime.
+pub fn run_process(Part { role, main }: Part) -> ExitCode {
+    let (binary, about) = (role.program(), role.about());
     let args = match parse::<ProcessArgs>(binary, about) {
         Ok(args) => args,
         Err(code) => return code,
@@ -271,7 +292,7 @@ pub(crate) fn build_runtime(
 }
 
 fn prepare(args: &ProcessArgs, role: Role) -> anyhow::Result<(Config, Launch)> {
-    let (config, file) = (args.load()?, args.config.config.display().to_string());
+    let (config, file) = (args.load()?, args.config.file().display().to_string());
     let present = role.ids(&config);
     let launch = match args.id {
         Some(id) if present.contains(&id) => Launch::Configured(role.name(id)),
@@ -318,7 +339,7 @@ mod tests {
     fn args(id: u32, sets: &[&str]) -> ProcessArgs {
         let config = concat!(env!("CARGO_MANIFEST_DIR"), "/../../cluster.toml").into();
         let sets = sets.iter().map(|set| (*set).to_owned()).collect();
-        let config = ConfigArgs { config, sets, join: Vec::new() };
+        let config = ConfigArgs { config: Some(config), sets, join: Vec::new() };
         ProcessArgs { config, id: Some(id), token_file: None, advertise: None, zone: None }
     }
 

@@ -46,8 +46,8 @@ pub(crate) struct NoRole {
 
 /// A role, and what runs it.
 pub struct Part {
-    role: Role,
-    main: Main,
+    pub(crate) role: Role,
+    pub(crate) main: Main,
 }
 
 type Main = Box<dyn FnOnce(Start) -> Pin<Box<dyn Future<Output = Ended>>> + Send>;
@@ -59,6 +59,10 @@ impl Part {
         F: Future<Output = Ended> + 'static,
     {
         Self { role, main: Box::new(move |start| Box::pin(main(start))) }
+    }
+
+    pub const fn role(&self) -> Role {
+        self.role
     }
 }
 
@@ -80,7 +84,7 @@ fn choose(args: &ServerArgs, config: &Config, mut parts: Vec<Part>) -> anyhow::R
     let (mut chosen, mut lacking) = (Vec::new(), None);
     if let Some(id) = args.process.id {
         let wanted: Vec<&str> = parts.iter().map(|part| part.role.in_map().as_str()).collect();
-        let file = args.process.config.config.display().to_string();
+        let file = args.process.config.file().display().to_string();
         lacking = Some(NoRole { id, file, wanted: wanted.join(" or ") }.into());
     }
     for part in parts {
@@ -111,35 +115,57 @@ fn run(args: &ServerArgs, parts: Vec<Part>) -> Ended {
         let Some(launch) = launch.named(&config)? else { return Ok(ExitReason::Requested) };
         named.push((part, launch));
     }
-    let neighbours =
-        Neighbours::new(named.iter().map(|(_, (name, _))| *name).filter(|it| matches!(it, PeerName::Node(_))));
-
-    let one_has_ended = CancellationToken::new();
-    let mut running = Vec::new();
-    for (part, launch) in named {
-        let started = Running::start(part, launch, &config, &neighbours, running.is_empty(), &one_has_ended);
-        running.push(started?);
-    }
+    let roles = Roles::start(&config, named)?;
     let waiting = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let signal = waiting.block_on(async {
         tokio::select! {
             signal = signalled() => signal.map(Some),
-            () = one_has_ended.cancelled() => Ok(None),
+            () = roles.one_has_ended() => Ok(None),
         }
     })?;
     tracing::info!(signal, "stopping all roles");
-    let (nodes, others): (Vec<_>, Vec<_>) =
-        running.into_iter().partition(|role| matches!(role.name, PeerName::Node(_)));
-    let mut ends = end(others);
-    ends.extend(end(nodes));
-    let mut reason = ExitReason::Requested;
-    for end in ends {
-        let end = end?;
-        if end.exit_code() != 0 || signal.is_some() {
-            reason = end;
-        }
+    roles.stop()
+}
+
+/// The roles that run in this process.
+pub struct Roles {
+    running: Vec<Running>,
+    one_has_ended: CancellationToken,
+}
+
+impl Roles {
+    /// Starts the parts that the configuration has under this id.
+    pub fn start_configured(config: &Config, id: u32, parts: Vec<Part>) -> anyhow::Result<Self> {
+        let configured = parts.into_iter().filter(|part| part.role.ids(config).contains(&id));
+        let named = configured.map(|part| {
+            let name = part.role.name(id);
+            part.role.require_secrets(config).map(|()| (part, (name, Launch::Configured(name))))
+        });
+        Self::start(config, named.collect::<Result<_, _>>()?)
     }
-    Ok(reason)
+
+    fn start(config: &Config, named: Vec<(Part, (PeerName, Launch))>) -> anyhow::Result<Self> {
+        let neighbours =
+            Neighbours::new(named.iter().map(|(_, (name, _))| *name).filter(|it| matches!(it, PeerName::Node(_))));
+        let (mut running, one_has_ended) = (Vec::new(), CancellationToken::new());
+        for (part, launch) in named {
+            let started = Running::start(part, launch, config, &neighbours, running.is_empty(), &one_has_ended);
+            running.push(started?);
+        }
+        Ok(Self { running, one_has_ended })
+    }
+
+    pub async fn one_has_ended(&self) {
+        self.one_has_ended.cancelled().await;
+    }
+
+    /// Blocks until all have stopped. Returns a failure if there was one.
+    pub fn stop(self) -> Ended {
+        let (nodes, others): (Vec<_>, Vec<_>) =
+            self.running.into_iter().partition(|role| matches!(role.name, PeerName::Node(_)));
+        let ends: Vec<_> = end(others).into_iter().chain(end(nodes)).collect::<Result<_, _>>()?;
+        Ok(ends.into_iter().max_by_key(ExitReason::exit_code).unwrap_or(ExitReason::Requested))
+    }
 }
 
 fn end(roles: Vec<Running>) -> Vec<Ended> {

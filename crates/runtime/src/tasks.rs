@@ -8,7 +8,7 @@ use std::{
     convert::Infallible,
     fmt, fs,
     future::Future,
-    io,
+    io::{self, IsTerminal as _},
     sync::{
         Arc, LazyLock, OnceLock,
         atomic::{AtomicUsize, Ordering},
@@ -16,7 +16,7 @@ use std::{
     time::Duration,
 };
 
-use futures_util::future::OptionFuture;
+use futures_util::future::{BoxFuture, OptionFuture};
 use tokio::{
     signal::unix::{SignalKind, signal},
     sync::watch,
@@ -127,8 +127,11 @@ const ABORT_GRACE: Duration = Duration::from_secs(1);
 /// Whether SIGHUP stops this process; otherwise it asks for a reload. Read once, because catching the signal changes the
 /// process's status.
 static HANGUP_STOPS: LazyLock<bool> = LazyLock::new(|| {
-    let read = |file| fs::read_to_string(file).unwrap_or_default();
-    hangup_stops(&read("/proc/self/stat"), &read("/proc/self/status"))
+    match ["/proc/self/stat", "/proc/self/status"].map(fs::read_to_string) {
+        [Ok(stat), Ok(status)] => hangup_stops(&stat, &status),
+        // Outside Linux. `nohup` takes the terminal from standard error.
+        _ => io::stderr().is_terminal(),
+    }
 });
 
 /// For a process with a terminal, SIGHUP means that the terminal was closed. Under `nohup` it is meant to outlive that.
@@ -143,7 +146,7 @@ fn hangup_stops(stat: &str, status: &str) -> bool {
 }
 
 /// Waits for SIGTERM, SIGINT or a closed terminal, and names the signal.
-pub(crate) async fn signalled() -> io::Result<&'static str> {
+pub async fn signalled() -> io::Result<&'static str> {
     let mut terminate = signal(SignalKind::terminate())?;
     let mut interrupt = signal(SignalKind::interrupt())?;
     let stops = *HANGUP_STOPS;
@@ -173,6 +176,11 @@ impl Supervisor {
 
     /// Starts a task, on the runtime of the caller. A task that ends with `Ok` before the shutdown has done its work.
     pub fn spawn(&self, spec: TaskSpec, task: impl Future<Output = anyhow::Result<()>> + Send + 'static) {
+        self.spawn_boxed(spec, Box::pin(task));
+    }
+
+    /// Not generic, because tokio compiles its whole task machinery for each type of future.
+    fn spawn_boxed(&self, spec: TaskSpec, task: BoxFuture<'static, anyhow::Result<()>>) {
         let (inner, scope) = (self.inner.clone(), self.scope.clone());
         let tracker = match spec.on_shutdown {
             OnShutdown::Wait => &self.inner.waited,

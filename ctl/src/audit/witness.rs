@@ -47,7 +47,7 @@ pub fn act_of(mut command: &Command, mut given: &ArgMatches, reason: Option<Stri
     }
     // Beside a user, the name of a folder may well be theirs.
     let details = if act.user.is_some() { further_users } else { details };
-    let host = std::fs::read_to_string("/proc/sys/kernel/hostname").ok().map(|name| name.trim().to_owned());
+    let host = Some(rustix::system::uname().nodename().to_string_lossy().into_owned());
     Act { from: host, detail: (!details.is_empty()).then(|| details.join(" ")), reason, ..act }
 }
 

@@ -1,0 +1,233 @@
+//! Finds the cluster to operate when no flag names one.
+//!
+//! | first that applies | cluster |
+//! |---|---|
+//! | `TERTULIA_CONFIG` or `TERTULIA_DATA` is set | the one that they name, as for the scripts |
+//! | the current folder has a `cluster.toml`, and is no checkout whose cluster is down | that one |
+//! | this user can read the keys of an installed package | the installed one |
+//! | `tertulia-server dev` runs | that one |
+//! | the current folder or this program is in a checkout whose cluster is up | that of `scripts/up` |
+//!
+//! So a development cluster never takes the place of a real one.
+
+use std::{
+    env,
+    fs::{self, File, TryLockError},
+    path::{Path, PathBuf},
+};
+
+use tertulia_runtime::{
+    cli::{CONFIG_FILE, ConfigArgs, INSTALLED_CONFIG},
+    pki::{CA_FILE, JWT_PUBLIC_KEY_FILE},
+};
+
+/// Marks a folder of `tertulia-server dev`, which locks the file while it runs.
+pub const DEV_MARKER: &str = "dev-cluster";
+
+/// The folder that `tertulia-server dev` uses by default. `None` for a user without a home.
+pub fn default_dev_folder() -> Option<PathBuf> {
+    let absolute = |name| path_in(name).filter(|path| path.is_absolute());
+    let home = || match rustix::process::geteuid().is_root() {
+        // PostgreSQL then runs as another user, who cannot enter root's home.
+        true => Some("/var/lib".into()),
+        false => Some(absolute("HOME")?.join(".local/share")),
+    };
+    Some(absolute("XDG_DATA_HOME").or_else(home)?.join("tertulia-dev"))
+}
+
+/// A link to the folder with which `tertulia-server dev` was last started.
+pub fn last_dev_link() -> Option<PathBuf> {
+    Some(default_dev_folder()?.with_extension("last"))
+}
+
+/// The value of an environment variable, unless it is empty.
+pub fn path_in(variable: &str) -> Option<PathBuf> {
+    env::var_os(variable).filter(|value| !value.is_empty()).map(PathBuf::from)
+}
+
+/// Completes the arguments with the cluster that is found.
+pub(crate) fn cluster(mut args: ConfigArgs) -> ConfigArgs {
+    if args.config.is_some() || !args.join.is_empty() {
+        return args;
+    }
+    let places = Places {
+        config: path_in("TERTULIA_CONFIG"),
+        data: path_in("TERTULIA_DATA"),
+        current: env::current_dir().unwrap_or_default(),
+        program: env::current_exe().unwrap_or_default(),
+        installed: INSTALLED_CONFIG.into(),
+        last_dev: last_dev_link().and_then(|link| fs::read_link(link).ok()),
+    };
+    if let Some(Found { config, data }) = places.find() {
+        let is_named = places.config.is_some() || places.data.is_some();
+        if let Some(file) = config.as_ref().filter(|file| !is_named && file.parent() != Some(&places.current)) {
+            eprintln!("using the development cluster of {}", file.display());
+        }
+        args.config = config;
+        args.sets.splice(..0, data.iter().flat_map(|data| paths_in(data)));
+    }
+    args
+}
+
+struct Places {
+    config: Option<PathBuf>,
+    data: Option<PathBuf>,
+    current: PathBuf,
+    program: PathBuf,
+    installed: PathBuf,
+    last_dev: Option<PathBuf>,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+struct Found {
+    config: Option<PathBuf>,
+    /// A data folder of `scripts/up`, which replaces the configuration's paths.
+    data: Option<PathBuf>,
+}
+
+impl Places {
+    /// `None` if the usual configuration file applies.
+    fn find(&self) -> Option<Found> {
+        if let Some(data) = &self.data {
+            return Some(Found::in_folder(&self.current.join(data), self.config.clone()));
+        }
+        if self.config.is_some() {
+            return Some(Found { config: self.config.clone(), data: None });
+        }
+        let is_here = self.current.join(CONFIG_FILE).exists();
+        let is_real = if is_here { !is_checkout(&self.current) } else { self.has_installed_keys() };
+        if is_real {
+            return None;
+        }
+        let dev = self.last_dev.clone().filter(|folder| dev_runs_in(folder));
+        let mut around = self.current.ancestors().chain(self.program.ancestors());
+        let folder = running_in(&self.current).or(dev).or_else(|| around.find_map(running_in))?;
+        Some(Found::in_folder(&folder, None))
+    }
+
+    fn has_installed_keys(&self) -> bool {
+        File::open(self.installed.with_file_name("pki/operator.key")).is_ok()
+            || (rustix::process::geteuid().is_root() && self.installed.exists())
+    }
+}
+
+impl Found {
+    fn in_folder(folder: &Path, config: Option<PathBuf>) -> Self {
+        if folder.join(DEV_MARKER).exists() {
+            return Self { config: Some(folder.join(CONFIG_FILE)), data: None };
+        }
+        // scripts/up links to the configuration that it used.
+        Self { config: config.or_else(|| fs::read_link(folder.join("run/config")).ok()), data: Some(folder.to_owned()) }
+    }
+}
+
+fn is_checkout(folder: &Path) -> bool {
+    folder.join("scripts/up").exists() && folder.join(CONFIG_FILE).exists()
+}
+
+/// The data folder of a checkout whose cluster is up.
+fn running_in(checkout: &Path) -> Option<PathBuf> {
+    Some(checkout.join(".tertulia")).filter(|data| is_checkout(checkout) && data.join("run/postgres.pid").exists())
+}
+
+fn dev_runs_in(folder: &Path) -> bool {
+    File::open(folder.join(DEV_MARKER)).is_ok_and(|it| matches!(it.try_lock_shared(), Err(TryLockError::WouldBlock)))
+}
+
+/// The keys that the scripts point into a data folder, except those that the environment sets.
+fn paths_in(data: &Path) -> impl Iterator<Item = String> + use<> {
+    let pki = data.join("pki");
+    [
+        ("cluster.data_dir", data.join("data")),
+        ("tls.ca_file", pki.join(CA_FILE)),
+        ("auth.public_key_file", pki.join(JWT_PUBLIC_KEY_FILE)),
+        ("tls.dir", pki),
+    ]
+    .into_iter()
+    .filter(|(key, _)| path_in(&format!("TERTULIA__{}", key.replace('.', "__").to_uppercase())).is_none())
+    .map(|(key, path)| format!("{key}={}", path.display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::symlink;
+
+    use tempfile::TempDir;
+
+    use super::*;
+
+    struct Machine(TempDir);
+
+    impl Machine {
+        fn with(files: &[&str]) -> Self {
+            let machine = Self(tempfile::tempdir().unwrap());
+            let checkout = ["checkout/scripts/up", "checkout/cluster.toml", "dev/dev-cluster"];
+            for file in files.iter().chain(&checkout).map(|file| machine.path(file)) {
+                fs::create_dir_all(file.parent().unwrap()).unwrap();
+                fs::write(file, "").unwrap();
+            }
+            machine
+        }
+
+        fn path(&self, name: &str) -> PathBuf {
+            self.0.path().join(name)
+        }
+
+        fn at(&self, current: &str) -> Places {
+            Places {
+                config: None,
+                data: None,
+                current: self.path(current),
+                program: self.path("checkout/target/debug/tertulia-server"),
+                installed: self.path("etc/cluster.toml"),
+                last_dev: Some(self.path("dev")),
+            }
+        }
+
+        fn start_dev(&self) -> (File, Option<Found>) {
+            let marker = File::open(self.path("dev/dev-cluster")).unwrap();
+            marker.lock().unwrap();
+            (marker, Some(Found { config: Some(self.path("dev/cluster.toml")), data: None }))
+        }
+    }
+
+    #[test]
+    fn a_dev_cluster_is_found_only_while_it_runs() {
+        let machine = Machine::with(&[]);
+        assert_eq!(machine.at("app").find(), None);
+        let (_running, dev) = machine.start_dev();
+        assert_eq!(machine.at("app").find(), dev);
+        assert_eq!(machine.at("checkout").find(), dev, "the checkout's own cluster is down");
+    }
+
+    #[test]
+    fn a_dev_cluster_never_hides_a_real_one() {
+        let machine = Machine::with(&["prod/cluster.toml"]);
+        let _running = machine.start_dev();
+        assert_eq!(machine.at("prod").find(), None);
+        let machine = Machine::with(&["etc/cluster.toml", "etc/pki/operator.key"]);
+        let _running = machine.start_dev();
+        assert_eq!(machine.at("app").find(), None);
+    }
+
+    #[test]
+    fn the_cluster_of_a_checkout_is_found_from_anywhere() {
+        let machine = Machine::with(&["checkout/.tertulia/run/postgres.pid"]);
+        let (config, data) = (machine.path("checkout/cluster.toml"), machine.path("checkout/.tertulia"));
+        symlink(&config, data.join("run/config")).unwrap();
+        let found = Some(Found { config: Some(config), data: Some(data) });
+        for folder in ["checkout", "checkout/docs", "app"] {
+            assert_eq!(machine.at(folder).find(), found, "{folder}");
+        }
+        let _running = machine.start_dev();
+        assert_eq!(machine.at("checkout").find(), found);
+    }
+
+    #[test]
+    fn the_variables_of_the_scripts_come_first() {
+        let machine = Machine::with(&["prod/cluster.toml"]);
+        let config = Some(PathBuf::from("second.toml"));
+        let places = Places { config: config.clone(), data: Some("second".into()), ..machine.at("prod") };
+        assert_eq!(places.find(), Some(Found { config, data: Some(machine.path("prod/second")) }));
+    }
+}

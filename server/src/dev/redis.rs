@@ -1,0 +1,102 @@
+//! The cluster's Redis: one that is started in the folder, an empty database of a running one, or none.
+
+use std::{fmt, time::Duration};
+
+use anyhow::{Context as _, ensure};
+use redis::{FromRedisValue, cmd};
+use tertulia_connect::{RedisLink, redis_client};
+use tertulia_runtime::config::{RedisConfig, Secret};
+use tokio::process::Command;
+
+use super::{
+    folder::Folder,
+    installed,
+    network::Ports,
+    service::{ServiceKind, Services},
+};
+
+const COMMAND_TIMEOUT: Duration = Duration::from_secs(3);
+/// Holds the id of the folder that the database belongs to.
+const MARK_KEY: &str = "tertulia:dev";
+
+pub enum Redis {
+    Started { url: String, port: u16 },
+    Given { url: String },
+    Missing,
+}
+
+pub async fn open(
+    given: Option<&str>,
+    folder: &Folder,
+    ports: &mut Ports,
+    services: &mut Services,
+) -> anyhow::Result<Redis> {
+    if let Some(url) = given {
+        claim(url, folder).await.context("--redis")?;
+        return Ok(Redis::Given { url: url.to_owned() });
+    }
+    let Some(program) = installed::redis() else { return Ok(Redis::Missing) };
+    let (port, password) = (ports.tcp()?, folder.secret("redis")?);
+    // In a file, because other users can read a command's arguments.
+    let settings = format!("bind 127.0.0.1\nport {port}\nrequirepass {password}\nsave \"\"\nappendonly yes\n");
+    let mut command = Command::new(program);
+    let data = folder.subfolder("redis")?;
+    command.arg(folder.write("redis/redis.conf", &settings)?).arg("--dir").arg(data);
+    let url = format!("redis://:{password}@127.0.0.1:{port}/0");
+    let link = link(&url)?;
+    services.start(ServiceKind::Redis, command, folder, async || ask(&link, &["PING"]).await).await?;
+    Ok(Redis::Started { url, port })
+}
+
+/// Two clusters in one database would take each other's jobs.
+async fn claim(url: &str, folder: &Folder) -> anyhow::Result<()> {
+    let link = link(url)?;
+    if ask::<u64>(&link, &["DBSIZE"]).await? == 0 {
+        ask::<()>(&link, &["SET", MARK_KEY, folder.id(), "NX"]).await?;
+    }
+    ensure!(
+        ask::<Option<String>>(&link, &["GET", MARK_KEY]).await?.as_deref() == Some(folder.id()),
+        "the database has keys that this cluster did not create: name an empty one, as in redis://127.0.0.1:6379/5"
+    );
+    Ok(())
+}
+
+fn link(url: &str) -> anyhow::Result<RedisLink> {
+    let config = RedisConfig {
+        url: Secret::new(url),
+        addresses: Vec::new(),
+        master_name: None,
+        sentinel_password: None,
+        ca_file: None,
+        cert_file: None,
+        key_file: None,
+    };
+    Ok(RedisLink::required(redis_client(&config)?))
+}
+
+async fn ask<T: FromRedisValue>(link: &RedisLink, words: &[&str]) -> anyhow::Result<T> {
+    Ok(link.command(cmd(words[0]).arg(&words[1..]), COMMAND_TIMEOUT).await?)
+}
+
+impl Redis {
+    pub fn url(&self) -> Option<&str> {
+        match self {
+            Self::Started { url, .. } | Self::Given { url } => Some(url),
+            Self::Missing => None,
+        }
+    }
+}
+
+impl fmt::Display for Redis {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Started { port, .. } => write!(f, "on port {port}"),
+            Self::Given { .. } => f.write_str("the database of --redis"),
+            Self::Missing => write!(
+                f,
+                "not found: chat works, but push notifications and webhooks wait. Install it with: {}",
+                installed::install_command(ServiceKind::Redis)
+            ),
+        }
+    }
+}
