@@ -23,32 +23,41 @@ source "$ROOT/scripts/lib/backups.sh"
 
 # --- building --------------------------------------------------------------------------------------------------------
 
-# There are two build profiles (Cargo.toml): "quick" compiles fast, and "release" is for packages and benchmarks. To use a package's
+# There are two build profiles (Cargo.toml): "dev" compiles fast, and "release" is for packages and benchmarks. To use a package's
 # programs without building, set TERTULIA_BIN to their folder.
-use_profile() { PROFILE=$1 BIN=${TERTULIA_BIN:-$TARGET/$1}; }
-use_profile quick
+use_profile() { PROFILE=$1 BIN=${TERTULIA_BIN:-$TARGET/${1/dev/debug}}; }
+use_profile dev
 
-# The programs that a cluster needs.
-# shellcheck disable=SC2034
-SERVERS=(tertulia-node tertulia-router tertulia-worker tertuliactl)
+# The programs that a cluster needs. They are one, tertulia-server, and links to it.
+SERVERS=(tertulia-server tertulia-node tertulia-router tertulia-worker tertuliactl tertulia-bucket)
+
+# Cargo rebuilds the workspace when these change, so all scripts use the same: the tests then reuse what scripts/up has built.
+share_builds() { export RUSTC_WORKSPACE_WRAPPER=$ROOT/scripts/rustc-with-clippy CARGO_INCREMENTAL=0; }
 
 # build PROGRAM…: builds with the current profile. Arguments that begin with a hyphen go to Cargo unchanged. --workspace gives all
 # programs the same dependency features, so dependencies are built once.
 build() {
     [[ -z ${TERTULIA_BIN:-} ]] || return 0
-    local argument arguments=()
+    local argument arguments=() links=()
     for argument in "$@"; do
-        if [[ $argument == -* ]]; then arguments+=("$argument"); else arguments+=(--bin "$argument"); fi
+        if [[ $argument == -* ]]; then
+            arguments+=("$argument")
+        elif [[ " ${SERVERS[*]} " == *" $argument "* ]]; then
+            arguments+=(--bin tertulia-server) links=("${SERVERS[@]:1}")
+        else
+            arguments+=(--bin "$argument")
+        fi
     done
-    (cd "$ROOT" && cargo build --locked --workspace --profile "$PROFILE" "${arguments[@]}")
+    (cd "$ROOT" && share_builds && cargo build --locked --workspace --profile "$PROFILE" "${arguments[@]}") || return
+    for argument in "${links[@]}"; do ln -sfn tertulia-server "$BIN/$argument"; done
 }
 
-# Links quick builds into target/release, so that paths in the docs such as target/release/tertuliactl work.
+# Links development builds into target/release, so that paths in the docs such as target/release/tertuliactl work.
 link_programs() {
     local program
     [[ $PROFILE != release && -z ${TERTULIA_BIN:-} ]] || return 0
     mkdir -p "$TARGET/release"
-    for program in tertulia-node tertulia-router tertulia-worker tertulia-server tertuliactl tertulia; do
+    for program in "${SERVERS[@]}" tertulia; do
         # Replace an older file: it comes from an earlier version.
         if [[ -x $BIN/$program && ! $TARGET/release/$program -nt $BIN/$program ]]; then
             ln -sfn "$BIN/$program" "$TARGET/release/$program"
@@ -112,6 +121,7 @@ together() {
     local name pid log broken=()
     for name in "${!BESIDE[@]}"; do
         read -r pid log <<<"${BESIDE[$name]}"
+        if kill -0 "$pid" 2>/dev/null; then say "waiting for: $name"; fi
         if wait "$pid"; then
             say "$name: done"
         else

@@ -84,6 +84,19 @@ test_backend() (
         cd ../node && npm run --silent check && npm test --silent
 )
 
+# show_progress TESTS: copies the runner's output, but replaces the lines of passed tests by one of progress every 20 seconds.
+show_progress() {
+    local line passed=0 start=$SECONDS shown=$SECONDS
+    while IFS= read -r line; do
+        if [[ $line =~ ^\ +PASS\ \[ ]]; then
+            passed=$((passed + 1))
+            ((SECONDS >= shown + 20)) || continue
+            shown=$SECONDS line="progress: $passed of $1 tests have passed after $((SECONDS - start)) s"
+        fi
+        say "$line"
+    done
+}
+
 # Prints the ten slowest tests of the last run.
 slowest_tests() {
     say "the slowest tests, in seconds:"
