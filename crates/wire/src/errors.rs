@@ -12,7 +12,9 @@ pub struct ErrorReply {
     pub code: ErrorCode,
     /// An English explanation for developers. Do not show it to users or parse it.
     pub message: String,
+    /// Whether the same command may succeed later.
     pub retryable: bool,
+    /// How long to wait before a retry. If absent, use backoff.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retry_after_ms: Option<u64>,
     /// With `forbidden`, if moderation stopped the command.

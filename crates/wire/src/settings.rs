@@ -25,39 +25,41 @@ fields! {
     state ConversationSettings {
         /// The event that last changed the settings. Of two copies, the one with the higher `seq` is newer.
         seq: Seq,
-        /// The pinned messages, in the order in which they were pinned.
+        /// The pinned messages, in pinning order. Messages before the user's `joined_seq` stay unreadable.
         pinned: Vec<Pin>,
+        /// The group's invitations, without their codes.
         invitations: Vec<Invitation>,
         /// Whether timers here have ever been counted from reading.
         had_read_timers: bool,
-        /// Set if a merge of accounts has closed this direct conversation.
+        /// Set if a merge of accounts has closed this direct conversation: the one that continues it.
         #[serde(skip_serializing_if = "Option::is_none")]
         continued_in: Option<Continuation>,
-        /// The key with which the back end has opened this direct conversation.
+        /// The key with which the back end has opened this direct conversation. Address it by its id, and not by `to`.
         #[serde(skip_serializing_if = "Option::is_none")]
         key: Option<String>,
     }
     /// A change to a conversation's settings. Omitted fields keep their values.
     change SettingsChange at "change.settings.";
 
-    /// The group's description. Empty if there is none.
+    /// The group's description: up to 2,048 bytes, which may have line breaks.
     description: String = String::new(), since OPEN_FIELDS, checked by check_description;
-    /// The http or https URL of the group's picture. Empty if there is none.
+    /// The group's picture: an http or https URL of up to 2,048 bytes; empty for none.
     picture_url: String = String::new(), since OPEN_FIELDS, checked by check_url;
-    /// The lowest role that may send and edit messages. `admin` makes an announcement group.
+    /// The lowest role that may send and edit. `admin` makes an announcement group; members can still react.
     who_writes: RoleName = RoleName::Member, since OPEN_FIELDS;
     /// The lowest role that may add and invite members.
     who_adds: RoleName = RoleName::Admin, since OPEN_FIELDS;
     /// The lowest role that may change the name, pins and settings.
     who_changes: RoleName = RoleName::Admin, since OPEN_FIELDS;
-    /// The lowest role that may mention all members.
+    /// The lowest role that may use `mentions_all`.
     who_mentions_all: RoleName = RoleName::Admin, since OPEN_FIELDS;
-    /// Whether anybody who knows the group's id may join.
+    /// Whether anybody who knows the group's id may join, including removed members.
     open: bool = false, since OPEN_FIELDS;
+    /// The app's own data.
     custom: Custom = Custom::default(), since OPEN_FIELDS, checked by check_custom;
     /// New messages disappear after this many seconds, at most a year. 0: they stay.
     disappear_after_s: u32 = 0, since SAFETY, checked by check_after_s;
-    /// What starts that time. In a large group it is always the sending.
+    /// What starts the time of `disappear_after_s`. In a large group it is always the sending.
     disappear_from: TimerStart = TimerStart::Sending, since SAFETY;
     /// The server keeps events for this many days, at most 36,500. 0: as long as the cluster does.
     retention_days: u32 = 0, since SAFETY, checked by check_days;
@@ -65,13 +67,14 @@ fields! {
     retention_messages: u32 = 0, since SAFETY;
     /// What the conversation is to the app, such as `match` or `order`. Only the back end sets it.
     r#type: String = String::new(), since APP_RULES, checked by check_type;
-    /// Members can read, and do nothing else. Only the back end sets it.
+    /// Members of a closed conversation can only read. Only the back end sets it.
     closed: bool = false, since APP_RULES;
     /// The text that members see while it is closed. Only the back end sets it.
     closed_reason: String = String::new(), since APP_RULES, checked by check_reason;
-    /// The seconds that a member who is no admin must wait between messages, at most 21,600.
+    /// The seconds that a member who is no admin must wait between messages, at most 21,600. An early message gets
+    /// `rate_limited`.
     slow_mode_s: u32 = 0, since APP_RULES, checked by check_slow_mode;
-    /// What those who join from now on can read.
+    /// What those who join from now on can read: the events since they joined, or all.
     history: HistoryAccess = HistoryAccess::Joined, since APP_RULES;
 }
 
@@ -191,7 +194,7 @@ pub struct Pin {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Invitation {
-    /// A hash of the code.
+    /// Derived from the code, which is not stored.
     pub id: String,
     /// The invitation is valid while this user may add members. An id of 26 zeros means the app.
     pub created_by: UserId,
@@ -211,7 +214,7 @@ impl Invitation {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct NewInvitation {
-    /// A random string of 16 to 128 bytes, generated by the client.
+    /// 16 to 128 unguessable bytes, generated by the client.
     pub code: String,
     #[cfg_attr(feature = "openapi", schema(value_type = UnixMs))]
     pub expires_at_ms: i64,
@@ -222,18 +225,24 @@ pub struct NewInvitation {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ConversationChange {
+    /// 1 to 128 bytes. On its own, the same as `conversation:rename`. Needs the role in `who_changes`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
+    /// Any of the settings; the others stay. Needs the role in `who_changes`, and at least `admin` for `open`,
+    /// `history`, `slow_mode_s`, `who_…` and `retention_…`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub settings: Option<SettingsChange>,
-    /// The message to pin. It must be in this conversation.
+    /// A message of this conversation to pin. Needs the role in `who_changes`. A deleted message stays pinned until it
+    /// is unpinned. One that disappears or expires is unpinned, without an event.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pin: Option<EventId>,
+    /// A message to unpin. Needs the role in `who_changes`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unpin: Option<EventId>,
+    /// A new invitation. Needs the role in `who_adds`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub invite: Option<NewInvitation>,
-    /// The `id` of the invitation to withdraw.
+    /// The `id` of an invitation to withdraw. Needs the role in `who_adds`, and `admin` for another member's.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub withdraw: Option<String>,
 }

@@ -13,7 +13,9 @@ const RETENTION_DAYS_MAX: u32 = 36_500;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Timer {
+    /// The seconds until the message disappears.
     pub after_s: u32,
+    /// What starts that time.
     pub from: TimerStart,
 }
 

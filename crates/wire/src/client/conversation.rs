@@ -33,16 +33,17 @@ pub struct MemberRole {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct CreateConversation {
-    /// A ULID that the client generates once per group and keeps across retries. If omitted, the id is derived from the
-    /// user and `temp_id`.
+    /// A new ULID that starts with `0` to `3`, the same in every retry. If omitted, the id is derived from the user and
+    /// `temp_id`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub conversation_id: Option<ConversationId>,
     pub temp_id: String,
+    /// 1 to 128 bytes.
     pub name: String,
-    /// The initial members besides the creator.
+    /// Up to 1,000 other members. Duplicates and the creator are skipped, as are users who refuse to be added.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub user_ids: Vec<UserId>,
-    /// The settings that it begins with. Omitted ones have their defaults.
+    /// The settings that it begins with, as in `conversation:update`. Omitted ones have their defaults.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settings: Option<SettingsChange>,
 }
@@ -54,6 +55,7 @@ pub struct CreateConversation {
 pub struct RenameConversation {
     pub conversation_id: ConversationId,
     pub temp_id: String,
+    /// 1 to 128 bytes.
     pub name: String,
 }
 
@@ -65,6 +67,7 @@ pub struct RenameConversation {
 pub struct MembersChange {
     pub conversation_id: ConversationId,
     pub temp_id: String,
+    /// 1 to 1,000 users. Adding skips those who are members, and removing those who are not.
     pub user_ids: Vec<UserId>,
 }
 
@@ -111,11 +114,13 @@ pub struct ConversationInfo {
     pub name: Option<String>,
     pub created_by: UserId,
     pub created_at_ms: i64,
+    /// The number of members.
     pub members: u64,
-    /// The caller's role.
+    /// The user's own role.
     pub role: RoleName,
+    /// The `seq` of the newest event.
     pub last_seq: Seq,
-    /// Absent until the settings are first changed.
+    /// All settings. Absent until they are first changed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settings: Option<ConversationSettings>,
 }
@@ -126,9 +131,10 @@ pub struct ConversationInfo {
 #[serde(deny_unknown_fields)]
 pub struct MembersQuery {
     pub conversation_id: ConversationId,
-    /// Return only ids above this one.
+    /// Return only user ids above this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<UserId>,
+    /// 1 to 500 members; the default is 100.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<u32>,
 }
@@ -147,8 +153,12 @@ pub struct MemberPage {
 pub struct Member {
     pub user_id: UserId,
     pub role: RoleName,
+    /// The event with which this member joined.
     pub joined_seq: Seq,
+    /// A watermark. It can lag behind `dm:receipt`: keep the maximum. Other members' are 0 in a large group and across
+    /// a block.
     pub delivered_seq: Seq,
+    /// A watermark, with the same rules as `delivered_seq`.
     pub read_seq: Seq,
 }
 
@@ -176,6 +186,7 @@ impl UpdateConversation {
 pub struct JoinConversation {
     pub conversation_id: ConversationId,
     pub temp_id: String,
+    /// The code of an invitation. An app's invitation link carries the group's id and this code.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub code: Option<String>,
 }

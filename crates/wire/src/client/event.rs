@@ -15,26 +15,35 @@ content_fields!(payload! {
     #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
     #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
     pub struct Event {
+        /// Unique in the cluster.
         id: EventId,
         conversation_id: ConversationId,
+        /// The position in the conversation, contiguous from 1.
         seq: Seq,
+        /// The number of messages so far, including this one. Only the kind `message` counts, here and in `unread`.
         message_no: MessageNo,
         kind: ClientEventKind,
+        /// 26 zeros for the app itself.
         sender_id: UserId,
+        /// The server's clock at the commit, or the original time of an imported event.
         created_at_ms: i64,
+        /// As chosen by the sender. It begins with U+0001 in an imported event, and with U+0002 in one of an erasure, a
+        /// merge or a removal.
         temp_id: String,
         ..content,
-        /// When the message was last edited. The content is the newest version.
+        /// In `history`: when the message was last edited. It has its newest content.
         edited_at_ms: Option<i64>,
-        /// When the message was deleted. It then has no content.
+        /// In `history`: when the message was deleted, disappeared or expired. It has no content.
         deleted_at_ms: Option<i64>,
-        /// The message's reactions at the time of the read.
+        /// In `history`: the message's reactions.
         reactions: Vec<Reactions>,
         /// The message that an edit, a deletion or a reaction refers to.
         message_id: Option<EventId>,
+        /// The `seq` of the message in `message_id`.
         message_seq: Option<Seq>,
         /// The emoji of a reaction.
         emoji: Option<String>,
+        /// Whether a reaction was added or removed.
         change: Option<ReactionChange>,
         /// The name of a group that was created or renamed.
         name: Option<String>,
@@ -42,20 +51,23 @@ content_fields!(payload! {
         members: Vec<MemberRole>,
         /// Whether this event made the group a large one.
         became_large: bool,
-        /// For a reply in a thread: the thread's first message.
+        /// For a reply in a thread: the `id` of the thread's first message.
         thread: Option<EventId>,
+        /// For a reply in a thread: the `seq` of the thread's first message.
         thread_seq: Option<Seq>,
-        /// For a thread's first message: its replies at the time of the read.
+        /// In `history`, on a thread's first message: its replies, including deleted ones.
         replies: Option<Box<Replies>>,
         /// For an update, and a creation with settings: all settings after the change.
         settings: Option<Box<ConversationSettings>>,
-        /// For an update: the names of the changed settings, and `name` if the name changed.
+        /// For an update: the names of the changed settings, `name` if the name changed, and `opened` if the back end
+        /// opens a direct conversation.
         changed: Vec<String>,
-        /// For a disappearing message and its edits: when their content goes.
+        /// For a disappearing message and its edits: when their content disappears.
         timer: Option<Timer>,
         /// For a change that a merge of two accounts has made.
         merged: Option<Box<Merged>>,
-        /// Whether the server made the event in its sender's name: on schedule, after a review, or for the app's back end.
+        /// Whether the server made the event in its sender's name: on schedule, after a review, or for the back end. It
+        /// does not move the sender's `read_seq`.
         on_behalf: bool,
         /// Whether the message is silent: it has the `message_no` of the one before, and is never unread.
         silent: bool,

@@ -17,7 +17,7 @@ fields! {
     state Kept {
         /// Grows with each change. Of two copies, the one with the higher `version` is newer.
         version: u64,
-        /// The read positions in threads, highest first.
+        /// The read marks of threads, highest first.
         threads_read: Vec<ThreadMark>,
     }
     /// A change to the user's own state of a conversation. Omitted fields keep their values.
@@ -25,15 +25,16 @@ fields! {
 
     pinned: bool = false, since OPEN_FIELDS;
     archived: bool = false, since OPEN_FIELDS;
-    /// The conversation is hidden until it has an event after this `seq`. 0 means not hidden.
+    /// Hides the conversation until it has an event after this one. 0: not hidden.
     hidden_seq: Seq = Seq::ZERO, since OPEN_FIELDS, checked by check_seq;
     marked_unread: bool = false, since OPEN_FIELDS;
-    /// Until this time, only mentions cause notifications. 0 means not muted.
+    /// No notifications until this time, except for mentions. 0: not muted.
     muted_until_ms: i64 = 0, since OPEN_FIELDS, checked by check_until, described as UnixMs;
-    /// The user's unsent text. Empty if there is none.
+    /// Unsent text of up to 4,096 bytes. The server can read it: keep drafts of encrypted conversations on the device.
     draft: String = String::new(), since OPEN_FIELDS, checked by check_draft;
+    /// The app's own data.
     custom: Custom = Custom::default(), since OPEN_FIELDS, checked by check_custom;
-    /// The user has cleared the history up to this `seq`, which also marks it as read. It only grows.
+    /// Clears the history up to this event, and marks it as read. It only grows.
     cleared_seq: Seq = Seq::ZERO, since APP_RULES, checked by check_seq;
 }
 
@@ -56,6 +57,7 @@ fn check_draft(field: &str, text: &str) -> Result<(), ErrorReply> {
 pub struct ThreadMark {
     /// The `seq` of the thread's first message.
     pub thread_seq: Seq,
+    /// The thread is read up to this event.
     pub read_seq: Seq,
 }
 
@@ -83,6 +85,7 @@ pub struct KeepConversation {
     pub conversation_id: ConversationId,
     #[serde(default, skip_serializing_if = "KeptChange::is_empty")]
     pub change: KeptChange,
+    /// Up to 50 read marks of threads.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub threads_read: Vec<ThreadMark>,
 }

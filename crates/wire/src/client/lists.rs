@@ -13,18 +13,21 @@ pub struct ConversationPreview {
     /// The newest message up to the row's `last_seq` that the user may read, as `history` returns it. It may be deleted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_message: Option<Event>,
-    /// This and the next three are from the conversation's settings.
+    /// From the conversation's settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub r#type: Option<String>,
+    /// From the conversation's settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub picture_url: Option<String>,
+    /// From the conversation's settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub key: Option<String>,
+    /// From the conversation's settings.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub closed: bool,
     /// The row's `unread`, without messages that were deleted, have disappeared or have expired.
     pub unread_visible: u64,
-    /// How many of those mention the user, or all members.
+    /// How many of `unread_visible` mention the user, or all members.
     pub unread_mentions: u64,
 }
 
@@ -54,6 +57,7 @@ pub struct ReactionsQuery {
     /// The last user of the previous page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<UserId>,
+    /// 1 to 500 users; the default is 100.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<u32>,
 }

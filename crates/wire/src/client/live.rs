@@ -16,10 +16,12 @@ use crate::{
 #[serde(deny_unknown_fields)]
 pub struct SendSignal {
     pub conversation_id: ConversationId,
+    /// Chosen by the app: 1 to 64 bytes.
     pub name: String,
+    /// The app's own JSON: up to 16,384 bytes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub data: Option<Custom>,
-    /// Only these members receive it.
+    /// Only these members receive it: 1 to 50. Required in a large group.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub user_ids: Option<Vec<UserId>>,
 }
@@ -29,7 +31,9 @@ pub struct SendSignal {
 pub struct Signal {
     pub conversation_id: ConversationId,
     pub sender_id: UserId,
+    /// Chosen by the app.
     pub name: String,
+    /// The app's own JSON.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub data: Option<Custom>,
 }
@@ -40,11 +44,13 @@ pub struct Signal {
 #[serde(deny_unknown_fields)]
 pub struct AppendStream {
     pub conversation_id: ConversationId,
+    /// That of the later message.
     pub temp_id: String,
     /// The number of Unicode code points before `text`.
     pub offset: u32,
-    /// May be empty, which keeps the stream from expiring.
+    /// May repeat earlier text, but not change it. A stream expires after 15 s without an append; empty text renews it.
     pub text: String,
+    /// As in `dm:send`. The append that opens the stream sets it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub thread: Option<EventId>,
     /// As in `dm:send`.

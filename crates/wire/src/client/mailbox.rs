@@ -10,10 +10,12 @@ use super::{ConversationKind, ConversationPreview, Event, Kept};
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct SyncQuery {
+    /// The `rev` of the last page that the client has stored, or 0 for all conversations.
     pub rev: Rev,
+    /// 1 to 200 rows; the default is 100.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<u32>,
-    /// Whether to add each row's `preview`, and `badge`.
+    /// Adds each row's `preview`, and `badge`. Needs level 8.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub previews: bool,
 }
@@ -23,16 +25,18 @@ pub struct SyncQuery {
 pub struct SyncPage {
     /// Changed rows, least recently changed first. The last page ends with the rows of all large groups, changed or not.
     pub conversations: Vec<ConversationRow>,
-    /// The `rev` for the next request. Save it after storing the page.
+    /// The value for the next `sync`. Store it after the rows.
     pub rev: Rev,
+    /// Whether to request the next page now.
     pub has_more: bool,
-    /// Whether the requested `rev` is unknown to this cluster, as after a restore. If so, discard all rows and sync
-    /// from 0.
+    /// The mailbox no longer knows the requested `rev`, for example after a restore from backup. Drop all rows and sync
+    /// from 0. Stored events may be gone or replaced.
     #[serde(default)]
     pub reset: bool,
-    /// The user's unread messages in all conversations, as of this page.
+    /// Unread messages in all conversations. Except on the last page, large groups count as of the last event that
+    /// concerned the user.
     pub unread_total: u64,
-    /// With `previews`, on the last page: the number for the app's icon.
+    /// With `previews`, on the last page: the number for the app's icon, as from `badge:get`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub badge: Option<u64>,
 }
@@ -49,27 +53,33 @@ pub struct ConversationRow {
     /// The group's name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// The first event that this user may read.
+    /// The first event that the user may read. After rejoining, the new `joined` event, or its `first_seq`. A merge of
+    /// accounts can lower it.
     pub joined_seq: Seq,
     /// The event that ended the user's membership. Absent while the user is a member.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub left_seq: Option<Seq>,
-    /// The event that deleted the conversation. Drop all events up to it, and the conversation while it equals `left_seq`.
+    /// The event that deleted the conversation. Drop all events up to it, and the conversation while it equals
+    /// `left_seq`. It stays if the pair meets again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deleted_seq: Option<Seq>,
+    /// The `seq` of the newest event.
     pub last_seq: Seq,
+    /// The `id` of the newest event.
     pub last_event_id: EventId,
+    /// The time of the newest event.
     pub last_at_ms: i64,
-    /// `message_no` at `last_seq`.
+    /// The `message_no` of the newest event.
     pub last_message_no: MessageNo,
-    /// Events up to here count as read by this user.
+    /// Events up to here count as read. After joining it starts at the `joined` event.
     pub read_seq: Seq,
-    /// The number of messages after `read_seq`: `last_message_no` minus the `message_no` at `read_seq`.
+    /// Other users' messages after `read_seq`, including deleted ones; 0 after leaving.
     pub unread: u64,
-    /// The highest watermark among the other members. In a direct conversation it is the other user's.
+    /// The highest `delivered_seq` of the other members; 0 in a large group.
     pub others_delivered_seq: Seq,
+    /// The highest `read_seq` of the other members; 0 in a large group.
     pub others_read_seq: Seq,
-    /// The `seq` of the conversation's settings, if it has any. A client with older settings fetches the conversation.
+    /// The `seq` of the conversation's settings, if it has any. If the client's copy is older, call `conversation:get`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub settings_seq: Option<Seq>,
     /// The user's own state of the conversation. Absent until it is first changed.
@@ -87,10 +97,13 @@ pub struct ConversationRow {
 #[serde(deny_unknown_fields)]
 pub struct HistoryQuery {
     pub conversation_id: ConversationId,
+    /// Pages forward: the oldest events above this `seq`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after_seq: Option<Seq>,
+    /// Pages backward: the newest events below this `seq`. Not with `after_seq`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub before_seq: Option<Seq>,
+    /// 1 to 200 events; the default is 50.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<u32>,
 }
@@ -99,11 +112,11 @@ pub struct HistoryQuery {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct HistoryPage {
     pub conversation_id: ConversationId,
-    /// The events in ascending `seq` order, without gaps.
+    /// Ascending by `seq`, without gaps. A page also ends at about 512 KiB of content.
     pub events: Vec<Event>,
-    /// Whether there are more events in the requested direction: later ones with `after_seq`, earlier ones otherwise.
+    /// Whether there are later events (with `after_seq`) or earlier ones (otherwise).
     pub has_more: bool,
-    /// The conversation's newest `seq` at the time of the read.
+    /// The conversation's newest `seq`. The messages include all changes up to it.
     pub last_seq: Seq,
 }
 
@@ -112,8 +125,9 @@ pub struct HistoryPage {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct HistoryBatch {
+    /// 1 to 100 conversations.
     pub conversations: Vec<HistoryFrom>,
-    /// The maximum number of events per conversation.
+    /// 1 to 200 events per conversation; the default is 50.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<u32>,
 }
@@ -142,6 +156,7 @@ pub struct HistoryPages {
 #[serde(deny_unknown_fields)]
 pub struct Mark {
     pub conversation_id: ConversationId,
+    /// Watermarks only grow: a lower value changes nothing, and the highest covers all before it.
     pub seq: Seq,
 }
 
@@ -177,9 +192,10 @@ pub struct BlockQuery {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ListBlocks {
-    /// Return only ids above this one.
+    /// Return only user ids above this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<UserId>,
+    /// 1 to 500 users; the default is 100.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<u32>,
 }

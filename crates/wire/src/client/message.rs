@@ -16,6 +16,7 @@ content_fields!(payload! {
     #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
     #[serde(deny_unknown_fields)]
     pub struct SendMessage {
+        /// Give exactly one of this and `to`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         conversation_id: Option<ConversationId>,
         /// The other user of a direct conversation, which the first message creates.
@@ -105,6 +106,7 @@ impl EditMessage {
 #[serde(deny_unknown_fields)]
 pub struct DeleteMessage {
     pub conversation_id: ConversationId,
+    /// The `id` of the message's event.
     pub message_id: EventId,
     pub temp_id: String,
 }
@@ -115,8 +117,10 @@ pub struct DeleteMessage {
 #[serde(deny_unknown_fields)]
 pub struct ReactToMessage {
     pub conversation_id: ConversationId,
+    /// The `id` of the message's event.
     pub message_id: EventId,
     pub temp_id: String,
+    /// 1 to 64 bytes of any text. Forms with and without U+FE0F are one reaction, listed under the first one used.
     pub emoji: String,
     /// Defaults to `add`.
     #[serde(default = "add", skip_serializing_if = "is_add")]

@@ -9,6 +9,7 @@ use crate::{Custom, SignOuts, checks::check_custom, fields::fields, level::OPEN_
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ProfileQuery {
+    /// 1 to 100 users.
     pub user_ids: Vec<UserId>,
 }
 
@@ -33,6 +34,7 @@ pub struct Profile {
     /// Who may add the user to groups. Only in the user's own profile, and absent for `everybody`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub who_adds_me: Option<WhoAddsMe>,
+    /// The app's own data, which everybody can read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub custom: Option<Custom>,
     /// The account that this one was merged into. This user's messages count as that one's.
@@ -64,14 +66,17 @@ impl Profile {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ProfileChange {
-    /// The display name. Once set, it overrides the token's `name`.
+    /// The display name: 1 to 128 bytes. From then on the token's name is ignored.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// The avatar's URL. An empty string removes it.
+    /// An http or https URL of up to 2,048 bytes; empty for none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub avatar_url: Option<String>,
+    /// Whether others see that the user is online or typing. Initially `true`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shares_presence: Option<bool>,
+    /// Who may add the user to groups. Initially `everybody`. `contacts` are those to whom the user has sent a direct
+    /// message.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub who_adds_me: Option<WhoAddsMe>,
     /// The app's own data. An empty object removes it.
@@ -128,6 +133,7 @@ pub enum WhoAddsMe {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct PresenceQuery {
+    /// 1 to 200 users.
     pub user_ids: Vec<UserId>,
 }
 
@@ -142,6 +148,7 @@ pub struct PresenceList {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct PresenceState {
     pub user_id: UserId,
+    /// Whether the user has a session. Stays `true` for 5 s after the last one ends.
     pub online: bool,
     /// When the user's last session ended, if known. Absent while the user is online.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -154,6 +161,7 @@ pub struct PresenceState {
 #[serde(deny_unknown_fields)]
 pub struct SetTyping {
     pub conversation_id: ConversationId,
+    /// Repeat `true` every few seconds while the user types, and after a `welcome`. Send `false` at the end.
     pub typing: bool,
 }
 

@@ -15,20 +15,23 @@ use crate::{
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct CreateReport {
-    /// An idempotency key. Choose it once, and send the same one with every retry.
+    /// An idempotency key. A retry with the same one returns the same `report_id`.
     pub temp_id: String,
     pub reason: ReportReason,
-    /// With `user_id`: where the user was met. The default is the direct conversation with that user.
+    /// Alone: the reported conversation. With `user_id`: where that user was met; the default is the direct
+    /// conversation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub conversation_id: Option<ConversationId>,
+    /// The reported message. Needs `conversation_id`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message_id: Option<EventId>,
+    /// The reported user. Not with `message_id`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub user_id: Option<UserId>,
-    /// The reporter's own words, for the moderators.
+    /// The reporter's own words, for the moderators: up to 2,000 bytes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub comment: Option<String>,
-    /// For an encrypted message: its content, and the key that proves it.
+    /// For an encrypted message: its content, its files, and the franking key that proves them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub disclosure: Option<Box<Disclosure>>,
 }

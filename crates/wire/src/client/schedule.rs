@@ -11,9 +11,10 @@ use crate::checks::check_temp_id;
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct SetSchedule {
-    /// Unix time in milliseconds. A time in the past sends the message at once.
+    /// At most 366 days ahead. A time in the past sends the message at once.
     #[cfg_attr(feature = "openapi", schema(value_type = UnixMs))]
     pub send_at_ms: i64,
+    /// The `data` of a `dm:send`.
     pub message: SendMessage,
 }
 
@@ -30,6 +31,7 @@ impl SetSchedule {
 #[serde(deny_unknown_fields)]
 pub struct CancelSchedule {
     pub conversation_id: ConversationId,
+    /// That of the scheduled message.
     pub temp_id: String,
 }
 

@@ -14,12 +14,12 @@ use crate::{
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct SearchMessages {
-    /// Words or parts of words. A message must contain all of them. Case and accents are ignored.
+    /// Words or parts of words, in any script. All must match. Case, accents, punctuation and emoji are ignored.
     pub text: String,
-    /// If omitted, all conversations are searched.
+    /// If omitted, the user's conversations are searched, up to the 2,000 most recent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub conversation_id: Option<ConversationId>,
-    /// Defaults to `newest`.
+    /// The default is `newest`. `best` prefers whole words, then prefixes, and the word order of `text`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub order: Option<SearchOrder>,
     /// The `next` value of the previous page.
@@ -74,8 +74,8 @@ pub struct SearchPage {
     /// The cursor for the next page. Absent on the last page.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next: Option<String>,
-    /// Whether results may be missing, because messages are still being indexed or their store is down. Retry in a
-    /// moment.
+    /// Whether some messages are still being indexed, or their store is unavailable. Show the hits and search again in
+    /// a second.
     pub incomplete: bool,
 }
 
@@ -87,7 +87,7 @@ pub struct FoundMessage {
     pub seq: Seq,
     pub sender_id: UserId,
     pub created_at_ms: i64,
-    /// The text around the first match.
+    /// The text around the first match. Its parts are plain text.
     pub excerpt: Vec<ExcerptPart>,
 }
 
@@ -104,7 +104,7 @@ pub struct ExcerptPart {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct SearchPeople {
-    /// A prefix of the name, or of any word in it. Case and accents are ignored.
+    /// A prefix of the name, starting at any of its first eight words. Case and accents are ignored.
     pub text: String,
     /// 1 to 50; the default is 20.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -12,11 +12,11 @@ pub type CommandId = u64;
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Hello {
-    /// A JWT. It may be omitted if the handshake had `Authorization: Bearer`.
+    /// A JWT. Required unless the handshake had an `Authorization` header, which it overrides.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub token: Option<String>,
     pub client: ClientInfo,
-    /// The last `rev` the client has synced to; absent on a first start.
+    /// The `rev` that the client has synced to; omit it on first start. The reply does not depend on it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rev: Option<Rev>,
 }
@@ -25,29 +25,31 @@ pub struct Hello {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct ClientInfo {
-    /// `ios`, `android`, `web`, `bot`, …: free text.
+    /// 1 to 64 bytes of any text, such as `ios`, `android`, `web` or `bot`.
     pub platform: String,
+    /// 1 to 64 bytes: dotted numbers (`2.10.3`), optionally followed by `-`, `+` or a space and any text.
     pub version: String,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Welcome {
+    /// The signed-in user.
     pub user: Profile,
     pub session_id: SessionId,
-    /// The mailbox's current `rev`. If it equals the client's, nothing was missed, except in large groups.
+    /// The mailbox's current `rev`. If it differs from the client's, call `sync`. If not, nothing was missed outside
+    /// large groups.
     pub rev: Rev,
     /// Whether the user is in a large group. Its messages do not change `rev`, so call `sync` even if `rev` is
     /// unchanged.
     pub in_large_group: bool,
-    /// The server pings at this interval and closes a session that is silent for twice as long.
+    /// The server sends a WebSocket ping this often, and closes a session that is silent for twice as long.
     pub ping_interval_ms: u64,
-    /// The number of slots, for grouping conversations with [`SlotCount::of_conversation`]: see
-    /// [`HistoryBatch`](super::HistoryBatch).
+    /// The number of slots, for `history:batch`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub slots: Option<SlotCount>,
     pub limits: SessionLimits,
-    /// The time until the token expires. A server without [`RenewSession`] omits it.
+    /// The time until the token expires. A router that omits it has no `session:renew`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub token_expires_in_ms: Option<u64>,
     /// `false` if only the back end opens direct conversations; otherwise absent.
@@ -56,7 +58,8 @@ pub struct Welcome {
     /// `false` if only the back end creates groups; otherwise absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub users_create_groups: Option<bool>,
-    /// The cluster's level, which says what commands and fields it accepts. Servers up to 0.2.0 omit it.
+    /// The cluster's level when the session began. A server refuses fields and commands that it does not know, so use
+    /// those of level 8 only from 8 on. Servers up to 0.2.0 omit it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub level: Option<Level>,
 }
@@ -66,12 +69,14 @@ pub struct Welcome {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct RenewSession {
+    /// The new token.
     pub token: String,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Renewed {
+    /// The time until the new token expires.
     pub token_expires_in_ms: u64,
 }
 
@@ -108,5 +113,6 @@ pub enum ResyncReason {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct GoAway {
+    /// Reconnect after a random wait of up to this time.
     pub retry_after_ms: u64,
 }

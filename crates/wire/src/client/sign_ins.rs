@@ -29,10 +29,12 @@ pub struct SessionList {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ListedSession {
+    /// Stays the same across connections, unlike the `session_id` of `welcome`.
     pub sign_in_id: SignInId,
-    /// As the client named it in `hello`, or when it registered for notifications. Absent if it did neither.
+    /// From `hello`, or from the push registration. Absent for a caller that only uses REST.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub platform: Option<String>,
+    /// From the same source as `platform`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
     /// When the user signed in, as the token says; if it does not, when the client connected or registered.
@@ -48,9 +50,10 @@ pub struct ListedSession {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct SignOut {
+    /// The caller's own sign-in, all others, or all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub scope: Option<SignOutScope>,
-    /// One of the listed sessions.
+    /// One of the listed sessions. It may have disconnected since.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sign_in_id: Option<SignInId>,
 }

@@ -11,11 +11,15 @@ use super::{ErrorReply, Event, HistoryQuery, ValidHistory};
 #[serde(deny_unknown_fields)]
 pub struct ThreadQuery {
     pub conversation_id: ConversationId,
+    /// The thread's first message.
     pub message_id: EventId,
+    /// As in `history`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after_seq: Option<Seq>,
+    /// As in `history`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub before_seq: Option<Seq>,
+    /// As in `history`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<u32>,
 }
@@ -42,14 +46,17 @@ pub struct ThreadPage {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ThreadList {
     pub conversation_id: ConversationId,
+    /// The most recent reply first.
     pub threads: Vec<ThreadSummary>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct ThreadSummary {
-    /// The thread's first message. If the user may not read it, a deleted message with only its `id`, `seq` and `replies`.
+    /// The thread's first message. If the user may not read it: a deleted message with its `id`, `seq` and `replies`,
+    /// and no sender (26 zeros).
     pub message: Event,
-    /// The number of replies after both the user's read mark and the user's own last reply.
+    /// The replies after both the user's read mark and the user's own last reply. An imported reply is also read once
+    /// the conversation is marked read up to it.
     pub unread: u64,
 }
