@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Lists the crates that are linked into some of the workspace's packages, and collects their licence texts.
 
-    notices.py LIST_FILE NOTICES_FILE PACKAGE…
+    notices.py LIST_FILE NOTICES_FILE PACKAGE… [--no-default-features] [--features=NAME]
 
 Build scripts and procedural macros run in the compiler and are not linked, so they are left out.
 """
@@ -46,7 +46,7 @@ def run(*command):
 
 def linked_crates(packages):
     """Cargo's metadata of each linked crate, ours included."""
-    selection = [f"--package={package}" for package in packages]
+    selection = [word if word.startswith("--") else f"--package={word}" for word in packages]
     tree = run("cargo", "tree", "--locked", "--quiet", "--edges=normal,no-proc-macro", "--prefix=none", *selection)
     linked = {tuple(line.split()[:2]) for line in tree.splitlines() if line}
     host = re.search(r"^host: (.*)$", run("rustc", "-vV"), re.MULTILINE)[1]

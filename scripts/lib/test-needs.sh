@@ -8,8 +8,8 @@
 # `cargo nextest list --message-format oneline` prints it.
 NEEDS=(
     'servers' '^tertulia-(test-cluster|test-model|test-support|node|router|worker|queue)::'
-    'program curl' '::docs | (app::past|web::reference|safety::(retention|combinations)|faults::recovery|operations::(operator|packages))::'
-    'program jq' '::docs | (faults::recovery|operations::(operator|packages))::'
+    'program curl' '::docs | (app::past|web::reference|safety::(retention|combinations)|faults::recovery|operations::(dev|operator|packages))::'
+    'program jq' '::docs | (faults::recovery|operations::(dev|operator|packages))::'
     'program git' '::docs | operations::packages::'
     'relays' '::docs lan::'
     'program zstd' ' releases::'
@@ -25,7 +25,9 @@ NEEDS=(
     'backend' ' clients::backend::| web::mobile::the_provider| app::feed::the_sql_copy| releases::old_clients::'
     'bindings' ' (clients::(bindings|client_guide|five_clients)|operations::packages)::| releases::.*python'
     'schemathesis' ' edge::openapi::'
-    'sandbox' ' operations::packages::'
+    'sandbox' ' operations::(dev|packages)::'
+    'package_tests' ' operations::packages::'
+    'conda_postgres' ' operations::packages::an_ordinary_user'
     'chart' ' operations::packages::the_(image|chart)'
     'api_server' ' operations::packages::the_chart'
     'baseline' '^tertulia-test-instructions::baseline '
@@ -47,6 +49,7 @@ need_servers() { want_servers && install_wanted; }
 need_schemathesis() { install_schemathesis; }
 need_chart() { want pkill procps && install_wanted && install_chart_tools; }
 need_api_server() { want openssl openssl && install_wanted && conda_tools kubernetes kubernetes-server kubernetes-client etcd; }
+need_conda_postgres() { conda_tools conda-postgres postgresql; }
 need_web_encryption() { "$ROOT/scripts/web-encryption"; }
 
 need_bindings() {
@@ -96,8 +99,12 @@ need_patroni() {
 }
 
 need_sandbox() {
-    want ip iproute2 && install_wanted
+    want ip iproute2 && want pgrep procps && install_wanted
     "$ROOT/tests/packages/sandbox" true
+}
+
+need_package_tests() {
+    need_sandbox
     want buildah buildah && want_node && install_wanted
     install_package_tests
 }

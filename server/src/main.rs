@@ -16,7 +16,10 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 const PROGRAM: &str = "tertulia-server";
 const ABOUT: &str =
-    "Runs all of this machine's Tertulia services in one process. For development, run `tertulia-server dev`";
+    "Runs all of this machine's Tertulia services in one process
+
+Commands:
+  dev  Run a whole cluster for development, without a configuration";
 
 fn parts() -> Vec<Part> {
     vec![tertulia_node::process::part(), tertulia_router::part(), tertulia_worker::part()]

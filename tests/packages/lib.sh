@@ -46,7 +46,10 @@ has_contents() {
         grep -q "^$name " "$contents" || fail "$contents does not list $name"
         grep -q "^$name " "$(find "$1/$2" -name THIRD-PARTY-LICENSES)" || fail "no licence text for $name"
     done
-    if grep -E '^(proptest|s3s|serde_derive) ' "$contents"; then fail "$contents lists crates that are not linked"; fi
+    # The development bucket is only where the caller expects it.
+    for name in proptest serde_derive s3s; do
+        if [[ " ${*:3} " != *" $name "* ]] && grep "^$name " "$contents"; then fail "$contents lists $name, which is not linked"; fi
+    done
     if grep -rlIF -e "$CHECKOUT/" -e "$HOME/.cargo" "$1/$2"; then fail "these name folders of this machine"; fi
 }
 

@@ -149,8 +149,9 @@ async fn serve(args: &DevArgs, started: &mut Started) -> anyhow::Result<()> {
         print(&format!("api key    {api_key}"));
         print(&format!("postgres   {postgres}, database {}", database.name));
         print(&format!("redis      {redis}"));
-        if !config.attachments.enabled {
-            print("files      off: this build has no bucket. The tarball's has one, or set the keys of [attachments]");
+        match config.attachments.enabled {
+            true => print(&format!("bucket     {}", config.attachments.endpoint)),
+            false => print("bucket     none, so there are no uploads. The tarball's program has one; or set [attachments]"),
         }
         print(&format!("data       {}", folder.path().display()));
         print("warning    for development only: whoever reaches the chat can sign in as anybody");

@@ -11,7 +11,7 @@ fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../packages").canonicalize().unwrap()
 }
 
-fn run_in_sandbox(options: &[&str], script: &str) {
+pub fn run_in_sandbox(options: &[&str], script: &str) {
     let mut sandbox = Command::new(folder().join("sandbox"));
     sandbox.args(options).arg("bash").arg(folder().join(script));
     let output =
@@ -32,6 +32,11 @@ fn the_debian_package_is_installed_upgraded_and_purged_without_losing_a_message(
 #[test]
 fn the_tarball_runs_with_the_operators_own_database() {
     run_in_sandbox(&[], "tarball.sh");
+}
+
+#[test]
+fn an_ordinary_user_gets_from_the_tarball_to_a_chat_with_a_photo() {
+    run_in_sandbox(&[], "dev-tarball.sh");
 }
 
 #[test]
