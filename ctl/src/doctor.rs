@@ -14,7 +14,7 @@ use futures_util::future::join_all;
 use tertulia_connect::{Dsn, StoreUse, check_store, redis_client};
 use tertulia_runtime::{config::Config, rpc::CallError};
 use tertulia_shard_map::{NodeId, RebalanceEnd, ShardMap};
-use tertulia_wire::cluster::{Check, CheckScope, LEVEL, NodeStatus, ProcessCall, Severity};
+use tertulia_wire::cluster::{Check, CheckScope, LEVEL, NodeStatus, Severity, call::Request};
 
 use crate::{
     OutputArgs,
@@ -43,8 +43,12 @@ pub async fn run(config: &Config, args: &OutputArgs) -> anyhow::Result<ExitCode>
 }
 
 /// Has these nodes run the same check, and fails with every problem that they find. Warnings are only printed.
-pub async fn require(nodes: &Nodes, asked: &[NodeId], call: ProcessCall) -> anyhow::Result<()> {
-    let mut checks = Check::tidy(merge(ask_each(nodes, asked, call).await));
+pub async fn require(
+    nodes: &Nodes,
+    asked: &[NodeId],
+    check: impl Request<Answer = Vec<Check>> + Clone,
+) -> anyhow::Result<()> {
+    let mut checks = Check::tidy(merge(ask_each(nodes, asked, check).await));
     checks.retain(|check| check.severity != Severity::Ok);
     eprint!("{}", as_text(&checks));
     ensure!(!checks.iter().any(is_problem), "nothing was changed: mend the problems above first");
@@ -60,8 +64,8 @@ async fn ask_cluster(nodes: &Nodes) -> anyhow::Result<(Vec<Check>, bool)> {
     let (statuses, map) = tokio::join!(nodes.statuses(), nodes.newest_map());
     let asked = checkers(&statuses);
     let (of_nodes, of_others) = tokio::join!(
-        ask_each(nodes, &asked, ProcessCall::Check(CheckScope::Node)),
-        ask_each(nodes, &asked[..asked.len().min(1)], ProcessCall::Check(CheckScope::Processes)),
+        ask_each(nodes, &asked, CheckScope::Node),
+        ask_each(nodes, &asked[..asked.len().min(1)], CheckScope::Processes),
     );
     let issues = |checks: &&Vec<Check>| checks.iter().any(|it| it.subject == Check::ISSUER && !is_problem(it));
     let issuers = of_nodes.values().filter(issues).count();
@@ -69,9 +73,13 @@ async fn ask_cluster(nodes: &Nodes) -> anyhow::Result<(Vec<Check>, bool)> {
     Ok(([of_cluster, merge(of_nodes), merge(of_others)].concat(), !asked.is_empty()))
 }
 
-async fn ask_each(nodes: &Nodes, asked: &[NodeId], call: ProcessCall) -> BTreeMap<NodeId, Vec<Check>> {
+async fn ask_each(
+    nodes: &Nodes,
+    asked: &[NodeId],
+    check: impl Request<Answer = Vec<Check>> + Clone,
+) -> BTreeMap<NodeId, Vec<Check>> {
     let failed = |error| vec![Check::problem("nodes", format!("{error:#}"), "see the node's log")];
-    let ask = async |node: &NodeId| (*node, nodes.check(*node, call.clone()).await.unwrap_or_else(failed));
+    let ask = async |node: &NodeId| (*node, nodes.check(*node, check.clone()).await.unwrap_or_else(failed));
     join_all(asked.iter().map(ask)).await.into_iter().collect()
 }
 

@@ -7,7 +7,7 @@ use futures_util::StreamExt;
 use tertulia_runtime::{config::Config, join::Contact, rpc::CallError};
 use tertulia_shard_map::{ClusterId, NodeId};
 use tertulia_wire::cluster::{
-    Answer, Call, Founding, ProcessCall,
+    Founding, call,
     join::{self, Members, Request},
 };
 use tokio::time::sleep;
@@ -80,11 +80,11 @@ async fn ask(config: &Config, founding: &Founding) -> anyhow::Result<Result<Init
             return Ok(Ok(Initialisation::Existed(cluster)));
         }
         for (&store, location) in &founding.topology.locations {
-            doctor::require(nodes, &[node], ProcessCall::CheckLocation { store, location: location.clone() }).await?;
+            doctor::require(nodes, &[node], call::processes::CheckLocation { store, location: location.clone() })
+                .await?;
         }
-        match nodes.call(node, Call::Found(Box::new(founding.clone())), ADOPT_LIMIT).await {
-            Ok(Answer::Initialise { cluster }) => Ok(Ok(Initialisation::Made(cluster))),
-            Ok(_) => bail!("unexpected response from node-{node}"),
+        match nodes.ask(node, founding.clone(), ADOPT_LIMIT).await {
+            Ok(cluster) => Ok(Ok(Initialisation::Made(cluster))),
             Err(CallError::Refused(refusal)) if !refusal.is_transient() => {
                 bail!("node-{node} rejected the request: {refusal}")
             }

@@ -9,7 +9,7 @@ use tertulia_runtime::{
     rpc::CallError,
 };
 use tertulia_shard_map::{ClusterId, NewStore, NodeId, StoreId, Topology, Weight};
-use tertulia_wire::cluster::{Answer, Call, Founding, NodeStatus};
+use tertulia_wire::cluster::{Founding, NodeStatus, call};
 
 use crate::{found::found, location::LocationArgs, membership::with_nodes, nodes::Nodes, output, stores};
 
@@ -87,11 +87,12 @@ async fn initialise(nodes: &Nodes, adopts: bool, deadline: Instant) -> anyhow::R
             Survey::Empty { .. } => {
                 asked = true;
                 // Always the same node: two nodes asked at once could make two clusters.
-                let (call, limit) =
-                    if adopts { (Call::Adopt, ADOPT_LIMIT) } else { (Call::Initialise, INITIALISE_LIMIT) };
-                match nodes.call(first, call, limit).await {
-                    Ok(Answer::Initialise { cluster }) => return Ok(Initialisation::Made(cluster)),
-                    Ok(_) => bail!("unexpected response from node-{first}"),
+                let made = match adopts {
+                    true => nodes.ask(first, call::Adopt, ADOPT_LIMIT).await,
+                    false => nodes.ask(first, call::Initialise, INITIALISE_LIMIT).await,
+                };
+                match made {
+                    Ok(cluster) => return Ok(Initialisation::Made(cluster)),
                     Err(CallError::Refused(refusal)) if !refusal.is_transient() => match survey(nodes).await {
                         // By an earlier try, whose answer was lost.
                         Survey::Initialised(cluster) => return Ok(Initialisation::Made(cluster)),

@@ -13,7 +13,7 @@ use tertulia_runtime::config::Config;
 use tertulia_shard_map::{
     AbortReason, Change, MoveEntry, MoveId, MovingSlot, NewMove, STALLS_MAX, ShardMap, Slot, StoreId, plan,
 };
-use tertulia_wire::cluster::{CheckScope, MoveProgress, ProcessCall};
+use tertulia_wire::cluster::{CheckScope, MoveProgress};
 
 pub use self::rebalance::{RebalanceArgs, rebalance, rebalance_with};
 use self::watch::{Ending, Watch, status_line};
@@ -128,8 +128,7 @@ pub async fn carry_out(
 pub async fn check_stores(nodes: &Nodes, map: &ShardMap, source: StoreId, target: StoreId) -> anyhow::Result<()> {
     all_know_the_store(nodes, map, target).await?;
     let checkers = nodes.checkers().await;
-    doctor::require(nodes, &checkers[..checkers.len().min(1)], ProcessCall::Check(CheckScope::Move { source, target }))
-        .await
+    doctor::require(nodes, &checkers[..checkers.len().min(1)], CheckScope::Move { source, target }).await
 }
 
 /// Checks that every node is connected to the target, because it may have to serve slots there.

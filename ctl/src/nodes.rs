@@ -13,8 +13,8 @@ use tertulia_runtime::{
 };
 use tertulia_shard_map::{Change, ChangeRefused, MapVersion, MoveStep, NodeId, ShardMap, Slot, TopologyChange};
 use tertulia_wire::cluster::{
-    Answer, Call, Check, MembershipChange, MoveProgress, NodeLoad, NodeStatus, ProcessAnswer, ProcessCall, Refusal,
-    TOPOLOGY,
+    Answer, Call, Check, MembershipChange, MoveProgress, NodeLoad, NodeStatus, Refusal, TOPOLOGY,
+    call::{self, Request},
 };
 use tokio::time::{Instant, sleep, timeout};
 
@@ -64,6 +64,10 @@ impl Nodes {
         Ok(Self { clients, _supervisor: supervisor, endpoint })
     }
 
+    pub async fn ask<R: Request>(&self, node: NodeId, request: R, limit: Duration) -> Result<R::Answer, CallError> {
+        Ok(R::read_answer(self.call(node, request.into_call(), limit).await?)?)
+    }
+
     pub async fn call(&self, node: NodeId, call: Call, limit: Duration) -> Result<Answer, CallError> {
         let client = self.clients.iter().find(|(id, _)| *id == node).map(|(_, client)| client);
         match client {
@@ -73,7 +77,11 @@ impl Nodes {
     }
 
     /// Follows the slot from owner to owner until one answers, and keeps `map` up to date on the way.
-    pub async fn ask_owner(&self, map: &mut ShardMap, slot: Slot, call: Call) -> anyhow::Result<Answer> {
+    pub async fn ask_owner<R: Request>(&self, map: &mut ShardMap, slot: Slot, request: R) -> anyhow::Result<R::Answer> {
+        Ok(R::read_answer(self.call_owner(map, slot, request.into_call()).await?)?)
+    }
+
+    async fn call_owner(&self, map: &mut ShardMap, slot: Slot, call: Call) -> anyhow::Result<Answer> {
         let deadline = Instant::now() + OWNER_LIMIT;
         loop {
             let answer = match map.owner(slot) {
@@ -94,46 +102,33 @@ impl Nodes {
 
     /// Each node's status, in id order.
     pub async fn statuses(&self) -> Vec<(NodeId, Result<NodeStatus, CallError>)> {
-        let status = |answer: Result<Answer, CallError>| match answer {
-            Ok(Answer::Status(status)) => Ok(*status),
-            // Another answer than the call's is a fault of the peer's.
-            Ok(_) => Err(CallError::Closed),
-            Err(error) => Err(error),
-        };
-        let answers = self.ask_all(Call::Status, CALL_LIMIT).await;
-        answers.into_iter().map(|(id, answer)| (id, status(answer))).collect()
+        self.ask_all(call::Status).await
     }
 
     /// Each node's load, in id order. Nodes of an earlier release do not report it.
     pub async fn loads(&self) -> Vec<(NodeId, NodeLoad)> {
-        let load = |(id, answer)| match answer {
-            Ok(Answer::Load(load)) => Some((id, *load)),
-            Ok(_) | Err(_) => None,
-        };
-        self.ask_all(Call::Load, CALL_LIMIT).await.into_iter().filter_map(load).collect()
+        self.ask_all(call::Load).await.into_iter().filter_map(|(id, load)| Some((id, load.ok()?))).collect()
     }
 
     /// Calls all nodes concurrently, so that their timeouts overlap. The results are in id order.
-    async fn ask_all(&self, call: Call, limit: Duration) -> Vec<(NodeId, Result<Answer, CallError>)> {
-        let asked = self.ids().map(|id| {
-            let call = call.clone();
-            async move { (id, self.call(id, call, limit).await) }
-        });
-        join_all(asked).await
+    async fn ask_all<R: Request + Clone>(&self, request: R) -> Vec<(NodeId, Result<R::Answer, CallError>)> {
+        let asked: Vec<_> = self.ids().map(|id| self.ask(id, request.clone(), CALL_LIMIT)).collect();
+        let answers = join_all(asked).await;
+        self.ids().zip(answers).collect()
     }
 
     /// The newest map that any node has.
     pub async fn newest_map(&self) -> anyhow::Result<Box<ShardMap>> {
         let mut newest: Option<Box<ShardMap>> = None;
         let mut problem = None;
-        for (id, answer) in self.ask_all(Call::WatchMap { have: MapVersion::ZERO }, CALL_LIMIT).await {
+        for (id, answer) in self.ask_all(call::WatchMap { have: MapVersion::ZERO }).await {
             match answer {
-                Ok(Answer::WatchMap(Some(map))) => {
+                Ok(Some(map)) => {
                     if newest.as_ref().is_none_or(|best| best.version() < map.version()) {
                         newest = Some(map);
                     }
                 }
-                Ok(_) => problem = Some(format!("node-{id} has no map: is the cluster initialised?")),
+                Ok(None) => problem = Some(format!("node-{id} has no map: is the cluster initialised?")),
                 Err(error) => problem = Some(format!("node-{id}: {error}")),
             }
         }
@@ -145,10 +140,9 @@ impl Nodes {
 
     /// The newest map of those that come no later than `others_within` after the first.
     pub async fn prompt_map(&self, others_within: Duration) -> Option<Box<ShardMap>> {
-        let ask = |id| self.call(id, Call::WatchMap { have: MapVersion::ZERO }, CALL_LIMIT);
+        let ask = |id| self.ask(id, call::WatchMap { have: MapVersion::ZERO }, CALL_LIMIT);
         let answers: FuturesUnordered<_> = self.ids().map(ask).collect();
-        let map = |answer| std::future::ready(if let Ok(Answer::WatchMap(map)) = answer { Some(map) } else { None });
-        let mut maps = answers.filter_map(map);
+        let mut maps = answers.filter_map(|answer| std::future::ready(answer.ok()));
         let mut newest = maps.next().await?;
         let _all_or_late = timeout(others_within, async {
             while let Some(map) = maps.next().await {
@@ -164,17 +158,8 @@ impl Nodes {
         checkers(&self.statuses().await)
     }
 
-    pub async fn check(&self, node: NodeId, call: ProcessCall) -> anyhow::Result<Vec<Check>> {
-        match self
-            .call(node, Call::Processes(Box::new(call)), CHECK_LIMIT)
-            .await
-            .with_context(|| format!("node-{node}"))?
-        {
-            Answer::Processes(answer) => {
-                Ok(if let ProcessAnswer::Checks(checks) = *answer { checks } else { Vec::new() })
-            }
-            _ => bail!("unexpected response from node-{node}"),
-        }
+    pub async fn check(&self, node: NodeId, request: impl Request<Answer = Vec<Check>>) -> anyhow::Result<Vec<Check>> {
+        self.ask(node, request, CHECK_LIMIT).await.with_context(|| format!("node-{node}"))
     }
 
     /// The same for a command that watches work in progress. The work survives a stall or restart of the nodes, so the command waits for them.
@@ -190,7 +175,7 @@ impl Nodes {
 
     /// Has the leader apply the change. It is no error if the change is already in force, as after a lost answer.
     pub async fn propose(&self, change: Change) -> anyhow::Result<()> {
-        match self.ask_the_leader(Call::Propose(Box::new(change.clone())), PROPOSE_LIMIT).await {
+        match self.ask_the_leader(change.clone(), PROPOSE_LIMIT).await {
             Err(CallError::Refused(Refusal::Invalid(reason))) => {
                 let is_unchanged = reason == ChangeRefused::Unchanged.to_string();
                 if is_unchanged || is_in_force(&change, &*self.newest_map().await?) {
@@ -216,20 +201,21 @@ impl Nodes {
 
     /// Has the leader change Raft's membership.
     pub async fn change_membership(&self, change: MembershipChange) -> anyhow::Result<()> {
-        self.ask_the_leader(Call::ChangeMembership(change), MEMBERSHIP_LIMIT).await?;
+        self.ask_the_leader(change, MEMBERSHIP_LIMIT).await?;
         Ok(())
     }
 
     /// Fetches the moves' progress from the node that drives them.
     pub async fn moves(&self) -> anyhow::Result<Vec<MoveProgress>> {
-        match self.ask_the_leader(Call::Moves, CALL_LIMIT).await? {
-            Answer::Moves(moves) => Ok(moves),
-            _ => bail!("unexpected response from the leader"),
-        }
+        Ok(self.ask_the_leader(call::Moves, CALL_LIMIT).await?)
     }
 
     /// Calls the leader, waiting a few seconds for one if necessary.
-    async fn ask_the_leader(&self, call: Call, limit: Duration) -> Result<Answer, CallError> {
+    async fn ask_the_leader<R: Request>(&self, request: R, limit: Duration) -> Result<R::Answer, CallError> {
+        Ok(R::read_answer(self.call_the_leader(request.into_call(), limit).await?)?)
+    }
+
+    async fn call_the_leader(&self, call: Call, limit: Duration) -> Result<Answer, CallError> {
         let deadline = Instant::now() + LEADER_LIMIT;
         loop {
             let mut refusal = CallError::Unreachable;

@@ -14,7 +14,8 @@ use serde_json::{Value, json};
 use tertulia_runtime::config::Config;
 use tertulia_shard_map::{ShardMap, Slot, UserId};
 use tertulia_wire::cluster::{
-    Answer, ERASURES_PAGE_MAX, ExportPart, JobProgress, PersonalAnswer, PersonalCall, PersonalJob, PersonalJobKind,
+    ERASURES_PAGE_MAX, ExportPart, JobProgress, PersonalJob, PersonalJobKind,
+    call::{self, Request},
 };
 use tokio::time::sleep;
 
@@ -99,7 +100,7 @@ pub async fn run(config: &Config, command: &UserCommand) -> anyhow::Result<()> {
 
 async fn merge(jobs: &mut Jobs<'_>, args: &MergeArgs) -> anyhow::Result<()> {
     let (user, into) = (args.user, args.into_user);
-    let job = jobs.one(user, PersonalCall::StartMerge { user, into }).await?;
+    let job = jobs.one(user, call::personal::StartMerge { user, into }).await?;
     let JobProgress { problem, merge, .. } = jobs.watch(job).await?.progress.value();
     if let Some(problem) = problem {
         bail!("the merge has failed, and nothing has changed: {problem}");
@@ -113,7 +114,7 @@ async fn merge(jobs: &mut Jobs<'_>, args: &MergeArgs) -> anyhow::Result<()> {
 async fn erase(jobs: &mut Jobs<'_>, args: &EraseArgs) -> anyhow::Result<()> {
     let mut started = Vec::new();
     for &user in &args.users {
-        started.push(jobs.one(user, PersonalCall::Start { user, kind: PersonalJobKind::Erasure }).await?);
+        started.push(jobs.one(user, call::personal::Start { user, kind: PersonalJobKind::Erasure }).await?);
     }
     for job in started {
         let job = if args.no_wait { job } else { jobs.watch(job).await? };
@@ -148,7 +149,7 @@ async fn list(jobs: &mut Jobs<'_>, output: &OutputArgs) -> anyhow::Result<()> {
     for slot in jobs.map.slot_count().slots() {
         let mut after = None;
         loop {
-            let page = jobs.ask(slot, PersonalCall::Erasures { slot, after }).await?;
+            let page = jobs.ask(slot, call::personal::Erasures { slot, after }).await?;
             let line = |job: &PersonalJob| if output.json { as_json(job).to_string() } else { job.user.pseudonym() };
             output::print(|out| page.iter().try_for_each(|job| writeln!(out, "{}", line(job))))?;
             after = page.get(ERASURES_PAGE_MAX - 1).map(|last| last.user);
@@ -162,7 +163,7 @@ async fn list(jobs: &mut Jobs<'_>, output: &OutputArgs) -> anyhow::Result<()> {
 
 async fn export(jobs: &mut Jobs<'_>, args: &ExportArgs) -> anyhow::Result<()> {
     fs::create_dir_all(&args.to).with_context(|| format!("cannot create {}", args.to.display()))?;
-    let job = jobs.one(args.user, PersonalCall::Start { user: args.user, kind: PersonalJobKind::Export }).await?;
+    let job = jobs.one(args.user, call::personal::Start { user: args.user, kind: PersonalJobKind::Export }).await?;
     let JobProgress { problem, parts, .. } = jobs.watch(job).await?.progress.value();
     if let Some(problem) = problem {
         bail!("the export has failed: {problem}");
@@ -208,21 +209,26 @@ impl Jobs<'_> {
                 [format!("{} {} {percent} %{note}", kind.as_str(), bar(f64::from(percent) / 100.0))].into_iter(),
             )?;
             sleep(POLL).await;
-            job = self.one(user, PersonalCall::Job { user, kind }).await?;
+            job = self.one(user, call::personal::Job { user, kind }).await?;
         }
         progress.clear()?;
         Ok(job)
     }
 
-    async fn one(&mut self, user: UserId, call: PersonalCall) -> anyhow::Result<PersonalJob> {
+    async fn one(
+        &mut self,
+        user: UserId,
+        request: impl Request<Answer = Vec<PersonalJob>>,
+    ) -> anyhow::Result<PersonalJob> {
         let slot = self.map.slot_of_user(user);
-        self.ask(slot, call).await?.pop().context("job not found: the user was erased, or the store has lost data")
+        self.ask(slot, request).await?.pop().context("job not found: the user was erased, or the store has lost data")
     }
 
-    async fn ask(&mut self, slot: Slot, call: PersonalCall) -> anyhow::Result<Vec<PersonalJob>> {
-        match self.nodes.ask_owner(&mut self.map, slot, call.into()).await? {
-            Answer::Personal(PersonalAnswer::Jobs(jobs)) => Ok(jobs),
-            _ => bail!("unexpected response from the owner of slot {slot}"),
-        }
+    async fn ask(
+        &mut self,
+        slot: Slot,
+        request: impl Request<Answer = Vec<PersonalJob>>,
+    ) -> anyhow::Result<Vec<PersonalJob>> {
+        self.nodes.ask_owner(&mut self.map, slot, request).await
     }
 }

@@ -13,7 +13,7 @@ use tertulia_runtime::config::Config;
 use tertulia_shard_map::{ConversationId, DeviceId, Seq, ShardMap, UserId};
 use tertulia_wire::{
     DeviceJob,
-    cluster::{Answer, DeviceRecord, MOBILE, NotifyAnswer, NotifyCall, PushAttempt, PushExplanation, PushSubject},
+    cluster::{DeviceRecord, MOBILE, PushAttempt, PushExplanation, PushSubject, call},
     encode_job,
 };
 use tokio::time::{Instant, sleep};
@@ -96,12 +96,7 @@ async fn test(config: &Config, nodes: &Nodes, map: &mut ShardMap, user: UserId) 
 
 async fn explain(nodes: &Nodes, map: &mut ShardMap, user: UserId) -> anyhow::Result<PushExplanation> {
     let slot = map.slot_of_user(user);
-    if let Answer::Notify(answer) = nodes.ask_owner(map, slot, NotifyCall::Explain { user }.into()).await?
-        && let NotifyAnswer::Explained(found) = *answer
-    {
-        return Ok(found);
-    }
-    bail!("unexpected response from the owner of slot {slot}")
+    nodes.ask_owner(map, slot, call::notify::Explain { user }).await
 }
 
 fn print(args: &PushArgs, found: PushExplanation) -> anyhow::Result<()> {

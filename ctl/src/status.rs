@@ -9,7 +9,7 @@ use std::{
 use serde::Serialize;
 use tertulia_runtime::config::Config;
 use tertulia_shard_map::{ClusterId, Level, NodeId, StoreId};
-use tertulia_wire::cluster::{Check, CheckScope, Levels, NodeStatus, ProcessCall, ProcessLevel, Severity};
+use tertulia_wire::cluster::{Check, CheckScope, Levels, NodeStatus, ProcessLevel, Severity};
 
 use crate::{
     OutputArgs,
@@ -70,9 +70,7 @@ pub async fn run(config: &Config, args: &OutputArgs) -> anyhow::Result<ExitCode>
     let nodes = Nodes::connect(config)?;
     let (map, mut statuses) = tokio::join!(nodes.newest_map(), nodes.statuses());
     let redis = match checkers(&statuses).first() {
-        Some(node) => {
-            nodes.check(*node, ProcessCall::Check(CheckScope::Redis)).await.unwrap_or_default().into_iter().next()
-        }
+        Some(node) => nodes.check(*node, CheckScope::Redis).await.unwrap_or_default().into_iter().next(),
         None => None,
     };
     nodes.close().await;

@@ -7,7 +7,7 @@ use clap::{Args, Subcommand};
 use tertulia_connect::{Dsn, locate_store};
 use tertulia_runtime::config::{Config, StoreConfig};
 use tertulia_shard_map::{Change, NewStore, NodeId, StoreId, StoreLocation, StoreState, TopologyChange, Weight};
-use tertulia_wire::cluster::ProcessCall;
+use tertulia_wire::cluster::call;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_postgres::config::TargetSessionAttrs;
 
@@ -197,7 +197,7 @@ async fn until_open(nodes: &Nodes, id: StoreId) -> anyhow::Result<()> {
 async fn check_location(nodes: &Nodes, store: StoreId, location: &StoreLocation) -> anyhow::Result<()> {
     nodes.map_with_topology().await?;
     let asked: Vec<NodeId> = nodes.checkers().await;
-    doctor::require(nodes, &asked, ProcessCall::CheckLocation { store, location: location.clone() }).await
+    doctor::require(nodes, &asked, call::processes::CheckLocation { store, location: location.clone() }).await
 }
 
 async fn set(config: &Config, nodes: &Nodes, args: &SetArgs) -> anyhow::Result<ExitCode> {

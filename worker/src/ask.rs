@@ -2,22 +2,36 @@
 
 use std::time::Duration;
 
-use tertulia_cluster_client::{Key, Routes, Verdict};
-use tertulia_shard_map::Slot;
-use tertulia_wire::{Trace, cluster::Call};
+use tertulia_cluster_client::{Key, Routes, Unanswered};
+use tertulia_shard_map::UserId;
+use tertulia_wire::{
+    Trace,
+    cluster::{ProfileRecord, call::Request},
+};
+use tokio::time::Instant;
+
+use crate::jobs::Done;
 
 /// For each question.
 const ASK_WITHIN: Duration = Duration::from_secs(5);
 
-pub async fn ask(routes: &Routes, trace: Option<Trace>, key: Key, call: impl Fn(Slot) -> Call) -> Verdict {
-    routes.hold(key, call, tokio::time::Instant::now() + ASK_WITHIN, trace).await.0
+pub async fn ask<R: Request>(
+    routes: &Routes,
+    trace: Option<Trace>,
+    key: Key,
+    request: R,
+) -> Result<R::Answer, Unanswered> {
+    routes.ask(key, request, Instant::now() + ASK_WITHIN, trace).await
 }
 
-/// Describes why a call had no usable answer.
-pub fn why(verdict: &Verdict) -> String {
-    match verdict {
-        Verdict::Answered(_) => "unexpected response from a node".to_owned(),
-        Verdict::Hold { reason, .. } => format!("the slot owner is unavailable: {}", reason.as_str()),
-        Verdict::Refused(refusal) => format!("the slot owner refused the request: {refusal}"),
-    }
+pub async fn profile(routes: &Routes, trace: Option<Trace>, user: UserId) -> Result<Option<ProfileRecord>, Unanswered> {
+    routes.profile(user, Instant::now() + ASK_WITHIN, trace).await
+}
+
+/// Has the job retried, with the reason why a call had no answer.
+pub fn retry(unanswered: Unanswered) -> Done {
+    Done::again(match unanswered {
+        Unanswered::Hold(reason) => format!("the slot owner is unavailable: {}", reason.as_str()),
+        Unanswered::Refused(refusal) => format!("the slot owner refused the request: {refusal}"),
+    })
 }

@@ -13,13 +13,16 @@ mod texts;
 use std::sync::Arc;
 
 use futures_util::future::join_all;
-use tertulia_cluster_client::{Key, Routes, Verdict};
+use tertulia_cluster_client::{Key, Routes, Unanswered};
 use tertulia_queue::{Consumer, Taken};
 use tertulia_runtime::config::Domain;
-use tertulia_shard_map::{ConversationId, DeviceId, EventId, Seq, Slot, UserId};
+use tertulia_shard_map::{ConversationId, DeviceId, EventId, Seq, UserId};
 use tertulia_wire::{
     DeviceJob, PushJob, Trace,
-    cluster::{Answer, Call, NotificationDevice, NotifyAnswer, NotifyCall, PushSubject, Refusal},
+    cluster::{
+        NotificationDevice, PushSubject, Refusal,
+        call::{self, Request},
+    },
     decode_job,
 };
 
@@ -29,7 +32,7 @@ use self::{
 };
 pub use self::{silent::SilentBudget, texts::Texts};
 use crate::{
-    ask::{ask, why},
+    ask::{ask, retry},
     device_owners::DeviceOwners,
     jobs::Done,
     push::{self, Push, Services, receipts::Receipts},
@@ -68,6 +71,12 @@ struct Sending<'a> {
 
 /// Why an attempt ended early.
 struct Ended(Done);
+
+impl From<Unanswered> for Ended {
+    fn from(unanswered: Unanswered) -> Self {
+        Self(retry(unanswered))
+    }
+}
 
 impl Notifier {
     pub async fn run(&self, taken: &Taken, trace: Option<Trace>) -> Done {
@@ -136,40 +145,25 @@ impl Notifier {
 
     /// The user's devices, and which of them are connected.
     async fn targets(&self, user: UserId) -> Result<(Vec<NotificationDevice>, Vec<DeviceId>), Ended> {
-        match self.ask_notify(None, Key::User(user), NotifyCall::Targets { user }).await? {
-            NotifyAnswer::Targets { devices, connected } => Ok((devices, connected)),
-            _ => Err(unexpected()),
-        }
+        self.ask(None, Key::User(user), call::notify::Targets { user }).await
     }
 
     /// The user's id as the app writes it.
     async fn user_text(&self, user: UserId) -> Result<String, Ended> {
-        self.routes.with_texts(|| user.text(), None).await.map_err(|verdict| Ended(Done::again(why(&verdict))))
+        Ok(self.routes.with_texts(|| user.text(), None).await?)
     }
 
-    async fn ask_notify(&self, trace: Option<Trace>, key: Key, call: NotifyCall) -> Result<NotifyAnswer, Ended> {
-        match self.ask(trace, key, |_| call.clone().into()).await? {
-            Answer::Notify(answer) => Ok(*answer),
-            _ => Err(unexpected()),
-        }
-    }
-
-    async fn ask(&self, trace: Option<Trace>, key: Key, call: impl Fn(Slot) -> Call) -> Result<Answer, Ended> {
-        match ask(&self.routes, trace, key, call).await {
-            Verdict::Answered(answer) => Ok(answer),
+    async fn ask<R: Request>(&self, trace: Option<Trace>, key: Key, request: R) -> Result<R::Answer, Ended> {
+        ask(&self.routes, trace, key, request).await.map_err(|unanswered| match unanswered {
             // Not a member any more.
-            Verdict::Refused(Refusal::NotFound) => Err(finished("not_visible")),
-            other => Err(Ended(Done::again(why(&other)))),
-        }
+            Unanswered::Refused(Refusal::NotFound) => finished("not_visible"),
+            other => other.into(),
+        })
     }
 }
 
 fn finished(outcome: &'static str) -> Ended {
     Ended(Done::Finished(outcome))
-}
-
-fn unexpected() -> Ended {
-    Ended(Done::again("unexpected response from a node"))
 }
 
 /// Combines two devices' results into the job's. It is retried once both allow it, and a permanent rejection is left

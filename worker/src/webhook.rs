@@ -19,21 +19,21 @@ use reqwest::{
     redirect,
 };
 use serde::Serialize;
-use tertulia_cluster_client::{Key, Routes, Verdict};
+use tertulia_cluster_client::{Routes, Unanswered};
 use tertulia_queue::Taken;
 use tertulia_runtime::{config::WebhookSecret, reload::Live};
 use tertulia_shard_map::{ConversationId, EventId, SanctionId, UserId};
 use tertulia_wire::{
     PushJob, ScreenedMessage, Trace, WebhookEvent, WebhookJob,
     client::Event,
-    cluster::{Answer, Call, Reader},
+    cluster::Reader,
     decode_job,
     reports::{Removal, ReportSummary},
     sanctions::Sanction,
 };
 
 use crate::{
-    ask::{ask, why},
+    ask::{profile, retry},
     jobs::Done,
     metrics as names,
     push::{
@@ -138,6 +138,12 @@ enum Data<'a> {
 /// Why an attempt ended before anything was sent.
 struct Ended(Done);
 
+impl From<Unanswered> for Ended {
+    fn from(unanswered: Unanswered) -> Self {
+        Self(retry(unanswered))
+    }
+}
+
 impl Webhooks {
     /// Creates the sender without connecting.
     pub fn new(settings: WebhookSettings, routes: Arc<Routes>) -> Result<Self, WebhookError> {
@@ -221,29 +227,19 @@ impl Webhooks {
             }
         };
         let body = Body { event: job.event(), timestamp, data };
-        let encoded = self.routes.with_texts(|| serde_json::to_vec(&body), trace).await;
-        let encoded = encoded.map_err(|verdict| Ended(Done::again(why(&verdict))))?;
+        let encoded = self.routes.with_texts(|| serde_json::to_vec(&body), trace).await?;
         encoded.map_err(|_| Ended(Done::Never { why: "failed to encode the webhook".to_owned() }))
     }
 
     async fn name(&self, user: UserId) -> Result<Option<String>, Ended> {
-        match ask(&self.routes, None, Key::User(user), |slot| Call::Profiles { slot, users: vec![user] }).await {
-            Verdict::Answered(Answer::Profiles(found)) => {
-                Ok(found.into_iter().find(|profile| profile.user == user).and_then(|profile| profile.name))
-            }
-            other => Err(Ended(Done::again(why(&other)))),
-        }
+        Ok(profile(&self.routes, None, user).await?.and_then(|profile| profile.name))
     }
 
     /// The sanction as it is now.
     async fn sanction(&self, user: UserId, id: SanctionId) -> Result<Sanction, Ended> {
-        match ask(&self.routes, None, Key::User(user), |slot| Call::Profiles { slot, users: vec![user] }).await {
-            Verdict::Answered(Answer::Profiles(found)) => {
-                let sanction = found.iter().find_map(|profile| profile.fields.get()?.sanctions.get(id));
-                sanction.cloned().ok_or(Ended(Done::Finished("deleted")))
-            }
-            other => Err(Ended(Done::again(why(&other)))),
-        }
+        let profile = profile(&self.routes, None, user).await?;
+        let sanction = profile.and_then(|it| it.fields.get()?.sanctions.get(id).cloned());
+        sanction.ok_or(Ended(Done::Finished("deleted")))
     }
 
     async fn post(&self, id: &str, trace: Option<Trace>, body: Vec<u8>) -> Done {

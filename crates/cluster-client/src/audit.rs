@@ -6,13 +6,10 @@ use tertulia_runtime::{
     audit::{Auditor, NotStored},
     tasks::Supervisor,
 };
-use tertulia_wire::{
-    audit::{AuditCall, SLOT},
-    cluster::Call,
-};
+use tertulia_wire::{audit::SLOT, cluster::call};
 use tokio::time::Instant;
 
-use super::{Key, Routes, Verdict};
+use super::{Key, Routes};
 
 const APPEND_WITHIN: Duration = Duration::from_secs(2);
 
@@ -23,11 +20,8 @@ impl Routes {
         Auditor::start(supervisor, move |acts| {
             let routes = routes.clone();
             async move {
-                let call = |_| Call::Audit(Box::new(AuditCall::Append(acts)));
-                match routes.attempt(Key::Slot(SLOT), call, Instant::now() + APPEND_WITHIN, None).await.0 {
-                    Verdict::Answered(_) => Ok(()),
-                    Verdict::Hold { .. } | Verdict::Refused(_) => Err(NotStored),
-                }
+                let deadline = Instant::now() + APPEND_WITHIN;
+                routes.ask_once(Key::Slot(SLOT), call::audit::Append(acts), deadline, None).await.map_err(|_| NotStored)
             }
         })
     }

@@ -11,11 +11,14 @@ use futures_util::{StreamExt, stream};
 use tertulia_shard_map::{Generations, Slot, UserId, with_missing_texts};
 use tertulia_wire::{
     Trace,
-    cluster::{APP_USERS, Answer, Call, EXTERNAL_IDS_MAX, Refusal},
+    cluster::{
+        APP_USERS, EXTERNAL_IDS_MAX, Refusal,
+        call::{self, Request},
+    },
 };
 use tokio::time::{Instant, timeout_at};
 
-use super::{HoldReason, Key, Routes, Verdict};
+use super::{HoldReason, Key, Routes, Unanswered};
 
 /// How long a fetch waits for an owner: longer than a take-over.
 const FETCH_WITHIN: Duration = Duration::from_secs(2);
@@ -58,7 +61,7 @@ impl StoredExternalIds {
 
 impl Routes {
     /// Runs `write`. If it names users whose texts this process lacks, fetches those and runs it again.
-    pub async fn with_texts<T>(&self, write: impl Fn() -> T, trace: Option<Trace>) -> Result<T, Verdict> {
+    pub async fn with_texts<T>(&self, write: impl Fn() -> T, trace: Option<Trace>) -> Result<T, Unanswered> {
         let (written, missing) = with_missing_texts(&write);
         if missing.is_empty() {
             return Ok(written);
@@ -70,19 +73,14 @@ impl Routes {
 
     /// Lets this process remember the texts of these users. One that no store has is no error, and stays unknown. If an
     /// owner does not answer, the texts of the other owners are still fetched.
-    pub async fn fetch_texts(&self, users: &[UserId], trace: Option<Trace>) -> Result<(), Verdict> {
+    pub async fn fetch_texts(&self, users: &[UserId], trace: Option<Trace>) -> Result<(), Unanswered> {
         let deadline = Instant::now() + FETCH_WITHIN;
         self.slot_by_slot(users, |slot, users| async move {
-            let call = |slot| Call::UserTexts { slot, users: users.clone() };
-            match self.retry(Key::Slot(slot), call, deadline, trace).await.0 {
-                Verdict::Answered(Answer::UserTexts(texts)) => {
-                    // Reading a text is what makes the process remember it.
-                    let found: Vec<UserId> = texts.iter().filter_map(|text| UserId::of_text(text).ok()).collect();
-                    self.stored_texts().note(&found);
-                    Ok(())
-                }
-                other => Err(other),
-            }
+            let texts = self.ask_directly(slot, call::UserTexts { slot, users }, deadline, trace).await?;
+            // Reading a text is what makes the process remember it.
+            let found: Vec<UserId> = texts.iter().filter_map(|text| UserId::of_text(text).ok()).collect();
+            self.stored_texts().note(&found);
+            Ok(())
         })
         .await
     }
@@ -92,13 +90,13 @@ impl Routes {
         users: &[UserId],
         deadline: Instant,
         trace: Option<Trace>,
-    ) -> Result<(), Verdict> {
+    ) -> Result<(), Unanswered> {
         // A new cluster reaches its level a few seconds after its first start.
         let mut changes = self.changes();
         let has_level = async { while self.level() < APP_USERS && changes.changed().await.is_ok() {} };
         if timeout_at(deadline, has_level).await.is_err() {
             let reason = if self.map().is_some() { HoldReason::Level } else { HoldReason::NoMap };
-            return Err(Verdict::Hold { reason, newer: None });
+            return Err(Unanswered::Hold(reason));
         }
         // Stand-ins, and texts that were forgotten while the call waited.
         let unknown: Vec<UserId> = users.iter().copied().filter(|user| user.known_text().is_none()).collect();
@@ -109,34 +107,39 @@ impl Routes {
             // An erased user has no text, but keeps a profile. Any other stand-in names nobody.
             let stand_ins: Vec<UserId> = users.into_iter().filter(|user| !named.contains(user)).collect();
             if !stand_ins.is_empty() {
-                let call = |slot| Call::Profiles { slot, users: stand_ins.clone() };
-                let verdict = self.retry(Key::Slot(slot), call, deadline, trace).await.0;
-                let Verdict::Answered(Answer::Profiles(found)) = verdict else { return Err(verdict) };
+                let found =
+                    self.ask_directly(slot, call::Profiles { slot, users: stand_ins.clone() }, deadline, trace).await?;
                 if !stand_ins.iter().all(|user| found.iter().any(|it| it.user == *user)) {
-                    return Err(Verdict::Refused(Refusal::Invalid("unknown user id".into())));
+                    return Err(Unanswered::Refused(Refusal::Invalid("unknown user id".into())));
                 }
             }
             if texts.is_empty() {
                 return Ok(());
             }
-            let call = |slot| Call::StoreUserTexts { slot, texts: texts.clone() };
-            match self.retry(Key::Slot(slot), call, deadline, trace).await.0 {
-                Verdict::Answered(Answer::StoreUserTexts) => {
-                    self.stored_texts().note(&named);
-                    Ok(())
-                }
-                other => Err(other),
-            }
+            self.ask_directly(slot, call::StoreUserTexts { slot, texts }, deadline, trace).await?;
+            self.stored_texts().note(&named);
+            Ok(())
         })
         .await
     }
 
+    /// As [`ask`](Self::ask), without storing any text first.
+    async fn ask_directly<R: Request>(
+        &self,
+        slot: Slot,
+        request: R,
+        deadline: Instant,
+        trace: Option<Trace>,
+    ) -> Result<R::Answer, Unanswered> {
+        self.retry(Key::Slot(slot), &request.into_call(), deadline, trace).await.0.answer_to::<R>()
+    }
+
     /// Does all the work, and returns one of its failures.
-    async fn slot_by_slot<F>(&self, users: &[UserId], work: impl Fn(Slot, Vec<UserId>) -> F) -> Result<(), Verdict>
+    async fn slot_by_slot<F>(&self, users: &[UserId], work: impl Fn(Slot, Vec<UserId>) -> F) -> Result<(), Unanswered>
     where
-        F: Future<Output = Result<(), Verdict>>,
+        F: Future<Output = Result<(), Unanswered>>,
     {
-        let by_slot = self.users_by_slot(users).ok_or(Verdict::Hold { reason: HoldReason::NoMap, newer: None })?;
+        let by_slot = self.users_by_slot(users).ok_or(Unanswered::Hold(HoldReason::NoMap))?;
         let mut calls = Vec::new();
         for (slot, users) in by_slot {
             calls.extend(users.chunks(EXTERNAL_IDS_MAX).map(|users| work(slot, users.to_vec())));

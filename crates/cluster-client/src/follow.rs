@@ -14,7 +14,7 @@ use tertulia_runtime::{
     tasks::{Supervisor, TaskSpec},
 };
 use tertulia_shard_map::{ClusterId, MapVersion, NodeId, ShardMap};
-use tertulia_wire::cluster::{Answer, Call, Notice};
+use tertulia_wire::cluster::{Notice, call};
 use tokio::{
     sync::{Notify, watch},
     time::{sleep, sleep_until},
@@ -235,8 +235,8 @@ impl Follower {
 async fn follow(node: NodeId, client: &Client, have: MapVersion, offers: &Offers) {
     let mut state = client.watch_state();
     let LinkState::Up { generation } = *state.borrow() else { return };
-    match client.call(Call::WatchMap { have }, CallOptions::within(SUBSCRIBE_TIMEOUT)).await {
-        Ok(Answer::WatchMap(map)) => {
+    match client.ask(call::WatchMap { have }, CallOptions::within(SUBSCRIBE_TIMEOUT)).await {
+        Ok(map) => {
             tracing::info!(%node, "following the shard map");
             if let Some(map) = map {
                 offers.offer(map);
@@ -244,7 +244,6 @@ async fn follow(node: NodeId, client: &Client, have: MapVersion, offers: &Offers
             // Fails only where the client is gone.
             let _ended = state.wait_for(|now| *now != LinkState::Up { generation }).await;
         }
-        Ok(_) => sleep(RETRY_WAIT).await,
         Err(error) => {
             tracing::debug!(%node, %error, "failed to follow the shard map on this node");
             sleep(RETRY_WAIT).await;

@@ -6,6 +6,7 @@
 //!
 //! Not here: copies of the nodes' data. A process loses nothing of this crate's when it is killed.
 
+mod ask;
 mod audit;
 mod erased;
 mod external_ids;
@@ -15,6 +16,7 @@ mod processes;
 mod routes;
 mod verdict;
 
+pub use ask::{Unanswered, read_answer};
 pub use external_ids::StoredExternalIds;
 pub use follow::{Follower, Offers};
 pub use routes::{Attachment, Health, Key, Routes, Target};

@@ -2,15 +2,11 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use futures_util::future::join_all;
-use tertulia_runtime::{
-    report::keep_reporting,
-    rpc::{CallOptions, Client},
-};
+use tertulia_runtime::{report::keep_reporting, rpc::Client};
 use tertulia_shard_map::RouterId;
-use tertulia_wire::cluster::{Answer, Call, Check, ProcessAnswer, ProcessCall, ProcessReport, TOPOLOGY};
+use tertulia_wire::cluster::{Check, ProcessReport, TOPOLOGY, call};
 
-use crate::{Offers, Routes};
+use crate::{Offers, Routes, ask::ask_each};
 
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 /// More than one, because a router that has just started may not have reached them all.
@@ -29,7 +25,7 @@ impl Routes {
         let checking = async {
             loop {
                 offers.check_wanted.notified().await;
-                ask(self.nodes_with_directory(), ProcessCall::Findings(check().await)).await;
+                ask_each(self.nodes_with_directory(), call::processes::Findings(check().await), ANSWER_WITHIN).await;
             }
         };
         tokio::join!(reporting, checking);
@@ -38,23 +34,12 @@ impl Routes {
     /// The client ports of the routers that are connected to nodes. `None` if no node answers.
     pub async fn routers(&self) -> Option<BTreeMap<RouterId, String>> {
         let nodes = self.nodes_with_directory().into_iter().take(NODES_ASKED).collect();
-        let listed = |answer| if let ProcessAnswer::Routers(routers) = answer { routers } else { Vec::new() };
-        let answers = ask(nodes, ProcessCall::Routers).await;
-        (!answers.is_empty()).then(|| answers.into_iter().flat_map(listed).collect())
+        let answers = ask_each(nodes, call::processes::Routers, ANSWER_WITHIN).await;
+        (!answers.is_empty()).then(|| answers.into_iter().flatten().collect())
     }
 
     fn nodes_with_directory(&self) -> Vec<Client> {
         let has_directory = self.level() >= TOPOLOGY;
         self.table().clients.values().filter(|node| has_directory && node.generation().is_some()).cloned().collect()
     }
-}
-
-/// The answers of those that gave one.
-async fn ask(nodes: Vec<Client>, call: ProcessCall) -> Vec<ProcessAnswer> {
-    let mut calls = Vec::new();
-    for node in &nodes {
-        calls.push(node.call(Call::Processes(Box::new(call.clone())), CallOptions::within(ANSWER_WITHIN)));
-    }
-    let of_processes = |answer| if let Ok(Answer::Processes(answer)) = answer { Some(*answer) } else { None };
-    join_all(calls).await.into_iter().filter_map(of_processes).collect()
 }

@@ -225,7 +225,7 @@ impl Routes {
     pub async fn attempt(
         &self,
         key: Key,
-        call: impl FnOnce(Slot) -> Call,
+        call: Call,
         deadline: Instant,
         trace: Option<Trace>,
     ) -> (Verdict, Option<Attachment>) {
@@ -233,7 +233,6 @@ impl Routes {
             Ok(target) => target,
             Err(reason) => return (Verdict::Hold { reason, newer: None }, None),
         };
-        let call = call(target.slot);
         let level = call.level();
         if level > Level::ZERO && level > self.level() {
             return (Verdict::Hold { reason: HoldReason::Level, newer: None }, None);
@@ -280,17 +279,16 @@ impl Routes {
     pub async fn hold(
         &self,
         key: Key,
-        call: impl Fn(Slot) -> Call,
+        call: &Call,
         deadline: Instant,
         trace: Option<Trace>,
     ) -> (Verdict, Option<Attachment>) {
-        // The users of a call do not depend on its slot.
-        let lacking = self.stored_texts.lacking(call(Slot::new(0)).mapped_users());
+        let lacking = self.stored_texts.lacking(call.mapped_users());
         // Boxed: the size of this future is paid for every read.
         if !lacking.is_empty()
-            && let Err(verdict) = Box::pin(self.store_texts(&lacking, deadline, trace)).await
+            && let Err(unanswered) = Box::pin(self.store_texts(&lacking, deadline, trace)).await
         {
-            return (verdict, None);
+            return (unanswered.into(), None);
         }
         self.retry(key, call, deadline, trace).await
     }
@@ -299,13 +297,13 @@ impl Routes {
     pub async fn retry(
         &self,
         key: Key,
-        call: impl Fn(Slot) -> Call,
+        call: &Call,
         deadline: Instant,
         trace: Option<Trace>,
     ) -> (Verdict, Option<Attachment>) {
         let mut failures = 0;
         loop {
-            let (verdict, attachment) = self.attempt(key, &call, deadline, trace).await;
+            let (verdict, attachment) = self.attempt(key, call.clone(), deadline, trace).await;
             match verdict {
                 Verdict::Hold { reason, .. } if Instant::now() < deadline => {
                     if failures == 0 {

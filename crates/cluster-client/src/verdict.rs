@@ -80,6 +80,7 @@ pub fn judge(outcome: Result<Answer, CallError>, epoch: Epoch) -> Verdict {
             Verdict::Refused(Refusal::Overloaded { retry_after_ms: LINK_FULL_RETRY_AFTER_MS })
         }
         Err(CallError::TooLarge) => Verdict::Refused(Refusal::Invalid("the request is too large".into())),
+        Err(CallError::Unexpected(_)) => Verdict::Refused(Refusal::Internal),
         Err(CallError::Refused(refusal)) => match refusal {
             Refusal::NotOwner { version } => Verdict::Hold { reason: HoldReason::NotOwner, newer: Some(version) },
             Refusal::NotServing | Refusal::NotInitialised => hold(HoldReason::NotServing),

@@ -3,7 +3,7 @@
 use std::{collections::HashMap, time::Duration};
 
 use futures_util::future::join_all;
-use tertulia_wire::cluster::{Call, Check, ProcessCall, ProcessReport};
+use tertulia_wire::cluster::{Check, ProcessReport};
 use tokio::{
     sync::watch,
     time::{Instant, sleep},
@@ -36,9 +36,8 @@ pub async fn keep_reporting<T>(
             let known = sent.get(&node.peer()).map(|(generation, _)| *generation);
             let Some(generation) = node.generation().filter(|now| Some(*now) != known) else { continue };
             let report = ProcessReport { clock_ms: unix_time().as_millis() as i64, ..report.clone() };
-            let call = Call::Processes(Box::new(ProcessCall::Report(report)));
             calls.push(async move {
-                node.call(call, CallOptions::within(ANSWER_WITHIN)).await.ok()?;
+                node.ask(report, CallOptions::within(ANSWER_WITHIN)).await.ok()?;
                 Some((node.peer(), (generation, Instant::now())))
             });
         }

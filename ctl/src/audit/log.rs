@@ -2,12 +2,15 @@
 
 use std::{ops::ControlFlow, time::Duration};
 
-use anyhow::{Context as _, bail, ensure};
+use anyhow::{Context as _, ensure};
 use tertulia_runtime::{audit::stamp, config::Config, rpc::CallError};
 use tertulia_shard_map::{ShardMap, Slot, UserId};
 use tertulia_wire::{
-    audit::{Act, AuditAnswer, AuditCall, AuditRead, Entry, Filter, Outcome, SLOT, Start},
-    cluster::{Answer, Call, SAFETY},
+    audit::{Act, AuditAnswer, AuditRead, Entry, Filter, Outcome, SLOT, Start},
+    cluster::{
+        Answer, Call, SAFETY,
+        call::{self, Request},
+    },
 };
 use tokio::time::{Instant, sleep};
 
@@ -50,10 +53,7 @@ impl Log {
     ) -> anyhow::Result<()> {
         let mut next = Some(start);
         while let Some(start) = next {
-            let read = AuditCall::Read(AuditRead { start, filter: filter.clone(), limit });
-            let Answer::Audit(AuditAnswer::Page(page)) = self.ask(SLOT, Call::Audit(Box::new(read))).await? else {
-                bail!("unexpected response from the node that owns the audit log");
-            };
+            let page = self.ask(SLOT, AuditRead { start, filter: filter.clone(), limit }).await?;
             next = take(page.lines)?.continue_value().and(page.next);
         }
         Ok(())
@@ -68,22 +68,23 @@ impl Log {
         };
         self.read(Start::Before(None), Filter::default(), 1, note).await?;
         ensure!(before <= newest + 1, "the newest entry is {newest}: --before can be {} at most", newest + 1);
-        let trim = Call::Audit(Box::new(AuditCall::Trim { by: stamp(Act { outcome: Outcome::Ok, ..act }), before }));
-        while self.ask(SLOT, trim.clone()).await? == Answer::Audit(AuditAnswer::MoreToTrim) {}
+        let trim = call::audit::Trim { by: stamp(Act { outcome: Outcome::Ok, ..act }), before };
+        while self.ask(SLOT, trim.clone()).await? == AuditAnswer::MoreToTrim {}
         Ok(())
     }
 
     /// The id as the app wrote it, unless the user is erased.
     pub async fn text_of(&self, user: UserId) -> anyhow::Result<Option<String>> {
         let slot = self.map.slot_of_user(user);
-        match self.ask(slot, Call::UserTexts { slot, users: vec![user] }).await? {
-            Answer::UserTexts(mut texts) => Ok(texts.pop()),
-            _ => bail!("unexpected response from the owner of slot {slot}"),
-        }
+        Ok(self.ask(slot, call::UserTexts { slot, users: vec![user] }).await?.pop())
+    }
+
+    async fn ask<R: Request>(&self, slot: Slot, request: R) -> anyhow::Result<R::Answer> {
+        Ok(R::read_answer(self.call(slot, request.into_call()).await?)?)
     }
 
     /// Follows the slot from owner to owner until one answers.
-    async fn ask(&self, slot: Slot, call: Call) -> anyhow::Result<Answer> {
+    async fn call(&self, slot: Slot, call: Call) -> anyhow::Result<Answer> {
         let (started, mut owner) = (Instant::now(), self.map.owner(slot));
         loop {
             let error = match owner {

@@ -9,8 +9,8 @@ use futures_util::{StreamExt, stream::FuturesUnordered};
 use tertulia_runtime::{audit::stamp, config::Config, rpc::CallError};
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
-    audit::{Act, Actor, AuditCall, Outcome},
-    cluster::{Answer, Call, SAFETY},
+    audit::{Act, Actor, Outcome},
+    cluster::{SAFETY, call},
 };
 
 use crate::{
@@ -81,16 +81,16 @@ impl Witness {
     /// Returns whether the act is taken care of, which it also is in a cluster whose nodes have no audit log yet.
     async fn tell(&self, outcome: Outcome) -> bool {
         let Some(nodes) = &self.nodes else { return false };
-        let note = Call::Audit(Box::new(AuditCall::Note(stamp(Act { outcome, ..self.act.clone() }))));
-        let status = async |node| Ok::<_, CallError>((node, nodes.call(node, Call::Status, CALL_LIMIT).await?));
+        let note = call::audit::Note(stamp(Act { outcome, ..self.act.clone() }));
+        let status = async |node| Ok::<_, CallError>((node, nodes.ask(node, call::Status, CALL_LIMIT).await?));
         let (mut statuses, mut is_too_old) = (nodes.ids().map(status).collect::<FuturesUnordered<_>>(), false);
         while let Some(answer) = statuses.next().await {
-            let Ok((node, Answer::Status(status))) = answer else { continue };
+            let Ok((node, status)) = answer else { continue };
             // A node names itself first. One that is not in the cluster yet, or any more, may never reach the log.
             if status.levels.and_then(|it| it.processes.first().map(|own| own.level)).is_none_or(|own| own < SAFETY) {
                 is_too_old = true;
             } else if status.raft_members.iter().any(|member| member.node == node)
-                && nodes.call(node, note.clone(), CALL_LIMIT).await.is_ok()
+                && nodes.ask(node, note.clone(), CALL_LIMIT).await.is_ok()
             {
                 return true;
             }

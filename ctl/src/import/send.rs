@@ -3,13 +3,14 @@
 
 use std::{cell::RefCell, collections::BTreeMap, time::Duration};
 
-use anyhow::{Context as _, bail, ensure};
+use anyhow::{Context as _, ensure};
 use futures_util::{StreamExt, TryStreamExt, future::try_join_all, stream};
 use tertulia_runtime::rpc::CallError;
 use tertulia_shard_map::{Level, NodeId, ShardMap, Slot, UserId};
 use tertulia_wire::cluster::{
     APP_USERS, Answer, Call, EXTERNAL_IDS_MAX, IMPORT_ENTRIES_MAX, Import, ImportAction, ImportEntry, ImportProfile,
     Imported, Refusal,
+    call::{self, Request},
 };
 use tokio::time::{Instant, sleep};
 
@@ -64,7 +65,7 @@ impl<'a> Sender<'a> {
         let store = async |(slot, texts): (Slot, Vec<(UserId, String)>)| {
             for part in texts.chunks(EXTERNAL_IDS_MAX) {
                 let texts = part.iter().map(|(_, text)| text.clone()).collect();
-                self.ask(slot, Call::StoreUserTexts { slot, texts }).await?;
+                self.ask(slot, call::StoreUserTexts { slot, texts }).await?;
             }
             Ok(())
         };
@@ -76,7 +77,7 @@ impl<'a> Sender<'a> {
         let set = async |(user, lines): (UserId, Vec<(Place, ImportProfile)>)| {
             let slot = self.map.borrow().slot_of_user(user);
             for (_, profile) in lines {
-                self.ask(slot, Call::ImportProfile(Box::new(profile))).await?;
+                self.ask(slot, profile).await?;
                 self.tally.borrow_mut().counts.users += 1;
             }
             Ok(())
@@ -108,10 +109,8 @@ impl<'a> Sender<'a> {
                 before < IMPORT_BYTES_MAX
             };
             let entries = left.iter().take(IMPORT_ENTRIES_MAX).take_while(has_room).map(|it| it.1.clone()).collect();
-            let outcomes = match self.ask(slot, Call::Import(Box::new(Import { slot, entries }))).await? {
-                Answer::Import(outcomes) if (1..=left.len()).contains(&outcomes.len()) => outcomes,
-                _ => bail!("unexpected response from the owner of slot {slot}"),
-            };
+            let outcomes = self.ask(slot, Import { slot, entries }).await?;
+            ensure!((1..=left.len()).contains(&outcomes.len()), "unexpected response from the owner of slot {slot}");
             let (answered, rest) = left.split_at(outcomes.len());
             for ((place, entry), outcome) in answered.iter().zip(outcomes) {
                 let is_message = matches!(entry.what, Imported::Event { action: ImportAction::Message { .. }, .. });
@@ -127,8 +126,12 @@ impl<'a> Sender<'a> {
         self.map.borrow().owner(slot).map(|owner| owner.node)
     }
 
+    async fn ask<R: Request>(&self, slot: Slot, request: R) -> anyhow::Result<R::Answer> {
+        Ok(R::read_answer(self.call(slot, request.into_call()).await?)?)
+    }
+
     /// Follows the slot from owner to owner until one answers.
-    async fn ask(&self, slot: Slot, call: Call) -> anyhow::Result<Answer> {
+    async fn call(&self, slot: Slot, call: Call) -> anyhow::Result<Answer> {
         let deadline = Instant::now() + self.patience;
         loop {
             let answer = match self.owner(slot) {

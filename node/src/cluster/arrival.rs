@@ -7,7 +7,7 @@ use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use tertulia_runtime::{PeerName, rpc::CallOptions};
 use tertulia_shard_map::{NodeId, ShardMap};
-use tertulia_wire::cluster::{Answer, Call, TOPOLOGY};
+use tertulia_wire::cluster::{TOPOLOGY, call};
 use tokio::{
     sync::watch,
     time::{Instant, sleep},
@@ -75,8 +75,7 @@ impl Arrival {
     }
 
     async fn awaited_of(&self, leader: NodeId, peers: &Peers, here: &PeerVersions) -> Option<Vec<String>> {
-        let answer = peers.data(leader)?.call(Call::Status, CallOptions::within(ANSWER_WITHIN)).await.ok()?;
-        let Answer::Status(status) = answer else { return None };
+        let status = peers.data(leader)?.ask(call::Status, CallOptions::within(ANSWER_WITHIN)).await.ok()?;
         let own = PeerName::Node(self.node).to_string();
         let connected: BTreeSet<String> = here.processes().into_iter().map(|it| it.name).chain([own]).collect();
         let known = status.levels.into_iter().flat_map(|levels| levels.processes).filter(|it| it.level >= TOPOLOGY);

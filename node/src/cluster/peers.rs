@@ -16,7 +16,8 @@ use tertulia_shard_map::{ConversationId, Level, NodeId, Seq, ShardMap, Slot, Use
 use tertulia_wire::{
     EventRecord,
     cluster::{
-        Answer, Append, Appended, Call, Head, HistoryRange, HistoryRead, MemberRecord, MembersRead, Reader, Refusal,
+        Append, Appended, Head, HistoryRange, HistoryRead, MemberRecord, MembersRead, ProfileRecord, Reader, Refusal,
+        call::{self, Request},
     },
     limits::HISTORY_PAGE_MAX,
 };
@@ -107,9 +108,8 @@ impl Peers {
             .owner(conversation)
             .and_then(|owner| self.data(owner))
             .context("the conversation's node is unknown")?;
-        match owner.call(Call::Members(read), CallOptions::within(HISTORY_DEADLINE)).await {
-            Ok(Answer::Members(page)) => Ok(page.members.into_iter().find(|member| member.user == user)),
-            Ok(_) => anyhow::bail!("unexpected response to a request for members"),
+        match owner.ask(read, CallOptions::within(HISTORY_DEADLINE)).await {
+            Ok(page) => Ok(page.members.into_iter().find(|member| member.user == user)),
             Err(CallError::Refused(Refusal::NotFound)) => Ok(None),
             Err(error) => Err(error.into()),
         }
@@ -117,54 +117,62 @@ impl Peers {
 
     /// Sends an append to the conversation's owner, without retrying.
     pub async fn append(&self, append: Append) -> Result<Appended, Refusal> {
-        let (conversation, call) = (append.conversation, Call::Append(Box::new(append)));
-        match self.ask_within(APPEND_DEADLINE, |map| map.slot_of_conversation(conversation), call).await? {
-            Answer::Append(appended) => Ok(appended),
-            _ => Err(Refusal::Internal),
-        }
+        let conversation = append.conversation;
+        self.ask_within(APPEND_DEADLINE, |map| map.slot_of_conversation(conversation), append).await
+    }
+
+    /// A user's profile, or `None` if the user has none.
+    pub async fn profile(&self, user: UserId) -> Result<Option<ProfileRecord>, Refusal> {
+        let slot = self.inner.map.borrow().as_ref().ok_or(Refusal::NotInitialised)?.slot_of_user(user);
+        let found = self.ask_owner(|_| slot, call::Profiles { slot, users: vec![user] }).await?;
+        Ok(found.into_iter().find(|it| it.user == user))
     }
 
     /// Calls the owner of a slot once. Whatever may work a moment later, an unknown outcome included, is `NotServing`.
-    pub async fn ask_owner(&self, slot: impl FnOnce(&ShardMap) -> Slot, call: Call) -> Result<Answer, Refusal> {
-        self.ask_within(HISTORY_DEADLINE, slot, call).await
+    pub async fn ask_owner<R: Request>(
+        &self,
+        slot: impl FnOnce(&ShardMap) -> Slot,
+        request: R,
+    ) -> Result<R::Answer, Refusal> {
+        self.ask_within(HISTORY_DEADLINE, slot, request).await
     }
 
-    async fn ask_within(
+    async fn ask_within<R: Request>(
         &self,
         deadline: Duration,
         slot: impl FnOnce(&ShardMap) -> Slot,
-        call: Call,
-    ) -> Result<Answer, Refusal> {
+        request: R,
+    ) -> Result<R::Answer, Refusal> {
         let owner = self.inner.map.borrow().as_ref().and_then(|map| map.owner(slot(map)));
         let client = owner.and_then(|owner| self.data(owner.node)).ok_or(Refusal::NotServing)?;
-        client.call(call, CallOptions::within(deadline)).await.map_err(|error| match error {
+        client.ask(request, CallOptions::within(deadline)).await.map_err(|error| match error {
             CallError::Refused(refusal) if !refusal.is_transient() => refusal,
+            CallError::Unexpected(_) => Refusal::Internal,
             _ => Refusal::NotServing,
         })
     }
 
     async fn history(&self, read: HistoryRead) -> Option<Vec<EventRecord>> {
         let owner = self.owner(read.conversation)?;
-        let answer = self.data(owner)?.call(Call::History(read), CallOptions::within(HISTORY_DEADLINE)).await.ok()?;
-        if let Answer::History(page) = answer { Some(page.events) } else { None }
+        Some(self.data(owner)?.ask(read, CallOptions::within(HISTORY_DEADLINE)).await.ok()?.events)
     }
 
     /// Tells the owners of these large groups that this node wants to hear of their new events, and learns where the groups
     /// are now. `None` for a group whose owner does not answer, or does not serve it.
     pub async fn interest(&self, conversations: Vec<ConversationId>) -> Vec<(ConversationId, Option<Head>)> {
-        self.ask_owners(conversations, Call::Interest).await
+        self.ask_owners(conversations, call::Interest).await
     }
 
     /// Fetches the heads of these large groups; `None` as for [`interest`](Self::interest).
     pub async fn heads(&self, conversations: Vec<ConversationId>) -> Vec<(ConversationId, Option<Head>)> {
-        self.ask_owners(conversations, Call::Heads).await
+        self.ask_owners(conversations, call::Heads).await
     }
 
     /// All owners at the same time. In no particular order.
-    async fn ask_owners(
+    async fn ask_owners<R: Request<Answer = Vec<Option<Head>>>>(
         &self,
         conversations: Vec<ConversationId>,
-        call: fn(Vec<ConversationId>) -> Call,
+        request: fn(Vec<ConversationId>) -> R,
     ) -> Vec<(ConversationId, Option<Head>)> {
         let mut by_owner: BTreeMap<Option<NodeId>, Vec<ConversationId>> = BTreeMap::new();
         for conversation in conversations {
@@ -174,12 +182,12 @@ impl Peers {
             let client = owner.and_then(|owner| self.data(owner));
             let answer = match client {
                 Some(client) => {
-                    client.call(call(conversations.clone()), CallOptions::within(HEADS_DEADLINE)).await.ok()
+                    client.ask(request(conversations.clone()), CallOptions::within(HEADS_DEADLINE)).await.ok()
                 }
                 None => None,
             };
             let heads = match answer {
-                Some(Answer::Interest(heads) | Answer::Heads(heads)) if heads.len() == conversations.len() => heads,
+                Some(heads) if heads.len() == conversations.len() => heads,
                 _ => vec![None; conversations.len()],
             };
             conversations.into_iter().zip(heads).collect::<Vec<_>>()

@@ -22,7 +22,7 @@ use tertulia_runtime::{
     telemetry::traces::{Step, Traces},
 };
 use tertulia_shard_map::{ConversationId, Epoch, NodeId, ShardMap, Slot, StoreId};
-use tertulia_wire::cluster::{Answer, Call, Deliver, DeliverEntry, DeliverLive, DeliverTyping, StreamResult};
+use tertulia_wire::cluster::{Deliver, DeliverEntry, DeliverLive, DeliverTyping, StreamResult};
 use tokio::{
     sync::{Semaphore, mpsc, watch},
     time::{MissedTickBehavior, interval, sleep},
@@ -409,11 +409,9 @@ impl Driver {
             // Only over a connection that is up: calls that wait for one do not keep their order, and what arrives out of
             // order is sent again.
             Some(node) => match self.fanout.peers.data(node).filter(|client| client.generation().is_some()) {
-                Some(client) => async move {
-                    let answer = client.call(Call::Deliver(deliver), CallOptions::within(DELIVER_DEADLINE)).await;
-                    if let Ok(Answer::Deliver(results)) = answer { Some(results) } else { None }
+                Some(client) => {
+                    async move { client.ask(deliver, CallOptions::within(DELIVER_DEADLINE)).await.ok() }.boxed()
                 }
-                .boxed(),
                 None => std::future::ready(None).boxed(),
             },
             None => std::future::ready(None).boxed(),

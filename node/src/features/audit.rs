@@ -9,8 +9,8 @@ use tertulia_runtime::{
 };
 use tertulia_shard_map::{Epoch, Slot};
 use tertulia_wire::{
-    audit::{AuditAnswer, AuditCall, SLOT, Stamped},
-    cluster::{Answer, Call, SAFETY},
+    audit::{AuditAnswer, SLOT, Stamped},
+    cluster::{Answer, SAFETY, call},
 };
 
 use crate::{
@@ -42,8 +42,7 @@ pub fn start(stores: &Stores, peers: &Peers, supervisor: &Supervisor) -> Audit {
 async fn append(peers: Peers, acts: Vec<Stamped>) -> Result<(), NotStored> {
     let map = peers.map().borrow().clone().filter(|map| map.level() >= SAFETY);
     let owner = map.and_then(|map| peers.data(map.owner(SLOT)?.node)).ok_or(NotStored)?;
-    let call = Call::Audit(Box::new(AuditCall::Append(acts)));
-    owner.call(call, CallOptions::within(APPEND_WITHIN)).await.map(drop).map_err(|_| NotStored)
+    owner.ask(call::audit::Append(acts), CallOptions::within(APPEND_WITHIN)).await.map_err(|_| NotStored)
 }
 
 struct LogWriter;

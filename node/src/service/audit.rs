@@ -4,20 +4,19 @@ use tertulia_runtime::{PeerName, rpc::Responder};
 use tertulia_wire::{
     Trace,
     audit::{ACTS_MAX, Actor, AuditAnswer, AuditCall, Fields, SLOT, Stamped},
-    cluster::{Answer, Call, Refusal},
+    cluster::{Answer, Refusal},
 };
 
 use super::NodeService;
 use crate::features::audit::AuditWrite;
 
 impl NodeService {
-    pub(super) fn audit_call(&self, peer: PeerName, trace: Option<Trace>, call: Call, reply: Responder) {
-        let Call::Audit(call) = call else { return reply.refuse(Refusal::Internal) };
+    pub(super) fn audit_call(&self, peer: PeerName, trace: Option<Trace>, call: AuditCall, reply: Responder) {
         if !is_permitted(peer, &call) {
             tracing::warn!(%peer, "refused an audit log call: the peer is not authorised");
             return reply.refuse(Refusal::Forbidden);
         }
-        let (acts, trim_before) = match *call {
+        let (acts, trim_before) = match call {
             AuditCall::Append(acts) => (acts, None),
             AuditCall::Trim { by, before } => (vec![by], Some(before.min(i64::MAX as u64))),
             AuditCall::Note(noted) => {
@@ -57,8 +56,8 @@ fn is_permitted(peer: PeerName, call: &AuditCall) -> bool {
     };
     match call {
         AuditCall::Append(acts) => acts.len() <= ACTS_MAX && acts.iter().all(may_report),
-        AuditCall::Note(by) | AuditCall::Trim { by, .. } => peer == PeerName::Operator && may_report(by),
-        AuditCall::Read(_) => matches!(peer, PeerName::Operator | PeerName::Router(_)),
+        AuditCall::Note(by) | AuditCall::Trim { by, .. } => may_report(by),
+        AuditCall::Read(_) => true,
     }
 }
 
@@ -68,7 +67,7 @@ mod tests {
     use tertulia_shard_map::{NodeId, RouterId, WorkerId};
     use tertulia_wire::audit::{Act, AuditRead, Filter, Outcome, Start};
 
-    use super::*;
+    use super::{super::calls::is_among, *};
 
     #[test]
     fn a_peer_reports_only_its_own_actors_and_only_the_operator_trims() {
@@ -89,7 +88,11 @@ mod tests {
             (AuditCall::Trim { by: operator, before: 5 }, [false, false, false, true]),
             (AuditCall::Read(read), [true, false, false, true]),
         ] {
-            assert_eq!(peers.map(|peer| is_permitted(peer, &call)), expected, "{call:?}");
+            assert_eq!(
+                peers.map(|peer| is_among(peer, call.callers()) && is_permitted(peer, &call)),
+                expected,
+                "{call:?}"
+            );
         }
     }
 }

@@ -1,140 +1,255 @@
-//! The table of calls: who may make each, and which part of the node handles it.
+//! Passes each call to its handler. The table in [`call`] says who may make it, and what it is answered with.
 
-use tertulia_runtime::PeerName;
-use tertulia_shard_map::{Change, TopologyChange};
-use tertulia_wire::cluster::{Call, NotifyCall, ProcessCall, ReportCall};
+use std::sync::PoisonError;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Part {
-    /// The map, Raft, and the node itself.
-    Cluster,
-    Audit,
-    Conversations,
-    Feed,
-    Import,
-    Mailboxes,
-    Notifications,
-    Keys,
-    Lists,
-    Reports,
-    Retention,
-    Personal,
-    Processes,
-    Schedule,
-    ExternalIds,
-    Relayed,
+use futures_util::TryFutureExt;
+use tertulia_runtime::{
+    PeerName,
+    rpc::{Connection, Responder},
+};
+use tertulia_shard_map::{ConversationId, Slot, UserId};
+use tertulia_wire::{
+    Trace,
+    cluster::{
+        Answer, Call, HistoryRead, Refusal,
+        call::{self, Callers, Request as _},
+    },
+};
+use tokio::time::Instant;
+
+use super::{
+    NodeService, conversations, external_ids, genesis, keys, mailboxes, notifications, processes, relayed, schedule,
+    strangers, unread,
+};
+use crate::{
+    cluster::{controller::Pulse, slots::Serving},
+    log::append::Request,
+};
+
+/// The slot of a call, or why this node does not serve it.
+pub(super) type Served = Result<(Slot, Serving), Refusal>;
+
+pub(super) const fn is_among(peer: PeerName, callers: Callers) -> bool {
+    match peer {
+        PeerName::Router(_) => callers.include_routers(),
+        PeerName::Node(_) => callers.include_nodes(),
+        PeerName::Worker(_) => callers.include_workers(),
+        PeerName::Operator => callers.include_operators(),
+    }
 }
 
-/// The kinds of peers that may make a call.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Callers {
-    routers: bool,
-    nodes: bool,
-    workers: bool,
-    operators: bool,
-}
+impl NodeService {
+    pub(super) fn dispatch(&self, from: &Connection, trace: Option<Trace>, call: Call, reply: Responder) {
+        let (shared, peer) = (&self.shared, from.peer());
+        match call {
+            // The map, Raft, and the node itself.
+            Call::Ping => reply.send(Answer::Ping),
+            Call::Introduce(_) => reply.send(Answer::Introduce),
+            Call::WatchMap { have } => {
+                self.watchers.lock().unwrap_or_else(PoisonError::into_inner).insert(from.id(), from.clone());
+                let newer = shared.map.borrow().clone().filter(|map| map.version() > have);
+                reply.send(Answer::WatchMap(newer.map(|map| Box::new((*map).clone()))));
+            }
+            Call::Raft(request) => {
+                let PeerName::Node(node) = peer else { return reply.refuse(Refusal::Forbidden) };
+                shared.raft.handle(node, &request, |response| reply.send(Answer::Raft(response)));
+            }
+            Call::Heartbeat { is_stopping, stores_away } => {
+                let PeerName::Node(node) = peer else { return reply.refuse(Refusal::Forbidden) };
+                shared.pulses.heard(node, &Pulse { is_stopping, stores_away }, Instant::now());
+                reply.send(Answer::Heartbeat);
+            }
+            Call::Propose(change) => self.run(*change, trace, reply, |shared, change| async move {
+                processes::refuse_passwords(&change)?;
+                Ok(shared.raft.propose(change).await?)
+            }),
+            Call::ChangeMembership(change) => self.run(change, trace, reply, |shared, change| async move {
+                Ok(shared.raft.change_membership(change).await?)
+            }),
+            Call::Initialise => self.run(call::Initialise, trace, reply, |shared, _| genesis::initialise(shared)),
+            Call::Adopt => self.run(call::Adopt, trace, reply, |shared, _| genesis::adopt(shared)),
+            Call::Found(founding) => self.run(*founding, trace, reply, genesis::found),
+            Call::Status => reply.send(call::Status::answer(shared.status())),
+            Call::Load => reply.send(call::Load::answer(shared.load())),
+            Call::Moves => reply.send(shared.moves().map_or_else(Answer::Refused, Answer::Moves)),
 
-const NOBODY: Callers = Callers { routers: false, nodes: false, workers: false, operators: false };
-const EVERYBODY: Callers = Callers { routers: true, nodes: true, workers: true, operators: true };
-const ROUTERS: Callers = Callers { routers: true, ..NOBODY };
-const NODES: Callers = Callers { nodes: true, ..NOBODY };
-const OPERATORS: Callers = Callers { operators: true, ..NOBODY };
-const WORKERS: Callers = Callers { workers: true, ..NOBODY };
-const NODES_AND_ROUTERS: Callers = Callers { routers: true, ..NODES };
-const NODES_AND_OPERATORS: Callers = Callers { operators: true, ..NODES };
-const ROUTERS_AND_WORKERS: Callers = Callers { workers: true, ..ROUTERS };
-const ALL_BUT_NODES: Callers = Callers { nodes: false, ..EVERYBODY };
-const ALL_BUT_OPERATORS: Callers = Callers { operators: false, ..EVERYBODY };
+            // Conversations.
+            Call::Append(append) => self.append(peer, append, trace, reply),
+            Call::Mark(mark) => self.write(Request::Mark(mark), trace, reply),
+            Call::Block(block) => self.write(Request::Block(block), trace, reply),
+            Call::Typing(typing) => self.write(Request::Typing(typing), trace, reply),
+            Call::Live(live) => self.write(Request::Live(live), trace, reply),
+            Call::Import(import) => self.import(import, trace, reply),
+            Call::History(read) => pass(self.of_conversation(read.conversation), reply, |slot, serving, reply| {
+                let history = |shared| conversations::history(shared, slot, serving, read).map_ok(HistoryRead::answer);
+                self.read_for(peer, serving, trace, reply, history);
+            }),
+            Call::HistoryBatch(read) => {
+                self.read_at(self.slot(|_| read.slot), read, trace, reply, conversations::history_batch)
+            }
+            Call::Conversation(read) => {
+                self.read_at(self.of_conversation(read.conversation), read, trace, reply, conversations::conversation)
+            }
+            Call::Members(read) => {
+                self.read_at(self.of_conversation(read.conversation), read, trace, reply, conversations::members)
+            }
+            Call::Thread(read) => {
+                self.read_at(self.of_conversation(read.history.conversation), read, trace, reply, conversations::thread)
+            }
+            Call::Threads(read) => {
+                self.read_at(self.of_conversation(read.conversation), read, trace, reply, conversations::threads)
+            }
+            Call::HasWritten { conversation, user } => {
+                let read = call::HasWritten { conversation, user };
+                self.read_at(self.of_conversation(conversation), read, trace, reply, conversations::has_written);
+            }
+            Call::Interest(ids) => {
+                let PeerName::Node(node) = peer else { return reply.refuse(Refusal::Forbidden) };
+                // Declared before the heads are read: what comes in between is sent twice, never missed.
+                shared.fanout.declare_interest(node, ids.clone());
+                self.read_within(&shared.head_reads, trace, reply, |it| {
+                    conversations::heads(it, ids).map_ok(Answer::Interest)
+                });
+            }
+            Call::Heads(ids) => self.read_within(&shared.head_reads, trace, reply, |it| {
+                conversations::heads(it, ids).map_ok(Answer::Heads)
+            }),
 
-impl Callers {
-    pub const fn include(self, peer: PeerName) -> bool {
-        match peer {
-            PeerName::Router(_) => self.routers,
-            PeerName::Node(_) => self.nodes,
-            PeerName::Worker(_) => self.workers,
-            PeerName::Operator => self.operators,
+            // Deliveries from the owners of conversations.
+            Call::Deliver(deliver) => shared.mailboxes.deliver(deliver, reply),
+            Call::DeliverTyping(typing) => {
+                shared.mailboxes.typing(typing);
+                reply.send(Answer::DeliverTyping);
+            }
+            Call::DeliverLive(live) => {
+                shared.mailboxes.live(live);
+                reply.send(Answer::Live);
+            }
+            Call::Announce(announcements) => {
+                shared.mailboxes.announce(announcements);
+                reply.send(Answer::Announce);
+            }
+
+            // Users.
+            Call::Attach(attach) => pass(self.of_user(attach.user), reply, |slot, _, reply| {
+                shared.mailboxes.attach(slot, attach, from.clone(), reply)
+            }),
+            Call::Detach { user, session } => {
+                pass(self.of_user(user), reply, |slot, _, reply| shared.mailboxes.detach(slot, user, session, reply))
+            }
+            Call::Sync(read) => self.read_at(self.of_user(read.user), read, trace, reply, mailboxes::sync),
+            Call::Inbox(read) => self.read_at(self.of_user(read.user), read, trace, reply, mailboxes::inbox),
+            Call::Blocks(read) => self.read_at(self.of_user(read.user), read, trace, reply, mailboxes::blocks),
+            Call::Strangers(read) => self.read_at(self.of_user(read.user), read, trace, reply, strangers::find),
+            Call::WhoAdds(read) => self.read_at(self.slot(|_| read.slot), read, trace, reply, mailboxes::who_adds),
+            Call::Profiles { slot, users } => {
+                self.read_at(self.slot(|_| slot), call::Profiles { slot, users }, trace, reply, mailboxes::profiles)
+            }
+            Call::SetProfile(change) => {
+                let served = checked(self.of_user(change.user), mailboxes::check_profile(&change));
+                pass(served, reply, |slot, at, reply| {
+                    shared.mailboxes.set_profile(slot, at.epoch, at.store, change, reply)
+                });
+            }
+            Call::ImportProfile(profile) => self.import_profile(profile, reply),
+            Call::Sanction(change) => pass(self.of_user(change.user), reply, |slot, at, reply| {
+                shared.mailboxes.sanction((slot, at.epoch, at.store), change, reply)
+            }),
+            Call::Keep(keep) => pass(self.of_user(keep.user), reply, |slot, at, reply| {
+                shared.mailboxes.keep(slot, at.epoch, at.store, keep, reply)
+            }),
+            Call::WatchPresence(watch) => {
+                let served = checked(self.slot(|_| watch.slot), self.check_watched(&watch));
+                pass(served, reply, |_, _, reply| shared.mailboxes.watch(watch, from.clone(), reply));
+            }
+            Call::UnwatchPresence(unwatch) => shared.mailboxes.unwatch(unwatch, from, reply),
+            Call::ChangeSchedule(change) => pass(self.of_user(change.user()), reply, |slot, at, reply| {
+                shared.schedule.change(slot, at, *change, reply)
+            }),
+            Call::Schedule { user, conversation } => {
+                self.read_at(self.of_user(user), call::Schedule { user, conversation }, trace, reply, schedule::list)
+            }
+            Call::StoreUserTexts { slot, texts } => self.store_texts(slot, texts, reply),
+            Call::UserTexts { slot, users } => {
+                let served = self.of_all(slot, &users);
+                self.read_at(served, call::UserTexts { slot, users }, trace, reply, external_ids::texts);
+            }
+            Call::Relay { user, command, origin } => {
+                self.read_at(self.of_user(user), call::Relay { user, command, origin }, trace, reply, relayed::relay)
+            }
+
+            // Notifications.
+            Call::Devices { user } => {
+                self.read_at(self.of_user(user), call::Devices { user }, trace, reply, notifications::devices)
+            }
+            Call::ChangeDevice(it) => {
+                let served = checked(self.of_user(it.user), notifications::check_device(peer, &it.change));
+                pass(served, reply, |slot, at, reply| {
+                    shared.notify.change_device((slot, at.epoch, at.store), it.user, it.change, reply)
+                });
+            }
+            Call::NotificationSettings { user } => self.read_at(
+                self.of_user(user),
+                call::NotificationSettings { user },
+                trace,
+                reply,
+                notifications::settings,
+            ),
+            Call::SetNotifications(change) => {
+                let served = checked(self.of_user(change.user), notifications::check_settings(&change));
+                pass(served, reply, |slot, at, reply| shared.notify.set((slot, at.epoch, at.store), change, reply));
+            }
+            Call::Notification(read) => {
+                self.read_at(self.of_user(read.user), read, trace, reply, notifications::notification)
+            }
+            Call::CheckUnread(check) => self.read_at(self.of_user(check.user), check, trace, reply, unread::check),
+
+            // Families of calls.
+            Call::ReadKeys(read) => {
+                let served = checked(self.keys_slot(|map| read.slot(map)), read.validate().map_err(keys::invalid));
+                pass(served, reply, |slot, at, reply| self.read(at, trace, reply, |it| keys::find(it, slot, at, read)));
+            }
+            Call::WriteKeys(write) => {
+                let served = checked(self.keys_slot(|map| write.slot(map)), write.validate().map_err(keys::invalid));
+                pass(served, reply, |slot, at, reply| shared.keys.write(slot, at, *write, reply));
+            }
+            Call::Audit(call) => self.audit_call(peer, trace, *call, reply),
+            Call::Feed(call) => self.feed_call(trace, *call, reply),
+            Call::List(call) => self.list_call(trace, *call, reply),
+            Call::Notify(call) => self.notify_call(trace, *call, reply),
+            Call::Personal(call) => self.personal_call(peer, trace, *call, reply),
+            Call::Processes(call) => self.process_call(from, trace, *call, reply),
+            Call::Reports(call) => self.reports_call(peer, trace, *call, reply),
+            Call::Retention(call) => self.retention_call(trace, call, reply),
         }
     }
-}
 
-/// A router cannot write mailboxes directly, a node cannot pose as an operator.
-pub fn place(call: &Call) -> (Callers, Part) {
-    match call {
-        Call::Ping | Call::Introduce(_) | Call::WatchMap { .. } | Call::Status => (EVERYBODY, Part::Cluster),
-        Call::Raft(_) | Call::Heartbeat { .. } => (NODES, Part::Cluster),
-        Call::Propose(change) => (proposers(change), Part::Cluster),
-        Call::Processes(call) => match **call {
-            ProcessCall::Report(_) => (ALL_BUT_OPERATORS, Part::Processes),
-            ProcessCall::Findings(_) => (ROUTERS_AND_WORKERS, Part::Processes),
-            ProcessCall::Routers => (ROUTERS, Part::Processes),
-            ProcessCall::Check(_) | ProcessCall::CheckLocation { .. } => (OPERATORS, Part::Processes),
-        },
-        // Nodes, for the operator who looks at the console of one.
-        Call::Load | Call::Moves => (NODES_AND_OPERATORS, Part::Cluster),
-        Call::ChangeMembership(_) | Call::Initialise | Call::Adopt | Call::Found(_) => (OPERATORS, Part::Cluster),
-        Call::Audit(_) => (EVERYBODY, Part::Audit),
-        Call::Import(_) | Call::ImportProfile(_) => (OPERATORS, Part::Import),
-        Call::Mark(_)
-        | Call::Block(_)
-        | Call::HistoryBatch(_)
-        | Call::Threads(_)
-        | Call::HasWritten { .. }
-        | Call::Live(_)
-        | Call::Typing(_) => (ROUTERS, Part::Conversations),
-        // Nodes gather the evidence of reports.
-        Call::Conversation(_) | Call::Thread(_) => (NODES_AND_ROUTERS, Part::Conversations),
-        // Nodes append scheduled messages.
-        Call::Append(_) | Call::Members(_) => (NODES_AND_ROUTERS, Part::Conversations),
-        Call::History(_) => (ALL_BUT_OPERATORS, Part::Conversations),
-        Call::Interest(_) | Call::Heads(_) => (NODES, Part::Conversations),
-        Call::Attach(_)
-        | Call::Detach { .. }
-        | Call::Sync(_)
-        | Call::Inbox(_)
-        | Call::Blocks(_)
-        | Call::SetProfile(_)
-        | Call::Sanction(_)
-        | Call::Keep(_)
-        | Call::WhoAdds(_)
-        | Call::Strangers(_)
-        | Call::WatchPresence(_)
-        | Call::UnwatchPresence(_) => (ROUTERS, Part::Mailboxes),
-        Call::NotificationSettings { .. } | Call::SetNotifications(_) => (ROUTERS, Part::Notifications),
-        Call::ReadKeys(_) | Call::WriteKeys(_) => (ROUTERS, Part::Keys),
-        Call::Reports(call) if matches!(**call, ReportCall::Written(_)) => (NODES, Part::Reports),
-        Call::Reports(_) => (ROUTERS, Part::Reports),
-        Call::List(_) => (ROUTERS, Part::Lists),
-        Call::Feed(_) => (ROUTERS, Part::Feed),
-        Call::Retention(_) => (ROUTERS, Part::Retention),
-        // Each has its own callers: see `personal::may_make`.
-        Call::Personal(_) => (ALL_BUT_NODES, Part::Personal),
-        Call::ChangeSchedule(_) | Call::Schedule { .. } => (ROUTERS, Part::Schedule),
-        Call::StoreUserTexts { .. } | Call::UserTexts { .. } => (ALL_BUT_NODES, Part::ExternalIds),
-        Call::Relay { .. } => (ROUTERS, Part::Relayed),
-        Call::Profiles { .. } => (ALL_BUT_OPERATORS, Part::Mailboxes),
-        Call::Devices { .. } | Call::ChangeDevice(_) => (ROUTERS_AND_WORKERS, Part::Notifications),
-        Call::Notify(call) if matches!(**call, NotifyCall::Attempts { .. }) => (ROUTERS, Part::Notifications),
-        Call::Notify(call) if matches!(**call, NotifyCall::Explain { .. }) => (OPERATORS, Part::Notifications),
-        Call::Notification(_) | Call::CheckUnread(_) | Call::Notify(_) => (WORKERS, Part::Notifications),
-        Call::Deliver(_) | Call::DeliverLive(_) | Call::DeliverTyping(_) | Call::Announce(_) => {
-            (NODES, Part::Mailboxes)
-        }
+    pub(super) fn of_user(&self, user: UserId) -> Served {
+        self.slot(|map| map.slot_of_user(user))
+    }
+
+    fn of_conversation(&self, conversation: ConversationId) -> Served {
+        self.slot(|map| map.slot_of_conversation(conversation))
     }
 }
 
-/// Nodes admit other nodes. The rest of the topology says where passwords go and who may join, and is the operator's.
-fn proposers(change: &Change) -> Callers {
-    use TopologyChange::{JoinNode, NodeStopping, SetZone};
-    match change {
-        Change::Topology(it) if matches!(**it, JoinNode { .. } | SetZone { .. } | NodeStopping { .. }) => NODES,
-        Change::Topology(_) => OPERATORS,
-        _ => NODES_AND_OPERATORS,
+/// Hands the call on if this node serves its slot, and refuses it otherwise.
+pub(super) fn pass(served: Served, reply: Responder, handle: impl FnOnce(Slot, Serving, Responder)) {
+    match served {
+        Ok((slot, serving)) => handle(slot, serving, reply),
+        Err(refusal) => reply.refuse(refusal),
     }
+}
+
+/// Only the owner refuses an invalid call: any other node sends the caller on.
+fn checked(served: Served, check: Result<(), Refusal>) -> Served {
+    served.and_then(|served| check.map(|()| served))
 }
 
 #[cfg(test)]
 mod tests {
-    use tertulia_shard_map::{NodeId, RouterId, SessionId, Slot, UserId, WorkerId};
+    use tertulia_shard_map::{NodeId, RouterId, SessionId, TopologyChange, WorkerId};
+    use tertulia_wire::cluster::{MergedProfile, PersonalCall, PersonalJobKind};
 
     use super::*;
 
@@ -146,8 +261,8 @@ mod tests {
             PeerName::Worker(WorkerId::new(1)),
             PeerName::Operator,
         ];
-        let detach = Call::Detach { user: UserId::from_u128(1), session: SessionId::from_u128(2) };
-        let profiles = Call::Profiles { slot: Slot::new(1), users: vec![] };
+        let (user, slot) = (UserId::from_u128(1), Slot::new(1));
+        let change = MergedProfile::Adopts { former_ids: vec![] };
         for (call, expected) in [
             (Call::Status, [true, true, true, true]),
             (Call::Raft(vec![].into()), [false, true, false, false]),
@@ -156,12 +271,17 @@ mod tests {
             (Call::Initialise, [false, false, false, true]),
             (Call::Propose(Box::new(TopologyChange::SetAutoRebalance(None).into())), [false, false, false, true]),
             (Call::Load, [false, true, false, true]),
-            (detach, [true, false, false, false]),
-            (profiles, [true, true, true, false]),
-            (Call::Devices { user: UserId::from_u128(1) }, [true, false, true, false]),
+            (Call::Detach { user, session: SessionId::from_u128(2) }, [true, false, false, false]),
+            (Call::Profiles { slot, users: vec![] }, [true, true, true, false]),
+            (Call::Devices { user }, [true, false, true, false]),
+            (PersonalCall::Start { user, kind: PersonalJobKind::Erasure }.into(), [true, false, false, true]),
+            (PersonalCall::StartMerge { user, into: user }.into(), [true, false, false, true]),
+            (PersonalCall::MergeProfile { user, change }.into(), [true, false, false, false]),
+            (PersonalCall::Erased.into(), [true, false, true, false]),
+            (PersonalCall::EraseProfile { user }.into(), [true, false, false, false]),
+            (PersonalCall::Claim { slot, lease: 1 }.into(), [true, false, false, false]),
         ] {
-            let (callers, _) = place(&call);
-            assert_eq!(peers.map(|peer| callers.include(peer)), expected, "{call:?}");
+            assert_eq!(peers.map(|peer| is_among(peer, call.callers())), expected, "{call:?}");
         }
     }
 }

@@ -3,16 +3,14 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use futures_util::future::try_join_all;
-use tertulia_runtime::{
-    PeerName,
-    rpc::{Connection, Responder},
-};
+use tertulia_runtime::{PeerName, rpc::Responder};
 use tertulia_shard_map::{ConversationId, Slot};
 use tertulia_wire::{
     Trace,
     cluster::{
-        APP_RULES, Action, Answer, Append, Authority, Call, ConversationRead, Head, HistoryRead, MembersRead,
-        ON_BEHALF, Refusal,
+        APP_RULES, Action, Append, Authority, ConversationRead, ConversationRecord, Head, HistoryBatchRead,
+        HistoryEvents, HistoryOf, HistoryRead, MembersPage, MembersRead, ON_BEHALF, Refusal, ThreadRead, ThreadRecord,
+        ThreadsRead, call,
     },
     limits::{HISTORY_PAGE_MAX, MEMBERS_PAGE_MAX},
 };
@@ -28,82 +26,14 @@ use crate::{
 const HEADS_MAX: usize = 16 * 1024;
 
 impl NodeService {
-    pub(super) fn conversation_call(&self, from: &Connection, trace: Option<Trace>, call: Call, reply: Responder) {
-        match call {
-            Call::Append(mut append) => {
-                if is_on_behalf(from.peer(), &append) && self.shared.peers.level() >= ON_BEHALF {
-                    append.terms.change(|terms| terms.on_behalf = true);
-                }
-                if matches!(append.action, Action::Create { .. }) && self.shared.peers.level() >= APP_RULES {
-                    append.terms.change(|terms| terms.default_history = self.shared.config.conversations.history);
-                }
-                self.write(Request::Append(append), trace, reply);
-            }
-            Call::Mark(mark) => self.write(Request::Mark(mark), trace, reply),
-            Call::Block(block) => self.write(Request::Block(block), trace, reply),
-            Call::Typing(typing) => self.write(Request::Typing(typing), trace, reply),
-            Call::Live(live) => self.write(Request::Live(live), trace, reply),
-            Call::History(read) => match self.slot(|map| map.slot_of_conversation(read.conversation)) {
-                Ok((slot, serving)) => {
-                    self.read_for(from.peer(), serving, trace, reply, |shared| history(shared, slot, serving, read));
-                }
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::HistoryBatch(read) => match self.slot(|_| read.slot) {
-                Ok((slot, serving)) => self.read(serving, trace, reply, |shared| async move {
-                    let store = shared.store(serving)?;
-                    let found = store.history_batch(slot, serving.epoch, &read).await;
-                    Ok(Answer::HistoryBatch(found.map_err(|error| shared.refusal(&error))?))
-                }),
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::Conversation(read) => match self.slot(|map| map.slot_of_conversation(read.conversation)) {
-                Ok((slot, serving)) => {
-                    self.read(serving, trace, reply, |shared| conversation(shared, slot, serving, read))
-                }
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::Members(read) => match self.slot(|map| map.slot_of_conversation(read.conversation)) {
-                Ok((slot, serving)) => self.read(serving, trace, reply, |shared| members(shared, slot, serving, read)),
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::Thread(mut read) => match self.slot(|map| map.slot_of_conversation(read.history.conversation)) {
-                Ok((slot, serving)) => self.read(serving, trace, reply, |shared| async move {
-                    read.history.limit = read.history.limit.clamp(1, HISTORY_PAGE_MAX);
-                    let found = shared.store(serving)?.thread(slot, serving.epoch, &read).await;
-                    found.map_err(|error| shared.refusal(&error))?.map(Answer::Thread).ok_or(Refusal::NotFound)
-                }),
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::Threads(read) => match self.slot(|map| map.slot_of_conversation(read.conversation)) {
-                Ok((slot, serving)) => self.read(serving, trace, reply, |shared| async move {
-                    let found = shared.store(serving)?.threads(slot, serving.epoch, &read).await;
-                    found.map_err(|error| shared.refusal(&error))?.map(Answer::Threads).ok_or(Refusal::NotFound)
-                }),
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::HasWritten { conversation, user } => match self.slot(|map| map.slot_of_conversation(conversation)) {
-                Ok((slot, serving)) => self.read(serving, trace, reply, |shared| async move {
-                    let found = shared.store(serving)?.has_written(slot, serving.epoch, conversation, user).await;
-                    found.map_err(|error| shared.refusal(&error)).map(Answer::HasWritten)
-                }),
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::Interest(conversations) => {
-                let PeerName::Node(node) = from.peer() else { return reply.refuse(Refusal::Forbidden) };
-                // Declared before the heads are read: what comes in between is told twice, never missed.
-                self.shared.fanout.declare_interest(node, conversations.clone());
-                self.read_within(&self.shared.head_reads, trace, reply, |shared| async move {
-                    heads(shared, conversations).await.map(Answer::Interest)
-                });
-            }
-            Call::Heads(conversations) => {
-                self.read_within(&self.shared.head_reads, trace, reply, |shared| async move {
-                    heads(shared, conversations).await.map(Answer::Heads)
-                });
-            }
-            _ => reply.refuse(Refusal::Internal),
+    pub(super) fn append(&self, from: PeerName, mut append: Box<Append>, trace: Option<Trace>, reply: Responder) {
+        if is_on_behalf(from, &append) && self.shared.peers.level() >= ON_BEHALF {
+            append.terms.change(|terms| terms.on_behalf = true);
         }
+        if matches!(append.action, Action::Create { .. }) && self.shared.peers.level() >= APP_RULES {
+            append.terms.change(|terms| terms.default_history = self.shared.config.conversations.history);
+        }
+        self.write(Request::Append(append), trace, reply);
     }
 
     /// In the order of the calls on a connection.
@@ -134,32 +64,85 @@ fn is_on_behalf(caller: PeerName, append: &Append) -> bool {
     append.sender != APP && (append.authority == Authority::App || matches!(caller, PeerName::Node(_)))
 }
 
-async fn history(shared: Arc<Shared>, slot: Slot, serving: Serving, mut read: HistoryRead) -> Result<Answer, Refusal> {
+pub(super) async fn history(
+    shared: Arc<Shared>,
+    slot: Slot,
+    serving: Serving,
+    mut read: HistoryRead,
+) -> Result<HistoryEvents, Refusal> {
     read.limit = read.limit.clamp(1, HISTORY_PAGE_MAX);
     let store = shared.store(serving)?;
     let at = At { store: &store, slot, epoch: serving.epoch };
     let page = shared.cache.history(at, &read).await;
-    page.map_err(|error| shared.refusal(&error))?.map(Answer::History).ok_or(Refusal::NotFound)
+    page.map_err(|error| shared.refusal(&error))?.ok_or(Refusal::NotFound)
 }
 
-async fn conversation(
+pub(super) async fn conversation(
     shared: Arc<Shared>,
     slot: Slot,
     serving: Serving,
     read: ConversationRead,
-) -> Result<Answer, Refusal> {
+) -> Result<ConversationRecord, Refusal> {
     let record = shared.store(serving)?.conversation(slot, serving.epoch, &read).await;
-    record.map_err(|error| shared.refusal(&error))?.map(Answer::Conversation).ok_or(Refusal::NotFound)
+    record.map_err(|error| shared.refusal(&error))?.ok_or(Refusal::NotFound)
 }
 
-async fn members(shared: Arc<Shared>, slot: Slot, serving: Serving, mut read: MembersRead) -> Result<Answer, Refusal> {
+pub(super) async fn members(
+    shared: Arc<Shared>,
+    slot: Slot,
+    serving: Serving,
+    mut read: MembersRead,
+) -> Result<MembersPage, Refusal> {
     read.limit = read.limit.clamp(1, MEMBERS_PAGE_MAX);
     let page = shared.store(serving)?.members(slot, serving.epoch, &read).await;
-    page.map_err(|error| shared.refusal(&error))?.map(Answer::Members).ok_or(Refusal::NotFound)
+    page.map_err(|error| shared.refusal(&error))?.ok_or(Refusal::NotFound)
+}
+
+pub(super) async fn history_batch(
+    shared: Arc<Shared>,
+    slot: Slot,
+    serving: Serving,
+    read: HistoryBatchRead,
+) -> Result<Vec<HistoryOf>, Refusal> {
+    shared.store(serving)?.history_batch(slot, serving.epoch, &read).await.map_err(|error| shared.refusal(&error))
+}
+
+pub(super) async fn thread(
+    shared: Arc<Shared>,
+    slot: Slot,
+    serving: Serving,
+    mut read: ThreadRead,
+) -> Result<HistoryEvents, Refusal> {
+    read.history.limit = read.history.limit.clamp(1, HISTORY_PAGE_MAX);
+    let found = shared.store(serving)?.thread(slot, serving.epoch, &read).await;
+    found.map_err(|error| shared.refusal(&error))?.ok_or(Refusal::NotFound)
+}
+
+pub(super) async fn threads(
+    shared: Arc<Shared>,
+    slot: Slot,
+    serving: Serving,
+    read: ThreadsRead,
+) -> Result<Vec<ThreadRecord>, Refusal> {
+    let found = shared.store(serving)?.threads(slot, serving.epoch, &read).await;
+    found.map_err(|error| shared.refusal(&error))?.ok_or(Refusal::NotFound)
+}
+
+pub(super) async fn has_written(
+    shared: Arc<Shared>,
+    slot: Slot,
+    serving: Serving,
+    read: call::HasWritten,
+) -> Result<bool, Refusal> {
+    let found = shared.store(serving)?.has_written(slot, serving.epoch, read.conversation, read.user).await;
+    found.map_err(|error| shared.refusal(&error))
 }
 
 /// All slots at the same time; `None` for what is not served here.
-async fn heads(shared: Arc<Shared>, conversations: Vec<ConversationId>) -> Result<Vec<Option<Head>>, Refusal> {
+pub(super) async fn heads(
+    shared: Arc<Shared>,
+    conversations: Vec<ConversationId>,
+) -> Result<Vec<Option<Head>>, Refusal> {
     if conversations.len() > HEADS_MAX {
         return Err(Refusal::Invalid(format!("expected at most {HEADS_MAX} conversations")));
     }

@@ -1,46 +1,45 @@
 //! Handles calls that store and fetch the texts of user ids.
 
+use std::sync::Arc;
+
 use tertulia_runtime::rpc::Responder;
 use tertulia_shard_map::{Slot, UserId};
-use tertulia_wire::{
-    Trace,
-    cluster::{Answer, Call, EXTERNAL_IDS_MAX, Refusal},
-};
+use tertulia_wire::cluster::{EXTERNAL_IDS_MAX, Refusal, call};
 
-use super::NodeService;
+use super::{
+    NodeService, Shared,
+    calls::{Served, pass},
+};
 use crate::{cluster::slots::Serving, features::external_ids::ExternalIds};
 
 impl NodeService {
-    pub(super) fn external_ids_call(&self, trace: Option<Trace>, call: Call, reply: Responder) {
-        match call {
-            Call::StoreUserTexts { slot, texts } => {
-                let checked = users_of(texts).and_then(|texts| {
-                    let users: Vec<UserId> = texts.iter().map(|(user, _)| *user).collect();
-                    Ok((self.serving_of_all(slot, &users)?, texts))
-                });
-                match checked {
-                    Ok((serving, texts)) => self.shared.external_ids.write(slot, serving, texts, reply),
-                    Err(refusal) => reply.refuse(refusal),
-                }
-            }
-            Call::UserTexts { slot, users } => match self.serving_of_all(slot, &users) {
-                Ok(serving) => self.read(serving, trace, reply, |shared| async move {
-                    let found = shared.store(serving)?.external_ids(slot, serving.epoch, &users).await;
-                    found.map(Answer::UserTexts).map_err(|error| shared.refusal(&error))
-                }),
-                Err(refusal) => reply.refuse(refusal),
-            },
-            _ => reply.refuse(Refusal::Internal),
-        }
+    pub(super) fn store_texts(&self, slot: Slot, texts: Vec<String>, reply: Responder) {
+        let texts = match users_of(texts) {
+            Ok(texts) => texts,
+            Err(refusal) => return reply.refuse(refusal),
+        };
+        let users: Vec<UserId> = texts.iter().map(|(user, _)| *user).collect();
+        pass(self.of_all(slot, &users), reply, |slot, at, reply| {
+            self.shared.external_ids.write(slot, at, texts, reply)
+        });
     }
 
-    fn serving_of_all(&self, slot: Slot, users: &[UserId]) -> Result<Serving, Refusal> {
+    pub(super) fn of_all(&self, slot: Slot, users: &[UserId]) -> Served {
         let slots = self.shared.map.borrow().as_ref().ok_or(Refusal::NotInitialised)?.slot_count();
         if !(1..=EXTERNAL_IDS_MAX).contains(&users.len()) || users.iter().any(|user| slots.of_user(*user) != slot) {
             return Err(Refusal::Invalid(format!("expected 1 to {EXTERNAL_IDS_MAX} users, all in slot {slot}")));
         }
-        self.slot(|_| slot).map(|(_, serving)| serving)
+        self.slot(|_| slot)
     }
+}
+
+pub(super) async fn texts(
+    shared: Arc<Shared>,
+    slot: Slot,
+    serving: Serving,
+    read: call::UserTexts,
+) -> Result<Vec<String>, Refusal> {
+    shared.store(serving)?.external_ids(slot, serving.epoch, &read.users).await.map_err(|error| shared.refusal(&error))
 }
 
 /// The node derives the ids itself, so that no caller can store a wrong text.

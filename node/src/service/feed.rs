@@ -6,7 +6,7 @@ use tertulia_runtime::rpc::Responder;
 use tertulia_shard_map::Slot;
 use tertulia_wire::{
     Trace,
-    cluster::{Answer, Call, FEED_PART_SLOTS_MAX, FEED_WAIT_MS_MAX, FeedAnswer, FeedCall, FeedPosition, Refusal},
+    cluster::{Answer, FEED_PART_SLOTS_MAX, FEED_WAIT_MS_MAX, FeedAnswer, FeedCall, FeedPosition, Refusal},
 };
 use tokio::time::{Instant, sleep};
 
@@ -18,9 +18,8 @@ pub(super) const WAITS_MAX: usize = 4096;
 const LOOK_EVERY: Duration = Duration::from_millis(50);
 
 impl NodeService {
-    pub(super) fn feed_call(&self, trace: Option<Trace>, call: Call, reply: Responder) {
-        let Call::Feed(call) = call else { return reply.refuse(Refusal::Internal) };
-        match *call {
+    pub(super) fn feed_call(&self, trace: Option<Trace>, call: FeedCall, reply: Responder) {
+        match call {
             FeedCall::Changed { slots, .. } if slots.len() > usize::from(FEED_PART_SLOTS_MAX) => {
                 reply.refuse(Refusal::Invalid(format!("expected at most {FEED_PART_SLOTS_MAX} slots")));
             }

@@ -6,7 +6,7 @@ use tertulia_runtime::config::{Config, StoreConfig};
 use tertulia_shard_map::{
     Change, ChangeRefused, ClusterId, HeldSlot, Inherited, JoinedNode, NewNode, NewStore, Rev, Slot, SlotCount, StoreId,
 };
-use tertulia_wire::cluster::{Answer, Founding, LEVEL, Refusal};
+use tertulia_wire::cluster::{Founding, LEVEL, Refusal};
 use tokio::time::timeout;
 
 use super::{Shared, processes::refuse_password_in};
@@ -22,21 +22,21 @@ type OpenStores = BTreeMap<StoreId, Arc<Store>>;
 const LOOK_WITHIN: Duration = Duration::from_secs(2);
 
 /// Makes a cluster of the configured nodes and stores.
-pub async fn initialise(shared: &Shared) -> Result<Answer, Refusal> {
-    let stores = configured_stores(shared)?;
+pub async fn initialise(shared: Arc<Shared>) -> Result<ClusterId, Refusal> {
+    let stores = configured_stores(&shared)?;
     let cluster = new_cluster(&stores).await?;
-    begin(shared, cluster, None).await
+    begin(&shared, cluster, None).await
 }
 
 /// The same, from the stores of a cluster that lost all its nodes.
-pub async fn adopt(shared: &Shared) -> Result<Answer, Refusal> {
-    let (cluster, inherited) = take_over(shared, &configured_stores(shared)?, shared.config.cluster.slots).await?;
-    begin(shared, cluster, Some(inherited)).await
+pub async fn adopt(shared: Arc<Shared>) -> Result<ClusterId, Refusal> {
+    let (cluster, inherited) = take_over(&shared, &configured_stores(&shared)?, shared.config.cluster.slots).await?;
+    begin(&shared, cluster, Some(inherited)).await
 }
 
 /// Makes a cluster of this node alone, which has joined by address. It begins at this release's level.
-pub async fn found(shared: &Shared, founding: Founding) -> Result<Answer, Refusal> {
-    refuse_where_there_is_one(shared)?;
+pub async fn found(shared: Arc<Shared>, founding: Founding) -> Result<ClusterId, Refusal> {
+    refuse_where_there_is_one(&shared)?;
     let Founding { slots, stores, mut topology, adopts } = founding;
     let (Some(secret), Some(address), Some(home)) =
         (shared.setup.secret, shared.setup.report.address.clone(), stores.first())
@@ -53,7 +53,7 @@ pub async fn found(shared: &Shared, founding: Founding) -> Result<Answer, Refusa
     }
     let open = stores.iter().filter_map(|store| Some((store.id, shared.stores.get(&store.id)?))).collect();
     let (cluster, inherited) = match adopts {
-        true => take_over(shared, &open, slots).await?,
+        true => take_over(&shared, &open, slots).await?,
         false => (
             new_cluster(&open).await?,
             Inherited { slots: Vec::new(), revs_from: Rev::ZERO, level: None, topology: None },
@@ -64,7 +64,7 @@ pub async fn found(shared: &Shared, founding: Founding) -> Result<Answer, Refusa
     let join = &shared.config.join;
     let node =
         NewNode { id: shared.node, address, home_store: join.home_store.unwrap_or(home.id), weight: join.weight };
-    create(shared, Change::Genesis { cluster, slots, stores, nodes: vec![node], inherited }).await
+    create(&shared, Change::Genesis { cluster, slots, stores, nodes: vec![node], inherited }).await
 }
 
 fn configured_stores(shared: &Shared) -> Result<OpenStores, Refusal> {
@@ -174,7 +174,7 @@ fn succession(formers: &BTreeMap<StoreId, Former>, slots: SlotCount) -> Result<(
     Ok((first, next))
 }
 
-async fn begin(shared: &Shared, cluster: ClusterId, inherited: Option<Inherited>) -> Result<Answer, Refusal> {
+async fn begin(shared: &Shared, cluster: ClusterId, inherited: Option<Inherited>) -> Result<ClusterId, Refusal> {
     let config: &Config = &shared.config;
     let store =
         |(&id, store): (&StoreId, &StoreConfig)| NewStore { id, name: store.name.clone(), weight: store.weight };
@@ -187,10 +187,10 @@ async fn begin(shared: &Shared, cluster: ClusterId, inherited: Option<Inherited>
     create(shared, Change::Genesis { cluster, slots: config.cluster.slots, stores, nodes, inherited }).await
 }
 
-async fn create(shared: &Shared, genesis: Change) -> Result<Answer, Refusal> {
+async fn create(shared: &Shared, genesis: Change) -> Result<ClusterId, Refusal> {
     let Change::Genesis { nodes, .. } = &genesis else { return Err(Refusal::Internal) };
     let members = nodes.iter().map(|node| (node.id, node.address.clone())).collect();
-    Ok(Answer::Initialise { cluster: shared.raft.initialise(members, genesis).await? })
+    Ok(shared.raft.initialise(members, genesis).await?)
 }
 
 #[cfg(test)]

@@ -7,11 +7,12 @@ use tertulia_shard_map::{Level, Slot};
 use tertulia_wire::{
     Trace,
     cluster::{
-        APP_USERS, Action, Call, IMPORT_ENTRIES_MAX, Import, ImportAction, ImportEntry, ImportKey, Imported, Refusal,
+        APP_USERS, Action, IMPORT_ENTRIES_MAX, Import, ImportAction, ImportEntry, ImportKey, ImportProfile, Imported,
+        Refusal,
     },
 };
 
-use super::{NodeService, mailboxes::check_profile};
+use super::{NodeService, calls::pass, mailboxes::check_profile};
 use crate::log::append::Request;
 
 /// Live messages reach mailboxes behind the imported ones of their slot. Above this lag, imports wait.
@@ -19,32 +20,26 @@ const DELIVERY_LAG_MAX: Duration = Duration::from_millis(250);
 const RETRY_AFTER_MS: u64 = 50;
 
 impl NodeService {
-    pub(super) fn import_call(&self, trace: Option<Trace>, call: Call, reply: Responder) {
-        let needed = match &call {
-            Call::Import(import) => import.entries.iter().map(ImportEntry::level).fold(APP_USERS, Level::max),
-            Call::ImportProfile(profile) => profile.level(),
-            _ => APP_USERS,
-        };
+    pub(super) fn import(&self, import: Box<Import>, trace: Option<Trace>, reply: Responder) {
+        let needed = import.entries.iter().map(ImportEntry::level).fold(APP_USERS, Level::max);
+        match self.require_level(needed).and_then(|()| self.admit(&import)) {
+            Ok(()) => self.write(Request::Import(import), trace, reply),
+            Err(refusal) => reply.refuse(refusal),
+        }
+    }
+
+    pub(super) fn import_profile(&self, profile: Box<ImportProfile>, reply: Responder) {
+        let checked = self.require_level(profile.level()).and_then(|()| check_profile(&profile.change));
+        pass(checked.and_then(|()| self.of_user(profile.change.user)), reply, |slot, serving, reply| {
+            self.shared.mailboxes.import_profile(slot, serving.epoch, serving.store, profile, reply);
+        });
+    }
+
+    fn require_level(&self, needed: Level) -> Result<(), Refusal> {
         if self.shared.map.borrow().as_ref().is_some_and(|map| map.level() < needed) {
-            return reply.refuse(Refusal::NotAllowed(format!("this import needs a cluster at level {needed}")));
+            return Err(Refusal::NotAllowed(format!("this import needs a cluster at level {needed}")));
         }
-        match call {
-            Call::Import(import) => match self.admit(&import) {
-                Ok(()) => self.write(Request::Import(import), trace, reply),
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::ImportProfile(profile) => {
-                match check_profile(&profile.change)
-                    .and_then(|()| self.slot(|map| map.slot_of_user(profile.change.user)))
-                {
-                    Ok((slot, serving)) => {
-                        self.shared.mailboxes.import_profile(slot, serving.epoch, serving.store, profile, reply);
-                    }
-                    Err(refusal) => reply.refuse(refusal),
-                }
-            }
-            _ => reply.refuse(Refusal::Internal),
-        }
+        Ok(())
     }
 
     fn admit(&self, import: &Import) -> Result<(), Refusal> {

@@ -2,11 +2,9 @@
 
 use std::sync::Arc;
 
-use tertulia_runtime::rpc::Responder;
 use tertulia_shard_map::{ShardMap, Slot};
 use tertulia_wire::{
-    Trace,
-    cluster::{Answer, Call, KeysFound, KeysRead, Refusal},
+    cluster::{Answer, InvalidKeys, KeysFound, KeysRead, Refusal},
     limits::{BACKUP_PAGE_MAX, DEVICE_QUEUE_PAGE_MAX},
 };
 
@@ -14,27 +12,7 @@ use super::{NodeService, Shared};
 use crate::cluster::slots::Serving;
 
 impl NodeService {
-    pub(super) fn keys_call(&self, trace: Option<Trace>, call: Call, reply: Responder) {
-        match call {
-            Call::ReadKeys(read) => match self.keys_slot(|map| read.slot(map)) {
-                Ok((slot, serving)) => match read.validate() {
-                    Ok(()) => self.read(serving, trace, reply, |shared| find(shared, slot, serving, read)),
-                    Err(invalid) => reply.refuse(Refusal::Invalid(invalid.to_string())),
-                },
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::WriteKeys(write) => match self.keys_slot(|map| write.slot(map)) {
-                Ok((slot, serving)) => match write.validate() {
-                    Ok(()) => self.shared.keys.write(slot, serving, *write, reply),
-                    Err(invalid) => reply.refuse(Refusal::Invalid(invalid.to_string())),
-                },
-                Err(refusal) => reply.refuse(refusal),
-            },
-            _ => reply.refuse(Refusal::Internal),
-        }
-    }
-
-    fn keys_slot(&self, of: impl FnOnce(&ShardMap) -> Option<Slot>) -> Result<(Slot, Serving), Refusal> {
+    pub(super) fn keys_slot(&self, of: impl FnOnce(&ShardMap) -> Option<Slot>) -> Result<(Slot, Serving), Refusal> {
         let slot = {
             let map = self.shared.map.borrow();
             of(map.as_ref().ok_or(Refusal::NotInitialised)?)
@@ -45,7 +23,11 @@ impl NodeService {
     }
 }
 
-async fn find(shared: Arc<Shared>, slot: Slot, serving: Serving, read: KeysRead) -> Result<Answer, Refusal> {
+pub(super) fn invalid(keys: InvalidKeys) -> Refusal {
+    Refusal::Invalid(keys.to_string())
+}
+
+pub(super) async fn find(shared: Arc<Shared>, slot: Slot, serving: Serving, read: KeysRead) -> Result<Answer, Refusal> {
     let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
     let epoch = serving.epoch;
     let found = match read {

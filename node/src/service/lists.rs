@@ -7,7 +7,7 @@ use tertulia_runtime::rpc::Responder;
 use tertulia_shard_map::{ShardMap, Slot, UserId};
 use tertulia_wire::{
     Trace,
-    cluster::{Answer, Call, LIST_ITEMS_MAX, ListAnswer, ListCall, PreviewRecord, Reader, Refusal, UnreadSpan},
+    cluster::{Answer, LIST_ITEMS_MAX, ListAnswer, ListCall, PreviewRecord, Reader, Refusal, UnreadSpan},
     limits::{HISTORY_PAGE_BYTES, MEMBERS_PAGE_MAX},
 };
 use tokio::time::Instant;
@@ -24,10 +24,9 @@ const SLOTS_AT_ONCE: usize = 4;
 const BEGIN_WITHIN: Duration = Duration::from_millis(1500);
 
 impl NodeService {
-    pub(super) fn list_call(&self, trace: Option<Trace>, call: Call, reply: Responder) {
-        let Call::List(call) = call else { return reply.refuse(Refusal::Internal) };
+    pub(super) fn list_call(&self, trace: Option<Trace>, call: ListCall, reply: Responder) {
         // A call that spans slots counts as one read of the first slot's store.
-        let first = match &*call {
+        let first = match &call {
             ListCall::Unread { user } => self.slot(|map| map.slot_of_user(*user)),
             ListCall::Reactions(read) => self.slot(|map| map.slot_of_conversation(read.conversation)),
             ListCall::Previews { spans, .. } | ListCall::Counts { spans, .. } => self.first_served(spans, slot_of_span),
@@ -35,7 +34,7 @@ impl NodeService {
         };
         match first {
             Ok((slot, serving)) => self.read(serving, trace, reply, |shared| async move {
-                Ok(Answer::List(Box::new(answer(&shared, slot, serving, *call).await?)))
+                Ok(Answer::List(Box::new(answer(&shared, slot, serving, call).await?)))
             }),
             Err(refusal) => reply.refuse(refusal),
         }

@@ -1,14 +1,12 @@
-//! Handles calls about users, and deliveries from the owners of conversations.
+//! Reads and checks for the calls about users.
 
 use std::{collections::HashMap, sync::Arc, time::Duration};
 
-use tertulia_runtime::rpc::{Connection, Responder};
-use tertulia_shard_map::{ConversationId, Rev, Seq, Slot, StoreId, UserId};
+use tertulia_shard_map::{ConversationId, Rev, Seq, Slot, StoreId};
 use tertulia_wire::{
-    Trace,
     cluster::{
-        Answer, BlocksRead, Call, Head, InboxPosition, InboxRead, InboxRow, InboxRows, Refusal, SetProfile, SyncRead,
-        SyncRows,
+        BlocksPage, BlocksRead, Head, InboxPosition, InboxRead, InboxRow, InboxRows, ProfileRecord, Refusal,
+        SetProfile, SyncRead, SyncRows, WatchPresence, WhoAdds, WhoAddsRead, call,
     },
     limits::{AVATAR_URL_BYTES, BLOCKS_PAGE_MAX, NAME_BYTES, PROFILES_MAX, SYNC_PAGE_MAX},
 };
@@ -26,91 +24,11 @@ const FLUSH_TIMEOUT: Duration = Duration::from_secs(2);
 const HEADS_TIMEOUT: Duration = Duration::from_secs(2);
 
 impl NodeService {
-    pub(super) fn mailbox_call(&self, from: &Connection, trace: Option<Trace>, call: Call, reply: Responder) {
-        let mailboxes = &self.shared.mailboxes;
-        match call {
-            Call::Deliver(deliver) => mailboxes.deliver(deliver, reply),
-            Call::DeliverTyping(typing) => {
-                mailboxes.typing(typing);
-                reply.send(Answer::DeliverTyping);
-            }
-            Call::DeliverLive(live) => {
-                mailboxes.live(live);
-                reply.send(Answer::Live);
-            }
-            Call::Announce(announcements) => {
-                mailboxes.announce(announcements);
-                reply.send(Answer::Announce);
-            }
-            Call::Attach(attach) => match self.slot(|map| map.slot_of_user(attach.user)) {
-                Ok((slot, _)) => mailboxes.attach(slot, attach, from.clone(), reply),
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::Detach { user, session } => match self.slot(|map| map.slot_of_user(user)) {
-                Ok((slot, _)) => mailboxes.detach(slot, user, session, reply),
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::Sync(read) => match self.slot(|map| map.slot_of_user(read.user)) {
-                Ok((slot, serving)) => self.read(serving, trace, reply, |shared| sync(shared, slot, serving, read)),
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::Inbox(read) => match self.slot(|map| map.slot_of_user(read.user)) {
-                Ok((slot, serving)) => self.read(serving, trace, reply, |shared| inbox(shared, slot, serving, read)),
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::Blocks(read) => match self.slot(|map| map.slot_of_user(read.user)) {
-                Ok((slot, serving)) => self.read(serving, trace, reply, |shared| blocks(shared, slot, serving, read)),
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::Profiles { slot, users } => match self.slot(|_| slot) {
-                Ok((slot, serving)) => {
-                    self.read(serving, trace, reply, |shared| profiles(shared, slot, serving, users))
-                }
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::SetProfile(change) => match self.slot(|map| map.slot_of_user(change.user)) {
-                Ok((slot, serving)) => match check_profile(&change) {
-                    Ok(()) => mailboxes.set_profile(slot, serving.epoch, serving.store, change, reply),
-                    Err(refusal) => reply.refuse(refusal),
-                },
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::Sanction(change) => match self.slot(|map| map.slot_of_user(change.user)) {
-                Ok((slot, serving)) => mailboxes.sanction((slot, serving.epoch, serving.store), change, reply),
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::Keep(keep) => match self.slot(|map| map.slot_of_user(keep.user)) {
-                Ok((slot, serving)) => mailboxes.keep(slot, serving.epoch, serving.store, keep, reply),
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::Strangers(read) => match self.slot(|map| map.slot_of_user(read.user)) {
-                Ok((slot, serving)) => {
-                    self.read(serving, trace, reply, |shared| super::strangers::find(shared, slot, serving, read));
-                }
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::WhoAdds(read) => match self.slot(|_| read.slot) {
-                Ok((_, serving)) => self.read(serving, trace, reply, |shared| async move {
-                    let found = shared.store(serving)?.who_adds(serving.epoch, &read).await;
-                    found.map_err(|error| shared.refusal(&error)).map(Answer::WhoAdds)
-                }),
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::WatchPresence(watch) => match self.slot(|_| watch.slot) {
-                Ok(_) if !self.are_of(watch.slot, &watch.users) => {
-                    reply.refuse(Refusal::Invalid("all watched users must belong to the requested slot".to_owned()));
-                }
-                Ok(_) => mailboxes.watch(watch, from.clone(), reply),
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::UnwatchPresence(unwatch) => mailboxes.unwatch(unwatch, from, reply),
-            _ => reply.refuse(Refusal::Internal),
+    pub(super) fn check_watched(&self, watch: &WatchPresence) -> Result<(), Refusal> {
+        match self.shared.map.borrow().as_ref() {
+            Some(map) if watch.users.iter().all(|user| map.slot_of_user(*user) == watch.slot) => Ok(()),
+            _ => Err(Refusal::Invalid("all watched users must belong to the requested slot".to_owned())),
         }
-    }
-
-    fn are_of(&self, slot: Slot, users: &[UserId]) -> bool {
-        let map = self.shared.map.borrow();
-        map.as_ref().is_some_and(|map| users.iter().all(|user| map.slot_of_user(*user) == slot))
     }
 }
 
@@ -138,7 +56,12 @@ pub(super) async fn flush(shared: &Shared, slot: Slot, store: StoreId) -> Result
     }
 }
 
-async fn sync(shared: Arc<Shared>, slot: Slot, serving: Serving, read: SyncRead) -> Result<Answer, Refusal> {
+pub(super) async fn sync(
+    shared: Arc<Shared>,
+    slot: Slot,
+    serving: Serving,
+    read: SyncRead,
+) -> Result<SyncRows, Refusal> {
     let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
     flush(&shared, slot, serving.store).await?;
     let limit = read.limit.clamp(1, SYNC_PAGE_MAX);
@@ -162,7 +85,7 @@ async fn sync(shared: Arc<Shared>, slot: Slot, serving: Serving, read: SyncRead)
         rows.extend(large);
     }
     let (reset, rev) = (after > page.rev, map.told_rev(rev));
-    Ok(Answer::Sync(SyncRows { rows, rev, has_more: page.has_more, reset, unread_total }))
+    Ok(SyncRows { rows, rev, has_more: page.has_more, reset, unread_total })
 }
 
 pub(super) async fn inbox(
@@ -170,7 +93,7 @@ pub(super) async fn inbox(
     slot: Slot,
     serving: Serving,
     read: InboxRead,
-) -> Result<Answer, Refusal> {
+) -> Result<InboxRows, Refusal> {
     let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
     flush(&shared, slot, serving.store).await?;
     let limit = read.limit.clamp(1, SYNC_PAGE_MAX);
@@ -182,7 +105,7 @@ pub(super) async fn inbox(
     let unread_total = of_others + unread(&above) + unread(&large);
     let rows = rows.into_iter().map(|stored| stored.row).collect();
     let (rows, has_more) = merge(rows, has_more, large, read.before, limit as usize);
-    Ok(Answer::Inbox(InboxRows { rows, has_more, unread_total }))
+    Ok(InboxRows { rows, has_more, unread_total })
 }
 
 fn unread(rows: &[InboxRow]) -> u64 {
@@ -247,26 +170,45 @@ fn derived(row: InboxRow, head: &Head) -> InboxRow {
     }
 }
 
-async fn blocks(shared: Arc<Shared>, slot: Slot, serving: Serving, read: BlocksRead) -> Result<Answer, Refusal> {
+pub(super) async fn who_adds(
+    shared: Arc<Shared>,
+    _: Slot,
+    serving: Serving,
+    read: WhoAddsRead,
+) -> Result<Vec<WhoAdds>, Refusal> {
+    shared.store(serving)?.who_adds(serving.epoch, &read).await.map_err(|error| shared.refusal(&error))
+}
+
+pub(super) async fn blocks(
+    shared: Arc<Shared>,
+    slot: Slot,
+    serving: Serving,
+    read: BlocksRead,
+) -> Result<BlocksPage, Refusal> {
     let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
     flush(&shared, slot, serving.store).await?;
     let limit = read.limit.clamp(1, BLOCKS_PAGE_MAX);
     let page = store.blocks_page(slot, serving.epoch, read.user, read.after, limit).await;
-    page.map(Answer::Blocks).map_err(|error| shared.refusal(&error))
+    page.map_err(|error| shared.refusal(&error))
 }
 
-async fn profiles(shared: Arc<Shared>, slot: Slot, serving: Serving, users: Vec<UserId>) -> Result<Answer, Refusal> {
-    if users.len() > PROFILES_MAX {
+pub(super) async fn profiles(
+    shared: Arc<Shared>,
+    slot: Slot,
+    serving: Serving,
+    read: call::Profiles,
+) -> Result<Vec<ProfileRecord>, Refusal> {
+    if read.users.len() > PROFILES_MAX {
         return Err(Refusal::Invalid(format!("expected at most {PROFILES_MAX} users")));
     }
     let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
     let at = At { store: &store, slot, epoch: serving.epoch };
-    shared.cache.profiles(at, &users).await.map(Answer::Profiles).map_err(|error| shared.refusal(&error))
+    shared.cache.profiles(at, &read.users).await.map_err(|error| shared.refusal(&error))
 }
 
 #[cfg(test)]
 mod tests {
-    use tertulia_shard_map::{EventId, MessageNo};
+    use tertulia_shard_map::{EventId, MessageNo, UserId};
     use tertulia_wire::cluster::GroupSize;
 
     use super::*;

@@ -46,8 +46,8 @@ use tertulia_shard_map::{Level, NodeId, ShardMap, Slot};
 use tertulia_wire::{
     Trace,
     cluster::{
-        Answer, Call, Dismissal, Introduction, LEVEL, Levels, NodeLoad, NodeStatus, Notice, ProcessLevel, Refusal,
-        SlotLoad, join,
+        Call, Dismissal, Introduction, LEVEL, Levels, MoveProgress, NodeLoad, NodeStatus, Notice, ProcessLevel,
+        Refusal, SlotLoad, join,
     },
 };
 use tokio::{
@@ -58,11 +58,11 @@ use tokio_util::task::TaskTracker;
 use tracing::Instrument;
 
 pub use self::own::Own;
-use self::{calls::Part, reads::Reads};
+use self::reads::Reads;
 use crate::{
     clock,
     cluster::{
-        controller::{Pulse, Pulses},
+        controller::Pulses,
         directory::Directory,
         moves::Progresses,
         peer_versions::{PeerVersions, dismissal},
@@ -214,29 +214,11 @@ impl NodeService {
 
 impl Service for NodeService {
     fn call(&self, from: &Connection, trace: Option<Trace>, call: Call, reply: Responder) {
-        let (callers, part) = calls::place(&call);
-        if !callers.include(from.peer()) {
+        if !calls::is_among(from.peer(), call.callers()) {
             tracing::warn!(peer = %from.peer(), "refused a call: the peer is not authorised");
             return reply.refuse(Refusal::Forbidden);
         }
-        match part {
-            Part::Audit => self.audit_call(from.peer(), trace, call, reply),
-            Part::Conversations => self.conversation_call(from, trace, call, reply),
-            Part::Feed => self.feed_call(trace, call, reply),
-            Part::Import => self.import_call(trace, call, reply),
-            Part::Mailboxes => self.mailbox_call(from, trace, call, reply),
-            Part::Notifications => self.notification_call(from, trace, call, reply),
-            Part::Keys => self.keys_call(trace, call, reply),
-            Part::Lists => self.list_call(trace, call, reply),
-            Part::Reports => self.reports_call(from.peer(), trace, call, reply),
-            Part::Retention => self.retention_call(trace, call, reply),
-            Part::Personal => self.personal_call(from.peer(), trace, call, reply),
-            Part::Schedule => self.schedule_call(trace, call, reply),
-            Part::ExternalIds => self.external_ids_call(trace, call, reply),
-            Part::Processes => self.process_call(from, trace, call, reply),
-            Part::Relayed => self.relayed_call(trace, call, reply),
-            Part::Cluster => self.cluster_call(from, trace, call, reply),
-        }
+        self.dispatch(from, trace, call, reply);
     }
 
     fn introduced(&self, from: &Connection, introduction: Option<&Introduction>) -> Result<(), Dismissal> {
@@ -261,70 +243,6 @@ impl Service for NodeService {
         if let PeerName::Router(_) = from.peer() {
             let (mailboxes, id) = (self.shared.mailboxes.clone(), from.id());
             self.tasks.spawn(async move { mailboxes.connection_closed(id).await });
-        }
-    }
-}
-
-impl NodeService {
-    /// Calls about the map, Raft and the node itself.
-    fn cluster_call(&self, from: &Connection, trace: Option<Trace>, call: Call, reply: Responder) {
-        match call {
-            Call::Ping => reply.send(Answer::Ping),
-            Call::WatchMap { have } => {
-                self.watchers.lock().unwrap_or_else(PoisonError::into_inner).insert(from.id(), from.clone());
-                let current = self.shared.map.borrow().clone();
-                let newer = current.filter(|map| map.version() > have);
-                reply.send(Answer::WatchMap(newer.map(|map| Box::new((*map).clone()))));
-            }
-            Call::Raft(request) => {
-                let PeerName::Node(node) = from.peer() else { return reply.refuse(Refusal::Forbidden) };
-                self.shared.raft.handle(node, &request, |response| reply.send(Answer::Raft(response)));
-            }
-            Call::Heartbeat { is_stopping, stores_away } => {
-                let PeerName::Node(node) = from.peer() else { return reply.refuse(Refusal::Forbidden) };
-                self.shared.pulses.heard(node, &Pulse { is_stopping, stores_away }, Instant::now());
-                reply.send(Answer::Heartbeat);
-            }
-            Call::Propose(change) => {
-                if let Err(refusal) = processes::refuse_passwords(&change) {
-                    return reply.refuse(refusal);
-                }
-                let raft = self.shared.raft.clone();
-                self.spawn(trace, async move {
-                    reply.send(match raft.propose(*change).await {
-                        Ok(version) => Answer::Propose { version },
-                        Err(error) => Answer::Refused(error.into()),
-                    });
-                });
-            }
-            Call::ChangeMembership(change) => {
-                let raft = self.shared.raft.clone();
-                self.spawn(trace, async move {
-                    reply.send(match raft.change_membership(change).await {
-                        Ok(()) => Answer::ChangeMembership,
-                        Err(error) => Answer::Refused(error.into()),
-                    });
-                });
-            }
-            Call::Initialise => {
-                let shared = self.shared.clone();
-                let made = async move { genesis::initialise(&shared).await };
-                self.spawn(trace, async move { reply.send(made.await.unwrap_or_else(Answer::Refused)) });
-            }
-            Call::Adopt => {
-                let shared = self.shared.clone();
-                let made = async move { genesis::adopt(&shared).await };
-                self.spawn(trace, async move { reply.send(made.await.unwrap_or_else(Answer::Refused)) });
-            }
-            Call::Found(founding) => {
-                let shared = self.shared.clone();
-                let made = async move { genesis::found(&shared, *founding).await };
-                self.spawn(trace, async move { reply.send(made.await.unwrap_or_else(Answer::Refused)) });
-            }
-            Call::Status => reply.send(Answer::Status(Box::new(self.shared.status()))),
-            Call::Moves => reply.send(self.shared.moves().unwrap_or_else(Answer::Refused)),
-            Call::Load => reply.send(Answer::Load(Box::new(self.shared.load()))),
-            _ => reply.refuse(Refusal::Internal),
         }
     }
 }
@@ -374,9 +292,9 @@ impl Shared {
         Levels { level: cluster, processes: processes.collect() }
     }
 
-    fn moves(&self) -> Result<Answer, Refusal> {
+    fn moves(&self) -> Result<Vec<MoveProgress>, Refusal> {
         match *self.raft.leadership().borrow() {
-            Leadership::Leading { .. } => Ok(Answer::Moves(self.moves.all())),
+            Leadership::Leading { .. } => Ok(self.moves.all()),
             Leadership::Following { leader, .. } => Err(Refusal::NotLeader { leader: Some(leader) }),
             Leadership::Unknown => Err(Refusal::NotLeader { leader: None }),
         }

@@ -2,22 +2,19 @@
 
 use std::sync::Arc;
 
-use tertulia_runtime::{
-    PeerName,
-    rpc::{Connection, Responder},
-};
+use tertulia_runtime::PeerName;
 use tertulia_shard_map::Slot;
 use tertulia_wire::{
-    Open, Trace,
+    Open,
     cluster::{
-        Answer, Call, DeviceRecord, DeviceWork, InboxRead, MINUTES_PER_DAY, NewDevice, Notification, NotificationRead,
-        NotificationSettings, QuietHours, Refusal, SetNotifications, Unneeded,
+        DeviceRecord, DeviceWork, InboxRead, MINUTES_PER_DAY, NewDevice, Notification, NotificationRead,
+        NotificationSettings, QuietHours, Refusal, SetNotifications, Unneeded, call,
     },
     limits::{APP_VERSION_BYTES, DEVICE_TOKEN_BYTES},
 };
 
 use super::{
-    NodeService, Shared,
+    Shared,
     mailboxes::{flush, inbox},
 };
 use crate::{
@@ -28,65 +25,25 @@ use crate::{
     time_zones,
 };
 
-impl NodeService {
-    pub(super) fn notification_call(&self, from: &Connection, trace: Option<Trace>, call: Call, reply: Responder) {
-        match call {
-            Call::Devices { user } => match self.slot(|map| map.slot_of_user(user)) {
-                Ok((slot, serving)) => self.read(serving, trace, reply, |shared| async move {
-                    let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
-                    let devices = store.devices(slot, serving.epoch, user).await;
-                    let devices = devices.map_err(|error| shared.refusal(&error))?;
-                    Ok(Answer::Devices(devices.into_iter().map(record).collect()))
-                }),
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::ChangeDevice(change) => match self.slot(|map| map.slot_of_user(change.user)) {
-                Ok((slot, serving)) => match check_device(from.peer(), &change.change) {
-                    Ok(()) => {
-                        let place = (slot, serving.epoch, serving.store);
-                        self.shared.notify.change_device(place, change.user, change.change, reply);
-                    }
-                    Err(refusal) => reply.refuse(refusal),
-                },
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::NotificationSettings { user } => match self.slot(|map| map.slot_of_user(user)) {
-                Ok((slot, serving)) => self.read(serving, trace, reply, |shared| async move {
-                    let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
-                    let stored = store.notices(slot, serving.epoch, user, clock::unix_ms()).await;
-                    let stored = stored.map_err(|error| shared.refusal(&error))?;
-                    let settings = NotificationSettings {
-                        quiet: stored.quiet,
-                        mutes: stored.mutes,
-                        preferences: Open::new(stored.preferences),
-                    };
-                    Ok(Answer::NotificationSettings(settings))
-                }),
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::SetNotifications(change) => match self.slot(|map| map.slot_of_user(change.user)) {
-                Ok((slot, serving)) => match check_settings(&change) {
-                    Ok(()) => self.shared.notify.set((slot, serving.epoch, serving.store), change, reply),
-                    Err(refusal) => reply.refuse(refusal),
-                },
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::CheckUnread(check) => match self.slot(|map| map.slot_of_user(check.user)) {
-                Ok((slot, serving)) => {
-                    self.read(serving, trace, reply, |shared| super::unread::check(shared, slot, serving, check))
-                }
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::Notification(read) => match self.slot(|map| map.slot_of_user(read.user)) {
-                Ok((slot, serving)) => {
-                    self.read(serving, trace, reply, |shared| notification(shared, slot, serving, read))
-                }
-                Err(refusal) => reply.refuse(refusal),
-            },
-            Call::Notify(call) => self.notify_call(trace, *call, reply),
-            _ => reply.refuse(Refusal::Internal),
-        }
-    }
+pub(super) async fn devices(
+    shared: Arc<Shared>,
+    slot: Slot,
+    serving: Serving,
+    read: call::Devices,
+) -> Result<Vec<DeviceRecord>, Refusal> {
+    let devices = shared.store(serving)?.devices(slot, serving.epoch, read.user).await;
+    Ok(devices.map_err(|error| shared.refusal(&error))?.into_iter().map(record).collect())
+}
+
+pub(super) async fn settings(
+    shared: Arc<Shared>,
+    slot: Slot,
+    serving: Serving,
+    read: call::NotificationSettings,
+) -> Result<NotificationSettings, Refusal> {
+    let stored = shared.store(serving)?.notices(slot, serving.epoch, read.user, clock::unix_ms()).await;
+    let stored = stored.map_err(|error| shared.refusal(&error))?;
+    Ok(NotificationSettings { quiet: stored.quiet, mutes: stored.mutes, preferences: Open::new(stored.preferences) })
 }
 
 pub(super) fn record(device: StoredDevice) -> DeviceRecord {
@@ -94,7 +51,7 @@ pub(super) fn record(device: StoredDevice) -> DeviceRecord {
     DeviceRecord { device, platform, app_version, registered_at_ms, options }
 }
 
-fn check_device(peer: PeerName, change: &DeviceWork) -> Result<(), Refusal> {
+pub(super) fn check_device(peer: PeerName, change: &DeviceWork) -> Result<(), Refusal> {
     match (change, peer) {
         (DeviceWork::Register(NewDevice { token, app_version, .. }), PeerName::Router(_)) => {
             // The store could not hold it, and refusing it there would fail all that is committed along with it.
@@ -116,7 +73,7 @@ fn check_device(peer: PeerName, change: &DeviceWork) -> Result<(), Refusal> {
     }
 }
 
-fn check_settings(change: &SetNotifications) -> Result<(), Refusal> {
+pub(super) fn check_settings(change: &SetNotifications) -> Result<(), Refusal> {
     if change.preferences.value().time_zone.is_some_and(|zone| time_zones::utc_offset(&zone, 0).is_none()) {
         let why = "`time_zone`: expected an IANA name such as Europe/Madrid; or send only `utc_offset`";
         return Err(Refusal::Invalid(why.to_owned()));
@@ -135,14 +92,14 @@ fn check_settings(change: &SetNotifications) -> Result<(), Refusal> {
 }
 
 /// Whether the user is still to be told, at which devices, and how much there is to read in all.
-async fn notification(
+pub(super) async fn notification(
     shared: Arc<Shared>,
     slot: Slot,
     serving: Serving,
     read: NotificationRead,
-) -> Result<Answer, Refusal> {
+) -> Result<Notification, Refusal> {
     let NotificationRead { user, conversation, seq, sender, mentioned, revived } = read;
-    let unneeded = |why| Ok(Answer::Notification(Notification::Unneeded(why)));
+    let unneeded = |why| Ok(Notification::Unneeded(why));
     match shared.notify.wants(Item { slot, user, conversation, seq }).await {
         Some(Wish::Wanted) => {}
         // To be told of no more, since the job was given up once.
@@ -175,12 +132,8 @@ async fn notification(
         shared.notify.shown((serving.epoch, serving.store), Item { slot, user, conversation, seq });
     }
     let newest = InboxRead { user, before: None, limit: 1 };
-    let Answer::Inbox(rows) = inbox(shared, slot, serving, newest).await? else { return Err(Refusal::Internal) };
-    Ok(Answer::Notification(Notification::Wanted {
-        devices,
-        badge: rows.unread_total,
-        hides_previews: facts.hides_previews,
-    }))
+    let badge = inbox(shared, slot, serving, newest).await?.unread_total;
+    Ok(Notification::Wanted { devices, badge, hides_previews: facts.hides_previews })
 }
 
 /// Whether a session of the user has it, as the conversation's owner says.

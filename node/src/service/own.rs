@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tertulia_wire::cluster::{Answer, Check, CheckScope, MoveProgress, NodeLoad, NodeStatus};
+use tertulia_wire::cluster::{Check, CheckScope, MoveProgress, NodeLoad, NodeStatus};
 
 use super::{NodeService, Shared};
 use crate::cluster::directory::Directory;
@@ -40,9 +40,6 @@ impl Own {
 
     /// `None` where this node does not lead, and so drives none.
     pub fn moves(&self) -> Option<Vec<MoveProgress>> {
-        match self.shared.moves() {
-            Ok(Answer::Moves(moves)) => Some(moves),
-            _ => None,
-        }
+        self.shared.moves().ok()
     }
 }

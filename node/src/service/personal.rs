@@ -6,18 +6,14 @@ use tertulia_runtime::{PeerName, rpc::Responder};
 use tertulia_shard_map::{ShardMap, Slot, UserId};
 use tertulia_wire::{
     Trace,
-    cluster::{Answer, Call, ERASURES_PAGE_MAX, ErasedRows, PersonalAnswer, PersonalCall, PersonalJobKind, Refusal},
+    cluster::{Answer, ERASURES_PAGE_MAX, ErasedRows, PersonalAnswer, PersonalCall, PersonalJobKind, Refusal},
 };
 
 use super::{NodeService, Shared};
 use crate::cluster::slots::Serving;
 
 impl NodeService {
-    pub(super) fn personal_call(&self, from: PeerName, trace: Option<Trace>, call: Call, reply: Responder) {
-        let Call::Personal(call) = call else { return reply.refuse(Refusal::Internal) };
-        if !may_make(from, &call) {
-            return reply.refuse(Refusal::Forbidden);
-        }
+    pub(super) fn personal_call(&self, from: PeerName, trace: Option<Trace>, call: PersonalCall, reply: Responder) {
         let Some(map) = self.shared.map.borrow().clone() else { return reply.refuse(Refusal::NotInitialised) };
         if map.level() < call.level() {
             // A router has seen the level in a newer map, and retries.
@@ -26,7 +22,7 @@ impl NodeService {
             }
             return reply.refuse(Refusal::NotAllowed(format!("this needs a cluster at level {}", call.level())));
         }
-        let served = match *call {
+        let served = match call {
             PersonalCall::Erased => {
                 return reply.send(Answer::Personal(PersonalAnswer::Erased(self.shared.personal.erased())));
             }
@@ -42,40 +38,22 @@ impl NodeService {
             Ok(served) => served,
             Err(refusal) => return reply.refuse(refusal),
         };
-        match *call {
+        match call {
             PersonalCall::Job { .. }
             | PersonalCall::Erasures { .. }
             | PersonalCall::Conversations { .. }
             | PersonalCall::Reports { .. }
             | PersonalCall::Parties { .. }
             | PersonalCall::Updates { .. }
-            | PersonalCall::Events { .. } => self.read(serving, trace, reply, |it| read(it, slot, serving, *call)),
+            | PersonalCall::Events { .. } => self.read(serving, trace, reply, |it| read(it, slot, serving, call)),
             PersonalCall::EraseProfile { user } => {
                 self.shared.mailboxes.erase_profile((slot, serving.epoch, serving.store), user, reply);
             }
             PersonalCall::MergeProfile { user, change } => {
                 self.shared.mailboxes.merge_profile((slot, serving.epoch, serving.store), user, change, reply);
             }
-            _ => self.shared.personal.write(slot, serving, *call, reply),
+            _ => self.shared.personal.write(slot, serving, call, reply),
         }
-    }
-}
-
-/// Operators start and watch jobs. Only routers do their work.
-const fn may_make(peer: PeerName, call: &PersonalCall) -> bool {
-    match peer {
-        PeerName::Router(_) => true,
-        PeerName::Operator => {
-            matches!(
-                call,
-                PersonalCall::Start { .. }
-                    | PersonalCall::StartMerge { .. }
-                    | PersonalCall::Job { .. }
-                    | PersonalCall::Erasures { .. }
-            )
-        }
-        PeerName::Worker(_) => matches!(call, PersonalCall::Erased),
-        PeerName::Node(_) => false,
     }
 }
 
@@ -142,36 +120,4 @@ async fn read(shared: Arc<Shared>, slot: Slot, serving: Serving, call: PersonalC
         _ => return Err(Refusal::Internal),
     };
     answer.map(Answer::Personal).map_err(|error| shared.refusal(&error))
-}
-
-#[cfg(test)]
-mod tests {
-    use tertulia_shard_map::{NodeId, RouterId, WorkerId};
-    use tertulia_wire::cluster::MergedProfile;
-
-    use super::*;
-
-    #[test]
-    fn only_routers_do_the_work_of_a_job() {
-        let (user, kind) = (UserId::from_u128(1), PersonalJobKind::Erasure);
-        let peers = [
-            PeerName::Router(RouterId::new(1)),
-            PeerName::Node(NodeId::new(1)),
-            PeerName::Worker(WorkerId::new(1)),
-            PeerName::Operator,
-        ];
-        for (call, expected) in [
-            (PersonalCall::Start { user, kind }, [true, false, false, true]),
-            (PersonalCall::StartMerge { user, into: user }, [true, false, false, true]),
-            (
-                PersonalCall::MergeProfile { user, change: MergedProfile::Adopts { former_ids: vec![] } },
-                [true, false, false, false],
-            ),
-            (PersonalCall::Erased, [true, false, true, false]),
-            (PersonalCall::EraseProfile { user }, [true, false, false, false]),
-            (PersonalCall::Claim { slot: Slot::new(0), lease: 1 }, [true, false, false, false]),
-        ] {
-            assert_eq!(peers.map(|peer| may_make(peer, &call)), expected, "{call:?}");
-        }
-    }
 }

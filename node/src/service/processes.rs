@@ -8,20 +8,19 @@ use tertulia_runtime::{
 use tertulia_shard_map::{Change, StoreLocation, TopologyChange};
 use tertulia_wire::{
     Trace,
-    cluster::{Answer, Call, ProcessAnswer, ProcessCall, Refusal},
+    cluster::{Answer, ProcessAnswer, ProcessCall, Refusal},
 };
 
 use super::NodeService;
 use crate::clock;
 
 impl NodeService {
-    pub(super) fn process_call(&self, from: &Connection, trace: Option<Trace>, call: Call, reply: Responder) {
-        let Call::Processes(call) = call else { return reply.refuse(Refusal::Internal) };
+    pub(super) fn process_call(&self, from: &Connection, trace: Option<Trace>, call: ProcessCall, reply: Responder) {
         if !call.is_within_limits() {
             return reply.refuse(Refusal::Invalid("the report is too large".to_owned()));
         }
         let (shared, answer) = (self.shared.clone(), |answer| reply.send(Answer::Processes(Box::new(answer))));
-        match *call {
+        match call {
             ProcessCall::Report(report) => {
                 if let (PeerName::Node(node), Some(address)) = (from.peer(), &report.address) {
                     shared.raft.found_at(node, address);

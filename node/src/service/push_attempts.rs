@@ -11,9 +11,8 @@ use tertulia_shard_map::{ConversationId, Slot, UserId};
 use tertulia_wire::{
     Trace,
     cluster::{
-        Answer, Call, ConversationHeading, ConversationRead, ConversationView, GroupSize, InboxRead, InboxRow,
-        ListCall, NotifyAnswer, NotifyCall, PUSH_ATTEMPTS_KEPT, PushAttempt, PushExplanation, PushSubject, Reader,
-        Refusal,
+        Answer, ConversationHeading, ConversationRead, ConversationView, GroupSize, InboxRead, InboxRow, ListCall,
+        NotifyAnswer, NotifyCall, PUSH_ATTEMPTS_KEPT, PushAttempt, PushExplanation, PushSubject, Reader, Refusal,
     },
 };
 use tokio::time::timeout;
@@ -41,11 +40,10 @@ struct About {
 
 impl NodeService {
     pub(super) fn notify_call(&self, trace: Option<Trace>, call: NotifyCall, reply: Responder) {
-        let list = |call| Call::List(Box::new(call));
         let (user, place) = match call {
-            NotifyCall::Unread { user } => return self.list_call(trace, list(ListCall::Unread { user }), reply),
+            NotifyCall::Unread { user } => return self.list_call(trace, ListCall::Unread { user }, reply),
             NotifyCall::Counts { user, spans } => {
-                return self.list_call(trace, list(ListCall::Counts { user, spans }), reply);
+                return self.list_call(trace, ListCall::Counts { user, spans }, reply);
             }
             NotifyCall::Heading { user, conversation } => {
                 (user, self.slot(|map| map.slot_of_conversation(conversation)))
@@ -120,9 +118,7 @@ impl About {
     async fn explain(&self) -> Result<PushExplanation, Refusal> {
         let (devices, stored) = (self.devices().await?, self.stored().await?);
         let newest = InboxRead { user: self.user, before: None, limit: CONVERSATIONS };
-        let Answer::Inbox(page) = inbox(self.shared.clone(), self.slot, self.serving, newest).await? else {
-            return Err(Refusal::Internal);
-        };
+        let page = inbox(self.shared.clone(), self.slot, self.serving, newest).await?;
         let asked: Vec<_> = page.rows.iter().map(|row| timeout(PATIENCE, self.infer(row, &stored))).collect();
         let inferred = join_all(asked).await.into_iter().filter_map(|it| it.ok().flatten()).flatten().collect();
         Ok(PushExplanation { devices: devices.into_iter().map(record).collect(), recorded: stored.attempts, inferred })

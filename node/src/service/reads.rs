@@ -2,14 +2,19 @@
 
 use std::{sync::Arc, time::Instant};
 
+use futures_util::TryFutureExt;
 use tertulia_runtime::{PeerName, rpc::Responder, telemetry::Trouble};
+use tertulia_shard_map::Slot;
 use tertulia_wire::{
     Trace,
-    cluster::{Answer, Refusal},
+    cluster::{Answer, Refusal, call::Request},
 };
 use tokio::sync::Semaphore;
 
-use super::{NodeService, RETRY_AFTER_MS, Shared};
+use super::{
+    NodeService, RETRY_AFTER_MS, Shared,
+    calls::{Served, pass},
+};
 use crate::cluster::slots::Serving;
 
 /// Reads of one store under way; the next is refused as `Overloaded`. A store that hangs takes no room from the others.
@@ -31,6 +36,36 @@ impl Default for Reads {
 }
 
 impl NodeService {
+    /// Answers a request by a task of its own, which needs no slot and has no bound.
+    pub(super) fn run<R: Request, F>(
+        &self,
+        request: R,
+        trace: Option<Trace>,
+        reply: Responder,
+        handler: impl FnOnce(Arc<Shared>, R) -> F,
+    ) where
+        F: Future<Output = Result<R::Answer, Refusal>> + Send + 'static,
+    {
+        let running = handler(self.shared.clone(), request);
+        self.spawn(trace, async move { reply.send(running.await.map_or_else(Answer::Refused, R::answer)) });
+    }
+
+    /// Answers a request by a [`read`](Self::read) of its slot.
+    pub(super) fn read_at<R: Request, F>(
+        &self,
+        served: Served,
+        request: R,
+        trace: Option<Trace>,
+        reply: Responder,
+        handler: impl FnOnce(Arc<Shared>, Slot, Serving, R) -> F,
+    ) where
+        F: Future<Output = Result<R::Answer, Refusal>> + Send + 'static,
+    {
+        pass(served, reply, |slot, serving, reply| {
+            self.read(serving, trace, reply, |shared| handler(shared, slot, serving, request).map_ok(R::answer));
+        });
+    }
+
     /// A read of a router's under way, or a refusal at once.
     pub(super) fn read<F>(
         &self,

@@ -2,15 +2,13 @@
 
 use std::sync::Arc;
 
-use tertulia_runtime::rpc::Responder;
 use tertulia_shard_map::{ShardMap, Slot, UserId};
 use tertulia_wire::{
-    Trace,
     client::{ProfileList, Relayed, Reply, SearchMessages, SearchPage, SearchPeople},
-    cluster::{Answer, Call, FramedReply, Refusal, RelayOrigin},
+    cluster::{FramedReply, Refusal, RelayOrigin, call},
 };
 
-use super::{NodeService, Shared};
+use super::Shared;
 use crate::cluster::slots::Serving;
 
 /// The user of a command, in a slot that this node serves.
@@ -24,19 +22,17 @@ pub(super) struct Asker {
     pub origin: RelayOrigin,
 }
 
-impl NodeService {
-    pub(super) fn relayed_call(&self, trace: Option<Trace>, call: Call, reply: Responder) {
-        let Call::Relay { user, command, origin } = call else { return reply.refuse(Refusal::Internal) };
-        let origin = origin.map(|it| *it).unwrap_or_default();
-        match self.slot(|map| map.slot_of_user(user)) {
-            Ok((slot, serving)) => self.read(serving, trace, reply, |shared| async move {
-                let map = shared.map.borrow().clone().ok_or(Refusal::NotInitialised)?;
-                let reply = Asker { shared, map, user, slot, serving, origin }.reply(*command.0).await?;
-                Ok(Answer::Relay(FramedReply(Box::new(reply))))
-            }),
-            Err(refusal) => reply.refuse(refusal),
-        }
-    }
+pub(super) async fn relay(
+    shared: Arc<Shared>,
+    slot: Slot,
+    serving: Serving,
+    relay: call::Relay,
+) -> Result<FramedReply, Refusal> {
+    let call::Relay { user, command, origin } = relay;
+    let origin = origin.map(|it| *it).unwrap_or_default();
+    let map = shared.map.borrow().clone().ok_or(Refusal::NotInitialised)?;
+    let reply = Asker { shared, map, user, slot, serving, origin }.reply(*command.0).await?;
+    Ok(FramedReply(Box::new(reply)))
 }
 
 impl Asker {

@@ -9,8 +9,7 @@ use tertulia_wire::{
     Trace,
     client::{CreateReport, Reply, ReportTarget, Reported},
     cluster::{
-        Answer, Append, Call, Refusal, Remove, ReportAnswer, ReportCall, ReportOrder, ReportPosition, ReportsRead,
-        Resolve,
+        Answer, Append, Refusal, Remove, ReportAnswer, ReportCall, ReportOrder, ReportPosition, ReportsRead, Resolve,
     },
     reports::{ReportRecord, ReportSummary},
 };
@@ -39,11 +38,10 @@ struct SlotReports {
 }
 
 impl NodeService {
-    pub(super) fn reports_call(&self, from: PeerName, trace: Option<Trace>, call: Call, reply: Responder) {
-        let Call::Reports(call) = call else { return reply.refuse(Refusal::Internal) };
+    pub(super) fn reports_call(&self, from: PeerName, trace: Option<Trace>, call: ReportCall, reply: Responder) {
         match self.slot(|map| call.slot(map.slot_count())) {
             Ok((slot, serving)) => self.read_for(from, serving, trace, reply, |shared| async move {
-                Ok(Answer::Reports(Box::new(SlotReports { shared, slot, serving }.answer(*call).await?)))
+                Ok(Answer::Reports(Box::new(SlotReports { shared, slot, serving }.answer(call).await?)))
             }),
             Err(refusal) => reply.refuse(refusal),
         }

@@ -3,14 +3,13 @@
 use tertulia_runtime::rpc::Responder;
 use tertulia_wire::{
     Trace,
-    cluster::{Answer, Call, Refusal, RetentionCall},
+    cluster::{Answer, RetentionCall},
 };
 
 use super::NodeService;
 
 impl NodeService {
-    pub(super) fn retention_call(&self, trace: Option<Trace>, call: Call, reply: Responder) {
-        let Call::Retention(call) = call else { return reply.refuse(Refusal::Internal) };
+    pub(super) fn retention_call(&self, trace: Option<Trace>, call: RetentionCall, reply: Responder) {
         let retention = self.shared.retention.clone();
         self.spawn(trace, async move {
             let answer = match call {

@@ -6,9 +6,9 @@ use std::{
 };
 
 use futures_util::future::join_all;
-use tertulia_shard_map::{ConversationId, DirectPair, ShardMap, Slot};
+use tertulia_shard_map::{ConversationId, DirectPair, ShardMap, Slot, UserId};
 use tertulia_wire::{
-    cluster::{Answer, Approach, Refusal, StrangersRead},
+    cluster::{Approach, Refusal, StrangersRead},
     limits::GROUP_CHANGE_USERS_MAX,
 };
 
@@ -22,7 +22,7 @@ pub(super) async fn find(
     slot: Slot,
     serving: Serving,
     mut read: StrangersRead,
-) -> Result<Answer, Refusal> {
+) -> Result<Vec<UserId>, Refusal> {
     if read.others.len() > GROUP_CHANGE_USERS_MAX {
         return Err(Refusal::Invalid(format!("expected at most {GROUP_CHANGE_USERS_MAX} users")));
     }
@@ -64,7 +64,7 @@ pub(super) async fn find(
     // Nobody is called a stranger because a store did not answer.
     match failed_stores.into_values().next() {
         Some(refusal) if !read.others.is_empty() => Err(refusal),
-        _ => Ok(Answer::Strangers(read.others)),
+        _ => Ok(read.others),
     }
 }
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use tertulia_shard_map::Slot;
-use tertulia_wire::cluster::{Answer, Refusal, StillUnread, Unneeded, UnreadCheck};
+use tertulia_wire::cluster::{Refusal, StillUnread, Unneeded, UnreadCheck};
 
 use super::{Shared, mailboxes::flush};
 use crate::{clock, cluster::slots::Serving, store::InboxKey};
@@ -13,7 +13,7 @@ pub(super) async fn check(
     slot: Slot,
     serving: Serving,
     check: UnreadCheck,
-) -> Result<Answer, Refusal> {
+) -> Result<StillUnread, Refusal> {
     let UnreadCheck { user, conversation, seq, sender } = check;
     let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
     flush(&shared, slot, serving.store).await?;
@@ -22,12 +22,12 @@ pub(super) async fn check(
     // After the row, because this read checks the fence.
     let facts = store.notice_facts(slot, serving.epoch, user, conversation, sender).await;
     let facts = facts.map_err(|error| shared.refusal(&error))?;
-    Ok(Answer::CheckUnread(match row.filter(|row| row.last_seq >= seq) {
+    Ok(match row.filter(|row| row.last_seq >= seq) {
         _ if facts.disabled => StillUnread::No(Unneeded::NoDevice),
         _ if facts.blocked => StillUnread::No(Unneeded::Blocked),
         _ if facts.muted_until_ms > clock::unix_ms() => StillUnread::No(Unneeded::Muted),
         Some(row) if row.read_seq >= seq || row.unread() == 0 => StillUnread::No(Unneeded::Seen),
         Some(row) => StillUnread::Yes { unread: row.unread() },
         None => StillUnread::NotDelivered,
-    }))
+    })
 }

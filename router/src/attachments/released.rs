@@ -3,9 +3,12 @@
 use std::{collections::BTreeMap, error::Error, sync::Arc, time::Duration};
 
 use futures_util::{StreamExt, stream};
-use tertulia_cluster_client::{Key, Routes, Verdict};
+use tertulia_cluster_client::{Key, Routes};
 use tertulia_shard_map::Slot;
-use tertulia_wire::cluster::{Answer, Call, RELEASED_FILES_MAX, ReleasedFile, RetentionAnswer, RetentionCall, SAFETY};
+use tertulia_wire::cluster::{
+    RELEASED_FILES_MAX, ReleasedFile, RetentionAnswer, SAFETY,
+    call::{self, Request},
+};
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
 
@@ -38,7 +41,7 @@ impl Attachments {
 
     /// Returns whether the slot's owner has more. What fails stays released, for the next time.
     async fn delete_some(&self, routes: &Routes, slot: Slot) -> bool {
-        let files = match ask(routes, slot, RetentionCall::ReleasedFiles).await {
+        let files = match ask(routes, slot, call::retention::ReleasedFiles).await {
             Some(RetentionAnswer::ReleasedFiles(files)) => files,
             other => return other.is_some(),
         };
@@ -46,7 +49,7 @@ impl Attachments {
         let settled: Vec<ReleasedFile> = deletions.collect::<Vec<_>>().await.into_iter().flatten().collect();
         let count = settled.len();
         count > 0
-            && ask(routes, slot, RetentionCall::SettleFiles(settled)).await.is_some()
+            && ask(routes, slot, call::retention::SettleFiles(settled)).await.is_some()
             && count == RELEASED_FILES_MAX
     }
 
@@ -71,9 +74,6 @@ fn a_slot_of_each_node(routes: &Routes) -> Vec<Slot> {
     BTreeMap::from_iter(owners).into_values().collect()
 }
 
-async fn ask(routes: &Routes, slot: Slot, call: RetentionCall) -> Option<RetentionAnswer> {
-    match routes.attempt(Key::Slot(slot), |_| Call::Retention(call), Instant::now() + ASK_WITHIN, None).await.0 {
-        Verdict::Answered(Answer::Retention(answer)) => Some(answer),
-        _ => None,
-    }
+async fn ask<R: Request>(routes: &Routes, slot: Slot, request: R) -> Option<R::Answer> {
+    routes.ask_once(Key::Slot(slot), request, Instant::now() + ASK_WITHIN, None).await.ok()
 }

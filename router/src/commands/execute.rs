@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use futures_util::{StreamExt, stream};
+use futures_util::{StreamExt, TryStreamExt, stream};
 use tertulia_cluster_client::{HoldReason, Key, Routes};
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     Trace,
     client::{Command, Reply},
-    cluster::{Answer, Approach, Call, HistoryBatchRead, HistoryFrom, ProfileRecord, Reader, StrangersRead},
+    cluster::{Answer, Approach, Call, HistoryBatchRead, HistoryFrom, Reader, StrangersRead, call},
     limits::HISTORY_PAGE_BYTES,
 };
 use tokio::time::Instant;
@@ -95,7 +95,7 @@ async fn run(
             // Once, and whatever becomes of it: it promises nothing.
             let key = Key::Conversation(typing.conversation);
             let deadline = deadline.min(Instant::now() + TYPING_DEADLINE);
-            routes.attempt(key, |_| Call::Typing(typing), deadline, trace).await;
+            routes.attempt(key, Call::Typing(typing), deadline, trace).await;
             (Reply::Ok, None)
         }
         Planned::Query(Query { work, asked }) => {
@@ -155,7 +155,7 @@ pub async fn carry_out(
         }
         Work::Texts(users) => {
             let fetched = Box::pin(routes.fetch_texts(users, trace)).await;
-            (fetched.map_or_else(Outcome::from, |()| Outcome::Answered(Answer::UserTexts(Vec::new()))), None)
+            (fetched.map(|()| Answer::UserTexts(Vec::new())).into(), None)
         }
         Work::HistoryBatch { reader, conversations, limit } => {
             let deed = Deed::read(*reader).filter(|deed| limits.counts(*deed));
@@ -189,18 +189,15 @@ async fn history_batch(
     };
     let mut answers = stream::iter(by_slot)
         .map(|(slot, conversations)| async move {
-            let call = |slot| {
-                Call::HistoryBatch(HistoryBatchRead { slot, reader, conversations: conversations.clone(), limit })
-            };
-            routes.hold(Key::Slot(slot), call, deadline, trace).await.0
+            routes.ask(Key::Slot(slot), HistoryBatchRead { slot, reader, conversations, limit }, deadline, trace).await
         })
         .buffer_unordered(HISTORY_SLOTS_AT_ONCE);
     let (mut pages, mut bytes, mut failed) = (Vec::new(), 0, None);
     while bytes < HISTORY_PAGE_BYTES
-        && let Some(verdict) = answers.next().await
+        && let Some(answer) = answers.next().await
     {
-        match Outcome::from(verdict) {
-            Outcome::Answered(Answer::HistoryBatch(found)) => {
+        match answer {
+            Ok(found) => {
                 for mut page in found {
                     page.history.events.iter_mut().for_each(|event| event.reveal(reader));
                     bytes += page.history.events.iter().map(|event| event.body.len()).sum::<usize>();
@@ -209,11 +206,11 @@ async fn history_batch(
                     }
                 }
             }
-            other => failed = Some(other),
+            Err(unanswered) => failed = Some(unanswered),
         }
     }
     match failed {
-        Some(failed) if pages.is_empty() => failed,
+        Some(failed) if pages.is_empty() => Outcome::Failed(failed.into()),
         _ => Outcome::Answered(Answer::HistoryBatch(pages)),
     }
 }
@@ -223,18 +220,7 @@ async fn profiles(routes: &Routes, users: &[UserId], deadline: Instant, trace: O
     let Some(by_slot) = routes.users_by_slot(users) else {
         return Outcome::Failed(Failure::Hold(HoldReason::NoMap));
     };
-    let mut answers = stream::iter(by_slot)
-        .map(|(slot, users)| async move {
-            let call = |slot| Call::Profiles { slot, users: users.clone() };
-            routes.hold(Key::Slot(slot), call, deadline, trace).await.0
-        })
-        .buffer_unordered(PROFILE_SLOTS_AT_ONCE);
-    let mut records: Vec<ProfileRecord> = Vec::new();
-    while let Some(verdict) = answers.next().await {
-        match Outcome::from(verdict) {
-            Outcome::Answered(Answer::Profiles(users)) => records.extend(users),
-            other => return other,
-        }
-    }
-    Outcome::Answered(Answer::Profiles(records))
+    let of_slot = |(slot, users)| routes.ask(Key::Slot(slot), call::Profiles { slot, users }, deadline, trace);
+    let records = stream::iter(by_slot).map(of_slot).buffer_unordered(PROFILE_SLOTS_AT_ONCE).try_concat().await;
+    records.map(Answer::Profiles).into()
 }

@@ -8,13 +8,14 @@ use std::{
 };
 
 use futures_util::{StreamExt, future::OptionFuture, stream};
-use tertulia_cluster_client::{HoldReason, Key, Verdict};
+use tertulia_cluster_client::{HoldReason, Key};
 use tertulia_shard_map::{ConversationId, NodeId, UserId, with_missing_texts};
 use tertulia_wire::{
     client::{Badge, ConversationPreview, ConversationRow, ErrorReply, OnlineMembers, ReactionsQuery, Reply, SyncPage},
     cluster::{
-        APP_RULES, Answer, Call, ConversationRead, ConversationView, FramedReply, GroupSize, InboxRow, LIST_ITEMS_MAX,
-        ListAnswer, ListCall, MembersRead, PreviewRecord, ReactionsRead, Reader, Refusal, SyncRead, UnreadSpan,
+        APP_RULES, Answer, ConversationRead, ConversationView, FramedReply, GroupSize, InboxRow, LIST_ITEMS_MAX,
+        MembersRead, PreviewRecord, ReactionsRead, Reader, Refusal, SyncRead, UnreadSpan,
+        call::{self, Request},
     },
     limits::{HISTORY_PAGE_BYTES, MEMBERS_PAGE_MAX},
 };
@@ -23,7 +24,7 @@ use tokio::time::Instant;
 use super::{
     Asked, Caller, Failure, Outcome, Planned, Query, Work,
     reply::{conversation_row, shown, sync_page},
-    steps::{OTHER_ANSWER, Steps},
+    steps::Steps,
 };
 
 const OWNERS_AT_ONCE: usize = 16;
@@ -74,16 +75,16 @@ impl Steps<'_> {
         let reply = match work {
             ListWork::Sync(read) => self.sync(read).await,
             ListWork::Badge(user) => self.badge(*user).await.map(|count| Reply::Badge(Badge { count })),
-            ListWork::Reactions(read) => self.reactions(read).await,
+            ListWork::Reactions(read) => {
+                self.ask(Key::Conversation(read.conversation), read.clone()).await.map(Reply::ReactionPage)
+            }
             ListWork::Online(conversation) => self.online(reader, *conversation).await,
         };
-        reply.map_or_else(Outcome::Failed, |reply| Outcome::Answered(Answer::Relay(FramedReply(Box::new(reply)))))
+        reply.map(|reply| Answer::Relay(FramedReply(Box::new(reply)))).into()
     }
 
     async fn sync(&self, read: &SyncRead) -> Result<Reply, Failure> {
-        let Answer::Sync(mut page) = self.ask(Key::User(read.user), &Call::Sync(read.clone())).await? else {
-            return Err(OTHER_ANSWER);
-        };
+        let mut page = self.ask(Key::User(read.user), read.clone()).await?;
         let badge = OptionFuture::from((!page.has_more).then(|| self.badge_of_page(read.user)));
         let (conversations, badge) = tokio::join!(self.previewed(read.user, std::mem::take(&mut page.rows)), badge);
         Ok(Reply::SyncPage(SyncPage { conversations, badge: badge.flatten(), ..sync_page(page) }))
@@ -92,7 +93,7 @@ impl Steps<'_> {
     /// The rows, with the previews that can be had now.
     pub async fn previewed(&self, user: UserId, rows: Vec<InboxRow>) -> Vec<ConversationRow> {
         let spans: Vec<_> = rows.iter().filter(|row| row.left_seq.is_none()).map(UnreadSpan::of).collect();
-        let mut found = self.previews(&spans, |spans| ListCall::Previews { user, spans }).await;
+        let mut found = self.previews(&spans, |spans| call::list::Previews { user, spans }).await;
         let mut rows: Vec<ConversationRow> = rows.into_iter().map(conversation_row).collect();
         let (mut room, mut missing) = (HISTORY_PAGE_BYTES, Vec::new());
         for row in &mut rows {
@@ -121,41 +122,24 @@ impl Steps<'_> {
     }
 
     async fn badge(&self, user: UserId) -> Result<u64, Failure> {
-        let ListAnswer::Unread { spans, further } = self.ask_list(Key::User(user), ListCall::Unread { user }).await?
-        else {
-            return Err(OTHER_ANSWER);
-        };
-        let found = self.previews(&spans, |spans| ListCall::Counts { user, spans }).await;
+        let (spans, further) = self.ask(Key::User(user), call::list::Unread { user }).await?;
+        let found = self.previews(&spans, |spans| call::list::Counts { user, spans }).await;
         let count = |span: &UnreadSpan| found.get(&span.conversation).map_or(span.unread, |it| it.unread_visible);
         Ok(further + spans.iter().map(count).sum::<u64>())
     }
 
-    async fn previews(
+    async fn previews<R: Request<Answer = Vec<PreviewRecord>>>(
         &self,
         spans: &[UnreadSpan],
-        call: impl Fn(Vec<UnreadSpan>) -> ListCall,
+        request: impl Fn(Vec<UnreadSpan>) -> R,
     ) -> HashMap<ConversationId, PreviewRecord> {
-        let mut all = HashMap::new();
-        for answer in self.ask_owners(spans, |span| Key::Conversation(span.conversation), call).await {
-            if let ListAnswer::Previews(found) = answer {
-                all.extend(found.into_iter().map(|it| (it.conversation, it)));
-            }
-        }
-        all
-    }
-
-    async fn reactions(&self, read: &ReactionsRead) -> Result<Reply, Failure> {
-        match self.ask_list(Key::Conversation(read.conversation), ListCall::Reactions(read.clone())).await? {
-            ListAnswer::Reactions(page) => Ok(Reply::ReactionPage(page)),
-            _ => Err(OTHER_ANSWER),
-        }
+        let found = self.ask_owners(spans, |span| Key::Conversation(span.conversation), request).await;
+        found.into_iter().flatten().map(|it| (it.conversation, it)).collect()
     }
 
     async fn online(&self, reader: Reader, conversation: ConversationId) -> Result<Reply, Failure> {
         let (key, read) = (Key::Conversation(conversation), ConversationRead { conversation, reader });
-        let Answer::Conversation(record) = self.ask(key, &Call::Conversation(read)).await? else {
-            return Err(OTHER_ANSWER);
-        };
+        let record = self.ask(key, read).await?;
         if matches!(record.view, ConversationView::Group { size: GroupSize::Large, .. }) {
             return Err(Failure::Refused(Refusal::NotAllowed("a large group does not show who is online".into())));
         }
@@ -166,36 +150,25 @@ impl Steps<'_> {
         let is_hidden = reader != Reader::App && record.settings.get().is_some_and(|it| it.closed);
         while !is_hidden && members.len() < LIST_ITEMS_MAX {
             let read = MembersRead { conversation, reader, after: members.last().copied(), limit: MEMBERS_PAGE_MAX };
-            let Answer::Members(page) = self.ask(key, &Call::Members(read)).await? else { return Err(OTHER_ANSWER) };
+            let page = self.ask(key, read).await?;
             members.extend(page.members.iter().map(|member| member.user));
             if !page.has_more {
                 break;
             }
         }
-        let mut user_ids = Vec::new();
-        for answer in self.ask_owners(&members, Key::User, |users| ListCall::Online { reader, users }).await {
-            if let ListAnswer::Online(users) = answer {
-                user_ids.extend(users);
-            }
-        }
+        let mut user_ids =
+            self.ask_owners(&members, Key::User, |users| call::list::Online { reader, users }).await.concat();
         user_ids.sort_unstable();
         Ok(Reply::Online(OnlineMembers { conversation_id: conversation, user_ids }))
     }
 
-    async fn ask_list(&self, key: Key, call: ListCall) -> Result<ListAnswer, Failure> {
-        match self.ask(key, &Call::List(Box::new(call))).await? {
-            Answer::List(answer) => Ok(*answer),
-            _ => Err(OTHER_ANSWER),
-        }
-    }
-
     /// Calls each connected node once, with the items whose slots it owns.
-    async fn ask_owners<T: Copy>(
+    async fn ask_owners<T: Copy, R: Request>(
         &self,
         items: &[T],
         key: fn(T) -> Key,
-        call: impl Fn(Vec<T>) -> ListCall,
-    ) -> Vec<ListAnswer> {
+        request: impl Fn(Vec<T>) -> R,
+    ) -> Vec<R::Answer> {
         let mut by_node: BTreeMap<NodeId, Vec<T>> = BTreeMap::new();
         for item in items.iter().take(LIST_ITEMS_MAX) {
             if let Ok(target) = self.routes.target(key(*item)) {
@@ -204,16 +177,10 @@ impl Steps<'_> {
         }
         let (deadline, mut calls) = (self.soon(), Vec::new());
         for items in by_node.into_values() {
-            let (key, call) = (key(items[0]), Call::List(Box::new(call(items))));
-            calls.push(self.routes.attempt(key, move |_| call, deadline, self.trace));
+            calls.push(self.routes.ask_once(key(items[0]), request(items), deadline, self.trace));
         }
-        let (mut calls, mut answers) = (stream::iter(calls).buffer_unordered(OWNERS_AT_ONCE), Vec::new());
-        while let Some((verdict, _)) = calls.next().await {
-            if let Verdict::Answered(Answer::List(answer)) = verdict {
-                answers.push(*answer);
-            }
-        }
-        answers
+        let answers: Vec<_> = stream::iter(calls).buffer_unordered(OWNERS_AT_ONCE).collect().await;
+        answers.into_iter().flatten().collect()
     }
 
     fn soon(&self) -> Instant {

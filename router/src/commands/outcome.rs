@@ -1,6 +1,6 @@
 //! The result of a piece of work.
 
-use tertulia_cluster_client::{HoldReason, Verdict};
+use tertulia_cluster_client::{HoldReason, Unanswered, Verdict};
 use tertulia_wire::{
     client::ErrorReply,
     cluster::{Answer, Refusal},
@@ -37,12 +37,23 @@ impl Outcome {
     }
 }
 
+impl From<Unanswered> for Failure {
+    fn from(unanswered: Unanswered) -> Self {
+        match unanswered {
+            Unanswered::Hold(reason) => Self::Hold(reason),
+            Unanswered::Refused(refusal) => Self::Refused(refusal),
+        }
+    }
+}
+
+impl<E: Into<Failure>> From<Result<Answer, E>> for Outcome {
+    fn from(result: Result<Answer, E>) -> Self {
+        result.map_or_else(|failure| Self::Failed(failure.into()), Self::Answered)
+    }
+}
+
 impl From<Verdict> for Outcome {
     fn from(verdict: Verdict) -> Self {
-        match verdict {
-            Verdict::Answered(answer) => Self::Answered(answer),
-            Verdict::Hold { reason, .. } => Self::Failed(Failure::Hold(reason)),
-            Verdict::Refused(refusal) => Self::Failed(Failure::Refused(refusal)),
-        }
+        verdict.into_answer().into()
     }
 }

@@ -10,8 +10,7 @@ use tertulia_wire::{
     MessageBody, ScreenedMessage, WebhookJob,
     client::{ErrorCode, ErrorReply, Moderation, ModerationKind},
     cluster::{
-        Action, Answer, Append, Approach, Call, Refusal, ReportAnswer, ReportCall, SAFETY, ScheduleChange,
-        StrangersRead, Treatment,
+        Action, Answer, Append, Approach, Call, Refusal, SAFETY, ScheduleChange, StrangersRead, Treatment, call,
     },
     decode_message, encode_message,
     reports::ReportOutcome,
@@ -19,7 +18,7 @@ use tertulia_wire::{
 
 use super::{
     Failure, Outcome, Routed, Work,
-    steps::{OTHER_ANSWER, Steps, newcomers},
+    steps::{Steps, newcomers},
     strangers::strangers,
 };
 use crate::{
@@ -222,9 +221,7 @@ impl Screened {
 
 /// Puts it into the moderators' queue, and returns what its sender is told.
 async fn hold(steps: &Steps<'_>, append: Append, rule: &str) -> Result<ModerationKind, Failure> {
-    let (key, call) = (Key::User(append.sender), ReportCall::Hold { append, rule: rule.to_owned() });
-    let Answer::Reports(answer) = steps.ask(key, &call.into()).await? else { return Err(OTHER_ANSWER) };
-    let ReportAnswer::Summary(summary) = *answer else { return Err(OTHER_ANSWER) };
+    let summary = steps.ask(Key::User(append.sender), call::reports::Hold { append, rule: rule.to_owned() }).await?;
     // A retry may come after the review. A released message that has not failed is about to be committed.
     if summary.resolution.is_some_and(|it| it.outcome == ReportOutcome::Discarded || it.failed.is_some()) {
         return Ok(ModerationKind::Refused);

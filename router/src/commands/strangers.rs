@@ -4,14 +4,11 @@ use tertulia_cluster_client::{Key, Routes};
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     Trace,
-    cluster::{Answer, Approach, Call, StrangersRead},
+    cluster::{Approach, StrangersRead},
 };
 use tokio::time::Instant;
 
-use super::{
-    Asked, Failure, Work,
-    steps::{OTHER_ANSWER, Steps},
-};
+use super::{Asked, Failure, Work};
 use crate::{metrics::STRANGERS, moderation::Screen};
 
 impl Work {
@@ -42,8 +39,7 @@ pub async fn strangers(
         return Ok(Vec::new());
     }
     let approach = if read.approach == Approach::Reach { "reach" } else { "look_up" };
-    let answer = Steps { routes, deadline, trace }.ask(Key::User(read.user), &Call::Strangers(read)).await?;
-    let Answer::Strangers(found) = answer else { return Err(OTHER_ANSWER) };
+    let found = routes.ask(Key::User(read.user), read, deadline, trace).await?;
     metrics::counter!(STRANGERS, "approach" => approach).increment(found.len() as u64);
     Ok(found)
 }

@@ -22,6 +22,7 @@ use std::{
 
 use tertulia_connect::RedisClient;
 use tertulia_runtime::config::LimitsConfig;
+pub use tertulia_wire::cluster::call::rate::Action;
 use tertulia_wire::{
     client::{ErrorCode, ErrorReply},
     cluster::Call,
@@ -30,7 +31,7 @@ use tokio::{sync::Notify, time::sleep};
 use tokio_util::sync::CancellationToken;
 
 pub use self::{
-    action::{Action, Deed, Subject},
+    action::{Deed, Subject},
     session_limiter::SessionLimiter,
 };
 use self::{

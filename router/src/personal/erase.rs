@@ -14,19 +14,14 @@ use tertulia_wire::{
     audit::{Act, Actor, Outcome},
     client::KeptChange,
     cluster::{
-        Action, Append, Authority, Block, BlockChange, Call, ErasedRows, Involvement, Keep, ListedErasure,
-        PersonalAnswer, PersonalCall, PersonalJobKind, Refusal, removed, server_temp_id,
+        Action, Append, Authority, Block, BlockChange, ErasedRows, Involvement, Keep, ListedErasure, PersonalJobKind,
+        Refusal, call, removed, server_temp_id,
     },
     decode_reaction,
 };
 use tokio::time::{Instant, sleep};
 
-use super::{
-    Attempt, LOOK_EVERY,
-    calls::{Stretch, unexpected},
-    redis,
-    settings::OwnSetting,
-};
+use super::{Attempt, LOOK_EVERY, redis, settings::OwnSetting};
 use crate::attachments::Folder;
 
 pub(super) const APP: UserId = UserId::from_u128(0);
@@ -127,14 +122,13 @@ impl Attempt {
 
     async fn erase_profile(&self) -> anyhow::Result<()> {
         let user = self.user;
-        self.means.calls.ask(Key::User(user), PersonalCall::EraseProfile { user }.into()).await?;
+        self.means.calls.ask(Key::User(user), call::personal::EraseProfile { user }).await?;
         self.progress.send_modify(|it| it.removed.extend([(removed::PROFILE.to_owned(), 1)]));
         Ok(())
     }
 
     pub(super) async fn erase_rows(&self, key: Key, rows: ErasedRows) -> anyhow::Result<()> {
-        let answer = self.means.calls.personal(key, PersonalCall::EraseRows { user: self.user, rows }).await?;
-        let PersonalAnswer::Removed(tables) = answer else { return Err(unexpected()) };
+        let tables = self.means.calls.ask(key, call::personal::EraseRows { user: self.user, rows }).await?;
         tables.into_iter().for_each(|(table, rows)| self.count(&table, rows));
         Ok(())
     }
@@ -145,7 +139,7 @@ impl Attempt {
         let key = Key::Conversation(conversation);
         let (mut next, mut stretches, mut settings) = (has_events.then_some(Seq::ZERO), Vec::new(), Vec::new());
         while let Some(after) = next {
-            let Stretch { events, up_to, has_more } = self.means.calls.stretch(conversation, user, after).await?;
+            let (events, up_to, has_more) = self.means.calls.stretch(conversation, user, after).await?;
             settings.extend(events.iter().flat_map(OwnSetting::set_by));
             let mut appends = Vec::new();
             for (place, append) in events.iter().filter_map(undoing) {
@@ -167,14 +161,14 @@ impl Attempt {
         }
         if let Some(peer) = blocks {
             let unblock = Block { conversation, user, peer, origin: None, change: BlockChange::Unblock };
-            self.means.calls.ask(key, Call::Block(unblock)).await?;
+            self.means.calls.ask(key, unblock).await?;
             self.count(removed::BLOCKS, 1);
         }
         Ok(settings)
     }
 
     pub(super) async fn append(&self, place: &str, append: Append) -> anyhow::Result<()> {
-        match self.means.calls.ask(Key::Conversation(append.conversation), Call::Append(Box::new(append))).await {
+        match self.means.calls.ask(Key::Conversation(append.conversation), append).await {
             Ok(_) => self.count(place, 1),
             // It is gone already.
             Err(error) if matches!(error.downcast_ref(), Some(Refusal::NoChange(_) | Refusal::NotFound)) => {}
@@ -197,7 +191,7 @@ impl Attempt {
 
     pub(super) async fn forget_kept(&self, user: UserId, conversation: ConversationId) -> anyhow::Result<()> {
         let keep = Keep { user, conversation, origin: None, change: Open::new(forgetting()), threads_read: Vec::new() };
-        self.means.calls.ask(Key::User(user), Call::Keep(Box::new(keep))).await.map(drop)
+        self.means.calls.ask(Key::User(user), keep).await.map(drop)
     }
 
     /// Accounts that were merged into this one have erasures of their own, with their own entries in the bucket's list.

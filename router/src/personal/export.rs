@@ -8,8 +8,8 @@ use tertulia_shard_map::{Seq, UserId};
 use tertulia_wire::{
     client::Event,
     cluster::{
-        Action, AfterSave, Answer, BlocksRead, Call, ExportPart, KeysFound, KeysRead, MOBILE, NotifyAnswer, NotifyCall,
-        PersonalAnswer, PersonalCall, Reader, WrittenSetting,
+        Action, AfterSave, BlocksRead, ExportPart, MOBILE, Reader, WrittenSetting,
+        call::{self, Request},
     },
     decode_message,
     reports::{ReportRecord, ReportSummary},
@@ -19,7 +19,6 @@ use tertulia_wire::{
 use super::{
     Attempt, Impossible, LEASE_MS,
     archive::{Archive, Packed},
-    calls::{Stretch, unexpected},
 };
 use crate::{
     attachments::{Attachments, FileContent, Folder},
@@ -88,8 +87,8 @@ impl Export<'_> {
         self.events().await
     }
 
-    async fn ask(&self, call: Call) -> anyhow::Result<Answer> {
-        self.attempt.means.calls.ask(Key::User(self.user), call).await
+    async fn ask<R: Request>(&self, request: R) -> anyhow::Result<R::Answer> {
+        self.attempt.means.calls.ask(Key::User(self.user), request).await
     }
 
     /// `data` is called again if it names users whose ids' texts have to be fetched.
@@ -135,10 +134,7 @@ impl Export<'_> {
         if self.attempt.means.calls.map()?.level() < MOBILE {
             return Ok(());
         }
-        let call = NotifyCall::Attempts { user: self.user };
-        let Answer::Notify(answer) = self.ask(call.into()).await? else { return Err(unexpected()) };
-        let NotifyAnswer::Attempts(attempts) = *answer else { return Err(unexpected()) };
-        for it in attempts {
+        for it in self.ask(call::notify::Attempts { user: self.user }).await? {
             let (conversation, seq) = it.subject.position().unzip();
             let attempt = json!({
                 "at_ms": it.at_ms, "kind": it.subject.kind(), "conversation_id": conversation, "seq": seq,
@@ -159,17 +155,14 @@ impl Export<'_> {
                 self.line("sanction", || sanction).await?;
             }
         }
-        let Answer::Devices(devices) = self.ask(Call::Devices { user }).await? else { return Err(unexpected()) };
-        for it in devices {
+        for it in self.ask(call::Devices { user }).await? {
             let device = json!({
                 "device_id": it.device, "platform": it.platform.as_str(), "app_version": it.app_version,
                 "registered_at_ms": it.registered_at_ms, "options": it.options.value(),
             });
             self.line("device", || &device).await?;
         }
-        let Answer::NotificationSettings(settings) = self.ask(Call::NotificationSettings { user }).await? else {
-            return Err(unexpected());
-        };
+        let settings = self.ask(call::NotificationSettings { user }).await?;
         let mutes: Vec<Value> = settings
             .mutes
             .iter()
@@ -182,17 +175,13 @@ impl Export<'_> {
         });
         self.line("notifications", || &notifications).await?;
         self.push_attempts().await?;
-        let Answer::Schedule(all) = self.ask(Call::Schedule { user, conversation: None }).await? else {
-            return Err(unexpected());
-        };
+        let all = self.ask(call::Schedule { user, conversation: None }).await?;
         for message in schedule_of(user, all).messages {
             self.line("scheduled_message", || &message).await?;
         }
         let mut after = None;
         loop {
-            let Answer::Blocks(page) = self.ask(Call::Blocks(BlocksRead { user, after, limit: PAGE })).await? else {
-                return Err(unexpected());
-            };
+            let page = self.ask(BlocksRead { user, after, limit: PAGE }).await?;
             for blocked in &page.users {
                 self.line("block", || json!({ "user_id": blocked })).await?;
             }
@@ -203,29 +192,20 @@ impl Export<'_> {
         }
     }
 
-    async fn read_keys(&self, read: KeysRead) -> anyhow::Result<KeysFound> {
-        let Answer::ReadKeys(found) = self.ask(Call::ReadKeys(read)).await? else { return Err(unexpected()) };
-        Ok(found)
-    }
-
     async fn keys(&mut self) -> anyhow::Result<()> {
         let (user, slot) = (self.user, self.attempt.means.calls.map()?.slot_of_user(self.user));
-        let KeysFound::Devices(devices) = self.read_keys(KeysRead::Devices { slot, users: vec![user] }).await? else {
-            return Err(unexpected());
-        };
-        for it in devices {
+        for it in self.ask(call::keys::Devices { slot, users: vec![user] }).await? {
             let device = json!({
                 "device_id": it.address.device, "name": it.name, "identity_key": it.identity_key, "signing_key": it.signing_key,
             });
             self.line("key_device", || &device).await?;
         }
-        if let KeysFound::BackupHeader(Some(body)) = self.read_keys(KeysRead::BackupHeader { user }).await? {
+        if let Some(body) = self.ask(call::keys::BackupHeader { user }).await? {
             self.line("key_backup", || json!({ "body": body })).await?;
         }
         let mut after = None;
         loop {
-            let page = self.read_keys(KeysRead::BackupEntries { user, after, limit: PAGE }).await?;
-            let KeysFound::BackupEntries { mut entries, has_more } = page else { return Err(unexpected()) };
+            let (mut entries, has_more) = self.ask(call::keys::BackupEntries { user, after, limit: PAGE }).await?;
             for entry in &entries {
                 self.line("key_backup_entry", || json!({ "id": entry.id, "body": entry.body })).await?;
             }
@@ -239,8 +219,7 @@ impl Export<'_> {
     async fn reports(&mut self) -> anyhow::Result<()> {
         let mut after = None;
         loop {
-            let page = self.ask(PersonalCall::Reports { user: self.user, after }.into()).await?;
-            let Answer::Personal(PersonalAnswer::Reports(reports)) = page else { return Err(unexpected()) };
+            let reports = self.ask(call::personal::Reports { user: self.user, after }).await?;
             for report in &reports {
                 self.line("report", || own_part_of(report)).await?;
             }
@@ -263,8 +242,7 @@ impl Export<'_> {
             for involvement in calls.involvements(slot, user).await? {
                 let mut next = involvement.has_events.then_some(Seq::ZERO);
                 while let Some(after) = next {
-                    let Stretch { events, up_to, has_more } =
-                        calls.stretch(involvement.conversation, user, after).await?;
+                    let (events, up_to, has_more) = calls.stretch(involvement.conversation, user, after).await?;
                     for mut record in events {
                         // A shadowed event, as its sender sees it.
                         record.reveal(Reader::Member(user));

@@ -25,7 +25,7 @@ use tertulia_runtime::{audit::Auditor, config::Config, tasks::Supervisor};
 use tertulia_shard_map::{Slot, UserId};
 use tertulia_wire::{
     Open, WebhookJob,
-    cluster::{APP_RULES, AfterSave, JobProgress, PersonalAnswer, PersonalCall, PersonalJob, PersonalJobKind},
+    cluster::{APP_RULES, AfterSave, JobProgress, PersonalJob, PersonalJobKind, call},
 };
 use tokio::{
     sync::{Semaphore, watch},
@@ -119,12 +119,7 @@ async fn claim_jobs(means: Arc<Means>) {
                 tracing::error!(%error, "an export, erasure or merge job panicked");
             }
         }
-        let mut due: Vec<Slot> = Vec::new();
-        for answer in means.calls.0.ask_all_nodes(PersonalCall::Due).await {
-            if let PersonalAnswer::Due(slots) = answer {
-                due.extend(slots);
-            }
-        }
+        let mut due = means.calls.0.ask_all_nodes(call::personal::Due).await.concat();
         // No slot always comes last.
         due.shuffle(&mut rand::rng());
         for slot in due.into_iter().take(JOBS_MAX - attempts.len()) {
@@ -136,7 +131,7 @@ async fn claim_jobs(means: Arc<Means>) {
 async fn claim(means: Arc<Means>, slot: Slot) {
     let lease = rand::random();
     // If the claim fails, the slot is still due at the next look.
-    let claimed = means.calls.jobs(Key::Slot(slot), PersonalCall::Claim { slot, lease }).await;
+    let claimed = means.calls.ask(Key::Slot(slot), call::personal::Claim { slot, lease }).await;
     let Some(PersonalJob { user, kind, started_at_ms, progress, .. }) = claimed.ok().and_then(|mut jobs| jobs.pop())
     else {
         return;
@@ -210,7 +205,7 @@ impl Attempt {
         let Self { user, kind, lease, .. } = *self;
         let progress = Open::new(self.progress.borrow().clone());
         let saved =
-            self.means.calls.jobs(Key::User(user), PersonalCall::Save { user, kind, lease, progress, next }).await?;
+            self.means.calls.ask(Key::User(user), call::personal::Save { user, kind, lease, progress, next }).await?;
         Ok(!saved.is_empty())
     }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tertulia_cluster_client::Key;
 use tertulia_shard_map::{Rev, ShardMap};
-use tertulia_wire::cluster::{ERASURES_PAGE_MAX, PersonalCall, SAFETY};
+use tertulia_wire::cluster::{ERASURES_PAGE_MAX, SAFETY, call};
 use tokio::time::{Instant, sleep};
 
 use super::calls::Calls;
@@ -46,8 +46,8 @@ async fn compare(calls: &Calls, bucket: &Attachments, map: &ShardMap) -> anyhow:
         let (listed, next) = bucket.listed_erasures(from).await?;
         for (slot, erasures) in calls.0.by_slot(&listed, |slots, it| slots.of_user(it.user)).unwrap_or_default() {
             for erasures in erasures.chunks(ERASURES_PAGE_MAX) {
-                let repeat = PersonalCall::Repeat { slot, erasures: erasures.to_vec(), lost_at_ms };
-                for job in calls.jobs(Key::Slot(slot), repeat).await? {
+                let repeat = call::personal::Repeat { slot, erasures: erasures.to_vec(), lost_at_ms };
+                for job in calls.ask(Key::Slot(slot), repeat).await? {
                     tracing::info!(user = %job.user, "repeating an erasure because the stores lost data");
                     metrics::counter!(ERASURES_REPEATED).increment(1);
                 }

@@ -14,7 +14,6 @@ use tertulia_wire::{
 
 use super::{
     Attempt,
-    calls::Stretch,
     erase::{APP, as_app},
 };
 
@@ -59,7 +58,7 @@ impl Attempt {
     async fn erase_copies(&self, own: OwnSetting, mut after: Seq) -> anyhow::Result<Option<Seq>> {
         let OwnSetting { conversation, setting, .. } = own;
         loop {
-            let Stretch { events, up_to, has_more } = self.means.calls.updates(conversation, after).await?;
+            let (events, up_to, has_more) = self.means.calls.updates(conversation, after).await?;
             // Only a read that found nothing to do is recent enough to say that the value is still the user's.
             if events.is_empty() && !has_more {
                 return Ok(Some(up_to));

@@ -3,14 +3,15 @@
 
 use std::{sync::Arc, time::Duration};
 
-use tertulia_cluster_client::{Key, Routes};
-use tertulia_shard_map::{DeviceId, SessionId, Slot, UserId};
+use tertulia_cluster_client::{Key, Routes, Unanswered, read_answer};
+use tertulia_shard_map::{DeviceId, SessionId, UserId};
 use tertulia_wire::{
     Trace,
     client::{Command, ErrorCode, Reply, ReplyData},
     cluster::{
-        Answer, Attach, Call, DeviceChange, DeviceRecord, DeviceWork, InboxPosition, InboxRead, InboxRows,
-        NotificationSettings, ProfileRecord, SetNotifications, SetProfile,
+        Attach, DeviceChange, DeviceRecord, DeviceWork, InboxPosition, InboxRead, InboxRows, NotificationSettings,
+        ProfileRecord, SetNotifications, SetProfile,
+        call::{self, Request},
     },
 };
 use tokio::time::Instant;
@@ -82,47 +83,31 @@ impl Ask<'_> {
 
     /// The conversation list, newest first.
     pub async fn inbox(&self, user: UserId, before: Option<InboxPosition>, limit: u32) -> Result<InboxRows, Problem> {
-        match self.limited(Key::User(user), Call::Inbox(InboxRead { user, before, limit })).await? {
-            Answer::Inbox(rows) => Ok(rows),
-            _ => Err(unexpected()),
-        }
+        self.limited(Key::User(user), InboxRead { user, before, limit }).await
     }
 
     /// Returns a user's profile, or `None` if the user has never signed in.
     pub async fn profile(&self, user: UserId) -> Result<Option<ProfileRecord>, Problem> {
-        let call = |slot| Call::Profiles { slot, users: vec![user] };
-        match self.call(Key::User(user), call).await? {
-            Answer::Profiles(found) => Ok(found.into_iter().find(|profile| profile.user == user)),
-            _ => Err(unexpected()),
-        }
+        Ok(self.routes.profile(user, self.deadline, self.trace).await?)
     }
 
     pub async fn set_profile(&self, change: &SetProfile) -> Result<ProfileRecord, Problem> {
-        match self.call(Key::User(change.user), |_| Call::SetProfile(change.clone())).await? {
-            Answer::SetProfile(profile) => Ok(profile),
-            _ => Err(unexpected()),
-        }
+        self.call(Key::User(change.user), change.clone()).await
     }
 
     /// Returns the user's push devices.
     pub async fn devices(&self, user: UserId) -> Result<Vec<DeviceRecord>, Problem> {
-        match self.call(Key::User(user), |_| Call::Devices { user }).await? {
-            Answer::Devices(devices) => Ok(devices),
-            _ => Err(unexpected()),
-        }
+        self.call(Key::User(user), call::Devices { user }).await
     }
 
     pub async fn change_device(&self, change: &DeviceChange) -> Result<DeviceId, Problem> {
-        match self.limited(Key::User(change.user), Call::ChangeDevice(change.clone())).await? {
-            Answer::ChangeDevice(device) => Ok(device),
-            _ => Err(unexpected()),
-        }
+        self.limited(Key::User(change.user), change.clone()).await
     }
 
     /// Removes a device that another user has registered since. Not rate-limited.
     pub async fn take_device(&self, user: UserId, device: DeviceId) -> Result<(), Problem> {
         let change = DeviceChange { user, change: DeviceWork::Remove(device) };
-        match self.call(Key::User(user), |_| Call::ChangeDevice(change.clone())).await {
+        match self.call(Key::User(user), change).await {
             Ok(_) => Ok(()),
             Err(problem) if problem.code() == ErrorCode::NotFound => Ok(()),
             Err(problem) => Err(problem),
@@ -130,17 +115,11 @@ impl Ask<'_> {
     }
 
     pub async fn notification_settings(&self, user: UserId) -> Result<NotificationSettings, Problem> {
-        match self.call(Key::User(user), |_| Call::NotificationSettings { user }).await? {
-            Answer::NotificationSettings(settings) => Ok(settings),
-            _ => Err(unexpected()),
-        }
+        self.call(Key::User(user), call::NotificationSettings { user }).await
     }
 
     pub async fn set_notifications(&self, change: &SetNotifications) -> Result<(), Problem> {
-        match self.limited(Key::User(change.user), Call::SetNotifications(change.clone())).await? {
-            Answer::SetNotifications => Ok(()),
-            _ => Err(unexpected()),
-        }
+        self.limited(Key::User(change.user), change.clone()).await
     }
 
     /// Returns the profile that decides whether the user may sign in. An unknown user is signed in first.
@@ -155,20 +134,20 @@ impl Ask<'_> {
     /// Attaches and detaches a session, so that the cluster learns the user and the token's name.
     async fn sign_in(&self, identity: &Identity) -> Result<ProfileRecord, Problem> {
         let (user, session) = (identity.user, SessionId::from_u128(rand::random()));
-        let attach = |_| Call::Attach(Attach { user, session, name: identity.name.clone(), details: None });
-        let Answer::Attach(attached) = self.call(Key::User(user), attach).await? else { return Err(unexpected()) };
+        let attach = Attach { user, session, name: identity.name.clone(), details: None };
+        let attached = self.call(Key::User(user), attach).await?;
         // Where this is lost, the mailbox forgets the session with the router.
-        let _ = self.call(Key::User(user), |_| Call::Detach { user, session }).await;
+        let _ = self.call(Key::User(user), call::Detach { user, session }).await;
         Ok(attached.profile)
     }
 
     /// Makes a call that counts against one of the user's rate limits.
-    async fn limited(&self, key: Key, call: Call) -> Result<Answer, Problem> {
-        let work = Work::Call(Routed { key, call });
+    async fn limited<R: Request>(&self, key: Key, request: R) -> Result<R::Answer, Problem> {
+        let work = Work::Call(Routed { key, call: request.into_call() });
         let (outcome, left) = commands::carry_out(self.routes, self.limits, &work, self.deadline, self.trace).await;
         self.tell(left);
         match outcome {
-            Outcome::Answered(answer) => Ok(answer),
+            Outcome::Answered(answer) => Ok(read_answer::<R>(answer)?),
             Outcome::Failed(failure) => Err(commands::error_of(failure).into()),
         }
     }
@@ -180,14 +159,18 @@ impl Ask<'_> {
         }
     }
 
-    pub(super) async fn call(&self, key: Key, call: impl Fn(Slot) -> Call) -> Result<Answer, Problem> {
-        match self.routes.hold(key, call, self.deadline, self.trace).await.0.into() {
-            Outcome::Answered(answer) => Ok(answer),
-            Outcome::Failed(failure) => Err(commands::error_of(failure).into()),
-        }
+    pub(super) async fn call<R: Request>(&self, key: Key, request: R) -> Result<R::Answer, Problem> {
+        Ok(self.routes.ask(key, request, self.deadline, self.trace).await?)
     }
 }
 
+impl From<Unanswered> for Problem {
+    fn from(unanswered: Unanswered) -> Self {
+        commands::error_of(unanswered.into()).into()
+    }
+}
+
+/// For an answer of the right type whose content makes no sense.
 pub fn unexpected() -> Problem {
     tracing::error!("unexpected response from a node");
     Problem::internal()

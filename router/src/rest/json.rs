@@ -15,7 +15,6 @@ use tertulia_shard_map::{UserId, with_missing_texts};
 use tertulia_wire::Trace;
 
 use super::Problem;
-use crate::commands::{Outcome, error_of};
 
 /// A response of JSON. Unlike `axum::Json`, it has [`fetch_texts`] supply the texts of user ids that this router lacks.
 pub struct Json<T>(pub T);
@@ -44,12 +43,11 @@ pub async fn fetch_texts(State(routes): State<Arc<Routes>>, request: Request, ne
     let trace = request.extensions().get::<Trace>().copied();
     let mut response = next.run(request).await;
     let Some(Unfinished { missing, encode }) = response.extensions_mut().remove() else { return response };
-    match routes.fetch_texts(&missing, trace).await.map_err(Outcome::from) {
+    match routes.fetch_texts(&missing, trace).await {
         Ok(()) => {
             response.headers_mut().remove(header::CONTENT_LENGTH);
             response.map(|_| Body::from(encode()))
         }
-        Err(Outcome::Failed(failure)) => Problem::from(error_of(failure)).into_response(),
-        Err(Outcome::Answered(_)) => Problem::internal().into_response(),
+        Err(unanswered) => Problem::from(unanswered).into_response(),
     }
 }

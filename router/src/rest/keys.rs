@@ -7,13 +7,10 @@ use tertulia_cluster_client::{HoldReason, Key};
 use tertulia_shard_map::{Level, Slot, UserId};
 use tertulia_wire::{
     client::ErrorCode,
-    cluster::{Answer, Approach, Call, InvalidKeys, KeysFound, KeysRead, KeysWrite, KeysWritten, StrangersRead},
+    cluster::{Approach, InvalidKeys, KeysRead, KeysWrite, StrangersRead, call::Request},
 };
 
-use super::{
-    Problem,
-    cluster::{Ask, unexpected},
-};
+use super::{Problem, cluster::Ask};
 use crate::{
     commands::{self, Failure},
     limits::{Action, Deed},
@@ -50,46 +47,48 @@ impl Ask<'_> {
     }
 
     /// Reads key data of one user.
-    pub async fn read_keys(&self, user: UserId, read: KeysRead) -> Result<KeysFound, Problem> {
-        read.validate().map_err(not_allowed)?;
-        found(self.call(Key::User(user), |_| Call::ReadKeys(read.clone())).await?)
+    pub async fn read_keys<R: Request<Enum = KeysRead> + Clone>(
+        &self,
+        user: UserId,
+        read: R,
+    ) -> Result<R::Answer, Problem> {
+        read.clone().into_enum().validate().map_err(not_allowed)?;
+        self.call(Key::User(user), read).await
     }
 
     /// Writes key data of one user.
-    pub async fn write_keys(&self, user: UserId, write: KeysWrite) -> Result<KeysWritten, Problem> {
-        valid(&write)?;
-        written(self.call(Key::User(user), |_| Call::WriteKeys(Box::new(write.clone()))).await?)
+    pub async fn write_keys<R: Request<Enum = KeysWrite> + Clone>(
+        &self,
+        user: UserId,
+        write: R,
+    ) -> Result<R::Answer, Problem> {
+        valid(write.clone())?;
+        self.call(Key::User(user), write).await
     }
 
     /// Reads key data of several users, each from its owner.
-    pub async fn read_keys_of(
+    pub async fn read_keys_of<R: Request<Enum = KeysRead>>(
         &self,
         users: &[UserId],
-        read: impl Fn(Slot, &[usize]) -> KeysRead,
-    ) -> Result<Vec<Part<KeysFound>>, Problem> {
-        let asked = self.by_slot(users).await?;
-        let calls = asked.into_iter().map(|(slot, places)| (slot, Call::ReadKeys(read(slot, &places)), places));
-        Ok(self.ask_each(calls.collect(), found).await)
+        read: impl Fn(Slot, &[usize]) -> R,
+    ) -> Result<Vec<Part<R::Answer>>, Problem> {
+        Ok(self.ask_each(self.by_slot(users).await?, read).await)
     }
 
     /// Writes key data of several users. The write is validated as a whole. Strangers to the writer are in no part.
-    pub async fn write_keys_of(
+    pub async fn write_keys_of<R: Request<Enum = KeysWrite>>(
         &self,
         writer: UserId,
         users: &[UserId],
-        write: impl Fn(Slot, &[usize]) -> KeysWrite,
-    ) -> Result<Vec<Part<KeysWritten>>, Problem> {
+        write: impl Fn(Slot, &[usize]) -> R,
+    ) -> Result<Vec<Part<R::Answer>>, Problem> {
         let strangers = self.strangers(writer, users, Approach::Reach).await?;
         let mut asked = self.by_slot(users).await?;
         asked.retain(|_, places| {
             places.retain(|&place| !strangers.contains(&users[place]));
             !places.is_empty()
         });
-        let calls = asked.into_iter().map(|(slot, places)| {
-            let write = write(slot, &places);
-            (slot, Call::WriteKeys(Box::new(write)), places)
-        });
-        Ok(self.ask_each(calls.collect(), written).await)
+        Ok(self.ask_each(asked, write).await)
     }
 
     /// Groups the users' indexes by slot.
@@ -105,38 +104,25 @@ impl Ask<'_> {
         Ok(by_slot)
     }
 
-    async fn ask_each<T>(
+    async fn ask_each<R: Request>(
         &self,
-        calls: Vec<(Slot, Call, Vec<usize>)>,
-        read: fn(Answer) -> Result<T, Problem>,
-    ) -> Vec<Part<T>> {
-        let parts = stream::iter(calls).map(|(slot, call, places)| async move {
-            let answer = self.call(Key::Slot(slot), |_| call.clone()).await;
-            Part { places, outcome: answer.and_then(read) }
-        });
-        parts.buffer_unordered(SLOTS_AT_ONCE).collect().await
+        by_slot: BTreeMap<Slot, Vec<usize>>,
+        request: impl Fn(Slot, &[usize]) -> R,
+    ) -> Vec<Part<R::Answer>> {
+        let mut parts = Vec::new();
+        for (slot, places) in by_slot {
+            let call = self.call(Key::Slot(slot), request(slot, &places));
+            parts.push(async move { Part { places, outcome: call.await } });
+        }
+        stream::iter(parts).buffer_unordered(SLOTS_AT_ONCE).collect().await
     }
 }
 
 /// Validates a write before any owner is called.
-pub fn valid(write: &KeysWrite) -> Result<(), Problem> {
-    write.validate().map_err(not_allowed)
+pub fn valid(write: impl Request<Enum = KeysWrite>) -> Result<(), Problem> {
+    write.into_enum().validate().map_err(not_allowed)
 }
 
 fn not_allowed(invalid: InvalidKeys) -> Problem {
     Problem::new(ErrorCode::BadRequest, invalid.to_string())
-}
-
-fn found(answer: Answer) -> Result<KeysFound, Problem> {
-    match answer {
-        Answer::ReadKeys(found) => Ok(found),
-        _ => Err(unexpected()),
-    }
-}
-
-fn written(answer: Answer) -> Result<KeysWritten, Problem> {
-    match answer {
-        Answer::WriteKeys(written) => Ok(written),
-        _ => Err(unexpected()),
-    }
 }

@@ -19,11 +19,11 @@ use futures_util::{
     stream::{self, FuturesUnordered},
 };
 use tertulia_backoff::Backoff;
-use tertulia_cluster_client::{Key, Routes, Verdict};
+use tertulia_cluster_client::{Key, Routes, Unanswered};
 use tertulia_shard_map::{NodeId, UserId};
 use tertulia_wire::{
     client::ResyncReason,
-    cluster::{APP_USERS, Answer, Attach, Call, Refusal},
+    cluster::{APP_USERS, Attach, Refusal, call::Request},
 };
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;
@@ -171,8 +171,9 @@ impl Reattachment {
         let attach = Attach { user, session: push_queue.id, name: None, details };
         let deadline = Instant::now() + ATTACH_TIMEOUT;
         push_queue.ask_flags();
-        match self.routes.attempt(Key::User(user), |_| Call::Attach(attach), deadline, None).await {
-            (Verdict::Answered(Answer::Attach(attached)), Some(attachment)) => {
+        let (verdict, attachment) = self.routes.attempt(Key::User(user), attach.into_call(), deadline, None).await;
+        match (verdict.answer_to::<Attach>(), attachment) {
+            (Ok(attached), Some(attachment)) => {
                 push_queue.answer_flags(push_queue.flags_of(&attached.profile));
                 if has_details {
                     push_queue.set_listed();
@@ -186,7 +187,7 @@ impl Reattachment {
                 Ok(())
             }
             // It ends by that.
-            (Verdict::Refused(Refusal::NotAllowed(_)), Some(attachment)) => {
+            (Err(Unanswered::Refused(Refusal::NotAllowed(_))), Some(attachment)) => {
                 push_queue.set_flags(ProfileFlags {
                     shares_presence: false,
                     disabled: true,

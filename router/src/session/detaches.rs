@@ -7,9 +7,9 @@
 use std::{sync::Arc, time::Duration};
 
 use futures_util::{StreamExt, stream};
-use tertulia_cluster_client::{Key, Routes, Verdict};
+use tertulia_cluster_client::{Key, Routes};
 use tertulia_shard_map::{SessionId, UserId};
-use tertulia_wire::cluster::Call;
+use tertulia_wire::cluster::call;
 use tokio::{sync::mpsc, time::Instant};
 use tokio_util::sync::CancellationToken;
 
@@ -79,10 +79,9 @@ pub async fn detach(routes: Arc<Routes>, mut ended: mpsc::Receiver<Ended>, shutd
         .map(|Ended { user, session, watched }| {
             let routes = routes.clone();
             async move {
-                let call = |_| Call::Detach { user, session };
                 let deadline = Instant::now() + DETACH_TIMEOUT;
                 let mailbox = async {
-                    if !matches!(routes.hold(Key::User(user), call, deadline, None).await.0, Verdict::Answered(_)) {
+                    if routes.ask(Key::User(user), call::Detach { user, session }, deadline, None).await.is_err() {
                         metrics::counter!(DETACHES_DROPPED).increment(1);
                     }
                 };

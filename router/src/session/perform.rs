@@ -3,14 +3,11 @@
 use std::sync::Arc;
 
 use tertulia_cluster_client::{Key, Routes, Verdict};
-use tertulia_runtime::{
-    rpc::CallKind,
-    telemetry::traces::{Step, Traces},
-};
+use tertulia_runtime::telemetry::traces::{Step, Traces};
 use tertulia_shard_map::{SessionId, UserId};
 use tertulia_wire::{
     Trace,
-    cluster::{APP_USERS, Answer, Attach, Call},
+    cluster::{APP_USERS, Answer, Attach, Call, CallKind},
 };
 use tokio::time::Instant;
 
@@ -53,11 +50,11 @@ pub async fn perform(
             let deed = limiter.limits().deed(&call).filter(|_| attempt == 0);
             match deed {
                 Some(deed) => {
-                    let attempt = async { routes.attempt(key, |_| call, deadline, trace).await.0 };
+                    let attempt = async { routes.attempt(key, call, deadline, trace).await.0 };
                     let passed = Box::pin(limiter.pass(deed, attempt)).await;
                     passed.map_or_else(|limited| Outcome::Failed(Failure::Limited(limited)), Outcome::from)
                 }
-                None => routes.attempt(key, |_| call, deadline, trace).await.0.into(),
+                None => routes.attempt(key, call, deadline, trace).await.0.into(),
             }
         }
         other => Box::pin(held(routes, limiter, push_queue, other, deadline, trace)).await,
@@ -90,7 +87,7 @@ fn name(job: &Job) -> &'static str {
         Job::Hold(Work::HistoryBatch { .. }) => "history:batch",
         Job::Attempt { routed: Routed { call, .. }, .. } | Job::Hold(Work::Call(Routed { call, .. })) => match call {
             Call::Append(append) => append.action.command(),
-            call => CallKind::of(call).as_str(),
+            call => call.kind().as_str(),
         },
     }
 }
@@ -112,7 +109,7 @@ async fn held(
             push_queue.begin_renewal(sign_in.clone());
             let attach = Attach { user, session: push_queue.id, name, details: push_queue.details_at(routes.level()) };
             // The attachment is not recorded: if the owner has changed, `reattach` must still send `resync`.
-            let (verdict, _) = routes.hold(Key::User(user), |_| Call::Attach(attach.clone()), deadline, trace).await;
+            let (verdict, _) = routes.hold(Key::User(user), &Call::Attach(attach), deadline, trace).await;
             let is_answered = matches!(verdict, Verdict::Answered(Answer::Attach(_)));
             push_queue.end_renewal(is_answered.then_some(*sign_in));
             if !is_answered {
@@ -123,9 +120,7 @@ async fn held(
         Job::Hold(work) => carry_out(&routes, limiter.limits(), &work, deadline, trace).await.0,
         Job::Watch(users) => presence::watch(&routes, &push_queue, &users, deadline, trace).await,
         Job::Unwatch(users) => presence::unwatch(&routes, &push_queue, &users, deadline, trace).await,
-        Job::Attempt { routed: Routed { key, call }, .. } => {
-            routes.attempt(key, |_| call, deadline, trace).await.0.into()
-        }
+        Job::Attempt { routed: Routed { key, call }, .. } => routes.attempt(key, call, deadline, trace).await.0.into(),
     }
 }
 
@@ -139,8 +134,8 @@ async fn attach(
 ) -> Outcome {
     let session = push_queue.id;
     let details = push_queue.details_at(routes.level());
-    let call = |_| Call::Attach(Attach { user, session, name: name.clone(), details: details.clone() });
-    let (verdict, attachment) = routes.hold(Key::User(user), call, deadline, trace).await;
+    let call = Call::Attach(Attach { user, session, name, details: details.clone() });
+    let (verdict, attachment) = routes.hold(Key::User(user), &call, deadline, trace).await;
     if let (Verdict::Answered(Answer::Attach(_)), Some(attachment)) = (&verdict, attachment) {
         if details.is_some() {
             push_queue.set_listed();

@@ -9,7 +9,7 @@ use tertulia_shard_map::{SessionId, UserId};
 use tertulia_wire::{
     Trace,
     client::{Push, encode_push},
-    cluster::{Answer, Call, Presence, Refusal, UnwatchPresence, WatchPresence},
+    cluster::{Answer, Presence, Refusal, UnwatchPresence, WatchPresence, call::Request},
     limits::PRESENCE_USERS_MAX,
 };
 use tokio::time::Instant;
@@ -71,10 +71,10 @@ async fn subscribe(
     let (watcher, session) = (signed_in.user, push_queue.id);
     let mut answers = stream::iter(by_slot)
         .map(|(slot, users)| async move {
-            let (key, watched) = (Key::Slot(slot), users.clone());
-            let call = |slot| Call::WatchPresence(WatchPresence { slot, watcher, session, users: watched.clone() });
+            let key = Key::Slot(slot);
+            let call = WatchPresence { slot, watcher, session, users: users.clone() }.into_call();
             let answer = match patience {
-                Patience::Hold => routes.hold(key, call, deadline, trace).await,
+                Patience::Hold => routes.hold(key, &call, deadline, trace).await,
                 Patience::Once => routes.attempt(key, call, deadline, trace).await,
             };
             (users, answer)
@@ -82,12 +82,12 @@ async fn subscribe(
         .buffer_unordered(CALLS_AT_ONCE);
     let mut result = Ok(());
     while let Some((users, (verdict, at))) = answers.next().await {
-        match (Outcome::from(verdict), at) {
-            (Outcome::Answered(Answer::WatchPresence(states)), Some(at)) => {
+        match (verdict.answer_to::<WatchPresence>(), at) {
+            (Ok(states), Some(at)) => {
                 push_queue.watched(&users, &states, at).iter().for_each(&mut tell);
                 settle(routes, push_queue, &users, at, deadline, trace).await;
             }
-            (other, _) => result = result.and(Err(other)),
+            (other, _) => result = result.and(Err(other.map(Answer::WatchPresence).into())),
         }
     }
     result
@@ -148,7 +148,7 @@ pub async fn end(routes: &Routes, session: SessionId, users: &[UserId], deadline
     let Some(by_slot) = routes.users_by_slot(users) else { return };
     let calls = stream::iter(by_slot)
         .map(|(slot, users)| async move {
-            let call = |slot| Call::UnwatchPresence(UnwatchPresence { slot, session, users });
+            let call = UnwatchPresence { slot, session, users }.into_call();
             routes.attempt(Key::Slot(slot), call, deadline, trace).await;
         })
         .buffer_unordered(CALLS_AT_ONCE);

@@ -4,7 +4,7 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use tertulia_cluster_client::Key;
 use tertulia_shard_map::{DeviceId, UserId};
-use tertulia_wire::cluster::{NotifyCall, PushAttempt, PushSubject};
+use tertulia_wire::cluster::{PushAttempt, PushSubject, call};
 use tokio::time::Instant;
 
 use super::Notifier;
@@ -55,8 +55,8 @@ impl Notifier {
             outcome: it.outcome.to_owned(),
             detail: it.detail.clone(),
         };
-        let call = NotifyCall::Record { user, attempts: results.iter().map(attempt).collect() };
-        let _ = self.routes.attempt(Key::User(user), |_| call.into(), Instant::now() + RECORD_WITHIN, None).await;
+        let record = call::notify::Record { user, attempts: results.iter().map(attempt).collect() };
+        let _ = self.routes.ask_once(Key::User(user), record, Instant::now() + RECORD_WITHIN, None).await;
     }
 }
 

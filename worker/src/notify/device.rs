@@ -1,20 +1,18 @@
 //! Sends one push to one device, and acts on what its service answers, at once or in a later receipt.
 
 use futures_util::future::try_join_all;
-use tertulia_cluster_client::{Key, Verdict};
+use tertulia_cluster_client::{Key, Unanswered};
 use tertulia_queue::Taken;
 use tertulia_shard_map::{DeviceId, UserId};
-use tertulia_wire::cluster::{
-    Answer, Call, DeviceChange, DeviceOptions, DeviceWork, NotificationDevice, Platform, Refusal,
-};
+use tertulia_wire::cluster::{DeviceChange, DeviceOptions, DeviceWork, NotificationDevice, Platform, Refusal, call};
 
 use super::{
     Ended, Notifier, Sending,
     attempts::{DeviceResult, unix_ms},
-    finished, unexpected,
+    finished,
 };
 use crate::{
-    ask::{ask, why},
+    ask::ask,
     jobs::Done,
     push::{self, Push, PushOutcome, Route, Target, receipts::Awaited},
 };
@@ -124,23 +122,19 @@ impl Notifier {
 
     /// `None` where the user does not have it.
     async fn registered_at_ms(&self, user: UserId, device: DeviceId) -> Result<Option<i64>, Ended> {
-        match self.ask(None, Key::User(user), |_| Call::Devices { user }).await? {
-            Answer::Devices(devices) => {
-                Ok(devices.into_iter().find(|it| it.device == device).map(|it| it.registered_at_ms))
-            }
-            _ => Err(unexpected()),
-        }
+        let devices = self.ask(None, Key::User(user), call::Devices { user }).await?;
+        Ok(devices.into_iter().find(|it| it.device == device).map(|it| it.registered_at_ms))
     }
 
     async fn deactivate(&self, user: UserId, device: DeviceId, reason: &'static str) -> Result<(), Ended> {
         let change = DeviceChange { user, change: DeviceWork::Deactivate(device) };
-        match ask(&self.routes, None, Key::User(user), |_| Call::ChangeDevice(change.clone())).await {
+        match ask(&self.routes, None, Key::User(user), change).await {
             // Removed meanwhile.
-            Verdict::Answered(_) | Verdict::Refused(Refusal::NotFound) => {
+            Ok(_) | Err(Unanswered::Refused(Refusal::NotFound)) => {
                 tracing::info!(%device, reason, "deactivated push notifications for a device");
                 Ok(())
             }
-            other => Err(Ended(Done::again(why(&other)))),
+            Err(other) => Err(other.into()),
         }
     }
 }

@@ -6,13 +6,13 @@ use futures_util::future::join_all;
 use reqwest::Url;
 use tertulia_cluster_client::Key;
 use tertulia_runtime::config::Domain;
-use tertulia_shard_map::{Seq, UserId};
+use tertulia_shard_map::Seq;
 use tertulia_wire::{
     EventRecord, PushJob, Trace,
     client::{Event, TimerStart},
     cluster::{
-        Answer, Call, ConversationHeading, DeviceOptions, HistoryRange, HistoryRead, MOBILE, Notification,
-        NotificationRead, NotifyAnswer, NotifyCall, ProfileRecord, Reader,
+        ConversationHeading, DeviceOptions, HistoryRange, HistoryRead, MOBILE, Notification, NotificationRead, Reader,
+        call,
     },
     decode_message,
 };
@@ -22,9 +22,11 @@ use super::{
     attempts::{DeviceResult, unix_ms},
     finished,
     texts::{Content, Wording},
-    unexpected,
 };
-use crate::push::{self, Push};
+use crate::{
+    ask::profile,
+    push::{self, Push},
+};
 
 impl Notifier {
     pub(super) async fn notify(&self, sending: Sending<'_>, job: PushJob) -> Result<Vec<DeviceResult>, Ended> {
@@ -34,13 +36,9 @@ impl Notifier {
         let PushJob { user, conversation, seq, event, trace } = job;
         let (sender, revived) = (message.sender, sending.taken.is_revived);
         let read = NotificationRead { user, conversation, seq, sender, mentioned, revived };
-        let answer = self.ask(trace, Key::User(user), |_| Call::Notification(read)).await?;
-        let (devices, unread_total, previews) = match answer {
-            Answer::Notification(Notification::Wanted { devices, badge, hides_previews }) => {
-                (devices, badge, !hides_previews)
-            }
-            Answer::Notification(Notification::Unneeded(why)) => return Err(finished(why.as_str())),
-            _ => return Err(unexpected()),
+        let (devices, unread_total, previews) = match self.ask(trace, Key::User(user), read).await? {
+            Notification::Wanted { devices, badge, hides_previews } => (devices, badge, !hides_previews),
+            Notification::Unneeded(why) => return Err(finished(why.as_str())),
         };
         let devices = self.not_yet_sent(sending.taken, devices).await?;
         let options: Vec<DeviceOptions> = devices.iter().map(|it| it.options.value()).collect();
@@ -52,7 +50,8 @@ impl Notifier {
         let is_carried = previews && options.iter().any(|it| it.events);
         let carried = if is_carried { self.carried(&message, trace).await } else { None };
 
-        let (name, avatar) = self.profile(sender, trace).await?.map(|it| (it.name, it.avatar_url)).unwrap_or_default();
+        let (name, avatar) =
+            profile(&self.routes, trace, sender).await?.map(|it| (it.name, it.avatar_url)).unwrap_or_default();
         let image = avatar.filter(|url| previews && is_shown(url, &self.picture_hosts));
         let content = Content { sender: name.as_deref(), heading: &heading, body: previews.then_some(&body) };
         let (user, mut sends) = (self.user_text(user).await?, Vec::new());
@@ -78,11 +77,8 @@ impl Notifier {
     }
 
     async fn heading(&self, job: PushJob) -> Result<ConversationHeading, Ended> {
-        let call = NotifyCall::Heading { user: job.user, conversation: job.conversation };
-        match self.ask_notify(job.trace, Key::Conversation(job.conversation), call).await? {
-            NotifyAnswer::Heading(heading) => Ok(heading),
-            _ => Err(unexpected()),
-        }
+        let read = call::notify::Heading { user: job.user, conversation: job.conversation };
+        self.ask(job.trace, Key::Conversation(job.conversation), read).await
     }
 
     /// The event as JSON. A disappearing message has none, because a notification would outlast it.
@@ -100,11 +96,7 @@ impl Notifier {
             range: HistoryRange::After(before),
             limit: 1,
         };
-        let Answer::History(page) =
-            self.ask(job.trace, Key::Conversation(job.conversation), |_| Call::History(read.clone())).await?
-        else {
-            return Err(unexpected());
-        };
+        let page = self.ask(job.trace, Key::Conversation(job.conversation), read).await?;
         let message = page.events.into_iter().next().filter(|event| event.id == job.event);
         // After a take-over, a node offers the newest event in the row of a large group without reading it.
         let message =
@@ -113,13 +105,6 @@ impl Notifier {
         match message.since.as_ref().and_then(|since| since.deleted_at_ms) {
             Some(_) => Err(finished("deleted")),
             None => Ok(message),
-        }
-    }
-
-    async fn profile(&self, user: UserId, trace: Option<Trace>) -> Result<Option<ProfileRecord>, Ended> {
-        match self.ask(trace, Key::User(user), |slot| Call::Profiles { slot, users: vec![user] }).await? {
-            Answer::Profiles(found) => Ok(found.into_iter().find(|profile| profile.user == user)),
-            _ => Err(unexpected()),
         }
     }
 }

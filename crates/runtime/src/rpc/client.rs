@@ -7,13 +7,16 @@ use std::{
 
 use tertulia_wire::{
     Trace,
-    cluster::{Answer, Call, Notice, Refusal},
+    cluster::{
+        Answer, Call, CallKind, Notice, Refusal,
+        call::{Request, UnexpectedAnswer},
+    },
 };
 use tokio::{sync::watch, time::timeout_at};
 use tokio_util::sync::DropGuard;
 
 use super::{
-    CallKind, Class,
+    Class,
     counters::CallEnd,
     link::{Link, Phase, Shared},
 };
@@ -68,12 +71,14 @@ pub enum CallError {
     /// The peer answered that it did not carry the call out.
     #[error("refused: {0}")]
     Refused(Refusal),
+    #[error(transparent)]
+    Unexpected(#[from] UnexpectedAnswer),
 }
 
 impl CallError {
     /// Whether the peer may have carried out the call despite the error.
     pub const fn outcome_unknown(&self) -> bool {
-        matches!(self, Self::Deadline | Self::Closed)
+        matches!(self, Self::Deadline | Self::Closed | Self::Unexpected(_))
     }
 
     const fn outcome(&self) -> CallEnd {
@@ -84,6 +89,7 @@ impl CallError {
             Self::TooManyInFlight => CallEnd::TooMany,
             Self::TooLarge => CallEnd::TooLarge,
             Self::Refused(_) => CallEnd::Refused,
+            Self::Unexpected(_) => CallEnd::Answered,
         }
     }
 }
@@ -122,13 +128,18 @@ impl Client {
         Self { shared, _keeper: Arc::new(keeper) }
     }
 
+    /// Makes a [`call`](Self::call), and returns its answer as the request's own type.
+    pub async fn ask<R: Request>(&self, request: R, options: CallOptions) -> Result<R::Answer, CallError> {
+        Ok(R::read_answer(self.call(request.into_call(), options).await?)?)
+    }
+
     /// Calls the peer.
     ///
     /// Where the last attempt to connect failed, this fails at once with [`CallError::Unreachable`] while attempts go on in
     /// the background; where none has failed yet, it waits for the connection. Calls whose futures are polled for the
     /// first time one after another reach the peer in that order.
     pub async fn call(&self, call: Call, options: CallOptions) -> Result<Answer, CallError> {
-        let kind = CallKind::of(&call);
+        let kind = call.kind();
         let started = Instant::now();
         let counted = Counted { shared: &self.shared, kind, started, ended: false };
         let outcome = self.call_uncounted(call, started + options.deadline, options.trace).await;

@@ -28,7 +28,7 @@ mod server;
 mod stream;
 
 pub use client::{CallError, CallOptions, Client, Inbox, LinkState, NoInbox, PeerAddress};
-pub use counters::CallKind;
+
 pub use credentials::RenewError;
 pub(crate) use endpoint::transport;
 pub use endpoint::{BindError, Endpoint, EndpointConfig};

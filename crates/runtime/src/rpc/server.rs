@@ -15,7 +15,9 @@ use rustls_pki_types::CertificateDer;
 use tertulia_shard_map::JoinTokenId;
 use tertulia_wire::{
     Trace,
-    cluster::{Answer, Call, CodecError, Dismissal, Frame, Introduction, Notice, Refusal, UnknownFrame, join},
+    cluster::{
+        Answer, Call, CallKind, CodecError, Dismissal, Frame, Introduction, Notice, Refusal, UnknownFrame, join,
+    },
 };
 use tokio::{
     sync::{Notify, Semaphore, mpsc},
@@ -24,8 +26,7 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    CLOSE_DRAIN, CONNECT_TIMEOUT, CONNECTIONS_MAX, CallKind, Class, JOINING_MAX, QUEUE_BYTES_MAX, SERVED_IN_FLIGHT_MAX,
-    close,
+    CLOSE_DRAIN, CONNECT_TIMEOUT, CONNECTIONS_MAX, Class, JOINING_MAX, QUEUE_BYTES_MAX, SERVED_IN_FLIGHT_MAX, close,
     counters::{CallEnd, Counters, Side},
     credentials::Credentials,
     line::{In, Line, Out, Visitor, alpn_of},
@@ -476,7 +477,7 @@ async fn read_calls(
             }
             is_introduced |= !matches!(call, Call::Ping);
             inner.in_flight.fetch_add(1, Ordering::Relaxed);
-            let kind = CallKind::of(&call);
+            let kind = call.kind();
             let reply = Responder { connection: inner.clone(), id, kind, started: Instant::now(), answered: false };
             match call {
                 Call::Ping => reply.send(Answer::Ping),

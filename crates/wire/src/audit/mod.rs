@@ -17,6 +17,7 @@ pub use self::{
     chain::{Break, Chain, Head},
     line::{Entry, Fields},
 };
+pub use crate::cluster::call::audit::AuditCall;
 
 /// The slot that holds the log.
 pub const SLOT: Slot = Slot::new(0);
@@ -133,20 +134,6 @@ pub struct Stamped {
     pub id: u128,
     pub at_ms: i64,
     pub act: Act,
-}
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum AuditCall {
-    /// To the owner of [`SLOT`], as the next two. Answered once committed.
-    Append(Vec<Stamped>),
-    Read(AuditRead),
-    /// Records the act and deletes a portion of the lines below `before`. Repeat it until the answer is `Done`.
-    Trim {
-        by: Stamped,
-        before: u64,
-    },
-    /// To any node, which appends it as soon as it can: operators also act while the log's store is down.
-    Note(Stamped),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -34,16 +34,6 @@ impl FeedPosition {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum FeedCall {
-    /// Which of these slots may have something new. Answered from memory, once there is one or after `wait_ms`.
-    Changed {
-        slots: Vec<(Slot, FeedPosition)>,
-        wait_ms: u32,
-    },
-    Read(FeedRead),
-}
-
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FeedRead {
     pub slot: Slot,

@@ -7,6 +7,7 @@ use base64::{Engine as _, prelude::BASE64_STANDARD_NO_PAD};
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{DeviceMessageId, KeyDeviceId, QueuePosition, ShardMap, Slot, UserId};
 
+use super::{KeysRead, KeysWrite};
 use crate::client::is_blank;
 use crate::limits::{
     BACKUP_ENTRIES_AT_ONCE_MAX, BACKUP_ENTRY_BYTES, BACKUP_ENTRY_ID_BYTES, BACKUP_HEADER_BYTES, DEVICE_MESSAGE_BYTES,
@@ -134,81 +135,12 @@ impl fmt::Debug for BackupEntry {
     }
 }
 
-/// A read of key data. All its users are in one slot.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum KeysRead {
-    /// The active devices of these users.
-    Devices {
-        slot: Slot,
-        users: Vec<UserId>,
-    },
-    /// A device's queued messages after a position, in order.
-    Messages {
-        to: DeviceAddress,
-        after: QueuePosition,
-        limit: u32,
-    },
-    BackupHeader {
-        user: UserId,
-    },
-    /// In order of the ids, those above `after`.
-    BackupEntries {
-        user: UserId,
-        after: Option<String>,
-        limit: u32,
-    },
-}
-
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum KeysFound {
     Devices(Vec<KeyDeviceRecord>),
     Messages { messages: Vec<DeviceMessageRecord>, has_more: bool },
     BackupHeader(Option<String>),
     BackupEntries { entries: Vec<BackupEntry>, has_more: bool },
-}
-
-/// A write of key data. All its users, except senders, are in one slot.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum KeysWrite {
-    PutDevice(PutKeyDevice),
-    RemoveDevice(DeviceAddress),
-    /// A key of each device. Said twice it takes two of each.
-    Claim {
-        slot: Slot,
-        devices: Vec<DeviceAddress>,
-    },
-    Send {
-        slot: Slot,
-        sender: UserId,
-        messages: Vec<NewDeviceMessage>,
-    },
-    /// The device has everything up to there.
-    Acknowledge {
-        to: DeviceAddress,
-        up_to: QueuePosition,
-    },
-    PutBackupHeader {
-        user: UserId,
-        body: String,
-    },
-    PutBackupEntries {
-        user: UserId,
-        entries: Vec<BackupEntry>,
-    },
-    /// The header, and some of the entries above `after`.
-    EmptyBackup {
-        user: UserId,
-        after: Option<String>,
-    },
-    /// As `Claim`, for a user who may not take all one-time keys of a device. From level 1 on.
-    ClaimFor {
-        slot: Slot,
-        claimer: UserId,
-        devices: Vec<DeviceAddress>,
-        /// Those of which it is to be the fallback key: the owner's decision.
-        #[serde(default)]
-        spared: Vec<DeviceAddress>,
-    },
 }
 
 /// The result of a durably committed write.

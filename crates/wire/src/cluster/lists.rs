@@ -9,29 +9,6 @@ use crate::{EventRecord, client::ReactionPage};
 /// The most conversations or users in one call, and the most conversations that a badge looks into.
 pub const LIST_ITEMS_MAX: usize = 1000;
 
-/// `Previews`, `Counts` and `Online` may span slots. Their answers leave out those that the node cannot read now.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ListCall {
-    /// To the owner of the user's slot: the conversations that count for the badge.
-    Unread {
-        user: UserId,
-    },
-    Previews {
-        user: UserId,
-        spans: Vec<UnreadSpan>,
-    },
-    /// Answered like `Previews`, with `unread_visible` only.
-    Counts {
-        user: UserId,
-        spans: Vec<UnreadSpan>,
-    },
-    Reactions(ReactionsRead),
-    Online {
-        reader: Reader,
-        users: Vec<UserId>,
-    },
-}
-
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ListAnswer {
     /// The newest conversations, and the unread messages of all further ones.

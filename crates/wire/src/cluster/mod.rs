@@ -4,6 +4,7 @@
 //! it is empty or the cluster's [level](LEVEL) lacks it. [`Frame::for_version`] converts a frame for a process of
 //! another release.
 
+pub mod call;
 mod codec;
 mod conversation;
 mod delivery;
@@ -32,6 +33,17 @@ mod schedule;
 mod version;
 mod written_setting;
 
+pub use call::{
+    Call, CallKind,
+    feed::FeedCall,
+    keys::{KeysRead, KeysWrite},
+    list::ListCall,
+    notify::NotifyCall,
+    personal::PersonalCall,
+    processes::ProcessCall,
+    reports::ReportCall,
+    retention::RetentionCall,
+};
 pub use codec::{CodecError, UnknownFrame, decode_frame, encode_frame};
 pub use conversation::*;
 pub use delivery::*;

@@ -1,38 +1,13 @@
 //! Calls for a notification's texts and badge, for withdrawals and tests, and about past attempts. Since level 9.
 
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{ConversationId, DeviceId, Seq, UserId};
+use tertulia_shard_map::{ConversationId, DeviceId, Seq};
 
-use super::{Call, DeviceRecord, NotificationDevice, UnreadSpan};
+use super::{DeviceRecord, NotificationDevice};
 
 /// How many attempts are kept for a user. A test of all devices fits.
 pub const PUSH_ATTEMPTS_KEPT: usize = 30;
 const _: () = assert!(crate::limits::DEVICES_MAX <= PUSH_ATTEMPTS_KEPT);
-
-/// From workers to the owner of the user's slot, unless it says otherwise.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum NotifyCall {
-    /// To the owner of the conversation's slot.
-    Heading { user: UserId, conversation: ConversationId },
-    /// As the `ListCall` of this name, and answered like it.
-    Unread { user: UserId },
-    /// As the `ListCall` of this name, and answered like it.
-    Counts { user: UserId, spans: Vec<UnreadSpan> },
-    /// The devices for a withdrawal or a test.
-    Targets { user: UserId },
-    /// Answered before it is committed, and dropped under load.
-    Record { user: UserId, attempts: Vec<PushAttempt> },
-    /// From routers, for an export.
-    Attempts { user: UserId },
-    /// From the operator.
-    Explain { user: UserId },
-}
-
-impl From<NotifyCall> for Call {
-    fn from(call: NotifyCall) -> Self {
-        Self::Notify(Box::new(call))
-    }
-}
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum NotifyAnswer {

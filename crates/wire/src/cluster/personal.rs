@@ -5,12 +5,12 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{ConversationId, Level, ReportId, Seq, Slot, UserId};
+use tertulia_shard_map::{ConversationId, Seq, Slot, UserId};
 
-use super::{Call, MERGES, MergedProfile, Party, SAFETY, WrittenSetting};
-use crate::{EventRecord, Open, level::ON_BEHALF, reports::ReportRecord};
+use super::{Party, WrittenSetting};
+use crate::{EventRecord, Open, reports::ReportRecord};
 
-/// The most users in one [`PersonalCall::Repeat`], and in one page of [`PersonalCall::Erasures`].
+/// The most users in one `PersonalCall::Repeat`, and in one page of `PersonalCall::Erasures`.
 pub const ERASURES_PAGE_MAX: usize = 1000;
 
 /// The report's entries for what routers remove. The other entries are named after tables.
@@ -123,111 +123,6 @@ pub struct ExportPart {
 impl std::fmt::Debug for ExportPart {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("ExportPart").field("size_bytes", &self.size_bytes).finish_non_exhaustive()
-    }
-}
-
-/// Each may be repeated.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum PersonalCall {
-    /// To any node: the slots that it serves and that have a job to claim.
-    Due,
-    /// To any node: the users whose ids' texts it has erased lately.
-    Erased,
-    /// Starts a job, unless one of this kind is running. Answers the job.
-    Start {
-        user: UserId,
-        kind: PersonalJobKind,
-    },
-    Job {
-        user: UserId,
-        kind: PersonalJobKind,
-    },
-    /// A page of the slot's erasures, by user.
-    Erasures {
-        slot: Slot,
-        after: Option<UserId>,
-    },
-    /// Leases a job that is due. `lease` is a random number.
-    Claim {
-        slot: Slot,
-        lease: i64,
-    },
-    /// Answers the job; none if the lease is another's.
-    Save {
-        user: UserId,
-        kind: PersonalJobKind,
-        lease: i64,
-        progress: Open<JobProgress>,
-        next: AfterSave,
-    },
-    /// Starts again those erasures that the stores have lost, wholly or perhaps in part.
-    Repeat {
-        slot: Slot,
-        erasures: Vec<ListedErasure>,
-        lost_at_ms: i64,
-    },
-    /// Looks through a page of the slot's conversations for those that concern the user.
-    Conversations {
-        slot: Slot,
-        user: UserId,
-        after: Option<ConversationId>,
-    },
-    /// Looks through a stretch of the log for the user's own events.
-    Events {
-        conversation: ConversationId,
-        user: UserId,
-        after: Seq,
-    },
-    /// Some of the reports that the user has filed, and of the user's held messages, by id. None are left if the answer is empty.
-    Reports {
-        user: UserId,
-        after: Option<ReportId>,
-    },
-    /// Replaces the profile by an empty and disabled one, which ends the user's sessions. Answered like `SetProfile`.
-    EraseProfile {
-        user: UserId,
-    },
-    EraseRows {
-        user: UserId,
-        rows: ErasedRows,
-    },
-    /// Starts a merge, unless it is running. Answers the job. Since level 6, as the next two.
-    StartMerge {
-        user: UserId,
-        into: UserId,
-    },
-    /// Answered like `SetProfile`.
-    MergeProfile {
-        user: UserId,
-        change: MergedProfile,
-    },
-    /// The present members of a direct conversation, even if it has only a block.
-    Parties {
-        conversation: ConversationId,
-    },
-    /// Like `Events`, for everybody's updates of the settings. Since level 7.
-    Updates {
-        conversation: ConversationId,
-        after: Seq,
-    },
-}
-
-impl PersonalCall {
-    pub const fn level(&self) -> Level {
-        match self {
-            Self::StartMerge { .. }
-            | Self::MergeProfile { .. }
-            | Self::Parties { .. }
-            | Self::Job { kind: PersonalJobKind::Merge, .. } => MERGES,
-            Self::Updates { .. } | Self::EraseRows { rows: ErasedRows::Setting { .. }, .. } => ON_BEHALF,
-            _ => SAFETY,
-        }
-    }
-}
-
-impl From<PersonalCall> for Call {
-    fn from(call: PersonalCall) -> Self {
-        Self::Personal(Box::new(call))
     }
 }
 

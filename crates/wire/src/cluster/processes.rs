@@ -5,25 +5,13 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{RouterId, StoreId, StoreLocation};
+use tertulia_shard_map::{RouterId, StoreId};
+
+use super::ProcessCall;
 
 /// The most checks that one process reports, and the most bytes of each text that it sends.
 const CHECKS_MAX: usize = 64;
 const TEXT_BYTES_MAX: usize = 1_024;
-
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ProcessCall {
-    /// From every process to every node: on each connection, and once a minute.
-    Report(ProcessReport),
-    /// From a router or a worker that has got `Notice::Check`. Answered by `Report`.
-    Findings(Vec<Check>),
-    /// From a router: where the other routers are.
-    Routers,
-    /// From an operator. Answered by `Checks`, as the next.
-    Check(CheckScope),
-    /// From an operator: checks a store that is about to be added or to get another address.
-    CheckLocation { store: StoreId, location: StoreLocation },
-}
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum ProcessAnswer {

@@ -3,31 +3,8 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, EventId, ReportId, Slot, SlotCount, UserId};
 
-use super::{Append, Call};
+use super::ReportCall;
 use crate::reports::{Removal, ReportOutcome, ReportRecord, ReportState, ReportSummary};
-
-/// Each goes to the owner of its [`slot`](Self::slot), and is harmless to repeat.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum ReportCall {
-    /// Keeps a message or an edit for review instead of committing it; `rule` names what held it. Goes to the owner of the
-    /// sender's slot, and is answered with `Summary`, which for a retry may be resolved already.
-    ///
-    /// Refused with `NotFound` for a sender who is no member, `Conflict` for another payload under the same `temp_id`, and
-    /// `LimitReached` while too many of the sender's messages wait.
-    Hold { append: Append, rule: String },
-    /// Answered with `Page`.
-    List(ReportsRead),
-    /// Answered with `Report`.
-    Get(ReportId),
-    /// Answered with `Summary`. Refused with `NoChange` if the report has another outcome already.
-    Resolve(Resolve),
-    /// Answered with `Removal`, once it is certain to be carried out.
-    Remove(Remove),
-    /// A user's newest removals. Answered with `Removals`.
-    Removals(UserId),
-    /// From the node that carries a removal out. Answered with `Written`.
-    Written(WrittenRead),
-}
 
 impl ReportCall {
     pub fn slot(&self, slots: SlotCount) -> Slot {
@@ -39,20 +16,6 @@ impl ReportCall {
             Self::Remove(Remove { user, .. }) | Self::Removals(user) => slots.of_user(*user),
             Self::Written(read) => slots.of_conversation(read.conversation),
         }
-    }
-
-    pub(super) fn mapped_users(&self) -> Vec<UserId> {
-        match self {
-            Self::Hold { append, .. } => append.mapped_users(None),
-            Self::Remove(remove) if remove.user.is_mapped() => vec![remove.user],
-            _ => Vec::new(),
-        }
-    }
-}
-
-impl From<ReportCall> for Call {
-    fn from(call: ReportCall) -> Self {
-        Self::Reports(Box::new(call))
     }
 }
 

@@ -6,14 +6,6 @@ use tertulia_shard_map::{ConversationId, Seq, Slot};
 /// The most files in one call or answer.
 pub const RELEASED_FILES_MAX: usize = 500;
 
-/// From a router to a node, about all slots that the node serves.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub enum RetentionCall {
-    ReleasedFiles,
-    /// The node may forget these: they are removed from the bucket, or in use.
-    SettleFiles(Vec<ReleasedFile>),
-}
-
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum RetentionAnswer {
     ReleasedFiles(Vec<ReleasedFile>),

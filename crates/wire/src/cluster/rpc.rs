@@ -1,18 +1,13 @@
-//! Calls, answers and notices between processes.
+//! Frames, answers and notices between processes. The calls are in [`call`](super::call).
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{
-    Change, ClusterId, ConversationId, DeviceId, Level, MapVersion, NewStore, NodeId, SessionId, ShardMap, Slot,
-    SlotCount, StoreId, Topology, UserId,
+    ClusterId, DeviceId, Level, MapVersion, NewStore, NodeId, ShardMap, Slot, SlotCount, StoreId, Topology, UserId,
 };
 
 use super::*;
-use crate::{
-    Open, Trace,
-    audit::{AuditAnswer, AuditCall},
-    client::Kept,
-};
+use crate::{Open, Trace, audit::AuditAnswer, client::Kept};
 
 /// One frame of a stream.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -20,173 +15,6 @@ pub enum Frame {
     Call { id: u64, trace: Option<Trace>, call: Call },
     Answer { id: u64, answer: Answer },
     Notice(Notice),
-}
-
-/// A request. Each is answered once, by the [`Answer`] variant of the same name or by `Refused`.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub enum Call {
-    /// Proves that the peer accepted our certificate; the first call to a peer before version 3.
-    Ping,
-    /// An openraft RPC, opaque here.
-    Raft(Bytes),
-    /// Sends the current map, and from then on a `Notice::Map` at each change, on this connection.
-    WatchMap {
-        have: MapVersion,
-    },
-    /// Asks the Raft leader to apply a change. From a node or an operator.
-    Propose(Box<Change>),
-    /// Asks the Raft leader to change who takes part in Raft. From an operator.
-    ChangeMembership(MembershipChange),
-    /// Makes a new cluster of the configured nodes and stores. From an operator, once.
-    Initialise,
-    /// Initialises a cluster from the stores of one that lost its nodes. Since level 1.
-    Adopt,
-    Status,
-    /// How busy the node is. From an operator, or from a node that shows it to one.
-    Load,
-    /// The progress of moves. To the Raft leader, which drives them, from anyone who may ask for the load.
-    Moves,
-
-    // To the owner of the conversation's slot, from routers.
-    Append(Box<Append>),
-    Mark(Mark),
-    Block(Block),
-    Conversation(ConversationRead),
-    Members(MembersRead),
-    /// Ephemeral: answered at once, promises nothing.
-    Typing(Typing),
-    /// To the owner of the conversation's slot, from routers, and from mailboxes that have missed something.
-    History(HistoryRead),
-    /// To the owner of the conversations' slot, from routers.
-    HistoryBatch(HistoryBatchRead),
-
-    // To the owner of the user's slot, from routers.
-    Attach(Attach),
-    Detach {
-        user: UserId,
-        session: SessionId,
-    },
-    Sync(SyncRead),
-    /// The conversation list in order of the newest event.
-    Inbox(InboxRead),
-    Blocks(BlocksRead),
-    /// All of one slot.
-    Profiles {
-        slot: Slot,
-        users: Vec<UserId>,
-    },
-    SetProfile(SetProfile),
-    WatchPresence(WatchPresence),
-    UnwatchPresence(UnwatchPresence),
-    /// The devices of a user that are pushed to.
-    Devices {
-        user: UserId,
-    },
-    /// To the owner of the user's slot, from routers, and from workers that find a device gone.
-    ChangeDevice(DeviceChange),
-    NotificationSettings {
-        user: UserId,
-    },
-    SetNotifications(SetNotifications),
-    /// To the owner of the user's slot, from workers.
-    Notification(NotificationRead),
-    /// Reads devices with keys, their queues or the key backup. From routers to the owner of the users' slot.
-    ReadKeys(KeysRead),
-    WriteKeys(Box<KeysWrite>),
-
-    // Between nodes.
-    /// From a conversation slot's owner to the owners of its members' slots.
-    Deliver(Deliver),
-    /// Typing, from a conversation slot's owner to the owners of its members' slots. Promises nothing.
-    DeliverTyping(DeliverTyping),
-    /// Requests announcements of new events for the next [`INTEREST_MS`]. From nodes with attached members to the owner
-    /// of large conversations, all of which must be in that owner's slots.
-    Interest(Vec<ConversationId>),
-    /// New events of large conversations, to nodes with an interest in them. Promises nothing: who misses one notices by
-    /// `seq`, at the latest with the next interest.
-    Announce(Vec<Announcement>),
-    /// Where these conversations are now. All are of slots of the called node.
-    Heads(Vec<ConversationId>),
-    /// From every node to all voters, on the connection of Raft: it is alive, and perhaps about to stop.
-    Heartbeat {
-        is_stopping: bool,
-        /// Stores of the map that it does not reach; `None` while it does not know. Since version 3.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        stores_away: Option<Vec<StoreId>>,
-    },
-
-    /// The first call on every connection. Who is too old for the cluster is cut off instead of answered.
-    Introduce(Introduction),
-
-    // Since level 2, from routers.
-    /// To the owner of the conversation's slot, as the next two.
-    Thread(ThreadRead),
-    Threads(ThreadsRead),
-    /// Whether the user has made any event there.
-    HasWritten {
-        conversation: ConversationId,
-        user: UserId,
-    },
-    /// To the owner of the user's slot, as all that follow.
-    Keep(Box<Keep>),
-    WhoAdds(WhoAddsRead),
-    ChangeSchedule(Box<ScheduleChange>),
-    Schedule {
-        user: UserId,
-        conversation: Option<ConversationId>,
-    },
-    /// Since level 3.
-    Relay {
-        user: UserId,
-        command: FramedCommand,
-        /// Only with commands of level 4 and above.
-        #[serde(default, skip_serializing_if = "Option::is_none")]
-        origin: Option<Box<RelayOrigin>>,
-    },
-
-    // Since level 4, to the owner of the users' slot.
-    /// Stores ids that are no ULIDs as the app wrote them: at most [`EXTERNAL_IDS_MAX`], all of one slot.
-    StoreUserTexts {
-        slot: Slot,
-        texts: Vec<String>,
-    },
-    /// The stored texts of these users, in any order.
-    UserTexts {
-        slot: Slot,
-        users: Vec<UserId>,
-    },
-    /// From an operator to the owner of the slot. Since level 4, as the next.
-    Import(Box<Import>),
-    /// From an operator to the owner of the user's slot. Answered like `SetProfile`.
-    ImportProfile(Box<ImportProfile>),
-
-    // Since level 5.
-    Audit(Box<AuditCall>),
-    Reports(Box<ReportCall>),
-    Retention(RetentionCall),
-    /// Exports and erasures. Since level 5.
-    Personal(Box<PersonalCall>),
-    /// From a router to the owner of the user's slot. Answered like `SetProfile`. Since level 5.
-    Sanction(Box<crate::sanctions::SanctionChange>),
-    /// From a worker to the owner of the user's slot. Since level 8.
-    CheckUnread(UnreadCheck),
-    /// From a router to the owner of the user's slot. Since level 8.
-    Strangers(StrangersRead),
-    /// Since level 8.
-    List(Box<ListCall>),
-    /// A signal or a stream, from a router to the owner of the conversation's slot. Answered by `Live`, or by `Streams`
-    /// for a list. Since level 8, as the next.
-    Live(Box<LiveCall>),
-    /// Between nodes, like `DeliverTyping`. Answered by `Live`.
-    DeliverLive(Box<DeliverLive>),
-    /// Since level 8.
-    Feed(Box<FeedCall>),
-    /// Since level 9.
-    Notify(Box<NotifyCall>),
-    /// Since level 11, as the next.
-    Processes(Box<ProcessCall>),
-    /// Makes a new cluster of the called node alone, which others then join. From an operator; answered like `Initialise`.
-    Found(Box<Founding>),
 }
 
 /// How long an interest in a large conversation holds, in milliseconds.

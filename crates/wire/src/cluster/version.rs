@@ -7,50 +7,7 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{JoinTokenId, Level, NodeId};
 
-use super::{
-    Announcement, Answer, Call, Deliver, DeliverEntry, DeliverEvent, DeviceChange, DeviceWork, Frame, Notice,
-    PushBatch, ScheduleChange,
-};
-use crate::level::{APP_RULES, APP_USERS, MOBILE, OPEN_FIELDS, SAFETY};
-
-impl Call {
-    /// The lowest cluster level at which a router makes this call for a client.
-    pub fn level(&self) -> Level {
-        match self {
-            Self::Append(append) => append.action.level().max(append.terms.get().map_or(Level::ZERO, |it| it.level)),
-            Self::SetProfile(change) => change.fields.get().map_or(Level::ZERO, |it| it.level()),
-            Self::Mark(mark) if mark.cleared.get() > 0 => APP_RULES,
-            Self::Keep(keep) => keep.change.get().map_or(OPEN_FIELDS, |it| it.level()),
-            Self::Personal(call) => call.level(),
-            Self::ChangeSchedule(change) => match &**change {
-                ScheduleChange::Set { append, .. } => {
-                    append.terms.get().map_or(OPEN_FIELDS, |it| it.level.max(OPEN_FIELDS))
-                }
-                ScheduleChange::Cancel { .. } => OPEN_FIELDS,
-            },
-            Self::Thread(_) | Self::Threads(_) | Self::WhoAdds(_) | Self::HasWritten { .. } | Self::Schedule { .. } => {
-                OPEN_FIELDS
-            }
-            Self::Reports(_) => SAFETY,
-            Self::Sanction(_) => SAFETY,
-            Self::Strangers(_) => APP_RULES,
-            Self::Relay { command, .. } => command.0.description().level,
-            Self::StoreUserTexts { .. } | Self::UserTexts { .. } => APP_USERS,
-            Self::List(_) => APP_RULES,
-            Self::Audit(_) => SAFETY,
-            Self::Retention(_) => SAFETY,
-            Self::CheckUnread(_) => APP_RULES,
-            Self::Feed(_) => APP_RULES,
-            Self::Notify(_) => MOBILE,
-            Self::ChangeDevice(DeviceChange { change: DeviceWork::Register(new), .. }) if !new.options.is_empty() => {
-                MOBILE
-            }
-            Self::SetNotifications(change) if !change.preferences.is_empty() => MOBILE,
-            Self::Live(_) => APP_RULES,
-            _ => Level::ZERO,
-        }
-    }
-}
+use super::{Announcement, Answer, Call, Deliver, DeliverEntry, DeliverEvent, Frame, Notice, PushBatch};
 
 /// The first thing that a process sends on each connection.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

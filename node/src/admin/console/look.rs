@@ -6,7 +6,10 @@ use futures_util::future::join_all;
 use tertulia_queue::{Depth, Operator, QueueName};
 use tertulia_runtime::{PeerName, rpc::CallOptions};
 use tertulia_shard_map::{NodeId, ShardMap};
-use tertulia_wire::cluster::{Answer, Call, MoveProgress, NodeLoad, NodeStatus, ProcessLevel};
+use tertulia_wire::cluster::{
+    MoveProgress, NodeLoad, NodeStatus, ProcessLevel,
+    call::{self, Request},
+};
 use tokio::time::timeout;
 
 use crate::{clock, cluster::peers::Peers, service::Own};
@@ -48,12 +51,8 @@ impl Sources {
         if node == self.node {
             return Heard { node, status: Some(self.own.status()), load: Some(self.own.load()) };
         }
-        let (status, load) = tokio::join!(self.ask(node, Call::Status), self.ask(node, Call::Load));
-        Heard {
-            node,
-            status: if let Some(Answer::Status(status)) = status { Some(*status) } else { None },
-            load: if let Some(Answer::Load(load)) = load { Some(*load) } else { None },
-        }
+        let (status, load) = tokio::join!(self.ask(node, call::Status), self.ask(node, call::Load));
+        Heard { node, status, load }
     }
 
     /// How far the moves are. Empty where nobody leads, or the leader does not answer.
@@ -62,14 +61,11 @@ impl Sources {
             return moves;
         }
         let Some(leader) = leader.filter(|leader| *leader != self.node) else { return Vec::new() };
-        match self.ask(leader, Call::Moves).await {
-            Some(Answer::Moves(moves)) => moves,
-            _ => Vec::new(),
-        }
+        self.ask(leader, call::Moves).await.unwrap_or_default()
     }
 
-    async fn ask(&self, node: NodeId, call: Call) -> Option<Answer> {
-        self.peers.data(node)?.call(call, CallOptions::within(NODES_WITHIN)).await.ok()
+    async fn ask<R: Request>(&self, node: NodeId, request: R) -> Option<R::Answer> {
+        self.peers.data(node)?.ask(request, CallOptions::within(NODES_WITHIN)).await.ok()
     }
 
     /// `None` where Redis does not answer.

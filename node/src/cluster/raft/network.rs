@@ -11,7 +11,7 @@ use openraft::{
 };
 use tertulia_runtime::rpc::{CallError, CallOptions, Client};
 use tertulia_shard_map::NodeId;
-use tertulia_wire::cluster::{Answer, Call};
+use tertulia_wire::cluster::call;
 
 use super::{
     codec,
@@ -84,10 +84,9 @@ pub(super) struct Peer {
 impl Peer {
     async fn ask(&self, action: RPCTypes, request: &Request, within: Duration) -> Result<Response, RequestError> {
         let bytes = codec::encode(request).map_err(|e| unreachable(&e))?;
-        let answer = self.client.call(Call::Raft(Bytes::from(bytes)), CallOptions::within(within)).await;
+        let answer = self.client.ask(call::Raft(Bytes::from(bytes)), CallOptions::within(within)).await;
         let bytes = match answer {
-            Ok(Answer::Raft(bytes)) => bytes,
-            Ok(_) => return Err(failed("unexpected response: expected a Raft response")),
+            Ok(bytes) => bytes,
             Err(CallError::Deadline) => {
                 let (id, target) = (self.node.get().into(), self.target.get().into());
                 return Err(RequestError::Timeout(Timeout { action, id, target, timeout: within }));

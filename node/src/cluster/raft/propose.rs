@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use openraft::error::{CheckIsLeaderError, ClientWriteError, RaftError};
 use tertulia_runtime::rpc::{CallError, CallOptions};
 use tertulia_shard_map::{Change, ChangeRefused, MapVersion, NodeId, ShardMap};
-use tertulia_wire::cluster::{Answer, Call, Refusal, TOPOLOGY};
+use tertulia_wire::cluster::{Refusal, TOPOLOGY};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::{
@@ -141,16 +141,12 @@ impl Raft {
         };
         let client = self.inner.peers.client(leader, &member.address);
         let options = CallOptions::within(COMMIT_TIMEOUT);
-        match client.call(Call::Propose(Box::new(change)), options).await {
-            Ok(Answer::Propose { version }) => Ok(version),
+        match client.ask(change, options).await {
+            Ok(version) => Ok(version),
             Err(CallError::Refused(Refusal::NotLeader { leader })) => Err(ProposeError::NotLeader { leader }),
             Err(CallError::Refused(Refusal::Invalid(reason))) => Err(ProposeError::RefusedByLeader(reason)),
             Err(error) => {
                 tracing::debug!(%error, %leader, "a proposal did not reach the leader, or its answer was lost");
-                Err(ProposeError::Timeout)
-            }
-            Ok(_) => {
-                tracing::warn!(%leader, "unexpected response from the leader to a proposal");
                 Err(ProposeError::Timeout)
             }
         }

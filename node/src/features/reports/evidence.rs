@@ -8,8 +8,8 @@ use tertulia_wire::{
     EventKind, EventRecord, Open,
     client::{CreateReport, ReportTarget},
     cluster::{
-        Action, Answer, Append, Call, ConversationRead, ConversationView, HistoryRange, HistoryRead, ProfileRecord,
-        Reader, Refusal, ThreadRead,
+        Action, Append, ConversationRead, ConversationView, HistoryRange, HistoryRead, Reader, Refusal, ThreadRead,
+        call::Request,
     },
     decode_message,
     franking::{Context, Disclosure, Franking},
@@ -74,7 +74,7 @@ pub async fn of_report(
         return Err(Refusal::Invalid("users cannot report themselves or their own messages".into()));
     }
     if let Some(user) = subject {
-        match profile(peers, user).await? {
+        match peers.profile(user).await? {
             Some(profile) => (particulars.user_name, particulars.user_avatar_url) = (profile.name, profile.avatar_url),
             None if must_have_profile => return Err(Refusal::NotFound),
             None => {}
@@ -104,8 +104,7 @@ pub async fn of_held(peers: &Peers, append: Append, rule: String) -> Result<NewR
         Err(Refusal::NotFound) if append.direct_peer.is_some() => Vec::new(),
         found => found?,
     };
-    let (user_name, user_avatar_url) =
-        profile(peers, sender).await?.map_or((None, None), |it| (it.name, it.avatar_url));
+    let (user_name, user_avatar_url) = peers.profile(sender).await?.map_or((None, None), |it| (it.name, it.avatar_url));
     // Without an origin, the session that sent it gets the push too.
     let held = Some(Append { origin: None, ..append });
     let particulars = Open::new(Particulars { user_name, user_avatar_url, held, ..Particulars::default() });
@@ -132,14 +131,6 @@ fn check(disclosure: &Disclosure, message: &EventRecord) -> Franking {
     stored.map_or(Franking::Uncommitted, |stored| disclosure.verify(context, &stored))
 }
 
-async fn profile(peers: &Peers, user: UserId) -> Result<Option<ProfileRecord>, Refusal> {
-    let slot = peers.map().borrow().as_ref().ok_or(Refusal::NotInitialised)?.slot_of_user(user);
-    match peers.ask_owner(|_| slot, Call::Profiles { slot, users: vec![user] }).await? {
-        Answer::Profiles(found) => Ok(found.into_iter().find(|it| it.user == user)),
-        _ => Err(Refusal::Internal),
-    }
-}
-
 /// A conversation, as one reader sees it.
 struct Log<'a> {
     peers: &'a Peers,
@@ -148,8 +139,8 @@ struct Log<'a> {
 }
 
 impl Log<'_> {
-    async fn ask(&self, call: Call) -> Result<Answer, Refusal> {
-        self.peers.ask_owner(|map| map.slot_of_conversation(self.conversation), call).await
+    async fn ask<R: Request>(&self, request: R) -> Result<R::Answer, Refusal> {
+        self.peers.ask_owner(|map| map.slot_of_conversation(self.conversation), request).await
     }
 
     const fn read(&self, range: HistoryRange, limit: u32) -> HistoryRead {
@@ -159,25 +150,18 @@ impl Log<'_> {
     /// A message is the first event of its thread's page, even if it has no replies or is one itself.
     async fn message(&self, message: EventId) -> Result<EventRecord, Refusal> {
         let history = self.read(HistoryRange::After(Seq::ZERO), 1);
-        let Answer::Thread(page) = self.ask(Call::Thread(ThreadRead { history, message })).await? else {
-            return Err(Refusal::Internal);
-        };
+        let page = self.ask(ThreadRead { history, message }).await?;
         page.events.into_iter().find(|it| it.id == message).map(without_responses).ok_or(Refusal::NotFound)
     }
 
     async fn nearest(&self, range: HistoryRange, count: usize) -> Result<Vec<EventRecord>, Refusal> {
-        match self.ask(Call::History(self.read(range, EVENTS_READ))).await? {
-            Answer::History(page) => Ok(nearest(page.events, range, count)),
-            _ => Err(Refusal::Internal),
-        }
+        Ok(nearest(self.ask(self.read(range, EVENTS_READ)).await?.events, range, count))
     }
 
     /// Notes a group's name and description. For a direct conversation it returns the other user.
     async fn describe(&self, reporter: UserId, particulars: &mut Particulars) -> Result<Option<UserId>, Refusal> {
         let read = ConversationRead { conversation: self.conversation, reader: self.reader };
-        let Answer::Conversation(record) = self.ask(Call::Conversation(read)).await? else {
-            return Err(Refusal::Internal);
-        };
+        let record = self.ask(read).await?;
         Ok(match record.view {
             ConversationView::Direct { pair, .. } => {
                 // A merge may have given the reporter the place of one of the pair.

@@ -4,7 +4,7 @@ use futures_util::future::join_all;
 use tertulia_shard_map::{ConversationId, Epoch, EventId, Slot};
 use tertulia_wire::{
     Open,
-    cluster::{Action, Answer, Append, Authority, Refusal, ReportAnswer, ReportCall, WrittenRead, server_temp_id},
+    cluster::{Action, Append, Authority, Refusal, WrittenRead, server_temp_id},
     reports::Removal,
 };
 
@@ -42,10 +42,10 @@ pub(super) async fn step(
             },
         };
         let (user, since_ms, until_ms) = (removal.user_id, removal.since_ms, removal.created_at_ms);
-        let read = ReportCall::Written(WrittenRead { conversation, user, since_ms, until_ms, after });
-        let answer = clerk.peers.ask_owner(|map| map.slot_of_conversation(conversation), read.into()).await;
-        let Ok(Answer::Reports(answer)) = answer else { return Step::Stuck };
-        let ReportAnswer::Written(page) = *answer else { return Step::Stuck };
+        let read = WrittenRead { conversation, user, since_ms, until_ms, after };
+        let Ok(page) = clerk.peers.ask_owner(|map| map.slot_of_conversation(conversation), read).await else {
+            return Step::Stuck;
+        };
 
         let deletions = page.messages.iter().map(|message| delete(clerk, removal, conversation, *message));
         let Some(removed) = join_all(deletions).await.into_iter().sum::<Option<u64>>() else { return Step::Stuck };

@@ -2,7 +2,7 @@
 
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
-    cluster::{Action, Answer, Append, Appended, Call, ConversationRead, Reader, Refusal},
+    cluster::{Action, Append, Appended, ConversationRead, Reader, Refusal},
     decode_message,
 };
 
@@ -39,18 +39,11 @@ async fn recipient(peers: &Peers, append: &Append) -> Result<Option<(UserId, Opt
     if let Some(peer) = direct_peer {
         return Ok(Some((peer, None)));
     }
-    let read = Call::Conversation(ConversationRead { conversation, reader: Reader::Member(sender) });
-    let Answer::Conversation(record) = peers.ask_owner(|map| map.slot_of_conversation(conversation), read).await?
-    else {
-        return Err(Refusal::Internal);
-    };
+    let read = ConversationRead { conversation, reader: Reader::Member(sender) };
+    let record = peers.ask_owner(|map| map.slot_of_conversation(conversation), read).await?;
     Ok(peer_of(&record.view, sender).map(|peer| (peer, record.settings.value().key)))
 }
 
 async fn merged_into(peers: &Peers, user: UserId) -> Result<Option<UserId>, Refusal> {
-    let slot = peers.map().borrow().as_ref().ok_or(Refusal::NotInitialised)?.slot_of_user(user);
-    match peers.ask_owner(|_| slot, Call::Profiles { slot, users: vec![user] }).await? {
-        Answer::Profiles(found) => Ok(found.first().and_then(|it| it.fields.get()?.merged_into)),
-        _ => Err(Refusal::Internal),
-    }
+    Ok(peers.profile(user).await?.and_then(|it| it.fields.get()?.merged_into))
 }

@@ -4,21 +4,16 @@ use tertulia_cluster_client::Key;
 use tertulia_shard_map::{ConversationId, DirectPair, UserId};
 use tertulia_wire::{
     client::SettingsChange,
-    cluster::{Answer, Call, ConversationRead, ConversationRecord, OpenDirect, Reader, Refusal},
+    cluster::{ConversationRead, ConversationRecord, OpenDirect, Reader, Refusal},
 };
 
 use super::{Merge, conversations::found};
-use crate::personal::{calls::unexpected, erase::APP};
+use crate::personal::erase::APP;
 
 impl Merge<'_> {
     /// `None` if it is deleted, or only a block.
     pub(super) async fn direct(&self, conversation: ConversationId) -> anyhow::Result<Option<ConversationRecord>> {
-        let read = Call::Conversation(ConversationRead { conversation, reader: Reader::App });
-        match found(self.ask(Key::Conversation(conversation), read).await)? {
-            Some(Answer::Conversation(record)) => Ok(Some(record)),
-            Some(_) => Err(unexpected()),
-            None => Ok(None),
-        }
+        found(self.ask(Key::Conversation(conversation), ConversationRead { conversation, reader: Reader::App }).await)
     }
 
     /// One that exists, or was deleted, stays as it is. `custom` is not copied: a user may have written it, and their erasure
@@ -45,7 +40,7 @@ impl Merge<'_> {
         while users[0] != users[1] {
             let opening = OpenDirect::new(DirectPair::new(users[0], users[1]), was.key.clone(), settings.clone());
             let append = OpenDirect { only_if_new: true, ..opening }.into_append(rand::random());
-            if let Err(error) = self.ask(Key::Conversation(append.conversation), Call::Append(Box::new(append))).await
+            if let Err(error) = self.ask(Key::Conversation(append.conversation), append).await
                 && !matches!(error.downcast_ref(), Some(Refusal::NoChange(_)))
             {
                 return Err(error);

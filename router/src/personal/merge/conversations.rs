@@ -9,8 +9,8 @@ use tertulia_wire::{
     Open,
     client::{Kept, KeptChange, ThreadMark},
     cluster::{
-        Action, Answer, Block, BlockChange, Call, ConversationRead, HandOver, InboxRow, Keep, Party, PersonalAnswer,
-        PersonalCall, Reader, Refusal, server_temp_id,
+        Action, Block, BlockChange, ConversationRead, HandOver, InboxRow, Keep, Party, Reader, Refusal, call,
+        server_temp_id,
     },
     sanctions::Sanction,
 };
@@ -19,10 +19,7 @@ use tokio::time::{Instant, sleep};
 use super::{Merge, rules::inherited};
 use crate::{
     clock::unix_ms,
-    personal::{
-        calls::unexpected,
-        erase::{APP, as_app},
-    },
+    personal::erase::{APP, as_app},
 };
 
 /// A row follows its conversation's event.
@@ -71,7 +68,7 @@ impl Merge<'_> {
         // Repeating it is harmless under any id, and a user who was added again needs a new one.
         let temp_id = server_temp_id(format_args!("merged:{:016x}", rand::random::<u64>()));
         let append = as_app(conversation, APP, temp_id, Action::HandOver(Box::new(step)));
-        match self.ask(Key::Conversation(conversation), Call::Append(Box::new(append))).await {
+        match self.ask(Key::Conversation(conversation), append).await {
             Ok(_) => self.count(if conversation.is_direct() { "direct_conversations" } else { "groups" }),
             // It is handed over already.
             Err(error) if matches!(error.downcast_ref(), Some(Refusal::NoChange(_))) => {}
@@ -93,17 +90,13 @@ impl Merge<'_> {
         for (own, peer) in [(one, other), (other, one)].into_iter().filter(|(own, _)| own.blocks_peer) {
             let lift =
                 Block { conversation, user: own.user, peer: peer.user, origin: None, change: BlockChange::Unblock };
-            self.ask(Key::Conversation(conversation), Call::Block(lift)).await?;
+            self.ask(Key::Conversation(conversation), lift).await?;
         }
         Ok(())
     }
 
     pub(super) async fn parties(&self, conversation: ConversationId) -> anyhow::Result<Vec<Party>> {
-        let (calls, call) = (&self.attempt.means.calls, PersonalCall::Parties { conversation });
-        let PersonalAnswer::Parties(parties) = calls.personal(Key::Conversation(conversation), call).await? else {
-            return Err(unexpected());
-        };
-        Ok(parties)
+        self.ask(Key::Conversation(conversation), call::personal::Parties { conversation }).await
     }
 
     /// Gives the blocks and sanctions between `from` and a peer to the conversation that continues theirs. Either of its users may
@@ -147,7 +140,7 @@ impl Merge<'_> {
     }
 
     async fn block(&self, block: Block) -> anyhow::Result<()> {
-        match self.ask(Key::Conversation(block.conversation), Call::Block(block)).await {
+        match self.ask(Key::Conversation(block.conversation), block).await {
             Ok(_) => self.count("blocks"),
             // Another merge has closed it.
             Err(error) if matches!(error.downcast_ref(), Some(Refusal::NotAllowed(_))) => {}
@@ -182,14 +175,11 @@ impl Merge<'_> {
         threads_read: Vec<ThreadMark>,
     ) -> anyhow::Result<Option<Kept>> {
         let (user, deadline) = (self.into, Instant::now() + ROW_WITHIN);
-        let keep =
-            Call::Keep(Box::new(Keep { user, conversation, origin: None, change: Open::new(change), threads_read }));
-        let membership = Call::Conversation(ConversationRead { conversation, reader: Reader::Member(user) });
+        let keep = Keep { user, conversation, origin: None, change: Open::new(change), threads_read };
+        let membership = ConversationRead { conversation, reader: Reader::Member(user) };
         loop {
-            match found(self.ask(Key::User(user), keep.clone()).await)? {
-                Some(Answer::Keep(kept)) => return Ok(Some(kept.value())),
-                Some(_) => return Err(unexpected()),
-                None => {}
+            if let Some(kept) = found(self.ask(Key::User(user), keep.clone()).await)? {
+                return Ok(Some(kept.value()));
             }
             if found(self.ask(Key::Conversation(conversation), membership.clone()).await)?.is_none() {
                 return Ok(None);
@@ -206,7 +196,7 @@ impl Merge<'_> {
     }
 }
 
-pub(super) fn found(answer: anyhow::Result<Answer>) -> anyhow::Result<Option<Answer>> {
+pub(super) fn found<T>(answer: anyhow::Result<T>) -> anyhow::Result<Option<T>> {
     match answer {
         Err(error) if matches!(error.downcast_ref(), Some(Refusal::NotFound)) => Ok(None),
         other => other.map(Some),

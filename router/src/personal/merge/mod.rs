@@ -17,15 +17,16 @@ use tertulia_wire::{
     Open,
     audit::{Act, Actor, Outcome},
     cluster::{
-        AfterSave, Answer, Call, MergedProfile, NotificationSettings, PersonalCall, PersonalJobKind, ProfileRecord,
-        PushPreferences, SetNotifications,
+        AfterSave, MergedProfile, NotificationSettings, PersonalJobKind, ProfileRecord, PushPreferences,
+        SetNotifications,
+        call::{self, Request},
     },
     sanctions::{Sanction, SanctionChange, SanctionStep},
 };
 use tokio::time::sleep;
 
 use self::rules::{Account, obstacle};
-use super::{Attempt, Impossible, LEASE_MS, calls::unexpected};
+use super::{Attempt, Impossible, LEASE_MS};
 use crate::clock::unix_ms;
 
 /// The roll forward of one account into another.
@@ -133,8 +134,8 @@ impl Merge<'_> {
         self.carry_sanctions().await
     }
 
-    async fn ask(&self, key: Key, call: Call) -> anyhow::Result<Answer> {
-        self.attempt.means.calls.ask(key, call).await
+    async fn ask<R: Request>(&self, key: Key, request: R) -> anyhow::Result<R::Answer> {
+        self.attempt.means.calls.ask(key, request).await
     }
 
     fn count(&self, what: &str) {
@@ -144,9 +145,7 @@ impl Merge<'_> {
     }
 
     async fn change_profile(&self, user: UserId, change: MergedProfile) -> anyhow::Result<ProfileRecord> {
-        let answer = self.ask(Key::User(user), PersonalCall::MergeProfile { user, change }.into()).await?;
-        let Answer::SetProfile(profile) = answer else { return Err(unexpected()) };
-        Ok(profile)
+        self.ask(Key::User(user), call::personal::MergeProfile { user, change }).await
     }
 
     /// Quiet hours and the choice of previews, each unless `into` has its own.
@@ -159,15 +158,13 @@ impl Merge<'_> {
         if quiet.is_some() || previews.is_some() {
             let preferences = Open::new(PushPreferences { time_zone, previews });
             let change = SetNotifications { user: self.into, mute: None, quiet, preferences };
-            self.ask(Key::User(self.into), Call::SetNotifications(change)).await?;
+            self.ask(Key::User(self.into), change).await?;
         }
         Ok(())
     }
 
     async fn push_settings(&self, user: UserId) -> anyhow::Result<NotificationSettings> {
-        let answer = self.ask(Key::User(user), Call::NotificationSettings { user }).await?;
-        let Answer::NotificationSettings(settings) = answer else { return Err(unexpected()) };
-        Ok(settings)
+        self.ask(Key::User(user), call::NotificationSettings { user }).await
     }
 
     /// They keep their ids, so one that was lifted since is not imposed again. Those of a direct conversation go with it.
@@ -192,9 +189,7 @@ impl Merge<'_> {
         // Room is made by what has ended when the new one is imposed.
         let (id, sanction) = (sanction.sanction_id, Sanction { imposed_at_ms: unix_ms(), ..sanction });
         let change = SanctionChange { user, step: SanctionStep::Impose(sanction) };
-        let Answer::SetProfile(profile) = self.ask(Key::User(user), Call::Sanction(Box::new(change))).await? else {
-            return Err(unexpected());
-        };
+        let profile = self.ask(Key::User(user), change).await?;
         Ok(profile.fields.value().sanctions.get(id).is_some())
     }
 }

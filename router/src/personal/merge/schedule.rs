@@ -4,18 +4,16 @@ use sha2::{Digest, Sha256};
 use tertulia_cluster_client::Key;
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
-    cluster::{Action, Answer, Append, Call, Refusal, ScheduleChange, ScheduledAppend},
+    cluster::{Action, Append, Refusal, ScheduleChange, ScheduledAppend, call},
     decode_message, encode_message,
 };
 
 use super::Merge;
-use crate::personal::{Attempt, calls::unexpected};
+use crate::personal::Attempt;
 
 impl Attempt {
     pub(super) async fn scheduled(&self, user: UserId) -> anyhow::Result<Vec<ScheduledAppend>> {
-        let answer = self.means.calls.ask(Key::User(user), Call::Schedule { user, conversation: None }).await?;
-        let Answer::Schedule(all) = answer else { return Err(unexpected()) };
-        Ok(all)
+        self.means.calls.ask(Key::User(user), call::Schedule { user, conversation: None }).await
     }
 }
 
@@ -74,8 +72,8 @@ impl Merge<'_> {
 
     /// Returns whether it was accepted. It is not if the list is full, or the message is sent or gone.
     async fn schedule(&self, change: ScheduleChange) -> anyhow::Result<bool> {
-        match self.ask(Key::User(change.user()), Call::ChangeSchedule(Box::new(change))).await {
-            Ok(_) => Ok(true),
+        match self.ask(Key::User(change.user()), change).await {
+            Ok(()) => Ok(true),
             Err(error) => match error.downcast_ref() {
                 Some(
                     Refusal::LimitReached(_)

@@ -3,16 +3,12 @@
 use serde::{Deserialize, Serialize};
 use tertulia_cluster_client::Key;
 use tertulia_shard_map::{ConversationId, UserId};
-use tertulia_wire::{
-    audit::{AuditAnswer, AuditCall, AuditRead, Entry, Filter, PAGE_MAX, SLOT, Start},
-    cluster::{Answer, Call},
-};
+use tertulia_wire::audit::{AuditRead, Entry, Filter, PAGE_MAX, SLOT, Start};
 use utoipa::{IntoParams, ToSchema};
 
 use crate::rest::{
     Json, Problem,
     caller::AsApp,
-    cluster::unexpected,
     extract::{Query, wrong_value},
     params::page_limit,
 };
@@ -97,10 +93,7 @@ pub async fn list_audit_as_app(app: AsApp, Query(params): Query<AuditParams>) ->
         return Err(wrong_value("invalid query: `before_seq` must be less than 2^53".to_owned()));
     }
     let filter = Filter { actor, action, user, conversation, ..Filter::default() };
-    let call = Call::Audit(Box::new(AuditCall::Read(AuditRead { start: Start::Before(before_seq), filter, limit })));
-    let Answer::Audit(AuditAnswer::Page(page)) = app.ask().call(Key::Slot(SLOT), |_| call.clone()).await? else {
-        return Err(unexpected());
-    };
+    let page = app.ask().call(Key::Slot(SLOT), AuditRead { start: Start::Before(before_seq), filter, limit }).await?;
     // A damaged line is for `tertuliactl audit verify` to report. It must not hide the others.
     let entries =
         page.lines.iter().filter_map(|line| serde_json::from_str::<Entry>(line).ok()).map(Into::into).collect();

@@ -6,7 +6,7 @@ use tertulia_shard_map::UserId;
 use tertulia_wire::{
     Open,
     client::ErrorCode,
-    cluster::{Action, Append, Authority, Call, server_temp_id},
+    cluster::{Action, Append, Authority, server_temp_id},
 };
 
 use crate::rest::{Problem, caller::AsApp, extract::Path, params::ConversationPath};
@@ -18,7 +18,7 @@ use crate::rest::{Problem, caller::AsApp, extract::Path, params::ConversationPat
 #[utoipa::path(delete, path = "/v1/app/conversations/{conversation_id}", tag = "App: conversations",
     params(ConversationPath), responses((status = 204, description = "It is deleted, now or before")))]
 pub async fn delete_conversation_as_app(app: AsApp, Path(path): Path<ConversationPath>) -> Result<StatusCode, Problem> {
-    let call = Call::Append(Box::new(Append {
+    let append = Append {
         conversation: path.conversation_id,
         direct_peer: None,
         sender: UserId::from_u128(0),
@@ -28,8 +28,8 @@ pub async fn delete_conversation_as_app(app: AsApp, Path(path): Path<Conversatio
         temp_id: server_temp_id(format_args!("deleted:{:016x}", rand::random::<u64>())),
         action: Action::DeleteConversation,
         terms: Open::default(),
-    }));
-    match app.ask().call(Key::Conversation(path.conversation_id), |_| call.clone()).await {
+    };
+    match app.ask().call(Key::Conversation(path.conversation_id), append).await {
         Err(problem) if problem.code() != ErrorCode::NoChange => Err(problem),
         _ => Ok(StatusCode::NO_CONTENT),
     }

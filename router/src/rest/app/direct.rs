@@ -5,7 +5,7 @@ use tertulia_cluster_client::Key;
 use tertulia_shard_map::{DirectPair, UserId};
 use tertulia_wire::{
     client::{Command, ConversationInfo, ConversationQuery, ErrorCode, SettingsChange},
-    cluster::{Call, OpenDirect},
+    cluster::OpenDirect,
 };
 use utoipa::{IntoParams, ToSchema};
 
@@ -52,7 +52,7 @@ pub async fn open_direct_as_app(
         error.message = error.message.replace("`data.change.", "`data.");
         error
     })?;
-    let (ask, append) = (app.ask(), Box::new(opening.into_append(rand::random())));
+    let (ask, append) = (app.ask(), opening.into_append(rand::random()));
     let conversation_id = append.conversation;
     app.concerns(conversation_id);
     let (one, other) = tokio::try_join!(ask.profile(user_id), ask.profile(other_id))?;
@@ -60,7 +60,7 @@ pub async fn open_direct_as_app(
         let detail = "one of the users was merged into another account; use the id of that account";
         return Err(Problem::new(ErrorCode::Forbidden, detail));
     }
-    match ask.call(Key::Conversation(conversation_id), |_| Call::Append(append.clone())).await {
+    match ask.call(Key::Conversation(conversation_id), append).await {
         Err(problem) if problem.code() != ErrorCode::NoChange => Err(problem),
         _ => app.command(None, Command::Conversation(ConversationQuery { conversation_id })).await.map(Json),
     }

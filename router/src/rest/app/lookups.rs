@@ -1,15 +1,11 @@
 //! What the app's back end and the desk look up about users: names, devices and conversations.
 
 use tertulia_cluster_client::Key;
-use tertulia_wire::{
-    client::{Command, ErrorCode, ProfileList, ProfileQuery},
-    cluster::{Answer, Call},
-};
+use tertulia_wire::client::{Command, ErrorCode, ProfileList, ProfileQuery};
 
 use crate::rest::{
     Json, Problem,
     caller::AsApp,
-    cluster::unexpected,
     extract::{Path, Query},
     params::{ListParams, UserPath, UsersParams},
     user::{
@@ -52,8 +48,7 @@ pub async fn list_conversations_as_app(
     }
     let (ask, read) = (app.ask(), read_of(path.user_id, &params)?);
     // Not within the user's rate limit, which the user could use up to hide the list.
-    let call = |_| Call::Inbox(read.clone());
-    let Answer::Inbox(page) = ask.call(Key::User(read.user), call).await? else { return Err(unexpected()) };
+    let page = ask.call(Key::User(read.user), read.clone()).await?;
     let mut list = list_of(&ask, &read, &params, page).await;
     list.conversations.iter_mut().for_each(|row| row.kept = None);
     Ok(Json(list))

@@ -9,8 +9,8 @@ use tertulia_shard_map::UserId;
 use tertulia_wire::{
     client::ErrorCode,
     cluster::{
-        Answer, ExportPart, JobProgress, MergeProgress, PersonalAnswer, PersonalCall, PersonalJob, PersonalJobKind,
-        PersonalJobState,
+        ExportPart, JobProgress, MergeProgress, PersonalJob, PersonalJobKind, PersonalJobState,
+        call::{self, Request},
     },
 };
 use utoipa::ToSchema;
@@ -143,13 +143,13 @@ impl UserExport {
     }
 }
 
-async fn job(app: &AsApp, user: UserId, call: PersonalCall) -> Result<PersonalJob, Problem> {
-    match app.ask().call(Key::User(user), |_| call.clone().into()).await? {
-        Answer::Personal(PersonalAnswer::Jobs(mut jobs)) => {
-            jobs.pop().ok_or_else(|| Problem::new(ErrorCode::NotFound, "no such job has been started for this user"))
-        }
-        _ => Err(unexpected()),
-    }
+async fn job(
+    app: &AsApp,
+    user: UserId,
+    request: impl Request<Answer = Vec<PersonalJob>>,
+) -> Result<PersonalJob, Problem> {
+    let job = app.ask().call(Key::User(user), request).await?.pop();
+    job.ok_or_else(|| Problem::new(ErrorCode::NotFound, "no such job has been started for this user"))
 }
 
 /// Erase a user
@@ -160,7 +160,7 @@ async fn job(app: &AsApp, user: UserId, call: PersonalCall) -> Result<PersonalJo
     responses((status = 202, description = "The erasure has started", body = Erasure)))]
 pub async fn erase_user_as_app(app: AsApp, Path(path): Path<UserPath>) -> Result<(StatusCode, Json<Erasure>), Problem> {
     let (user, kind) = (path.user_id, PersonalJobKind::Erasure);
-    Ok((StatusCode::ACCEPTED, Json(job(&app, user, PersonalCall::Start { user, kind }).await?.into())))
+    Ok((StatusCode::ACCEPTED, Json(job(&app, user, call::personal::Start { user, kind }).await?.into())))
 }
 
 /// Get a user's erasure
@@ -170,7 +170,7 @@ pub async fn erase_user_as_app(app: AsApp, Path(path): Path<UserPath>) -> Result
     responses((status = 200, description = "The erasure", body = Erasure)))]
 pub async fn get_erasure_as_app(app: AsApp, Path(path): Path<UserPath>) -> Result<Json<Erasure>, Problem> {
     let (user, kind) = (path.user_id, PersonalJobKind::Erasure);
-    let job = job(&app, user, PersonalCall::Job { user, kind }).await?;
+    let job = job(&app, user, call::personal::Job { user, kind }).await?;
     // Reading the path has made this router remember the text again.
     user.forget_text();
     Ok(Json(job.into()))
@@ -188,7 +188,7 @@ pub async fn export_user_as_app(
 ) -> Result<(StatusCode, Json<UserExport>), Problem> {
     let (ask, user, kind) = (app.ask(), path.user_id, PersonalJobKind::Export);
     let bucket = available(&ask)?;
-    let job = job(&app, user, PersonalCall::Start { user, kind }).await?;
+    let job = job(&app, user, call::personal::Start { user, kind }).await?;
     Ok((StatusCode::ACCEPTED, Json(UserExport::of(&job, bucket)?)))
 }
 
@@ -200,7 +200,7 @@ pub async fn export_user_as_app(
 pub async fn get_export_as_app(app: AsApp, Path(path): Path<UserPath>) -> Result<Json<UserExport>, Problem> {
     let (ask, user, kind) = (app.ask(), path.user_id, PersonalJobKind::Export);
     let bucket = available(&ask)?;
-    Ok(Json(UserExport::of(&job(&app, user, PersonalCall::Job { user, kind }).await?, bucket)?))
+    Ok(Json(UserExport::of(&job(&app, user, call::personal::Job { user, kind }).await?, bucket)?))
 }
 
 /// Merge a user into another
@@ -214,7 +214,7 @@ pub async fn merge_user_as_app(
     Path(UserPath { user_id: user }): Path<UserPath>,
     Body(NewMerge { into }): Body<NewMerge>,
 ) -> Result<(StatusCode, Json<UserMerge>), Problem> {
-    Ok((StatusCode::ACCEPTED, Json(UserMerge::of(&job(&app, user, PersonalCall::StartMerge { user, into }).await?)?)))
+    Ok((StatusCode::ACCEPTED, Json(UserMerge::of(&job(&app, user, call::personal::StartMerge { user, into }).await?)?)))
 }
 
 /// Get a user's merge
@@ -224,5 +224,5 @@ pub async fn merge_user_as_app(
     responses((status = 200, description = "The merge", body = UserMerge)))]
 pub async fn get_merge_as_app(app: AsApp, Path(path): Path<UserPath>) -> Result<Json<UserMerge>, Problem> {
     let (user, kind) = (path.user_id, PersonalJobKind::Merge);
-    Ok(Json(UserMerge::of(&job(&app, user, PersonalCall::Job { user, kind }).await?)?))
+    Ok(Json(UserMerge::of(&job(&app, user, call::personal::Job { user, kind }).await?)?))
 }

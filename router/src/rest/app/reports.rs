@@ -6,7 +6,10 @@ use axum::http::StatusCode;
 use tertulia_cluster_client::{HoldReason, Key};
 use tertulia_wire::{
     client::ErrorCode,
-    cluster::{Answer, Call, Remove, ReportAnswer, ReportCall, ReportsRead, Resolve},
+    cluster::{
+        Remove, ReportCall, ReportsRead, Resolve,
+        call::{self, Request},
+    },
     reports::{Removal, ReportSummary},
 };
 
@@ -21,7 +24,6 @@ use crate::{
     rest::{
         Json, Problem,
         caller::AsApp,
-        cluster::unexpected,
         extract::{Body, Path, Query},
         params::{UserPath, page_limit},
         user::attachments::{AttachmentLink, available},
@@ -41,9 +43,7 @@ pub async fn list_reports_as_app(app: AsApp, Query(params): Query<ReportsParams>
         after: params.cursor.map(|cursor| cursor.0),
         limit: page_limit(params.limit, PAGE_DEFAULT, PAGE_MAX)?,
     };
-    let ReportAnswer::Page { reports, has_more } = ask(&app, ReportCall::List(read)).await? else {
-        return Err(unexpected());
-    };
+    let (reports, has_more) = ask(&app, read).await?;
     let next_cursor = reports.last().filter(|_| has_more).map(|last| ReportCursor(last.into()).to_string());
     Ok(Json(ReportPage { reports, next_cursor }))
 }
@@ -54,10 +54,7 @@ pub async fn list_reports_as_app(app: AsApp, Query(params): Query<ReportsParams>
 #[utoipa::path(get, path = "/v1/app/reports/{report_id}", tag = "App: reports", params(ReportPath),
     responses((status = 200, description = "The report", body = ReportDetails)))]
 pub async fn get_report_as_app(app: AsApp, Path(path): Path<ReportPath>) -> Result<Json<ReportDetails>, Problem> {
-    match ask(&app, ReportCall::Get(path.report_id)).await? {
-        ReportAnswer::Report(report) => Ok(Json(report.into())),
-        _ => Err(unexpected()),
-    }
+    Ok(Json(ask(&app, call::reports::Get(path.report_id)).await?.into()))
 }
 
 /// Get a file of a report
@@ -70,7 +67,7 @@ pub async fn get_report_attachment_as_app(
     Path(EvidenceFilePath { report_id, index }): Path<EvidenceFilePath>,
 ) -> Result<Json<AttachmentLink>, Problem> {
     let attachments = available(&app.ask())?;
-    let ReportAnswer::Report(report) = ask(&app, ReportCall::Get(report_id)).await? else { return Err(unexpected()) };
+    let report = ask(&app, call::reports::Get(report_id)).await?;
     let message = ReportDetails::from(report).evidence.and_then(|evidence| evidence.message);
     let link = message
         .and_then(|it| attachments.link(it.sender_id, it.attachments.get(index as usize)?, unix_ms()).transpose());
@@ -93,10 +90,7 @@ pub async fn resolve_report_as_app(
     body.validate()?;
     let note = body.note.filter(|note| !note.is_empty());
     let resolve = Resolve { report: path.report_id, outcome: body.outcome, note, by: app.name() };
-    match ask(&app, ReportCall::Resolve(resolve)).await? {
-        ReportAnswer::Summary(summary) => Ok(Json(summary)),
-        _ => Err(unexpected()),
-    }
+    Ok(Json(ask(&app, resolve).await?))
 }
 
 /// Remove a user's messages
@@ -114,10 +108,7 @@ pub async fn remove_messages_as_app(
     let NewRemoval { temp_id, conversation_id: conversation, since_ms } = body;
     let since_ms = since_ms.unwrap_or_default().checked_or_zero("since_ms")?;
     let remove = Remove { user: path.user_id, temp_id, conversation, since_ms };
-    match ask(&app, ReportCall::Remove(remove)).await? {
-        ReportAnswer::Removal(removal) => Ok((StatusCode::ACCEPTED, Json(removal))),
-        _ => Err(unexpected()),
-    }
+    Ok((StatusCode::ACCEPTED, Json(ask(&app, remove).await?)))
 }
 
 /// List a user's removals
@@ -126,22 +117,18 @@ pub async fn remove_messages_as_app(
 #[utoipa::path(get, path = "/v1/app/users/{user_id}/removals", tag = "App: reports", params(UserPath),
     responses((status = 200, description = "The removals", body = RemovalList)))]
 pub async fn list_removals_as_app(app: AsApp, Path(path): Path<UserPath>) -> Result<Json<RemovalList>, Problem> {
-    match ask(&app, ReportCall::Removals(path.user_id)).await? {
-        ReportAnswer::Removals(removals) => Ok(Json(RemovalList { removals })),
-        _ => Err(unexpected()),
-    }
+    Ok(Json(RemovalList { removals: ask(&app, call::reports::Removals(path.user_id)).await? }))
 }
 
-async fn ask(app: &AsApp, call: ReportCall) -> Result<ReportAnswer, Problem> {
+async fn ask<R: Request<Enum = ReportCall> + Clone>(app: &AsApp, request: R) -> Result<R::Answer, Problem> {
     let ask = app.ask();
     ask.routes.wait_for_map(ask.deadline).await;
     let map = ask.routes.map().ok_or_else(|| error_of(Failure::Hold(HoldReason::NoMap)))?;
-    match ask.call(Key::Slot(call.slot(map.slot_count())), |_| Call::from(call.clone())).await {
-        Ok(Answer::Reports(answer)) => Ok(*answer),
-        Ok(_) => Err(unexpected()),
+    let slot = request.clone().into_enum().slot(map.slot_count());
+    match ask.call(Key::Slot(slot), request).await {
         Err(problem) if problem.code() == ErrorCode::NotFound => {
             Err(Problem::new(ErrorCode::NotFound, "there is no such report"))
         }
-        Err(problem) => Err(problem),
+        other => other,
     }
 }

@@ -8,7 +8,6 @@ use tertulia_shard_map::{ConversationId, SanctionId, UserId};
 use tertulia_wire::{
     WebhookJob,
     client::{ErrorCode, UnixMs, check_sanction_texts},
-    cluster::{Answer, Call},
     sanctions::{SANCTIONS_MAX, Sanction, SanctionChange, SanctionKind, SanctionStep},
 };
 use utoipa::{IntoParams, ToSchema};
@@ -19,7 +18,6 @@ use crate::{
     rest::{
         Json, Problem,
         caller::AsApp,
-        cluster::unexpected,
         extract::{Body, Path},
         params::UserPath,
         schemas,
@@ -157,11 +155,9 @@ async fn is_known(app: &AsApp, user: UserId, id: SanctionId) -> Result<bool, Pro
 
 /// Returns the sanction as it is committed.
 async fn change(app: &AsApp, user: UserId, id: SanctionId, step: SanctionStep) -> Result<Option<Sanction>, Problem> {
-    let call = Call::Sanction(Box::new(SanctionChange { user, step }));
-    let answer = app.ask().call(Key::User(user), |_| call.clone()).await;
+    let profile = app.ask().call(Key::User(user), SanctionChange { user, step }).await;
     app.changed(user);
-    let Answer::SetProfile(profile) = answer? else { return Err(unexpected()) };
-    Ok(profile.fields.get().and_then(|fields| fields.sanctions.get(id)).cloned())
+    Ok(profile?.fields.get().and_then(|fields| fields.sanctions.get(id)).cloned())
 }
 
 /// A retry names the same sanction.

@@ -7,10 +7,10 @@ use std::{
 
 use futures_util::future::{join_all, select_all};
 use rand::seq::SliceRandom;
-use tertulia_cluster_client::{Key, Verdict};
+use tertulia_cluster_client::Key;
 use tertulia_shard_map::Slot;
 use tertulia_wire::{
-    cluster::{Answer, Call, FEED_WAIT_MS_MAX, FeedAnswer, FeedCall, FeedPosition, FeedRead},
+    cluster::{FEED_WAIT_MS_MAX, FeedAnswer, FeedPosition, FeedRead, call},
     limits::HISTORY_PAGE_BYTES,
 };
 use tokio::time::{Instant, sleep, timeout_at};
@@ -122,11 +122,11 @@ impl Poll<'_> {
     async fn changed(&self, slots: Vec<(Slot, FeedPosition)>, wait_ms: u32) -> Vec<Slot> {
         let all: Vec<Slot> = slots.iter().map(|(slot, _)| *slot).collect();
         let deadline = Instant::now() + Duration::from_millis(wait_ms.into()) + CHANGED_WITHIN;
-        let call = move |_| Call::Feed(Box::new(FeedCall::Changed { slots, wait_ms }));
-        let (verdict, _) = self.ask.routes.attempt(Key::Slot(all[0]), call, deadline, None).await;
-        let Verdict::Answered(Answer::Feed(answer)) = verdict else { return all };
-        let FeedAnswer::Changed(changed) = *answer else { return all };
-        changed
+        self.ask
+            .routes
+            .ask_once(Key::Slot(all[0]), call::feed::Changed { slots, wait_ms }, deadline, None)
+            .await
+            .unwrap_or(all)
     }
 
     async fn read(&self, slot: Slot, shares: u32) -> Result<FeedAnswer, Problem> {
@@ -137,9 +137,6 @@ impl Poll<'_> {
             limit: self.limit / shares,
             bytes: HISTORY_PAGE_BYTES as u32 / shares,
         };
-        match self.ask.call(Key::Slot(slot), |_| Call::Feed(Box::new(FeedCall::Read(read)))).await? {
-            Answer::Feed(answer) => Ok(*answer),
-            _ => Err(unexpected()),
-        }
+        self.ask.call(Key::Slot(slot), read).await
     }
 }

@@ -4,7 +4,7 @@ use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
 use tertulia_wire::{
     client::ErrorCode,
-    cluster::{self, KeysFound, KeysRead, KeysWrite, KeysWritten},
+    cluster::{self, call},
     limits::{BACKUP_PAGE_DEFAULT, BACKUP_PAGE_MAX},
 };
 use utoipa::ToSchema;
@@ -12,7 +12,6 @@ use utoipa::ToSchema;
 use crate::rest::{
     Json, Problem,
     caller::AsUser,
-    cluster::unexpected,
     extract::{Body, Query},
     params::{BackupParams, page_limit},
     schemas,
@@ -55,8 +54,7 @@ pub struct BackupEntry {
 #[utoipa::path(get, path = "/v1/keys/backup", tag = "Keys",
     responses((status = 200, description = "The header", body = BackupHeader), (status = 404, description = "No backup exists")))]
 pub async fn get_backup(user: AsUser) -> Result<Json<BackupHeader>, Problem> {
-    let found = user.ask().read_keys(user.id(), KeysRead::BackupHeader { user: user.id() }).await?;
-    let KeysFound::BackupHeader(body) = found else { return Err(unexpected()) };
+    let body = user.ask().read_keys(user.id(), call::keys::BackupHeader { user: user.id() }).await?;
     let body = body.ok_or_else(|| Problem::new(ErrorCode::NotFound, "there is no backup"))?;
     Ok(Json(BackupHeader { body }))
 }
@@ -67,7 +65,7 @@ pub async fn get_backup(user: AsUser) -> Result<Json<BackupHeader>, Problem> {
 pub async fn put_backup(user: AsUser, Body(body): Body<BackupHeader>) -> Result<StatusCode, Problem> {
     let ask = user.ask();
     ask.count_keys(user.id()).await?;
-    ask.write_keys(user.id(), KeysWrite::PutBackupHeader { user: user.id(), body: body.body }).await?;
+    ask.write_keys(user.id(), call::keys::PutBackupHeader { user: user.id(), body: body.body }).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -81,11 +79,10 @@ pub async fn empty_backup(user: AsUser) -> Result<StatusCode, Problem> {
     ask.count_keys(user.id()).await?;
     let mut after = None;
     loop {
-        let empty = KeysWrite::EmptyBackup { user: user.id(), after };
-        match ask.write_keys(user.id(), empty).await? {
-            KeysWritten::EmptyBackup { next: Some(next) } => after = Some(next),
-            KeysWritten::EmptyBackup { next: None } => return Ok(StatusCode::NO_CONTENT),
-            _ => return Err(unexpected()),
+        let empty = call::keys::EmptyBackup { user: user.id(), after };
+        after = ask.write_keys(user.id(), empty).await?;
+        if after.is_none() {
+            return Ok(StatusCode::NO_CONTENT);
         }
     }
 }
@@ -99,7 +96,7 @@ pub async fn put_backup_entries(user: AsUser, Body(body): Body<NewBackupEntries>
     let ask = user.ask();
     ask.count_keys(user.id()).await?;
     let entries = body.entries.into_iter().map(|it| cluster::BackupEntry { id: it.id, body: it.body });
-    let put = KeysWrite::PutBackupEntries { user: user.id(), entries: entries.collect() };
+    let put = call::keys::PutBackupEntries { user: user.id(), entries: entries.collect() };
     ask.write_keys(user.id(), put).await?;
     Ok(StatusCode::NO_CONTENT)
 }
@@ -114,10 +111,8 @@ pub async fn list_backup_entries(
     Query(params): Query<BackupParams>,
 ) -> Result<Json<BackupEntries>, Problem> {
     let limit = page_limit(params.limit, BACKUP_PAGE_DEFAULT, BACKUP_PAGE_MAX)?;
-    let read = KeysRead::BackupEntries { user: user.id(), after: params.after, limit };
-    let KeysFound::BackupEntries { entries, has_more } = user.ask().read_keys(user.id(), read).await? else {
-        return Err(unexpected());
-    };
+    let read = call::keys::BackupEntries { user: user.id(), after: params.after, limit };
+    let (entries, has_more) = user.ask().read_keys(user.id(), read).await?;
     let entries = entries.into_iter().map(|it| BackupEntry { id: it.id, body: it.body });
     Ok(Json(BackupEntries { entries: entries.collect(), has_more }))
 }

@@ -7,10 +7,7 @@ use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{KeyDeviceId, Level, UserId};
 use tertulia_wire::{
     client::ErrorCode,
-    cluster::{
-        Approach, ClaimedKey, ClaimedKind, DeviceAddress, KeyDeviceRecord, KeysFound, KeysRead, KeysWrite, KeysWritten,
-        PutKeyDevice, SignedKey,
-    },
+    cluster::{Approach, ClaimedKey, ClaimedKind, DeviceAddress, KeyDeviceRecord, PutKeyDevice, SignedKey, call},
     limits::KEYS_QUERY_USERS_MAX,
 };
 use utoipa::ToSchema;
@@ -19,7 +16,6 @@ use super::reworded;
 use crate::rest::{
     Json, Problem,
     caller::AsUser,
-    cluster::unexpected,
     extract::{Body, Path},
     keys::valid,
     params::KeyDevicePath,
@@ -159,12 +155,10 @@ pub async fn put_key_device(
 ) -> Result<Json<KeysLeft>, Problem> {
     let ask = user.ask();
     ask.count_keys(user.id()).await?;
-    let put = KeysWrite::PutDevice(body.of(DeviceAddress { user: user.id(), device: path.device_id }));
+    let put = body.of(DeviceAddress { user: user.id(), device: path.device_id });
     let detail = "this device id has different keys or was removed; use a new device id";
-    match ask.write_keys(user.id(), put).await.map_err(|it| reworded(it, ErrorCode::Conflict, detail))? {
-        KeysWritten::PutDevice { one_time_keys } => Ok(Json(KeysLeft { one_time_keys })),
-        _ => Err(unexpected()),
-    }
+    let one_time_keys = ask.write_keys(user.id(), put).await.map_err(|it| reworded(it, ErrorCode::Conflict, detail))?;
+    Ok(Json(KeysLeft { one_time_keys }))
 }
 
 /// List your own devices with keys
@@ -173,9 +167,8 @@ pub async fn put_key_device(
 pub async fn list_key_devices(user: AsUser) -> Result<Json<OwnKeyDevices>, Problem> {
     let (ask, own) = (user.ask(), [user.id()]);
     let mut devices = Vec::new();
-    for part in ask.read_keys_of(&own, |slot, _| KeysRead::Devices { slot, users: own.to_vec() }).await? {
-        let KeysFound::Devices(found) = part.outcome? else { return Err(unexpected()) };
-        devices.extend(found.into_iter().map(OwnKeyDevice::from));
+    for part in ask.read_keys_of(&own, |slot, _| call::keys::Devices { slot, users: own.to_vec() }).await? {
+        devices.extend(part.outcome?.into_iter().map(OwnKeyDevice::from));
     }
     Ok(Json(OwnKeyDevices { devices }))
 }
@@ -188,7 +181,7 @@ pub async fn list_key_devices(user: AsUser) -> Result<Json<OwnKeyDevices>, Probl
 pub async fn remove_key_device(user: AsUser, Path(path): Path<KeyDevicePath>) -> Result<StatusCode, Problem> {
     let ask = user.ask();
     ask.count_keys(user.id()).await?;
-    let remove = KeysWrite::RemoveDevice(DeviceAddress { user: user.id(), device: path.device_id });
+    let remove = call::keys::RemoveDevice(DeviceAddress { user: user.id(), device: path.device_id });
     match ask.write_keys(user.id(), remove).await {
         Ok(_) => Ok(StatusCode::NO_CONTENT),
         Err(problem) if problem.code() == ErrorCode::NotFound => Ok(StatusCode::NO_CONTENT),
@@ -212,12 +205,11 @@ pub async fn query_keys(user: AsUser, Body(body): Body<KeysQuery>) -> Result<Jso
     let strangers = ask.strangers(user.id(), &users, Approach::LookUp).await?;
     users.retain(|user| !strangers.contains(user));
     let of = |places: &[usize]| places.iter().map(|&place| users[place]).collect();
-    let parts = ask.read_keys_of(&users, |slot, places| KeysRead::Devices { slot, users: of(places) });
+    let parts = ask.read_keys_of(&users, |slot, places| call::keys::Devices { slot, users: of(places) });
     let mut devices = Vec::new();
     // All or nothing: who seems to have no device is written to without encryption.
     for part in parts.await? {
-        let KeysFound::Devices(found) = part.outcome? else { return Err(unexpected()) };
-        devices.extend(found.into_iter().map(KeyDevice::from));
+        devices.extend(part.outcome?.into_iter().map(KeyDevice::from));
     }
     devices.sort_unstable_by_key(|it| (it.user_id, it.device_id));
     Ok(Json(KeyDevices { devices }))
@@ -234,22 +226,20 @@ pub async fn claim_keys(user: AsUser, Body(body): Body<KeysClaim>) -> Result<Jso
     let devices: Vec<DeviceAddress> = devices.collect::<BTreeSet<_>>().into_iter().collect();
     let users: Vec<UserId> = devices.iter().map(|it| it.user).collect();
     let (ask, claimer) = (user.ask(), user.id());
-    let names_claimer = ask.level() >= Level::new(1);
-    let claim = |slot, places: &[usize]| {
-        let devices = places.iter().map(|&place| devices[place]).collect();
-        if names_claimer {
-            KeysWrite::ClaimFor { slot, claimer, devices, spared: Vec::new() }
-        } else {
-            KeysWrite::Claim { slot, devices }
-        }
-    };
-    valid(&claim(tertulia_shard_map::Slot::new(0), &Vec::from_iter(0..devices.len())))?;
+    let of = |places: &[usize]| places.iter().map(|&place| devices[place]).collect();
+    valid(call::keys::Claim { slot: tertulia_shard_map::Slot::new(0), devices: devices.clone() })?;
     ask.count_keys(claimer).await?;
+    let parts = if ask.level() >= Level::new(1) {
+        let claim =
+            |slot, places: &[usize]| call::keys::ClaimFor { slot, claimer, devices: of(places), spared: Vec::new() };
+        ask.write_keys_of(claimer, &users, claim).await?
+    } else {
+        ask.write_keys_of(claimer, &users, |slot, places| call::keys::Claim { slot, devices: of(places) }).await?
+    };
     let (mut keys, mut unavailable) = (Vec::new(), Vec::new());
-    for part in ask.write_keys_of(claimer, &users, claim).await? {
+    for part in parts {
         match part.outcome {
-            Ok(KeysWritten::Claim(claimed)) => keys.extend(claimed.into_iter().map(KeyForDevice::from)),
-            Ok(_) => return Err(unexpected()),
+            Ok(claimed) => keys.extend(claimed.into_iter().map(KeyForDevice::from)),
             Err(_) => unavailable.extend(part.places.into_iter().map(|place| DeviceName::from(devices[place]))),
         }
     }

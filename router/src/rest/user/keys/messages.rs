@@ -4,9 +4,7 @@ use axum::http::StatusCode;
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{DeviceMessageId, KeyDeviceId, QueuePosition, Slot, UserId};
 use tertulia_wire::{
-    cluster::{
-        DeviceAddress, DeviceMessageRecord, KeysFound, KeysRead, KeysWrite, KeysWritten, NewDeviceMessage, SentToDevice,
-    },
+    cluster::{DeviceAddress, DeviceMessageRecord, NewDeviceMessage, SentToDevice, call},
     limits::{DEVICE_QUEUE_PAGE_DEFAULT, DEVICE_QUEUE_PAGE_MAX},
 };
 use utoipa::ToSchema;
@@ -15,7 +13,6 @@ use super::no_device;
 use crate::rest::{
     Json, Problem,
     caller::AsUser,
-    cluster::unexpected,
     extract::{Body, Path, Query},
     keys::valid,
     params::{AcknowledgeParams, KeyDevicePath, QueueParams, page_limit},
@@ -96,22 +93,19 @@ pub async fn send_device_messages(
     Body(body): Body<DeviceMessages>,
 ) -> Result<Json<SentMessages>, Problem> {
     let messages: Vec<NewDeviceMessage> = body.messages.into_iter().map(NewDeviceMessage::from).collect();
-    let all = KeysWrite::Send { slot: Slot::new(0), sender: user.id(), messages };
-    valid(&all)?;
-    let KeysWrite::Send { messages, .. } = all else { return Err(unexpected()) };
+    valid(call::keys::Send { slot: Slot::new(0), sender: user.id(), messages: messages.clone() })?;
     let ask = user.ask();
     ask.count_keys(user.id()).await?;
     let users: Vec<UserId> = messages.iter().map(|it| it.to.user).collect();
     let send = |slot, places: &[usize]| {
         let messages = places.iter().map(|&place| messages[place].clone()).collect();
-        KeysWrite::Send { slot, sender: user.id(), messages }
+        call::keys::Send { slot, sender: user.id(), messages }
     };
     let result = |message: &NewDeviceMessage| SentMessage { id: message.id, status: SendStatus::NotFound };
     let mut results: Vec<SentMessage> = messages.iter().map(result).collect();
     for part in ask.write_keys_of(user.id(), &users, send).await? {
         part.places.iter().for_each(|&place| results[place].status = SendStatus::Unavailable);
-        let Ok(written) = part.outcome else { continue };
-        let KeysWritten::Send(sent) = written else { return Err(unexpected()) };
+        let Ok(sent) = part.outcome else { continue };
         for (place, sent) in part.places.into_iter().zip(sent) {
             results[place].status = sent.into();
         }
@@ -131,8 +125,8 @@ pub async fn get_device_messages(
 ) -> Result<Json<WaitingMessages>, Problem> {
     let limit = page_limit(params.limit, DEVICE_QUEUE_PAGE_DEFAULT, DEVICE_QUEUE_PAGE_MAX)?;
     let (to, after) = (own(&user, path), params.after.unwrap_or_default());
-    let found = user.ask().read_keys(user.id(), KeysRead::Messages { to, after, limit }).await.map_err(no_device)?;
-    let KeysFound::Messages { messages, has_more } = found else { return Err(unexpected()) };
+    let (messages, has_more) =
+        user.ask().read_keys(user.id(), call::keys::Messages { to, after, limit }).await.map_err(no_device)?;
     Ok(Json(WaitingMessages { messages: messages.into_iter().map(WaitingMessage::from).collect(), has_more }))
 }
 
@@ -146,7 +140,7 @@ pub async fn acknowledge_device_messages(
     Path(path): Path<KeyDevicePath>,
     Query(params): Query<AcknowledgeParams>,
 ) -> Result<StatusCode, Problem> {
-    let acknowledge = KeysWrite::Acknowledge { to: own(&user, path), up_to: params.up_to };
+    let acknowledge = call::keys::Acknowledge { to: own(&user, path), up_to: params.up_to };
     user.ask().write_keys(user.id(), acknowledge).await.map_err(no_device)?;
     Ok(StatusCode::NO_CONTENT)
 }

@@ -1,0 +1,104 @@
+//! Calls with typed answers. These are thin shells, so that the retry loop is compiled only once.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use tertulia_runtime::rpc::{CallOptions, Client};
+use tertulia_shard_map::UserId;
+use tertulia_wire::{
+    Trace,
+    cluster::{
+        Answer, ProfileRecord, Refusal,
+        call::{self, Request},
+    },
+};
+use tokio::time::Instant;
+
+use crate::{HoldReason, Key, Routes, Verdict};
+
+/// Why the owner of a slot gave no answer.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Unanswered {
+    /// It may work later.
+    Hold(HoldReason),
+    Refused(Refusal),
+}
+
+impl Routes {
+    /// As [`hold`](Self::hold).
+    pub async fn ask<R: Request>(
+        &self,
+        key: Key,
+        request: R,
+        deadline: Instant,
+        trace: Option<Trace>,
+    ) -> Result<R::Answer, Unanswered> {
+        self.hold(key, &request.into_call(), deadline, trace).await.0.answer_to::<R>()
+    }
+
+    /// As [`attempt`](Self::attempt).
+    pub async fn ask_once<R: Request>(
+        &self,
+        key: Key,
+        request: R,
+        deadline: Instant,
+        trace: Option<Trace>,
+    ) -> Result<R::Answer, Unanswered> {
+        self.attempt(key, request.into_call(), deadline, trace).await.0.answer_to::<R>()
+    }
+
+    /// A user's profile, or `None` if the user has none.
+    pub async fn profile(
+        &self,
+        user: UserId,
+        deadline: Instant,
+        trace: Option<Trace>,
+    ) -> Result<Option<ProfileRecord>, Unanswered> {
+        self.wait_for_map(deadline).await;
+        let slot = self.map().ok_or(Unanswered::Hold(HoldReason::NoMap))?.slot_of_user(user);
+        let found = self.ask(Key::Slot(slot), call::Profiles { slot, users: vec![user] }, deadline, trace).await?;
+        Ok(found.into_iter().find(|profile| profile.user == user))
+    }
+}
+
+impl Verdict {
+    pub fn into_answer(self) -> Result<Answer, Unanswered> {
+        match self {
+            Self::Answered(answer) => Ok(answer),
+            Self::Hold { reason, .. } => Err(Unanswered::Hold(reason)),
+            Self::Refused(refusal) => Err(Unanswered::Refused(refusal)),
+        }
+    }
+
+    pub fn answer_to<R: Request>(self) -> Result<R::Answer, Unanswered> {
+        read_answer::<R>(self.into_answer()?)
+    }
+}
+
+impl From<Unanswered> for Verdict {
+    fn from(unanswered: Unanswered) -> Self {
+        match unanswered {
+            Unanswered::Hold(reason) => Self::Hold { reason, newer: None },
+            Unanswered::Refused(refusal) => Self::Refused(refusal),
+        }
+    }
+}
+
+/// Asks these nodes concurrently, and returns the answers that came in time.
+pub(crate) async fn ask_each<R: Request + Clone>(nodes: Vec<Client>, request: R, within: Duration) -> Vec<R::Answer> {
+    let mut calls = Vec::new();
+    for node in &nodes {
+        calls.push(node.ask(request.clone(), CallOptions::within(within)));
+    }
+    join_all(calls).await.into_iter().flatten().collect()
+}
+
+/// Unpacks the answer to a request. The answer to another kind of call is logged, and counts as an internal error.
+pub fn read_answer<R: Request>(answer: Answer) -> Result<R::Answer, Unanswered> {
+    R::read_answer(answer).map_err(|_| unexpected(std::any::type_name::<R>()))
+}
+
+fn unexpected(request: &'static str) -> Unanswered {
+    tracing::error!(request, "unexpected response from a node");
+    Unanswered::Refused(Refusal::Internal)
+}

@@ -1,0 +1,77 @@
+//! The table of calls between processes, and a [`Request`] type for each call, which knows the type of its answer.
+//!
+//! `table.rs` has a row for each variant of [`Call`], and `families.rs` one for each call of a family such as
+//! [`personal`]. A row looks like this, and does not compile with a part missing:
+//!
+//! ```text
+//! Strangers(read: StrangersRead) -> Answer::Strangers(Vec<UserId>) as "strangers"
+//!     => { from: ROUTERS, level: APP_RULES, rate: None, users: [] }
+//! ```
+//!
+//! | part | meaning |
+//! |---|---|
+//! | `(read: StrangersRead)` | the payload, which is also the request type, without its `Box`. `(ids: Vec<Id> as Heads)` wraps it in a new type. A row with fields, or with none, defines a struct of its name |
+//! | `-> Answer::Strangers(..)` | the variant that answers it. The caller gets its content, without its `Box`; several fields are a tuple. An enum without a variant is passed on whole |
+//! | `as "strangers"` | its name in metrics and logs. The calls of a family share one |
+//! | `from` | the [`Callers`] that a node takes it from |
+//! | `level` | the cluster level below which routers and workers hold it back. Nodes and `tertuliactl` check the level themselves, so their calls have `ANY`, as have those of the first release |
+//! | `rate` | the [rate limit](rate::Rate) that a router counts it against |
+//! | `users` | the users whose ids it can bring into a store for the first time. If such an id is no ULID, its text is stored first |
+
+#[macro_use]
+mod macros;
+mod callers;
+mod families;
+pub mod rate;
+mod table;
+
+use tertulia_shard_map::Level;
+
+pub use self::{callers::Callers, families::*, table::*};
+use super::Answer;
+
+/// The level of a call that is never held back.
+const ANY: Level = Level::ZERO;
+
+/// A call, as a type that knows its answer.
+pub trait Request: Sized + Send + 'static {
+    /// The enum that has this call: [`Call`], or that of its family.
+    type Enum: Into<Call>;
+    type Answer: Send;
+
+    fn into_enum(self) -> Self::Enum;
+
+    fn into_call(self) -> Call {
+        self.into_enum().into()
+    }
+
+    /// Packs the answer, for the side that handles the call.
+    fn answer(answer: Self::Answer) -> Answer;
+
+    /// Unpacks the answer, for the side that made the call.
+    fn read_answer(answer: Answer) -> Result<Self::Answer, UnexpectedAnswer>;
+}
+
+/// The answer belongs to another kind of call, which is a bug in the peer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("unexpected response from a node")]
+pub struct UnexpectedAnswer;
+
+/// [`Answer`], or the enum inside it that answers a family of calls.
+trait Answers: Sized {
+    fn pack(self) -> Answer;
+    fn unpack(answer: Answer) -> Result<Self, UnexpectedAnswer>;
+}
+
+impl Answers for Answer {
+    fn pack(self) -> Answer {
+        self
+    }
+
+    fn unpack(answer: Answer) -> Result<Self, UnexpectedAnswer> {
+        Ok(answer)
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,123 @@
+//! The rate limits that routers apply, and which of them a call counts against.
+
+use tertulia_shard_map::{SignInId, UserId};
+
+use crate::{
+    EventKind,
+    client::RateClass,
+    cluster::{Append, Authority, FramedCommand, LiveAction, LiveCall, Reader, RelayOrigin, ScheduleChange},
+};
+
+/// What is done, as far as it is limited.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub enum Action {
+    /// `dm:send`
+    Send,
+    /// `dm:send` of a new user, who is limited by both
+    NewUserSend,
+    /// `dm:edit`, `dm:delete`, `dm:react`
+    Change,
+    /// `conversation:create`, and everything that changes a group
+    Group,
+    /// `profile:set`, `block`, `unblock`, and what concerns devices and notifications
+    Account,
+    /// A file that is announced; only over REST
+    Upload,
+    /// Uploads, counted over a day.
+    UploadOfDay,
+    /// What is written, asked and claimed of keys for end-to-end encryption; only over REST
+    Keys,
+    /// A page of a conversation, of its members, of the list of conversations or of blocks. Each router counts these alone
+    Read,
+    /// `search:messages`
+    Search,
+    /// `signal:send`, `stream:cancel`, and `stream:append` after offset 0
+    Signal,
+    /// `report:create`
+    Report,
+    /// A request over HTTP, or the handshake of a session
+    Request,
+}
+
+impl Action {
+    /// The name in the configuration, in metrics and in `RateLimit-Policy`.
+    pub const fn as_str(self) -> &'static str {
+        match self {
+            Self::Send => "sends",
+            Self::NewUserSend => "new_user_sends",
+            Self::Change => "changes",
+            Self::Group => "groups",
+            Self::Account => "account",
+            Self::Upload => "uploads",
+            Self::UploadOfDay => "uploads_per_day",
+            Self::Keys => "keys",
+            Self::Read => "reads",
+            Self::Search => "searches",
+            Self::Signal => "signals",
+            Self::Report => "reports",
+            Self::Request => "requests_per_address",
+        }
+    }
+}
+
+/// What a call is counted as, and for whom.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Rate {
+    PerUser(UserId, Action),
+    PerSignIn(SignInId, Action),
+}
+
+pub(super) const fn reads(user: UserId) -> Option<Rate> {
+    Some(Rate::PerUser(user, Action::Read))
+}
+
+/// The app's back end is not limited.
+pub(super) fn reads_of(reader: Reader) -> Option<Rate> {
+    reader.user().and_then(reads)
+}
+
+pub(super) const fn account(user: UserId) -> Option<Rate> {
+    Some(Rate::PerUser(user, Action::Account))
+}
+
+pub(super) fn of_append(append: &Append) -> Option<Rate> {
+    let action = match append.action.kind() {
+        EventKind::Message => Action::Send,
+        EventKind::Edit | EventKind::Delete | EventKind::Reaction => Action::Change,
+        _ => Action::Group,
+    };
+    (append.authority == Authority::Member).then_some(Rate::PerUser(append.sender, action))
+}
+
+pub(super) fn of_live(live: &LiveCall) -> Option<Rate> {
+    let action = match &live.action {
+        LiveAction::List => Action::Read,
+        // It looks like a new message to its readers.
+        LiveAction::Append(part) if part.offset == 0 => Action::Send,
+        _ => Action::Signal,
+    };
+    (live.authority == Authority::Member).then_some(Rate::PerUser(live.user, action))
+}
+
+pub(super) fn of_schedule(change: &ScheduleChange) -> Option<Rate> {
+    let action = match change {
+        ScheduleChange::Set { .. } => Action::Send,
+        ScheduleChange::Cancel { .. } => Action::Change,
+    };
+    Some(Rate::PerUser(change.user(), action))
+}
+
+pub(super) fn of_relayed(user: UserId, command: &FramedCommand, origin: Option<&RelayOrigin>) -> Option<Rate> {
+    let action = match command.0.description().rate {
+        RateClass::Search => Action::Search,
+        RateClass::Read => Action::Read,
+        RateClass::Account => Action::Account,
+        // Per user: signing in again must not allow more.
+        RateClass::Report => return Some(Rate::PerUser(user, Action::Report)),
+    };
+    match origin {
+        // Per sign-in, so that a stolen token cannot use up the sign-outs of its user. The app is not limited.
+        Some(origin) => Some(Rate::PerSignIn(origin.sign_in?.id, action)),
+        None => Some(Rate::PerUser(user, action)),
+    }
+}

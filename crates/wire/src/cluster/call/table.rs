@@ -1,0 +1,253 @@
+//! Every variant of [`Call`], with its answer, its name and its rules.
+
+use bytes::Bytes;
+use tertulia_shard_map::{
+    Change, ClusterId, ConversationId, DeviceId, Level, MapVersion, SessionId, ShardMap, Slot, StoreId, TopologyChange,
+    UserId,
+};
+
+use super::{
+    ANY, Answers, Request, UnexpectedAnswer,
+    callers::*,
+    rate::{self, Rate, account, reads, reads_of},
+};
+use crate::{
+    Open,
+    audit::AuditCall,
+    client::{Kept, Relayed},
+    cluster::{self, external_ids::mapped, *},
+    sanctions::SanctionChange,
+};
+
+calls! {
+    /// A request. Each is answered once, as its row says or by [`Answer::Refused`].
+    pub enum Call {
+        /// Proves that the peer accepted our certificate; the first call to a peer before version 3.
+        Ping -> Answer::Ping as "ping"
+            => { from: EVERYBODY, level: ANY, rate: None, users: [] }
+        /// An openraft RPC, opaque here.
+        Raft(request: Bytes as Raft) -> Answer::Raft(Bytes) as "raft"
+            => { from: NODES, level: ANY, rate: None, users: [] }
+        /// Sends the current map, and from then on a `Notice::Map` at each change, on this connection.
+        WatchMap { have: MapVersion } -> Answer::WatchMap(Option<Box<ShardMap>>) as "watch_map"
+            => { from: EVERYBODY, level: ANY, rate: None, users: [] }
+        /// Asks the Raft leader to apply a change.
+        Propose(change: Box<Change>) -> Answer::Propose { version: MapVersion } as "propose"
+            => { from: proposers(change), level: ANY, rate: None, users: [] }
+        /// Asks the Raft leader to change who takes part in Raft.
+        ChangeMembership(change: MembershipChange) -> Answer::ChangeMembership as "change_membership"
+            => { from: OPERATORS, level: ANY, rate: None, users: [] }
+        /// Makes a new cluster of the configured nodes and stores, once.
+        Initialise -> Answer::Initialise { cluster: ClusterId } as "initialise"
+            => { from: OPERATORS, level: ANY, rate: None, users: [] }
+        /// Initialises a cluster from the stores of one that lost its nodes. Since level 1.
+        Adopt -> Answer::Initialise { cluster: ClusterId } as "adopt"
+            => { from: OPERATORS, level: ANY, rate: None, users: [] }
+        Status -> Answer::Status(Box<NodeStatus>) as "status"
+            => { from: EVERYBODY, level: ANY, rate: None, users: [] }
+        /// How busy the node is. Nodes ask for their console, as they do for the next.
+        Load -> Answer::Load(Box<NodeLoad>) as "load"
+            => { from: NODES | OPERATORS, level: ANY, rate: None, users: [] }
+        /// The progress of moves. To the Raft leader, which drives them.
+        Moves -> Answer::Moves(Vec<MoveProgress>) as "moves"
+            => { from: NODES | OPERATORS, level: ANY, rate: None, users: [] }
+
+        // To the owner of the conversation's slot. Nodes append scheduled messages, and gather the evidence of reports.
+        Append(append: Box<Append>) -> Answer::Append(Appended) as "append" => {
+            from: ROUTERS | NODES,
+            level: append.action.level().max(append.terms.get().map_or(ANY, |it| it.level)),
+            rate: rate::of_append(append),
+            users: append.mapped_users(None),
+        }
+        Mark(mark: Mark) -> Answer::Mark(Marked) as "mark"
+            => { from: ROUTERS, level: if mark.cleared.get() > 0 { APP_RULES } else { ANY }, rate: None, users: [] }
+        Block(block: Block) -> Answer::Block as "block"
+            => { from: ROUTERS, level: ANY, rate: account(block.user), users: [block.user, block.peer] }
+        Conversation(read: ConversationRead) -> Answer::Conversation(ConversationRecord) as "conversation"
+            => { from: ROUTERS | NODES, level: ANY, rate: reads_of(read.reader), users: [] }
+        Members(read: MembersRead) -> Answer::Members(MembersPage) as "members"
+            => { from: ROUTERS | NODES, level: ANY, rate: reads_of(read.reader), users: [] }
+        /// Ephemeral: answered at once, promises nothing.
+        Typing(typing: Typing) -> Answer::Typing as "typing"
+            => { from: ROUTERS, level: ANY, rate: None, users: [] }
+        /// Also from mailboxes that have missed something.
+        History(read: HistoryRead) -> Answer::History(HistoryEvents) as "history"
+            => { from: ROUTERS | NODES | WORKERS, level: ANY, rate: reads_of(read.reader), users: [] }
+        /// Of conversations in one slot.
+        HistoryBatch(read: HistoryBatchRead) -> Answer::HistoryBatch(Vec<HistoryOf>) as "history_batch"
+            => { from: ROUTERS, level: ANY, rate: None, users: [] }
+
+        // To the owner of the user's slot.
+        Attach(attach: Attach) -> Answer::Attach(Attached) as "attach"
+            => { from: ROUTERS, level: ANY, rate: None, users: [attach.user] }
+        Detach { user: UserId, session: SessionId } -> Answer::Detach as "detach"
+            => { from: ROUTERS, level: ANY, rate: None, users: [] }
+        Sync(read: SyncRead) -> Answer::Sync(SyncRows) as "sync"
+            => { from: ROUTERS, level: ANY, rate: reads(read.user), users: [] }
+        /// The conversation list in order of the newest event.
+        Inbox(read: InboxRead) -> Answer::Inbox(InboxRows) as "inbox"
+            => { from: ROUTERS, level: ANY, rate: reads(read.user), users: [] }
+        Blocks(read: BlocksRead) -> Answer::Blocks(BlocksPage) as "blocks"
+            => { from: ROUTERS, level: ANY, rate: reads(read.user), users: [] }
+        /// All of one slot.
+        Profiles { slot: Slot, users: Vec<UserId> } -> Answer::Profiles(Vec<ProfileRecord>) as "profiles"
+            => { from: ROUTERS | NODES | WORKERS, level: ANY, rate: None, users: [] }
+        SetProfile(change: SetProfile) -> Answer::SetProfile(ProfileRecord) as "set_profile" => {
+            from: ROUTERS,
+            level: change.fields.get().map_or(ANY, |it| it.level()),
+            rate: account(change.user),
+            users: [change.user],
+        }
+        WatchPresence(watch: WatchPresence) -> Answer::WatchPresence(Vec<Presence>) as "watch_presence"
+            => { from: ROUTERS, level: ANY, rate: None, users: [] }
+        UnwatchPresence(unwatch: UnwatchPresence) -> Answer::UnwatchPresence as "unwatch_presence"
+            => { from: ROUTERS, level: ANY, rate: None, users: [] }
+        /// The devices of a user that are pushed to.
+        Devices { user: UserId } -> Answer::Devices(Vec<DeviceRecord>) as "devices"
+            => { from: ROUTERS | WORKERS, level: ANY, rate: None, users: [] }
+        /// Workers only deactivate a device that they find gone.
+        ChangeDevice(change: DeviceChange) -> Answer::ChangeDevice(DeviceId) as "change_device" => {
+            from: ROUTERS | WORKERS,
+            level: if matches!(&change.change, DeviceWork::Register(new) if !new.options.is_empty()) { MOBILE } else { ANY },
+            rate: account(change.user),
+            users: [],
+        }
+        NotificationSettings { user: UserId }
+            -> Answer::NotificationSettings(cluster::NotificationSettings) as "notification_settings"
+            => { from: ROUTERS, level: ANY, rate: None, users: [] }
+        SetNotifications(change: SetNotifications) -> Answer::SetNotifications as "set_notifications" => {
+            from: ROUTERS,
+            level: if change.preferences.is_empty() { ANY } else { MOBILE },
+            rate: account(change.user),
+            users: [],
+        }
+        Notification(read: NotificationRead) -> Answer::Notification(Notification) as "notification"
+            => { from: WORKERS, level: ANY, rate: None, users: [] }
+        ReadKeys(read: KeysRead) as "read_keys" => family
+        WriteKeys(write: Box<KeysWrite>) as "write_keys" => family
+
+        // Between nodes.
+        /// From a conversation slot's owner to the owners of its members' slots.
+        Deliver(deliver: Deliver) -> Answer::Deliver(Vec<StreamResult>) as "deliver"
+            => { from: NODES, level: ANY, rate: None, users: [] }
+        /// Typing, on the same way. Promises nothing.
+        DeliverTyping(typing: DeliverTyping) -> Answer::DeliverTyping as "deliver_typing"
+            => { from: NODES, level: ANY, rate: None, users: [] }
+        /// Requests announcements of new events for the next [`INTEREST_MS`]. From nodes with attached members to the owner
+        /// of large conversations, all of which must be in that owner's slots.
+        Interest(ids: Vec<ConversationId> as Interest) -> Answer::Interest(Vec<Option<Head>>) as "interest"
+            => { from: NODES, level: ANY, rate: None, users: [] }
+        /// New events of large conversations, to nodes with an interest in them. Promises nothing: a node that misses one
+        /// notices by `seq`, at the latest with the next interest.
+        Announce(events: Vec<Announcement> as Announce) -> Answer::Announce as "announce"
+            => { from: NODES, level: ANY, rate: None, users: [] }
+        /// Where these conversations are now. All are of slots of the called node.
+        Heads(ids: Vec<ConversationId> as Heads) -> Answer::Heads(Vec<Option<Head>>) as "heads"
+            => { from: NODES, level: ANY, rate: None, users: [] }
+        /// From every node to all voters, on the connection of Raft: it is alive, and perhaps about to stop.
+        Heartbeat {
+            is_stopping: bool,
+            /// Stores of the map that it does not reach; `None` while it does not know. Since version 3.
+            #[serde(default, skip_serializing_if = "Option::is_none")]
+            stores_away: Option<Vec<StoreId>>,
+        } -> Answer::Heartbeat as "heartbeat"
+            => { from: NODES, level: ANY, rate: None, users: [] }
+
+        /// The first call on every connection. A process that is too old for the cluster is cut off instead of answered.
+        Introduce(introduction: Introduction) -> Answer::Introduce as "introduce"
+            => { from: EVERYBODY, level: ANY, rate: None, users: [] }
+
+        // To the owner of the conversation's slot.
+        Thread(read: ThreadRead) -> Answer::Thread(HistoryEvents) as "thread"
+            => { from: ROUTERS | NODES, level: OPEN_FIELDS, rate: reads_of(read.history.reader), users: [] }
+        Threads(read: ThreadsRead) -> Answer::Threads(Vec<ThreadRecord>) as "threads"
+            => { from: ROUTERS, level: OPEN_FIELDS, rate: reads(read.user), users: [] }
+        /// Whether the user has made any event there.
+        HasWritten { conversation: ConversationId, user: UserId } -> Answer::HasWritten(bool) as "has_written"
+            => { from: ROUTERS, level: OPEN_FIELDS, rate: None, users: [] }
+
+        // To the owner of the user's slot.
+        /// Counted as a read: drafts change as often as pages are read, and concern nobody else.
+        Keep(keep: Box<Keep>) -> Answer::Keep(Open<Kept>) as "keep" => {
+            from: ROUTERS,
+            level: keep.change.get().map_or(OPEN_FIELDS, |it| it.level()),
+            rate: reads(keep.user),
+            users: [],
+        }
+        WhoAdds(read: WhoAddsRead) -> Answer::WhoAdds(Vec<WhoAdds>) as "who_adds"
+            => { from: ROUTERS, level: OPEN_FIELDS, rate: None, users: [] }
+        ChangeSchedule(change: Box<ScheduleChange>) -> Answer::ChangeSchedule as "change_schedule" => {
+            from: ROUTERS,
+            level: scheduled(change).and_then(|it| it.terms.get()).map_or(ANY, |it| it.level).max(OPEN_FIELDS),
+            rate: rate::of_schedule(change),
+            users: scheduled(change).map(|it| it.mapped_users(None)).unwrap_or_default(),
+        }
+        Schedule { user: UserId, conversation: Option<ConversationId> }
+            -> Answer::Schedule(Vec<ScheduledAppend>) as "schedule"
+            => { from: ROUTERS, level: OPEN_FIELDS, rate: reads(*user), users: [] }
+        /// A client's command, passed on whole. A sign-out makes the profile of a user who has never signed in.
+        Relay {
+            user: UserId,
+            command: FramedCommand,
+            /// Only with commands of level 4 and above.
+            #[serde(default, skip_serializing_if = "Option::is_none")]
+            origin: Option<Box<RelayOrigin>>,
+        } -> Answer::Relay(FramedReply) as "relay" => {
+            from: ROUTERS,
+            level: command.0.description().level,
+            rate: rate::of_relayed(*user, command, origin.as_deref()),
+            users: matches!(*command.0, Relayed::SignOut(_)).then_some(*user),
+        }
+        /// Stores ids that are no ULIDs as the app wrote them: at most [`EXTERNAL_IDS_MAX`], all of one slot.
+        StoreUserTexts { slot: Slot, texts: Vec<String> } -> Answer::StoreUserTexts as "store_user_texts"
+            => { from: ROUTERS | WORKERS | OPERATORS, level: APP_USERS, rate: None, users: [] }
+        /// The stored texts of these users, in any order.
+        UserTexts { slot: Slot, users: Vec<UserId> } -> Answer::UserTexts(Vec<String>) as "user_texts"
+            => { from: ROUTERS | WORKERS | OPERATORS, level: APP_USERS, rate: None, users: [] }
+
+        /// To the owner of the slot. Since level 4, as the next.
+        Import(import: Box<Import>) -> Answer::Import(Vec<ImportOutcome>) as "import"
+            => { from: OPERATORS, level: ANY, rate: None, users: [] }
+        /// To the owner of the user's slot.
+        ImportProfile(profile: Box<ImportProfile>) -> Answer::SetProfile(ProfileRecord) as "import_profile"
+            => { from: OPERATORS, level: ANY, rate: None, users: [] }
+        Audit(call: Box<AuditCall>) as "audit" => family
+        Reports(call: Box<ReportCall>) as "reports" => family
+        Retention(call: RetentionCall) as "retention" => family
+        Personal(call: Box<PersonalCall>) as "personal" => family
+        /// To the owner of the user's slot, as the next two.
+        Sanction(change: Box<SanctionChange>) -> Answer::SetProfile(ProfileRecord) as "sanction"
+            => { from: ROUTERS, level: SAFETY, rate: None, users: [change.user] }
+        CheckUnread(check: UnreadCheck) -> Answer::CheckUnread(StillUnread) as "check_unread"
+            => { from: WORKERS, level: APP_RULES, rate: None, users: [] }
+        Strangers(read: StrangersRead) -> Answer::Strangers(Vec<UserId>) as "strangers"
+            => { from: ROUTERS, level: APP_RULES, rate: None, users: [] }
+        List(call: Box<ListCall>) as "list" => family
+        /// A signal or a stream, to the owner of the conversation's slot. Answered by `Live`, or by `Streams` for a list.
+        Live(live: Box<LiveCall>) -> Answer as "live"
+            => { from: ROUTERS, level: APP_RULES, rate: rate::of_live(live), users: [live.user] }
+        /// Like `DeliverTyping`. Since level 8.
+        DeliverLive(live: Box<DeliverLive>) -> Answer::Live as "deliver_live"
+            => { from: NODES, level: ANY, rate: None, users: [] }
+        Feed(call: Box<FeedCall>) as "feed" => family
+        Notify(call: Box<NotifyCall>) as "notify" => family
+        Processes(call: Box<ProcessCall>) as "processes" => family
+        /// Makes a new cluster of the called node alone, which others then join. Since level 11.
+        Found(founding: Box<Founding>) -> Answer::Initialise { cluster: ClusterId } as "found"
+            => { from: OPERATORS, level: ANY, rate: None, users: [] }
+    }
+}
+
+/// Nodes admit other nodes. The rest of the topology says where passwords go and who may join, and is the operator's.
+fn proposers(change: &Change) -> Callers {
+    use TopologyChange::{JoinNode, NodeStopping, SetZone};
+    match change {
+        Change::Topology(it) if matches!(**it, JoinNode { .. } | SetZone { .. } | NodeStopping { .. }) => NODES,
+        Change::Topology(_) => OPERATORS,
+        _ => NODES | OPERATORS,
+    }
+}
+
+const fn scheduled(change: &ScheduleChange) -> Option<&Append> {
+    if let ScheduleChange::Set { append, .. } = change { Some(append) } else { None }
+}
