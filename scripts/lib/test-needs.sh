@@ -18,6 +18,7 @@ NEEDS=(
     'program prometheus' ' operations::(alerts|prometheus)::'
     'program pgbackrest' ' (faults::recovery::|run::recovery)'
     'typescript' ' (clients|releases|edge::polling)::'
+    'sqlite' ' releases::old_data::.*client_databases'
     'socketio_clients' '::docs (run|readme|bucket)::| (scenarios|edge|clients::five_clients|encryption::keys|messaging::user_ids|safety::moderation|operations::packages)::'
     'browser' ' (web|clients::five_clients|edge::polling|encryption::web)::|::harness .*(click|browser)'
     'react' ' (web::(mobile|screens)|clients::hermes)::'
@@ -36,8 +37,10 @@ NEEDS=(
     'faults network' ' faults::chaos::|::harness .*datagrams'
     'faults hosts' ' operations::joining::'
     'patroni' ' faults::failover::'
-    'release 0.1.0' ' releases::(old_clients|upgrade)::v0_1_0::| web::.*v0_1_0'
-    'release 0.2.0' ' releases::(old_clients|upgrade|search)::v0_2_0::'
+    'release --python 0.1.0' ' releases::(old_clients|upgrade)::v0_1_0::| web::.*v0_1_0'
+    'release --python 0.2.0' ' releases::(old_clients|upgrade|search)::v0_2_0::'
+    'release --python 0.3.0' ' releases::old_clients::v0_3_0::its_(wheel|clients_and)'
+    'release 0.3.0' ' releases::(old_clients|upgrade|search)::v0_3_0::'
 )
 
 # The exit code of a function that cannot provide its need on this machine. Its last line of output is the reason.
@@ -119,7 +122,7 @@ need_baseline() {
 
 need_release() {
     want git git && want zstd zstd && install_wanted
-    if [[ $suite == everyday ]]; then "$ROOT/tests/releases/programs" "$1"; else "$ROOT/tests/releases/programs" --build "$1"; fi
+    if [[ $suite == everyday ]]; then "$ROOT/tests/releases/programs" "$@"; else "$ROOT/tests/releases/programs" --build "$@"; fi
 }
 
 # The reason why a test cannot run, by its name.

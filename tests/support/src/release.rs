@@ -19,6 +19,7 @@ pub struct Release {
 impl Release {
     pub const V0_1_0: Self = Self { version: "0.1.0", level: 0 };
     pub const V0_2_0: Self = Self { version: "0.2.0", level: 6 };
+    pub const V0_3_0: Self = Self { version: "0.3.0", level: 11 };
 
     /// One of its files in the repository.
     pub fn file(self, name: &str) -> PathBuf {
@@ -39,7 +40,12 @@ impl Release {
     /// One of its programs. Panics if it is missing.
     pub fn program(self, name: &str) -> PathBuf {
         let path = target_folder().join("releases").join(self.version).join(name);
-        assert!(path.is_file(), "{} is missing: run tests/releases/programs --build {}", path.display(), self.version);
+        assert!(
+            path.is_file(),
+            "{} is missing: run tests/releases/programs --build --python {}",
+            path.display(),
+            self.version
+        );
         path
     }
 

@@ -17,7 +17,10 @@ use tertulia_test_support::{
     bindings::{python_with_the_package, run},
     terminal, within,
 };
-use tertulia_wire::client::{Event, Push};
+use tertulia_wire::{
+    client::{Event, Push},
+    cluster::{LEVEL, SHARED_TABLES},
+};
 
 release_tests! { v0_1_0, V0_1_0:
     the_cluster_data_is_intact_and_a_retry_is_recognised,
@@ -31,10 +34,18 @@ release_tests! { v0_2_0, V0_2_0:
     the_typescript_storage_opens_and_its_outbox_is_sent,
 }
 
+release_tests! { v0_3_0, V0_3_0:
+    the_cluster_data_and_its_audit_log_are_intact,
+    client_databases_open_and_their_outboxes_are_sent,
+}
+
 /// Of the app's back end in the cluster of 0.1.0; no secret.
 const API_KEY: &str = "tertulia_9c7f01912b952a28812439a2c8866bcd292a403730fd3f999d5dc6228870cd30";
-/// The last entry of the audit log in the cluster of 0.2.0.
-const AUDIT_HEAD: &str = "52:80cdac3164aed800d198de6aa42e0450eed119aba78ccf230401a6a44d20abe6";
+/// The last entry of the audit log in each release's cluster.
+const AUDIT_HEADS: [(Release, &str); 2] = [
+    (Release::V0_2_0, "52:80cdac3164aed800d198de6aa42e0450eed119aba78ccf230401a6a44d20abe6"),
+    (Release::V0_3_0, "147:ea5352040b2e9e2dbfdbc39787b6ed87b86e47f0f387c6a18325f7129bb7e098"),
+];
 const PYTHON_LIMIT: Duration = Duration::from_secs(60);
 
 pub(super) fn script(name: &str) -> PathBuf {
@@ -86,12 +97,13 @@ fn check(Inherited { cluster, files, .. }: &Inherited) {
     run(Command::new("python3").arg(files.join("check.py")).args(["--router", &cluster.router_url(1)]));
 }
 
-async fn convert_and_check(inherited: &Inherited) {
+async fn convert_and_check(inherited: &Inherited, release: Release) {
     let cluster = &inherited.cluster;
-    super::upgrade::reaches_level(cluster, tertulia_wire::cluster::LEVEL.get()).await;
+    super::upgrade::reaches_level(cluster, LEVEL.get()).await;
+    let outcome = if release.level < SHARED_TABLES.get() { "is converted" } else { "has the current layout already" };
     for store in ["1", "2"] {
         let output = cluster.ctl(&["store", "convert", store, "--yes"]);
-        assert!(String::from_utf8_lossy(&output.stdout).contains("is converted"), "{output:?}");
+        assert!(String::from_utf8_lossy(&output.stdout).contains(outcome), "{output:?}");
     }
     check(inherited);
 }
@@ -110,7 +122,7 @@ async fn the_cluster_data_is_intact_and_a_retry_is_recognised(release: Release) 
     assert_eq!(carla["disabled"], true, "{carla}");
     // None of this has changed anything.
     check(&inherited);
-    convert_and_check(&inherited).await;
+    convert_and_check(&inherited, release).await;
 
     terminals_decrypt_their_history(&inherited).await;
     let next = cluster.connect(1, "ana").await.send(bruno.user, "today", "and on it goes").await;
@@ -123,7 +135,7 @@ async fn the_cluster_data_and_its_audit_log_are_intact(release: Release) {
     let inherited = Inherited::start(release).await;
     let cluster = &inherited.cluster;
     check(&inherited);
-    convert_and_check(&inherited).await;
+    convert_and_check(&inherited, release).await;
     terminals_decrypt_their_history(&inherited).await;
 
     let sample = fs::read(inherited.files.join("sample.json")).expect("the archive has the users' tokens");
@@ -133,7 +145,34 @@ async fn the_cluster_data_and_its_audit_log_are_intact(release: Release) {
     let next = ask(cluster, ana, "POST", "/v1/users/42/messages", Some(&message)).await;
     assert_eq!(next["message"]["seq"], 12, "{next}");
     run(cluster.binary("tertuliactl").args(["verify", "--no-rest"]));
-    run(cluster.binary("tertuliactl").args(["audit", "verify", "--expect", AUDIT_HEAD]));
+    let (_, head) = AUDIT_HEADS.into_iter().find(|(of, _)| *of == release).expect("the release has an audit log");
+    run(cluster.binary("tertuliactl").args(["audit", "verify", "--expect", head]));
+    cluster.assert_no_errors();
+}
+
+/// The Rust client's database, in a folder of the terminal chat, and the TypeScript client's SQLite database. Their users belong to
+/// the release's cluster.
+async fn client_databases_open_and_their_outboxes_are_sent(release: Release) {
+    let inherited = Inherited::start(release).await;
+    let (cluster, files) = (&inherited.cluster, &inherited.files);
+    release.unpack("client-database.tar.zst", &files.join("clients"));
+    let mut sync = Command::new(binary("tertulia"));
+    sync.args(["--router", &cluster.ws_url(1), "--as", "rosa", "--data"]).arg(files.join("clients/rosa"));
+    sync.args(["sync", "--json", "--timeout", "30"]);
+    terminal::json(sync).await;
+    // Quique has no folder yet, so he reads what the cluster has.
+    for (name, peer) in [("rosa", "quique"), ("quique", "rosa")] {
+        let read = read_in_terminal(cluster, files, name, peer).await;
+        let texts: Vec<&str> = read.iter().filter_map(|line| line["content"].as_str()).collect();
+        assert_eq!(texts, ["Hello Quique", "See you at the café", "Until then", "Never sent"], "{name}: {read:?}");
+    }
+
+    let folder = files.join("typescript");
+    release.unpack("typescript-sqlite.tar.zst", &folder);
+    let mut node = Command::new("node");
+    node.arg(script("old_data/sqlite.mjs")).arg(&folder).arg(cluster.router_url(1));
+    let output = terminal::run(node).await;
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     cluster.assert_no_errors();
 }
 

@@ -16,6 +16,10 @@ release_tests! { v0_2_0, V0_2_0:
     the_index_serves_both_releases_and_is_then_folded_again,
 }
 
+release_tests! { v0_3_0, V0_3_0:
+    the_index_serves_both_releases_and_is_then_folded_again,
+}
+
 async fn the_index_serves_both_releases_and_is_then_folded_again(release: Release) {
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(4).patient().release(&release);
     let cluster = builder.set("search.people", true).start().await;

@@ -32,6 +32,11 @@ release_tests! { v0_2_0, V0_2_0:
     with_rollbacks_while_people_chat,
 }
 
+release_tests! { v0_3_0, V0_3_0:
+    each_process_once_while_people_chat,
+    with_rollbacks_while_people_chat,
+}
+
 /// People who talk all the time.
 const PAIRS: u32 = 2;
 /// What [`Friends::live`] adds to the group's log.
@@ -56,8 +61,6 @@ const STEPS: [(Member, As); 8] = [
     (Member::Router(1), As::Today),
     (Member::Router(2), As::Today),
 ];
-
-const LEVEL: u64 = 11;
 
 /// Ana, Bea and Caro, who have a group, and Dora, who is away and has a phone.
 struct Friends {
@@ -179,7 +182,7 @@ fn status(cluster: &Cluster) -> Value {
 async fn knows_its_processes(cluster: &Cluster, release: Release) {
     // The first release does not report its version.
     let earlier = json!([release.level, (release != Release::V0_1_0).then_some(release.version)]);
-    let today = json!([LEVEL, env!("CARGO_PKG_VERSION")]);
+    let today = json!([cluster::LEVEL.get(), env!("CARGO_PKG_VERSION")]);
     let ours = cluster.members().into_iter().filter(|member| member.is_ours());
     let wanted: BTreeMap<String, Value> =
         ours.map(|it| (it.to_string(), if cluster.is_earlier(it) { earlier.clone() } else { today.clone() })).collect();
@@ -218,7 +221,7 @@ async fn start(builder: Builder, release: Release, fcm: &FakeFcm) -> Cluster {
 async fn first_release_is_rejected(cluster: &Cluster) {
     // Routers and workers log the response of today's nodes. A node fails earlier, on its own files and in its own words.
     let too_old = Outdated { cluster: cluster::LEVEL, process: Level::ZERO }.to_string();
-    let too_new = format!("format version {}, this build reads version 1", 1 + LEVEL);
+    let too_new = format!("format version {}, this build reads version 1", 1 + cluster::LEVEL.get());
     let reasons = [
         (Member::Router(2), too_old.as_str()),
         (Member::Worker(1), too_old.as_str()),
@@ -276,8 +279,10 @@ async fn with_rollbacks_while_people_chat(release: Release) {
     friends.live().await;
     verify(cluster.first_binary("tertuliactl"));
     assert_eq!(status(&cluster)["level"], release.level, "the worker is an old one");
-    let refused = cluster.ctl(&["store", "convert", "1", "--yes"]);
-    assert!(String::from_utf8_lossy(&refused.stderr).contains("finish the upgrade"), "{refused:?}");
+    if release.level < cluster::SHARED_TABLES.get() {
+        let refused = cluster.ctl(&["store", "convert", "1", "--yes"]);
+        assert!(String::from_utf8_lossy(&refused.stderr).contains("finish the upgrade"), "{refused:?}");
+    }
     let pinning = keep(friends.group, json!({ "pinned": true }));
     if release == Release::V0_1_0 {
         let sign_out = command("session:sign_out", &json!({ "scope": "everywhere" }));
@@ -288,7 +293,7 @@ async fn with_rollbacks_while_people_chat(release: Release) {
     }
 
     restart(&cluster, Member::Worker(1), As::Today).await;
-    reaches_level(&cluster, LEVEL).await;
+    reaches_level(&cluster, cluster::LEVEL.get()).await;
     knows_its_processes(&cluster, release).await;
     cluster.wait_for_level().await;
     assert!(matches!(cluster.connect(1, "ana").await.call(pinning).await, Reply::Kept(_)));
