@@ -215,6 +215,9 @@ fetch_cargo_tool() {
 # For scripts/check-libraries.
 install_cargo_deny() { cargo_tool cargo-deny 0.19.0; }
 
+# For scripts/check-compatibility. It must read the rustdoc JSON of the installed Rust.
+install_semver_checks() { CARGO_PROFILE_DEV_DEBUG=false cargo_tool cargo-semver-checks 0.51.0; }
+
 # For scripts/test: puts the test runner on the PATH, unless the user has one.
 use_nextest() {
     if cargo nextest --version >/dev/null 2>&1; then return; fi
