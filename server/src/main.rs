@@ -15,8 +15,7 @@ use tertulia_runtime::{
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 const PROGRAM: &str = "tertulia-server";
-const ABOUT: &str =
-    "Runs all of this machine's Tertulia services in one process
+const ABOUT: &str = "Runs all of this machine's Tertulia services in one process
 
 Commands:
   dev  Run a whole cluster for development, without a configuration";

@@ -51,11 +51,11 @@ send_photo() {
     file=$(api ana "attachments/$(jq -r .attachment_id <<<"$upload")/complete" --json "$(jq '{filename: "a.png", ticket}' <<<"$upload")")
     bruno=$(curl -fsS "$ROUTER/v1/dev/users/bruno" | jq -r .user_id)
     api ana "users/$bruno/messages" --json "{\"temp_id\": \"$RANDOM\", \"attachments\": [$file]}" |
-        jq -r '.message | "conversations/\(.conversation_id)/messages/\(.id)/attachments/0"'
+        jq -r '.message | "conversations/\(.conversation_id)/messages/\(.seq)/attachments/0"'
 }
 
 # has_photo PATH: Bruno downloads the same bytes.
 has_photo() { curl -fsS "$(api bruno "$1" | jq -r .url)" | cmp - "$PHOTO"; }
 
-# Prints the addresses at which anything listens.
-listening() { ss -Hltun | awk '{ sub(":[0-9]+$", "", $5); print $5 }' | sort -u | xargs; }
+# Prints the addresses at which anything listens. The UDP ports above these only make outgoing connections.
+listening() { ss -Hltun 'sport < :32768' | awk '{ sub(":[0-9]+$", "", $5); print $5 }' | sort -u | xargs; }

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use futures_util::future::join_all;
+use futures_util::future::{BoxFuture, join_all};
 use tertulia_runtime::rpc::{CallOptions, Client};
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     Trace,
     cluster::{
-        Answer, ProfileRecord, Refusal,
+        Answer, Call, ProfileRecord, Refusal,
         call::{self, Request},
     },
 };
@@ -33,7 +33,12 @@ impl Routes {
         deadline: Instant,
         trace: Option<Trace>,
     ) -> Result<R::Answer, Unanswered> {
-        self.hold(key, &request.into_call(), deadline, trace).await.0.answer_to::<R>()
+        self.hold_boxed(key, request.into_call(), deadline, trace).await.answer_to::<R>()
+    }
+
+    /// Boxed, so that the compiler need not prove the retry loop `Send` for each caller.
+    fn hold_boxed(&self, key: Key, call: Call, deadline: Instant, trace: Option<Trace>) -> BoxFuture<'_, Verdict> {
+        Box::pin(async move { self.hold(key, &call, deadline, trace).await.0 })
     }
 
     /// As [`attempt`](Self::attempt).

@@ -202,6 +202,11 @@ impl NodeService {
     }
 
     fn spawn(&self, trace: Option<Trace>, task: impl Future<Output = ()> + Send + 'static) {
+        self.spawn_boxed(trace, Box::pin(task));
+    }
+
+    /// Not generic, because tokio compiles its whole task machinery for each type of future.
+    fn spawn_boxed(&self, trace: Option<Trace>, task: BoxFuture<'static, ()>) {
         let span = tracing::info_span!("call", trace_id = trace.map(tracing::field::display));
         let step = self.shared.traces.step("read", trace);
         let task = async move {

@@ -5,6 +5,7 @@ use axum::{
     extract::{FromRequestParts, MatchedPath},
     http::{HeaderMap, header, request::Parts},
 };
+use futures_util::FutureExt as _;
 use sha2::{Digest, Sha256};
 use tertulia_runtime::config::{Access, PushConfig, Resource, Scope};
 use tertulia_shard_map::UserId;
@@ -131,6 +132,12 @@ impl FromRequestParts<Api> for AsUser {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Self, Problem> {
+        Self::authenticate(parts, api).boxed().await
+    }
+}
+
+impl AsUser {
+    async fn authenticate(parts: &mut Parts, api: &Api) -> Result<Self, Problem> {
         let (admitted, identity) = identify(api, &parts.headers).await?;
         placed(parts)?.put(api.admission.place(admitted, Account::User(identity.user))?);
         let trace = parts.extensions.get::<Trace>().copied();
@@ -146,6 +153,12 @@ impl FromRequestParts<Api> for AsApp {
     type Rejection = Problem;
 
     async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Self, Problem> {
+        Self::authenticate(parts, api).boxed().await
+    }
+}
+
+impl AsApp {
+    async fn authenticate(parts: &mut Parts, api: &Api) -> Result<Self, Problem> {
         let admitted = api.admission.admit()?;
         let shown = bearer(&parts.headers)?;
         let (key, scope) = (api.keys.find(shown), Scope { resource: Resource::Messages, access: Access::Read });

@@ -3,6 +3,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use futures_util::{FutureExt as _, future::BoxFuture};
 use tertulia_cluster_client::{Key, Routes, Unanswered, read_answer};
 use tertulia_shard_map::{DeviceId, SessionId, UserId};
 use tertulia_wire::{
@@ -56,17 +57,32 @@ impl ReplyData for Done {
 impl Ask<'_> {
     pub async fn command<T: ReplyData>(&self, caller: &Caller, command: Command) -> Result<T, Problem> {
         let what = command.type_name();
-        let checks = Checks { receipts: self.attachments.map(Attachments::receipts), screen: self.screen };
-        let (reply, left) =
-            commands::execute(self.routes, self.limits, checks, caller, command, self.deadline, self.trace).await;
-        self.tell(left);
-        match reply {
+        match self.execute(caller, command).await {
             Reply::Error(error) => Err(error.into()),
             reply => T::of(reply).ok_or_else(|| {
                 tracing::error!(what, "unexpected reply type for a command");
                 Problem::internal()
             }),
         }
+    }
+
+    /// Boxed, like the other deep calls that many handlers await: the compiler would prove each `Send` for every handler.
+    fn execute<'a>(&'a self, caller: &'a Caller, command: Command) -> BoxFuture<'a, Reply> {
+        Box::pin(async move {
+            let checks = Checks { receipts: self.attachments.map(Attachments::receipts), screen: self.screen };
+            let (reply, left) =
+                commands::execute(self.routes, self.limits, checks, caller, command, self.deadline, self.trace).await;
+            self.tell(left);
+            reply
+        })
+    }
+
+    fn carry_out(&self, work: Work) -> BoxFuture<'_, Outcome> {
+        Box::pin(async move {
+            let (outcome, left) = commands::carry_out(self.routes, self.limits, &work, self.deadline, self.trace).await;
+            self.tell(left);
+            outcome
+        })
     }
 
     /// Applies a rate limit to an action that the router performs itself.
@@ -76,7 +92,7 @@ impl Ask<'_> {
 
     /// Applies several rate limits. The response's headers report the first, or the one that refuses.
     pub async fn count_all(&self, deeds: &[Deed]) -> Result<(), Problem> {
-        let admitted = self.limits.admit_all(deeds).await;
+        let admitted = self.limits.admit_all(deeds).boxed().await;
         self.tell(admitted.unwrap_or_else(|limited| Some(limited.allowance)));
         admitted.map(drop).map_err(|limited| limited.error().into())
     }
@@ -143,10 +159,7 @@ impl Ask<'_> {
 
     /// Makes a call that counts against one of the user's rate limits.
     async fn limited<R: Request>(&self, key: Key, request: R) -> Result<R::Answer, Problem> {
-        let work = Work::Call(Routed { key, call: request.into_call() });
-        let (outcome, left) = commands::carry_out(self.routes, self.limits, &work, self.deadline, self.trace).await;
-        self.tell(left);
-        match outcome {
+        match self.carry_out(Work::Call(Routed { key, call: request.into_call() })).await {
             Outcome::Answered(answer) => Ok(read_answer::<R>(answer)?),
             Outcome::Failed(failure) => Err(commands::error_of(failure).into()),
         }

@@ -7,6 +7,7 @@ use axum::{
     extract::{FromRequest, FromRequestParts, Request, rejection::BytesRejection},
     http::{HeaderMap, StatusCode, header, request::Parts},
 };
+use futures_util::FutureExt as _;
 use serde::{Deserializer, de::DeserializeOwned};
 use serde_json::Value;
 use tertulia_shard_map::InvalidExternalId;
@@ -55,26 +56,31 @@ impl<S: Send + Sync, T: DeserializeOwned> FromRequestParts<S> for Query<T> {
 impl<S: Send + Sync, T: DeserializeOwned> FromRequest<S> for Body<T> {
     type Rejection = Problem;
 
-    async fn from_request(request: Request, state: &S) -> Result<Self, Problem> {
-        let is_json = is_json(request.headers());
-        let Ok(body) = timeout(BODY_READ, Bytes::from_request(request, state)).await else {
-            let detail = format!("timed out reading the request body after {} s", BODY_READ.as_secs());
-            return Err(Problem::of_http(StatusCode::REQUEST_TIMEOUT, ErrorCode::Unavailable, detail));
-        };
-        let body = body.map_err(unread)?;
-        if body.is_empty() {
-            return Err(Problem::malformed("the body is missing"));
-        }
-        if !is_json {
-            let detail = "expected Content-Type: application/json";
-            return Err(Problem::of_http(StatusCode::UNSUPPORTED_MEDIA_TYPE, ErrorCode::BadRequest, detail));
-        }
-        // serde would take a list for a struct too.
-        if !body.trim_ascii_start().starts_with(b"{") {
-            return Err(Problem::malformed("the body must be a JSON object"));
-        }
-        read(&body).map(Self)
+    async fn from_request(request: Request, _: &S) -> Result<Self, Problem> {
+        read(&json_object(request).boxed().await?).map(Self)
     }
+}
+
+/// Reads a body that begins like a JSON object.
+async fn json_object(request: Request) -> Result<Bytes, Problem> {
+    let is_json = is_json(request.headers());
+    let Ok(body) = timeout(BODY_READ, Bytes::from_request(request, &())).await else {
+        let detail = format!("timed out reading the request body after {} s", BODY_READ.as_secs());
+        return Err(Problem::of_http(StatusCode::REQUEST_TIMEOUT, ErrorCode::Unavailable, detail));
+    };
+    let body = body.map_err(unread)?;
+    if body.is_empty() {
+        return Err(Problem::malformed("the body is missing"));
+    }
+    if !is_json {
+        let detail = "expected Content-Type: application/json";
+        return Err(Problem::of_http(StatusCode::UNSUPPORTED_MEDIA_TYPE, ErrorCode::BadRequest, detail));
+    }
+    // serde would take a list for a struct too.
+    if !body.trim_ascii_start().starts_with(b"{") {
+        return Err(Problem::malformed("the body must be a JSON object"));
+    }
+    Ok(body)
 }
 
 impl<S: Send + Sync, T: DeserializeOwned> axum::extract::OptionalFromRequest<S> for Body<T> {

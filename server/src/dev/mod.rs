@@ -151,7 +151,9 @@ async fn serve(args: &DevArgs, started: &mut Started) -> anyhow::Result<()> {
         print(&format!("redis      {redis}"));
         match config.attachments.enabled {
             true => print(&format!("bucket     {}", config.attachments.endpoint)),
-            false => print("bucket     none, so there are no uploads. The tarball's program has one; or set [attachments]"),
+            false => {
+                print("bucket     none, so there are no uploads. The tarball's program has one; or set [attachments]")
+            }
         }
         print(&format!("data       {}", folder.path().display()));
         print("warning    for development only: whoever reaches the chat can sign in as anybody");

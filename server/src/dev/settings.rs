@@ -104,7 +104,7 @@ worker = {{ worker_threads = 1, drain_ms = 1000 }}
 cache.enabled = {has_redis}
 limits.enabled = false
 search.people = true
-log = {{ level = "warn,tertulia_router::process=error", format = "text" }}
+log = {{ level = "warn,tertulia_router::process=error,tertulia_worker::process=error", format = "text" }}
 "#
         );
         if has_redis {
