@@ -10,7 +10,7 @@ photo=$(send_photo)
 has_photo "$photo"
 prints '<title>' curl -fsS "$ROUTER/"
 equal 127.0.0.1 "$(listening)"
-curl -fsS "$ROUTER/v1/app/feed" -H "Authorization: Bearer $(awk '/^api key/ { print $3 }' dev.log)" >/dev/null
+curl -fsS "$ROUTER/v1/app/audit" -H "Authorization: Bearer $(awk '/^api key/ { print $3 }' dev.log)" >/dev/null
 if grep -E 'WARN|ERROR' dev.log; then fail "a healthy cluster logs nothing"; fi
 
 step "tertuliactl finds it, and a second one is refused"
