@@ -17,7 +17,7 @@ from typing import Any
 Json = dict[str, Any]
 CLIENT = "tertulia_client"
 # The keys whose numbers are ids of items.
-ID_KEYS = {"id", "items", "impls", "implementations", "fields", "variants", "tuple"}
+ID_KEYS = {"id", "items", "impls", "implementations", "fields", "variants", "tuple", "parent"}
 TYPE_KINDS = {"struct", "enum", "union", "trait", "type_alias"}
 
 
@@ -66,8 +66,9 @@ class Api:
             crate_id = 0 if home in self.crates else self.foreign.setdefault(home, len(self.foreign) + 1)
             self.paths[self.common_id(name, int(id))] = {**summary, "crate_id": crate_id}
         for item in self.crates[name]["index"].values():
-            if item["crate_id"] == 0:
-                item = map_ids({**item, "links": {}}, lambda id: self.common_id(name, id))
+            item = map_ids({**item, "links": {}}, lambda id: self.common_id(name, id))
+            # An index also has copies of other crates' items, such as the methods of blanket implementations.
+            if item["crate_id"] == 0 or item["id"] not in self.index:
                 self.index[item["id"]] = item
 
     def importable(self, module: int, path: str) -> Iterator[tuple[str, int]]:
