@@ -209,14 +209,16 @@ fetch_cargo_tool() {
         return
     fi
     say "building $1 $2"
-    cargo install --quiet --locked --debug --root "$3" "$1@$2" || die "could not install $1 $2"
+    # Some tools optimise their dependencies even in a debug build, which takes several times as long.
+    local fast=(--debug --config 'profile.dev.debug=false' --config 'profile.dev.package."*".opt-level=0')
+    env -u RUSTC_WORKSPACE_WRAPPER cargo install --quiet --locked "${fast[@]}" --root "$3" "$1@$2" || die "could not install $1 $2"
 }
 
 # For scripts/check-libraries.
 install_cargo_deny() { cargo_tool cargo-deny 0.19.0; }
 
 # For scripts/check-compatibility. It must read the rustdoc JSON of the installed Rust.
-install_semver_checks() { CARGO_PROFILE_DEV_DEBUG=false cargo_tool cargo-semver-checks 0.51.0; }
+install_semver_checks() { cargo_tool cargo-semver-checks 0.51.0; }
 
 # For scripts/test: puts the test runner on the PATH, unless the user has one.
 use_nextest() {
