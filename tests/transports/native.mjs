@@ -61,6 +61,8 @@ async function folderStorage(folder) {
 }
 
 let client;
+/** A test that sends ciphertext mixes it with plain text. */
+let hasSentCiphertext = false;
 
 function conversationOf({ conversation_id: id, to }) {
   const conversation = to ? client.direct(to) : client.conversation(id);
@@ -89,6 +91,7 @@ const COMMANDS = {
     client = await Client.open({
       ...{ url, userId, token: () => token, platform: 'bot', version: '1.0', storage, WebSocket: Socket },
       fetch: (url, init) => (network.isCut || network.url ? Promise.reject(new Error('no network')) : fetch(url, init)),
+      allowPlaintext: () => hasSentCiphertext,
     });
     client.on('message', (event) => say({ event: 'message', data: event }));
     client.on('connection', (state) => say({ event: 'connection', data: state }));
@@ -98,8 +101,10 @@ const COMMANDS = {
     client.on('change', () => client.markRead());
     client.start();
   },
-  send: async ({ id: _id, do: _do, to, conversation_id: conversationId, ...content }) =>
-    written(await client.send(conversationOf({ to, conversation_id: conversationId }), content)),
+  send: async ({ id: _id, do: _do, to, conversation_id: conversationId, ...content }) => {
+    hasSentCiphertext ||= 'ciphertext' in content;
+    return written(await client.send(conversationOf({ to, conversation_id: conversationId }), content));
+  },
   edit: async (command) => written(await client.edit(conversationOf(command), eventOf(command), command.content)),
   erase: async (command) => written(await client.erase(conversationOf(command), eventOf(command))),
   react: async (command) =>

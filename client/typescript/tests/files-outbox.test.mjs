@@ -231,8 +231,10 @@ test("no plain byte goes into an encrypted conversation", async (t) => {
   await client.stop();
   const item = await send(client, photo("one"));
   commit({ ciphertext: "c" });
+  commit({ content: "plain again" });
   await connect(client);
   assert.equal(await failure(item), "encrypted");
+  await assert.rejects(send(client, photo("two")), { code: "encrypted" });
   assert.deepEqual([steps(), server.heardOf("dm:send")], [["announce"], []]);
 });
 

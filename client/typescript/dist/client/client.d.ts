@@ -129,6 +129,11 @@ export class Client extends ClientBase {
     /** Up to 25 events on each side of one, for `excerpt`: from the server, or else from SQLite. */
     around(conversation: Conversation, seq: number): Promise<import("../protocol.js").Event[]>;
     /**
+     * Whether the conversation is encrypted and this client cannot encrypt. Then a message without `ciphertext` is refused with
+     * `encrypted`, and the draft stays on this device.
+     */
+    needsEncryption(conversation: Conversation): boolean;
+    /**
      * @param {Conversation} conversation
      * @param {string | (Content & { files?: import("../files/types.js").NewFile[] })} content a text, or all fields of a message
      * @param {{ tempId?: string, ifLastMessageNo?: number }} [options] `tempId` where it must be known before: see `newTempId`.
@@ -191,6 +196,11 @@ export class Client extends ClientBase {
     discard(item: Outgoing): void;
     /** A new `temp_id`: for what is encrypted with it before it is sent. */
     newTempId(): string;
+    /**
+     * Rejects with `encrypted` if the server must not see the conversation's content. It fetches recent events if necessary.
+     * For what the app sends by itself, such as an upload.
+     */
+    checkPlaintext(conversation: Conversation): Promise<void>;
     /** @param {Omit<Profile, "user_id">} change */
     setProfile(change: Omit<Profile, "user_id">): Promise<void>;
     /**

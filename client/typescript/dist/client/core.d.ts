@@ -44,6 +44,8 @@ export class Core {
     conversations: Conversations;
     outbox: Outbox;
     store: Store;
+    /** @type {PlaintextGuard} */
+    plaintext: PlaintextGuard;
     /** @type {Rest} */
     rest: Rest;
     disappearing: Disappearing;
@@ -123,6 +125,7 @@ import { Features } from "./features.js";
 import { Connection } from "./connection.js";
 import { Conversations } from "./conversations.js";
 import { Outbox } from "./outbox.js";
+import { PlaintextGuard } from "./plaintext.js";
 import { Rest } from "./rest.js";
 import { Disappearing } from "./disappearing.js";
 import { Keeper } from "./keeper.js";

@@ -12,7 +12,7 @@ export class Keeper {
      * @param {Partial<Keeping>} keeping
      */
     add(conversation: Conversation, keeping: Partial<Keeping>): Promise<void>;
-    /** Nothing of this conversation waits any more. */
+    /** Drops what this device has of it and the server does not. */
     forget(conversation: Conversation): void;
     /** A change of a conversation that does not exist yet waits for it. */
     flush(): Promise<void>;
@@ -23,6 +23,7 @@ export type Keeping = import("../model/fields.js").Keeping;
 export type KeeperParts = {
     connection: Pick<import("./connection.js").Connection, "isOnline" | "request">;
     conversations: import("./conversations.js").Conversations;
+    plaintext: Pick<import("./plaintext.js").PlaintextGuard, "check">;
     store: import("../storage/store.js").Store;
     updated: (conversation: Conversation) => void;
 };

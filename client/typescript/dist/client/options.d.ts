@@ -24,6 +24,8 @@
  * @property {{ attach(client: import("./client.js").Client, host: EncryptionHost): EncryptionHook,
  *   replaceDevice?(): Promise<void> }} [encryption]
  *   an `Encryption` of the package `tertulia-web-encryption`
+ * @property {boolean | ((conversation: Conversation) => boolean)} [allowPlaintext] sends plain text, files and drafts into
+ *   encrypted conversations too: all of them, or those for which it returns `true`. It has no effect with `encryption`
  * @property {ReturnType<typeof import("../files/index.js").files>} [files] `files(…)` of `tertulia-client/files`
  * @property {ReturnType<typeof import("../push/index.js").push>} [push] `push()` of `tertulia-client/push`
  */
@@ -139,6 +141,11 @@ export type ClientOptions = {
         attach(client: import("./client.js").Client, host: EncryptionHost): EncryptionHook;
         replaceDevice?(): Promise<void>;
     } | undefined;
+    /**
+     * sends plain text, files and drafts into
+     * encrypted conversations too: all of them, or those for which it returns `true`. It has no effect with `encryption`
+     */
+    allowPlaintext?: boolean | ((conversation: Conversation) => boolean) | undefined;
     /**
      * `files(…)` of `tertulia-client/files`
      */

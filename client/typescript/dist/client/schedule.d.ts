@@ -8,8 +8,8 @@
  * @property {Content & { temp_id: string }} message
  */
 export class Schedule {
-    /** @param {Pick<import("./core.js").Core, "connection" | "random" | "encryption" | "level">} core */
-    constructor(core: Pick<import("./core.js").Core, "connection" | "random" | "encryption" | "level">);
+    /** @param {Pick<import("./core.js").Core, "connection" | "random" | "encryption" | "level" | "plaintext">} core */
+    constructor(core: Pick<import("./core.js").Core, "connection" | "random" | "encryption" | "level" | "plaintext">);
     /**
      * Resolves with its `temp_id`. With that of a scheduled message, it changes that one.
      * @param {Conversation} conversation

@@ -4,6 +4,7 @@
  * @property {Pick<import("./connection.js").Connection, "isOnline" | "request">} connection
  * @property {import("./outbox.js").Outbox} outbox
  * @property {(item: Outgoing) => Promise<Outgoing["data"]>| undefined} [prepare] the data to send, if not the item's own
+ * @property {(item: Outgoing, data: Outgoing["data"]) => Promise<void>} [check] before each attempt: rejects if it must not be sent
  * @property {(event: import("../protocol.js").Event, item: Outgoing) => void} acked what was committed
  * @property {(item: Outgoing) => void} failed refused for good
  * @property {() => Promise<void>} reload brings the outbox up to date with its storage
@@ -33,6 +34,10 @@ export type SenderParts = {
      * the data to send, if not the item's own
      */
     prepare?: ((item: Outgoing) => Promise<Outgoing["data"]> | undefined) | undefined;
+    /**
+     * before each attempt: rejects if it must not be sent
+     */
+    check?: ((item: Outgoing, data: Outgoing["data"]) => Promise<void>) | undefined;
     /**
      * what was committed
      */

@@ -1,6 +1,3 @@
-/** The encryption decides. Without one, the newest message does. */
-export function isEncrypted({ conversations, encryption }: Core, id: string): boolean;
-export function encrypted(): CommandError;
 export class Uploader {
     /**
      * @param {Core} core
@@ -64,7 +61,6 @@ export class Uploader {
 }
 export type Core = import("../client/core.js").Core;
 export type Outgoing = import("../client/outbox.js").Outgoing;
-export type Event = import("../protocol.js").Event;
 export type Upload = import("./types.js").Upload;
 /**
  * one file on its way
@@ -82,4 +78,3 @@ export type Job = {
         headers: Record<string, string>;
     } | undefined;
 };
-import { CommandError } from "../errors.js";

@@ -27,6 +27,8 @@ export class Conversation {
     sinceSeq: number;
     /** @type {import("./summary.js").Summary | null} from the last row, if that had a preview */
     summary: import("./summary.js").Summary | null;
+    /** The recent events up to this one were searched for ciphertext. */
+    checkedSeq: number;
     lastAtMs: number;
     /** Whether the server has told of it: a direct conversation begins with its first message. */
     exists: boolean;
@@ -59,6 +61,8 @@ export class Conversation {
     keptByServer: import("../protocol.js").Kept;
     /** @type {import("./fields.js").Keeping | null} what the server does not have of `kept` yet */
     keeping: import("./fields.js").Keeping | null;
+    /** A draft that only this device has, because the conversation is encrypted. `kept` includes it. */
+    localDraft: string;
     loadingOlder: boolean;
     repairing: boolean;
     /** @type {Event[]} messages from notifications, shown until the log has them */
@@ -155,5 +159,5 @@ export type ConversationSnapshot = {
     fields: Pick<Conversation, (typeof KEPT)[number]>;
 };
 import { Log } from "./log.js";
-declare const KEPT: readonly ["kind", "peerId", "name", "joinedSeq", "leftSeq", "lastAtMs", "exists", "readNo", "newestNo", "readSeq", "others", "told", "role", "settings", "settingsSeq", "keptByServer", "beginsAtSeq", "deletedSeq", "sinceSeq", "summary"];
+declare const KEPT: readonly ["kind", "peerId", "name", "joinedSeq", "leftSeq", "lastAtMs", "exists", "readNo", "newestNo", "readSeq", "others", "told", "role", "settings", "settingsSeq", "keptByServer", "beginsAtSeq", "deletedSeq", "sinceSeq", "summary", "checkedSeq"];
 export {};

@@ -285,6 +285,14 @@ export class Client extends ClientBase {
   // --- writing: each resolves once the storage has it, whether there is a network or not ---
 
   /**
+   * Whether the conversation is encrypted and this client cannot encrypt. Then a message without `ciphertext` is refused with
+   * `encrypted`, and the draft stays on this device.
+   */
+  needsEncryption(/** @type {Conversation} */ conversation) {
+    return this.#core.plaintext.needsEncryption(conversation);
+  }
+
+  /**
    * @param {Conversation} conversation
    * @param {string | (Content & { files?: import("../files/types.js").NewFile[] })} content a text, or all fields of a message
    * @param {{ tempId?: string, ifLastMessageNo?: number }} [options] `tempId` where it must be known before: see `newTempId`.
@@ -395,6 +403,14 @@ export class Client extends ClientBase {
   }
 
   // --- what needs a connection: each rejects with the command's error ---
+
+  /**
+   * Rejects with `encrypted` if the server must not see the conversation's content. It fetches recent events if necessary.
+   * For what the app sends by itself, such as an upload.
+   */
+  checkPlaintext(/** @type {Conversation} */ conversation) {
+    return patiently(() => this.#core.plaintext.check(conversation));
+  }
 
   /** @param {Omit<Profile, "user_id">} change */
   async setProfile(change) {

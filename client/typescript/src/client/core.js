@@ -27,6 +27,7 @@ import { Members } from "./members.js";
 import { Names } from "./names.js";
 import { webSocketOf } from "./options.js";
 import { Outbox } from "./outbox.js";
+import { PlaintextGuard } from "./plaintext.js";
 import { Presence } from "./presence.js";
 import { applyPush, arrived } from "./pushes.js";
 import { Rest } from "./rest.js";
@@ -119,6 +120,8 @@ export class Core {
     this.conversations = conversations;
     this.outbox = outbox;
     this.store = store;
+    /** @type {PlaintextGuard} */
+    this.plaintext = new PlaintextGuard(this, options.allowPlaintext);
     /** @type {Rest} */
     this.rest = new Rest(options, this);
     if (options.cache !== null) {
@@ -140,7 +143,7 @@ export class Core {
         changed();
       },
     });
-    this.keeper = new Keeper(key, { connection, conversations, store, updated });
+    this.keeper = new Keeper(key, { connection, conversations, plaintext: this.plaintext, store, updated });
     this.settings = new SettingsLoader({ connection, conversations, updated });
     this.threads = new Threads({ connection, keeper: this.keeper, archive: this.archive });
     this.names = new Names(key, { connection, conversations, store, changed });
@@ -171,6 +174,7 @@ export class Core {
         if (item.uploads) return this.files?.uploader.upload(item) ?? item.data;
         return this.encryption?.sending(item) ?? item.data;
       },
+      check: (item, data) => this.plaintext.checkSend(conversations.ensure(item.conversationId), item.type, data),
       level: () => this.level,
       mayBeSlow: (id) => {
         const it = conversations.get(id);
@@ -239,10 +243,12 @@ export class Core {
     await this.outbox.load();
     await this.names.load();
     await this.features.load();
+    await this.plaintext.load();
     const { rev, snapshots } = (await this.cache?.load()) ?? { rev: 0, snapshots: [] };
     for (const snapshot of snapshots) {
       const conversation = this.conversations.ensure(snapshot.id);
       conversation.restore(snapshot);
+      this.plaintext.observe(conversation);
       this.marker.restored(conversation);
       this.disappearing.consider(conversation);
     }
@@ -269,6 +275,7 @@ export class Core {
 
   /** Its events or marks have changed. */
   touched(/** @type {Conversation} */ conversation) {
+    this.plaintext.observe(conversation);
     const isEmptied = conversation.dropCleared();
     dropOutdatedPreview(conversation);
     if (isEmptied && conversation === this.shown) this.intake.look(conversation);
@@ -361,6 +368,8 @@ export class Core {
   async add(conversation, type, data, tempId, message, uploads) {
     if (this.isWiped) throw new CommandError({ code: "signed_out", message: "the client was wiped", retryable: false });
     if (conversation.isDeleted) throw new CommandError({ code: "not_found", message: "the conversation was deleted", retryable: false });
+    if (message) this.plaintext.observe(conversation, message);
+    this.plaintext.checkWrite(conversation, type, data);
     data = this.encryption?.writing(conversation, type, data, message) ?? data;
     const item = this.outbox.add(conversation.id, type, data, tempId, conversation.log.knownSeq, uploads);
     this.begin(conversation);
@@ -426,8 +435,8 @@ export class Core {
   /** Conversations that this life of the server does not know, and that nobody is about to begin. */
   #forgetGhosts() {
     this.#wasReset = false;
-    for (const { exists, id, keeping } of this.conversations.all) {
-      if (exists || keeping || id === this.shown?.id || this.outbox.of(id).length > 0) continue;
+    for (const { exists, id, keeping, localDraft } of this.conversations.all) {
+      if (exists || keeping || localDraft || id === this.shown?.id || this.outbox.of(id).length > 0) continue;
       this.conversations.forget(id);
       this.cache?.touch(id);
     }

@@ -1,5 +1,7 @@
 // Sends how the user keeps conversations. What waits is one change for each conversation, which includes those before
 // it and is in the storage: a draft may be set with every key, and survives a reload without a network.
+//
+// The draft of an encrypted conversation is not sent. It becomes the conversation's `localDraft`, and the server's is emptied.
 
 import { utf8Bytes } from "../environment.js";
 import { CommandError, asError } from "../errors.js";
@@ -13,17 +15,20 @@ import { patiently, report, sleep } from "./patience.js";
  * @typedef {object} KeeperParts
  * @property {Pick<import("./connection.js").Connection, "isOnline" | "request">} connection
  * @property {import("./conversations.js").Conversations} conversations
+ * @property {Pick<import("./plaintext.js").PlaintextGuard, "check">} plaintext
  * @property {import("../storage/store.js").Store} store
  * @property {(conversation: Conversation) => void} updated
  */
 
 const PREFIX = "tertulia.keeping";
+const LOCAL_DRAFT_PREFIX = "tertulia.local-draft";
 const INTERVAL_MS = 400;
 /** Of a draft, and of `custom`. */
 const FIELD_BYTES = 4096;
 
 export class Keeper {
   #prefix;
+  #draftPrefix;
   #parts;
   #isSending = false;
 
@@ -33,6 +38,7 @@ export class Keeper {
    */
   constructor(userKey, parts) {
     this.#prefix = `${PREFIX}.${userKey}.`;
+    this.#draftPrefix = `${LOCAL_DRAFT_PREFIX}.${userKey}.`;
     this.#parts = parts;
   }
 
@@ -51,6 +57,9 @@ export class Keeper {
         void store.remove(key);
       }
     }
+    for (const key of await store.keys(this.#draftPrefix)) {
+      conversations.ensure(key.slice(this.#draftPrefix.length)).localDraft = (await store.get(key)) ?? "";
+    }
   }
 
   /**
@@ -68,8 +77,13 @@ export class Keeper {
     this.flush();
   }
 
-  /** Nothing of this conversation waits any more. */
+  /** Drops what this device has of it and the server does not. */
   forget(/** @type {Conversation} */ conversation) {
+    this.#setLocalDraft(conversation, "");
+    this.#dropWaiting(conversation);
+  }
+
+  #dropWaiting(/** @type {Conversation} */ conversation) {
     if (conversation.keeping) void this.#parts.store.remove(this.#prefix + conversation.id);
     conversation.keeping = null;
   }
@@ -89,11 +103,11 @@ export class Keeper {
   }
 
   async #send(/** @type {Conversation} */ conversation) {
-    const { connection, updated } = this.#parts;
-    const { id, keeping } = conversation;
+    const { updated } = this.#parts;
+    const { keeping } = conversation;
     if (!keeping) return;
     try {
-      const { kept } = await patiently(() => connection.request("conversation:keep", { conversation_id: id, ...keeping }));
+      const { kept } = await patiently(() => this.#request(conversation, keeping));
       conversation.applyKept(kept);
     } catch (error) {
       if (asError(error).code === "lost") return;
@@ -101,8 +115,42 @@ export class Keeper {
       // Refused for good: it holds on this device, until the server has something newer.
       conversation.keptByServer = keptAfter(conversation.keptByServer, keeping);
     }
-    if (conversation.keeping === keeping) this.forget(conversation);
+    if (conversation.keeping === keeping) this.#dropWaiting(conversation);
     updated(conversation);
+  }
+
+  /**
+   * @param {Conversation} conversation
+   * @param {Keeping} keeping
+   */
+  async #request(conversation, keeping) {
+    const { draft } = keeping.change;
+    const isWithheld = draft && !(await this.#maySendDraft(conversation));
+    // Nothing waits if the conversation was deleted meanwhile.
+    if (draft !== undefined && conversation.keeping) this.#setLocalDraft(conversation, isWithheld ? draft : "");
+    const change = isWithheld ? { ...keeping.change, draft: "" } : keeping.change;
+    return this.#parts.connection.request("conversation:keep", { conversation_id: conversation.id, ...keeping, change });
+  }
+
+  async #maySendDraft(/** @type {Conversation} */ conversation) {
+    try {
+      await this.#parts.plaintext.check(conversation);
+      return true;
+    } catch (error) {
+      if (asError(error).retryable) throw error;
+      return false;
+    }
+  }
+
+  /**
+   * @param {Conversation} conversation
+   * @param {string} draft
+   */
+  #setLocalDraft(conversation, draft) {
+    if (draft === conversation.localDraft) return;
+    const [{ store }, key] = [this.#parts, this.#draftPrefix + conversation.id];
+    conversation.localDraft = draft;
+    void (draft ? store.set(key, draft) : store.remove(key));
   }
 }
 

@@ -29,6 +29,8 @@ import { globalWebSocket } from "../environment.js";
  * @property {{ attach(client: import("./client.js").Client, host: EncryptionHost): EncryptionHook,
  *   replaceDevice?(): Promise<void> }} [encryption]
  *   an `Encryption` of the package `tertulia-web-encryption`
+ * @property {boolean | ((conversation: Conversation) => boolean)} [allowPlaintext] sends plain text, files and drafts into
+ *   encrypted conversations too: all of them, or those for which it returns `true`. It has no effect with `encryption`
  * @property {ReturnType<typeof import("../files/index.js").files>} [files] `files(…)` of `tertulia-client/files`
  * @property {ReturnType<typeof import("../push/index.js").push>} [push] `push()` of `tertulia-client/push`
  */

@@ -18,7 +18,7 @@ import { patiently } from "./patience.js";
 export class Schedule {
   #core;
 
-  /** @param {Pick<import("./core.js").Core, "connection" | "random" | "encryption" | "level">} core */
+  /** @param {Pick<import("./core.js").Core, "connection" | "random" | "encryption" | "level" | "plaintext">} core */
   constructor(core) {
     this.#core = core;
   }
@@ -35,7 +35,10 @@ export class Schedule {
     this.#core.encryption?.writing(conversation, "schedule:set", fields);
     const temp_id = fields.temp_id ?? newUlid(Date.now(), this.#core.random);
     const message = { ...forWire(fields, this.#core.level), temp_id, to, conversation_id: to ? null : id };
-    await patiently(() => this.#core.connection.request("schedule:set", { send_at_ms: sendAtMs, message }));
+    await patiently(async () => {
+      await this.#core.plaintext.checkSend(conversation, "schedule:set", fields);
+      await this.#core.connection.request("schedule:set", { send_at_ms: sendAtMs, message });
+    });
     return temp_id;
   }
 

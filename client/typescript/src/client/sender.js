@@ -13,6 +13,7 @@ import { Timers } from "./timers.js";
  * @property {Pick<import("./connection.js").Connection, "isOnline" | "request">} connection
  * @property {import("./outbox.js").Outbox} outbox
  * @property {(item: Outgoing) => Promise<Outgoing["data"]>| undefined} [prepare] the data to send, if not the item's own
+ * @property {(item: Outgoing, data: Outgoing["data"]) => Promise<void>} [check] before each attempt: rejects if it must not be sent
  * @property {(event: import("../protocol.js").Event, item: Outgoing) => void} acked what was committed
  * @property {(item: Outgoing) => void} failed refused for good
  * @property {() => Promise<void>} reload brings the outbox up to date with its storage
@@ -88,8 +89,9 @@ export class Sender {
    * @param {Outgoing["data"]} data
    */
   async #request(item, data) {
-    const { connection, outbox, mayBeSlow } = this.#parts;
+    const { check, connection, outbox, mayBeSlow } = this.#parts;
     const { conversationId: id, type } = item;
+    if (outbox.items.includes(item)) await check?.(item, data);
     if (!outbox.items.includes(item)) return null;
     try {
       return await connection.request(type, forWire(data, this.#parts.level?.() ?? 0));

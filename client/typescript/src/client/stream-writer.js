@@ -26,14 +26,19 @@ const TEXT_BYTES_MAX = 16_384;
 export async function writeStream(core, conversation, chunks, options) {
   const { thread, ifLastMessageNo, tempId = newUlid(Date.now(), core.random) } = options;
   const name = { conversation_id: conversation.id, temp_id: tempId };
+  core.plaintext.checkWrite(conversation, "stream:append", {});
   const mayShow = () =>
-    core.features.hasAppRules &&
-    conversation.exists &&
-    (core.encryption?.mayStream?.(conversation) ?? !core.encryption);
+    core.features.hasAppRules && conversation.exists && !core.plaintext.isEncrypted(conversation.id);
   const cancel = () => core.features.hasAppRules && core.connection.request("stream:cancel", name).catch(() => {});
   /** @type {Writing} */
   const writing = { text: "", isOver: false };
-  const showing = sendDeltas(core, { ...name, thread, if_last_message_no: ifLastMessageNo }, writing, mayShow);
+  const showing = sendDeltas(
+    core,
+    conversation,
+    { ...name, thread, if_last_message_no: ifLastMessageNo },
+    writing,
+    mayShow,
+  );
   try {
     for await (const chunk of chunks) {
       if (writing.refusal) throw writing.refusal;
@@ -65,11 +70,12 @@ export async function writeStream(core, conversation, chunks, options) {
 /**
  * One delta at a time, each with all that was written since the last.
  * @param {Core} core
+ * @param {import("../model/conversation.js").Conversation} conversation
  * @param {object} fields
  * @param {Writing} writing
  * @param {() => boolean} mayShow
  */
-async function sendDeltas({ connection }, fields, writing, mayShow) {
+async function sendDeltas({ connection, plaintext }, conversation, fields, writing, mayShow) {
   let [sent, sentAtMs, grewAtMs, retryAtMs] = ["", 0, 0, 0];
   for (; !writing.isOver && !writing.refusal && !connection.isStopped; await sleep(INTERVAL_MS)) {
     const nowMs = monotonicMs();
@@ -78,6 +84,7 @@ async function sendDeltas({ connection }, fields, writing, mayShow) {
     const keepsAlive = sent && nowMs - sentAtMs >= KEEP_ALIVE_MS && nowMs - grewAtMs < SILENCE_MAX_MS;
     if (!(text || keepsAlive) || nowMs < retryAtMs || !mayShow()) continue;
     try {
+      await plaintext.checkSend(conversation, "stream:append", {});
       await connection.request("stream:append", { ...fields, offset: [...sent].length, text });
       sent += text;
       sentAtMs = nowMs;

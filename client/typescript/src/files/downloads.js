@@ -5,7 +5,6 @@ import { CommandError, asError } from "../errors.js";
 import { idOf } from "./cache.js";
 import { storeName } from "./describe.js";
 import { Semaphore, cancelled, failure, newController, pause, unlessAborted, watched } from "./transfer.js";
-import { encrypted } from "./uploader.js";
 
 /** @typedef {import("../protocol.js").Event} Event */
 /** @typedef {import("./cache.js").Entry} Entry */
@@ -44,7 +43,9 @@ export class Downloads {
   #find(/** @type {Event} */ message, /** @type {number} */ index) {
     const file = message.attachments?.[index];
     if (!file || this.#cache.isGone(message, file.key)) throw failure("not_found", "the message has no such file");
-    if (file.content_type === "application/vnd.tertulia.encrypted") throw encrypted();
+    if (file.content_type === "application/vnd.tertulia.encrypted") {
+      throw failure("encrypted", "the file is encrypted: use the encryption's `download`");
+    }
     const conversation = this.#core.conversations.get(message.conversation_id);
     return { file, conversation, current: conversation?.log.find(message.id) ?? message };
   }

@@ -1,11 +1,11 @@
 // The copies of unsent files. A copy is made before its message enters the outbox. When the message leaves the outbox,
 // the copy moves to the cache if the message was sent, and is removed otherwise.
 
+import { encrypted } from "../client/plaintext.js";
 import { OutboxFull, asError } from "../errors.js";
 import { userKey } from "../model/ids.js";
 import { describe, storeName } from "./describe.js";
 import { cancelled, failure, watched } from "./transfer.js";
-import { encrypted, isEncrypted } from "./uploader.js";
 
 /** @typedef {import("../client/outbox.js").Outgoing} Outgoing */
 /** @typedef {import("./types.js").NewFile} NewFile */
@@ -69,7 +69,7 @@ export class OutgoingFiles {
     const count = files.length + (content.attachments?.length ?? 0);
     if (count > FILES_MAX) throw failure("bad_request", `a message can have ${FILES_MAX} files, not ${count}`);
     const check = () => {
-      if (content.ciphertext !== undefined || isEncrypted(this.#core, id)) throw encrypted();
+      if (content.ciphertext !== undefined || this.#core.plaintext.isEncrypted(id)) throw encrypted();
       if (this.#core.outbox.isFull) throw new OutboxFull();
       if (this.#cache.isWiped) throw cancelled();
     };

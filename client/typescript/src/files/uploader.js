@@ -2,12 +2,12 @@
 // a restart repeats one step at most, and a message that is sent again names the same files.
 
 import { fullJitterMs } from "../client/patience.js";
+import { encrypted } from "../client/plaintext.js";
 import { CommandError, asError, lost } from "../errors.js";
 import { Semaphore, failure, newController, pause, watched } from "./transfer.js";
 
 /** @typedef {import("../client/core.js").Core} Core */
 /** @typedef {import("../client/outbox.js").Outgoing} Outgoing */
-/** @typedef {import("../protocol.js").Event} Event */
 /** @typedef {import("./types.js").Upload} Upload */
 /**
  * @typedef {object} Job one file on its way
@@ -23,22 +23,6 @@ const UPLOADS_AT_ONCE = 3;
 const FAILURES_MAX = 8;
 const RATE_LIMIT_WAIT_MAX_MS = 60_000;
 const PROGRESS_STEPS = 50;
-
-export const encrypted = () =>
-  failure("encrypted", "the conversation is encrypted: use the encryption's calls for its files");
-
-function endsEncrypted(/** @type {Event[]} */ events) {
-  return events.findLast((it) => it.kind === "message" && !it.deleted_at_ms)?.ciphertext !== undefined;
-}
-
-/** The encryption decides. Without one, the newest message does. */
-export function isEncrypted(/** @type {Core} */ { conversations, encryption }, /** @type {string} */ id) {
-  const conversation = conversations.get(id);
-  if (!conversation) return false;
-  if (encryption) return !encryption.mayStream?.(conversation);
-  const { log, summary } = conversation;
-  return endsEncrypted(summary?.message ? [summary.message] : log.events);
-}
 
 export class Uploader {
   #core;
@@ -58,10 +42,10 @@ export class Uploader {
 
   /** Aborts the uploads that must not go on. */
   review() {
-    const { connection, outbox } = this.#core;
+    const { connection, outbox, plaintext } = this.#core;
     for (const [item, controller] of this.#running) {
       const isWanted = !connection.isStopped && outbox.items.includes(item);
-      if (!isWanted || isEncrypted(this.#core, item.conversationId)) controller.abort();
+      if (!isWanted || plaintext.isEncrypted(item.conversationId)) controller.abort();
     }
   }
 
@@ -73,7 +57,7 @@ export class Uploader {
     this.#running.set(item, controller);
     this.review();
     try {
-      await this.#checkMissedMessages(item);
+      await this.#core.plaintext.check(this.#core.conversations.ensure(item.conversationId), item.afterSeq);
       for (const upload of item.uploads ?? []) {
         const { width, height, duration_ms, placeholder } = upload;
         const attachment = upload.attachment ?? (await this.#persist({ item, upload, signal, failures: 0 }));
@@ -84,20 +68,9 @@ export class Uploader {
     } finally {
       this.#running.delete(item);
     }
-    if (isEncrypted(this.#core, item.conversationId)) throw encrypted();
+    if (this.#core.plaintext.isEncrypted(item.conversationId)) throw encrypted();
     if (signal.aborted && this.#core.outbox.items.includes(item)) throw lost();
     return { ...item.data, attachments };
-  }
-
-  /** Encryption may have begun while the device was offline. */
-  async #checkMissedMessages(/** @type {Outgoing} */ { conversationId: id, afterSeq = 0 }) {
-    const { connection, conversations, inbox } = this.#core;
-    await inbox.caughtUp();
-    const log = conversations.get(id)?.log;
-    if (!log || log.knownSeq <= Math.max(log.lastSeq, afterSeq)) return;
-    /** @type {{ events: Event[] }} */
-    const { events } = await connection.request("history", { conversation_id: id, limit: 20 });
-    if (endsEncrypted(events.filter(({ seq }) => seq > afterSeq))) throw encrypted();
   }
 
   async #persist(/** @type {Job} */ job) {

@@ -27,7 +27,7 @@ const ROLES = { member: 0, admin: 1, owner: 2 };
 const KEPT = /** @type {const} */ ([
   ...["kind", "peerId", "name", "joinedSeq", "leftSeq", "lastAtMs", "exists"],
   ...["readNo", "newestNo", "readSeq", "others", "told", "role"],
-  ...["settings", "settingsSeq", "keptByServer", "beginsAtSeq", "deletedSeq", "sinceSeq", "summary"],
+  ...["settings", "settingsSeq", "keptByServer", "beginsAtSeq", "deletedSeq", "sinceSeq", "summary", "checkedSeq"],
 ]);
 
 /** Whether an event is about the group itself: shown as a line, not as a message. */
@@ -74,6 +74,8 @@ export class Conversation {
     this.sinceSeq = 0;
     /** @type {import("./summary.js").Summary | null} from the last row, if that had a preview */
     this.summary = null;
+    /** The recent events up to this one were searched for ciphertext. */
+    this.checkedSeq = 0;
     this.lastAtMs = 0;
     /** Whether the server has told of it: a direct conversation begins with its first message. */
     this.exists = false;
@@ -100,6 +102,8 @@ export class Conversation {
     this.keptByServer = defaultKept();
     /** @type {import("./fields.js").Keeping | null} what the server does not have of `kept` yet */
     this.keeping = null;
+    /** A draft that only this device has, because the conversation is encrypted. `kept` includes it. */
+    this.localDraft = "";
     this.loadingOlder = false;
     this.repairing = false;
     /** @type {Event[]} messages from notifications, shown until the log has them */
@@ -178,7 +182,8 @@ export class Conversation {
 
   /** How this user keeps it, with changes that are still on their way. */
   get kept() {
-    return this.keeping ? keptAfter(this.keptByServer, this.keeping) : this.keptByServer;
+    const kept = this.localDraft ? { ...this.keptByServer, draft: this.localDraft } : this.keptByServer;
+    return this.keeping ? keptAfter(kept, this.keeping) : kept;
   }
 
   /** Whether the user hid it, and nothing has come since. */
@@ -247,7 +252,7 @@ export class Conversation {
     this.joinedSeq = this.beginsAtSeq = 1;
     this.leftSeq = null;
     this.#knownAsOf = this.#membersAsOf = 0;
-    this.deletedSeq = this.sinceSeq = 0;
+    this.deletedSeq = this.sinceSeq = this.checkedSeq = 0;
     this.summary = null;
     delete this.keeping?.change.cleared_seq;
     this.settings = defaultSettings();

@@ -122,6 +122,8 @@ function infoOf(client, conversation, expireAt) {
     ...{ exists, isMember, role, memberCount, settings, slowModeS },
     isBlocked: peerId !== null && client.blocks.has(peerId),
     readOnly,
+    /** Apart from `readOnly`, because an app that passes `ciphertext` can still write. */
+    needsEncryption: client.needsEncryption(conversation),
     may: {
       write: readOnly === null,
       add: conversation.mayAs(settings.who_adds),
