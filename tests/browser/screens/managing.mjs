@@ -14,6 +14,26 @@ async function backEnd(method, path, fields) {
 }
 
 export const scenes = {
+  async "a chat becomes encrypted, and what was written offline stays on the phone"({ ana, lucia, start }) {
+    await lucia.say(ana, "Shall I send you the door code?");
+    const phone = await start();
+    await phone.tap(/^Lucía/);
+    await phone.inSight(phone.message("door code"));
+    await phone.goOffline();
+    await phone.write("Yes, please");
+    await phone.type("Mine is 4711");
+    await lucia.say(ana, { ciphertext: "c", nonce: "n", tag: "t", key_version: "1", algorithm: "x" });
+    await phone.goOnline();
+    for (const text of ["This chat is end-to-end encrypted", "Not sent", "Mine is 4711"]) await phone.shows(text);
+    assert.equal(await phone.role("textbox").count(), 0);
+    await phone.see("encrypted");
+    const { conversations } = await ana.client.request("sync", { rev: 0 });
+    assert.deepEqual(
+      conversations.map((it) => [it.last_seq, it.kept?.draft ?? ""]),
+      [[2, ""]],
+    );
+  },
+
   async "a new user starts a chat and a group, runs it and leaves"({ ana, lucia, omar, mei, start }) {
     const bruno = await User.named(`Bruno ${unique()}`);
     const phone = await start({ hold: "sync:page" });

@@ -188,7 +188,7 @@ export class ComposerModel {
     if (!conversation || this.#thread) return;
     // Other devices must not offer the beginning of a long draft as if it were all.
     const draft = utf8Bytes(this.#draft.text) <= DRAFT_BYTES_MAX ? this.#draft.text : "";
-    // An encrypted conversation refuses drafts, because the server can read them. Then it stays in memory.
+    // The client keeps an encrypted conversation's draft on the device. The option `encryption` refuses it: it stays in memory.
     if (draft !== conversation.kept.draft) this.#client.keep(conversation, { draft }).catch(() => {});
     this.#saved = conversation.kept.draft;
   }

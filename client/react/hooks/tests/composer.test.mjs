@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 
 import { files, memoryFiles } from "tertulia-client/files";
-import { useComposer } from "tertulia-react";
+import { useComposer, useConversation } from "tertulia-react";
 
 import { ANA, CONVERSATION, DIRECT, ME, hook, ok, stage, until } from "./stage.mjs";
 
@@ -65,6 +65,19 @@ test("a draft that an encryption refuses is not stored", async (t) => {
   await client.background();
   assert.equal(field.now.text, "secret");
   assert.doesNotMatch(stored(), /secret/);
+});
+
+test("text that was typed before the conversation became encrypted stays on the device", async (t) => {
+  const { server, client, field, open } = await writing(t);
+  const chat = hook(t, client, () => useConversation(DIRECT));
+  field.now.setText("secret");
+  server.commit(server.conversation(DIRECT), ANA, { ciphertext: "c" });
+  await client.request("ping");
+  assert.deepEqual([await field.now.send(), field.now.error?.code, field.now.text], [false, "encrypted", "secret"]);
+  assert.deepEqual([chat.now.needsEncryption, chat.now.readOnly], [true, null]);
+  await client.background();
+  assert.doesNotMatch(JSON.stringify(server.heard), /secret/);
+  assert.equal(hook(t, await open(), () => useComposer(DIRECT)).now.text, "secret");
 });
 
 test("what cannot be sent stays in the composer, with the cause", async (t) => {

@@ -233,6 +233,51 @@ test("nothing is offered that the cluster forbids, and an outdated app says so",
   await screen.findByText("This app is out of date");
 });
 
+const encrypt = ({ conversation_id: id }) => server.commit(server.conversation(id), "omar", { ciphertext: "c" });
+
+test("an encrypted chat has a notice in place of the composer, and keeps what was typed on the phone", async () => {
+  const first = server.write("omar", "ana", "Hello");
+  server.write("ana", "omar", "Mine");
+  server.write("mei", "ana", "Hi");
+  const copyText = jest.fn(async () => {});
+  await show(
+    <NativeContext value={{ locale: "en", copyText }}>
+      <Messenger />
+    </NativeContext>,
+  );
+  await press(/^Omar/);
+  const field = await labelled("Message");
+  encrypt(first);
+  fireEvent.changeText(field, "A secret");
+  await screen.findByText(english.cannotEncrypt);
+  expect(screen.queryByLabelText("Message")).toBeNull();
+  await until("the draft is saved", () => server.heardOf("conversation:keep").length > 0);
+  await press("Copy text");
+  expect(copyText.mock.calls).toEqual([["A secret"]]);
+  await press("Discard");
+  await waitFor(() => expect(screen.queryByText("A secret")).toBeNull());
+
+  perform(await labelled(/^You: Mine/), "activate");
+  await screen.findByText("Forward");
+  expect([screen.queryByText("Reply"), screen.queryByText("Edit")]).toEqual([null, null]);
+  await press("Forward");
+  await screen.findByRole("button", { name: "Mei" });
+  expect(screen.queryByRole("button", { name: "Omar" })).toBeNull();
+  expect(JSON.stringify(server.heard)).not.toContain("secret");
+});
+
+test("the notice is in a thread too, in Spanish, and gives way to an app's own composer", async () => {
+  const first = server.write("omar", "ana", "Hola");
+  encrypt(first);
+  await show(<Messenger locale="es" />);
+  act(() => session.tap({ conversationId: first.conversation_id, threadId: first.id }));
+  await screen.findByText("Hilo");
+  await screen.findByText(/^Este chat está cifrado de extremo a extremo/);
+  screen.rerender(<Messenger parts={{ Composer: () => <Text>Own composer</Text> }} />);
+  await screen.findByText("Own composer");
+  expect(screen.queryByText(english.cannotEncrypt)).toBeNull();
+});
+
 /** The components that the code blocks of a page export. */
 function examplesOf(page) {
   const blocks = readFileSync(require.resolve(`../../../../../docs/${page}`), "utf8").matchAll(/```jsx\n([^]*?)```/g);

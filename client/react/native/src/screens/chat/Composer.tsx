@@ -20,6 +20,7 @@ import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
 import { isolated } from "../words/direction";
 import { errorText, summaryOf, useSender } from "../words/sentences";
+import { CannotEncrypt } from "./CannotEncrypt";
 
 const FILES_MAX = 10;
 /** On phones the field grows by itself. */
@@ -32,7 +33,12 @@ export interface ComposerProps {
   onSend: () => void;
 }
 
-export const Composer = part("Composer", function Composer({ chat, thread, onSend }) {
+// The notice is inside this part, because an app that encrypts by itself replaces the part and can still write.
+export const Composer = part("Composer", function Composer(props) {
+  return props.chat.needsEncryption ? <CannotEncrypt {...props} /> : <PlainComposer {...props} />;
+});
+
+function PlainComposer({ chat, thread, onSend }: ComposerProps) {
   const [t, styles, { pickPhotos, takePhoto, pickFiles }] = [useTexts(), useStyles(), useNative()];
   const { entry, offered, choose } = useDialogs();
   const draft = useComposer(chat.id, { thread });
@@ -116,7 +122,7 @@ export const Composer = part("Composer", function Composer({ chat, thread, onSen
       </View>
     </View>
   );
-});
+}
 
 function Subject({ draft, message }: { draft: Draft; message: MessageItem }) {
   const [t, name] = [useTexts(), useSender(message.sender)];

@@ -1,4 +1,4 @@
-import { useEffect, useMemo, useRef, type ReactNode } from "react";
+import { useContext, useEffect, useMemo, useRef, type ReactNode } from "react";
 import { Linking } from "react-native";
 import { useClient, useComposerActions, type ConversationInfo, type MessageRow, type Row } from "tertulia-react";
 
@@ -6,6 +6,7 @@ import { useBehavior } from "../behavior";
 import { MessageActionsContext, type MessageActions } from "../message/context";
 import { PhotoViewer } from "../message/PhotoViewer";
 import { hasReacted } from "../message/Reactions";
+import { PartsContext } from "../parts";
 import { useOverlay } from "../ui/overlay";
 import { useStable } from "../ui/stable";
 import { MessageMenu } from "./MessageMenu";
@@ -43,6 +44,9 @@ export function MessageActionsProvider({ chat, rows, thread, onReveal, onThread,
     );
   });
   const { conversation, isGroup, readOnly } = chat;
+  // The app's own composer may be able to encrypt.
+  const hasOwnComposer = !!useContext(PartsContext)?.Composer;
+  const canWrite = !readOnly && (!chat.needsEncryption || hasOwnComposer);
   const hasThreads = !!onThread;
   const value = useMemo(() => {
     const toggleReaction = (message: MessageRow, emoji: string) =>
@@ -62,10 +66,23 @@ export function MessageActionsProvider({ chat, rows, thread, onReveal, onThread,
           (subject.current = message.key),
         ),
       openThread: hasThreads ? openThread : undefined,
-      reply: readOnly ? undefined : composer.reply,
+      reply: canWrite ? composer.reply : undefined,
       toggleReaction: readOnly && readOnly !== "role" ? undefined : toggleReaction,
     };
     return actions;
-  }, [client, overlay, composer, conversation, isGroup, readOnly, hasThreads, reveal, openLink, openMenu, openThread]);
+  }, [
+    client,
+    overlay,
+    composer,
+    conversation,
+    isGroup,
+    readOnly,
+    canWrite,
+    hasThreads,
+    reveal,
+    openLink,
+    openMenu,
+    openThread,
+  ]);
   return <MessageActionsContext value={value}>{children}</MessageActionsContext>;
 }

@@ -62,7 +62,7 @@ export function MessageMenu({ chat: { conversation, may, isMember }, message, ac
         client.update(conversation, isPinned ? { unpin: event.id } : { pin: event.id }),
       ),
     event &&
-      may.write &&
+      reply &&
       isEditable({ ...event, content: text }, client.userId, client.user.former_ids) &&
       entry("edit", "pencil", onEdit),
     event &&
@@ -105,7 +105,9 @@ function Reactor({ id, emojis }: { id: string; emojis: string[] }) {
 function Forward({ event }: { event: Event }) {
   const [t, client, { close, attempt, toast }] = [useTexts(), useClient(), useDialogs()];
   const [text, setText] = useState("");
-  const chats = useChatsNamed(text).filter(({ conversation }) => conversation.isActive);
+  const chats = useChatsNamed(text).filter(
+    ({ conversation }) => conversation.isActive && !client.needsEncryption(conversation),
+  );
   const forward = (to: ConversationInfo["conversation"]) => {
     close();
     void attempt(() => client.forward(to, event).then(() => toast(t.forwarded)));

@@ -12,17 +12,18 @@ import { useTexts } from "../words/context";
 
 export interface ReadOnlyNoticeProps {
   chat: ConversationInfo;
-  reason: NonNullable<ConversationInfo["readOnly"]>;
+  reason: NonNullable<ConversationInfo["readOnly"]> | "encrypted";
 }
 
 /** In place of the composer. */
 export const ReadOnlyNotice = part("ReadOnlyNotice", function ReadOnlyNotice({ chat: { peerId, settings }, reason }) {
   const [t, client, { attempt }] = [useTexts(), useClient(), useOverlay()];
+  const text = reason === "encrypted" ? t.cannotEncrypt : t.readOnly[reason];
   return (
     <View role="status" style={[layout.row, useStyles().notice]}>
       <Icon name={reason === "blocked" ? "block" : "lock"} size={18} />
       <Text size="small" tone="quiet" style={layout.shrink}>
-        {(reason === "closed" && settings.closed_reason) || t.readOnly[reason]}
+        {(reason === "closed" && settings.closed_reason) || text}
       </Text>
       {reason === "blocked" && peerId !== null && (
         <Button kind="link" label={t.unblock} onPress={() => attempt(() => client.setBlocked(peerId, false))} />

@@ -27,7 +27,9 @@ export const SendFailure = part("SendFailure", function SendFailure({ outgoing }
         {hasFailed ? `${type === "dm:send" ? t.failed : t.changeFailed}. ${why}` : why}
       </Text>
       <View style={styles.buttons}>
-        {hasFailed && <Button kind="link" label={t.retry} onPress={() => attempt(() => client.retry(outgoing))} />}
+        {hasFailed && reason?.code !== "encrypted" && (
+          <Button kind="link" label={t.retry} onPress={() => attempt(() => client.retry(outgoing))} />
+        )}
         <Button kind="link" label={isHeld ? t.close : t.discard} onPress={() => client.discard(outgoing)} />
       </View>
     </View>

@@ -129,6 +129,7 @@ export const english = {
     role: "Only those who run this group can write here.",
     not_opened: "You cannot start a chat with this person.",
   },
+  cannotEncrypt: "This chat is end-to-end encrypted. To write here, use an app that supports encryption.",
 
   // What happened to a conversation
   created: (who: Person, name: string) => `${who ?? "You"} created the group “${name}”`,
@@ -249,7 +250,7 @@ export const english = {
     file_missing: "The file is no longer on this device.",
     upload_failed: "The file could not be uploaded.",
     unreadable_photo: "The photo cannot be read.",
-    encrypted: "Files cannot be sent in this encrypted chat.",
+    encrypted: "This chat is encrypted, and this app cannot encrypt that.",
     permission_denied: "Allow access in your phone's settings.",
     sanctioned: "A moderator has barred you from writing.",
     banned: "A moderator has suspended your account.",
@@ -259,6 +260,9 @@ export const english = {
   },
 };
 
-export type Texts = typeof english;
+/** Texts that a translation may lack, because they were added after 0.3.0. They are then shown in the built-in language. */
+type Added = "cannotEncrypt";
+
+export type Texts = Omit<typeof english, Added> & Partial<Pick<typeof english, Added>>;
 /** The keys of the texts that take no arguments. */
-export type Label = { [Key in keyof Texts]: Texts[Key] extends string ? Key : never }[keyof Texts];
+export type Label = { [Key in keyof Texts]-?: Texts[Key] extends string ? Key : never }[keyof Texts];

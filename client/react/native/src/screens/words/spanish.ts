@@ -6,7 +6,7 @@ const UNITS = { week: "semana", day: "día", hour: "hora", minute: "minuto", sec
 const ROLES = { member: "miembro", admin: "admin", owner: "responsable del grupo" };
 const at = (time: string) => `${/^0?1\D/.test(time) ? "a la" : "a las"} ${time}`;
 
-export const spanish: Texts = {
+export const spanish: Required<Texts> = {
   back: "Atrás",
   close: "Cerrar",
   cancel: "Cancelar",
@@ -123,6 +123,7 @@ export const spanish: Texts = {
     role: "Solo quienes administran el grupo pueden escribir.",
     not_opened: "No puedes iniciar un chat con esta persona.",
   },
+  cannotEncrypt: "Este chat está cifrado de extremo a extremo. Para escribir aquí, usa una app que admita cifrado.",
 
   created: (who, name) => `${did(who, "creó", "Creaste")} el grupo «${name}»`,
   renamed: (who, name) => `${did(who, "cambió", "Cambiaste")} el nombre del grupo a «${name}»`,
@@ -236,7 +237,7 @@ export const spanish: Texts = {
     file_missing: "El archivo ya no está en este dispositivo.",
     upload_failed: "No se pudo subir el archivo.",
     unreadable_photo: "No se puede leer la foto.",
-    encrypted: "No se pueden enviar archivos en este chat cifrado.",
+    encrypted: "Este chat está cifrado y esta app no puede cifrar eso.",
     permission_denied: "Permite el acceso en los ajustes del teléfono.",
     sanctioned: "El equipo de moderación te impide escribir.",
     banned: "El equipo de moderación suspendió tu cuenta.",
