@@ -122,7 +122,13 @@ mod tests {
     }
 
     /// Only `import()` loads these. `tests/browser/app.test.mjs` weighs the first load in a browser.
-    const ON_DEMAND: [&str; 3] = ["chat/samples/", "chat/vendor/emoji.js", "chat/view/reactors-dialog.js"];
+    const ON_DEMAND: [&str; 5] = [
+        "chat/samples/",
+        "chat/vendor/emoji.js",
+        "chat/view/reactors-dialog.js",
+        "chat/view/report-dialog.js",
+        "chat/view/timer-dialog.js",
+    ];
 
     #[test]
     fn the_first_load_is_below_150_kilobytes_compressed() {

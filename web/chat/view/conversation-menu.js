@@ -7,8 +7,7 @@ import { confirmed } from "../ui/dialog.js";
 import * as icons from "../ui/icons.js";
 import { menuItem, openMenu } from "../ui/menu.js";
 import { isolated, titleOf } from "../words/names.js";
-import { reportItem } from "./report-dialog.js";
-import { openTimerDialog } from "./timer-dialog.js";
+import { reportItem } from "./message-menu.js";
 
 /** The end of the year 9999. */
 const FOR_EVER_MS = 253_402_300_799_000;
@@ -60,6 +59,7 @@ export function openConversationMenu(app, conversation, anchor) {
   const { peerId } = conversation;
   const title = titleOf(client, conversation);
   const isInGroup = conversation.isGroup && conversation.isMember;
+  const openTimer = async () => (await import("./timer-dialog.js")).openTimerDialog(app, conversation);
   openMenu(
     anchor,
     title,
@@ -69,7 +69,7 @@ export function openConversationMenu(app, conversation, anchor) {
       }),
     conversation.exists &&
       may(conversation, "who_changes") &&
-      menuItem("Disappearing messages", icons.timer, () => openTimerDialog(app, conversation), {
+      menuItem("Disappearing messages", icons.timer, () => attempt(openTimer()), {
         testid: "menu-timer",
       }),
     ...keepItems(app, conversation),

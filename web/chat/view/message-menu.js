@@ -10,7 +10,6 @@ import { choosing, menuItem, openMenu } from "../ui/menu.js";
 import { namesText } from "../words/summaries.js";
 import { openEmojiPicker } from "./emoji-picker.js";
 import { openPalette } from "./palette.js";
-import { reportItem } from "./report-dialog.js";
 
 const QUICK_REACTIONS = ["👍", "❤️", "😂", "😮", "😢", "🙏"];
 
@@ -74,6 +73,16 @@ export function openMessageMenu(surroundings, item, anchor) {
  */
 export function openReactionMenu(surroundings, item, anchor) {
   openMenu(anchor, "React", reactionBar(surroundings, item, anchor));
+}
+
+/**
+ * @param {Client} client
+ * @param {string} title
+ * @param {import("../tertulia-client/index.js").ReportTarget} target
+ */
+export function reportItem(client, title, target) {
+  const open = async () => (await import("./report-dialog.js")).openReportDialog(client, title, target);
+  return menuItem(title, icons.flag, () => attempt(open()), { danger: true, testid: "menu-report" });
 }
 
 /**

@@ -4,8 +4,6 @@ import { toast } from "../ui/announce.js";
 import { openDialog } from "../ui/dialog.js";
 import { h, setText } from "../ui/dom.js";
 import { errorLine, field, select } from "../ui/fields.js";
-import * as icons from "../ui/icons.js";
-import { menuItem } from "../ui/menu.js";
 import { refusalText } from "../words/refusals.js";
 
 /** @typedef {import("../tertulia-client/index.js").ReportReason} ReportReason */
@@ -34,19 +32,7 @@ const COMMENT_MAX = 666;
  * @param {string} title
  * @param {ReportTarget} target
  */
-export function reportItem(client, title, target) {
-  return menuItem(title, icons.flag, () => openReportDialog(client, title, target), {
-    danger: true,
-    testid: "menu-report",
-  });
-}
-
-/**
- * @param {Client} client
- * @param {string} title
- * @param {ReportTarget} target
- */
-function openReportDialog(client, title, target) {
+export function openReportDialog(client, title, target) {
   const error = errorLine();
   const reason = select(REASONS, "", () => setText(error, ""));
   reason.required = true;
