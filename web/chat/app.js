@@ -57,7 +57,7 @@ async function showChat(/** @type {import("./model/accounts.js").Account} */ acc
     isDevelopment: accounts === devAccounts,
     drafts: new Drafts(client, sessionStorage),
     people: new People(client, accounts),
-    uploads: new Uploads(files),
+    uploads: new Uploads(files, client),
     go: (conversation, place) => view.go(hashOf(conversation?.id, place)),
   };
   const signOut = async (message = "") => {

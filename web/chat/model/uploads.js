@@ -1,5 +1,7 @@
 // Files that are attached to a message that is being written. They go on uploading while another conversation is open.
 
+import { refusalText } from "../words/refusals.js";
+
 /** The protocol's limit for one message. */
 export const FILES_MAX = 10;
 
@@ -101,11 +103,17 @@ export class Tray {
 
 export class Uploads {
   #files;
+  #client;
   /** @type {Map<string, Tray>} */
   #trays = new Map();
 
-  constructor(/** @type {import("./files.js").Files} */ files) {
+  /**
+   * @param {Pick<import("./files.js").Files, "upload">} files
+   * @param {Client} client
+   */
+  constructor(files, client) {
     this.#files = files;
+    this.#client = client;
   }
 
   /** Whether closing the page would lose files. */
@@ -113,9 +121,14 @@ export class Uploads {
     return [...this.#trays.values()].some((tray) => tray.uploads.length > 0);
   }
 
-  /** The tray of a conversation or a thread, until `release`. */
-  trayOf(/** @type {string} */ id) {
-    const tray = this.#trays.get(id) ?? new Tray(this.#files);
+  /**
+   * The tray of a conversation or a thread, until `release`.
+   * @param {Conversation} conversation
+   * @param {string} [thread]
+   */
+  trayOf(conversation, thread = "") {
+    const id = conversation.id + thread;
+    const tray = this.#trays.get(id) ?? new Tray({ upload: (...file) => this.#upload(conversation, ...file) });
     this.#trays.set(id, tray);
     return tray;
   }
@@ -126,10 +139,35 @@ export class Uploads {
       if (id.startsWith(conversationId)) tray.uploads.forEach((it) => tray.remove(it));
   }
 
-  /** Its composer is closed. A tray with files waits for the next one. */
-  release(/** @type {string} */ id) {
-    const tray = this.trayOf(id);
+  /**
+   * Its composer is closed. A tray with files waits for the next one.
+   * @param {Conversation} conversation
+   * @param {string} [thread]
+   */
+  release(conversation, thread = "") {
+    const tray = this.trayOf(conversation, thread);
     tray.changed = () => {};
-    if (tray.uploads.length === 0) this.#trays.delete(id);
+    if (tray.uploads.length === 0) this.#trays.delete(conversation.id + thread);
+  }
+
+  /**
+   * Files are uploaded before their message is sent, so the upload itself must stop in an encrypted conversation.
+   * @param {Conversation} conversation
+   * @param {File} file
+   * @param {{ signal?: AbortSignal, progress?: (fraction: number) => void }} [options]
+   */
+  async #upload(conversation, file, { signal, progress } = {}) {
+    const client = this.#client;
+    const abort = new AbortController();
+    signal?.addEventListener("abort", () => abort.abort());
+    const unsubscribe = client.on("change", () => client.needsEncryption(conversation) && abort.abort());
+    try {
+      await client.checkPlaintext(conversation).catch((error) => Promise.reject(new Error(refusalText(error))));
+      const attachment = await this.#files.upload(file, { signal: abort.signal, progress });
+      abort.signal.throwIfAborted();
+      return attachment;
+    } finally {
+      unsubscribe();
+    }
   }
 }

@@ -8,7 +8,7 @@ import { Excerpt, threadSource } from "../model/excerpts.js";
 import { matches } from "../model/people.js";
 import { hashOf, routeOf } from "../model/route.js";
 import { foldThreads } from "../model/rows.js";
-import { FILES_MAX, Tray } from "../model/uploads.js";
+import { FILES_MAX, Tray, Uploads } from "../model/uploads.js";
 import { vendored } from "../../vendor.mjs";
 
 const ID = "01ARZ3NDEKTSV4RRFFQ69G5FAV";
@@ -111,6 +111,28 @@ test("a tray takes as many files as a message may have", () => {
   const tray = new Tray({ upload: () => new Promise(() => {}) });
   assert.ok(!tray.add(Array.from({ length: FILES_MAX + 1 }, () => ({ type: "text/plain" }))));
   assert.equal(tray.uploads.length, FILES_MAX);
+});
+
+test("no file is uploaded for an encrypted conversation, and its message keeps its text", async () => {
+  let [isEncrypted, changed] = [false, () => {}];
+  const client = {
+    on: (_, listener) => ((changed = listener), () => {}),
+    needsEncryption: () => isEncrypted,
+    checkPlaintext: async () => isEncrypted && Promise.reject({ code: "encrypted" }),
+  };
+  const signals = [];
+  const upload = (_, { signal }) => new Promise((resolve) => ((signal.onabort = resolve), signals.push(signal)));
+  const tray = new Uploads({ upload }, client).trayOf({ id: ID });
+  tray.add([{ type: "text/plain" }]);
+  tray.sendWith({ text: "See the file", send: assert.fail, failed() {} });
+  await new Promise(setImmediate);
+  isEncrypted = true;
+  changed();
+  tray.add([{ type: "text/plain" }]);
+  await new Promise(setImmediate);
+  assert.deepEqual([signals.map((it) => it.aborted), tray.waiting.text], [[true], "See the file"]);
+  assert.deepEqual(tray.uploads.map((it) => it.attachment), [null, null]);
+  assert.match(tray.uploads[1].failure, /cannot encrypt/);
 });
 
 test("an excerpt is fetched again when a message outside the window has changed, and only then", async () => {

@@ -18,6 +18,7 @@ import { TrayView } from "./tray.js";
 const CONTENT_BYTES_MAX = 16 * 1024;
 /** A text that nobody continues for so long is not being typed. */
 const TYPING_PAUSE_MS = 5_000;
+const CANNOT_ENCRYPT = "This conversation is end-to-end encrypted. To write here, use an app that has the keys.";
 
 export class Composer {
   #app;
@@ -30,6 +31,7 @@ export class Composer {
   #about = h("div", { class: "about", testid: "about" });
   #error = errorLine("composer-error");
   #pace = h("p", { class: "pace", testid: "slow-mode" });
+  #withheld = h("div", { class: "withheld", testid: "withheld", hidden: true });
   #notice = h("div", { class: "notice", role: "status", testid: "notice" });
   /** @type {{ kind: "reply" | "edit", event: ChatEvent } | null} */
   #mode = null;
@@ -52,7 +54,7 @@ export class Composer {
     input.addEventListener("keydown", (event) => this.#key(event));
     input.addEventListener("paste", (event) => this.#pasted(event));
     this.#mentions = new Mentions(app.client, conversation, this.#field);
-    this.#tray = new TrayView(app.uploads, conversation.id + (options.thread ?? ""), (text) => this.#giveBack(text));
+    this.#tray = new TrayView(app.uploads, conversation, options.thread, (text) => this.#giveBack(text));
     const chooser = h("input", { type: "file", multiple: true, hidden: true, testid: "file-input" });
     chooser.onchange = () => {
       this.#attach([...(chooser.files ?? [])]);
@@ -78,7 +80,7 @@ export class Composer {
     );
     const box = h("div", { class: "composer-box" }, this.#mentions.element, this.#about, this.#tray.element, line);
     this.#form = h("form", { onsubmit: (event) => this.#submit(event) }, this.#error, this.#pace, box, chooser);
-    this.element = h("div", { class: "composer" }, this.#form, this.#notice);
+    this.element = h("div", { class: "composer" }, this.#form, this.#withheld, this.#notice);
     this.#setMode(null);
   }
 
@@ -98,6 +100,27 @@ export class Composer {
     ]);
     this.#form.hidden = reason !== "";
     this.#field.render(this.#options.thread ? "Reply in the thread" : `Message ${title}`);
+    if (client.needsEncryption(this.#conversation)) this.#showWithheld();
+  }
+
+  /** What was typed before the conversation was known to be encrypted can still be read and copied. */
+  #showWithheld() {
+    this.#tray.cancel();
+    const { text } = this.#field;
+    const discard = () => {
+      if (this.#mode?.kind === "edit") this.#setMode(null);
+      else this.#field.clear();
+      this.render();
+    };
+    redraw(this.#withheld, text, () =>
+      text
+        ? [
+            h("strong", { class: "accent" }, "Draft:"),
+            h("p", { tabindex: 0 }, text),
+            button({ class: "link", onclick: discard }, "Discard"),
+          ]
+        : [],
+    );
   }
 
   /** `null` where nothing can be written. */
@@ -140,6 +163,7 @@ export class Composer {
     if (!isMember) return "You are no longer a member of this group.";
     if (settings.closed) return settings.closed_reason.trim() || "This conversation is closed.";
     if (settings.continued_in) return "An account was merged. Write in a new conversation.";
+    if (this.#app.client.needsEncryption(this.#conversation)) return CANNOT_ENCRYPT;
     return role === null || may(this.#conversation, "who_writes")
       ? ""
       : `Only ${settings.who_writes}s can write in this group.`;
@@ -251,6 +275,7 @@ export class Composer {
     const bytes = new TextEncoder().encode(text).length;
     if (bytes > CONTENT_BYTES_MAX) return `This message is too long: ${Math.ceil(bytes / 1024)} KB. At most 16 KB fit.`;
     if (withFiles && this.#tray.model.hasFailure) return "A file was not uploaded. Try it again, or remove it.";
+    if (this.#app.client.needsEncryption(this.#conversation)) return CANNOT_ENCRYPT;
     return this.#app.client.isFull ? refusalText({ name: "OutboxFull" }) : "";
   }
 }

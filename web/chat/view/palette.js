@@ -193,7 +193,8 @@ class Palette {
   #conversations() {
     const { client } = this.#app;
     const isOffered = (/** @type {Conversation} */ it) =>
-      (it.isActive || !this.#mode.choose) && matches(fullTitleOf(client, it), this.#input.value);
+      ((it.isActive && !client.needsEncryption(it)) || !this.#mode.choose) &&
+      matches(fullTitleOf(client, it), this.#input.value);
     return this.#mode.within ? [] : client.list().filter(isOffered).slice(0, CONVERSATIONS_MAX);
   }
 

@@ -14,10 +14,11 @@ export class TrayView {
 
   /**
    * @param {App["uploads"]} uploads
-   * @param {string} id of the conversation or the thread
+   * @param {Conversation} conversation
+   * @param {string | undefined} thread
    * @param {(text: string) => void} giveBack takes the text of a waiting message whose file was removed
    */
-  constructor(uploads, id, giveBack) {
+  constructor(uploads, conversation, thread, giveBack) {
     this.#giveBack = giveBack;
     const list = h("ul", { "aria-label": "Attached files" });
     const rows = new KeyedList(
@@ -33,14 +34,23 @@ export class TrayView {
       setText(this.#waiting, waiting ? `${what} is sent when its files are uploaded.` : "");
     };
     this.element = h("div", { class: "tray" }, list, this.#waiting);
-    this.model = uploads.trayOf(id);
+    this.model = uploads.trayOf(conversation, thread);
     this.model.changed = render;
-    this.#release = () => uploads.release(id);
+    this.#release = () => uploads.release(conversation, thread);
     render();
   }
 
   close() {
     this.#release();
+  }
+
+  /** Cancels all files, and gives back the text that waited for them. */
+  cancel() {
+    for (const upload of this.model.uploads) this.#remove(upload);
+  }
+
+  #remove(/** @type {Upload} */ upload) {
+    this.#giveBack(this.model.remove(upload)?.text ?? "");
   }
 
   #row(/** @type {Upload} */ upload) {
@@ -49,9 +59,7 @@ export class TrayView {
     const state = h("small");
     const onerror = (/** @type {Event} */ { target }) => /** @type {Element} */ (target).replaceWith(icons.file());
     const preview = upload.previewUrl ? h("img", { src: upload.previewUrl, alt: "", onerror }) : icons.file();
-    const remove = iconButton(`Remove ${name}`, icons.close, {
-      onclick: () => this.#giveBack(this.model.remove(upload)?.text ?? ""),
-    });
+    const remove = iconButton(`Remove ${name}`, icons.close, { onclick: () => this.#remove(upload) });
     const element = h(
       "li",
       { class: "upload", testid: "upload" },

@@ -14,6 +14,7 @@ const TEXTS = {
   limit_reached: "There is no room for more.",
   no_change: "That is already so.",
   too_large: "It is too long.",
+  encrypted: "This conversation is encrypted, and this page cannot encrypt.",
   rate_limited: "That was too much at once. Try again in a moment.",
   lost: "There is no connection. Try again when it is back.",
 };

@@ -1,7 +1,8 @@
 //! Five clients of four kinds in one conversation, each behind a network that is cut and restored at random: two terminal chats, a
 //! Python script, the chat page in a browser and a Socket.IO app. In the end all five have the same log.
 //!
-//! From the middle on it is encrypted, for those who have keys: the page and the Socket.IO app carry what they cannot read.
+//! From the middle on it is encrypted, for those who have keys: the page and the Socket.IO app carry what they cannot read,
+//! and the page no longer writes.
 //!
 //! A short run by default; a longer one by `CUTS_SECONDS=600 SEED=7 cargo test --workspace --test cluster five_clients -- --nocapture`.
 
@@ -28,6 +29,7 @@ const SECONDS: u64 = 8;
 const SETTLES_WITHIN: Duration = Duration::from_secs(60);
 const PEOPLE: [&str; 5] = ["ana", "bruno", "carla", "dora", "emil"];
 const CARLA: usize = 2;
+const DORA: usize = 3;
 const CONVERSATION: &str = "the five";
 
 /// An event as every client holds it: its seq, id, sender and `temp_id`.
@@ -65,6 +67,7 @@ struct Five {
     dora: Page,
     emil: App,
     conversation: ConversationId,
+    is_encrypted: bool,
     numbers: u32,
     said: BTreeSet<String>,
     /// By `temp_id`: the newest text of what was edited.
@@ -81,11 +84,10 @@ async fn five_clients_of_four_kinds_end_with_the_same_log() {
     let browser = Browser::launch().await;
     let mut five = Five::meet(&cluster, &browser).await;
 
-    let (start, time) = (Instant::now(), Duration::from_secs(seconds));
+    let (mut start, time) = (Instant::now(), Duration::from_secs(seconds));
     let mut cuts = 0;
     let mut changes: Vec<Instant> = five.gates.iter().map(|_| start).collect();
-    let mut encrypts = false;
-    while start.elapsed() < time || !encrypts {
+    while start.elapsed() < time || !five.is_encrypted {
         for (gate, change) in five.gates.iter().zip(&mut changes) {
             if Instant::now() < *change {
                 continue;
@@ -99,8 +101,15 @@ async fn five_clients_of_four_kinds_end_with_the_same_log() {
             gate.set(way);
             *change = Instant::now() + Duration::from_millis(dice.random_range(200..4_000));
         }
-        if !encrypts && start.elapsed() > time / 2 {
-            encrypts = true;
+        if !five.is_encrypted && start.elapsed() > time / 2 {
+            // What the page still had in its outbox would fail. This wait does not count towards the time.
+            let paused = Instant::now();
+            for gate in &five.gates {
+                gate.set(Way::Open);
+            }
+            five.settled().await;
+            start += paused.elapsed();
+            five.is_encrypted = true;
             five.carla.call("encrypt", json!({ "conversation_id": five.conversation })).await;
             // The others may hear of it late.
             five.speaks(CARLA).await;
@@ -157,6 +166,7 @@ impl Five {
             dora,
             emil,
             conversation,
+            is_encrypted: false,
             numbers: 0,
             said: BTreeSet::new(),
             edited: BTreeMap::new(),
@@ -168,7 +178,9 @@ impl Five {
         if who == CARLA && dice.random_range(0..4) == 0 {
             return self.carla_edits().await;
         }
-        self.speaks(who).await;
+        if who != DORA || !self.is_encrypted {
+            self.speaks(who).await;
+        }
     }
 
     async fn carla_edits(&mut self) {
@@ -193,7 +205,7 @@ impl Five {
             0 => self.ana.says(&text),
             1 => self.bruno.says(&text),
             CARLA => drop(self.carla.call("send", to).await),
-            3 => {
+            DORA => {
                 self.dora.fill("composer", &text).await;
                 self.dora.press("Enter").await;
             }
