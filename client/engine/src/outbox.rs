@@ -162,12 +162,24 @@ impl Outbox {
         self.not_before = self.not_before.filter(|at| *at > now);
     }
 
-    /// Whose turn it is. What is to be encrypted waits for its conversation to be `current`.
+    /// Whose turn it is. What is to be encrypted waits for its conversation to be `current`. So does a draft, because
+    /// encryption may have begun meanwhile.
     fn next(&self, is_current: impl Fn(ConversationId) -> bool) -> Option<(Order, ConversationId)> {
         if self.sent >= SENT_MAX || self.not_before.is_some() {
             return None;
         }
-        self.ready.iter().find(|(order, conversation)| !self.is_unsealed(*order) || is_current(*conversation)).copied()
+        let waits = |order: Order| self.is_unsealed(order) || self.has_draft(order);
+        self.ready.iter().find(|(order, conversation)| !waits(*order) || is_current(*conversation)).copied()
+    }
+
+    fn has_draft(&self, order: Order) -> bool {
+        if let Some(entry) = self.entries.get(&order)
+            && let Payload::Ready(command) = &entry.command.payload
+            && let Command::Keep(keep) = &**command
+        {
+            return keep.change.draft.as_ref().is_some_and(|draft| !draft.is_empty());
+        }
+        false
     }
 
     fn is_unsealed(&self, order: Order) -> bool {

@@ -24,8 +24,8 @@ use std::{
 use futures_util::FutureExt as _;
 use rustls::ClientConfig;
 use tertulia_client_engine::{AskFailure, Connection, Effect, Engine, Input, Loaded, Moment, Notice, Settings, Ticket};
-use tertulia_client_store::{Store, Touched};
-use tertulia_wire::client::{ClientInfo, Reply};
+use tertulia_client_store::{Store, StoreError, Touched};
+use tertulia_wire::client::{ClientInfo, Command, Reply};
 use tokio::{
     sync::mpsc::{self, UnboundedReceiver},
     task::JoinSet,
@@ -328,6 +328,9 @@ impl Driver {
                 self.keys_failed(&error);
             }
         }
+        if let Err(error) = self.withhold_drafts(&mut rest) {
+            return self.begin_again(&error);
+        }
         self.announce();
         let mut commands = Vec::new();
         for effect in rest {
@@ -340,6 +343,21 @@ impl Driver {
             }
         }
         self.send(&mut commands);
+    }
+
+    /// Keeps a draft on this device if its conversation has become encrypted while the draft was in the outbox.
+    fn withhold_drafts(&mut self, effects: &mut [Effect]) -> Result<(), StoreError> {
+        for effect in effects {
+            if let Effect::Send(_, Command::Keep(keep)) = effect
+                && let Some(draft) = &mut keep.change.draft
+                && !draft.is_empty()
+                && (self.setup.always_encrypt || self.store.reads().encrypts(keep.conversation_id)?)
+            {
+                self.store.withhold_draft(keep.conversation_id)?;
+                draft.clear();
+            }
+        }
+        Ok(())
     }
 
     fn announce(&mut self) {

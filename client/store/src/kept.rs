@@ -19,6 +19,8 @@ const MEET: &str =
     "INSERT INTO conversations (conversation_id, kind, listed) VALUES (?1, ?2, 0) ON CONFLICT DO NOTHING";
 const OWN_DRAFT: &str = "UPDATE conversations SET own_draft = nullif(?2, '') WHERE conversation_id = ?1";
 const WAIT: &str = "INSERT INTO outbox (conversation_id, temp_id, command, sealed) VALUES (?1, '', ?2, 1)";
+const WAITING: &str = "SELECT command FROM outbox WHERE conversation_id = ?1 AND temp_id = ''";
+const REPLACE: &str = "UPDATE outbox SET command = ?2 WHERE conversation_id = ?1 AND temp_id = ''";
 
 /// Who has a draft.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -60,6 +62,22 @@ impl Store {
         let order = Order(transaction.last_insert_rowid());
         transaction.commit()?;
         Ok(OutboxCommand { order, conversation, temp_id: String::new(), payload: Payload::Ready(command) })
+    }
+
+    /// Moves an unsent draft out of the outbox, so that only this device has it. The command then empties the server's.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn withhold_draft(&mut self, conversation: ConversationId) -> Result<(), StoreError> {
+        let transaction = self.connection.transaction_with_behavior(TransactionBehavior::Immediate)?;
+        let waiting = transaction.query_row(WAITING, [Id(conversation)], |row| row.get(0)).optional()?;
+        let Some(mut keep) = command(waiting)? else { return Ok(()) };
+        if let Some(draft) = keep.change.draft.as_mut().map(std::mem::take).filter(|draft| !draft.is_empty()) {
+            transaction.execute(OWN_DRAFT, (Id(conversation), draft))?;
+            transaction.execute(REPLACE, (Id(conversation), to_text(&Command::Keep(keep))))?;
+        }
+        transaction.commit()?;
+        Ok(())
     }
 }
 

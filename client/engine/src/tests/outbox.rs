@@ -1,6 +1,6 @@
 //! What the user has said, on its way.
 
-use tertulia_wire::client::DeleteMessage;
+use tertulia_wire::client::{DeleteMessage, KeepConversation, KeptChange};
 
 use super::{
     gone_back::{answer, row, sync},
@@ -81,6 +81,26 @@ fn what_is_to_be_encrypted_waits_for_what_was_said_meanwhile() {
     let page = HistoryPage { conversation_id: conversation, events, has_more: false, last_seq: Seq::new(1) };
     answer(&mut rig, |command| matches!(command, Command::History(_)), Reply::HistoryPage(page));
     assert!(is_sealing(&rig));
+}
+
+#[test]
+fn a_draft_waits_for_the_messages_that_were_missed() {
+    let mut rig = Rig::online(0);
+    rig.take(Input::Closed { code: None });
+    let conversation = conversation();
+    let change = KeptChange { draft: Some("a secret".into()), ..KeptChange::default() };
+    let payload = Payload::Ready(Box::new(Command::Keep(KeepConversation::new(conversation, change))));
+    rig.take(Input::Said(OutboxCommand { order: Order(1), conversation, temp_id: String::new(), payload }));
+    rig.wait(1);
+    rig.greet(5);
+    let is_sent = |rig: &Rig| rig.sent.iter().any(|(_, command)| matches!(command, Command::Keep(_)));
+    assert!(!is_sent(&rig), "the list is not synced");
+    sync(&mut rig, vec![row(conversation, 1, 1)], false);
+    assert!(!is_sent(&rig), "the message is not fetched");
+    let events = vec![event(1, BEA, "t")];
+    let page = HistoryPage { conversation_id: conversation, events, has_more: false, last_seq: Seq::new(1) };
+    answer(&mut rig, |command| matches!(command, Command::History(_)), Reply::HistoryPage(page));
+    assert!(is_sent(&rig));
 }
 
 #[test]

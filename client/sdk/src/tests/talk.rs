@@ -1,6 +1,6 @@
 //! The first message to somebody, and the end.
 
-use tertulia_wire::client::Command;
+use tertulia_wire::client::{Command, KeptChange};
 
 use super::{ANA, BEA, DEADLINE, open, server::Server};
 use crate::{Client, MessageStatus, Options, Stage};
@@ -30,6 +30,26 @@ fn where_everything_is_encrypted_the_first_message_waits_for_a_device_that_can_r
     server.hears(0, "the group", |command| matches!(command, Command::Create(_)));
     assert!(server.messages().is_empty());
     assert_eq!(client.message(message).unwrap().unwrap().status, MessageStatus::Pending);
+}
+
+#[test]
+fn a_draft_that_waited_stays_on_the_device_if_encryption_has_begun() {
+    let server = Server::start();
+    let folder = tempfile::tempdir().unwrap();
+    // Without a router, the draft stays in the outbox.
+    let offline = open(folder.path().join("ana.db"), Vec::new());
+    let conversation = offline.direct(BEA);
+    let change = KeptChange { draft: Some("a secret".into()), pinned: Some(true), ..KeptChange::default() };
+    offline.keep(conversation, change).unwrap();
+    offline.set_encrypted_with(BEA, true).unwrap();
+    offline.close();
+    drop(offline);
+
+    let client = open(folder.path().join("ana.db"), vec![server.url.clone()]);
+    client.set_stage(Stage::Foreground);
+    let expected = KeptChange { draft: Some(String::new()), pinned: Some(true), ..KeptChange::default() };
+    server.hears(0, "the pin alone", |command| matches!(command, Command::Keep(keep) if keep.change == expected));
+    assert_eq!(client.conversation(conversation).unwrap().unwrap().kept.draft, "a secret");
 }
 
 #[test]
