@@ -49,6 +49,7 @@ use std::{
     process::ExitCode,
 };
 
+use anyhow::Context as _;
 use clap::{Args, CommandFactory, Parser, Subcommand};
 use tertulia_runtime::{PeerName, cli, cli::ConfigArgs, config::Config, pki::DevPki};
 use tertulia_wire::audit::{Act, Outcome};
@@ -182,7 +183,13 @@ pub fn main() -> ExitCode {
     let command = Arguments::command();
     let act = audit::act_of(&command, &command.clone().get_matches(), arguments.reason);
     let located = LazyCell::new(move || locate::cluster(arguments.config));
-    let config = move || anyhow::Ok(located.load()?);
+    let config = move || {
+        let located = located.as_ref().map_err(Clone::clone)?;
+        match located.config.is_none() && !located.file().exists() {
+            true => located.load().context("no development cluster runs, and --config names no other"),
+            false => Ok(located.load()?),
+        }
+    };
     cli::block_on(BINARY, 1, async move {
         match arguments.command {
             Command::OfCluster(ClusterCommand::Pki { issuer, dir: Some(dir) }) => {

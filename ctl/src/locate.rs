@@ -5,7 +5,7 @@
 //! | `TERTULIA_CONFIG` or `TERTULIA_DATA` is set | the one that they name, as for the scripts |
 //! | the current folder has a `cluster.toml`, and is no checkout whose cluster is down | that one |
 //! | this user can read the keys of an installed package | the installed one |
-//! | `tertulia-server dev` runs | that one |
+//! | `tertulia-server dev` runs | that one; it is an error if several run |
 //! | the current folder or this program is in a checkout whose cluster is up | that of `scripts/up` |
 //!
 //! So a development cluster never takes the place of a real one.
@@ -35,9 +35,9 @@ pub fn default_dev_folder() -> Option<PathBuf> {
     Some(absolute("XDG_DATA_HOME").or_else(home)?.join("tertulia-dev"))
 }
 
-/// A link to the folder with which `tertulia-server dev` was last started.
-pub fn last_dev_link() -> Option<PathBuf> {
-    Some(default_dev_folder()?.with_extension("last"))
+/// The folder with a link to each folder in which `tertulia-server dev` was started.
+pub fn dev_links() -> Option<PathBuf> {
+    Some(default_dev_folder()?.with_extension("links"))
 }
 
 /// The value of an environment variable, unless it is empty.
@@ -46,19 +46,20 @@ pub fn path_in(variable: &str) -> Option<PathBuf> {
 }
 
 /// Completes the arguments with the cluster that is found.
-pub(crate) fn cluster(mut args: ConfigArgs) -> ConfigArgs {
+pub(crate) fn cluster(mut args: ConfigArgs) -> Result<ConfigArgs, NotLocated> {
     if args.config.is_some() || !args.join.is_empty() {
-        return args;
+        return Ok(args);
     }
+    let links = dev_links().and_then(|links| fs::read_dir(links).ok()).into_iter().flatten().flatten();
     let places = Places {
         config: path_in("TERTULIA_CONFIG"),
         data: path_in("TERTULIA_DATA"),
         current: env::current_dir().unwrap_or_default(),
         program: env::current_exe().unwrap_or_default(),
         installed: INSTALLED_CONFIG.into(),
-        last_dev: last_dev_link().and_then(|link| fs::read_link(link).ok()),
+        dev_folders: links.filter_map(|link| fs::read_link(link.path()).ok()).collect(),
     };
-    if let Some(Found { config, data }) = places.find() {
+    if let Some(Found { config, data }) = places.find()? {
         let is_named = places.config.is_some() || places.data.is_some();
         if let Some(file) = config.as_ref().filter(|file| !is_named && file.parent() != Some(&places.current)) {
             eprintln!("using the development cluster of {}", file.display());
@@ -66,8 +67,12 @@ pub(crate) fn cluster(mut args: ConfigArgs) -> ConfigArgs {
         args.config = config;
         args.sets.splice(..0, data.iter().flat_map(|data| paths_in(data)));
     }
-    args
+    Ok(args)
 }
+
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("several development clusters run: set TERTULIA_DATA to one of {0:?}")]
+pub(crate) struct NotLocated(Vec<PathBuf>);
 
 struct Places {
     config: Option<PathBuf>,
@@ -75,7 +80,7 @@ struct Places {
     current: PathBuf,
     program: PathBuf,
     installed: PathBuf,
-    last_dev: Option<PathBuf>,
+    dev_folders: Vec<PathBuf>,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -87,22 +92,26 @@ struct Found {
 
 impl Places {
     /// `None` if the usual configuration file applies.
-    fn find(&self) -> Option<Found> {
+    fn find(&self) -> Result<Option<Found>, NotLocated> {
         if let Some(data) = &self.data {
-            return Some(Found::in_folder(&self.current.join(data), self.config.clone()));
+            return Ok(Some(Found::in_folder(&self.current.join(data), self.config.clone())));
         }
         if self.config.is_some() {
-            return Some(Found { config: self.config.clone(), data: None });
+            return Ok(Some(Found { config: self.config.clone(), data: None }));
         }
         let is_here = self.current.join(CONFIG_FILE).exists();
         let is_real = if is_here { !is_checkout(&self.current) } else { self.has_installed_keys() };
         if is_real {
-            return None;
+            return Ok(None);
         }
-        let dev = self.last_dev.clone().filter(|folder| dev_runs_in(folder));
+        let mut dev: Vec<_> = self.dev_folders.iter().filter(|folder| dev_runs_in(folder)).cloned().collect();
+        let own = running_in(&self.current);
+        if own.is_none() && dev.len() > 1 {
+            return Err(NotLocated(dev));
+        }
         let mut around = self.current.ancestors().chain(self.program.ancestors());
-        let folder = running_in(&self.current).or(dev).or_else(|| around.find_map(running_in))?;
-        Some(Found::in_folder(&folder, None))
+        let folder = own.or(dev.pop()).or_else(|| around.find_map(running_in));
+        Ok(folder.map(|folder| Found::in_folder(&folder, None)))
     }
 
     fn has_installed_keys(&self) -> bool {
@@ -130,7 +139,7 @@ fn running_in(checkout: &Path) -> Option<PathBuf> {
     Some(checkout.join(".tertulia")).filter(|data| is_checkout(checkout) && data.join("run/postgres.pid").exists())
 }
 
-fn dev_runs_in(folder: &Path) -> bool {
+pub fn dev_runs_in(folder: &Path) -> bool {
     File::open(folder.join(DEV_MARKER)).is_ok_and(|it| matches!(it.try_lock_shared(), Err(TryLockError::WouldBlock)))
 }
 
@@ -180,7 +189,7 @@ mod tests {
                 current: self.path(current),
                 program: self.path("checkout/target/debug/tertulia-server"),
                 installed: self.path("etc/cluster.toml"),
-                last_dev: Some(self.path("dev")),
+                dev_folders: vec![self.path("dev"), self.path("second")],
             }
         }
 
@@ -194,20 +203,31 @@ mod tests {
     #[test]
     fn a_dev_cluster_is_found_only_while_it_runs() {
         let machine = Machine::with(&[]);
-        assert_eq!(machine.at("app").find(), None);
+        assert_eq!(machine.at("app").find().unwrap(), None);
         let (_running, dev) = machine.start_dev();
-        assert_eq!(machine.at("app").find(), dev);
-        assert_eq!(machine.at("checkout").find(), dev, "the checkout's own cluster is down");
+        assert_eq!(machine.at("app").find().unwrap(), dev);
+        assert_eq!(machine.at("checkout").find().unwrap(), dev, "the checkout's own cluster is down");
+    }
+
+    #[test]
+    fn of_two_dev_clusters_neither_is_chosen() {
+        let machine = Machine::with(&["second/dev-cluster"]);
+        let (_running, first) = machine.start_dev();
+        let second = File::open(machine.path("second/dev-cluster")).unwrap();
+        second.lock().unwrap();
+        assert_eq!(machine.at("app").find(), Err(NotLocated(vec![machine.path("dev"), machine.path("second")])));
+        second.unlock().unwrap();
+        assert_eq!(machine.at("app").find(), Ok(first));
     }
 
     #[test]
     fn a_dev_cluster_never_hides_a_real_one() {
         let machine = Machine::with(&["prod/cluster.toml"]);
         let _running = machine.start_dev();
-        assert_eq!(machine.at("prod").find(), None);
+        assert_eq!(machine.at("prod").find().unwrap(), None);
         let machine = Machine::with(&["etc/cluster.toml", "etc/pki/operator.key"]);
         let _running = machine.start_dev();
-        assert_eq!(machine.at("app").find(), None);
+        assert_eq!(machine.at("app").find().unwrap(), None);
     }
 
     #[test]
@@ -217,10 +237,10 @@ mod tests {
         symlink(&config, data.join("run/config")).unwrap();
         let found = Some(Found { config: Some(config), data: Some(data) });
         for folder in ["checkout", "checkout/docs", "app"] {
-            assert_eq!(machine.at(folder).find(), found, "{folder}");
+            assert_eq!(machine.at(folder).find().unwrap(), found, "{folder}");
         }
         let _running = machine.start_dev();
-        assert_eq!(machine.at("checkout").find(), found);
+        assert_eq!(machine.at("checkout").find().unwrap(), found);
     }
 
     #[test]
@@ -228,6 +248,6 @@ mod tests {
         let machine = Machine::with(&["prod/cluster.toml"]);
         let config = Some(PathBuf::from("second.toml"));
         let places = Places { config: config.clone(), data: Some("second".into()), ..machine.at("prod") };
-        assert_eq!(places.find(), Some(Found { config, data: Some(machine.path("prod/second")) }));
+        assert_eq!(places.find().unwrap(), Some(Found { config, data: Some(machine.path("prod/second")) }));
     }
 }

@@ -248,6 +248,10 @@ tune_for_this_machine() {
     # Its simulated users also send faster than the rate limits allow.
     : "${TERTULIA__LIMITS__ENABLED=false}"
     export TERTULIA__{NODE,ROUTER,WORKER}__WORKER_THREADS TERTULIA__ROUTER__HANDSHAKES_PER_SECOND TERTULIA__LIMITS__ENABLED
+    # A proxy could reach neither the bucket nor a local webhook receiver.
+    local own
+    own=localhost,127.0.0.0/8,::1,$(lan_address)
+    [[ ${NO_PROXY:-} == *"$own" ]] || export NO_PROXY=${NO_PROXY:-${no_proxy:-}},$own
     # The chat page suggests people by name. A release whose configuration has no [search] section would reject the key.
     if grep -q '^\[search\]' "$CONFIG"; then export TERTULIA__SEARCH__PEOPLE=${TERTULIA__SEARCH__PEOPLE-true}; fi
     # Where anybody can sign in to the chat, anybody can try the desk, unless that is a whole network.

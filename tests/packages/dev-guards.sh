@@ -28,6 +28,23 @@ start_dev "${AS_DANA[@]}" tertulia-server dev
 has_photo "$photo"
 stop_dev
 
+step "two start at once on neighbouring ports, and one ends when its folder is deleted"
+"${AS_DANA[@]}" tertulia-server dev --data second --port 8002 >second.log 2>&1 &
+second=$!
+start_dev "${AS_DANA[@]}" tertulia-server dev --data first
+until grep -qx ready second.log; do kill -0 $second; sleep 0.1; done
+refuses "several development clusters run" as_dana tertuliactl status
+prints node-1 as_dana TERTULIA_DATA=second tertuliactl status
+mv /home/dana/second /home/dana/moved
+if wait $second; then fail "it reported success"; fi
+prints "was deleted or moved" cat second.log
+prints node-1 as_dana tertuliactl status
+stop_dev
+
+step "a full disk is named"
+mkdir /home/dana/small && mount -t tmpfs -o size=20m,uid=dana small /home/dana/small
+refuses "the disk is full" as_dana tertulia-server dev --data small
+
 step "servers that it is given keep their own data"
 start_postgres
 sql() { (cd / && runuser -u postgres -- psql -XAtq "$@"); }
@@ -40,6 +57,9 @@ refuses "did not create" as_dana "${given[@]}" --redis redis://127.0.0.1/0
 start_dev "${AS_DANA[@]}" "${given[@]}" --redis redis://127.0.0.1/3
 has_photo "$(send_photo)"
 prints node-1 as_dana tertuliactl status
+stop_dev
+start_dev "${AS_DANA[@]}" tertulia-server dev --data given
+prints "the last run used another database" cat dev.log
 stop_dev
 equal 0 "$(sql app -c "SELECT count(*) FROM pg_stat_user_tables")"
 equal 1 "$(redis-cli dbsize)"

@@ -31,7 +31,8 @@ start_dev() {
 stop_dev() {
     kill -INT "$DEV"
     wait "$DEV"
-    if pgrep -a -u dana; then fail "these still run"; fi
+    if pgrep -a -u dana 'postgres|redis|valkey'; then fail "these still run"; fi
+    all_ended
 }
 
 # api NAME PATH [CURL ARGUMENT…]: a request of a development user.
@@ -57,5 +58,14 @@ send_photo() {
 # has_photo PATH: Bruno downloads the same bytes.
 has_photo() { curl -fsS "$(api bruno "$1" | jq -r .url)" | cmp - "$PHOTO"; }
 
-# Prints the addresses at which anything listens. The UDP ports above these only make outgoing connections.
-listening() { ss -Hltun 'sport < :32768' | awk '{ sub(":[0-9]+$", "", $5); print $5 }' | sort -u | xargs; }
+# Prints the addresses at which anything accepts connections.
+listening() { ss -Hltn | awk '{ sub(":[0-9]+$", "", $4); print $4 }' | sort -u | xargs; }
+
+# Waits until no process of the user is left.
+all_ended() {
+    local deadline=$((SECONDS + 30))
+    while pgrep -u dana >/dev/null; do
+        ((SECONDS < deadline)) || fail "these still run: $(pgrep -a -u dana)"
+        sleep 0.1
+    done
+}

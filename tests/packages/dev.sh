@@ -5,7 +5,8 @@ source "$(dirname "$0")/dev-lib.sh"
 install_programs
 
 step "one command gives a chat with files, on loopback"
-start_dev "${AS_DANA[@]}" tertulia-server dev
+# The proxy does not exist.
+start_dev "${AS_DANA[@]}" http_proxy=http://127.0.0.1:9 tertulia-server dev
 photo=$(send_photo)
 has_photo "$photo"
 prints '<title>' curl -fsS "$ROUTER/"
@@ -19,7 +20,7 @@ refuses "another \`tertulia-server dev\` is using" as_dana tertulia-server dev -
 refuses "cannot use port 8001" as_dana tertulia-server dev --data second
 
 step "a killed one does not block the next, and nothing is lost"
-kill -KILL "$DEV"
+pkill -KILL -u dana -x 'sh|tertulia-server'
 wait "$DEV" || true
 # With other ports, as when another program has taken some.
 ROUTER=http://127.0.0.1:9001
@@ -27,6 +28,10 @@ start_dev "${AS_DANA[@]}" tertulia-server dev --port 9001
 has_photo "$photo"
 prints node-1 as_dana tertuliactl status
 
-step "Ctrl-C stops everything"
+step "Ctrl-C stops everything, and so does a kill"
 stop_dev
+start_dev "${AS_DANA[@]}" tertulia-server dev
+kill -KILL "$DEV"
+all_ended
+refuses "no development cluster runs" as_dana tertuliactl status
 step "done"

@@ -106,7 +106,12 @@ async fn run_on(config: &Config, store: StoreId, mut command: Command) -> anyhow
     command.envs(primary_of(store, &config.stores[&store])?.libpq_environment()).arg("--no-password");
     match command.stdin(Stdio::null()).kill_on_drop(true).output().await {
         Ok(ended) if ended.status.success() => Ok(()),
-        Ok(ended) => bail!("{program} failed for store {store}: {}", String::from_utf8_lossy(&ended.stderr).trim()),
+        Ok(ended) => {
+            let errors = String::from_utf8_lossy(&ended.stderr);
+            let is_too_old = errors.contains("server version mismatch");
+            let advice = if is_too_old { "; put the programs of the store's version first on PATH" } else { "" };
+            bail!("{program} failed for store {store}: {}{advice}", errors.trim())
+        }
         Err(error) if error.kind() == ErrorKind::NotFound => {
             bail!(
                 "{program} is not installed: install the Postgres client programs, of the stores' version or a later one"

@@ -1,20 +1,22 @@
 //! Creates the cluster's database, and marks it by a comment. A database without the mark is refused.
 
-use std::time::Duration;
+use std::{fs, time::Duration};
 
 use anyhow::{Context as _, bail, ensure};
 use tertulia_connect::Dsn;
 use tokio::time::timeout;
-use tokio_postgres::Client;
+use tokio_postgres::{Client, config::Host};
 
 use super::{
     folder::{Folder, random_hex},
     installed::POSTGRES_MIN,
+    print,
 };
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Every server has it. A DSN that names it leaves the choice of a database open.
 const MAINTENANCE: &str = "postgres";
+const LAST_FILE: &str = "last-database";
 const MARK: &str = "tertulia-server dev";
 
 pub struct Database {
@@ -53,13 +55,25 @@ pub async fn open(server: &str, folder: &Folder) -> anyhow::Result<Database> {
             mark(&client, name, &prefix).await?
         }
     };
+    let (last, this) = (fs::read_to_string(folder.path().join(LAST_FILE)).unwrap_or_default(), format!("{id} {name}"));
+    if let Some((_, other)) = last.split_once(' ').filter(|_| last != this) {
+        print(&format!(
+            "note: the last run used another database, {other}, which has its chats; --postgres selects the server"
+        ));
+    }
+    folder.write(LAST_FILE, &this)?;
     Ok(Database { name: name.to_owned(), dsn: with_database(server, name), id })
 }
 
 async fn connect(server: &str) -> anyhow::Result<Client> {
     let dsn = Dsn::parse(&with_database(server, MAINTENANCE)).context("--postgres")?;
-    let connected = timeout(CONNECT_TIMEOUT, dsn.connect()).await.context("PostgreSQL does not answer")?;
-    let client = connected.context("cannot connect to PostgreSQL")?;
+    let host = match dsn.get_hosts().first() {
+        Some(Host::Tcp(name)) => name.clone(),
+        Some(Host::Unix(folder)) => folder.display().to_string(),
+        None => bail!("--postgres needs a host: postgresql://USER:PASSWORD@HOST:PORT"),
+    };
+    let failed = || format!("cannot connect to PostgreSQL at {host}:{}", dsn.get_ports().first().unwrap_or(&5432));
+    let client = timeout(CONNECT_TIMEOUT, dsn.connect()).await.with_context(failed)?.with_context(failed)?;
     let major: i32 = client.query_one("SELECT current_setting('server_version_num')::int / 10000", &[]).await?.get(0);
     ensure!(major.unsigned_abs() >= POSTGRES_MIN, "PostgreSQL {major} is too old: {POSTGRES_MIN} is needed");
     Ok(client)

@@ -10,7 +10,7 @@ use std::{
 };
 
 use anyhow::{Context as _, bail, ensure};
-use tertulia_ctl::locate::{DEV_MARKER, last_dev_link};
+use tertulia_ctl::locate::{DEV_MARKER, dev_links, dev_runs_in};
 
 /// The marker's content: this line, then the folder's id.
 const FORMAT: &str = "tertulia-server dev, format 1\n";
@@ -27,6 +27,7 @@ pub struct Folder {
 impl Folder {
     pub fn open(path: &Path) -> anyhow::Result<Self> {
         let failed = || format!("cannot use the folder {}", path.display());
+        ensure!(!path.is_file(), "{} is a file: --data needs a folder", path.display());
         fs::create_dir_all(path).with_context(failed)?;
         let path = path.canonicalize().with_context(failed)?;
         let shown = path.to_str().context("the folder's path must be UTF-8")?;
@@ -94,12 +95,20 @@ impl Folder {
         Ok(path)
     }
 
+    pub fn is_gone(&self) -> bool {
+        !self.path.join(DEV_MARKER).exists()
+    }
+
     /// Lets `tertuliactl` find this folder. Without a writable home, it needs `TERTULIA_DATA`.
-    pub fn mark_as_last(&self) {
-        let Some(link) = last_dev_link() else { return };
-        let _ = link.parent().map(fs::create_dir_all);
-        let _ = fs::remove_file(&link);
-        let _ = symlink(&self.path, link);
+    pub fn register(&self) {
+        let Some(links) = dev_links() else { return };
+        let _ = fs::create_dir_all(&links);
+        for link in fs::read_dir(&links).into_iter().flatten().flatten().map(|entry| entry.path()) {
+            if fs::read_link(&link).is_ok_and(|folder| folder == self.path || !dev_runs_in(&folder)) {
+                let _ = fs::remove_file(link);
+            }
+        }
+        let _ = symlink(&self.path, links.join(random_hex::<4>()));
     }
 }
 

@@ -1,6 +1,6 @@
 //! Finds the PostgreSQL and the Redis or Valkey of this machine, and the command that installs a missing one.
 
-use std::{env, fs, path::PathBuf, process::Command};
+use std::{env, fs, os::unix::process::CommandExt as _, path::PathBuf, process::Command};
 
 use tertulia_ctl::locate::path_in;
 
@@ -39,7 +39,8 @@ pub fn postgres() -> Vec<Postgres> {
     let of = |folder: PathBuf| {
         // Homebrew and conda link their programs; client packages have initdb without the server.
         let folder = folder.join("initdb").canonicalize().ok()?.parent()?.to_owned();
-        let output = Command::new(folder.join("postgres")).arg("--version").output().ok()?;
+        // In a group of its own, or Ctrl-C would make it look missing.
+        let output = Command::new(folder.join("postgres")).arg("--version").process_group(0).output().ok()?;
         Some(Postgres { major: major_version(&String::from_utf8_lossy(&output.stdout))?, folder })
     };
     let mut others: Vec<_> = usual_folders().filter_map(of).collect();

@@ -31,7 +31,7 @@ use tokio::task::JoinSet;
 
 use self::{
     folder::Folder,
-    network::Ports,
+    network::{CONSOLE_OFFSET, any_port, any_udp_port, stable_port},
     service::Services,
     settings::{ID, Settings},
 };
@@ -52,7 +52,7 @@ struct DevArgs {
     /// The folder for all data; the default is TERTULIA_DATA, or else ~/.local/share/tertulia-dev
     #[arg(long, value_name = "FOLDER")]
     data: Option<PathBuf>,
-    /// The port for clients; the other services take the next free ports
+    /// The port for clients; the console's is 100 higher and the bucket's 200, if those are free
     #[arg(long, default_value_t = 8001, value_parser = clap::value_parser!(u16).range(1..))]
     port: u16,
     /// Let phones in this network connect, at this private IPv4 address or else at that of the default route
@@ -106,28 +106,29 @@ async fn serve(args: &DevArgs, started: &mut Started) -> anyhow::Result<()> {
     let Started { folder, services, listeners, roles } = started;
     settings::check_overrides(&args.sets)?;
     let lan = args.lan.map(network::lan_address).transpose()?;
+    network::bypass_proxy(lan)?;
     let path = args.data.clone().or_else(|| path_in("TERTULIA_DATA")).or_else(default_dev_folder);
     let folder = &*folder.insert(Folder::open(&path.context("HOME is not set: give --data FOLDER")?)?);
     service::stop_leftovers(folder).await?;
     raise_open_file_limit();
 
-    let mut ports = Ports::from(args.port)?;
-    let (console_port, worker_port, cluster_port) = (ports.tcp()?, ports.tcp()?, ports.udp()?);
-    let bucket = bucket::start(folder, &mut ports, lan, listeners).await?;
+    network::check_client_port(args.port)?;
+    let bucket = bucket::start(folder, args.port, lan, listeners).await?;
     let (server, postgres) = match &args.postgres {
         Some(dsn) => (dsn.clone(), "the server of --postgres".to_owned()),
-        None => postgres::start(folder, ports.tcp()?, services).await?,
+        None => postgres::start(folder, any_port()?, services).await?,
     };
     let database = database::open(&server, folder).await?;
-    let redis = redis::open(args.redis.as_deref(), folder, &mut ports, services).await?;
+    let redis = redis::open(args.redis.as_deref(), folder, services).await?;
 
+    let console_port = stable_port(args.port, CONSOLE_OFFSET)?;
     let api_key = format!("tertulia_{}", folder.secret("api")?);
     let settings = Settings {
         folder: folder.path(),
         client_port: args.port,
         console_port,
-        worker_port,
-        cluster_port,
+        worker_port: any_port()?,
+        cluster_port: any_udp_port()?,
         lan,
         database: &database,
         redis_url: redis.url(),
@@ -143,7 +144,7 @@ async fn serve(args: &DevArgs, started: &mut Started) -> anyhow::Result<()> {
 
     let ready = async {
         tertulia_ctl::initialise_and_wait(&config, START_TIMEOUT).await?;
-        folder.mark_as_last();
+        folder.register();
         print(&format!("chat       http://127.0.0.1:{0}/   ws://127.0.0.1:{0}/v1/ws", args.port));
         print(&format!("console    http://127.0.0.1:{console_port}/"));
         print(&format!("api key    {api_key}"));
@@ -169,7 +170,7 @@ async fn serve(args: &DevArgs, started: &mut Started) -> anyhow::Result<()> {
     tokio::select! {
         failed = ready => failed,
         () = roles.one_has_ended() => bail!("a role has stopped"),
-        error = services.one_has_ended() => Err(error),
+        error = services.failure(folder) => Err(error),
         Some(error) = listeners.join_next() => Err(error?).context("cannot accept connections"),
     }
 }

@@ -1,11 +1,12 @@
-//! Free ports on loopback, and the relays of `--lan`.
+//! Free ports on loopback, the relays of `--lan`, and the way around a proxy.
 //!
 //! Every server stays on loopback. A relay opens one port at one private address, so nothing is open on a VPN or a public interface.
 
 use std::{
-    io,
+    env, io,
     net::{IpAddr, Ipv4Addr, TcpListener, TcpStream, UdpSocket},
-    ops::RangeInclusive,
+    os::unix::process::CommandExt as _,
+    process::Command,
 };
 
 use anyhow::{Context as _, bail, ensure};
@@ -15,25 +16,41 @@ const LOOPBACK: Ipv4Addr = Ipv4Addr::LOCALHOST;
 /// Further connections wait in the kernel's backlog.
 const RELAY_CONNECTIONS_MAX: usize = 256;
 
-/// The ports above the clients' port.
-pub struct Ports(RangeInclusive<u16>);
+/// The console's and the bucket's ports are this far above the clients', so that clusters on neighbouring ports do not collide.
+pub const CONSOLE_OFFSET: u16 = 100;
+#[cfg(feature = "dev-bucket")]
+pub const BUCKET_OFFSET: u16 = 200;
 
-impl Ports {
-    /// Fails if the clients' port is taken. Apps are configured with it, so it is never replaced by another.
-    pub fn from(client_port: u16) -> anyhow::Result<Self> {
-        try_tcp(client_port).with_context(|| {
-            format!("cannot use port {client_port}: stop what listens there, or give another --port")
-        })?;
-        Ok(Self(client_port.saturating_add(1)..=u16::MAX - 1))
-    }
+/// Apps are configured with this port, so it is never replaced by another.
+pub fn check_client_port(port: u16) -> anyhow::Result<()> {
+    try_tcp(port).with_context(|| format!("cannot use port {port}: stop what listens there, or give another --port"))
+}
 
-    pub fn tcp(&mut self) -> anyhow::Result<u16> {
-        self.0.find(|port| try_tcp(*port).is_ok()).context("no free port: give a lower --port")
-    }
+/// The port at this offset from the clients' if it is free, so that it stays the same across runs.
+pub fn stable_port(client_port: u16, offset: u16) -> io::Result<u16> {
+    client_port.checked_add(offset).filter(|port| try_tcp(*port).is_ok()).map_or_else(any_port, Ok)
+}
 
-    pub fn udp(&mut self) -> anyhow::Result<u16> {
-        self.0.find(|port| UdpSocket::bind((LOOPBACK, *port)).is_ok()).context("no free port: give a lower --port")
+pub fn any_port() -> io::Result<u16> {
+    Ok(TcpListener::bind((LOOPBACK, 0))?.local_addr()?.port())
+}
+
+pub fn any_udp_port() -> io::Result<u16> {
+    Ok(UdpSocket::bind((LOOPBACK, 0))?.local_addr()?.port())
+}
+
+/// If the environment names a proxy, runs this program again with this machine's addresses excluded from it. A proxy could reach
+/// neither the bucket nor a local webhook receiver.
+pub fn bypass_proxy(lan: Option<Ipv4Addr>) -> anyhow::Result<()> {
+    let variable = |name: &str| env::var(name.to_uppercase()).or_else(|_| env::var(name)).unwrap_or_default();
+    let own = format!("localhost,127.0.0.0/8,::1{}", lan.map(|lan| format!(",{lan}")).unwrap_or_default());
+    let has_proxy = ["http_proxy", "https_proxy", "all_proxy"].iter().any(|name| !variable(name).is_empty());
+    if !has_proxy || variable("no_proxy").ends_with(&own) {
+        return Ok(());
     }
+    let excluded = format!("{},{own}", variable("no_proxy"));
+    let mut again = Command::new(env::current_exe()?);
+    Err(again.args(env::args_os().skip(1)).env("NO_PROXY", excluded.trim_start_matches(',')).exec().into())
 }
 
 fn try_tcp(port: u16) -> io::Result<()> {
@@ -124,7 +141,7 @@ mod tests {
     fn a_port_in_use_is_skipped_unless_it_is_the_clients() {
         let taken = TcpListener::bind((LOOPBACK, 0)).unwrap();
         let port = taken.local_addr().unwrap().port();
-        assert!(Ports::from(port).is_err());
-        assert!(Ports(port..=u16::MAX).tcp().unwrap() > port);
+        assert!(check_client_port(port).is_err());
+        assert_ne!(stable_port(port - CONSOLE_OFFSET, CONSOLE_OFFSET).unwrap(), port);
     }
 }

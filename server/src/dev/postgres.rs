@@ -31,7 +31,7 @@ pub async fn start(folder: &Folder, port: u16, services: &mut Services) -> anyho
     let postgres = choose(installed::postgres(), data_major)?;
     let (account, password) = (PostgresAccount::choose()?, folder.secret("postgres")?);
     if data_major.is_none() {
-        print(&format!("creating a database with PostgreSQL {} from {}", postgres.major, postgres.folder.display()));
+        print("creating a database");
         create(&postgres, &data, &account, folder, services).await.map_err(|error| account.explain(error))?;
     }
     // No server runs here. After a crash, another process may have the id that this file names.
@@ -43,7 +43,7 @@ pub async fn start(folder: &Folder, port: u16, services: &mut Services) -> anyho
     let dsn = Dsn::parse(&format!("{server} dbname=postgres connect_timeout=5"))?;
     let probe = async || Ok(dsn.connect().await.map(drop)?);
     services.start(ServiceKind::Postgres, command, folder, probe).await.map_err(|error| account.explain(error))?;
-    Ok((server, format!("version {} on port {port}", postgres.major)))
+    Ok((server, format!("version {} from {} on port {port}", postgres.major, postgres.folder.display())))
 }
 
 /// Existing data needs the major version that wrote it.

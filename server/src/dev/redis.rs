@@ -1,8 +1,8 @@
 //! The cluster's Redis: one that is started in the folder, an empty database of a running one, or none.
 
-use std::{fmt, time::Duration};
+use std::{fmt, path::PathBuf, time::Duration};
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, anyhow, ensure};
 use redis::{FromRedisValue, cmd};
 use tertulia_connect::{RedisLink, redis_client};
 use tertulia_runtime::config::{RedisConfig, Secret};
@@ -11,7 +11,7 @@ use tokio::process::Command;
 use super::{
     folder::Folder,
     installed,
-    network::Ports,
+    network::any_port,
     service::{ServiceKind, Services},
 };
 
@@ -20,32 +20,30 @@ const COMMAND_TIMEOUT: Duration = Duration::from_secs(3);
 const MARK_KEY: &str = "tertulia:dev";
 
 pub enum Redis {
-    Started { url: String, port: u16 },
+    Started { url: String, port: u16, program: PathBuf },
     Given { url: String },
     Missing,
 }
 
-pub async fn open(
-    given: Option<&str>,
-    folder: &Folder,
-    ports: &mut Ports,
-    services: &mut Services,
-) -> anyhow::Result<Redis> {
+pub async fn open(given: Option<&str>, folder: &Folder, services: &mut Services) -> anyhow::Result<Redis> {
     if let Some(url) = given {
-        claim(url, folder).await.context("--redis")?;
+        // Without the login.
+        let address = url.rsplit('@').next().unwrap_or_default();
+        claim(url, folder).await.with_context(|| format!("--redis {address}"))?;
         return Ok(Redis::Given { url: url.to_owned() });
     }
     let Some(program) = installed::redis() else { return Ok(Redis::Missing) };
-    let (port, password) = (ports.tcp()?, folder.secret("redis")?);
-    // In a file, because other users can read a command's arguments.
-    let settings = format!("bind 127.0.0.1\nport {port}\nrequirepass {password}\nsave \"\"\nappendonly yes\n");
-    let mut command = Command::new(program);
+    let (port, password) = (any_port()?, folder.secret("redis")?);
+    // In a file, because other users can read a command's arguments. It stores nothing, because nodes queue lost jobs again, and
+    // the next run may find a program that cannot read this one's files.
+    let settings = format!("bind 127.0.0.1\nport {port}\nrequirepass {password}\nsave \"\"\n");
+    let mut command = Command::new(&program);
     let data = folder.subfolder("redis")?;
     command.arg(folder.write("redis/redis.conf", &settings)?).arg("--dir").arg(data);
     let url = format!("redis://:{password}@127.0.0.1:{port}/0");
     let link = link(&url)?;
     services.start(ServiceKind::Redis, command, folder, async || ask(&link, &["PING"]).await).await?;
-    Ok(Redis::Started { url, port })
+    Ok(Redis::Started { url, port, program })
 }
 
 /// Two clusters in one database would take each other's jobs.
@@ -71,11 +69,12 @@ fn link(url: &str) -> anyhow::Result<RedisLink> {
         cert_file: None,
         key_file: None,
     };
-    Ok(RedisLink::required(redis_client(&config)?))
+    Ok(RedisLink::required(redis_client(&config).map_err(|_| anyhow!("expected redis://HOST:PORT/NUMBER"))?))
 }
 
 async fn ask<T: FromRedisValue>(link: &RedisLink, words: &[&str]) -> anyhow::Result<T> {
-    Ok(link.command(cmd(words[0]).arg(&words[1..]), COMMAND_TIMEOUT).await?)
+    // As text, because the error repeats its source.
+    link.command(cmd(words[0]).arg(&words[1..]), COMMAND_TIMEOUT).await.map_err(|error| anyhow!("{error}"))
 }
 
 impl Redis {
@@ -90,7 +89,7 @@ impl Redis {
 impl fmt::Display for Redis {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Started { port, .. } => write!(f, "on port {port}"),
+            Self::Started { port, program, .. } => write!(f, "{} on port {port}", program.display()),
             Self::Given { .. } => f.write_str("the database of --redis"),
             Self::Missing => write!(
                 f,

@@ -1,20 +1,23 @@
-//! Child processes that are stopped in order, also by the next run if this one is killed.
+//! Child processes that do not outlive this one.
 //!
-//! A child's standard input is a locked file that holds its process id. The lock lasts as long as the child, so a process id is
-//! never trusted after its process has ended.
+//! If this process is killed, a watchdog stops each child. If that is killed too, the next run does: a child's standard input is a
+//! locked file that holds its process id. The lock lasts as long as the child, so an id is never trusted after its process has ended.
 
 use std::{
     fs::{self, File, OpenOptions},
     io::{Read as _, Write as _},
     path::PathBuf,
-    process::ExitStatus,
+    process::{ExitStatus, Stdio},
     time::{Duration, Instant},
 };
 
 use anyhow::{Context as _, anyhow, bail};
-use rustix::process::{Pid, Signal, kill_process, kill_process_group};
+use rustix::{
+    fs::statvfs,
+    process::{Pid, Signal, kill_process, kill_process_group},
+};
 use tokio::{
-    process::{Child, Command},
+    process::{Child, ChildStdin, Command},
     time::{sleep, timeout},
 };
 
@@ -22,7 +25,10 @@ use super::{START_TIMEOUT, folder::Folder, print};
 
 const STOP_TIMEOUT: Duration = Duration::from_secs(30);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
-const LOG_LINES_SHOWN: usize = 4;
+/// The cause of a failure is among this many last lines of a log.
+const LOG_LINES_SEARCHED: usize = 20;
+/// With less free space, a failure is put down to the disk. Postgres needs 16 MiB for each file of its log.
+const FREE_BYTES_MIN: u64 = 32 * 1024 * 1024;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ServiceKind {
@@ -89,6 +95,22 @@ struct Service {
     kind: ServiceKind,
     child: Child,
     log: PathBuf,
+    _watchdog: Option<Watchdog>,
+}
+
+/// A shell that signals a process once its input ends. Dropping it kills the shell first.
+struct Watchdog {
+    _shell: Child,
+    _input: ChildStdin,
+}
+
+impl Watchdog {
+    fn start(pid: u32) -> Option<Self> {
+        let mut command = Command::new("/bin/sh");
+        command.args(["-c", &format!("read line; kill -INT {pid}")]).process_group(0).kill_on_drop(true);
+        let mut shell = command.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null()).spawn().ok()?;
+        Some(Self { _input: shell.stdin.take()?, _shell: shell })
+    }
 }
 
 impl Services {
@@ -134,14 +156,17 @@ impl Services {
         let child = command.env("LC_ALL", "C").current_dir("/").spawn();
         let child = child.with_context(|| format!("cannot run {}", command.as_std().get_program().display()))?;
         let (index, pid) = (self.0.len(), child.id().unwrap_or_default());
-        self.0.push(Service { kind, child, log });
+        self.0.push(Service { kind, child, log, _watchdog: Watchdog::start(pid) });
         writeln!(lock, "{pid}")?;
         Ok(&mut self.0[index])
     }
 
-    /// Waits until a server ends by itself.
-    pub async fn one_has_ended(&mut self) -> anyhow::Error {
+    /// Waits until a server ends by itself, or loses its files.
+    pub async fn failure(&mut self, folder: &Folder) -> anyhow::Error {
         loop {
+            if folder.is_gone() {
+                return anyhow!("{} was deleted or moved", folder.path().display());
+            }
             for service in &mut self.0 {
                 if let Ok(Some(status)) = service.child.try_wait() {
                     return service.failure(status);
@@ -152,7 +177,8 @@ impl Services {
     }
 
     pub async fn stop(self) {
-        for Service { mut child, .. } in self.0.into_iter().rev() {
+        for mut service in self.0.into_iter().rev() {
+            let child = &mut service.child;
             let Some(pid) = child.id().and_then(|id| Pid::from_raw(id.try_into().ok()?)) else { continue };
             stop_gently(pid);
             if timeout(STOP_TIMEOUT, child.wait()).await.is_err() {
@@ -164,9 +190,31 @@ impl Services {
 
 impl Service {
     fn failure(&self, status: ExitStatus) -> anyhow::Error {
-        let log = String::from_utf8_lossy(&fs::read(&self.log).unwrap_or_default()).into_owned();
-        let lines: Vec<&str> = log.lines().filter(|line| !line.trim().is_empty()).collect();
-        let last = lines[lines.len().saturating_sub(LOG_LINES_SHOWN)..].join("\n");
-        anyhow!("{} has ended ({status}). The end of {}: {last}", self.kind.name(), self.log.display())
+        let log = fs::read(&self.log).unwrap_or_default();
+        let is_full = statvfs(&self.log).is_ok_and(|disk| disk.f_bavail.saturating_mul(disk.f_frsize) < FREE_BYTES_MIN);
+        let log = String::from_utf8_lossy(&log);
+        let cause = if is_full { Some("the disk is full") } else { cause_in(&log) };
+        let cause = cause.map(|cause| format!(": {cause}")).unwrap_or_default();
+        anyhow!("{} has ended ({status}){cause}. Its log is {}", self.kind.name(), self.log.display())
+    }
+}
+
+/// The first of the last lines that reports a failure. Those after it are mostly its consequences.
+fn cause_in(log: &str) -> Option<&str> {
+    let failures = ["FATAL", "PANIC", "error:", "Failed", "Permission denied"];
+    let refusals = ["the database system is", "WARNING"];
+    let has = |line: &str, words: &[&str]| words.iter().any(|word| line.contains(word));
+    log.lines().rev().take(LOG_LINES_SEARCHED).filter(|line| has(line, &failures) && !has(line, &refusals)).last()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_cause_of_a_failure_is_its_first_line() {
+        let log = "LOG: starting\nFATAL: the database system is starting up\nFATAL: no space\nPANIC: cannot abort\nLOG: exited";
+        assert_eq!(cause_in(log), Some("FATAL: no space"));
+        assert_eq!(cause_in("LOG: ready"), None);
     }
 }

@@ -25,8 +25,18 @@ const EXPO_PORT: u16 = 8081;
 const NO_REDIS: &str = "redis://127.0.0.1:1/0";
 
 /// Sections and keys that say where the cluster listens and what data it uses. Overriding one would bypass the checks.
-const RESERVED: [&str; 9] =
-    ["cluster.data_dir", "cluster.secrets_dir", "join", "nodes", "redis", "routers", "stores", "tls", "workers"];
+const RESERVED: [&str; 10] = [
+    "cluster.data_dir",
+    "cluster.secrets_dir",
+    "cluster.slots",
+    "join",
+    "nodes",
+    "redis",
+    "routers",
+    "stores",
+    "tls",
+    "workers",
+];
 
 pub struct Settings<'a> {
     pub folder: &'a Path,
