@@ -250,6 +250,14 @@ for (const allowPlaintext of [true, ({ peerId }) => peerId === ANA]) {
   });
 }
 
+test("ciphertext does not make a large group read-only", async (t) => {
+  const { show } = await chat(t, SEALED);
+  const { client, conversation } = await show();
+  assert.equal(client.needsEncryption(conversation), true);
+  conversation.kind = "large_group";
+  assert.equal(await outcome(await client.send(conversation, "open")), "sent");
+});
+
 test("with the option encryption, messages are left to it, and a draft that waited stays on the device", async (t) => {
   const { show, commit, connect, server, hasLeaked } = await chat(t, ...plain(1));
   const hook = {

@@ -48,8 +48,9 @@ export class PlaintextGuard {
   constructor(core, allowed) {
     this.#core = core;
     this.#prefix = `tertulia.encrypted.${userKey(core.userId)}.`;
+    // No client encrypts a large group, and one member must not be able to silence it.
     this.#isAllowed = (/** @type {Conversation} */ it) =>
-      (typeof allowed === "function" ? allowed(it) : allowed) === true;
+      it.kind === "large_group" || (typeof allowed === "function" ? allowed(it) : allowed) === true;
   }
 
   /** Rejects with a `StorageError`. */
