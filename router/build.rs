@@ -51,7 +51,7 @@ fn files_below(folder: &Path) -> io::Result<Vec<PathBuf>> {
     for entry in folder.read_dir()? {
         let entry = entry?;
         let (path, name) = (entry.path(), entry.file_name().to_string_lossy().into_owned());
-        if name.starts_with('.') || name.ends_with(".d.ts") || name == "tsconfig.json" || name == "tests" {
+        if name.starts_with('.') || name.ends_with(".ts") || name == "tsconfig.json" || name == "tests" {
             continue;
         }
         if NOT_IMPORTED.iter().any(|entry_point| path.ends_with(entry_point)) {

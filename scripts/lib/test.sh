@@ -30,7 +30,7 @@ if_changed() {
 }
 
 lint_shell() {
-    find scripts -type f ! -name '*.py' ! -path '*/from_slack/*' -print0 | xargs -0 shellcheck -x .ci/run deploy/package/tertulia-setup \
+    find scripts -type f ! -name '*.py' ! -path '*/from_slack/*' ! -path '*/lib/generate/*' -print0 | xargs -0 shellcheck -x .ci/run deploy/package/tertulia-setup \
         deploy/debian/p* tests/packages/{sandbox,from-git,*.sh} tests/releases/programs
 }
 
@@ -39,6 +39,8 @@ lint_web() {
     npm --prefix web run --silent check
 }
 
+check_generated() { scripts/generate --check; }
+
 test_packages() {
     scripts/web-encryption --test
     test_backend
@@ -46,6 +48,7 @@ test_packages() {
 
 check_repository() {
     scripts/lint
+    if_changed check_generated scripts/generate scripts/lib/generate docs/reference client/typescript/src backend web/desk
     scripts/check-deps
     scripts/check-libraries
     if_changed lint_shell scripts .ci deploy tests/packages tests/releases/programs

@@ -7,13 +7,13 @@ export class ConversationCalls {
      * Sends `to` a user, or in a conversation.
      * @param {NewMessage} message
      */
-    send(message: NewMessage): Promise<Event>;
+    send(message: NewMessage): Promise<import("./schemas.generated.js").Event>;
     /**
      * @param {string} conversationId
      * @param {string} messageId
      * @param {ChangeOptions} [options]
      */
-    deleteMessage(conversationId: string, messageId: string, options?: ChangeOptions): Promise<Event>;
+    deleteMessage(conversationId: string, messageId: string, options?: ChangeOptions): Promise<import("./schemas.generated.js").Event>;
     /** Every event of every conversation. After a `reset`, drop what you have: the feed goes on from its start. */
     feed(options?: import("./types.js").FeedOptions): AsyncGenerator<import("./types.js").FeedRecord, void, any>;
     /**
@@ -33,7 +33,7 @@ export class ConversationCalls {
      * @param {import("./streams.js").Chunks} chunks
      * @param {Omit<NewMessage, "to" | "conversation_id" | "content">} [options]
      */
-    stream(conversationId: string, chunks: import("./streams.js").Chunks, options?: Omit<NewMessage, "to" | "conversation_id" | "content">): Promise<Event>;
+    stream(conversationId: string, chunks: import("./streams.js").Chunks, options?: Omit<NewMessage, "to" | "conversation_id" | "content">): Promise<import("./schemas.generated.js").Event>;
     /**
      * The text so far of each open stream.
      * @param {string} conversationId
@@ -69,7 +69,7 @@ export class ConversationCalls {
      */
     editMessage(conversationId: string, messageId: string, { as_user, temp_id, mentions, ...content }: import("./types.js").Content & ChangeOptions & {
         mentions?: readonly UserId[];
-    }): Promise<Event>;
+    }): Promise<import("./schemas.generated.js").Event>;
     /**
      * @param {string} conversationId
      * @param {string} messageId
@@ -78,7 +78,7 @@ export class ConversationCalls {
      */
     react(conversationId: string, messageId: string, emoji: string, { change, ...options }?: ChangeOptions & {
         change?: "add" | "remove";
-    }): Promise<Event>;
+    }): Promise<import("./schemas.generated.js").Event>;
     /**
      * Who has reacted, and how. Pages are fetched as you iterate.
      * @param {string} conversationId
@@ -155,7 +155,7 @@ export class ConversationCalls {
     createGroup(name: string, users?: readonly UserId[], { conversation_id, settings, ...options }?: ChangeOptions & {
         conversation_id?: string;
         settings?: ConversationChange["settings"];
-    }): Promise<Event>;
+    }): Promise<import("./schemas.generated.js").Event>;
     /**
      * @param {string} conversationId
      * @returns {Promise<Conversation>}
@@ -166,13 +166,13 @@ export class ConversationCalls {
      * @param {string} name
      * @param {ChangeOptions} [options]
      */
-    renameGroup(conversationId: string, name: string, options?: ChangeOptions): Promise<Event>;
+    renameGroup(conversationId: string, name: string, options?: ChangeOptions): Promise<import("./schemas.generated.js").Event>;
     /**
      * @param {string} conversationId
      * @param {ConversationChange} change
      * @param {ChangeOptions} [options]
      */
-    updateConversation(conversationId: string, change: ConversationChange, options?: ChangeOptions): Promise<Event>;
+    updateConversation(conversationId: string, change: ConversationChange, options?: ChangeOptions): Promise<import("./schemas.generated.js").Event>;
     /**
      * All members. Pages are fetched as you iterate.
      * @param {string} conversationId
@@ -187,33 +187,33 @@ export class ConversationCalls {
      * @param {readonly UserId[]} users
      * @param {ChangeOptions} [options]
      */
-    addMembers(conversationId: string, users: readonly UserId[], options?: ChangeOptions): Promise<Event>;
+    addMembers(conversationId: string, users: readonly UserId[], options?: ChangeOptions): Promise<import("./schemas.generated.js").Event>;
     /**
      * @param {string} conversationId
      * @param {readonly UserId[]} users
      * @param {ChangeOptions} [options]
      */
-    removeMembers(conversationId: string, users: readonly UserId[], options?: ChangeOptions): Promise<Event>;
+    removeMembers(conversationId: string, users: readonly UserId[], options?: ChangeOptions): Promise<import("./schemas.generated.js").Event>;
     /**
      * @param {string} conversationId
      * @param {UserId} user
      * @param {ChangeOptions} [options]
      */
-    removeMember(conversationId: string, user: UserId, options?: ChangeOptions): Promise<Event>;
+    removeMember(conversationId: string, user: UserId, options?: ChangeOptions): Promise<import("./schemas.generated.js").Event>;
     /**
      * @param {string} conversationId
      * @param {UserId} user
      * @param {Role} role
      * @param {ChangeOptions} [options]
      */
-    setRole(conversationId: string, user: UserId, role: Role, options?: ChangeOptions): Promise<Event>;
+    setRole(conversationId: string, user: UserId, role: Role, options?: ChangeOptions): Promise<import("./schemas.generated.js").Event>;
     #private;
 }
 import type { NewMessage } from "./types.js";
-import type { Event } from "./types.js";
 import type { ChangeOptions } from "./types.js";
 import type { UserId } from "./types.js";
 import type { HistoryPage } from "./types.js";
+import type { Event } from "./types.js";
 import type { ConversationChange } from "./types.js";
 import type { Conversation } from "./types.js";
 import type { Member } from "./types.js";

@@ -7,12 +7,4 @@ export class StreamWriter {
     #private;
 }
 export type Chunks = Iterable<string | null | undefined> | AsyncIterable<string | null | undefined>;
-export type Stream = {
-    conversation_id: string;
-    sender_id: string;
-    temp_id: string;
-    offset: number;
-    text: string;
-    expires_in_ms: number;
-    thread?: string;
-};
+export type Stream = import("./schemas.generated.js").StreamDelta;

@@ -2,11 +2,40 @@
  * the app's own id. `42` and `"42"` are the same user; responses have the text
  */
 export type UserId = string | number | bigint;
-export type Role = "member" | "admin" | "owner";
-/**
- * the app's own data
- */
-export type Custom = Record<string, unknown>;
+export type Attachment = schemas.FileAttachment;
+export type AuditEntry = schemas.AuditEntry;
+export type AuditPage = schemas.AuditList;
+export type Conversation = schemas.ConversationInfo;
+export type ConversationChange = schemas.ConversationChange;
+export type ConversationRow = schemas.ConversationRow;
+export type Custom = schemas.Custom;
+export type Device = schemas.Device;
+export type Event = schemas.Event;
+export type HistoryPage = schemas.HistoryPage;
+export type KeptChange = schemas.KeptChange;
+export type ListedSanction = schemas.ListedSanction;
+export type Member = schemas.Member;
+export type Preview = schemas.ConversationPreview;
+export type Removal = schemas.Removal;
+export type ReportDetails = schemas.ReportDetails;
+export type ReportEvidence = schemas.ReportEvidence;
+export type ReportOutcome = schemas.ReportOutcome;
+export type ReportSummary = schemas.ReportSummary;
+export type Role = schemas.RoleName;
+export type Sanction = schemas.Sanction;
+export type Session = schemas.ListedSession;
+export type Settings = schemas.ConversationSettings;
+export type User = schemas.AppUser;
+export type UserExport = schemas.UserExport;
+export type Erasure = Omit<schemas.Erasure, "state"> & {
+    state: "running" | "done";
+};
+export type UserMerge = Omit<schemas.UserMerge, "state"> & {
+    state: "running" | "done" | "failed";
+};
+export type NewSanction = Omit<schemas.NewSanction, "temp_id"> & {
+    temp_id?: string;
+};
 export type ClientOptions = {
     /**
      * of a router or its balancer
@@ -76,46 +105,11 @@ export type ChangeOptions = {
      */
     temp_id?: string | undefined;
 };
-export type Attachment = {
-    key: string;
-    name: string;
-    content_type: string;
-    size_bytes: number;
-    width?: number | undefined;
-    height?: number | undefined;
-    duration_ms?: number | undefined;
-    receipt?: string | undefined;
-};
 /**
  * A message has `content`, the five fields of an encrypted message, or attachments.
  */
-export type Content = {
-    content?: string | undefined;
-    ciphertext?: string | undefined;
-    nonce?: string | undefined;
-    tag?: string | undefined;
-    key_version?: string | undefined;
-    algorithm?: string | undefined;
-    attachments?: Attachment[] | undefined;
-    /**
-     * A base64 ThumbHash for each attachment, to show while it loads.
-     */
-    placeholders?: (string | null)[] | undefined;
-    mentions_all?: boolean | undefined;
-    /**
-     * the id of a message
-     */
-    reply_to?: string | undefined;
-    /**
-     * the id of the thread's first message
-     */
-    thread?: string | undefined;
-    forwarded_from?: {
-        sender_id: string;
-        created_at_ms: number;
-    } | undefined;
-    custom?: Custom | undefined;
-};
+export type Content = Omit<schemas.MessageContent, "mentions"> & Pick<schemas.SendMessage, "thread">;
+export type EventFields = Omit<Event, keyof Content>;
 export type Recipient = {
     to: UserId;
     conversation_id?: undefined;
@@ -124,74 +118,8 @@ export type Recipient = {
     to?: undefined;
 };
 export type NewMessage = Recipient & Content & ChangeOptions & SendOptions;
-export type SendOptions = {
+export type SendOptions = Omit<schemas.SendMessage, keyof Content | keyof Recipient | "temp_id" | "mentions"> & {
     mentions?: readonly UserId[];
-    silent?: boolean;
-    if_last_message_no?: number;
-};
-export type EventFields = {
-    id: string;
-    conversation_id: string;
-    seq: number;
-    message_no: number;
-    /**
-     * `message`, or a change to messages, members or settings
-     */
-    kind: string;
-    sender_id: string;
-    created_at_ms: number;
-    temp_id: string;
-    mentions?: string[] | undefined;
-    thread_seq?: number | undefined;
-    replies?: {
-        count: number;
-        last_id: string;
-        last_seq: number;
-        last_sender_id: string;
-        last_at_ms: number;
-    } | undefined;
-    edited_at_ms?: number | undefined;
-    deleted_at_ms?: number | undefined;
-    /**
-     * of a disappearing message and its edits
-     */
-    timer?: {
-        after_s: number;
-        from: "sending" | "reading";
-    } | undefined;
-    reactions?: {
-        emoji: string;
-        count: number;
-    }[] | undefined;
-    message_id?: string | undefined;
-    message_seq?: number | undefined;
-    emoji?: string | undefined;
-    change?: "add" | "remove" | undefined;
-    name?: string | undefined;
-    members?: {
-        user_id: string;
-        role: Role;
-    }[] | undefined;
-    became_large?: boolean | undefined;
-    on_behalf?: boolean | undefined;
-    silent?: boolean | undefined;
-    /**
-     * the first event that those who join can read
-     */
-    first_seq?: number | undefined;
-    /**
-     * the conversation ends with this event
-     */
-    deleted?: boolean | undefined;
-    settings?: Settings | undefined;
-    changed?: string[] | undefined;
-};
-export type Event = EventFields & Content;
-export type HistoryPage = {
-    conversation_id: string;
-    events: Event[];
-    has_more: boolean;
-    last_seq: number;
 };
 export type FeedRecord = {
     timestamp: number;
@@ -237,7 +165,7 @@ export type FeedOptions = {
      * called, and awaited, when all records so far were handled
      */
     save?: ((cursor: string) => unknown) | undefined;
-    types?: readonly ("message.created" | "message.edited" | "message.deleted" | "conversation.created" | "conversation.deleted" | "conversation.updated" | "member.joined" | "member.left" | "member.role_changed" | "reaction.changed" | "event.hidden" | "message.expired" | "conversation.trimmed" | "user.erased" | "user.merged")[] | undefined;
+    types?: readonly ("message.deleted" | "message.created" | "message.edited" | "conversation.deleted" | "conversation.created" | "conversation.updated" | "member.joined" | "member.left" | "member.role_changed" | "reaction.changed" | "event.hidden" | "message.expired" | "conversation.trimmed" | "user.erased" | "user.merged")[] | undefined;
     /**
      * without a cursor: begin at this time instead of at the oldest event
      */
@@ -260,280 +188,6 @@ export type FeedOptions = {
     signal?: {
         readonly aborted: boolean;
     } | undefined;
-};
-export type Settings = {
-    seq: number;
-    pinned: {
-        message_id: string;
-        message_seq: number;
-    }[];
-    invitations: {
-        id: string;
-        created_by: string;
-        expires_at_ms: number;
-    }[];
-    description: string;
-    picture_url: string;
-    who_writes: Role;
-    who_adds: Role;
-    who_changes: Role;
-    who_mentions_all: Role;
-    open: boolean;
-    custom: Custom;
-    /**
-     * new messages disappear after so many seconds; 0: they stay
-     */
-    disappear_after_s: number;
-    disappear_from: "sending" | "reading";
-    /**
-     * how long the server keeps events; 0: as long as the cluster does
-     */
-    retention_days: number;
-    /**
-     * how many of the newest messages it keeps; 0: as many as the cluster does
-     */
-    retention_messages: number;
-    /**
-     * what the conversation is to the app
-     */
-    type: string;
-    /**
-     * members can only read
-     */
-    closed: boolean;
-    closed_reason: string;
-    /**
-     * the wait between a member's messages
-     */
-    slow_mode_s: number;
-    /**
-     * what newcomers can read
-     */
-    history: "joined" | "all";
-    /**
-     * of a direct conversation that was opened with one
-     */
-    key?: string | undefined;
-};
-export type KeptChange = Partial<{
-    pinned: boolean;
-    archived: boolean;
-    hidden_seq: number;
-    cleared_seq: number;
-    marked_unread: boolean;
-    muted_until_ms: number;
-    draft: string;
-    custom: Custom;
-}>;
-export type Preview = Partial<Pick<Settings, "type" | "picture_url" | "key" | "closed">> & {
-    last_message?: Event;
-    unread_visible: number;
-    unread_mentions: number;
-};
-export type ConversationChange = {
-    name?: string | undefined;
-    settings?: Partial<Omit<Settings, "key" | "seq" | "pinned" | "invitations">> | undefined;
-    /**
-     * the id of a message
-     */
-    pin?: string | undefined;
-    unpin?: string | undefined;
-    invite?: {
-        code: string;
-        expires_at_ms: number;
-    } | undefined;
-    /**
-     * the id of an invitation
-     */
-    withdraw?: string | undefined;
-};
-export type Conversation = {
-    conversation_id: string;
-    kind: "direct" | "group" | "large_group";
-    created_by: string;
-    created_at_ms: number;
-    members: number;
-    role: Role;
-    last_seq: number;
-    name?: string | undefined;
-    peer_id?: string | undefined;
-    settings?: Settings | undefined;
-};
-/**
- * A conversation in a user's list. `left_seq` is there if the user has left it.
- */
-export type ConversationRow = Pick<Conversation, "conversation_id" | "kind" | "last_seq" | "name" | "peer_id"> & {
-    last_at_ms: number;
-    unread: number;
-    left_seq?: number;
-    deleted_seq?: number;
-    preview?: Preview;
-};
-export type Device = {
-    device_id: string;
-    platform: string;
-    app_version: string;
-    registered_at: number;
-    provider?: string | undefined;
-    app?: string | undefined;
-    sandbox?: boolean | undefined;
-    language?: string | undefined;
-    events?: boolean | undefined;
-    withdraw?: boolean | undefined;
-};
-export type Member = {
-    user_id: string;
-    role: Role;
-    joined_seq: number;
-    delivered_seq: number;
-    read_seq: number;
-};
-export type User = {
-    user_id: string;
-    shares_presence: boolean;
-    disabled: boolean;
-    name?: string | undefined;
-    avatar_url?: string | undefined;
-    who_adds_me?: string | undefined;
-    custom?: Custom | undefined;
-    merged_into?: string | undefined;
-    former_ids?: string[] | undefined;
-};
-export type UserMerge = {
-    into: string;
-    state: "running" | "done" | "failed";
-    committed: boolean;
-    percent: number;
-    started_at_ms: number;
-    ended_at_ms?: number | undefined;
-    problem?: string | undefined;
-    moved: Record<string, number>;
-};
-export type UserExport = {
-    state: "running" | "done" | "failed" | "expired";
-    percent: number;
-    started_at_ms: number;
-    ended_at_ms?: number | undefined;
-    expires_at_ms?: number | undefined;
-    problem?: string | undefined;
-    parts: {
-        name: string;
-        size_bytes: number;
-        url: string;
-    }[];
-};
-export type Erasure = {
-    pseudonym: string;
-    state: "running" | "done";
-    percent: number;
-    started_at_ms: number;
-    ended_at_ms?: number | undefined;
-    problem?: string | undefined;
-    removed: Record<string, number>;
-    survives_restore: boolean;
-};
-export type Session = {
-    sign_in_id: string;
-    since_ms: number;
-    connected: boolean;
-    platform?: string;
-    version?: string;
-};
-export type AuditEntry = {
-    seq: number;
-    at_ms: number;
-    actor: string;
-    from: string | null;
-    on_behalf_of: string | null;
-    action: string;
-    user_id: string | null;
-    conversation_id: string | null;
-    detail: string | null;
-    reason: string | null;
-    outcome: string;
-};
-export type AuditPage = {
-    entries: AuditEntry[];
-    next_before_seq?: number;
-};
-export type ReportOutcome = "actioned" | "dismissed" | "released" | "discarded";
-export type ReportSummary = {
-    report_id: string;
-    kind: "message" | "user" | "conversation" | "held";
-    state: "open" | "resolved";
-    reporter_id: string | null;
-    /**
-     * the reported user, or the sender of the message
-     */
-    user_id: string | null;
-    conversation_id: string | null;
-    message_id: string | null;
-    reason: string | null;
-    /**
-     * what held the message
-     */
-    rule: string | null;
-    verified: boolean;
-    created_at_ms: number;
-    resolution: {
-        outcome: ReportOutcome;
-        resolved_by: string;
-        resolved_at_ms: number;
-        evidence_until_ms: number;
-        failed: string | null;
-    } | null;
-};
-export type ReportEvidence = {
-    message: Event | null;
-    context: Event[];
-    disclosure: {
-        key: string;
-        content: string;
-        files: object[];
-    } | null;
-    franking: "verified" | "uncommitted" | "mismatch" | null;
-    user_name: string | null;
-    user_avatar_url: string | null;
-    group_name: string | null;
-    group_description: string | null;
-};
-export type ReportDetails = ReportSummary & {
-    comment: string | null;
-    note: string | null;
-    evidence: ReportEvidence | null;
-};
-export type Removal = {
-    removal_id: string;
-    user_id: string;
-    conversation_id: string | null;
-    since_ms: number;
-    created_at_ms: number;
-    finished_at_ms: number | null;
-    removed: number;
-};
-export type NewSanction = {
-    kind: "write" | "sign_in" | "shadow";
-    /**
-     * what the user is told, unless shadowed
-     */
-    reason: string;
-    /**
-     * confines `write` or `shadow` to one conversation
-     */
-    conversation_id?: string | undefined;
-    /**
-     * without it, the sanction lasts until it is lifted
-     */
-    until_ms?: number | undefined;
-    temp_id?: string | undefined;
-};
-export type Sanction = Omit<NewSanction, "temp_id"> & {
-    sanction_id: string;
-    imposed_at_ms: number;
-    lifted_at_ms?: number;
-};
-export type ListedSanction = Sanction & {
-    active: boolean;
 };
 export type ScreenedMessage = {
     user_id: string;
@@ -586,18 +240,11 @@ export type ConversationWebhook = {
     type: "message.unread";
     data: UnreadMessage;
 });
-/**
- * What the moderation hook is asked about: the fields of a send, and these.
- */
-export type MessageCheck = {
+export type MessageCheckFields = {
     conversation_id: string;
     sender_id: string;
     temp_id: string;
     new_user: boolean;
-    content?: string | undefined;
-    ciphertext?: string | undefined;
-    attachments?: Attachment[] | undefined;
-    custom?: Custom | undefined;
     /**
      * for an edit
      */
@@ -607,6 +254,10 @@ export type MessageCheck = {
      */
     send_at_ms?: number | undefined;
 };
+/**
+ * What the moderation hook is asked about: the fields of a send, and a few more.
+ */
+export type MessageCheck = MessageCheckFields & Omit<schemas.SendMessage, keyof MessageCheckFields>;
 /**
  * The moderation hook's answer, as JSON.
  */
@@ -671,3 +322,4 @@ export type Webhook = {
     type: "messages.removed";
     data: Removal;
 });
+import type * as schemas from "./schemas.generated.js";

@@ -3,10 +3,7 @@
 import { ConflictError, ForbiddenError, NotFoundError, TertuliaError, UnauthorizedError } from "./errors.js";
 
 /** @typedef {Iterable<string | null | undefined> | AsyncIterable<string | null | undefined>} Chunks */
-/**
- * @typedef {{ conversation_id: string, sender_id: string, temp_id: string, offset: number, text: string,
- *   expires_in_ms: number, thread?: string }} Stream
- */
+/** @typedef {import("./schemas.generated.js").StreamDelta} Stream */
 
 const CONTENT_BYTES = 16 * 1024;
 const INTERVAL_MS = 200;

@@ -12,7 +12,7 @@ export class CommandError extends Error {
     retryable: boolean;
     retryAfterMs: number | undefined;
     /** With `forbidden`, if moderation stopped the command. */
-    moderation: import("./protocol.js").Moderation | undefined;
+    moderation: import("./schemas.generated.js").Moderation | undefined;
 }
 /** There is no room in the outbox: nothing was written. */
 export class OutboxFull extends Error {

@@ -60,7 +60,10 @@ function disclosed(
   const others = all.filter(
     (it) => it.content_type !== ENCRYPTED_TYPE || !files.some((file) => file.attachment_key === it.key),
   );
-  const attachments = [...files.map(({ attachment_key: key, name, file }) => ({ key, name, ...file })), ...others];
+  const described = files.map(({ attachment_key: key, name, file: { content_type, size_bytes } }) => {
+    return { key, name, content_type, size_bytes };
+  });
+  const attachments = [...described, ...others];
   async function fileUrl(/** @type {number} */ index) {
     if (index >= files.length) return stored(all.indexOf(others[index - files.length]));
     const place = all.findIndex((it) => it.key === files[index].attachment_key);

@@ -3,8 +3,8 @@
 import threading
 import time
 from collections.abc import Callable, Iterable
-from typing import TypedDict
 
+from . import _generated as schemas
 from .errors import ConflictError, ForbiddenError, NotFoundError, TertuliaError, UnauthorizedError
 
 _CONTENT_BYTES = 16 * 1024
@@ -13,18 +13,7 @@ _KEEP_ALIVE_S = 5.0
 # The stream of an iterator that hangs is left to expire.
 _LONGEST_PAUSE_S = 120.0
 
-
-class _Stream(TypedDict):
-    conversation_id: str
-    sender_id: str
-    temp_id: str
-    offset: int
-    text: str
-    expires_in_ms: int
-
-
-class Stream(_Stream, total=False):
-    thread: str
+Stream = schemas.StreamDelta
 
 
 class StreamWriter:

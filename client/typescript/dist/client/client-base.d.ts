@@ -1,7 +1,7 @@
 export class ClientBase {
     /** @param {import("./core.js").Core} core */
     constructor(core: import("./core.js").Core);
-    get user(): import("../protocol.js").Profile;
+    get user(): import("../schemas.generated.js").Profile;
     get userId(): string;
     /** `offline`, `connecting` or `online`. */
     get state(): import("./connection.js").ConnectionState;

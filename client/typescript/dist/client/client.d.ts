@@ -95,7 +95,7 @@ export class Client extends ClientBase {
     /** The name of a user; `undefined` while it is not known: `change` tells when it is. */
     nameOf(userId: string | number): string | undefined;
     /** A user's name and avatar, also offline. It is the same object until they change. */
-    profileOf(userId: string | number): import("../protocol.js").Profile | undefined;
+    profileOf(userId: string | number): import("../schemas.generated.js").Profile | undefined;
     /** A user's name that was come by in another way. */
     met(profile: Profile): void;
     /** The conversation on screen; `null` for none. What is missing of it is fetched, and kept current. */
@@ -146,8 +146,8 @@ export class Client extends ClientBase {
         ifLastMessageNo?: number;
     }): Promise<import("./outbox.js").Outgoing>;
     /**
-     * New content for a message of one's own. It takes the place of all of the old, but for `reply_to`, `attachments`,
-     * `forwarded_from` and `custom`, which stay where they are not given.
+     * Replaces the text and the mentions of one's own message. Its other content, such as `reply_to`, `attachments` and
+     * `custom`, stays where it is not given.
      * @param {Conversation} conversation
      * @param {Event} message
      * @param {string | Content} content

@@ -14,7 +14,7 @@ export class Names {
     /** What cannot be read is asked for again. */
     load(): Promise<void>;
     /** `undefined` while it is not known: then it is asked for. */
-    of(userId: string): import("../protocol.js").Profile | undefined;
+    of(userId: string): import("../schemas.generated.js").Profile | undefined;
     /** What the app knows of a user, for as long as the server has no name. */
     suggest(profile: Profile): void;
     wipe(): void;

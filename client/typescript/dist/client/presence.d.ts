@@ -7,7 +7,7 @@ export class Presence {
         changed: () => void;
     });
     /** `null` where nothing is known. */
-    of(userId: string | number): import("../protocol.js").PresenceState | null;
+    of(userId: string | number): import("../schemas.generated.js").PresenceState | null;
     /**
      * The members who are online at this moment, in a conversation that is not a large group. Needs a connection.
      * @param {{ id: string }} conversation

@@ -1,12 +1,7 @@
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
 /** @typedef {import("../protocol.js").Content} Content */
-/**
- * @typedef {object} ScheduledMessage
- * @property {string} conversation_id
- * @property {number} send_at_ms
- * @property {string} [failed] the code with which it was refused at its time
- * @property {Content & { temp_id: string }} message
- */
+/** @import * as schemas from "../schemas.generated.js" */
+/** @typedef {Omit<schemas.ScheduledMessage, "message"> & { message: Content & { temp_id: string } }} ScheduledMessage */
 export class Schedule {
     /** @param {Pick<import("./core.js").Core, "connection" | "random" | "encryption" | "level" | "plaintext">} core */
     constructor(core: Pick<import("./core.js").Core, "connection" | "random" | "encryption" | "level" | "plaintext">);
@@ -34,14 +29,9 @@ export class Schedule {
 }
 export type Conversation = import("../model/conversation.js").Conversation;
 export type Content = import("../protocol.js").Content;
-export type ScheduledMessage = {
-    conversation_id: string;
-    send_at_ms: number;
-    /**
-     * the code with which it was refused at its time
-     */
-    failed?: string | undefined;
+export type ScheduledMessage = Omit<schemas.ScheduledMessage, "message"> & {
     message: Content & {
         temp_id: string;
     };
 };
+import type * as schemas from "../schemas.generated.js";

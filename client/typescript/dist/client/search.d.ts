@@ -1,12 +1,4 @@
-/**
- * @typedef {object} FoundMessage
- * @property {string} conversation_id
- * @property {string} message_id
- * @property {number} seq
- * @property {string} sender_id
- * @property {number} created_at_ms
- * @property {{ text: string, found: boolean }[]} excerpt plain text, in parts; highlight those that were `found`
- */
+/** @typedef {import("../schemas.generated.js").FoundMessage} FoundMessage */
 export class Search {
     /** @param {{ connection: Pick<import("./connection.js").Connection, "request">, archive?: import("../sqlite/archive.js").Archive }} parts */
     constructor({ connection, archive }: {
@@ -59,17 +51,4 @@ export class Search {
     people(text: string, limit?: number): Promise<import("../protocol.js").Profile[]>;
     #private;
 }
-export type FoundMessage = {
-    conversation_id: string;
-    message_id: string;
-    seq: number;
-    sender_id: string;
-    created_at_ms: number;
-    /**
-     * plain text, in parts; highlight those that were `found`
-     */
-    excerpt: {
-        text: string;
-        found: boolean;
-    }[];
-};
+export type FoundMessage = import("../schemas.generated.js").FoundMessage;

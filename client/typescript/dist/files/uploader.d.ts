@@ -10,36 +10,18 @@ export class Uploader {
     upload(item: Outgoing): Promise<{
         attachments: import("../protocol.js").Attachment[];
         content?: string | undefined;
-        /**
-         * opaque, as are the next four: passed through as they are
-         */
         ciphertext?: string | undefined;
         nonce?: string | undefined;
         tag?: string | undefined;
         key_version?: string | undefined;
         algorithm?: string | undefined;
-        /**
-         * one for each attachment
-         */
-        placeholders?: (string | null)[] | undefined;
-        /**
-         * ids of users
-         */
-        mentions?: string[] | undefined;
-        /**
-         * id of an event
-         */
         reply_to?: string | undefined;
+        placeholders?: (string | null)[] | undefined;
+        mentions?: string[] | undefined;
         mentions_all?: boolean | undefined;
-        /**
-         * id of the message that it belongs under
-         */
+        forwarded_from?: import("../schemas.generated.js").ForwardedFrom | undefined;
+        custom?: import("../schemas.generated.js").Custom | undefined;
         thread?: string | undefined;
-        forwarded_from?: {
-            sender_id: string;
-            created_at_ms: number;
-        } | undefined;
-        custom?: import("../protocol.js").Custom | undefined;
         temp_id: string;
         to?: string;
         conversation_id?: string;

@@ -55,10 +55,10 @@ export class Conversation {
     /** @type {Role | null} one's own, of a group that was looked at */
     role: Role | null;
     /** What all members share: pins, description, who may do what. */
-    settings: import("../protocol.js").Settings;
+    settings: import("../schemas.generated.js").ConversationSettings;
     /** The latest change of the settings that a row told of: while `settings.seq` is below it, they are fetched. */
     settingsSeq: number;
-    keptByServer: import("../protocol.js").Kept;
+    keptByServer: import("../schemas.generated.js").Kept;
     /** @type {import("./fields.js").Keeping | null} what the server does not have of `kept` yet */
     keeping: import("./fields.js").Keeping | null;
     /** A draft that only this device has, because the conversation is encrypted. `kept` includes it. */
@@ -95,7 +95,7 @@ export class Conversation {
     get unreadVisible(): number;
     get unreadMentions(): number;
     /** How this user keeps it, with changes that are still on their way. */
-    get kept(): import("../protocol.js").Kept;
+    get kept(): import("../schemas.generated.js").Kept;
     /** Whether the user hid it, and nothing has come since. */
     get isHidden(): boolean;
     /** Whether there are events before the window that this user may read. */

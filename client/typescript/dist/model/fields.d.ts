@@ -11,11 +11,10 @@ export function keptAfter(kept: Kept, { change, threads_read }: Keeping): Kept;
  * @returns {Keeping}
  */
 export function combined(earlier: Keeping | null, { change, threads_read }: Partial<Keeping>): Keeping;
-export function defaultSettings(): import("../protocol.js").Settings;
-export function defaultKept(): Kept;
 export type Kept = import("../protocol.js").Kept;
 export type ThreadMark = import("../protocol.js").ThreadMark;
 export type Keeping = {
     change: import("../protocol.js").KeptChange;
     threads_read: ThreadMark[];
 };
+export { defaultKept, defaultSettings } from "../fields.generated.js";

@@ -24,6 +24,12 @@ export function emptied(message: Event, atMs: number): Event;
  */
 export function withoutContent(event: Event): Event;
 /**
+ * The content that stays when an edit replaces a message's text.
+ * @param {Event} message
+ * @returns {import("../protocol.js").Content}
+ */
+export function keptByEdit(message: Event): import("../protocol.js").Content;
+/**
  * The reactions after one more, or one less, in the order in which the server gives them.
  * @param {Reaction[]} reactions
  * @param {string} emoji

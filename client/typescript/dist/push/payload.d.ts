@@ -31,4 +31,3 @@ export type PushData = {
      */
     event?: import("../protocol.js").Event | undefined;
 };
-export type Shape = Record<string, (value: any) => boolean>;

@@ -39,7 +39,7 @@ export class Archive {
      * @param {import("./search.js").SearchOptions} [options]
      */
     search(text: string, options?: import("./search.js").SearchOptions): Promise<{
-        hits: import("../client/search.js").FoundMessage[];
+        hits: import("../schemas.generated.js").FoundMessage[];
         incomplete: boolean;
         next?: string;
     }>;

@@ -71,9 +71,7 @@ declare function rowOf(client: Client, conversation: Conversation, expireAt: Exp
  */
 declare function infoOf(client: Client, conversation: Conversation, expireAt: ExpireAt): {
     isBlocked: boolean;
-    readOnly: "left" | "closed" | "merged" | "role" | "blocked" | "not_opened" | null;
-    /** Apart from `readOnly`, because an app that passes `ciphertext` can still write. */
-    needsEncryption: boolean;
+    readOnly: "left" | "merged" | "closed" | "role" | "blocked" | "not_opened" | null;
     may: {
         write: boolean;
         add: boolean;
@@ -83,9 +81,9 @@ declare function infoOf(client: Client, conversation: Conversation, expireAt: Ex
     };
     exists: boolean;
     isMember: boolean;
-    role: import("../protocol.js").Role | null;
+    role: import("../schemas.generated.js").RoleName | null;
     memberCount: number | null;
-    settings: import("../protocol.js").Settings;
+    settings: import("../schemas.generated.js").ConversationSettings;
     slowModeS: number;
     title: string | undefined;
     avatarUrl: string | undefined;

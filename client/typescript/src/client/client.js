@@ -3,6 +3,7 @@
 import { checkedUser, directConversationId, isDirectBetween, userText, newUlid } from "../model/ids.js";
 import { excerpt, newestItem, timeline } from "../model/timeline.js";
 import { attachmentsOf } from "../model/placeholders.js";
+import { keptByEdit } from "../model/revise.js";
 import { timed } from "../model/disappear.js";
 import { ClientBase } from "./client-base.js";
 import { Core } from "./core.js";
@@ -303,16 +304,14 @@ export class Client extends ClientBase {
   }
 
   /**
-   * New content for a message of one's own. It takes the place of all of the old, but for `reply_to`, `attachments`,
-   * `forwarded_from` and `custom`, which stay where they are not given.
+   * Replaces the text and the mentions of one's own message. Its other content, such as `reply_to`, `attachments` and
+   * `custom`, stays where it is not given.
    * @param {Conversation} conversation
    * @param {Event} message
    * @param {string | Content} content
    */
   edit(conversation, message, content) {
-    const { reply_to, forwarded_from, custom } = message;
-    const staying = { reply_to, attachments: attachmentsOf(message), forwarded_from, custom };
-    return this.#core.about(conversation, message, "dm:edit", { ...staying, ...contentOf(content) });
+    return this.#core.about(conversation, message, "dm:edit", { ...keptByEdit(message), ...contentOf(content) });
   }
 
   /**

@@ -6,14 +6,8 @@ import { patiently } from "./patience.js";
 
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
 /** @typedef {import("../protocol.js").Content} Content */
-
-/**
- * @typedef {object} ScheduledMessage
- * @property {string} conversation_id
- * @property {number} send_at_ms
- * @property {string} [failed] the code with which it was refused at its time
- * @property {Content & { temp_id: string }} message
- */
+/** @import * as schemas from "../schemas.generated.js" */
+/** @typedef {Omit<schemas.ScheduledMessage, "message"> & { message: Content & { temp_id: string } }} ScheduledMessage */
 
 export class Schedule {
   #core;

@@ -3,15 +3,7 @@
 import { CommandError } from "../errors.js";
 import { patiently } from "./patience.js";
 
-/**
- * @typedef {object} FoundMessage
- * @property {string} conversation_id
- * @property {string} message_id
- * @property {number} seq
- * @property {string} sender_id
- * @property {number} created_at_ms
- * @property {{ text: string, found: boolean }[]} excerpt plain text, in parts; highlight those that were `found`
- */
+/** @typedef {import("../schemas.generated.js").FoundMessage} FoundMessage */
 
 export class Search {
   #connection;

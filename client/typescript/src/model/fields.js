@@ -1,48 +1,12 @@
 // The open fields of a conversation: what they are until somebody sets them, and how changes add up. Pure.
 
+export { defaultKept, defaultSettings } from "../fields.generated.js";
+
 /** @typedef {import("../protocol.js").Kept} Kept */
 /** @typedef {import("../protocol.js").ThreadMark} ThreadMark */
 /** @typedef {{ change: import("../protocol.js").KeptChange, threads_read: ThreadMark[] }} Keeping */
 
 const THREADS_MAX = 50;
-
-/** @returns {import("../protocol.js").Settings} */
-export const defaultSettings = () => ({
-  seq: 0,
-  pinned: [],
-  invitations: [],
-  description: "",
-  picture_url: "",
-  who_writes: "member",
-  who_adds: "admin",
-  who_changes: "admin",
-  who_mentions_all: "admin",
-  open: false,
-  custom: {},
-  disappear_after_s: 0,
-  disappear_from: "sending",
-  retention_days: 0,
-  retention_messages: 0,
-  type: "",
-  closed: false,
-  closed_reason: "",
-  slow_mode_s: 0,
-  history: "joined",
-});
-
-/** @returns {Kept} */
-export const defaultKept = () => ({
-  version: 0,
-  threads_read: [],
-  pinned: false,
-  archived: false,
-  hidden_seq: 0,
-  cleared_seq: 0,
-  marked_unread: false,
-  muted_until_ms: 0,
-  draft: "",
-  custom: {},
-});
 
 /**
  * @param {Kept} kept

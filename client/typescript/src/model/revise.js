@@ -1,14 +1,16 @@
 // What an edit, a deletion, a reaction or a reply in a thread makes of the message that it is about. Pure: a message goes
 // in, a new one comes out.
 
+import { CONTENT } from "../fields.generated.js";
+import { attachmentsOf } from "./placeholders.js";
+
 /** @typedef {import("../protocol.js").Event} Event */
 /** @typedef {import("../protocol.js").Reaction} Reaction */
 
 const ENVELOPE = ["id", "conversation_id", "seq", "message_no", "kind", "sender_id", "created_at_ms", "temp_id", "silent"];
 const THREAD = ["thread", "thread_seq", "replies"];
-const CIPHER = ["ciphertext", "nonce", "tag", "key_version", "algorithm"];
-/** What a message says: an edit takes the place of all of it. */
-const CONTENT = ["content", ...CIPHER, "attachments", "placeholders", "mentions", "mentions_all", "reply_to", "forwarded_from", "custom"];
+/** The text in either form, and what is derived from it. */
+const TEXT = ["content", "ciphertext", "nonce", "tag", "key_version", "algorithm", "mentions", "mentions_all"];
 
 /** The earlier message that an event is about; `null` for none. */
 export function targetOf(/** @type {Event} */ event) {
@@ -47,6 +49,15 @@ export function emptied(message, atMs) {
  */
 export function withoutContent(event) {
   return event.kind === "reaction" ? { ...omit(event, ["emoji", "change"]), kind: "unknown" } : omit(event, CONTENT);
+}
+
+/**
+ * The content that stays when an edit replaces a message's text.
+ * @param {Event} message
+ * @returns {import("../protocol.js").Content}
+ */
+export function keptByEdit(message) {
+  return { ...omit(pick(message, CONTENT), [...TEXT, "placeholders"]), attachments: attachmentsOf(message) };
 }
 
 export const hasContent = (/** @type {Event} */ event) => CONTENT.some((name) => name in event);

@@ -1,5 +1,8 @@
 // Reads a notification's data. It has passed through a push service and the operating system, so every field is checked.
 
+import { isCount, isId, isText, optional, shaped } from "./checks.js";
+import { CONTENT_SHAPE } from "./content.generated.js";
+
 /** @typedef {import("../protocol.js").Event} Event */
 /**
  * @typedef {object} PushData
@@ -12,35 +15,12 @@
  * @property {number} [badge]
  * @property {Event} [event] the message, if the notification carries it
  */
-/** @typedef {Record<string, (value: any) => boolean>} Shape */
 
 /** Push services carry 4 KB. */
 const JSON_LENGTH_MAX = 16_384;
 const WRAPPERS = ["dataString", "data", "body"];
 
-const isText = (/** @type {unknown} */ it) => typeof it === "string";
-const isId = (/** @type {unknown} */ it) => isText(it) && /^[0-9A-Z]{26}$/.test(it);
-/** Up to the largest time that a `Date` takes. */
-const isCount = (/** @type {any} */ it) => Number.isInteger(it) && it >= 0 && it <= 8.64e15;
-const isFlag = (/** @type {unknown} */ it) => typeof it === "boolean";
-const optional = (/** @type {Shape[string]} */ is) => (/** @type {unknown} */ it) => it === undefined || is(it);
-const listOf = (/** @type {Shape[string]} */ is) => optional((it) => Array.isArray(it) && it.every(is));
-const shaped = (/** @type {Shape} */ shape) => (/** @type {any} */ it) =>
-  typeof it === "object" && it !== null && Object.entries(shape).every(([name, is]) => is(it[name]));
-
-/** @type {Shape} */
-const ATTACHMENT = {
-  key: isText,
-  name: isText,
-  content_type: isText,
-  size_bytes: isCount,
-  width: optional(isCount),
-  height: optional(isCount),
-  duration_ms: optional(isCount),
-  placeholder: optional(isText),
-};
-
-/** @type {Shape} */
+/** @type {import("./checks.js").Shape} */
 const MESSAGE = {
   kind: (it) => it === "message",
   id: isId,
@@ -50,17 +30,9 @@ const MESSAGE = {
   sender_id: isText,
   created_at_ms: isCount,
   temp_id: optional(isText),
-  content: optional(isText),
-  ciphertext: optional(isText),
-  attachments: listOf(shaped(ATTACHMENT)),
-  placeholders: listOf((it) => it === null || isText(it)),
-  mentions: listOf(isText),
-  mentions_all: optional(isFlag),
-  reply_to: optional(isId),
+  ...CONTENT_SHAPE,
   thread: optional(isId),
   thread_seq: optional(isCount),
-  forwarded_from: optional(shaped({ sender_id: isText, created_at_ms: isCount })),
-  custom: optional(shaped({})),
   timer: optional(shaped({ after_s: isCount, from: isText })),
   edited_at_ms: optional(isCount),
   deleted_at_ms: optional(isCount),

@@ -1,0 +1,11 @@
+export function isText(it: unknown): it is string;
+export function isId(it: unknown): boolean;
+export function isCount(it: any): boolean;
+export function isNumber(it: unknown): boolean;
+export function isFlag(it: unknown): it is boolean;
+export function optional(is: Check): (/** @type {unknown} */ it: unknown) => boolean;
+export function nullable(is: Check): (/** @type {unknown} */ it: unknown) => boolean;
+export function listOf(is: Check): (/** @type {unknown} */ it: unknown) => boolean;
+export function shaped(shape: Shape): (/** @type {any} */ it: any) => boolean;
+export type Check = (value: any) => boolean;
+export type Shape = Record<string, Check>;

@@ -1,0 +1,616 @@
+export type ClientEventKind = "message" | "edit" | "delete" | "reaction" | "created" | "renamed" | "joined" | "left" | "role_changed" | "updated" | "unknown";
+/** The direct conversation that continues a closed one. It may not have begun yet. */
+export type Continuation = {
+    conversation_id: string;
+    /** Its two users, who are also the members of the closed one. */
+    user_ids: string[];
+};
+/** The changes of one update, which are applied atomically. */
+export type ConversationChange = {
+    /** 1 to 128 bytes. On its own, the same as `conversation:rename`. Needs the role in `who_changes`. */
+    name?: string;
+    /** Any of the settings; the others stay. Needs the role in `who_changes`, and at least `admin` for `open`, `history`, `slow_mode_s`, `who_…` and `retention_…`. */
+    settings?: SettingsChange;
+    /** A message of this conversation to pin. Needs the role in `who_changes`. A deleted message stays pinned until it is unpinned. One that disappears or expires is unpinned, without an event. */
+    pin?: string;
+    /** A message to unpin. Needs the role in `who_changes`. */
+    unpin?: string;
+    /** A new invitation. Needs the role in `who_adds`. */
+    invite?: NewInvitation;
+    /** The `id` of an invitation to withdraw. Needs the role in `who_adds`, and `admin` for another member's. */
+    withdraw?: string;
+};
+export type ConversationKind = "direct" | "group" | "large_group";
+/** What a list shows of a conversation, at the time of the read. */
+export type ConversationPreview = {
+    /** The newest message up to the row's `last_seq` that the user may read, as `history` returns it. It may be deleted. */
+    last_message?: Event;
+    /** From the conversation's settings. */
+    type?: string;
+    /** From the conversation's settings. */
+    picture_url?: string;
+    /** From the conversation's settings. */
+    key?: string;
+    /** From the conversation's settings. */
+    closed?: boolean;
+    /** The row's `unread`, without messages that were deleted, have disappeared or have expired. */
+    unread_visible: number;
+    /** How many of `unread_visible` mention the user, or all members. */
+    unread_mentions: number;
+};
+/** One row of the conversation list. */
+export type ConversationRow = {
+    conversation_id: string;
+    kind: ConversationKind;
+    /** The other user of a direct conversation. */
+    peer_id?: string;
+    /** The group's name. */
+    name?: string;
+    /** The first event that the user may read. After rejoining, the new `joined` event, or its `first_seq`. A merge of accounts can lower it. */
+    joined_seq: number;
+    /** The event that ended the user's membership. Absent while the user is a member. */
+    left_seq?: number;
+    /** The event that deleted the conversation. Drop all events up to it, and the conversation while it equals `left_seq`. It stays if the pair meets again. */
+    deleted_seq?: number;
+    /** The `seq` of the newest event. */
+    last_seq: number;
+    /** The `id` of the newest event. */
+    last_event_id: string;
+    /** The time of the newest event. */
+    last_at_ms: number;
+    /** The `message_no` of the newest event. */
+    last_message_no: number;
+    /** Events up to here count as read. After joining it starts at the `joined` event. */
+    read_seq: number;
+    /** Other users' messages after `read_seq`, including deleted ones; 0 after leaving. */
+    unread: number;
+    /** The highest `delivered_seq` of the other members; 0 in a large group. */
+    others_delivered_seq: number;
+    /** The highest `read_seq` of the other members; 0 in a large group. */
+    others_read_seq: number;
+    /** The `seq` of the conversation's settings, if it has any. If the client's copy is older, call `conversation:get`. */
+    settings_seq?: number;
+    /** The user's own state of the conversation. Absent until it is first changed. */
+    kept?: Kept;
+    /** With `previews`. Absent if the user has left, the conversation's owner did not answer, or the page is full. */
+    preview?: ConversationPreview;
+};
+/** A conversation's settings, shared by all members. A direct conversation uses only `pinned`, `custom`, its timer, its retention, `type`, `closed` and `closed_reason`. */
+export type ConversationSettings = {
+    /** The event that last changed the settings. Of two copies, the one with the higher `seq` is newer. */
+    seq: number;
+    /** The pinned messages, in pinning order. Messages before the user's `joined_seq` stay unreadable. */
+    pinned: Pin[];
+    /** The group's invitations, without their codes. */
+    invitations: Invitation[];
+    /** Whether timers here have ever been counted from reading. */
+    had_read_timers?: boolean;
+    /** Set if a merge of accounts has closed this direct conversation: the one that continues it. */
+    continued_in?: Continuation;
+    /** The key with which the back end has opened this direct conversation. Address it by its id, and not by `to`. */
+    key?: string;
+    /** The group's description: up to 2,048 bytes, which may have line breaks. */
+    description: string;
+    /** The group's picture: an http or https URL of up to 2,048 bytes; empty for none. */
+    picture_url: string;
+    /** The lowest role that may send and edit. `admin` makes an announcement group; members can still react. */
+    who_writes: RoleName;
+    /** The lowest role that may add and invite members. */
+    who_adds: RoleName;
+    /** The lowest role that may change the name, pins and settings. */
+    who_changes: RoleName;
+    /** The lowest role that may use `mentions_all`. */
+    who_mentions_all: RoleName;
+    /** Whether anybody who knows the group's id may join, including removed members. */
+    open: boolean;
+    /** The app's own data. */
+    custom: Custom;
+    /** New messages disappear after this many seconds, at most a year. 0: they stay. */
+    disappear_after_s: number;
+    /** What starts the time of `disappear_after_s`. In a large group it is always the sending. */
+    disappear_from: TimerStart;
+    /** The server keeps events for this many days, at most 36,500. 0: as long as the cluster does. */
+    retention_days: number;
+    /** The server keeps this many of the newest messages. 0: as many as the cluster does. */
+    retention_messages: number;
+    /** What the conversation is to the app, such as `match` or `order`. Only the back end sets it. */
+    type: string;
+    /** Members of a closed conversation can only read. Only the back end sets it. */
+    closed: boolean;
+    /** The text that members see while it is closed. Only the back end sets it. */
+    closed_reason: string;
+    /** The seconds that a member who is no admin must wait between messages, at most 21,600. An early message gets `rate_limited`. */
+    slow_mode_s: number;
+    /** What those who join from now on can read: the events since they joined, or all. */
+    history: HistoryAccess;
+};
+/** The app's own JSON object: up to 4,096 bytes, nested up to 8 deep. */
+export type Custom = {
+    [key: string]: unknown;
+};
+export type ErrorReply = {
+    code: string;
+    /** An English explanation for developers. Do not show it to users or parse it. */
+    message: string;
+    /** Whether the same command may succeed later. */
+    retryable: boolean;
+    /** How long to wait before a retry. If absent, use backoff. */
+    retry_after_ms?: number;
+    /** With `forbidden`, if moderation stopped the command. */
+    moderation?: Moderation;
+};
+/** An event in a conversation. Its `kind` determines which fields are present. */
+export type Event = {
+    /** Unique in the cluster. */
+    id: string;
+    conversation_id: string;
+    /** The position in the conversation, contiguous from 1. */
+    seq: number;
+    /** The number of messages so far, including this one. Only the kind `message` counts, here and in `unread`. */
+    message_no: number;
+    kind: ClientEventKind;
+    /** 26 zeros for the app itself. */
+    sender_id: string;
+    /** The server's clock at the commit, or the original time of an imported event. */
+    created_at_ms: number;
+    /** As chosen by the sender. It begins with U+0001 in an imported event, and with U+0002 in one of an erasure, a merge or a removal. */
+    temp_id: string;
+    /** Plain text: 1 to 16,384 bytes. */
+    content?: string;
+    /** Encrypted content, stored and relayed unchanged: 1 to 32,768 bytes. */
+    ciphertext?: string;
+    /** Required with `ciphertext`: 1 to 256 bytes. */
+    nonce?: string;
+    /** Required with `ciphertext`: 1 to 256 bytes. */
+    tag?: string;
+    /** Required with `ciphertext`: 1 to 256 bytes. */
+    key_version?: string;
+    /** Required with `ciphertext`: 1 to 256 bytes. */
+    algorithm?: string;
+    /** The event that this message quotes or answers. The server does not check it. */
+    reply_to?: string;
+    /** Up to 10 files. */
+    attachments?: FileAttachment[];
+    /** For each attachment, a base64 ThumbHash of up to 64 bytes to show while it loads, or null. */
+    placeholders?: (string | null)[];
+    /** Up to 50 users to notify. */
+    mentions?: string[];
+    /** Mentions every member. Needs the role in `who_mentions_all`; in a large group, at least `admin`. */
+    mentions_all?: boolean;
+    /** The sender and time of the original. The server does not check them. */
+    forwarded_from?: ForwardedFrom;
+    /** The app's own data, stored and delivered unchanged. */
+    custom?: Custom;
+    /** In `history`: when the message was last edited. It has its newest content. */
+    edited_at_ms?: number;
+    /** In `history`: when the message was deleted, disappeared or expired. It has no content. */
+    deleted_at_ms?: number;
+    /** In `history`: the message's reactions. */
+    reactions?: Reactions[];
+    /** The message that an edit, a deletion or a reaction refers to. */
+    message_id?: string;
+    /** The `seq` of the message in `message_id`. */
+    message_seq?: number;
+    /** The emoji of a reaction. */
+    emoji?: string;
+    /** Whether a reaction was added or removed. */
+    change?: ReactionChange;
+    /** The name of a group that was created or renamed. */
+    name?: string;
+    /** The users affected by a membership change. */
+    members?: MemberRole[];
+    /** Whether this event made the group a large one. */
+    became_large?: boolean;
+    /** For a reply in a thread: the `id` of the thread's first message. */
+    thread?: string;
+    /** For a reply in a thread: the `seq` of the thread's first message. */
+    thread_seq?: number;
+    /** In `history`, on a thread's first message: its replies, including deleted ones. */
+    replies?: Replies;
+    /** For an update, and a creation with settings: all settings after the change. */
+    settings?: ConversationSettings;
+    /** For an update: the names of the changed settings, `name` if the name changed, and `opened` if the back end opens a direct conversation. */
+    changed?: string[];
+    /** For a disappearing message and its edits: when their content disappears. */
+    timer?: Timer;
+    /** For a change that a merge of two accounts has made. */
+    merged?: Merged;
+    /** Whether the server made the event in its sender's name: on schedule, after a review, or for the back end. It does not move the sender's `read_seq`. */
+    on_behalf?: boolean;
+    /** Whether the message is silent: it has the `message_no` of the one before, and is never unread. */
+    silent?: boolean;
+    /** For `joined`: the first event that the new members may read, if they may read the past. */
+    first_seq?: number;
+    /** For `left`: the conversation is deleted. All memberships end, and devices drop what they have of it. */
+    deleted?: boolean;
+};
+export type ExcerptPart = {
+    text: string;
+    /** Whether this part matches the query and should be highlighted. */
+    found: boolean;
+};
+/** The description of a file attached to a message. The file itself is stored elsewhere. */
+export type FileAttachment = {
+    /** The file's storage key. */
+    key: string;
+    /** The file's display name. */
+    name: string;
+    /** A media type: `image/jpeg`. */
+    content_type: string;
+    size_bytes: number;
+    /** For an image or a video, in pixels. */
+    width?: number;
+    /** For an image or a video, in pixels. */
+    height?: number;
+    /** For a video or a recording. */
+    duration_ms?: number;
+    /** From the response that completed the upload, or from the message that is forwarded. */
+    receipt?: string;
+};
+/** The original sender and time of a forwarded message, as claimed by the user who forwards it. */
+export type ForwardedFrom = {
+    sender_id: string;
+    created_at_ms: number;
+};
+export type FoundMessage = {
+    conversation_id: string;
+    message_id: string;
+    seq: number;
+    sender_id: string;
+    created_at_ms: number;
+    /** The text around the first match. Its parts are plain text. */
+    excerpt: ExcerptPart[];
+};
+/**
+ * What a new member of a group can read.
+ */
+export type HistoryAccess = "joined" | "all";
+/** An invitation, as members see it. Its code is not stored. */
+export type Invitation = {
+    /** Derived from the code, which is not stored. */
+    id: string;
+    /** The invitation is valid while this user may add members. An id of 26 zeros means the app. */
+    created_by: string;
+    expires_at_ms: number;
+};
+/** A user's own state of a conversation. */
+export type Kept = {
+    /** Grows with each change. Of two copies, the one with the higher `version` is newer. */
+    version: number;
+    /** The read marks of threads, highest first. */
+    threads_read: ThreadMark[];
+    pinned: boolean;
+    archived: boolean;
+    /** Hides the conversation until it has an event after this one. 0: not hidden. */
+    hidden_seq: number;
+    marked_unread: boolean;
+    /** No notifications until this time, except for mentions. 0: not muted. */
+    muted_until_ms: number;
+    /** Unsent text of up to 4,096 bytes. The server can read it: keep drafts of encrypted conversations on the device. */
+    draft: string;
+    /** The app's own data. */
+    custom: Custom;
+    /** Clears the history up to this event, and marks it as read. It only grows. */
+    cleared_seq: number;
+};
+/** A change to the user's own state of a conversation. Omitted fields keep their values. */
+export type KeptChange = {
+    pinned?: boolean;
+    archived?: boolean;
+    /** Hides the conversation until it has an event after this one. 0: not hidden. */
+    hidden_seq?: number;
+    marked_unread?: boolean;
+    /** No notifications until this time, except for mentions. 0: not muted. */
+    muted_until_ms?: number;
+    /** Unsent text of up to 4,096 bytes. The server can read it: keep drafts of encrypted conversations on the device. */
+    draft?: string;
+    /** The app's own data. */
+    custom?: Custom;
+    /** Clears the history up to this event, and marks it as read. It only grows. */
+    cleared_seq?: number;
+};
+/** A sign-in that is connected, receives push notifications, or is the caller's own. */
+export type ListedSession = {
+    /** Stays the same across connections, unlike the `session_id` of `welcome`. */
+    sign_in_id: string;
+    /** From `hello`, or from the push registration. Absent for a caller that only uses REST. */
+    platform?: string;
+    /** From the same source as `platform`. */
+    version?: string;
+    /** When the user signed in, as the token says; if it does not, when the client connected or registered. */
+    since_ms: number;
+    /** Whether it has an open socket. */
+    connected: boolean;
+    /** Whether it is the caller's own. */
+    current: boolean;
+};
+/** A member and their watermarks. Others' watermarks are 0 in a large group, and between users with a block. */
+export type Member = {
+    user_id: string;
+    role: RoleName;
+    /** The event with which this member joined. */
+    joined_seq: number;
+    /** A watermark. It can lag behind `dm:receipt`: keep the maximum. Other members' are 0 in a large group and across a block. */
+    delivered_seq: number;
+    /** A watermark, with the same rules as `delivered_seq`. */
+    read_seq: number;
+};
+export type MemberRole = {
+    user_id: string;
+    role: RoleName;
+};
+/** The user `into` takes the place of the user `from`. */
+export type Merged = {
+    from: string;
+    into: string;
+    /** The first event that `into` may read. */
+    joined_seq: number;
+};
+/** What a message says: `content`, or the five fields of an encrypted one, or attachments alone. */
+export type MessageContent = {
+    /** Plain text: 1 to 16,384 bytes. */
+    content?: string;
+    /** Encrypted content, stored and relayed unchanged: 1 to 32,768 bytes. */
+    ciphertext?: string;
+    /** Required with `ciphertext`: 1 to 256 bytes. */
+    nonce?: string;
+    /** Required with `ciphertext`: 1 to 256 bytes. */
+    tag?: string;
+    /** Required with `ciphertext`: 1 to 256 bytes. */
+    key_version?: string;
+    /** Required with `ciphertext`: 1 to 256 bytes. */
+    algorithm?: string;
+    /** The event that this message quotes or answers. The server does not check it. */
+    reply_to?: string;
+    /** Up to 10 files. */
+    attachments?: FileAttachment[];
+    /** For each attachment, a base64 ThumbHash of up to 64 bytes to show while it loads, or null. */
+    placeholders?: (string | null)[];
+    /** Up to 50 users to notify. */
+    mentions?: string[];
+    /** Mentions every member. Needs the role in `who_mentions_all`; in a large group, at least `admin`. */
+    mentions_all?: boolean;
+    /** The sender and time of the original. The server does not check them. */
+    forwarded_from?: ForwardedFrom;
+    /** The app's own data, stored and delivered unchanged. */
+    custom?: Custom;
+};
+/** Why moderation stopped a command. */
+export type Moderation = {
+    kind: ModerationKind;
+    /** A text for the user, from a moderator or the app. */
+    reason?: string;
+    /** When the sanction, or the limit for new users, ends. */
+    until_ms?: number;
+    /** The one conversation in which the sanction holds. */
+    conversation_id?: string;
+};
+/**
+ * `sanctioned`: the user may not write. `banned`: the user may not sign in. `held`: the message waits for a moderator, and is sent if they release it. `new_user`: new users may not do this. `refused`: the content is not allowed; clients treat unknown kinds as this.
+ */
+export type ModerationKind = "sanctioned" | "banned" | "held" | "new_user" | "refused";
+/** A new invitation. Anyone with the code may join until it expires. */
+export type NewInvitation = {
+    /** 16 to 128 unguessable bytes, generated by the client. */
+    code: string;
+    expires_at_ms: number;
+};
+/** A pinned message. */
+export type Pin = {
+    message_id: string;
+    message_seq: number;
+};
+export type PresenceState = {
+    user_id: string;
+    /** Whether the user has a session. Stays `true` for 5 s after the last one ends. */
+    online: boolean;
+    /** When the user's last session ended, if known. Absent while the user is online. */
+    last_seen_ms?: number;
+};
+export type Profile = {
+    user_id: string;
+    name?: string;
+    avatar_url?: string;
+    /** Whether others can see that the user is online or typing. Only in the user's own profile. */
+    shares_presence?: boolean;
+    /** Who may add the user to groups. Only in the user's own profile, and absent for `everybody`. */
+    who_adds_me?: WhoAddsMe;
+    /** The app's own data, which everybody can read. */
+    custom?: Custom;
+    /** The account that this one was merged into. This user's messages count as that one's. */
+    merged_into?: string;
+    /** The accounts that were merged into this one. Only in the user's own profile. */
+    former_ids?: string[];
+};
+export type ReactionChange = "add" | "remove";
+/** How many members reacted to a message with one emoji. */
+export type Reactions = {
+    emoji: string;
+    count: number;
+    /** Whether the reader is one of them. */
+    mine: boolean;
+};
+export type Receipt = {
+    conversation_id: string;
+    user_id: string;
+    delivered_seq: number;
+    read_seq: number;
+    /** The `message_no` at `read_seq`, from which `unread` is counted. */
+    read_message_no: number;
+};
+/** A summary of a thread's replies, carried by its first message. Deleted replies are counted too. */
+export type Replies = {
+    count: number;
+    last_id: string;
+    last_seq: number;
+    last_sender_id: string;
+    last_at_ms: number;
+};
+export type ReportReason = "spam" | "scam" | "harassment" | "hate" | "violence" | "sexual" | "child_safety" | "self_harm" | "impersonation" | "illegal" | "other";
+/**
+ * A member's role.
+ */
+export type RoleName = "member" | "admin" | "owner";
+export type ScheduledMessage = {
+    conversation_id: string;
+    send_at_ms: number;
+    /** The error, if sending failed at the scheduled time. */
+    failed?: string;
+    /** The message, in a form that can be scheduled again. */
+    message: SendMessage;
+};
+/** `dm:send`: sends a message. Give exactly one of `conversation_id` and `to`. Give either `content` or the five encryption fields; a message with attachments may have neither. */
+export type SendMessage = {
+    /** Give exactly one of this and `to`. */
+    conversation_id?: string;
+    /** The other user of a direct conversation, which the first message creates. */
+    to?: string;
+    /** The idempotency key. The client chooses it once per message and keeps it across retries. It holds as long as the message is kept, and at least for the cluster's retry window. */
+    temp_id: string;
+    /** Plain text: 1 to 16,384 bytes. */
+    content?: string;
+    /** Encrypted content, stored and relayed unchanged: 1 to 32,768 bytes. */
+    ciphertext?: string;
+    /** Required with `ciphertext`: 1 to 256 bytes. */
+    nonce?: string;
+    /** Required with `ciphertext`: 1 to 256 bytes. */
+    tag?: string;
+    /** Required with `ciphertext`: 1 to 256 bytes. */
+    key_version?: string;
+    /** Required with `ciphertext`: 1 to 256 bytes. */
+    algorithm?: string;
+    /** The event that this message quotes or answers. The server does not check it. */
+    reply_to?: string;
+    /** Up to 10 files. */
+    attachments?: FileAttachment[];
+    /** For each attachment, a base64 ThumbHash of up to 64 bytes to show while it loads, or null. */
+    placeholders?: (string | null)[];
+    /** Up to 50 users to notify. */
+    mentions?: string[];
+    /** Mentions every member. Needs the role in `who_mentions_all`; in a large group, at least `admin`. */
+    mentions_all?: boolean;
+    /** The sender and time of the original. The server does not check them. */
+    forwarded_from?: ForwardedFrom;
+    /** The app's own data, stored and delivered unchanged. */
+    custom?: Custom;
+    /** The first message of the thread that this message replies in. Ignored in an edit. */
+    thread?: string;
+    /** Send only if this is still the newest `message_no`, 0 if there is no message; otherwise `conflict`. The retry of a send that succeeded still succeeds. Not for an edit. */
+    if_last_message_no?: number;
+    /** Only for the back end: the message causes no notification, and takes no `message_no`. Ignored in an edit. */
+    silent?: boolean;
+};
+/** The limits that a client must observe. The names include the units. */
+export type SessionLimits = {
+    frame_bytes: number;
+    frame_envelopes: number;
+    content_bytes: number;
+    ciphertext_bytes: number;
+    temp_id_bytes: number;
+    /** The maximum number of unanswered commands. Further ones get `overloaded`. */
+    commands_in_flight: number;
+};
+/** A change to a conversation's settings. Omitted fields keep their values. */
+export type SettingsChange = {
+    /** The group's description: up to 2,048 bytes, which may have line breaks. */
+    description?: string;
+    /** The group's picture: an http or https URL of up to 2,048 bytes; empty for none. */
+    picture_url?: string;
+    /** The lowest role that may send and edit. `admin` makes an announcement group; members can still react. */
+    who_writes?: RoleName;
+    /** The lowest role that may add and invite members. */
+    who_adds?: RoleName;
+    /** The lowest role that may change the name, pins and settings. */
+    who_changes?: RoleName;
+    /** The lowest role that may use `mentions_all`. */
+    who_mentions_all?: RoleName;
+    /** Whether anybody who knows the group's id may join, including removed members. */
+    open?: boolean;
+    /** The app's own data. */
+    custom?: Custom;
+    /** New messages disappear after this many seconds, at most a year. 0: they stay. */
+    disappear_after_s?: number;
+    /** What starts the time of `disappear_after_s`. In a large group it is always the sending. */
+    disappear_from?: TimerStart;
+    /** The server keeps events for this many days, at most 36,500. 0: as long as the cluster does. */
+    retention_days?: number;
+    /** The server keeps this many of the newest messages. 0: as many as the cluster does. */
+    retention_messages?: number;
+    /** What the conversation is to the app, such as `match` or `order`. Only the back end sets it. */
+    type?: string;
+    /** Members of a closed conversation can only read. Only the back end sets it. */
+    closed?: boolean;
+    /** The text that members see while it is closed. Only the back end sets it. */
+    closed_reason?: string;
+    /** The seconds that a member who is no admin must wait between messages, at most 21,600. An early message gets `rate_limited`. */
+    slow_mode_s?: number;
+    /** What those who join from now on can read: the events since they joined, or all. */
+    history?: HistoryAccess;
+};
+export type SignOutScope = "this" | "others" | "everywhere";
+export type Signal = {
+    conversation_id: string;
+    sender_id: string;
+    /** Chosen by the app. */
+    name: string;
+    /** The app's own JSON. */
+    data?: Custom;
+};
+/** A part of a message that is being written. */
+export type StreamDelta = {
+    conversation_id: string;
+    sender_id: string;
+    /** The `temp_id` that the message will have. */
+    temp_id: string;
+    /** The number of Unicode code points before `text`. */
+    offset: number;
+    text: string;
+    /** The stream expires after this time unless another delta follows. 0 if it was cancelled. */
+    expires_in_ms: number;
+    /** The first message of the thread that the message will reply in. */
+    thread?: string;
+};
+/** The user has read a thread up to `read_seq`. */
+export type ThreadMark = {
+    /** The `seq` of the thread's first message. */
+    thread_seq: number;
+    /** The thread is read up to this event. */
+    read_seq: number;
+};
+/** When a message disappears. The conversation's owner gives it to a message that is sent while the conversation has a timer, and to that message's edits. It never changes. */
+export type Timer = {
+    /** The seconds until the message disappears. */
+    after_s: number;
+    /** What starts that time. */
+    from: TimerStart;
+};
+/**
+ * What starts a timer.
+ */
+export type TimerStart = "sending" | "reading";
+export type Welcome = {
+    /** The signed-in user. */
+    user: Profile;
+    session_id: string;
+    /** The mailbox's current `rev`. If it differs from the client's, call `sync`. If not, nothing was missed outside large groups. */
+    rev: number;
+    /** Whether the user is in a large group. Its messages do not change `rev`, so call `sync` even if `rev` is unchanged. */
+    in_large_group: boolean;
+    /** The server sends a WebSocket ping this often, and closes a session that is silent for twice as long. */
+    ping_interval_ms: number;
+    /** The number of slots, for `history:batch`. */
+    slots?: number;
+    limits: SessionLimits;
+    /** The time until the token expires. A router that omits it has no `session:renew`. */
+    token_expires_in_ms?: number;
+    /** `false` if only the back end opens direct conversations; otherwise absent. */
+    users_open_direct?: boolean;
+    /** `false` if only the back end creates groups; otherwise absent. */
+    users_create_groups?: boolean;
+    /** The cluster's level when the session began. A server refuses fields and commands that it does not know, so use those of level 8 only from 8 on. Servers up to 0.2.0 omit it. */
+    level?: number;
+};
+/**
+ * Who may add a user to groups. Blocked users never may, and the app's back end always may.
+ */
+export type WhoAddsMe = "everybody" | "contacts" | "nobody";
