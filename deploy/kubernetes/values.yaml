@@ -22,6 +22,7 @@ config:
 
 # Each role also takes `env` and `envFrom`, as a container does, and `nodeSelector`, `tolerations` and `podAnnotations`, as a pod does.
 node:
+  # Before you lower it, see "Remove a node" in README.md. Volumes are always kept.
   replicas: 3
   config: {}
   # A Secret whose keys appear as files in /etc/tertulia-secrets. tertuliactl gets the nodes' too.

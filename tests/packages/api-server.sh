@@ -28,7 +28,7 @@ eventually() {
 }
 eventually kubectl get --raw /readyz
 kube-controller-manager --kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false \
-    --controllers statefulset,deployment,replicaset,serviceaccount,job >/var/log/tertulia/controllers.log 2>&1 &
+    --controllers statefulset,deployment,replicaset,serviceaccount,job,garbagecollector >/var/log/tertulia/controllers.log 2>&1 &
 
 step "the restricted Pod Security level admits every pod"
 kubectl create namespace tertulia
@@ -47,4 +47,30 @@ step "an upgrade adds nodes, and replaces only the routers"
 helm upgrade "${chart[@]}" --set node.replicas=5,router.config.log.level=debug
 eventually has_pods "job node node node node node operator router router worker"
 equal 1 "$(kubectl get controllerrevisions -o json | jq '.items | length')"
+
+# Kubernetes deletes a claim by making the departing pod its owner, and then collecting it.
+kept_claims() {
+    kubectl get pvc -l app.kubernetes.io/instance=tertulia,app.kubernetes.io/component=node -o json |
+        jq '[.items[].metadata | select(.ownerReferences or .deletionTimestamp | not)] | length'
+}
+has_nodes() { equal "$1" "$(kubectl get pods -l app.kubernetes.io/component=node -o name | wc -l)"; }
+scale_nodes() { kubectl scale statefulset/tertulia-node "--replicas=$1" && eventually has_nodes "$1"; }
+
+step "the policy of 0.3.0 loses a volume, unless it is patched as the README says"
+cp -rL "$CHECKOUT/deploy/kubernetes" old-chart
+sed -i 's/whenScaled: Retain/whenScaled: Delete/' old-chart/templates/nodes.yaml
+helm upgrade tertulia ./old-chart "${chart[@]:2}" --set node.replicas=4
+eventually has_nodes 4
+equal 4 "$(kept_claims)"
+eval "$(grep '^kubectl .* patch statefulset' "$CHECKOUT/deploy/kubernetes/README.md")"
+scale_nodes 3
+equal 4 "$(kept_claims)"
+
+step "after an upgrade from that policy, stopping and uninstalling keep every volume"
+helm uninstall tertulia
+helm install tertulia ./old-chart "${chart[@]:2}" --set node.replicas=4
+helm upgrade "${chart[@]}"
+for replicas in 0 3; do scale_nodes "$replicas"; done
+helm uninstall tertulia
+equal 4 "$(kept_claims)"
 step "done"

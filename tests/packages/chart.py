@@ -109,6 +109,14 @@ class Chart(unittest.TestCase):
         for change, restarted in changes:
             self.assertEqual([name for name, pod in pods(render(change)).items() if pod != before[name]], restarted)
 
+    def test_no_volume_is_deleted_when_the_nodes_are_stopped_or_uninstalled(self) -> None:
+        for replicas in [3, 0]:
+            [nodes] = [it["spec"] for it in of_kind(render(f"node.replicas={replicas}"), "StatefulSet").values()]
+            self.assertEqual(nodes["replicas"], replicas)
+            self.assertEqual(
+                nodes["persistentVolumeClaimRetentionPolicy"], {"whenScaled": "Retain", "whenDeleted": "Retain"}
+            )
+
     def test_values_arrive_in_the_configuration_with_their_types(self) -> None:
         text = of_kind(render('router.config.router.x=a"<b'), "ConfigMap")["router"]["data"]["cluster.toml"]
         config = tomllib.loads(text)

@@ -30,7 +30,16 @@ run() {
     in_image "${words[@]}" "${@:4}"
 }
 
-start() { run "$@" >"/var/log/tertulia/$2.log" 2>&1 </dev/null & }
+declare -A started=()
+start() {
+    run "$@" >"/var/log/tertulia/$2.log" 2>&1 </dev/null &
+    started[$2]=$!
+}
+kill_containers() {
+    pkill --uid 10001 --signal KILL
+    wait "${started[@]}" 2>/dev/null || true
+    started=()
+}
 probe() { curl --fail --silent --show-error --retry 90 --retry-delay 1 --retry-connrefused -o /dev/null "http://$1"; }
 
 step "it is not root, may open many files, and trusts the public authorities"
@@ -57,14 +66,49 @@ printf '127.0.2.1 server\n127.0.0.1 postgres redis\n' >>/etc/hosts
 start_postgres
 service redis-server start >/dev/null 2>&1
 pods=(node-0 node-1 node-2 router-0 router-1 worker-0 operator) ports=(7201 7201 7201 7401 7401 7301)
-for index in "${!pods[@]}"; do start pod "${pods[index]}" "127.0.1.$((index + 1))"; done
-for index in "${!ports[@]}"; do
-    for path in startup ready live; do probe "127.0.1.$((index + 1)):${ports[index]}/health/$path"; done
-done
+start_pods() { for index in "${!pods[@]}"; do start pod "${pods[index]}" "127.0.1.$((index + 1))"; done; }
+wait_for_pods() {
+    for index in "${!ports[@]}"; do
+        for path in startup ready live; do probe "127.0.1.$((index + 1)):${ports[index]}/health/$path"; done
+    done
+}
+start_pods
+wait_for_pods
 equal 2 "$(chat pki/jwt.key.pem http://127.0.1.{4,5}:8001)"
 prints "3, of which" run pod operator 127.0.1.7 tertuliactl doctor
 run pod verify 127.0.1.8
-pkill --uid 10001 --signal KILL
+
+operator() { run pod operator 127.0.1.7 tertuliactl "$@"; }
+# A node's id, as in node-2, by the number of its pod.
+node_id() { operator nodes --json | jq -r --arg pod "tertulia-node-$1." '.[] | select(.address | startswith($pod)) | "node-\(.node)"'; }
+
+step "stopped and started, the nodes continue with their volumes"
+ids=$(node_id 0 && node_id 1 && node_id 2)
+kill_containers
+start_pods
+wait_for_pods
+equal "$ids" "$(node_id 0 && node_id 1 && node_id 2)"
+equal 4 "$(chat pki/jwt.key.pem http://127.0.1.{4,5}:8001)"
+
+step "a removed node's volume cannot come back, and without it the pod joins under a new id"
+operator remove "$(node_id 2)" --drain --yes
+wait "${started[node-2]}"
+prints "was removed from the cluster" run pod node-2 127.0.1.3
+equal 6 "$(chat pki/jwt.key.pem http://127.0.1.{4,5}:8001)"
+rm -r node-2/data
+start pod node-2 127.0.1.3
+probe 127.0.1.3:7201/health/ready
+equal node-4 "$(node_id 2)"
+
+step "the saved topology replaces all volumes"
+operator backup --topology-only - >topology.json
+kill_containers
+rm -r node-?/data
+start_pods
+operator restore - --keep-data <topology.json
+wait_for_pods
+equal 8 "$(chat pki/jwt.key.pem http://127.0.1.{4,5}:8001)"
+kill_containers
 
 step "compose.yaml"
 sed -i '1i host tertulia tertulia 127.0.0.1/32 trust' /etc/postgresql/*/main/pg_hba.conf

@@ -9,8 +9,8 @@ spec:
   podManagementPolicy: Parallel
   # Leaves time for slots to return to their nodes, which happens five seconds after all nodes are back.
   minReadySeconds: 10
-  # The folder of a removed node is of no use: a later pod of that name must join anew.
-  persistentVolumeClaimRetentionPolicy: {whenScaled: Delete, whenDeleted: Retain}
+  # The volumes hold the shard map, and scaling to 0 is how a StatefulSet is stopped.
+  persistentVolumeClaimRetentionPolicy: {whenScaled: Retain, whenDeleted: Retain}
   selector:
     matchLabels: {{ include "tertulia.labels" $of }}
   template: {{- include "tertulia.pod" (append $of (list "sh" "-c" $command)) | nindent 4 }}
