@@ -1,7 +1,13 @@
-# Tertulia for a trial, with Postgres and Redis: `docker compose up`, then open http://localhost:8001. The console is on port 7201.
+# Tertulia for a trial, with Postgres, Redis and a bucket: `docker compose up`, then open http://localhost:8001. The console is on
+# port 7201.
 #
-# Anybody who reaches the ports can sign in as anybody, so they are open to this machine only. See docs/start/install.md.
+# Anybody who reaches the ports can sign in as anybody, so they are open to this machine only. TERTULIA_LAN=192.168.1.20 also opens
+# the router and the bucket at that address of this machine, for phones. See docs/start/install.md.
 name: tertulia
+
+# The web pages that may use the router and the bucket: the chat page, and Expo's development server.
+x-origins: &origins "http://localhost:8001,http://127.0.0.1:8001,http://localhost:8081,http://127.0.0.1:8081\
+  ${TERTULIA_LAN:+,http://${TERTULIA_LAN:-}:8001,http://${TERTULIA_LAN:-}:8081}"
 
 x-tertulia: &tertulia
   build: {context: ., dockerfile: Containerfile, args: {PROFILE: quick}}
@@ -20,10 +26,35 @@ services:
   redis:
     image: redis:7
 
+  # SeaweedFS, an S3 server.
+  bucket:
+    image: chrislusf/seaweedfs:4.18
+    # The shell waits for the server, and leaves an existing bucket's files as they are.
+    entrypoint: [sh, -c, 'echo s3.bucket.create -name files | weed shell -master=127.0.0.1:9333 & exec weed "$$@"', sh]
+    command: [mini, -dir=/data, -ip=127.0.0.1, -admin.ui=false, -webdav=false, -s3.port.iceberg=0, -s3.allowedOrigins, *origins]
+    environment: {AWS_ACCESS_KEY_ID: &key-id tertulia, AWS_SECRET_ACCESS_KEY: &key for-trials-only}
+    volumes: [bucket:/data]
+    # The name and the ports of the server too, which shares this network.
+    networks: {default: {aliases: [server]}}
+    ports:
+      - 127.0.0.1:7201:7201
+      - 127.0.0.1:8001:8001
+      - ${TERTULIA_LAN:-127.0.0.1}:8001:8001
+      - ${TERTULIA_LAN:-127.0.0.1}:8333:8333
+
   server:
     <<: *tertulia
     command: [sh, -c, tertuliactl pki --issuer && exec tertulia-server --advertise server]
-    ports: ["127.0.0.1:8001:8001", "127.0.0.1:7201:7201"]
+    # The router and its clients use one URL for the bucket, so 127.0.0.1 must lead there from this container too.
+    network_mode: service:bucket
+    environment:
+      TERTULIA__ATTACHMENTS__ENABLED: "true"
+      TERTULIA__ATTACHMENTS__ENDPOINT: http://${TERTULIA_LAN:-127.0.0.1}:8333
+      TERTULIA__ATTACHMENTS__BUCKET: files
+      TERTULIA__ATTACHMENTS__ACCESS_KEY_ID: *key-id
+      TERTULIA__ATTACHMENTS__SECRET_ACCESS_KEY: *key
+      TERTULIA__ATTACHMENTS__RECEIPT_KEY: a-key-for-trials-only-that-everybody-knows
+      TERTULIA__ROUTER__DEV_ORIGINS: *origins
     depends_on: [redis]
 
   # Creates the cluster. Also for other commands: docker compose run --rm ctl tertuliactl status
@@ -49,5 +80,6 @@ configs:
       dev_sign_in_off_loopback = true
 
 volumes:
+  bucket:
   postgres:
   tertulia:

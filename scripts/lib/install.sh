@@ -81,7 +81,7 @@ install_wanted() {
         die "could not install the missing packages; as root, run: apt-get update && apt-get install -y ${WANTED[*]}"
     fi
     # Disable the services just installed: the scripts start their own instances.
-    for service in redis-server prometheus haproxy patroni etcd; do
+    for service in redis-server prometheus haproxy patroni etcd docker-registry; do
         if [[ -d /run/systemd/system && " ${WANTED[*]} " == *" $service "* ]]; then
             as_root systemctl disable --quiet --now "$service" || true
         fi
@@ -254,6 +254,14 @@ install_chart_tools() {
     python_tools "$ROOT/tests/packages/requirements.txt" "$ROOT/target/manifest-tools"
     command -v helm >/dev/null || conda_tools helm kubernetes-helm
 }
+
+# For the tests of compose.yaml: Compose, and the version of SeaweedFS that the file names.
+install_compose_tools() {
+    conda_tools compose docker-compose "seaweedfs=$(sed -n 's|.*image: .*/seaweedfs:||p' "$ROOT/compose.yaml")"
+}
+
+# For the lint of .github/workflows. It goes into target/actionlint, unless the user has one.
+install_actionlint() { command -v actionlint >/dev/null || conda_tools actionlint actionlint; }
 
 # For the wheels of scripts/package.
 install_package_tools() { python_tools "$ROOT/deploy/package/requirements.txt" "$ROOT/target/package-tools"; }

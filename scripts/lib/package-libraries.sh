@@ -34,29 +34,6 @@ make_wheel() {
     finish_wheel "$WORK"/backend/*.whl
 }
 
-make_npm() { pack_npm client/typescript backend/node; }
+make_npm() { node scripts/pack-npm.mjs --out "$OUT" npm >/dev/null; }
 
-make_react() {
-    # Packing compiles into the checkout, so two runs take turns.
-    {
-        flock 9
-        install_node_tools client/react
-        pack_npm client/typescript client/react/{hooks,native}
-    } 9<client/react/package.json
-}
-
-# pack_npm FOLDER…
-pack_npm() {
-    local package folder name npm=(npm --silent --offline --no-update-notifier)
-    for package in "$@"; do
-        folder=$(mktemp -d -p "$WORK")
-        # npm chooses the files.
-        name=$("${npm[@]}" pack --pack-destination "$folder" "./$package") || die "could not pack $package: $name"
-        tar -xzf "$folder/$name" -C "$folder"
-        install -m 644 LICENSE "$folder/package"
-        # Without `files`, npm packs all that is there now. The rest concerns only the checkout.
-        (cd "$folder/package" && "${npm[@]}" pkg delete files private scripts devDependencies)
-        write_contents "$folder/package" CONTENTS
-        "${npm[@]}" pack --pack-destination "$OUT" "$folder/package" >/dev/null
-    done
-}
+make_react() { node scripts/pack-npm.mjs --out "$OUT" react >/dev/null; }

@@ -29,7 +29,11 @@ NEEDS=(
     'sandbox' ' operations::(dev|packages)::'
     'package_tests' ' operations::packages::'
     'conda_postgres' ' operations::packages::an_ordinary_user'
-    'chart' ' operations::packages::the_(image|chart)'
+    'chart' ' operations::packages::the_(image|chart|release)'
+    'program docker-registry' ' operations::packages::the_release'
+    'program openssl' ' operations::packages::the_release'
+    'program skopeo' ' operations::packages::the_release'
+    'compose' ' operations::packages::the_image'
     'api_server' ' operations::packages::the_chart'
     'baseline' '^tertulia-test-instructions::baseline '
     'faults disks' ' (clients::phone_disk|faults::(disks|chaos))::'
@@ -51,6 +55,7 @@ need_relays() { want socat socat && want ss iproute2 && install_wanted; }
 need_servers() { want_servers && install_wanted; }
 need_schemathesis() { install_schemathesis; }
 need_chart() { want pkill procps && install_wanted && install_chart_tools; }
+need_compose() { install_compose_tools; }
 need_api_server() { want openssl openssl && install_wanted && conda_tools kubernetes kubernetes-server kubernetes-client etcd; }
 need_conda_postgres() { conda_tools conda-postgres postgresql; }
 need_web_encryption() { "$ROOT/scripts/web-encryption"; }

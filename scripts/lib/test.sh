@@ -30,7 +30,8 @@ if_changed() {
 }
 
 lint_shell() {
-    find scripts -type f ! -name '*.py' ! -path '*/from_slack/*' ! -path '*/lib/generate/*' -print0 | xargs -0 shellcheck -x .ci/run deploy/package/tertulia-setup \
+    find scripts -type f ! -name '*.py' ! -name '*.mjs' ! -path '*/from_slack/*' ! -path '*/lib/generate/*' -print0 |
+        xargs -0 shellcheck -x .ci/run deploy/package/tertulia-setup \
         deploy/debian/p* tests/packages/{sandbox,from-git,*.sh} tests/releases/programs
 }
 
@@ -55,6 +56,18 @@ check_repository() {
     promtool check config deploy/prometheus/prometheus.yml
     promtool test rules deploy/prometheus/alerts_test.yml
     if_changed check_chart deploy tests/packages Cargo.toml
+    if_changed check_compose compose.yaml tests/packages
+    if_changed lint_workflows .github
+}
+
+lint_workflows() {
+    install_actionlint
+    PATH=$PATH:$ROOT/target/actionlint/bin actionlint .github/workflows/*.yml
+}
+
+check_compose() {
+    install_compose_tools
+    python3 -B tests/packages/compose.py
 }
 
 check_chart() {

@@ -4,7 +4,16 @@
 //   MOBILE_STAGES=export,browser scripts/test web::mobile::the_guide
 
 import assert from "node:assert/strict";
-import { appendFileSync, cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 
@@ -28,6 +37,16 @@ function emptied(folder) {
   return folder;
 }
 
+/** A PATH with only these programs, because a Mac has no GNU tools. */
+function pathWith(...programs) {
+  const folder = emptied(join(WORK, "bin"));
+  for (const program of programs) {
+    const candidates = process.env.PATH.split(":").map((it) => join(it, program));
+    symlinkSync(candidates.find(existsSync), join(folder, program));
+  }
+  return folder;
+}
+
 /** The app with only Tertulia's packages. The workspace lends the others. */
 function packed() {
   const folder = emptied(join(WORK, "packed"));
@@ -47,7 +66,8 @@ const [install, bundle, ...unknown] = blocks(GUIDE, "sh");
 assert.deepEqual(unknown, []);
 
 stage("install", "the commands make the app that the guide shows, in at most 40 lines", async () => {
-  await run(install, emptied(APP), { npm_config_prefer_offline: "true", npm_config_audit: "false" });
+  const PATH = pathWith("bash", "cp", "node", "npm", "sh");
+  await run(install, emptied(APP), { PATH, npm_config_prefer_offline: "true", npm_config_audit: "false" });
   assert.equal(read(APP, "App.tsx"), blocks(GUIDE, "tsx")[0]);
   assert.ok(
     ["App.tsx", "index.ts", "metro.config.cjs"]

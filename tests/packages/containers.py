@@ -1,17 +1,18 @@
 """Writes a container's files as a kubelet or Docker would, and prints its arguments for `buildah run`, one per line.
 
     containers.py pod NAME IP      a pod of the chart, such as node-0. Secrets are folders in ./secrets
-    containers.py service NAME IP  a service of compose.yaml
+    containers.py service NAME IP  a service of compose.yaml. The bucket is conda-forge's SeaweedFS
 
 All containers share one network here, so each listens on its own address of the loopback network.
 """
 
+import os
 import shutil
 import sys
 from pathlib import Path
 
-import yaml
-from chart import ROOT, of_kind, pods, render
+from chart import of_kind, pods, render
+from compose import TOOLS, resolve
 
 
 def pod(name: str, ip: str) -> tuple[dict[Path, str], dict[str, str], list[str]]:
@@ -37,15 +38,19 @@ def pod(name: str, ip: str) -> tuple[dict[Path, str], dict[str, str], list[str]]
 
 
 def service(name: str, _ip: str) -> tuple[dict[Path, str], dict[str, str], list[str]]:
-    compose = yaml.safe_load((ROOT / "compose.yaml").read_text())
+    compose = resolve(os.environ.get("TERTULIA_LAN"))
     own = compose["services"][name]
-    mounts = {Path("compose", volume): path for volume, path in (it.split(":") for it in own["volumes"])}
-    [config] = own["configs"]
-    mounts[Path("compose/config")] = str(Path(config["target"]).parent)
+    mounts = {Path("compose", it["source"]): it["target"] for it in own["volumes"]}
     for folder in mounts:
         folder.mkdir(parents=True, exist_ok=True)
-    Path("compose/config", Path(config["target"]).name).write_text(compose["configs"][config["source"]]["content"])
-    return mounts, {}, own["command"]
+    for config in own.get("configs", []):
+        folder, target = Path("compose", config["source"]), Path(config["target"])
+        folder.mkdir(exist_ok=True)
+        (folder / target.name).write_text(compose["configs"][config["source"]]["content"])
+        mounts[folder] = str(target.parent)
+    # Compose prints a literal $ as $$.
+    command = [word.replace("$$", "$") for word in (own.get("entrypoint") or []) + own["command"]]
+    return mounts, own.get("environment", {}), command
 
 
 if __name__ == "__main__":
@@ -55,4 +60,6 @@ if __name__ == "__main__":
     for folder, path in mounts.items():
         shutil.chown(folder, 10001, 10001)
         print(f"--volume={folder.resolve()}:{path}")
+    if name == "bucket":
+        print(f"--volume={TOOLS}:/usr/local/bin:ro")
     print(*(f"--env={key}={value}" for key, value in variables.items()), "--", *command, sep="\n")

@@ -2,7 +2,6 @@
 # The image, running the pods of the chart and then the services of compose.yaml: tests/packages/sandbox bash "$PWD/tests/packages/image.sh"
 # shellcheck source=tests/packages/lib.sh
 source "$(dirname "$0")/lib.sh"
-buildah() { command buildah --root /run/containers-root --runroot /run/containers-run --storage-driver vfs "$@"; }
 PATH=$PATH:$CHECKOUT/target/helm/bin
 
 step "packing and loading"
@@ -23,8 +22,10 @@ in_image() {
 
 # run KIND NAME IP [COMMAND…]: runs a container of containers.py, or another command in it.
 run() {
-    local words
-    words=$("$CHECKOUT/target/manifest-tools/venv/bin/python3" -B "$HERE/containers.py" "${@:1:3}")
+    local words file=$1-$2-${TERTULIA_LAN:-}.words
+    # Rendering the chart takes seconds, so a container is prepared once.
+    [[ -e $file ]] || "$CHECKOUT/target/manifest-tools/venv/bin/python3" -B "$HERE/containers.py" "${@:1:3}" >"$file"
+    words=$(<"$file")
     if (($# > 3)); then words=$(sed '/^--$/q' <<<"$words"); fi
     mapfile -t words <<<"$words"
     in_image "${words[@]}" "${@:4}"
@@ -79,33 +80,33 @@ prints "3, of which" run pod operator 127.0.1.7 tertuliactl doctor
 run pod verify 127.0.1.8
 
 operator() { run pod operator 127.0.1.7 tertuliactl "$@"; }
-# A node's id, as in node-2, by the number of its pod.
-node_id() { operator nodes --json | jq -r --arg pod "tertulia-node-$1." '.[] | select(.address | startswith($pod)) | "node-\(.node)"'; }
+# The nodes' ids, in the order of their pods.
+node_ids() { operator nodes --json | jq -r 'sort_by(.address) | map(.node) | join(" ")'; }
 
 step "stopped and started, the nodes continue with their volumes"
-ids=$(node_id 0 && node_id 1 && node_id 2)
+ids=$(node_ids)
 kill_containers
 start_pods
 wait_for_pods
-equal "$ids" "$(node_id 0 && node_id 1 && node_id 2)"
+equal "$ids" "$(node_ids)"
 equal 4 "$(chat pki/jwt.key.pem http://127.0.1.{4,5}:8001)"
 
 step "a removed node's volume cannot come back, and without it the pod joins under a new id"
-operator remove "$(node_id 2)" --drain --yes
+operator remove "node-${ids##* }" --drain --yes
 wait "${started[node-2]}"
 prints "was removed from the cluster" run pod node-2 127.0.1.3
 equal 6 "$(chat pki/jwt.key.pem http://127.0.1.{4,5}:8001)"
-rm -r node-2/data
+rm -r node-2/data/*
 start pod node-2 127.0.1.3
 probe 127.0.1.3:7201/health/ready
-equal node-4 "$(node_id 2)"
+equal "${ids% *} 4" "$(node_ids)"
 
 step "the saved topology replaces all volumes"
-operator backup --topology-only - >topology.json
+operator backup --topology-only - >operator/config/topology.json
 kill_containers
-rm -r node-?/data
+rm -r node-?/data/*
 start_pods
-operator restore - --keep-data <topology.json
+run pod operator 127.0.1.7 sh -c 'tertuliactl restore - --keep-data <topology.json'
 wait_for_pods
 equal 8 "$(chat pki/jwt.key.pem http://127.0.1.{4,5}:8001)"
 kill_containers
@@ -113,10 +114,28 @@ kill_containers
 step "compose.yaml"
 sed -i '1i host tertulia tertulia 127.0.0.1/32 trust' /etc/postgresql/*/main/pg_hba.conf
 (cd / && runuser -u postgres -- psql -Xq -c "CREATE ROLE tertulia LOGIN SUPERUSER" -c "CREATE DATABASE tertulia" -c "SELECT pg_reload_conf()")
-start service server 127.0.2.1
-run service ctl 127.0.2.2
-probe 127.0.2.1:7401/health/ready
+ROUTER=http://127.0.2.1:8001
+compose_up() {
+    start service bucket 127.0.2.1
+    start service server 127.0.2.1
+    run service ctl 127.0.2.2
+    probe 127.0.2.1:7401/health/ready
+    probe 127.0.2.1:8333/healthz
+}
+compose_up
 probe 127.0.2.1:7201/
-prints '"token"' curl --fail --silent --json '{"name": "ana"}' http://127.0.2.1:8001/v1/dev/login
 run service ctl 127.0.2.2 tertuliactl status
+timeout 60 sh -c 'until grep -q "created bucket files" /var/log/tertulia/bucket.log; do sleep 1; done'
+
+step "a page on localhost sends a file, which the router checks in the bucket"
+files() { node "$HERE/files.mjs" "$ROUTER" "$@"; }
+equal 1 "$(files http://localhost:8081 http://127.0.0.1:8333)"
+refuses "CORS" files http://127.0.3.1:8081 http://127.0.0.1:8333
+
+step "with TERTULIA_LAN, links name that address, and the earlier file is still there"
+kill_containers
+export TERTULIA_LAN=127.0.3.1
+compose_up
+equal 2 "$(files http://127.0.3.1:8081 http://127.0.3.1:8333)"
+equal 3 "$(files http://localhost:8081 http://127.0.3.1:8333)"
 step "done"

@@ -15,6 +15,7 @@ trap '(($? == 0)) || tail -n 20 /var/log/tertulia/*.log >&2' EXIT
 
 step() { echo "--- $* (at $SECONDS s)"; }
 fail() { echo "$*" >&2 && return 1; }
+buildah() { command buildah --root /run/containers-root --runroot /run/containers-run --storage-driver vfs "$@"; }
 package() { "$CHECKOUT/scripts/package" --out "$PWD" "$@" && sha256sum --check --quiet SHA256SUMS; }
 
 # equal EXPECTED ACTUAL

@@ -42,6 +42,17 @@ step "the npm packages"
 in_new_project tertulia-client tertulia-backend "$PWD"/*.tgz
 for name in client backend; do has_contents "project/node_modules/tertulia-$name" .; done
 
+step "Node and npm alone make the same packages"
+mkdir bin
+for program in node npm sh; do ln -s "$(command -v "$program")" bin; done
+pack() { PATH=$PWD/bin npm --prefix "$CHECKOUT" run package -- "$@"; }
+pack --out "by node" npm
+for file in *.tgz; do
+    # Without git, the first line of CONTENTS names no commit.
+    diff -I '^Tertulia .*, commit ' <(tar -xzOf "$file") <(tar -xzOf "by node/$file")
+done
+refuses 'unknown package "deb"' pack deb
+
 step "from git, as far as that needs no compiler"
 # A repository of its own, so that changes are tested before they are committed.
 git init --quiet repository

@@ -55,6 +55,11 @@ fn the_libraries_are_installed_from_their_files_and_from_git() {
 }
 
 #[test]
+fn the_release_is_published_by_steps_that_can_be_repeated() {
+    run_in_sandbox(&[], "release.sh");
+}
+
+#[test]
 fn a_team_moves_in_with_its_tokens_its_history_and_its_socket_io_app() {
     run_in_sandbox(&["--deb"], "moving_in.sh");
 }
