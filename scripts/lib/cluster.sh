@@ -5,7 +5,7 @@
 READY_SECONDS=60
 # Time allowed for a process to stop. Longer than the longest drain, and the same as in the systemd and Kubernetes files.
 STOP_SECONDS=60
-# Postgres syncs every changed file before it stops: about fifty per slot in a new cluster.
+# Postgres syncs every changed file before it stops, which takes minutes on a slow disk.
 POSTGRES_STOP_SECONDS=600
 # A larger log is rotated when its process starts. One old copy is kept.
 LOG_BYTES_MAX=$((64 * 1024 * 1024))

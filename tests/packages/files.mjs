@@ -41,7 +41,10 @@ const upload = await api(ana, "attachments", { filename, content_type: "text/pla
 assert.equal(new URL(upload.upload_url).origin, bucket);
 await request(upload.upload_url, { method: "PUT", headers: upload.headers, body: FILE });
 const file = await api(ana, `attachments/${upload.attachment_id}/complete`, { filename, ticket: upload.ticket });
-const { message } = await api(ana, `users/${bruno.user_id}/messages`, { temp_id: randomUUID(), attachments: [file] });
+const { message } = await api(ana, `users/${bruno.user.user_id}/messages`, {
+  temp_id: randomUUID(),
+  attachments: [file],
+});
 
 for (let seq = 1; seq <= message.seq; seq++) {
   const { url } = await api(bruno, `conversations/${message.conversation_id}/messages/${seq}/attachments/0`);

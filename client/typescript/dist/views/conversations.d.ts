@@ -72,6 +72,8 @@ declare function rowOf(client: Client, conversation: Conversation, expireAt: Exp
 declare function infoOf(client: Client, conversation: Conversation, expireAt: ExpireAt): {
     isBlocked: boolean;
     readOnly: "left" | "merged" | "closed" | "role" | "blocked" | "not_opened" | null;
+    /** Apart from `readOnly`, because an app that passes `ciphertext` can still write. */
+    needsEncryption: boolean;
     may: {
         write: boolean;
         add: boolean;
