@@ -292,12 +292,17 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
 
   test("an encrypted conversation is read-only, and what was typed for it stays in the browser", async (context) => {
     const { ana, bruno, page } = await ofAnaAndBruno(context);
-    await page.getByTestId("file-input").setInputFiles({ name: "a.txt", mimeType: "text/plain", buffer: Buffer.from("a") });
+    await page
+      .getByTestId("file-input")
+      .setInputFiles({ name: "a.txt", mimeType: "text/plain", buffer: Buffer.from("a") });
     await page.getByTestId("composer").fill("Half a thought");
     await bruno.write(ana, { ciphertext: "c", nonce: "n", tag: "t", key_version: "1", algorithm: "x" });
     await bruno.write(ana, "And one in the open");
     await page.getByTestId("notice").getByText("end-to-end encrypted").waitFor();
-    assert.deepEqual([await page.getByTestId("composer").isVisible(), await page.getByTestId("upload").count()], [false, 0]);
+    assert.deepEqual(
+      [await page.getByTestId("composer").isVisible(), await page.getByTestId("upload").count()],
+      [false, 0],
+    );
     await page.reload();
     await page.getByTestId("withheld").getByText("Half a thought").waitFor();
     assert.deepEqual(await violations(page), []);

@@ -2,11 +2,14 @@
 //!
 //! To add a field, add a line to `stored`, and follow "Add a field" in `CONTRIBUTING.md`.
 
+mod parts;
+
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{EventId, Level, UserId};
 
+pub use self::parts::{Attachment, Encrypted, FileAttachment, ForwardedFrom};
 use crate::{
-    Attachment, Custom, Encrypted,
+    Custom,
     checks::{bad, check_custom},
     errors::ErrorReply,
     level::{MOBILE, OPEN_FIELDS},
@@ -41,7 +44,7 @@ macro_rules! content_fields {
                 /// The event that this message quotes or answers. The server does not check it.
                 reply_to: Option<tertulia_shard_map::EventId>;
                 /// Up to 10 files.
-                attachments: Vec<crate::client::FileAttachment>;
+                attachments: Vec<crate::content::FileAttachment>;
                 /// For each attachment, a base64 ThumbHash of up to 64 bytes to show while it loads, or null.
                 placeholders: Vec<Option<String>>;
             }
@@ -51,7 +54,7 @@ macro_rules! content_fields {
                 /// Mentions every member. Needs the role in `who_mentions_all`; in a large group, at least `admin`.
                 mentions_all: bool = "l", since OPEN_FIELDS;
                 /// The sender and time of the original. The server does not check them.
-                forwarded_from: Option<crate::client::ForwardedFrom> = "f", since OPEN_FIELDS;
+                forwarded_from: Option<crate::content::ForwardedFrom> = "f", since OPEN_FIELDS;
                 /// The app's own data, stored and delivered unchanged.
                 custom: Option<crate::Custom> = "x", since OPEN_FIELDS, checked by check_own_data;
             }

@@ -34,13 +34,13 @@ mod trace;
 mod unix_ms;
 pub mod words;
 
-pub use content::MessageBody;
+pub use content::{Attachment, Encrypted, MessageBody};
 pub use custom::Custom;
 pub use encoding::BodyError;
 pub use event::{
-    Attachment, Encrypted, EventKind, EventRecord, GroupBody, GroupMember, LaterKind, ReactionBody, ReactionChange,
-    ReactionCount, Since, Succession, Target, decode_group, decode_message, decode_reaction, encode_group,
-    encode_message, encode_reaction, without_placeholders,
+    EventKind, EventRecord, GroupBody, GroupMember, LaterKind, ReactionBody, ReactionChange, ReactionCount, Since,
+    Succession, Target, decode_group, decode_message, decode_reaction, encode_group, encode_message, encode_reaction,
+    without_placeholders,
 };
 pub use invariant::Invariant;
 pub use jobs::{

@@ -3,8 +3,8 @@
 use tertulia_runtime::{PeerName, rpc::Responder};
 use tertulia_wire::{
     Trace,
-    audit::{ACTS_MAX, Actor, AuditAnswer, AuditCall, Fields, SLOT, Stamped},
-    cluster::{Answer, Refusal},
+    audit::{ACTS_MAX, Actor, AuditAnswer, Fields, SLOT, Stamped},
+    cluster::{Answer, AuditCall, Refusal},
 };
 
 use super::NodeService;

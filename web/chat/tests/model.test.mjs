@@ -131,7 +131,10 @@ test("no file is uploaded for an encrypted conversation, and its message keeps i
   tray.add([{ type: "text/plain" }]);
   await new Promise(setImmediate);
   assert.deepEqual([signals.map((it) => it.aborted), tray.waiting.text], [[true], "See the file"]);
-  assert.deepEqual(tray.uploads.map((it) => it.attachment), [null, null]);
+  assert.deepEqual(
+    tray.uploads.map((it) => it.attachment),
+    [null, null],
+  );
   assert.match(tray.uploads[1].failure, /cannot encrypt/);
 });
 

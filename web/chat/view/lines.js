@@ -64,7 +64,8 @@ export function failureLine(client, item) {
     "p",
     { class: "failure", role: "alert", testid: "failure" },
     `${FAILURES[item.type] ?? "Not done"}. ${refusalText(item.reason)} `,
-    item.reason?.code !== "encrypted" && button({ class: "link", onclick: () => attempt(client.retry(item)) }, "Try again"),
+    item.reason?.code !== "encrypted" &&
+      button({ class: "link", onclick: () => attempt(client.retry(item)) }, "Try again"),
     " ",
     button({ class: "link", onclick: () => client.discard(item) }, "Discard"),
   );

@@ -17,7 +17,6 @@ pub use self::{
     chain::{Break, Chain, Head},
     line::{Entry, Fields},
 };
-pub use crate::cluster::call::audit::AuditCall;
 
 /// The slot that holds the log.
 pub const SLOT: Slot = Slot::new(0);

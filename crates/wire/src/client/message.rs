@@ -5,8 +5,8 @@ use tertulia_shard_map::{ConversationId, EventId, MessageNo, UserId};
 
 use super::{Event, placeholders};
 use crate::{
-    Attachment, MessageBody, ReactionChange,
-    content::{HasContent, MessageContent, content_fields, payload},
+    MessageBody, ReactionChange,
+    content::{FileAttachment, HasContent, MessageContent, content_fields, payload},
 };
 
 content_fields!(payload! {
@@ -135,31 +135,6 @@ fn is_add(change: &ReactionChange) -> bool {
     *change == ReactionChange::Add
 }
 
-/// The description of a file attached to a message. The file itself is stored elsewhere.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(deny_unknown_fields)]
-pub struct FileAttachment {
-    /// The key under which the file is stored.
-    pub key: String,
-    /// The file name to show to users.
-    pub name: String,
-    /// The media type, such as `image/jpeg`.
-    pub content_type: String,
-    pub size_bytes: u64,
-    /// The width of an image or a video, in pixels.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub width: Option<u32>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub height: Option<u32>,
-    /// The length of a video or a recording.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub duration_ms: Option<u64>,
-    /// Proof that the sender uploaded the file. Include it again in an edit.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub receipt: Option<String>,
-}
-
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Ack {
@@ -178,20 +153,4 @@ pub struct NewMessage {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct EventPush {
     pub event: Event,
-}
-
-impl From<Attachment> for FileAttachment {
-    fn from(it: Attachment) -> Self {
-        let Attachment { key, name, content_type, size_bytes, width, height, duration_ms, receipt, placeholder: _ } =
-            it;
-        Self { key, name, content_type, size_bytes, width, height, duration_ms, receipt }
-    }
-}
-
-impl From<FileAttachment> for Attachment {
-    /// Drops the receipt, which has been checked by this point.
-    fn from(it: FileAttachment) -> Self {
-        let FileAttachment { key, name, content_type, size_bytes, width, height, duration_ms, receipt: _ } = it;
-        Self { key, name, content_type, size_bytes, width, height, duration_ms, receipt: None, placeholder: None }
-    }
 }

@@ -61,9 +61,9 @@ pub use version::{ClientVersion, InvalidVersion};
 
 pub use crate::{
     checks::is_blank,
-    content::{HasContent, MessageContent},
+    content::{FileAttachment, ForwardedFrom, HasContent, MessageContent},
     errors::*,
-    event::{ForwardedFrom, Replies},
+    event::Replies,
     role::RoleName,
     settings::*,
     timer::{Timer, TimerStart},

@@ -35,6 +35,7 @@ mod written_setting;
 
 pub use call::{
     Call, CallKind,
+    audit::AuditCall,
     feed::FeedCall,
     keys::{KeysRead, KeysWrite},
     list::ListCall,

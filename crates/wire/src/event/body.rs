@@ -10,41 +10,6 @@ use crate::{
     settings::ConversationSettings,
 };
 
-/// The original sender and time of a forwarded message, as claimed by the user who forwards it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
-#[serde(deny_unknown_fields)]
-pub struct ForwardedFrom {
-    pub sender_id: UserId,
-    pub created_at_ms: i64,
-}
-
-/// The description of an attached file. The file itself is stored elsewhere.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Attachment {
-    /// Where the app finds the file.
-    #[serde(rename = "k")]
-    pub key: String,
-    #[serde(rename = "n")]
-    pub name: String,
-    #[serde(rename = "t")]
-    pub content_type: String,
-    #[serde(rename = "b")]
-    pub size_bytes: u64,
-    #[serde(rename = "w", default, skip_serializing_if = "Option::is_none")]
-    pub width: Option<u32>,
-    #[serde(rename = "h", default, skip_serializing_if = "Option::is_none")]
-    pub height: Option<u32>,
-    #[serde(rename = "d", default, skip_serializing_if = "Option::is_none")]
-    pub duration_ms: Option<u64>,
-    /// For a forwarded file, which may be another user's: the receipt that a router has checked.
-    #[serde(rename = "r", default, skip_serializing_if = "Option::is_none")]
-    pub receipt: Option<String>,
-    /// A ThumbHash in base64. Since level 9.
-    #[serde(rename = "p", default, skip_serializing_if = "Option::is_none")]
-    pub placeholder: Option<String>,
-}
-
 /// An added or removed reaction.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReactionBody {
@@ -114,21 +79,6 @@ pub struct GroupMember {
     pub role: Role,
 }
 
-/// End-to-end encrypted content, opaque to every server.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Encrypted {
-    #[serde(rename = "c")]
-    pub ciphertext: String,
-    #[serde(rename = "n")]
-    pub nonce: String,
-    #[serde(rename = "t")]
-    pub tag: String,
-    #[serde(rename = "k")]
-    pub key_version: String,
-    #[serde(rename = "a")]
-    pub algorithm: String,
-}
-
 pub fn encode_message(body: &MessageBody) -> Bytes {
     encode(body, 16 + body.content.as_ref().map_or(0, String::len))
 }
@@ -169,6 +119,7 @@ mod tests {
     use tertulia_shard_map::EventId;
 
     use super::*;
+    use crate::{Attachment, Encrypted};
 
     /// These bytes are in the stores, under hashes made of them: neither may ever change.
     fn is_stored_as(body: &MessageBody, golden: &[u8]) {

@@ -13,7 +13,6 @@ use super::{
 };
 use crate::{
     Open,
-    audit::AuditCall,
     client::{Kept, Relayed},
     cluster::{self, external_ids::mapped, *},
     sanctions::SanctionChange,
