@@ -3,9 +3,9 @@
 
 import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
@@ -15,7 +15,8 @@ const USAGE = `Makes the tarballs of the npm packages, and prints their paths.
   node scripts/pack-npm.mjs [--out DIR] [npm] [react]
 
   npm         the JavaScript client and back-end packages
-  react       the JavaScript client, and the packages for React and React Native. The first run installs their compiler and types
+  react       the JavaScript client, and the packages for React and React Native. The first run downloads their compiler,
+              React Native and Expo into the checkout, about 850 MB
   --out DIR   write them to this folder (default: target/packages in the checkout)
 
 The default is all of them.`;
@@ -30,7 +31,7 @@ const GROUPS = new Map([
 const sha256 = (content) => createHash("sha256").update(content).digest("hex");
 
 /** @param {unknown} error */
-const codeOf = (error) => /** @type {NodeJS.ErrnoException} */ (error).code;
+const codeOf = (error) => /** @type {NodeJS.ErrnoException | undefined} */ (error)?.code;
 
 /**
  * Runs npm, and returns its standard output.
@@ -43,6 +44,7 @@ function npm(cwd, ...words) {
   const [program, ...first] = process.platform === "win32" ? [process.execPath, script] : ["npm"];
   const options = ["--loglevel=error", "--no-update-notifier"];
   const done = spawnSync(program, [...first, ...words, ...options], { cwd, encoding: "utf8", maxBuffer: 64 << 20 });
+  if (codeOf(done.error) === "ENOENT") throw new Error("npm is not on PATH");
   if (done.error) throw new Error(`cannot run npm: ${done.error.message}`);
   if (done.status !== 0) throw new Error(`npm ${words[0]} failed in ${cwd}:\n${done.stdout}${done.stderr}`);
   return done.stdout;
@@ -81,7 +83,7 @@ function installReactTools() {
   const marker = join(workspace, "node_modules/installed");
   const wanted = `${sha256(readFileSync(join(workspace, "package-lock.json")))}  -\n`;
   if (existsSync(marker) && readFileSync(marker, "utf8") === wanted) return;
-  console.error(`installing what compiles the React packages, in ${workspace}`);
+  console.error(`installing about 850 MB of build tools in ${workspace}; this takes a few minutes, once`);
   npm(workspace, "ci", "--include=dev");
   writeFileSync(marker, wanted);
 }
@@ -149,6 +151,27 @@ function pack(folder, out) {
   }
 }
 
+/**
+ * `npm install ./vendor/*.tgz` would be given both versions.
+ * @param {string} tarball
+ */
+function warnOfOtherVersions(tarball) {
+  const packageOf = (/** @type {string} */ file) => /^(.*?)-\d.*\.tgz$/.exec(file)?.[1];
+  const [folder, own] = [dirname(tarball), basename(tarball)];
+  for (const file of readdirSync(folder)) {
+    if (file !== own && packageOf(file) === packageOf(own)) console.error(`delete the other version: ${join(folder, file)}`);
+  }
+}
+
+/** @param {string} folder */
+function createFolder(folder) {
+  try {
+    mkdirSync(folder, { recursive: true });
+  } catch (error) {
+    throw ["EEXIST", "ENOTDIR"].includes(codeOf(error) ?? "") ? new Error(`${folder} is not a folder`) : error;
+  }
+}
+
 async function main() {
   const { values, positionals } = parseArgs({
     options: { out: { type: "string" }, help: { type: "boolean", short: "h" } },
@@ -164,14 +187,18 @@ async function main() {
   // `npm run package` starts in the checkout, and names the caller's folder in INIT_CWD.
   const caller = (process.env.npm_lifecycle_event === "package" && process.env.INIT_CWD) || ".";
   const out = resolve(caller, values.out ?? join(ROOT, "target/packages"));
-  mkdirSync(out, { recursive: true });
+  createFolder(out);
   process.umask(0o022);
 
   if (groups.includes("react")) {
     await lockCheckout();
     installReactTools();
   }
-  for (const folder of new Set(folders)) console.log(pack(folder, out));
+  for (const folder of new Set(folders)) {
+    const tarball = pack(folder, out);
+    console.log(tarball);
+    warnOfOtherVersions(tarball);
+  }
 }
 
 main().catch((error) => {

@@ -46,12 +46,15 @@ step "Node and npm alone make the same packages"
 mkdir bin
 for program in node npm sh; do ln -s "$(command -v "$program")" bin; done
 pack() { PATH=$PWD/bin npm --prefix "$CHECKOUT" run package -- "$@"; }
-pack --out "by node" npm
+mkdir "by node" && touch "by node/tertulia-client-0.1.0.tgz"
+prints "delete the other version: $PWD/by node/tertulia-client-0.1.0.tgz" pack --out "by node" npm
 for file in *.tgz; do
     # Without git, the first line of CONTENTS names no commit.
     diff -I '^Tertulia .*, commit ' <(tar -xzOf "$file") <(tar -xzOf "by node/$file")
 done
 refuses 'unknown package "deb"' pack deb
+refuses "setup.log is not a folder" pack --out setup.log npm
+refuses "npm is not on PATH" env PATH=/nowhere "$PWD/bin/node" "$CHECKOUT/scripts/pack-npm.mjs" --out "by node" npm
 
 step "from git, as far as that needs no compiler"
 # A repository of its own, so that changes are tested before they are committed.
@@ -60,6 +63,7 @@ git init --quiet repository
     tar --null --ignore-failed-read -cT -) | tar -xC repository
 git -C repository add --all
 git -C repository -c user.name=test -c user.email=test@example.org commit --quiet --message all
+git -C repository -c core.autocrlf=true archive HEAD scripts/pack-npm.mjs | tar -xO | cmp - "$CHECKOUT/scripts/pack-npm.mjs"
 in_new_environment tertulia_client-*.whl "git+file://$PWD/repository#subdirectory=backend/python"
 in_new_project tertulia/client tertulia/backend "git+file://$PWD/repository"
 step "done"
