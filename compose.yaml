@@ -29,8 +29,17 @@ services:
   # SeaweedFS, an S3 server.
   bucket:
     image: chrislusf/seaweedfs:4.18
-    # The shell waits for the server, and leaves an existing bucket's files as they are.
-    entrypoint: [sh, -c, 'echo s3.bucket.create -name files | weed shell -master=127.0.0.1:9333 & exec weed "$$@"', sh]
+    # Creating the bucket fails, with exit code 0, until the server is ready. It leaves an existing bucket's files as they are.
+    entrypoint:
+      - sh
+      - -c
+      - >-
+        while sleep 1; do
+        case $$(echo s3.bucket.create -name files | weed shell -master=127.0.0.1:9333 2>&1) in
+        *"created bucket"*) echo created bucket files && break ;; esac;
+        done &
+        exec weed "$$@"
+      - sh
     command: [mini, -dir=/data, -ip=127.0.0.1, -admin.ui=false, -webdav=false, -s3.port.iceberg=0, -s3.allowedOrigins, *origins]
     environment: {AWS_ACCESS_KEY_ID: &key-id tertulia, AWS_SECRET_ACCESS_KEY: &key for-trials-only}
     volumes: [bucket:/data]
