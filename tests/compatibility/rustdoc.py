@@ -127,6 +127,8 @@ class Api:
         for path in paths:
             if (id := self.find(path)) is not None:
                 name = "__".join(path)
+                # A literal or a pattern needs the type's name, so a new field or variant breaks nobody.
+                self.index[id]["attrs"] = [*self.index[id]["attrs"], "non_exhaustive"]
                 self.named[f"{CLIENT}::reachable::{name}"] = id
                 uses.append(self.add_item(None, {"use": {"source": name, "name": name, "id": id, "is_glob": False}}))
         module = self.add_item("reachable", {"module": {"is_crate": False, "items": uses, "is_stripped": False}})

@@ -20,6 +20,6 @@ start_dev "${AS_DANA[@]}" "$bin/tertulia-server" dev
 prints "from /home/dana/miniforge3/envs/db/bin" cat dev.log
 prints "push notifications and webhooks wait" cat dev.log
 has_photo "$(send_photo)"
-prints node-1 as_dana "$bin/tertuliactl" nodes
+prints active as_dana "$bin/tertuliactl" nodes
 stop_dev
 step "done"
