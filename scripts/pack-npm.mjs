@@ -159,7 +159,8 @@ function warnOfOtherVersions(tarball) {
   const packageOf = (/** @type {string} */ file) => /^(.*?)-\d.*\.tgz$/.exec(file)?.[1];
   const [folder, own] = [dirname(tarball), basename(tarball)];
   for (const file of readdirSync(folder)) {
-    if (file !== own && packageOf(file) === packageOf(own)) console.error(`delete the other version: ${join(folder, file)}`);
+    if (file !== own && packageOf(file) === packageOf(own))
+      console.error(`delete the other version: ${join(folder, file)}`);
   }
 }
 
