@@ -14,6 +14,8 @@ async fn cluster() -> Cluster {
 async fn two_phones_chat_edit_react_and_see_ticks() {
     let cluster = cluster().await;
     let (ana, bea) = (Phone::new(&cluster, "ana").await, Phone::new(&cluster, "bea").await);
+    // Ana's client asks for the name once, and Bea has a profile only after her first connection.
+    eventually("Bea's profile", async || bea.client.name_of(bea.user()).ok()?).await;
     let conversation = ana.client.direct(bea.user());
     let first = ana.client.send_to(bea.user(), "hola").expect("it is kept");
     bea.shows(conversation, &["hola"]).await;
@@ -43,6 +45,7 @@ async fn two_phones_chat_edit_react_and_see_ticks() {
     assert_eq!(ana.client.search("tal", 10).expect("it is read").len(), 1);
     let is_not_found = async || ana.client.search("hola", 10).ok()?.is_empty().then_some(());
     eventually("what is deleted not to be found", is_not_found).await;
+    eventually("Bea's name", async || ana.client.name_of(bea.user()).ok()?).await;
     let list = ana.client.conversations(None, 10).expect("it is read");
     assert_eq!(list.len(), 1);
     assert_eq!(list[0].title.as_deref(), Some("bea"));
