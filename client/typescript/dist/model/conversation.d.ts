@@ -156,7 +156,9 @@ export type ConversationSnapshot = {
         asOf: number;
         log: import("./log.js").LogSnapshot;
     };
-    fields: Pick<Conversation, (typeof KEPT)[number]>;
+    fields: Pick<Conversation, Exclude<(typeof KEPT)[number], "checkedSeq">> & {
+        checkedSeq?: number;
+    };
 };
 import { Log } from "./log.js";
 declare const KEPT: readonly ["kind", "peerId", "name", "joinedSeq", "leftSeq", "lastAtMs", "exists", "readNo", "newestNo", "readSeq", "others", "told", "role", "settings", "settingsSeq", "keptByServer", "beginsAtSeq", "deletedSeq", "sinceSeq", "summary", "checkedSeq"];

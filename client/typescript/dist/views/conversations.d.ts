@@ -70,10 +70,6 @@ declare function rowOf(client: Client, conversation: Conversation, expireAt: Exp
  * @param {ExpireAt} expireAt
  */
 declare function infoOf(client: Client, conversation: Conversation, expireAt: ExpireAt): {
-    isBlocked: boolean;
-    readOnly: "left" | "merged" | "closed" | "role" | "blocked" | "not_opened" | null;
-    /** Apart from `readOnly`, because an app that passes `ciphertext` can still write. */
-    needsEncryption: boolean;
     may: {
         write: boolean;
         add: boolean;
@@ -81,6 +77,9 @@ declare function infoOf(client: Client, conversation: Conversation, expireAt: Ex
         mentionAll: boolean;
         moderate: boolean;
     };
+    needsEncryption?: boolean;
+    isBlocked: boolean;
+    readOnly: "left" | "merged" | "closed" | "role" | "blocked" | "not_opened" | null;
     exists: boolean;
     isMember: boolean;
     role: import("../schemas.generated.js").RoleName | null;

@@ -19,7 +19,7 @@ import { applyPreview, isCounted, unreadCounts } from "./summary.js";
  * @typedef {object} ConversationSnapshot
  * @property {string} id
  * @property {{ asOf: number, log: import("./log.js").LogSnapshot }} parts
- * @property {Pick<Conversation, typeof KEPT[number]>} fields
+ * @property {Pick<Conversation, Exclude<typeof KEPT[number], "checkedSeq">> & { checkedSeq?: number }} fields
  */
 
 const GROUP_KINDS = ["created", "renamed", "joined", "left", "role_changed"];

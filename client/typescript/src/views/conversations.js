@@ -117,13 +117,15 @@ function rowOf(client, conversation, expireAt) {
 function infoOf(client, conversation, expireAt) {
   const { exists, isMember, role, memberCount, settings, slowModeS, peerId } = conversation;
   const readOnly = whyReadOnly(client, conversation);
+  // Apart from `readOnly`, because an app that passes `ciphertext` can still write. Optional for apps that build this type themselves.
+  /** @type {{ needsEncryption?: boolean }} */
+  const encryption = { needsEncryption: client.needsEncryption(conversation) };
   return {
     ...headOf(client, conversation, expireAt),
     ...{ exists, isMember, role, memberCount, settings, slowModeS },
     isBlocked: peerId !== null && client.blocks.has(peerId),
     readOnly,
-    /** Apart from `readOnly`, because an app that passes `ciphertext` can still write. */
-    needsEncryption: client.needsEncryption(conversation),
+    ...encryption,
     may: {
       write: readOnly === null,
       add: conversation.mayAs(settings.who_adds),

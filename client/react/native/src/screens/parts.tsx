@@ -13,6 +13,7 @@ export interface PartProps {
   ConnectionBanner: object;
   ConversationItem: import("./list/ConversationItem").ConversationItemProps;
   EmptyState: import("./ui/states").EmptyStateProps;
+  EncryptedNotice: import("./chat/ReadOnlyNotice").EncryptedNoticeProps;
   Field: import("./ui/Field").FieldProps;
   Header: import("./ui/Screen").HeaderProps;
   Icon: import("./ui/Icon").IconProps;

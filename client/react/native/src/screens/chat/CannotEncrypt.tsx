@@ -6,7 +6,7 @@ import { Quote } from "../message/Quote";
 import { Button } from "../ui/buttons";
 import { useOverlay } from "../ui/overlay";
 import { useTexts } from "../words/context";
-import { ReadOnlyNotice } from "./ReadOnlyNotice";
+import { EncryptedNotice } from "./ReadOnlyNotice";
 
 /** The notice in an encrypted chat, below what the user had typed before it was known to be encrypted. */
 export function CannotEncrypt({ chat, thread }: { chat: ConversationInfo; thread?: string }) {
@@ -24,7 +24,7 @@ export function CannotEncrypt({ chat, thread }: { chat: ConversationInfo; thread
           </View>
         </View>
       )}
-      <ReadOnlyNotice chat={chat} reason="encrypted" />
+      <EncryptedNotice chat={chat} />
     </>
   );
 }

@@ -1,3 +1,4 @@
+import type { ReactNode } from "react";
 import { View } from "react-native";
 import { useClient, type ConversationInfo } from "tertulia-react";
 
@@ -12,25 +13,42 @@ import { useTexts } from "../words/context";
 
 export interface ReadOnlyNoticeProps {
   chat: ConversationInfo;
-  reason: NonNullable<ConversationInfo["readOnly"]> | "encrypted";
+  reason: NonNullable<ConversationInfo["readOnly"]>;
 }
 
 /** In place of the composer. */
 export const ReadOnlyNotice = part("ReadOnlyNotice", function ReadOnlyNotice({ chat: { peerId, settings }, reason }) {
   const [t, client, { attempt }] = [useTexts(), useClient(), useOverlay()];
-  const text = reason === "encrypted" ? t.cannotEncrypt : t.readOnly[reason];
+  const text = (reason === "closed" && settings.closed_reason) || t.readOnly[reason];
   return (
-    <View role="status" style={[layout.row, useStyles().notice]}>
-      <Icon name={reason === "blocked" ? "block" : "lock"} size={18} />
-      <Text size="small" tone="quiet" style={layout.shrink}>
-        {(reason === "closed" && settings.closed_reason) || text}
-      </Text>
+    <Notice icon={reason === "blocked" ? "block" : "lock"} text={text}>
       {reason === "blocked" && peerId !== null && (
         <Button kind="link" label={t.unblock} onPress={() => attempt(() => client.setBlocked(peerId, false))} />
       )}
-    </View>
+    </Notice>
   );
 });
+
+export interface EncryptedNoticeProps {
+  chat: ConversationInfo;
+}
+
+/** In place of the composer's field, if the chat is encrypted and the app cannot encrypt. */
+export const EncryptedNotice = part("EncryptedNotice", function EncryptedNotice() {
+  return <Notice icon="lock" text={useTexts().cannotEncrypt} />;
+});
+
+function Notice({ icon, text, children }: { icon: "block" | "lock"; text: string; children?: ReactNode }) {
+  return (
+    <View role="status" style={[layout.row, useStyles().notice]}>
+      <Icon name={icon} size={18} />
+      <Text size="small" tone="quiet" style={layout.shrink}>
+        {text}
+      </Text>
+      {children}
+    </View>
+  );
+}
 
 const useStyles = themed(({ colors }) => ({
   notice: {

@@ -1,11 +1,11 @@
 import { createContext, useContext } from "react";
 
-import { english, type Texts } from "./english";
+import { english, optional, type Texts } from "./english";
 import { formatsOf } from "./formats";
 import { spanish } from "./spanish";
 
 export function wordsOf(locale: string, replaced?: Partial<Texts>) {
-  const texts = { ...(/^es($|[-_])/i.test(locale) ? spanish : english), ...replaced };
+  const texts = { ...optional, ...(/^es($|[-_])/i.test(locale) ? spanish : english), ...replaced };
   return { ...texts, format: formatsOf(locale, texts) };
 }
 

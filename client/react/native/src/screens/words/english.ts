@@ -8,7 +8,7 @@ export type Unit = "week" | "day" | "hour" | "minute" | "second";
 const counted = (count: number, one: string, many = `${one}s`) => `${count} ${count === 1 ? one : many}`;
 const ROLES = { member: "a member", admin: "an admin", owner: "an owner" };
 
-export const english = {
+const required = {
   back: "Back",
   close: "Close",
   cancel: "Cancel",
@@ -129,7 +129,6 @@ export const english = {
     role: "Only those who run this group can write here.",
     not_opened: "You cannot start a chat with this person.",
   },
-  cannotEncrypt: "This chat is end-to-end encrypted. To write here, use an app that supports encryption.",
 
   // What happened to a conversation
   created: (who: Person, name: string) => `${who ?? "You"} created the group “${name}”`,
@@ -261,8 +260,11 @@ export const english = {
 };
 
 /** Texts that a translation may lack, because they were added after 0.3.0. They are then shown in the built-in language. */
-type Added = "cannotEncrypt";
+export const optional = {
+  cannotEncrypt: "This chat is end-to-end encrypted. To write here, use an app that supports encryption.",
+};
 
-export type Texts = Omit<typeof english, Added> & Partial<Pick<typeof english, Added>>;
+export type Texts = typeof required & Partial<typeof optional>;
+export const english: Texts = { ...required, ...optional };
 /** The keys of the texts that take no arguments. */
 export type Label = { [Key in keyof Texts]-?: Texts[Key] extends string ? Key : never }[keyof Texts];
