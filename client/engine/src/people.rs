@@ -21,6 +21,10 @@ pub struct People {
     asked: Users,
     /// Those of `known` for whom the server gave no profile.
     withheld: Users,
+    /// Those of `known` who had no profile, and have sent nothing since.
+    absent: Users,
+    /// Those who were asked for a second time, after they had sent something.
+    retried: Users,
     watched: Users,
     wants_own: bool,
 }
@@ -50,6 +54,10 @@ impl People {
 
     /// Notes the users that an event displays. For a large membership change, only the first ones.
     pub fn meets_all_of(&mut self, event: &Event) {
+        // A user gets a profile by signing in. An app can also send for one who never does, so the retry happens once.
+        if self.absent.remove(&event.sender_id) && self.retried.insert(event.sender_id) {
+            self.refresh(Some(event.sender_id));
+        }
         self.meets(Some(event.sender_id));
         // A merged user takes the other's name.
         self.refresh(event.merged.as_ref().map(|it| it.from));
@@ -92,11 +100,11 @@ impl Engine {
         let asked = std::mem::take(&mut self.people.asked);
         self.people.known.extend(&asked);
         if let Reply::Profiles(list) = reply {
+            let absent = asked.iter().filter(|user| list.users.iter().all(|it| it.user_id != **user));
             if self.permissions.is_some_and(|it| !it.users_open_direct || !it.users_create_groups) {
-                self.people
-                    .withheld
-                    .extend(asked.iter().filter(|user| list.users.iter().all(|it| it.user_id != **user)));
+                self.people.withheld.extend(absent.clone());
             }
+            self.people.absent.extend(absent);
             step.changes.push(Change::Profiles(list.users));
         }
     }

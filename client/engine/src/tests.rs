@@ -401,6 +401,23 @@ fn whoever_is_named_in_an_event_is_asked_for_by_name() {
 }
 
 #[test]
+fn a_user_without_a_profile_is_asked_for_once_more_after_writing() {
+    let mut rig = Rig::with(Loaded { profiles: vec![ANA], ..loaded() });
+    rig.take(Input::Stage(Stage::Foreground));
+    rig.greet(0);
+    let answer_without_profile = |rig: &mut Rig| {
+        let query = std::mem::take(&mut rig.sent).into_iter().find(|(_, it)| matches!(it, Command::Profiles(_)));
+        query.map(|(id, _)| rig.answer(id, Reply::Profiles(ProfileList { users: Vec::new() }))).is_some()
+    };
+    rig.take(Input::Met(vec![BEA]));
+    assert!(answer_without_profile(&mut rig));
+    rig.push(Push::New(NewMessage { message: event(1, BEA, "b1") }));
+    assert!(answer_without_profile(&mut rig));
+    rig.push(Push::New(NewMessage { message: event(2, BEA, "b2") }));
+    assert!(!answer_without_profile(&mut rig));
+}
+
+#[test]
 fn a_row_that_does_not_follow_at_once_is_asked_for_again() {
     let mut rig = Rig::online(0);
     rig.push(Push::New(NewMessage { message: event(1, BEA, "b1") }));

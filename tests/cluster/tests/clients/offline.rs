@@ -14,7 +14,7 @@ async fn cluster() -> Cluster {
 async fn two_phones_chat_edit_react_and_see_ticks() {
     let cluster = cluster().await;
     let (ana, bea) = (Phone::new(&cluster, "ana").await, Phone::new(&cluster, "bea").await);
-    // Ana's client asks for the name once, and Bea has a profile only after her first connection.
+    // Bea has a profile only after her first connection.
     eventually("Bea's profile", async || bea.client.name_of(bea.user()).ok()?).await;
     let conversation = ana.client.direct(bea.user());
     let first = ana.client.send_to(bea.user(), "hola").expect("it is kept");
