@@ -2,13 +2,13 @@
 
 use std::{
     collections::BTreeMap,
-    fs,
+    fs, io,
     path::{Path, PathBuf},
 };
 
 use anyhow::{Context as _, ensure};
 use serde::{Deserialize, Serialize};
-use tertulia_runtime::config::read_text;
+use tertulia_runtime::config::{read_text, read_text_from};
 use tertulia_shard_map::{
     JoinToken, JoinTokenId, NewStore, Pace, ShardMap, SlotCount, StoreId, StoreLocation, Topology, Weight,
 };
@@ -83,10 +83,14 @@ impl Manifest {
     }
 
     pub fn read(folder: &Path) -> anyhow::Result<Self> {
-        let file = if folder == Path::new(STREAM) { PathBuf::from("/dev/stdin") } else { folder.join(FILE) };
-        let text =
-            read_text(&file).with_context(|| format!("not a complete backup: failed to read {}", file.display()))?;
-        let damaged = || format!("{} is damaged", file.display());
+        let (source, text) = if folder == Path::new(STREAM) {
+            ("standard input".to_owned(), read_text_from(io::stdin()))
+        } else {
+            let file = folder.join(FILE);
+            (file.display().to_string(), read_text(&file))
+        };
+        let text = text.with_context(|| format!("not a complete backup: failed to read {source}"))?;
+        let damaged = || format!("{source} is damaged");
         let Versioned { format } = serde_json::from_str(&text).with_context(damaged)?;
         ensure!(format == FORMAT, "the backup has format {format}, and this release reads format {FORMAT}");
         serde_json::from_str(&text).with_context(damaged)

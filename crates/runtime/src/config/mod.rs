@@ -36,7 +36,7 @@ pub use error::{ConfigError, Problem, Unusable};
 pub use grants::{Access, Expiry, InvalidExpiry, InvalidScope, Resource, Scope};
 pub use origins::{InvalidOrigin, OriginPattern};
 pub use push_templates::{Language, PushTemplates, TemplateSet, fill_template};
-pub use secret_files::read_text;
+pub use secret_files::{read_text, read_text_from};
 pub use sections::{
     AndroidMessages, ApiKeyConfig, AttachmentsConfig, AuthConfig, BucketCredentials, BucketUrlStyle, CacheConfig,
     ClusterConfig, IssuerConfig, LimitsConfig, LogConfig, LogFormat, MetricsConfig, NodeConfig, NodeTuning, PushConfig,

@@ -132,9 +132,14 @@ const fn layer(place: &Place) -> u8 {
 /// Reads a small text file as editors and shells save it: UTF-8, or UTF-16 with a byte-order mark. The mark and the line
 /// breaks at the end are dropped. An empty file is an error: it is usually one that is being written.
 pub fn read_text(file: &Path) -> io::Result<String> {
+    read_text_from(File::open(file)?)
+}
+
+/// Like [`read_text`], for a stream such as standard input.
+pub fn read_text_from(reader: impl Read) -> io::Result<String> {
     let invalid = |reason: &str| io::Error::new(io::ErrorKind::InvalidData, reason);
     let mut bytes = Vec::new();
-    if File::open(file)?.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)? as u64 > FILE_BYTES_MAX {
+    if reader.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)? as u64 > FILE_BYTES_MAX {
         return Err(invalid("the file is larger than 64 KiB"));
     }
     let utf16 = |bytes: &[u8], unit: fn([u8; 2]) -> u16| {
