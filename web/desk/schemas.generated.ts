@@ -346,7 +346,7 @@ export type ListedSanction = {
     kind: SanctionKind;
     /** The one conversation in which it holds. Absent if it holds everywhere. */
     conversation_id?: string;
-    /** What the user is told, unless shadowed. */
+    /** Shown to the user, unless the kind is `shadow`. */
     reason: string;
     imposed_at_ms: number;
     /** When it ends by itself. Absent if it lasts until it is lifted. */
@@ -521,7 +521,7 @@ export type Resolution = {
 export type RoleName = "member" | "admin" | "owner";
 
 /**
- * What a sanction bars. `write`: writing, in one conversation or everywhere. `sign_in`: every use. `shadow`: the user writes as before and is not told, and nobody else receives it.
+ * What a sanction bars. `write`: writing, in one conversation or everywhere. `sign_in`: every use. `shadow`: the user writes as before and is not notified, and nobody else receives it.
  */
 export type SanctionKind = "write" | "sign_in" | "shadow";
 

@@ -10,11 +10,11 @@ use crate::errors::{ErrorReply, Moderation, ModerationKind};
 
 /// The sanctions that a profile keeps. At the limit the one that ended first makes room; if all are in force, a new one is refused.
 pub const SANCTIONS_MAX: usize = 32;
-/// The longest reason that a user is told.
+/// The longest reason for a sanction.
 pub const REASON_BYTES: usize = 500;
 
 /// What a sanction bars. `write`: writing, in one conversation or everywhere. `sign_in`: every use. `shadow`: the user writes as before
-/// and is not told, and nobody else receives it.
+/// and is not notified, and nobody else receives it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(rename_all = "snake_case")]
@@ -43,7 +43,7 @@ pub struct Sanction {
     /// The one conversation in which it holds. Absent if it holds everywhere.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub conversation_id: Option<ConversationId>,
-    /// What the user is told, unless shadowed.
+    /// Shown to the user, unless the kind is `shadow`.
     pub reason: String,
     pub imposed_at_ms: i64,
     /// When it ends by itself. Absent if it lasts until it is lifted.
@@ -64,7 +64,7 @@ impl Sanction {
             == (other.kind, other.conversation_id, &other.reason, other.until_ms)
     }
 
-    /// What its user is told.
+    /// The error that its user gets.
     pub fn error(&self) -> ErrorReply {
         let kind = if self.kind == SanctionKind::SignIn { ModerationKind::Banned } else { ModerationKind::Sanctioned };
         let (reason, until_ms, conversation_id) = (Some(self.reason.clone()), self.until_ms, self.conversation_id);

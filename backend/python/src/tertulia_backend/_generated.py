@@ -316,7 +316,7 @@ RoleName: TypeAlias = Literal["member", "admin", "owner"]
 
 
 SanctionKind: TypeAlias = Literal["write", "sign_in", "shadow"]
-"""What a sanction bars. `write`: writing, in one conversation or everywhere. `sign_in`: every use. `shadow`: the user writes as before and is not told, and nobody else receives it."""
+"""What a sanction bars. `write`: writing, in one conversation or everywhere. `sign_in`: every use. `shadow`: the user writes as before and is not notified, and nobody else receives it."""
 
 
 class _StreamDelta(TypedDict):
@@ -532,7 +532,7 @@ class _ListedSanction(TypedDict):
     sanction_id: str
     kind: SanctionKind
     reason: str
-    """What the user is told, unless shadowed."""
+    """Shown to the user, unless the kind is `shadow`."""
     imposed_at_ms: int
     active: bool
 
