@@ -74,6 +74,24 @@ groups:
           description: "Commands for their conversations are held, then fail with `unavailable`."
           runbook: docs/operate/recovery.md#alerts
 
+      - alert: TertuliaNoRouter
+        expr: tertulia:available:ratio{part="routers"} == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No router can serve clients"
+          description: "No router is both responding and connected to a node. Nobody can chat."
+          runbook: docs/operate/recovery.md#alerts
+
+      - alert: TertuliaNodeUnreachable
+        expr: tertulia:nodes_connected:count < scalar(count(tertulia_node_slots_serving > 0))
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.process }} cannot reach every node"
+          description: "It is connected to {{ $value }} of the nodes, and more than that serve slots. Its requests to the others fail."
+          runbook: docs/operate/recovery.md#alerts
+
   - name: tertulia-stores
     rules:
       - alert: TertuliaStoreUnreachable
@@ -83,6 +101,15 @@ groups:
         annotations:
           summary: "{{ $labels.process }} cannot reach store {{ $labels.store }}"
           description: "Slots in that store accept no messages. The node's log has the error."
+          runbook: docs/operate/recovery.md#alerts
+
+      - alert: TertuliaStoreStalled
+        expr: max by (process, store) (avg_over_time(tertulia:store_stalled:bool[1m])) > 0.5
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Commits of {{ $labels.process }} to store {{ $labels.store }} hang"
+          description: "They take more than 2.5 s or do not end. Sends to the slots in that store fail."
           runbook: docs/operate/recovery.md#alerts
 
       - alert: TertuliaWritesFenced
@@ -156,6 +183,15 @@ groups:
           description: "More than half of all `hello` commands fail ({{ $value | humanize }} a second), not counting expired tokens, outdated apps and disabled users."
           runbook: docs/operate/recovery.md#alerts
 
+      - alert: TertuliaKeysNotFetched
+        expr: sum by (process, issuer) (increase(tertulia_router_jwks_fetches_total{outcome="failed"}[1m])) > 0
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.process }} cannot fetch the keys of the issuer {{ $labels.issuer }}"
+          description: "Only tokens signed with a key that it has cached are accepted. After a restart, none are."
+          runbook: docs/operate/recovery.md#alerts
+
       - alert: TertuliaConnectionsRefused
         expr: >-
           sum by (process) (rate(tertulia:faults:total{
@@ -184,7 +220,7 @@ groups:
         expr: >-
           sum(increase(tertulia:faults:total{
             fault=~"presence not published|notifications not queued|webhooks not queued"}[1m])) > 0
-          or max(tertulia_worker_queue_up) == 0
+          or min(max by (queue) (tertulia_worker_queue_up)) == 0
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -192,14 +228,33 @@ groups:
           description: "Notifications and webhooks wait until it recovers. Messages are still delivered."
           runbook: docs/operate/recovery.md#alerts
 
-      # Only workers export job metrics, so the job alerts below cannot fire without one.
+      # Only workers export job metrics, so most job alerts below cannot fire without one. A worker that is gone may no longer be a
+      # target: then the jobs that wait show that one is needed.
       - alert: TertuliaNoWorker
-        expr: sum(up{job="tertulia-worker"}) == 0
+        expr: >-
+          sum(up{job="tertulia-worker"}) == 0
+          or sum({__name__=~"tertulia_node_(notifications|webhooks)_waiting"}) > 0 unless count(up{job="tertulia-worker"})
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "No worker is responding"
           description: "Notifications and webhooks wait until a worker is running."
+          runbook: docs/operate/recovery.md#alerts
+
+      # Nodes submit a job again and again until it is done. Jobs that wait for a retry are left to the next alert.
+      - alert: TertuliaQueueStalled
+        expr: >-
+          sum(increase(tertulia_node_notifications_offered_total[2m])) > 0
+          unless sum(increase(tertulia_worker_jobs_total{queue="push"}[2m])) > 0
+          unless sum(tertulia_queue_depth{queue="push", state="retrying"}) > 0
+          or sum(increase(tertulia_node_webhooks_offered_total[2m])) > 0
+          unless sum(increase(tertulia_worker_jobs_total{queue!="push"}[2m])) > 0
+          unless sum(tertulia_queue_depth{queue!="push", state="retrying"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Jobs are queued, but no worker takes them"
+          description: "Notifications or webhooks wait. The workers may use another Redis than the nodes, or lack the settings for these jobs."
           runbook: docs/operate/recovery.md#alerts
 
       - alert: TertuliaJobsLate
@@ -230,6 +285,29 @@ groups:
         annotations:
           summary: "{{ $labels.provider }} refuses notifications of the app {{ $labels.push_app }}"
           description: "More than a quarter are refused, and are not retried. Check the app's credentials."
+          runbook: docs/operate/recovery.md#alerts
+
+  # The long window shows that much of the 30 days' budget is spent, and the short one that this still goes on.
+  - name: tertulia-burn-rates
+    rules:
+      - alert: TertuliaBudgetBurnsFast
+        expr: >-
+          max by (slo) (tertulia:slo_burn:rate{window="1h"}) > 14.4 and max by (slo) (tertulia:slo_burn:rate{window="5m"}) > 14.4
+          or max by (slo) (tertulia:slo_burn:rate{window="6h"}) > 6 and max by (slo) (tertulia:slo_burn:rate{window="30m"}) > 6
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "The error budget for {{ $labels.slo }} is running out fast"
+          description: "At least 2% of the budget for 30 days was spent in an hour, or 5% in six hours. The objective is 99.9%."
+          runbook: docs/operate/recovery.md#alerts
+
+      - alert: TertuliaBudgetBurnsSlowly
+        expr: max by (slo) (tertulia:slo_burn:rate{window="3d"}) > 1 and max by (slo) (tertulia:slo_burn:rate{window="6h"}) > 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The error budget for {{ $labels.slo }} will not last"
+          description: "At least 10% of the budget for 30 days was spent in three days. The objective is 99.9%."
           runbook: docs/operate/recovery.md#alerts
 
   - name: tertulia-slow

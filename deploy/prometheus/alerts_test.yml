@@ -1,16 +1,21 @@
 # promtool test rules alerts_test.yml
 #
-# Each alert has a case that fires and one that does not, usually because the same fault is brief or small.
+# Each alert has a case that fires and one that does not, usually because the same fault is brief or small. The burn-rate
+# alerts are in objectives_test.yml.
 rule_files: [rules.yml, alerts.yml]
 evaluation_interval: 15s
 group_eval_order:
   - tertulia-faults
   - tertulia-slots
   - tertulia-targets
+  - tertulia-availability
+  - tertulia-budgets
+  - tertulia-objectives
   - tertulia-processes
   - tertulia-stores
   - tertulia-clients
   - tertulia-queues
+  - tertulia-burn-rates
   - tertulia-slow
 
 tests:
@@ -191,6 +196,91 @@ tests:
               description: Commands for their conversations are held, then fail with `unavailable`.
               runbook: docs/operate/recovery.md#alerts
 
+  - name: a node is no longer a target, and its slots stay without an owner
+    interval: 15s
+    input_series:
+      - series: up{job="tertulia-node", process="node-1"}
+        values: 1x20
+      - series: tertulia_node_slots{job="tertulia-node", process="node-1"}
+        values: 16x20
+      - series: tertulia_node_slots_owned{job="tertulia-node", process="node-1"}
+        values: 8x20
+      - series: tertulia_node_slots_serving{job="tertulia-node", process="node-1"}
+        values: 8x20
+      - series: tertulia_node_nodes_absent{job="tertulia-node", process="node-1"}
+        values: 0x9 1x10
+    alert_rule_test:
+      - {alertname: TertuliaSlotsNotServed, eval_time: 2m}
+      - alertname: TertuliaSlotsNotServed
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: 8 slots are not served
+              description: Commands for their conversations are held, then fail with `unavailable`.
+              runbook: docs/operate/recovery.md#alerts
+
+  - name: one of two routers dies, and later the other loses all nodes
+    interval: 15s
+    input_series:
+      - series: tertulia_routing_links_up{job="tertulia-router", process="router-1"}
+        values: 3x3 stale
+      - series: tertulia_routing_links_up{job="tertulia-router", process="router-2"}
+        values: 3x15 0x10
+      - series: tertulia_routing_links_up{job="tertulia-worker", process="worker-1"}
+        values: 3x25
+    alert_rule_test:
+      - {alertname: TertuliaNoRouter, eval_time: 3m30s}
+      - alertname: TertuliaNoRouter
+        eval_time: 5m30s
+        exp_alerts:
+          - exp_labels: {severity: critical, part: routers}
+            exp_annotations:
+              summary: No router can serve clients
+              description: No router is both responding and connected to a node. Nobody can chat.
+              runbook: docs/operate/recovery.md#alerts
+
+  - name: a router loses a node briefly, and later for good
+    interval: 15s
+    input_series:
+      - series: tertulia_node_slots_serving{job="tertulia-node", process="node-1"}
+        values: 8x40
+      - series: tertulia_node_slots_serving{job="tertulia-node", process="node-2"}
+        values: 8x40
+      - series: tertulia_routing_links_up{job="tertulia-router", process="router-1"}
+        values: 2x3 1x3 2x7 1x20
+    alert_rule_test:
+      - {alertname: TertuliaNodeUnreachable, eval_time: 3m30s}
+      - alertname: TertuliaNodeUnreachable
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: critical, process: router-1}
+            exp_annotations:
+              summary: router-1 cannot reach every node
+              description: It is connected to 1 of the nodes, and more than that serve slots. Its requests to the others fail.
+              runbook: docs/operate/recovery.md#alerts
+
+  - name: a router never reaches a node; one that is down is left to another alert
+    interval: 15s
+    input_series:
+      - series: tertulia_node_slots_serving{job="tertulia-node", process="node-1"}
+        values: 8x40
+      - series: tertulia_node_slots_serving{job="tertulia-node", process="node-2"}
+        values: 8x40
+      - series: up{job="tertulia-router", process="router-1"}
+        values: 1x20
+      - series: up{job="tertulia-router", process="router-2"}
+        values: 0x20
+    alert_rule_test:
+      - alertname: TertuliaNodeUnreachable
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: critical, process: router-1}
+            exp_annotations:
+              summary: router-1 cannot reach every node
+              description: It is connected to 0 of the nodes, and more than that serve slots. Its requests to the others fail.
+              runbook: docs/operate/recovery.md#alerts
+
   - name: a store restarts, and later stays down
     interval: 15s
     input_series:
@@ -206,6 +296,47 @@ tests:
             exp_annotations:
               summary: node-1 cannot reach store 2
               description: Slots in that store accept no messages. The node's log has the error.
+              runbook: docs/operate/recovery.md#alerts
+
+  - name: a store is idle, then busy, and later a commit hangs
+    interval: 15s
+    input_series:
+      - series: tertulia_node_commit_seconds_bucket{job="tertulia-node", process="node-1", store="1", le="2.5"}
+        values: 0x12 100+100x12 1300x20
+      - series: tertulia_node_commit_seconds_count{job="tertulia-node", process="node-1", store="1"}
+        values: 0x12 100+100x12 1300x20
+      - series: tertulia_node_lane_queued_bytes{job="tertulia-node", process="node-1", store="1"}
+        values: 0x12 500x33
+    alert_rule_test:
+      - {alertname: TertuliaStoreStalled, eval_time: 3m}
+      - {alertname: TertuliaStoreStalled, eval_time: 6m}
+      - alertname: TertuliaStoreStalled
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, process: node-1, store: "1"}
+            exp_annotations:
+              summary: Commits of node-1 to store 1 hang
+              description: They take more than 2.5 s or do not end. Sends to the slots in that store fail.
+              runbook: docs/operate/recovery.md#alerts
+
+  - name: one commit times out, and later all do
+    interval: 15s
+    input_series:
+      - series: tertulia_node_commit_seconds_bucket{job="tertulia-node", process="node-1", store="1", le="2.5"}
+        values: 100x40
+      - series: tertulia_node_commit_seconds_count{job="tertulia-node", process="node-1", store="1"}
+        values: 100x3 101x12 102+1x23
+      - series: tertulia_node_lane_queued_bytes{job="tertulia-node", process="node-1", store="1"}
+        values: 0x40
+    alert_rule_test:
+      - {alertname: TertuliaStoreStalled, eval_time: 2m30s}
+      - alertname: TertuliaStoreStalled
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: critical, process: node-1, store: "1"}
+            exp_annotations:
+              summary: Commits of node-1 to store 1 hang
+              description: They take more than 2.5 s or do not end. Sends to the slots in that store fail.
               runbook: docs/operate/recovery.md#alerts
 
   - name: a node is deposed once, and later repeatedly
@@ -393,6 +524,22 @@ tests:
     alert_rule_test:
       - {alertname: TertuliaSignInsFail, eval_time: 9m}
 
+  - name: an issuer's keys cannot be fetched once, and later never
+    interval: 15s
+    input_series:
+      - series: tertulia_router_jwks_fetches_total{job="tertulia-router", process="router-1", issuer="app", outcome="failed"}
+        values: 1x3 2x20 3+1x20
+    alert_rule_test:
+      - {alertname: TertuliaKeysNotFetched, eval_time: 4m30s}
+      - alertname: TertuliaKeysNotFetched
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: {severity: critical, process: router-1, issuer: app}
+            exp_annotations:
+              summary: router-1 cannot fetch the keys of the issuer app
+              description: Only tokens signed with a key that it has cached are accepted. After a restart, none are.
+              runbook: docs/operate/recovery.md#alerts
+
   - name: a burst of clients is refused briefly, and later a router stays full; invalid handshakes do not count
     interval: 15s
     input_series:
@@ -467,6 +614,23 @@ tests:
               description: Notifications and webhooks wait until it recovers. Messages are still delivered.
               runbook: docs/operate/recovery.md#alerts
 
+  - name: the Redis shard of one queue is down
+    interval: 15s
+    input_series:
+      - series: tertulia_worker_queue_up{job="tertulia-worker", process="worker-1", queue="push"}
+        values: 1x20
+      - series: tertulia_worker_queue_up{job="tertulia-worker", process="worker-1", queue="webhook"}
+        values: 0x20
+    alert_rule_test:
+      - alertname: TertuliaRedisUnreachable
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: Redis is unreachable or full
+              description: Notifications and webhooks wait until it recovers. Messages are still delivered.
+              runbook: docs/operate/recovery.md#alerts
+
   - name: one of two workers is down, and later both
     interval: 15s
     input_series:
@@ -490,8 +654,68 @@ tests:
     input_series:
       - series: up{job="tertulia-node", instance="n:1", process="node-1"}
         values: 1x20
+      - series: tertulia_node_webhooks_waiting{job="tertulia-node", instance="n:1", process="node-1"}
+        values: 0x20
     alert_rule_test:
       - {alertname: TertuliaNoWorker, eval_time: 4m}
+
+  - name: webhooks wait while a worker runs, and later no worker is a target
+    interval: 15s
+    input_series:
+      - series: tertulia_node_webhooks_waiting{job="tertulia-node", process="node-1"}
+        values: 5x30
+      - series: tertulia_node_notifications_waiting{job="tertulia-node", process="node-1"}
+        values: 0x30
+      - series: up{job="tertulia-worker", process="worker-1"}
+        values: 1x15 stale
+    alert_rule_test:
+      - {alertname: TertuliaNoWorker, eval_time: 3m}
+      - alertname: TertuliaNoWorker
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: No worker is responding
+              description: Notifications and webhooks wait until a worker is running.
+              runbook: docs/operate/recovery.md#alerts
+
+  - name: webhooks are sent, then wait for a retry, and later no worker sees them
+    interval: 15s
+    input_series:
+      - series: tertulia_node_webhooks_offered_total{job="tertulia-node", process="node-1"}
+        values: 0+5x110
+      - series: tertulia_worker_jobs_total{job="tertulia-worker", process="worker-1", queue="webhook", outcome="sent"}
+        values: 0+5x31 155x80
+      - series: tertulia_queue_depth{job="tertulia-worker", process="worker-1", queue="webhook", state="retrying"}
+        values: 0x31 3x39 0x40
+    alert_rule_test:
+      - {alertname: TertuliaQueueStalled, eval_time: 7m}
+      - {alertname: TertuliaQueueStalled, eval_time: 17m}
+      - alertname: TertuliaQueueStalled
+        eval_time: 24m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: Jobs are queued, but no worker takes them
+              description: Notifications or webhooks wait. The workers may use another Redis than the nodes, or lack the settings for these jobs.
+              runbook: docs/operate/recovery.md#alerts
+
+  - name: a worker sends webhooks, but no notifications
+    interval: 15s
+    input_series:
+      - series: tertulia_node_notifications_offered_total{job="tertulia-node", process="node-1"}
+        values: 0+5x30
+      - series: tertulia_worker_jobs_total{job="tertulia-worker", process="worker-1", queue="webhook", outcome="sent"}
+        values: 0+5x30
+    alert_rule_test:
+      - alertname: TertuliaQueueStalled
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: Jobs are queued, but no worker takes them
+              description: Notifications or webhooks wait. The workers may use another Redis than the nodes, or lack the settings for these jobs.
+              runbook: docs/operate/recovery.md#alerts
 
   - name: a job is retried once, and later a job waits a long time
     interval: 15s

@@ -88,9 +88,120 @@ groups:
 
   - name: tertulia-slots
     rules:
-      # A new node owns slots before Prometheus scrapes it. Slots with no reported owner therefore count only while a scraped node
-      # is down, because they may belong to that node.
+      # Remembered, so that it outlasts the last node.
+      - record: tertulia:slots:count
+        expr: max(tertulia_node_slots) or last_over_time(tertulia:slots:count[1d])
+      # A new node owns slots before Prometheus scrapes it. Slots with no reported owner therefore count only while a node is
+      # missing, because they may belong to that node. If no node reports, all slots count.
       - record: tertulia:slots:not_served
         expr: >-
           sum(tertulia_node_slots_owned - tertulia_node_slots_serving)
-          + (max(tertulia_node_slots) - sum(tertulia_node_slots_owned)) * (min(up{job="tertulia-node"}) == bool 0)
+          + clamp_min(tertulia:slots:count - sum(tertulia_node_slots_owned), 0)
+          * (sgn(max(tertulia_node_nodes_absent) > 0) or min(up{job="tertulia-node"}) == bool 0)
+          or tertulia:slots:count
+
+  - name: tertulia-availability
+    rules:
+      # 1 if a node has work for a store, but no commit has ended within 2.5 s since the previous scrape. A commit that times out
+      # is counted like any other, and one that hangs is not counted at all.
+      - record: tertulia:store_stalled:bool
+        expr: >-
+          (sum without (le) (irate(tertulia_node_commit_seconds_bucket{le="2.5"}[1m])) == bool 0)
+          * (irate(tertulia_node_commit_seconds_count[1m]) + min_over_time(tertulia_node_lane_queued_bytes[30s]) > bool 0)
+      # A router or worker that has never reached a node exports no count of its connections.
+      - record: tertulia:nodes_connected:count
+        expr: max by (process) (tertulia_routing_links_up) or 0 * max by (process) (up{job=~"tertulia-(router|worker)"} == 1)
+      # What chat needs, each from 0 to 1. A part whose series are gone is 0.
+      - record: tertulia:available:ratio
+        labels: {part: routers}
+        expr: max(tertulia_routing_links_up{job="tertulia-router"}) > bool 0 or vector(0)
+      - record: tertulia:available:ratio
+        labels: {part: slots}
+        expr: clamp_min(1 - tertulia:slots:not_served / tertulia:slots:count, 0) or vector(0)
+      # A store is down if it stalls and no node commits to it, or if no node can reach it. Slots are assumed to be spread evenly.
+      - record: tertulia:available:ratio
+        labels: {part: stores}
+        expr: >-
+          1 - avg(
+            max by (store) (tertulia:store_stalled:bool)
+            * (sum by (store) (irate(tertulia_node_commit_seconds_bucket{le="2.5"}[1m])) == bool 0) > 0
+            or min by (store) (irate(tertulia_node_lane_reopen_failures_total[1m]) > bool 0 and tertulia_node_lane_reopen_failures_total)
+          ) or vector(0)
+      # The share of the chat that is down now. Recording starts when the cluster first serves, so installing it costs no budget.
+      - record: tertulia:downtime:ratio
+        expr: >-
+          1 - min(tertulia:available:ratio)
+          and (min(tertulia:available:ratio) > 0 or last_over_time(tertulia:downtime:ratio[1d]))
+
+      # A message takes two steps: the cluster accepts the send, and pushes it to each connected recipient within 5 s.
+      - record: tertulia:messages:rate1m
+        labels: {step: send}
+        expr: sum(rate(messages_sent_total[1m]))
+      - record: tertulia:messages_failed:rate1m
+        labels: {step: send}
+        expr: sum(rate(messages_sent_total{status=~"internal|overloaded|unavailable"}[1m]))
+      - record: tertulia:messages:rate1m
+        labels: {step: push}
+        expr: sum(rate(message_delivery_latency_seconds_count[1m]))
+      # Prometheus 3 stores the bound as "5.0".
+      - record: tertulia:messages_failed:rate1m
+        labels: {step: push}
+        expr: >-
+          sum(clamp_min(rate(message_delivery_latency_seconds_count[1m])
+          - ignoring (le) rate(message_delivery_latency_seconds_bucket{le=~"5|5.0"}[1m]), 0))
+
+  # The share of failures in each window, for the two objectives of 99.9 %. Downtime is sampled every 15 s and divided by the whole
+  # window, so time without data counts as up, and a short history does not magnify an outage.
+  - name: tertulia-objectives
+    rules:
+      - record: tertulia:slo_errors:ratio
+        labels: {slo: delivery, window: 5m}
+        expr: sum(sum_over_time(tertulia:messages_failed:rate1m[5m]) / (sum_over_time(tertulia:messages:rate1m[5m]) > 0))
+      - record: tertulia:slo_errors:ratio
+        labels: {slo: uptime, window: 5m}
+        expr: sum_over_time(tertulia:downtime:ratio[5m:15s]) / 20
+      - record: tertulia:slo_errors:ratio
+        labels: {slo: delivery, window: 30m}
+        expr: sum(sum_over_time(tertulia:messages_failed:rate1m[30m]) / (sum_over_time(tertulia:messages:rate1m[30m]) > 0))
+      - record: tertulia:slo_errors:ratio
+        labels: {slo: uptime, window: 30m}
+        expr: sum_over_time(tertulia:downtime:ratio[30m:15s]) / 120
+      - record: tertulia:slo_errors:ratio
+        labels: {slo: delivery, window: 1h}
+        expr: sum(sum_over_time(tertulia:messages_failed:rate1m[1h]) / (sum_over_time(tertulia:messages:rate1m[1h]) > 0))
+      - record: tertulia:slo_errors:ratio
+        labels: {slo: uptime, window: 1h}
+        expr: sum_over_time(tertulia:downtime:ratio[1h:15s]) / 240
+      - record: tertulia:slo_errors:ratio
+        labels: {slo: delivery, window: 6h}
+        expr: sum(sum_over_time(tertulia:messages_failed:rate1m[6h]) / (sum_over_time(tertulia:messages:rate1m[6h]) > 0))
+      - record: tertulia:slo_errors:ratio
+        labels: {slo: uptime, window: 6h}
+        expr: sum_over_time(tertulia:downtime:ratio[6h:15s]) / 1440
+      # At a burn rate of 1, the budget lasts exactly 30 days. Fewer than 10 failed messages in 6 hours have no burn rate: in a quiet
+      # cluster, a single one would raise an alert.
+      - record: tertulia:slo_burn:rate
+        expr: >-
+          tertulia:slo_errors:ratio / 0.001
+          unless (tertulia:slo_errors:ratio{slo="delivery"}
+          and on () 60 * sum(sum_over_time(tertulia:messages_failed:rate1m[6h:1m])) < 10)
+
+  # These read many samples.
+  - name: tertulia-budgets
+    interval: 1m
+    rules:
+      - record: tertulia:slo_errors:ratio
+        labels: {slo: delivery, window: 3d}
+        expr: sum(sum_over_time(tertulia:messages_failed:rate1m[3d]) / (sum_over_time(tertulia:messages:rate1m[3d]) > 0))
+      - record: tertulia:slo_errors:ratio
+        labels: {slo: uptime, window: 3d}
+        expr: sum_over_time(tertulia:downtime:ratio[3d:15s]) / 17280
+      - record: tertulia:slo_errors:ratio
+        labels: {slo: delivery, window: 30d}
+        expr: sum(sum_over_time(tertulia:messages_failed:rate1m[30d]) / (sum_over_time(tertulia:messages:rate1m[30d]) > 0))
+      - record: tertulia:slo_errors:ratio
+        labels: {slo: uptime, window: 30d}
+        expr: sum_over_time(tertulia:downtime:ratio[30d:15s]) / 172800
+      # The share of the 30 days' error budget that is left. Negative when the objective is missed.
+      - record: tertulia:slo_budget_left:ratio
+        expr: 1 - max by (slo) (tertulia:slo_errors:ratio{window="30d"}) / 0.001

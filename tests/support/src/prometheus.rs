@@ -18,8 +18,23 @@ const RULES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../deploy/prometheu
 const RATE_SECONDS: u32 = 5;
 /// Windows of more minutes are for counting what happens again and again, which takes its time here too: a second for each minute.
 const RATE_MINUTES_MAX: u32 = 10;
-/// No rule looks back further, or waits longer.
+/// No alert waits longer. Longer windows are in [`SHORTENED`].
 const MINUTES_MAX: u32 = 30;
+/// The durations that are not written as `[Nm]` or `for: Nm`, and their replacements. The subqueries keep their divisors, so a second of
+/// downtime counts as 15.
+const SHORTENED: [(&str, &str); 11] = [
+    ("for: 30s", "for: 1s"),
+    ("interval: 1m", "interval: 1s"),
+    ("[30s]", "[2s]"),
+    (":15s]", ":1s]"),
+    (":1m]", ":1s]"),
+    ("[5m:", "[5s:"),
+    ("[30m:", "[30s:"),
+    ("[1h", "[30s"),
+    ("[6h", "[30s"),
+    ("[3d", "[60s"),
+    ("[30d", "[60s"),
+];
 
 /// Scrapes and evaluates every second, by rules that look back for seconds, and wait for one, where they would for minutes. Ends with this
 /// value, or with the cluster.
@@ -127,7 +142,8 @@ impl Drop for Prometheus {
 /// seen twice.
 fn hurried(rules: String) -> String {
     let rules = rules.replace("_seconds) > 120", "_seconds) > 2").replace("_seconds) > 30", "_seconds) > 2");
-    (1..=MINUTES_MAX).fold(rules.replace("for: 30s", "for: 1s"), |rules, minutes| {
+    let rules = SHORTENED.into_iter().fold(rules, |rules, (long, short)| rules.replace(long, short));
+    (1..=MINUTES_MAX).fold(rules, |rules, minutes| {
         let window = if minutes > RATE_MINUTES_MAX { minutes } else { RATE_SECONDS };
         rules.replace(&format!("[{minutes}m]"), &format!("[{window}s]")).replace(&format!("for: {minutes}m"), "for: 1s")
     })

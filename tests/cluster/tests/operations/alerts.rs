@@ -2,6 +2,7 @@
 //!
 //! Faults that do not disturb each other come at the same time, and most alerts clear while others are waited for.
 
+mod outages;
 mod watched;
 
 use std::{
@@ -48,11 +49,16 @@ const REDIS_IS_DOWN: [&str; 1] = ["TertuliaRedisUnreachable"];
 const FCM_IS_DOWN: [&str; 1] = ["TertuliaDeadLetters"];
 const EXPO_REFUSES: [&str; 1] = ["TertuliaPushRefused"];
 const FCM_IS_SLOW: [&str; 2] = ["TertuliaJobsLate", "TertuliaPushSlow"];
+const KEYS_ARE_GONE: [&str; 1] = ["TertuliaKeysNotFetched"];
+const WORKER_HAS_ANOTHER_REDIS: [&str; 1] = ["TertuliaQueueStalled"];
+const STORE_IS_LOCKED: [&str; 1] = ["TertuliaStoreStalled"];
+const ROUTERS_ARE_CUT_OFF: [&str; 4] =
+    ["TertuliaNoRouter", "TertuliaNodeUnreachable", "TertuliaBudgetBurnsFast", "TertuliaBudgetBurnsSlowly"];
 
 #[test]
 fn every_alert_has_its_fault_here() {
     let there: BTreeSet<&str> = ALERTS.lines().filter_map(|line| line.trim().strip_prefix("- alert: ")).collect();
-    let faults: [&[&str]; 18] = [
+    let faults: [&[&str]; 22] = [
         &ISSUER_IS_GONE,
         &EXPO_REFUSES,
         &STANDBY_IS_AWAY,
@@ -71,6 +77,10 @@ fn every_alert_has_its_fault_here() {
         &REDIS_IS_DOWN,
         &FCM_IS_DOWN,
         &FCM_IS_SLOW,
+        &KEYS_ARE_GONE,
+        &WORKER_HAS_ANOTHER_REDIS,
+        &STORE_IS_LOCKED,
+        &ROUTERS_ARE_CUT_OFF,
     ];
     assert_eq!(faults.concat().into_iter().collect::<BTreeSet<_>>(), there);
 }

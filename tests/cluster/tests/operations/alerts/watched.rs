@@ -10,6 +10,7 @@ use tertulia_shard_map::{DirectPair, UserId};
 use tertulia_test_support::{
     Builder, Client, Cluster, Prometheus,
     client::{Heard, hello, message},
+    eventually_within,
 };
 use tertulia_wire::client::{Command, Format, HistoryQuery, Reply};
 use tokio::{task::JoinSet, time::sleep};
@@ -65,6 +66,11 @@ impl Watched {
             missing.retain(|alert| !firing.contains(*alert));
             sleep(POLL_INTERVAL).await;
         }
+    }
+
+    /// Waits until the expression has a result.
+    pub async fn measures(&self, expression: &str) {
+        eventually_within(expression, LIMIT, async || self.prometheus.query(expression).await.pop()).await;
     }
 
     pub async fn cleared(&self, alerts: &[&str]) {

@@ -1,0 +1,61 @@
+//! Outages in which every process runs and answers scrapes.
+
+use std::future::pending;
+
+use tertulia_test_support::{Cluster, Member, Receiver};
+
+use super::{KEYS_ARE_GONE, ROUTERS_ARE_CUT_OFF, STORE_IS_LOCKED, WORKER_HAS_ANOTHER_REDIS, watched::Watched};
+
+fn restart_with(cluster: &Cluster, member: Member, key: &str, value: &str) {
+    cluster.kill(member);
+    cluster.start_with(member, &[(key, value)]);
+}
+
+#[tokio::test]
+async fn missing_keys_a_worker_on_another_redis_and_a_locked_store_raise_alerts() {
+    let receiver = Receiver::start().await;
+    let builder = Cluster::builder().nodes(1).stores(1).routers(3).workers(1);
+    let builder = builder.set("webhooks.url", receiver.url()).set("webhooks.secret", receiver.secret());
+    let watched = Watched::start(builder).await;
+    let cluster = &watched.cluster;
+    let _chat = watched.chat("", 2).await;
+    // The chat uses the other two routers.
+    let (router, worker) = (Member::Router(3), Member::Worker(1));
+    let alerts = [KEYS_ARE_GONE, WORKER_HAS_ANOTHER_REDIS, STORE_IS_LOCKED].concat();
+    watched.measures("rate(tertulia_worker_jobs_total[5s]) > 0").await;
+    watched.cleared(&alerts).await;
+
+    let missing = format!("http://{}/missing", cluster.address(Member::Node(1)));
+    restart_with(cluster, router, "auth.issuers.app.jwks_url", &missing);
+    restart_with(cluster, worker, "redis.url", &format!("redis://{}/1", cluster.address(Member::Redis)));
+    watched.raised(&WORKER_HAS_ANOTHER_REDIS).await;
+    let mut store = cluster.sql(1).await;
+    let lock = store.transaction().await.unwrap();
+    lock.batch_execute("LOCK TABLE event IN ACCESS EXCLUSIVE MODE").await.unwrap();
+    watched.raised(&[KEYS_ARE_GONE, STORE_IS_LOCKED].concat()).await;
+    lock.commit().await.unwrap();
+
+    cluster.restart(router).await;
+    cluster.restart(worker).await;
+    watched.cleared(&alerts).await;
+}
+
+#[tokio::test]
+async fn a_router_that_trusts_no_node_raises_alerts_and_spends_the_error_budget() {
+    let watched = Watched::start(Cluster::builder().nodes(1).stores(1).routers(1)).await;
+    let cluster = &watched.cluster;
+    let folder = cluster.folder().join("other-pki").display().to_string();
+    let authority = format!("{folder}/ca.pem");
+    let (dir, ca_file) = (format!("tls.dir={folder}"), format!("tls.ca_file={authority}"));
+    assert!(cluster.ctl(&["--set", &dir, "--set", &ca_file, "pki"]).status.success());
+    watched.measures("tertulia:downtime:ratio == 0").await;
+
+    let distrust = async {
+        restart_with(cluster, Member::Router(1), "tls.ca_file", &authority);
+        pending::<()>().await;
+    };
+    watched.raised_by(distrust, &ROUTERS_ARE_CUT_OFF).await;
+    watched.measures(r#"tertulia:slo_budget_left:ratio{slo="uptime"} < 1"#).await;
+    cluster.restart(Member::Router(1)).await;
+    watched.cleared(&ROUTERS_ARE_CUT_OFF).await;
+}
