@@ -500,13 +500,25 @@ start_prometheus() {
         --storage.tsdb.retention.time=2d --web.listen-address="127.0.0.1:$PROMETHEUS_PORT"
 }
 
+# Prints the path of Grafana's program, or fails. The `grafana` that its packages put on the PATH is a wrapper, which reads the
+# system's configuration, so it comes last.
+grafana_program() {
+    local program
+    program=$(command -v "${GRAFANA_HOME:-/usr/share/grafana}/bin/grafana" || command -v grafana) && realpath "$program"
+}
+
 # Local users can view the dashboards without signing in.
 start_grafana() {
+    local program home
+    program=$(grafana_program)
+    # Grafana's packages and archives have conf/ beside bin/; other distributions have it in share/grafana.
+    home=${program%/*/*}
+    [[ -d $home/conf ]] || home=$home/share/grafana
     if http_ok "$GRAFANA_ADDRESS" /api/health; then die "another Grafana is using $GRAFANA_ADDRESS"; fi
     mkdir -p "$DATA/grafana"
     spawn grafana env TERTULIA_PROMETHEUS="http://$(<"$DATA/prometheus/address")" \
         TERTULIA_DASHBOARDS="$ROOT/deploy/grafana/dashboards" GF_PATHS_PROVISIONING="$ROOT/deploy/grafana/provisioning" \
-        GF_PATHS_DATA="$DATA/grafana" GF_SERVER_HTTP_ADDR="${GRAFANA_ADDRESS%:*}" \
-        GF_SERVER_HTTP_PORT="${GRAFANA_ADDRESS##*:}" GF_AUTH_ANONYMOUS_ENABLED=true \
-        grafana-server --homepath=/usr/share/grafana
+        GF_PATHS_DATA="$DATA/grafana" GF_PATHS_LOGS="$DATA/grafana/log" GF_PATHS_PLUGINS="$DATA/grafana/plugins" \
+        GF_SERVER_HTTP_ADDR="${GRAFANA_ADDRESS%:*}" GF_SERVER_HTTP_PORT="${GRAFANA_ADDRESS##*:}" GF_AUTH_ANONYMOUS_ENABLED=true \
+        "$program" server --homepath="$home"
 }
