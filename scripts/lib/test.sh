@@ -54,10 +54,18 @@ check_repository() {
     scripts/check-libraries
     if_changed lint_shell scripts .ci deploy tests/packages tests/releases/programs
     promtool check config deploy/prometheus/prometheus.yml
-    promtool test rules deploy/prometheus/alerts_test.yml
+    if_changed check_rules deploy/prometheus
+    if_changed check_dashboards deploy/grafana tests/dashboards
     if_changed check_chart deploy tests/packages Cargo.toml
     if_changed check_compose compose.yaml tests/packages
     if_changed lint_workflows .github
+}
+
+check_rules() { promtool test rules deploy/prometheus/*_test.yml; }
+
+check_dashboards() {
+    install_node_tools tests/dashboards
+    npm --prefix tests/dashboards test --silent
 }
 
 lint_workflows() {

@@ -1,7 +1,7 @@
 apiVersion: 1
 datasources:
   - name: Tertulia
-    # The dashboards refer to this uid.
+    # The dashboards select this uid by default.
     uid: tertulia
     type: prometheus
     access: proxy

@@ -20,6 +20,8 @@ const LIMIT: Duration = Duration::from_secs(60);
 const PAUSE: Duration = Duration::from_millis(50);
 /// Of a node that is killed.
 const ALERTS: [&str; 2] = ["TertuliaProcessDown", "TertuliaNodeAbsent"];
+/// Their metrics need an issuer with a key set, and webhooks. `alerts.rs` raises them.
+const NOT_MEASURED_HERE: [&str; 2] = ["TertuliaKeysNotFetched", "TertuliaQueueStalled"];
 
 /// Ana and Bruno talk and read for ever, and write to somebody who is away, and has a phone.
 async fn talk(cluster: &Cluster, away: &Login) {
@@ -71,6 +73,11 @@ async fn all_is_answered(prometheus: &Prometheus) {
         asked.extend(questions(rule).into_iter().map(|question| (rule.name.clone(), question)));
     }
     for (whose, expression) in asked {
+        if expression.ends_with("# may be empty") || NOT_MEASURED_HERE.contains(&whose.as_str()) {
+            // Panics if the expression is invalid.
+            prometheus.query(&expression).await;
+            continue;
+        }
         eventually_within(&format!("an answer for {whose}: {expression}"), LIMIT, async || {
             prometheus.query(&expression).await.iter().any(|value| !value.is_nan()).then_some(())
         })
@@ -130,7 +137,7 @@ async fn dashboards_and_alerts_have_an_answer_at_work_and_a_dead_node_raises_its
     let looking = async {
         all_is_answered(&prometheus).await;
         let targets = targets(&prometheus, 0).await;
-        assert_eq!(targets.len(), 9, "{targets:?}");
+        assert_eq!(targets.len(), 11, "{targets:?}");
         assert!(targets.iter().all(|target| target["value"].is_number()), "{targets:?}");
         processes_show_what_is_documented(&cluster).await;
     };
@@ -139,13 +146,21 @@ async fn dashboards_and_alerts_have_an_answer_at_work_and_a_dead_node_raises_its
         () = looking => {}
     }
 
+    // Unlike a node's death, this causes no downtime, which would be a missed target.
+    cluster.kill(Member::Worker(1));
+    targets(&prometheus, 3).await;
+    cluster.restart(Member::Worker(1)).await;
+    eventually_within("the end of the worker's alert", LIMIT, async || {
+        (!prometheus.firing().await.contains(ALERTS[0])).then_some(())
+    })
+    .await;
+
     cluster.kill(Member::Node(3));
     eventually_within("the alerts of a dead node", LIMIT, async || {
         let firing = prometheus.firing().await;
         ALERTS.iter().all(|alert| firing.contains(*alert)).then_some(())
     })
     .await;
-    targets(&prometheus, 3).await;
     cluster.restart(Member::Node(3)).await;
     eventually_within("the end of the alerts", LIMIT, async || {
         let firing = prometheus.firing().await;
