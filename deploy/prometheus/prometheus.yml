@@ -1,8 +1,9 @@
 # Scrapes the development cluster in cluster.toml, and evaluates the rules next to this file.
 #
 # For production:
-# - List your processes here, or give each job `file_sd_configs` instead of `static_configs`. Keep both labels, because rules and
-#   dashboards need them: `job`, and `process`, the process's name in cluster.toml.
+# - List your processes here, or give each job `file_sd_configs` or `dns_sd_configs` instead of `static_configs`. Keep the jobs' names.
+# - For processes that join by address, list their machines with the admin port (7201 for nodes, 7401 for routers, 7301 for workers),
+#   and no labels: `- targets: ["10.0.0.1:7401", "10.0.0.2:7401"]`.
 # - 15 s is enough for both intervals. The rules are not designed for longer ones.
 # - Add `alerting` with your Alertmanager's address. Without it, alerts are displayed but not sent.
 global:
@@ -16,6 +17,13 @@ rule_files:
 scrape_configs:
   # Targets are each process's `admin_address`.
   - job_name: tertulia-node
+    # Rules and dashboards need the label `process`. Its default is like router@10.0.0.1:7401: unlike a joined router's id, that outlasts
+    # a restart.
+    relabel_configs: &process_by_address
+      - source_labels: [process, job, __address__]
+        regex: ";tertulia-(.+);(.+)"
+        target_label: process
+        replacement: $1@$2
     static_configs:
       - targets: ["127.0.0.1:7201"]
         labels: {process: node-1}
@@ -26,6 +34,7 @@ scrape_configs:
 
   # Targets are each router's `admin_address`, or its `client_address` if it has none. Scrape the routers directly, not through a load balancer.
   - job_name: tertulia-router
+    relabel_configs: *process_by_address
     static_configs:
       - targets: ["127.0.0.1:8001"]
         labels: {process: router-1}
@@ -34,6 +43,7 @@ scrape_configs:
 
   # Targets are each process's `admin_address`.
   - job_name: tertulia-worker
+    relabel_configs: *process_by_address
     static_configs:
       - targets: ["127.0.0.1:7301"]
         labels: {process: worker-1}

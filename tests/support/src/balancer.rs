@@ -15,7 +15,7 @@ const CONFIGURATION: &str = include_str!("../../../deploy/haproxy/haproxy.cfg");
 const CLIENTS: &str = "bind :8000\n";
 const STATUS: &str = "bind 127.0.0.1:8404\n";
 const ROUTERS: &str = "    server router-1 127.0.0.1:8001\n    server router-2 127.0.0.1:8002\n";
-const BY_SESSION: &str = "    use-server router-%[urlp(sid),field(1,.)] if { urlp(sid) -m found }\n";
+const BY_SESSION: &str = "    stick match urlp(sid),field(1,.)\n";
 const BALANCE: &str = "    balance leastconn\n";
 /// Fields of its status page.
 const NAME: usize = 1;
