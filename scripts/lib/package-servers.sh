@@ -36,26 +36,31 @@ install_server() {
     for name in "${SERVER_LINKS[@]}"; do ln -s tertulia-server "$1/$name"; done
 }
 
+# unit_for PREFIX FILE: prints a unit of deploy/systemd, without the instructions at its top.
+unit_for() { sed -e '1,/^$/d' -e "s|/usr/local/bin/|$1/bin/|" "deploy/systemd/$2"; }
+
 # lay_out FOLDER PREFIX: fills the folder with what is installed under the prefix.
 lay_out() {
-    local to=$1 prefix=$2 doc=$1/share/doc/tertulia role
+    local to=$1 prefix=$2 doc=$1/share/doc/tertulia units=$1/lib/systemd/system role name
     mkdir -p "$to"/{bin,sbin,lib/systemd/system,share/tertulia} "$doc"
     install_server "$to/bin"
     ln "$WORK/bin/tertulia" "$to/bin"
     install -m 755 deploy/package/tertulia-setup "$to/sbin"
+    install -m 755 deploy/package/tertulia-backup "$to/bin"
     install -m 755 scripts/from-slack "$to/bin/tertulia-from-slack"
     install -D -m 644 -t "$to/share/tertulia/from_slack" scripts/lib/from_slack/*.py
     install -D -m 644 -t "$to/share/tertulia/from_slack/vendor" scripts/lib/from_slack/vendor/*
     install -m 644 deploy/package/cluster.toml "$to/share/tertulia"
     for role in "${ROLES[@]}"; do
-        sed -e '1,/^$/d' -e "s|/usr/local/bin/|$prefix/bin/|" deploy/systemd/tertulia@.service \
-            >"$to/lib/systemd/system/tertulia-$role@.service"
+        unit_for "$prefix" tertulia@.service >"$units/tertulia-$role@.service"
+        sed -E 's/( --id)? %i//' "$units/tertulia-$role@.service" >"$units/tertulia-$role.service"
     done
+    for name in tertulia-backup.{service,timer}; do unit_for "$prefix" "$name" >"$units/$name"; done
     install -m 644 LICENSE "$WORK/THIRD-PARTY-LICENSES" "$doc"
     install -m 644 cluster.toml "$doc/cluster.reference.toml"
     # The manuals and the files that they link to.
     cp -r --no-preserve=mode README.md ARCHITECTURE.md CHANGELOG.md CONTRIBUTING.md docs "$doc"
-    cp -rL --no-preserve=mode --parents compose.yaml Containerfile deploy/{README.md,haproxy,kubernetes,patroni,prometheus,grafana/{dashboards,provisioning}} "$doc"
+    cp -rL --no-preserve=mode --parents compose.yaml Containerfile deploy/{README.md,haproxy,kubernetes,nginx,patroni,prometheus,grafana/{dashboards,provisioning}} "$doc"
 }
 
 make_deb() {
@@ -115,7 +120,7 @@ credit() {
         >>"$WORK/borrowed"
 }
 
-# The image's files. Besides the programs it has sh and sleep, for the entry point and for a pod that waits for an operator.
+# The image's files. Besides the programs it has sh for the entry point, and sleep and cp for the chart's pods.
 lay_out_image() {
     local tree=$1 doc=usr/share/doc/tertulia library
     mkdir -p "$tree"/{usr/local/bin,etc/{ssl/certs,tertulia},var/lib,tmp} "$tree/$doc"
@@ -123,6 +128,7 @@ lay_out_image() {
     install_server "$tree/usr/local/bin"
     borrow "$tree" /bin/dash /bin/sh
     borrow "$tree" /bin/sleep /bin/sleep
+    borrow "$tree" /bin/cp /bin/cp
     for library in $(ldd "$tree"/usr/local/bin/* "$tree"/bin/* | grep -oP '^\t(\S+ => )?\K/\S+' | sort -u); do
         borrow "$tree" "$library" "$library"
     done

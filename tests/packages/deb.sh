@@ -14,7 +14,7 @@ has_contents / usr/share/doc/tertulia tokio aws-lc-sys marked
 prints "usage: tertulia-from-slack" tertulia-from-slack --help
 prints "no symbols" nm /usr/bin/tertulia-server
 if command -v systemd-analyze >/dev/null; then
-    equal "" "$(systemd-analyze verify tertulia-{node,router,worker,server}@1.service 2>&1 | grep tertulia)"
+    equal "" "$(systemd-analyze verify tertulia-{node,router,worker,server}{@1,}.service tertulia-backup.{service,timer} 2>&1 | grep tertulia)"
 fi
 
 step "one command makes a cluster"
@@ -59,16 +59,41 @@ cmp good.toml "$CONFIG"
 prints "has changed" tertulia-setup
 equal 4 "$(chat "$KEY")"
 
+step "the backup service keeps the newest backups, and deletes nothing after a failure"
+backups=/var/backups/tertulia
+echo BACKUP_KEEP=2 >/etc/tertulia/backup.env
+mkdir -p "$backups"/{mine,2001-01-01T000000Z,2002-01-01T000000Z,2003-01-01T000000Z.partial}
+touch "$backups"/{mine,2001-01-01T000000Z,2002-01-01T000000Z}/cluster.json
+PGSERVICE=missing refuses "pg_dump failed" "$HERE/run-unit" tertulia-backup
+equal "2001-01-01T000000Z 2002-01-01T000000Z mine" "$(cd "$backups" && echo *)"
+refuses "another backup" flock "$backups/.lock" "$HERE/run-unit" tertulia-backup
+refuses "1 or more" tertulia-backup "$backups" 0
+backup=$("$HERE/run-unit" tertulia-backup | sed -n 's/^saved //p')
+equal "2002-01-01T000000Z ${backup##*/} mine" "$(cd "$backups" && echo *)"
+refuses denied runuser -u tertulia -- ls "$backup"
+rm /etc/tertulia/backup.env
+
+step "the backup is restored into an empty database"
+equal 6 "$(chat "$KEY")"
+tertulia-setup --stop
+rm -r /var/lib/tertulia/node-1
+(cd / && runuser -u postgres -- psql -Xq -p 7432 -c "DROP DATABASE tertulia" -c "CREATE DATABASE tertulia OWNER tertulia")
+"$HERE/run-unit" tertulia-server@1 >/var/log/tertulia/restored.log 2>&1 &
+tertuliactl restore "$backup"
+kill $! && wait $!
+tertulia-setup
+equal 6 "$(chat "$KEY")"
+
 step "removing stops the server, and purging deletes the keys but no data"
 pid=$(server_pid)
 dpkg --remove tertulia
 [[ ! -e /proc/$pid/exe && -e $CONFIG && -e /etc/tertulia/pki/ca.key ]]
 dpkg --purge tertulia
-[[ ! -e /etc/tertulia && -e /var/lib/tertulia/node-1 ]]
+[[ ! -e /etc/tertulia && -e /var/lib/tertulia/node-1 && -e $backup ]]
 
 step "a new installation continues with the database, even without the node's folder"
 rm -r /var/lib/tertulia
 dpkg --install tertulia.deb
 tertulia-setup --secret-file "$KEY" "${CLAIMS[@]}"
-equal 6 "$(chat "$KEY")"
+equal 8 "$(chat "$KEY")"
 step "done"
