@@ -1,9 +1,9 @@
-# README.md says how to install and operate the chart.
+# README.md says how to install and operate the chart. Unknown keys are refused, except top-level ones that begin with "x-" or ".".
 
 image:
   # Required: where you have pushed the image.
   repository: ""
-  # Default: the chart's version.
+  # In quotes. Default: the chart's version.
   tag: ""
   pullSecrets: []
 
@@ -14,16 +14,23 @@ store:
   # The key of its password in the Secret of `node.secret`. Empty if it needs none.
   passwordKey: store-1
 
-# Settings of all roles, with the keys of cluster.toml. A change restarts every pod, so prefer a role's own `config`.
+# Settings of all roles, with the keys of cluster.toml. A change restarts every pod, so prefer a role's own `config`, which
+# overrides this one. Keys that are null are left out. These defaults differ from those of cluster.toml:
+#
+#   redis.url: redis://redis:6379/0
+#   router.trusted_proxies: [10.0.0.0/8]   the proxies that forward client requests, such as Ingress pods
+#   router.drain_ms: 35000                 enough for 16,000 sessions. A pod gets 30 s more to stop
 config:
   log: {format: json}
-  redis:
-    url: redis://redis:6379/0
 
 # Each role also takes `env` and `envFrom`, as a container does, and `nodeSelector`, `tolerations` and `podAnnotations`, as a pod does.
 node:
   # Before you lower it, see "Remove a node" in README.md. Volumes are always kept.
   replicas: 3
+  # exclusive: each node has a machine of its own, or stays pending. Use it in production.
+  # even: no machine has two nodes more than another. Tainted machines count as empty ones.
+  # any: nodes are spread where possible.
+  placement: even
   config: {}
   # A Secret whose keys appear as files in /etc/tertulia-secrets. tertuliactl gets the nodes' too.
   secret: tertulia-node
@@ -38,12 +45,7 @@ router:
   # Used without autoscaling.
   replicas: 2
   autoscaling: {enabled: true, minReplicas: 2, maxReplicas: 20, cpuPercent: 60}
-  config:
-    router:
-      # The proxies that forward client requests, such as Ingress pods.
-      trusted_proxies: [10.0.0.0/8]
-      # Long enough to drain 16,000 sessions. A pod gets 25 s more to stop.
-      drain_ms: 35000
+  config: {}
   secret: ""
   resources:
     requests: {cpu: "1", memory: 512Mi}
@@ -70,6 +72,17 @@ operator:
   # Needs rights in Postgres: see docs/operate/recovery.md.
   restorePoint: ""
 
+# Runs `tertuliactl backup` on a schedule, with the operator's settings.
+backup:
+  # Such as "17 2 * * *". Empty: never.
+  schedule: ""
+  # After each backup, older ones beyond this number are deleted.
+  keep: 7
+  # Your PersistentVolumeClaim, with room for one backup more than that.
+  claim: ""
+  # Provides pg_dump and pg_restore: a Debian-based image of your stores' major version, such as postgres:17.
+  image: ""
+
 # Without cert-manager, you create the Secrets RELEASE-issuer-tls, RELEASE-router-tls, RELEASE-worker-tls and RELEASE-operator-tls.
 certManager:
   enabled: false
@@ -78,6 +91,8 @@ certManager:
 
 service:
   type: ClusterIP
+  # Local keeps the clients' addresses. Default: Local for a LoadBalancer, Cluster for a NodePort.
+  externalTrafficPolicy: ""
   annotations: {}
 
 ingress:
@@ -87,6 +102,8 @@ ingress:
   annotations: {}
   # The Secret with the host's certificate.
   tlsSecret: ""
+  # true: clients can reach the routers' /health/… too.
+  exposeHealth: false
 
 networkPolicy:
   enabled: true

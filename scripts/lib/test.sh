@@ -31,8 +31,8 @@ if_changed() {
 
 lint_shell() {
     find scripts -type f ! -name '*.py' ! -name '*.mjs' ! -path '*/from_slack/*' ! -path '*/lib/generate/*' -print0 |
-        xargs -0 shellcheck -x .ci/run deploy/package/tertulia-setup \
-        deploy/debian/p* tests/packages/{sandbox,from-git,*.sh} tests/releases/programs
+        xargs -0 shellcheck -x .ci/run deploy/package/tertulia-{setup,backup} \
+        deploy/debian/p* tests/packages/{sandbox,from-git,run-unit,*.sh} tests/releases/programs
 }
 
 lint_web() {
@@ -80,7 +80,7 @@ check_compose() {
 
 check_chart() {
     install_chart_tools
-    PATH=$PATH:$ROOT/target/helm/bin target/manifest-tools/venv/bin/python3 -B tests/packages/chart.py
+    PATH=$PATH:$ROOT/target/helm/bin target/manifest-tools/venv/bin/python3 -B -m unittest discover -s tests/packages -p 'chart*.py'
 }
 
 # Checks the format and types of the web pages and the TypeScript client, and runs their tests that need no browser.

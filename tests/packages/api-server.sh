@@ -19,13 +19,6 @@ kubectl config set-credentials test --token the-token-of-the-test
 kubectl config set-context test --cluster test --user test --namespace tertulia
 kubectl config use-context test
 
-eventually() {
-    local deadline=$((SECONDS + 120))
-    until "$@" >/dev/null 2>&1; do
-        ((SECONDS < deadline)) || "$@"
-        sleep 0.5
-    done
-}
 eventually kubectl get --raw /readyz
 kube-controller-manager --kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false \
     --controllers statefulset,deployment,replicaset,serviceaccount,job,garbagecollector >/var/log/tertulia/controllers.log 2>&1 &
@@ -40,6 +33,7 @@ chart=(tertulia "$CHECKOUT/deploy/kubernetes" --values "$HERE/values.yaml" --set
 helm template "${chart[@]}" | kubectl apply --server-side --dry-run=server --validate=strict --warnings-as-errors -f -
 helm install "${chart[@]}"
 kubectl create job verify --from=cronjob/tertulia-verify
+helm template "${chart[@]}" --set service.type=LoadBalancer --show-only templates/clients.yaml | kubectl apply --server-side --force-conflicts --dry-run=server -f -
 has_pods() { equal "$1" "$(kubectl get pods -o json | jq -r '[.items[].metadata.labels["app.kubernetes.io/component"]] | sort | join(" ")')"; }
 eventually has_pods "job node node node operator router worker"
 
@@ -73,4 +67,27 @@ helm upgrade "${chart[@]}"
 for replicas in 0 3; do scale_nodes "$replicas"; done
 helm uninstall tertulia
 equal 4 "$(kept_claims)"
+step "the scheduler places three nodes on two machines, unless they are exclusive"
+kube-scheduler --kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false >/var/log/tertulia/scheduler.log 2>&1 &
+add_machine() {
+    kubectl create -f - <<<"{apiVersion: v1, kind: Node, metadata: {name: $1, labels: {kubernetes.io/hostname: $1}},
+        status: {allocatable: {cpu: '64', memory: 256Gi, pods: '100'}}}"
+    kubectl taint node "$1" node.kubernetes.io/not-ready-
+}
+# machines_for PLACEMENT: where the scheduler puts three pods of the nodes' template, which need no volumes here.
+machines_for() {
+    helm template "$1" "${chart[@]:1}" --set "node.placement=$1" --show-only templates/nodes.yaml | kubectl create --dry-run=client -o json -f - |
+        jq '.spec.template as $pod | range(3) as $n | $pod * {apiVersion: "v1", kind: "Pod", metadata: {name: "\(.metadata.name)-\($n)"}}
+            | .spec.volumes += [{name: "data", emptyDir: {}}]' | kubectl create -f - >/dev/null
+    eventually is_judged "$1"
+    pods_of "$1" | jq -r '.items | map(.spec.nodeName // "pending") | sort | join(" ")'
+}
+pods_of() { kubectl get pods -l "app.kubernetes.io/instance=$1" -o json; }
+is_judged() { pods_of "$1" | jq -e 'all(.items[]; .status.conditions[0].type == "PodScheduled")'; }
+add_machine a
+add_machine b
+[[ $(machines_for even) == "a "[ab]" b" ]]
+equal "a b pending" "$(machines_for exclusive)"
+kubectl create -f - <<<"{apiVersion: v1, kind: Node, metadata: {name: tainted, labels: {kubernetes.io/hostname: tainted}}}"
+[[ $(machines_for any) != *pending* ]]
 step "done"

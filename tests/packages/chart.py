@@ -19,7 +19,8 @@ ROLES = ["node", "router", "worker"]
 Resource = dict[str, Any]
 
 
-def render(*settings: str) -> list[Resource]:
+def render(*settings: str, values: str = "") -> list[Resource]:
+    """Takes arguments of --set, and the text of a further values file."""
     command = [
         "helm",
         "template",
@@ -28,9 +29,10 @@ def render(*settings: str) -> list[Resource]:
         "--namespace=tertulia",
         "--values",
         ROOT / "tests/packages/values.yaml",
+        "--values=-",
     ]
     text = subprocess.run(
-        [*command, *(f"--set={it}" for it in settings)], capture_output=True, text=True, check=True
+        [*command, *(f"--set={it}" for it in settings)], input=values, capture_output=True, text=True, check=True
     ).stdout
     return [resource for resource in yaml.safe_load_all(text) if resource]
 
@@ -144,7 +146,7 @@ class Chart(unittest.TestCase):
         self.assertCountEqual(shipped, [path.read_text() for path in (ROOT / "deploy/grafana/dashboards").iterdir()])
 
     def test_the_network_admits_exactly_those_who_need_a_port(self) -> None:
-        ours = [f"tertulia/{name}" for name in [*ROLES, "operator", "verify"]]
+        ours = [f"tertulia/{name}" for name in [*ROLES, "operator", "verify", "backup", "restore"]]
         everybody = [*ours, "monitoring/prometheus", "tertulia/other", "other/node"]
         cases = [("router", "http", everybody), ("node", "cluster", ours), ("operator", "admin", [])]
         for role, port, admitted in cases + [

@@ -1,6 +1,7 @@
 """Writes a container's files as a kubelet or Docker would, and prints its arguments for `buildah run`, one per line.
 
     containers.py pod NAME IP      a pod of the chart, such as node-0. Secrets are folders in ./secrets
+                                   NAME.init is its init container
     containers.py service NAME IP  a service of compose.yaml. The bucket is conda-forge's SeaweedFS
 
 All containers share one network here, so each listens on its own address of the loopback network.
@@ -17,9 +18,14 @@ from compose import TOOLS, resolve
 
 def pod(name: str, ip: str) -> tuple[dict[Path, str], dict[str, str], list[str]]:
     resources = render()
+    name, _, part = name.partition(".")
     spec = pods(resources)[name.rstrip("-0123456789")]["spec"]
-    [container], volumes = spec["containers"], {it["name"]: it for it in spec["volumes"]}
-    mounts = {Path(name, it["name"]): it["mountPath"] for it in container["volumeMounts"]}
+    [container], volumes = spec["initContainers" if part else "containers"], {it["name"]: it for it in spec["volumes"]}
+    claims = {key for key, it in volumes.items() if "persistentVolumeClaim" in it}
+    mounts = {
+        Path("claims" if it["name"] in claims else name, it["name"]): it["mountPath"]
+        for it in container["volumeMounts"]
+    }
     for folder in mounts:
         folder.mkdir(parents=True, exist_ok=True)
         volume = volumes.get(folder.name, {})
@@ -33,8 +39,12 @@ def pod(name: str, ip: str) -> tuple[dict[Path, str], dict[str, str], list[str]]
             for item in volume["secret"].get("items", [{"key": it.name, "path": it.name} for it in secret.iterdir()]):
                 shutil.copyfile(secret / item["key"], folder / item["path"])
     fields = {"metadata.name": f"tertulia-{name}", "status.podIP": ip}
-    variables = {it["name"]: fields.get(it["valueFrom"]["fieldRef"]["fieldPath"], "") for it in container["env"]}
-    return mounts, variables, [it.replace("$(POD_IP)", ip) for it in container["args"]]
+    variables = {
+        it["name"]: it["value"] if "value" in it else fields.get(it["valueFrom"]["fieldRef"]["fieldPath"], "")
+        for it in container.get("env", [])
+    }
+    command = container.get("command", []) + container.get("args", [])
+    return mounts, variables, [it.replace("$(POD_IP)", ip) for it in command]
 
 
 def service(name: str, _ip: str) -> tuple[dict[Path, str], dict[str, str], list[str]]:

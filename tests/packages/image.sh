@@ -10,6 +10,7 @@ archive=$(echo tertulia-*.oci.tar)
 container=$(buildah from --quiet --pull-never "oci-archive:$archive")
 has_contents "$(buildah mount "$container")" usr/share/doc/tertulia tokio aws-lc-sys marked
 mapfile -t entry_point < <(buildah inspect "$container" | jq -r '.OCIv1.config.Entrypoint[]')
+borrowed=()
 mkdir pki /var/log/tertulia
 chown 10001:10001 pki
 
@@ -17,7 +18,7 @@ chown 10001:10001 pki
 in_image() {
     local options=()
     while [[ $1 != -- ]]; do options+=("$1") && shift; done
-    buildah run --isolation chroot "${options[@]}" "$container" -- "${entry_point[@]}" "${@:2}"
+    buildah run --isolation chroot "${borrowed[@]}" "${options[@]}" "$container" -- "${entry_point[@]}" "${@:2}"
 }
 
 # run KIND NAME IP [COMMAND…]: runs a container of containers.py, or another command in it.
@@ -109,6 +110,30 @@ start_pods
 run pod operator 127.0.1.7 sh -c 'tertuliactl restore - --keep-data <topology.json'
 wait_for_pods
 equal 8 "$(chat pki/jwt.key.pem http://127.0.1.{4,5}:8001)"
+
+step "the backup job keeps two backups, and the restore pod loads one into an empty database"
+# In place of Postgres's image, which is Debian with the same packages: this machine's programs and libraries.
+postgres=$(buildah from --quiet scratch)
+buildah config --user 10001:10001 --env "PATH=/usr/local/sbin:$(echo /usr/lib/postgresql/*/bin | tr ' ' :):/usr/bin:/bin" "$postgres"
+# with_postgres NAME [COMMAND…]
+with_postgres() {
+    run pod "$1.init" 127.0.1.8
+    local container=$postgres entry_point=(/usr/bin/env) borrowed=() folder
+    for folder in {/usr,}/{bin,lib*}; do borrowed+=("--volume=$folder:$folder:ro"); done
+    run pod "$1" 127.0.1.8 "${@:2}"
+}
+for _ in 1 2 3; do with_postgres backup; sleep 1; done
+backups=(claims/backups/*)
+equal 2 "${#backups[@]}"
+equal 10 "$(chat pki/jwt.key.pem http://127.0.1.{4,5}:8001)"
+kill_containers
+rm -r node-?/data/*
+(cd / && runuser -u postgres -- psql -Xq -c "DROP DATABASE app WITH (FORCE)" -c "CREATE DATABASE app OWNER app")
+pods=("${pods[@]:0:6}")
+start_pods
+with_postgres restore tertuliactl restore "/backups/${backups[1]##*/}"
+wait_for_pods
+equal 10 "$(chat pki/jwt.key.pem http://127.0.1.{4,5}:8001)"
 kill_containers
 
 step "compose.yaml"

@@ -54,6 +54,15 @@ has_contents() {
     if grep -rlIF -e "$CHECKOUT/" -e "$HOME/.cargo" "$1/$2"; then fail "these name folders of this machine"; fi
 }
 
+# eventually COMMAND…: repeats the command until it succeeds, for two minutes.
+eventually() {
+    local deadline=$((SECONDS + 120))
+    until "$@" >/dev/null 2>&1; do
+        ((SECONDS < deadline)) || "$@"
+        sleep 0.5
+    done
+}
+
 # Starts a Postgres as an operator would have it, and sets DSN.
 start_postgres() {
     pg_createcluster "$(find /usr/lib/postgresql -name postgres | cut -d/ -f5 | sort -n | tail -n 1)" main --port 5432 --start >/dev/null

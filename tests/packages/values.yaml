@@ -13,6 +13,7 @@ router:
     auth: {issuer: app.example, public_key_file: /etc/tertulia-secrets/jwt.pub.pem}
     attachments: {export_ttl_ms: 604800000}
 operator: {restorePoint: "*/10 * * * *"}
+backup: {schedule: "17 2 * * *", keep: 2, claim: backups, image: "postgres:15"}
 certManager: {enabled: true}
 ingress: {host: chat.example, className: nginx, tlsSecret: chat-example}
 monitoring: {enabled: true, dashboards: true}

@@ -26,23 +26,36 @@ labels: {{ include "tertulia.labels" . }}
 {{ .Release.Name }}-node.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end }}
 
-{{/* (list PREFIX TABLE): TOML with dotted keys. Helm's toToml writes every number as a float. */}}
-{{- define "tertulia.toml" -}}
-{{- $prefix := first . }}
-{{- range $key, $value := last . }}
-{{- if kindIs "map" $value }}{{ include "tertulia.toml" (list (print $prefix (toJson $key) ".") $value) }}
-{{- else }}{{ $prefix }}{{ toJson $key }} = {{ toJson $value }}{{ "\n" }}
-{{- end }}
-{{- end }}
+{{/* (list $ NAME SCHEDULE POD) */}}
+{{- define "tertulia.cronJob" -}}
+{{- $pod := last . }}
+{{- $_ := set $pod.spec "restartPolicy" "Never" -}}
+---
+apiVersion: batch/v1
+kind: CronJob
+metadata: {{- include "tertulia.metadata" (slice . 0 2) | nindent 2 }}
+spec:
+  schedule: {{ index . 2 | quote }}
+  concurrencyPolicy: Forbid
+  jobTemplate:
+    spec:
+      backoffLimit: 1
+      template: {{- toYaml $pod | nindent 8 }}
 {{- end }}
 
-{{/* A role's cluster.toml. */}}
-{{- define "tertulia.config" -}}
-{{- $values := (first .).Values }}
-{{- $host := ternary (printf "[%s]" $values.listen) $values.listen (contains ":" $values.listen) }}
-{{- $base := dict
-      "cluster" (dict "data_dir" "/var/lib/tertulia" "secrets_dir" "/etc/tertulia-secrets")
-      "tls" (dict "ca_file" "/etc/tertulia-pki/ca.pem" "dir" "/etc/tertulia-pki")
-      "join" (dict "seeds" (list (print (include "tertulia.nodes" (first .)) ":7101")) "listen" $values.listen "client_address" (print $host ":8001")) }}
-{{- include "tertulia.toml" (list "" (mergeOverwrite $base (deepCopy $values.config) (deepCopy (get $values (last .)).config))) }}
+{{/* Takes $. YAML reads an unquoted tag as a float: 1.0 arrives as 1, and a long one loses digits. The schema refuses fractions. */}}
+{{- define "tertulia.image" -}}
+{{- $tag := .Values.image.tag }}
+{{- if kindIs "float64" $tag }}
+{{- if or (lt $tag 10.0) (ge $tag 1e15) }}{{ fail "image.tag is read as a number: put it in quotes" }}{{ end }}
+{{- $tag = int64 $tag }}
+{{- end }}
+{{- required "set image.repository" .Values.image.repository }}:{{ $tag | default .Chart.AppVersion }}
+{{- end }}
+
+{{/* Takes labels or annotations, or nil. Leaves out those that are null, which Kubernetes would take for empty. */}}
+{{- define "tertulia.strings" -}}
+{{- $set := dict }}
+{{- range $key, $value := . }}{{ if not (kindIs "invalid" $value) }}{{ $_ := set $set $key $value }}{{ end }}{{ end }}
+{{- toJson $set }}
 {{- end }}

@@ -6,22 +6,21 @@
 {{- $own := get $root.Values $role }}
 {{- $keys := ternary "issuer" $role (eq $role "node") }}
 {{- $isOperator := eq $role "operator" }}
-{{- $secret := ternary $root.Values.node.secret $own.secret $isOperator -}}
+{{- $secret := ternary $root.Values.node.secret $own.secret $isOperator }}
+{{- $drainSeconds := div (include "tertulia.settings" $of | mustFromJson | dig $role "drain_ms" 0 | int) 1000 }}
+{{- $placement := $own.placement | default (ternary "even" "any" (eq $role "node")) -}}
 metadata:
   labels: {{ include "tertulia.labels" $of }}
-  annotations: {{ merge (dict "checksum/config" (include "tertulia.config" $of | sha256sum)) ($own.podAnnotations | default dict) | toJson }}
+  annotations: {{ merge (dict "checksum/config" (include "tertulia.config" $of | sha256sum)) (include "tertulia.strings" $own.podAnnotations | fromJson) | toJson }}
 spec:
   {{- if eq $role "router" }}
   serviceAccountName: {{ include "tertulia.name" $of }}
-  # A stopping router reports unready at once and keeps serving, so no preStop hook is needed.
-  terminationGracePeriodSeconds: {{ add 25 (div (dig "router" "drain_ms" 35000 $own.config | int) 1000) }}
-  {{- else }}
-  terminationGracePeriodSeconds: {{ ternary 1 60 $isOperator }}
   {{- end }}
+  terminationGracePeriodSeconds: {{ ternary 1 (max 60 (add 30 $drainSeconds)) $isOperator }}
   automountServiceAccountToken: false
   enableServiceLinks: false
   imagePullSecrets: {{ toJson $root.Values.image.pullSecrets }}
-  nodeSelector: {{ $own.nodeSelector | default dict | toJson }}
+  nodeSelector: {{ include "tertulia.strings" $own.nodeSelector }}
   tolerations: {{ $own.tolerations | default list | toJson }}
   securityContext:
     runAsNonRoot: true
@@ -29,11 +28,19 @@ spec:
     runAsGroup: 10001
     fsGroup: 10001
     seccompProfile: {type: RuntimeDefault}
+  {{- if eq $placement "exclusive" }}
+  affinity:
+    podAntiAffinity:
+      requiredDuringSchedulingIgnoredDuringExecution:
+        - topologyKey: kubernetes.io/hostname
+          labelSelector:
+            matchLabels: {{ include "tertulia.labels" $of }}
+  {{- end }}
   {{- if not $isOperator }}
   topologySpreadConstraints:
     - maxSkew: 1
       topologyKey: kubernetes.io/hostname
-      whenUnsatisfiable: {{ ternary "DoNotSchedule" "ScheduleAnyway" (eq $role "node") }}
+      whenUnsatisfiable: {{ ternary "DoNotSchedule" "ScheduleAnyway" (eq $placement "even") }}
       labelSelector:
         matchLabels: {{ include "tertulia.labels" $of }}
     # A machine without a zone would never match a strict constraint.
@@ -45,7 +52,7 @@ spec:
   {{- end }}
   containers:
     - name: {{ $role }}
-      image: {{ required "set image.repository" $root.Values.image.repository }}:{{ $root.Values.image.tag | default $root.Chart.AppVersion }}
+      image: {{ include "tertulia.image" $root | quote }}
       args: {{ last . | toJson }}
       env:
         - name: POD_NAME
@@ -59,6 +66,11 @@ spec:
         {{- end }}
       envFrom: {{ $own.envFrom | default list | toJson }}
       resources: {{ toJson $own.resources }}
+      {{- if eq $role "router" }}
+      # A stopping router refuses handshakes at once, so the Ingress must drop it first.
+      lifecycle:
+        preStop: {exec: {command: [sleep, "5"]}}
+      {{- end }}
       {{- if not $isOperator }}
       ports:
         - {name: admin, containerPort: {{ include "tertulia.adminPort" $role }}}
@@ -109,7 +121,7 @@ spec:
           - {key: tls.key, path: {{ $keys }}.key}
     {{- if $secret }}
     - name: secrets
-      secret: {secretName: {{ $secret }}, defaultMode: 0440}
+      secret: {secretName: {{ quote $secret }}, defaultMode: 0440}
     {{- end }}
 {{- end }}
 

@@ -1,5 +1,5 @@
 {{- if .Values.certManager.enabled }}
-{{- $domain := print (dig "tls" "cluster" "" .Values.config) ".tertulia.internal" | trimPrefix "." }}
+{{- $domain := print (include "tertulia.settings" (list $ "node") | mustFromJson | dig "tls" "cluster" "") ".tertulia.internal" | trimPrefix "." }}
 {{- $issuerRef := .Values.certManager.issuerRef | default (dict "name" (include "tertulia.name" (list $ "ca"))) }}
 {{- if not .Values.certManager.issuerRef }}
 ---

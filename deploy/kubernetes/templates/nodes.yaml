@@ -1,5 +1,8 @@
 {{- $of := list $ "node" }}
-{{- $command := printf `exec tertulia-node --advertise "$POD_NAME.%s" ${ZONE:+--zone "$ZONE"}` (include "tertulia.nodes" $) -}}
+{{- $command := printf `exec tertulia-node --advertise "$POD_NAME.%s"` (include "tertulia.nodes" $) }}
+{{- if not (include "tertulia.settings" $of | mustFromJson | dig "join" "zone" "") }}
+{{- $command = print $command ` ${ZONE:+--zone "$ZONE"}` }}
+{{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {{- include "tertulia.metadata" $of | nindent 2 }}
@@ -20,7 +23,7 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         {{- with .Values.node.storage.className }}
-        storageClassName: {{ . }}
+        storageClassName: {{ quote . }}
         {{- end }}
         resources:
           requests: {storage: {{ .Values.node.storage.size }}}

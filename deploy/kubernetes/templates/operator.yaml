@@ -14,18 +14,7 @@ spec:
 {{- range $command, $schedule := dict "verify" .Values.operator.verify "restore-point" .Values.operator.restorePoint }}
 {{- if $schedule }}
 {{- $pod := include "tertulia.pod" (append $of (list "tertuliactl" $command)) | fromYaml }}
-{{- $_ := set $pod.spec "restartPolicy" "Never" }}
 {{- $_ := set $pod.metadata.labels "app.kubernetes.io/component" "job" }}
----
-apiVersion: batch/v1
-kind: CronJob
-metadata: {{- include "tertulia.metadata" (list $ $command) | nindent 2 }}
-spec:
-  schedule: {{ quote $schedule }}
-  concurrencyPolicy: Forbid
-  jobTemplate:
-    spec:
-      backoffLimit: 1
-      template: {{- toYaml $pod | nindent 8 }}
+{{ include "tertulia.cronJob" (list $ $command $schedule $pod) }}
 {{- end }}
 {{- end }}

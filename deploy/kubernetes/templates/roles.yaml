@@ -6,7 +6,9 @@ kind: ConfigMap
 metadata: {{- include "tertulia.metadata" $of | nindent 2 }}
 data:
   cluster.toml: | {{- include "tertulia.config" $of | trim | nindent 4 }}
-{{- if ne $role "operator" }}
+{{- if eq $role "operator" }}
+  tertulia-backup: {{ $.Files.Get "files/tertulia-backup" | toJson }}
+{{- else }}
 ---
 apiVersion: v1
 kind: Service

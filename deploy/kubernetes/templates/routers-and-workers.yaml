@@ -41,4 +41,4 @@ spec:
 apiVersion: v1
 kind: ServiceAccount
 metadata: {{- include "tertulia.metadata" (list $ "router") | nindent 2 }}
-  annotations: {{ toJson .Values.router.serviceAccountAnnotations }}
+  annotations: {{ include "tertulia.strings" .Values.router.serviceAccountAnnotations }}
