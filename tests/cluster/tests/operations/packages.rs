@@ -30,6 +30,16 @@ fn the_debian_package_is_installed_upgraded_and_purged_without_losing_a_message(
 }
 
 #[test]
+fn the_one_machine_package_grows_to_three_machines_as_the_manual_says() {
+    run_in_sandbox(&["--deb"], "second-machine.sh");
+}
+
+#[test]
+fn nginx_and_haproxy_carry_every_transport_to_routers_that_joined_by_address() {
+    run_in_sandbox(&["--deb"], "balancers.sh");
+}
+
+#[test]
 fn the_tarball_runs_with_the_operators_own_database() {
     run_in_sandbox(&[], "tarball.sh");
 }
