@@ -98,7 +98,8 @@ impl Dsn {
         Ok(read(text)?.0)
     }
 
-    /// Sets the caller's session options. They follow those of the connection string, and so take precedence.
+    /// Sets the caller's session options, as `-c NAME=VALUE` without spaces in a value. They take precedence over those of the
+    /// connection string. Each connection also sets them once it is open, because PgBouncer drops startup options.
     pub fn own_options(&mut self, own: &str) -> &mut Self {
         self.config
             .options(self.given_options.as_ref().map_or_else(|| own.to_owned(), |given| format!("{given} {own}")));
@@ -174,13 +175,21 @@ impl Dsn {
             }
         };
         let carrying = end_on_move(carrying, moves);
-        if let Some(schema) = schema::enter(&client).await? {
+        let (schema, ()) = tokio::try_join!(schema::enter(&client), self.set_own_options(&client))?;
+        if let Some(schema) = schema {
             let database = self.get_dbname();
             self.schema_warning.call_once(|| {
                 tracing::warn!(database, schema, "ignoring search_path: the store's tables are in another schema");
             });
         }
         Ok((client, carrying))
+    }
+
+    async fn set_own_options(&self, client: &Client) -> Result<(), tokio_postgres::Error> {
+        let Some(own) = &self.own_options else { return Ok(()) };
+        let settings = own.split(' ').filter_map(|word| word.split_once('='));
+        let statements: String = settings.map(|(name, value)| format!("SET {name} = '{value}';")).collect();
+        client.batch_execute(&statements).await
     }
 
     async fn open_here(&self) -> Result<(Client, JoinHandle<()>), tokio_postgres::Error> {
