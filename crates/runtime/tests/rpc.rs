@@ -19,7 +19,7 @@ use tertulia_runtime::{
 use tertulia_shard_map::MapVersion;
 use tertulia_wire::{
     SpanId, Trace, TraceId,
-    cluster::{Answer, Call, LEVEL, Outdated, Refusal},
+    cluster::{Answer, Call, Frame, LEVEL, Outdated, Refusal, encode_frame},
 };
 use tokio::time::timeout;
 
@@ -331,6 +331,28 @@ async fn notices_arrive_in_order_and_are_bounded() {
     assert_eq!(node.service.wait_closed().await, ROUTER);
     assert!(connection.is_closed());
     assert!(connection.notify(support::numbered(0)).is_err());
+}
+
+#[tokio::test]
+async fn a_closed_connection_takes_no_call_and_ends_although_the_peer_does_not_read() {
+    let authority = Authority::new();
+    let node = Process::serving(&authority, NODE).await;
+    let quic = support::connect_raw(&authority, node.endpoint.local_address()).await;
+    let (mut send, _never_read) = quic.open_bi().await.unwrap();
+    let frame = |call| {
+        let mut bytes = bytes::BytesMut::new();
+        encode_frame(&Frame::Call { id: 1, trace: None, call }, &mut bytes).unwrap();
+        bytes
+    };
+    // Its answer is more than the stream's window takes.
+    let large = frame(Call::Raft(vec![0; 4 << 20].into()));
+    send.write_all(&[&[Class::Data as u8], &large[..], &frame(support::HELD)].concat()).await.unwrap();
+    node.service.wait_held(1).await;
+
+    node.service.connections.lock().unwrap()[0].close("revoked");
+    send.write_all(&frame(echo(1))).await.unwrap();
+    timeout(2 * SOON, quic.closed()).await.expect("the connection stayed open");
+    assert_eq!(node.service.calls.lock().unwrap().len(), 2);
 }
 
 #[tokio::test]

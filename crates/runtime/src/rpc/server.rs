@@ -21,7 +21,7 @@ use tertulia_wire::{
 };
 use tokio::{
     sync::{Notify, Semaphore, mpsc},
-    time::timeout,
+    time::{sleep, timeout},
 };
 use tokio_util::sync::CancellationToken;
 
@@ -82,6 +82,8 @@ struct Inner {
     has_left: AtomicBool,
     class: Class,
     outbox: Outbox,
+    /// Cancelled by [`Connection::close`].
+    closing: CancellationToken,
     in_flight: AtomicUsize,
     /// Told when a call is answered that the reader or the shutdown may wait for.
     answered: Notify,
@@ -143,9 +145,11 @@ impl Connection {
         self.inner.outbox.is_closed()
     }
 
-    /// Closes the connection after sending what is queued. The reconnect tells the peer that it missed something.
+    /// Takes no further call, and closes the connection once what is queued is sent, or the peer has had its time to read it.
+    /// The reconnect shows the peer that it missed something.
     pub fn close(&self, reason: &'static str) {
         tracing::info!(peer = %self.peer(), reason, "closing a connection");
+        self.inner.closing.cancel();
         self.inner.outbox.close();
     }
 }
@@ -345,6 +349,7 @@ impl Acceptor {
                 has_left: AtomicBool::new(false),
                 class,
                 outbox: Outbox::new(QUEUE_BYTES_MAX, line.version()),
+                closing: CancellationToken::new(),
                 in_flight: AtomicUsize::new(0),
                 answered: Notify::new(),
                 counters: self.counters.clone(),
@@ -358,6 +363,10 @@ impl Acceptor {
         let (code, reason): (VarInt, String) = {
             let reading = self.stop.run_until_cancelled(read_calls(&*self.service, &connection, &mut reader));
             let writing = write_batches(&connection.inner.outbox, &mut out);
+            let overdue = async {
+                connection.inner.closing.cancelled().await;
+                sleep(CLOSE_DRAIN).await;
+            };
             tokio::pin!(reading, writing);
             tokio::select! {
                 read = &mut reading => match read {
@@ -386,6 +395,7 @@ impl Acceptor {
                     Some(Err(_)) => (close::ENDED, "broken".to_owned()),
                 },
                 _ = &mut writing => (close::ENDED, "broken".to_owned()),
+                () = overdue => (close::ENDED, "closed".to_owned()),
             }
         };
         let has_left = matches!(line.close_reason(), Some(quinn::ConnectionError::ApplicationClosed(_)));
@@ -437,12 +447,15 @@ impl Connection {
         let _closed = self.inner.outbox.push(&answer, Bound::Unlimited);
     }
 
-    /// Waits until one more call may be taken.
+    /// Waits until one more call may be taken, which is never once the connection is closing.
     async fn has_room(&self) {
         while self.inner.in_flight.load(Ordering::Acquire) >= SERVED_IN_FLIGHT_MAX {
             self.inner.answered.notified().await;
         }
         self.inner.outbox.below_limit().await;
+        if self.inner.closing.is_cancelled() {
+            std::future::pending().await
+        }
     }
 }
 

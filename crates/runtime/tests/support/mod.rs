@@ -270,6 +270,15 @@ async fn pump(from: Arc<UdpSocket>, to: Arc<UdpSocket>, route: impl Fn(SocketAdd
 
 /// Connects by hand, sends `bytes` on the stream, and returns why the server closed the connection.
 pub async fn send_raw(authority: &Authority, server: SocketAddr, bytes: &[u8]) -> String {
+    let connection = connect_raw(authority, server).await;
+    let (mut send, _recv) = connection.open_bi().await.unwrap();
+    send.write_all(bytes).await.unwrap();
+    let _finished = send.finish();
+    timeout(SOON, connection.closed()).await.expect("the connection stayed open").to_string()
+}
+
+/// As a router.
+pub async fn connect_raw(authority: &Authority, server: SocketAddr) -> quinn::Connection {
     let read = |file: &str| std::fs::read(authority.dir().join(file)).unwrap();
     let mut roots = rustls::RootCertStore::empty();
     roots.add(CertificateDer::from_pem_slice(&read("ca.pem")).unwrap()).unwrap();
@@ -286,10 +295,9 @@ pub async fn send_raw(authority: &Authority, server: SocketAddr, bytes: &[u8]) -
     config.alpn_protocols = vec![b"tertulia-cluster/1".to_vec()];
     let quic: quinn::crypto::rustls::QuicClientConfig = config.try_into().unwrap();
     let mut endpoint = quinn::Endpoint::client("127.0.0.1:0".parse().unwrap()).unwrap();
-    endpoint.set_default_client_config(quinn::ClientConfig::new(Arc::new(quic)));
-    let connection = endpoint.connect(server, &NODE.dns_name(None)).unwrap().await.unwrap();
-    let (mut send, _recv) = connection.open_bi().await.unwrap();
-    send.write_all(bytes).await.unwrap();
-    let _finished = send.finish();
-    timeout(SOON, connection.closed()).await.expect("the connection stayed open").to_string()
+    let (mut config, mut transport) = (quinn::ClientConfig::new(Arc::new(quic)), quinn::TransportConfig::default());
+    transport.keep_alive_interval(Some(tertulia_runtime::rpc::KEEP_ALIVE));
+    config.transport_config(Arc::new(transport));
+    endpoint.set_default_client_config(config);
+    endpoint.connect(server, &NODE.dns_name(None)).unwrap().await.unwrap()
 }
