@@ -1,6 +1,9 @@
 //! `tertuliactl store convert`: gives a store of an earlier release the layout of new ones, in one transaction.
 
-use std::time::{Duration, Instant};
+use std::{
+    convert::Infallible,
+    time::{Duration, Instant},
+};
 
 use anyhow::{Context as _, bail, ensure};
 use tertulia_connect::Dsn;
@@ -16,9 +19,13 @@ const TRIES: u32 = 10;
 const PAUSE: Duration = Duration::from_secs(1);
 /// With the second setting, ending the command also ends the conversion and its pause.
 const OPTIONS: &str = "-c statement_timeout=0 -c client_connection_check_interval=1000";
-const STATE: &str = "SELECT tables_are_shared(), (SELECT pg_size_pretty(coalesce(sum(pg_table_size(t.relid)), 0)) \
-         FROM unnest(array_remove(slot_parents(), 'event')) AS p, pg_partition_tree(p::regclass) t) \
-     FROM store_identity WHERE cluster_id = $1 AND store_id = $2";
+const PROGRESS_EVERY: Duration = Duration::from_secs(5);
+const STATE: &str = "SELECT tables_are_shared(), pg_size_pretty(bytes) FROM store_identity, \
+         (SELECT coalesce(sum(pg_table_size(t.relid)), 0)::int8 AS bytes \
+          FROM unnest(array_remove(slot_parents(), 'event')) AS p, pg_partition_tree(p::regclass) t) size \
+     WHERE cluster_id = $1 AND store_id = $2";
+/// The new tables are not visible before the commit, but their files count.
+const DATABASE_BYTES: &str = "SELECT pg_database_size(current_database())";
 
 /// Returns what to tell the operator. `confirm` gets the consequences before anything is changed.
 pub async fn run(
@@ -44,9 +51,14 @@ pub async fn run(
     }
     let size: &str = state.try_get(1)?;
     confirm(&format!("Reads and writes of store {id} will wait while {size} are copied."))?;
+    let watcher = connect(config, id).await?;
     for _ in 0..TRIES {
         let started = Instant::now();
-        match client.batch_execute("SELECT share_tables()").await {
+        let outcome = tokio::select! {
+            outcome = client.batch_execute("SELECT share_tables()") => outcome,
+            never = show_progress(&watcher, started, size) => match never {},
+        };
+        match outcome {
             Ok(()) => return Ok(format!("store {id} is converted, in {:.1} s", started.elapsed().as_secs_f64())),
             Err(error)
                 if matches!(error.code(), Some(&SqlState::LOCK_NOT_AVAILABLE | &SqlState::T_R_DEADLOCK_DETECTED)) =>
@@ -57,6 +69,16 @@ pub async fn run(
         }
     }
     bail!("store {id} is unchanged: a long query, such as a dump or a vacuum, holds its tables. Try again later")
+}
+
+async fn show_progress(watcher: &Client, started: Instant, size: &str) -> Infallible {
+    let database_bytes = async || watcher.query_one(DATABASE_BYTES, &[]).await.ok()?.try_get::<_, i64>(0).ok();
+    let before = database_bytes().await;
+    loop {
+        sleep(PROGRESS_EVERY).await;
+        let written_mb = database_bytes().await.zip(before).map_or(0, |(now, before)| (now - before).max(0) >> 20);
+        eprintln!("{} s: {written_mb} MB are written, of {size} and their indexes", started.elapsed().as_secs());
+    }
 }
 
 async fn connect(config: &Config, id: StoreId) -> anyhow::Result<Client> {

@@ -16,6 +16,8 @@ use crate::nodes::{Nodes, operator};
 
 /// After the first answer, so that one node's old map does not count and a dead node costs no time.
 const OTHERS_WITHIN: Duration = Duration::from_millis(200);
+const NO_CLUSTER: &str = "no node at --join belongs to a cluster. If the cluster runs on other machines, name one of them in \
+     --join. For a new cluster run tertuliactl init, and after the loss of all nodes tertuliactl init --adopt";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Passwords {
@@ -47,7 +49,7 @@ pub async fn ask_seeds(config: &Config) -> anyhow::Result<FuturesUnordered<impl 
     let ask = |address| {
         let operator = operator.clone();
         let members = async move {
-            match Contact::as_operator(address, &operator).await?.ask(&Request::Members).await? {
+            match Contact::as_member(address, &operator).await?.ask(&Request::Members).await? {
                 Answer::Members(members) => Ok(members),
                 Answer::Refused(refused) => Err(refused.into()),
                 _ => bail!("unexpected answer"),
@@ -94,9 +96,7 @@ async fn members(config: &Config) -> anyhow::Result<Members> {
             Err(error) => silence = Some(error.context("no node is responding")),
         }
     }
-    Err(silence
-        .filter(|_| !has_answered)
-        .unwrap_or_else(|| anyhow::anyhow!("the cluster is not initialised: run tertuliactl init")))
+    Err(silence.filter(|_| !has_answered).unwrap_or_else(|| anyhow::anyhow!(NO_CLUSTER)))
 }
 
 fn add_all(config: &mut Config, map: &ShardMap, passwords: Passwords) -> anyhow::Result<()> {

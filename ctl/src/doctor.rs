@@ -6,40 +6,80 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     fmt::Write as _,
+    path::PathBuf,
     process::ExitCode,
+    time::Duration,
 };
 
 use anyhow::ensure;
+use clap::Args;
 use futures_util::future::join_all;
 use tertulia_connect::{Dsn, StoreUse, check_store, redis_client};
-use tertulia_runtime::{config::Config, rpc::CallError};
+use tertulia_runtime::config::Config;
 use tertulia_shard_map::{NodeId, RebalanceEnd, ShardMap};
-use tertulia_wire::cluster::{Check, CheckScope, LEVEL, NodeStatus, Severity, call::Request};
+use tertulia_wire::cluster::{Check, CheckScope, LEVEL, NodeStatus, PROBES, Severity, TOPOLOGY, call::Request};
+use tokio::time::{Instant, sleep};
 
 use crate::{
-    OutputArgs,
+    OutputArgs, bundle,
     discover::{Passwords, complete},
+    init::RETRY_INTERVAL,
     membership::with_nodes,
-    nodes::{Nodes, checkers, operator},
+    nodes::{Nodes, Statuses, answering, names, operator, supporting},
     output,
+    processes::{self, Process},
+    ready::unserved_slots,
 };
 
-type Statuses = [(NodeId, Result<NodeStatus, CallError>)];
+/// Longer than slots take to change their owner.
+const HAND_OVER_LIMIT: Duration = Duration::from_secs(3);
+
+#[derive(Debug, Args)]
+pub struct DoctorArgs {
+    #[command(flatten)]
+    output: OutputArgs,
+    /// Also write a file for a bug report: findings, processes, the shard map and metrics, without secrets or messages
+    #[arg(long, value_name = "FILE")]
+    bundle: Option<PathBuf>,
+}
+
+#[derive(Default)]
+pub struct Examination {
+    pub checks: Vec<Check>,
+    pub processes: Vec<Process>,
+    pub statuses: Vec<NodeStatus>,
+    pub map: Option<Box<ShardMap>>,
+    /// Whether any node has run its checks.
+    has_checked: bool,
+}
 
 /// Exit code 1 if something does not work. Warnings do not change it.
-pub async fn run(config: &Config, args: &OutputArgs) -> anyhow::Result<ExitCode> {
-    let asked = async { with_nodes(&complete(config.clone(), Passwords::Unneeded).await?, ask_cluster).await };
-    let (mut checks, has_checked) = asked.await.unwrap_or_else(|error| {
-        (vec![Check::problem("cluster", format!("{error:#}"), "start the nodes, and check --join and [tls]")], false)
+pub async fn run(config: &Config, args: &DoctorArgs) -> anyhow::Result<ExitCode> {
+    let asked = async { with_nodes(&complete(config.clone(), Passwords::Unneeded).await?, examine).await };
+    let mut found = asked.await.unwrap_or_else(|error| {
+        let check = Check::problem("cluster", format!("{error:#}"), "start the nodes, and check --join and [tls]");
+        Examination { checks: vec![check], ..Examination::default() }
     });
-    if !has_checked {
-        checks.extend(check_from_here(config).await);
+    if !found.has_checked {
+        found.checks.extend(check_from_here(config).await);
     }
-    checks.extend(operator(config).map(|identity| Check { subject: "operator".to_owned(), ..identity.check() }));
-    let checks = Check::tidy(checks);
-    let text = if args.json { serde_json::to_string_pretty(&checks)? + "\n" } else { as_text(&checks) };
-    output::print(|out| out.write_all(text.as_bytes()))?;
-    Ok(if checks.iter().any(is_problem) { ExitCode::FAILURE } else { ExitCode::SUCCESS })
+    found.checks.extend(operator(config).map(|identity| Check { subject: "operator".to_owned(), ..identity.check() }));
+    found.checks = Check::tidy(found.checks);
+    output::print(|out| {
+        if args.output.json {
+            return writeln!(out, "{}", serde_json::to_string_pretty(&found.checks)?);
+        }
+        out.write_all(as_text(&found.checks).as_bytes())?;
+        if found.processes.is_empty() {
+            return Ok(());
+        }
+        writeln!(out)?;
+        processes::write_table(out, &found.processes)
+    })?;
+    if let Some(file) = &args.bundle {
+        bundle::write(file, &found).await?;
+    }
+    Ok(if found.checks.iter().any(is_problem) { ExitCode::FAILURE } else { ExitCode::SUCCESS })
 }
 
 /// Has these nodes run the same check, and fails with every problem that they find. Warnings are only printed.
@@ -48,32 +88,64 @@ pub async fn require(
     asked: &[NodeId],
     check: impl Request<Answer = Vec<Check>> + Clone,
 ) -> anyhow::Result<()> {
-    let mut checks = Check::tidy(merge(ask_each(nodes, asked, check).await));
+    refuse(findings(nodes, asked, check).await)
+}
+
+pub async fn findings(nodes: &Nodes, asked: &[NodeId], check: impl Request<Answer = Vec<Check>> + Clone) -> Vec<Check> {
+    merge(ask_each(nodes, asked, check).await)
+}
+
+/// Prints the problems and warnings, and fails if there is a problem.
+pub fn refuse(checks: Vec<Check>) -> anyhow::Result<()> {
+    let mut checks = Check::tidy(checks);
     checks.retain(|check| check.severity != Severity::Ok);
     eprint!("{}", as_text(&checks));
     ensure!(!checks.iter().any(is_problem), "nothing was changed: mend the problems above first");
     Ok(())
 }
 
-const fn is_problem(check: &Check) -> bool {
+pub const fn is_problem(check: &Check) -> bool {
     matches!(check.severity, Severity::Problem)
 }
 
-/// Also says whether any node has run its checks.
-async fn ask_cluster(nodes: &Nodes) -> anyhow::Result<(Vec<Check>, bool)> {
-    let (statuses, map) = tokio::join!(nodes.statuses(), nodes.newest_map());
-    let asked = checkers(&statuses);
-    let (of_nodes, of_others) = tokio::join!(
-        ask_each(nodes, &asked, CheckScope::Node),
-        ask_each(nodes, &asked[..asked.len().min(1)], CheckScope::Processes),
-    );
-    let issues = |checks: &&Vec<Check>| checks.iter().any(|it| it.subject == Check::ISSUER && !is_problem(it));
-    let issuers = of_nodes.values().filter(issues).count();
-    let of_cluster = judge_cluster(&statuses, map.ok().as_deref(), issuers);
-    Ok(([of_cluster, merge(of_nodes), merge(of_others)].concat(), !asked.is_empty()))
+/// The nodes that can renew certificates.
+pub fn issuers(by_node: &BTreeMap<NodeId, Vec<Check>>) -> BTreeSet<NodeId> {
+    let issues = |checks: &[Check]| checks.iter().any(|it| it.subject == Check::ISSUER && !is_problem(it));
+    by_node.iter().filter(|(_, checks)| issues(checks)).map(|(node, _)| *node).collect()
 }
 
-async fn ask_each(
+pub fn needs_issuer(map: &ShardMap) -> bool {
+    !map.topology().joined.is_empty() || !map.topology().tokens.is_empty()
+}
+
+async fn examine(nodes: &Nodes) -> anyhow::Result<Examination> {
+    let deadline = Instant::now() + HAND_OVER_LIMIT;
+    let (statuses, map) = loop {
+        let (statuses, map) = tokio::join!(nodes.statuses(), nodes.newest_map());
+        if !map.as_ref().is_ok_and(|map| unserved_slots(map, &statuses) > 0) || Instant::now() > deadline {
+            break (statuses, map.ok());
+        }
+        sleep(RETRY_INTERVAL).await;
+    };
+    let (asked, probers) = (supporting(&statuses, TOPOLOGY), supporting(&statuses, PROBES));
+    let (of_nodes, of_others, of_paths, processes) = tokio::join!(
+        ask_each(nodes, &asked, CheckScope::Node),
+        findings(nodes, &asked[..asked.len().min(1)], CheckScope::Processes),
+        findings(nodes, &probers[..probers.len().min(1)], CheckScope::Probe),
+        processes::list(nodes, &statuses),
+    );
+    let of_cluster = judge_cluster(&statuses, map.as_deref(), issuers(&of_nodes).len());
+    let of_processes = [processes::troubles(&processes), processes::differences(&processes)].concat();
+    Ok(Examination {
+        checks: [of_cluster, merge(of_nodes), of_others, of_paths, of_processes].concat(),
+        processes,
+        statuses: answering(&statuses).cloned().collect(),
+        map,
+        has_checked: !asked.is_empty(),
+    })
+}
+
+pub async fn ask_each(
     nodes: &Nodes,
     asked: &[NodeId],
     check: impl Request<Answer = Vec<Check>> + Clone,
@@ -98,30 +170,65 @@ fn merge(by_node: BTreeMap<NodeId, Vec<Check>>) -> Vec<Check> {
 
 fn judge_cluster(statuses: &Statuses, map: Option<&ShardMap>, issuers: usize) -> Vec<Check> {
     let mut checks = Vec::new();
-    for (node, error) in statuses.iter().filter_map(|(node, status)| Some((node, status.as_ref().err()?))) {
-        let fix = format!("start it, or run tertuliactl remove node-{node} --drain");
-        checks.push(Check::problem("nodes", format!("node-{node}: {error}"), fix));
+    let status = answering(statuses).max_by_key(|status| status.raft_applied);
+    let silent: Vec<NodeId> = statuses.iter().filter(|(_, status)| status.is_err()).map(|(node, _)| *node).collect();
+    let members = status.into_iter().flat_map(|status| &status.raft_members);
+    let voters: Vec<NodeId> = members.filter(|it| it.is_voter).map(|it| it.node).collect();
+    // A leader that has lost its majority goes on naming itself.
+    let has_majority = 2 * voters.iter().filter(|node| !silent.contains(node)).count() > voters.len();
+    let is_led = has_majority && status.is_some_and(|status| status.raft_leader.is_some());
+    for (node, status) in statuses {
+        let address = map.and_then(|map| map.node(*node)).map(|entry| &entry.address);
+        match (status, address) {
+            (Err(error), _) => {
+                let reach =
+                    address.map(|address| format!(", and see that it is reachable at {address}")).unwrap_or_default();
+                let remove = format!("; if it is gone for good, run tertuliactl remove node-{node} --drain");
+                let fix = format!("start it{reach}{}", if is_led { &remove } else { "" });
+                checks.push(Check::problem("nodes", format!("node-{node}: {error}"), fix));
+            }
+            (Ok(status), Some(address)) if status.cluster.is_none() => {
+                let fix = format!("see that the other nodes reach it at {address}, and read its log");
+                checks.push(Check::problem("nodes", format!("node-{node} has no shard map"), fix));
+            }
+            (Ok(_), _) => {}
+        }
     }
-    let newest =
-        statuses.iter().filter_map(|(_, status)| status.as_ref().ok()).max_by_key(|status| status.raft_applied);
-    let Some(status) = newest else { return checks };
+    let Some(status) = status else { return checks };
     let Some(map) = map else {
         return [checks, vec![Check::problem("cluster", "is not initialised", "tertuliactl init")]].concat();
     };
+    checks.push(match (unserved_slots(map, statuses), map.slots().len()) {
+        (0, slots) => Check::ok("slots", format!("all {slots} are served")),
+        (unserved, slots) => Check::problem(
+            "slots",
+            format!("{unserved} of {slots} are not served"),
+            "tertuliactl status names their nodes: check those and their stores",
+        ),
+    });
 
-    let voters: Vec<NodeId> = status.raft_members.iter().filter(|it| it.is_voter).map(|it| it.node).collect();
     let zones = &map.topology().zones;
     let holds_half =
         |zone: &&String| 2 * voters.iter().filter(|node| zones.get(node) == Some(*zone)).count() >= voters.len();
-    checks.push(match (status.raft_leader, voters.len(), zones.values().find(holds_half)) {
-        (None, ..) => Check::problem("nodes", "have no leader", "start a majority of the voters"),
-        (_, ..3, _) => Check::warning("nodes", "the cluster cannot survive the loss of a node", "run three nodes"),
-        (_, _, Some(zone)) => Check::warning(
+    checks.push(match (voters.len(), zones.values().find(holds_half)) {
+        _ if !is_led => {
+            let lost = names(&silent).replace(' ', "");
+            let fix = format!(
+                "start a majority of the voters; if they are lost for good, run tertuliactl recover --lost {lost}"
+            );
+            Check::problem(
+                "nodes",
+                "have no leader with a majority",
+                if has_majority { "check UDP between the nodes" } else { &fix },
+            )
+        }
+        (..3, _) => Check::warning("nodes", "the cluster cannot survive the loss of a node", "run three nodes"),
+        (_, Some(zone)) => Check::warning(
             "nodes",
             format!("the cluster cannot survive the loss of zone {zone}"),
             "run nodes in three zones",
         ),
-        (_, voters, None) => Check::ok("nodes", format!("{}, of which {voters} vote", map.nodes().len())),
+        (voters, None) => Check::ok("nodes", format!("{}, of which {voters} vote", map.nodes().len())),
     });
     let processes = status.levels.iter().flat_map(|levels| &levels.processes);
     let versions =
@@ -131,14 +238,11 @@ fn judge_cluster(statuses: &Statuses, map: Option<&ShardMap>, issuers: usize) ->
         true => Check::warning("versions", text, "finish the upgrade, and remove cluster.level_max"),
         false => Check::ok("versions", text),
     });
-    let has_joiners = !map.topology().joined.is_empty() || !map.topology().tokens.is_empty();
-    if has_joiners && issuers < map.nodes().len().min(2) {
+    if needs_issuer(map) && issuers < map.nodes().len().min(2) {
+        let severity = if issuers == 0 { Severity::Problem } else { Severity::Warning };
         let text = format!("{issuers} of the nodes can renew certificates");
-        checks.push(Check::warning(
-            Check::ISSUER,
-            text,
-            "copy issuer.pem and issuer.key into tls.dir on two nodes or more",
-        ));
+        let fix = "copy issuer.pem and issuer.key into tls.dir on two nodes or more";
+        checks.push(Check { severity, ..Check::warning(Check::ISSUER, text, fix) });
     }
     if let Some(end @ RebalanceEnd::Aborted(_)) = map.topology().rebalance.and_then(|plan| plan.end) {
         checks.push(Check::warning("rebalancing", end.to_string(), "tertuliactl rebalance"));
@@ -164,7 +268,7 @@ async fn check_from_here(config: &Config) -> Vec<Check> {
     [join_all(stores).await.concat(), redis].concat()
 }
 
-fn as_text(checks: &[Check]) -> String {
+pub fn as_text(checks: &[Check]) -> String {
     let width = checks.iter().map(|check| check.subject.len()).max().unwrap_or_default();
     let mut text = String::new();
     for Check { severity, subject, text: what, fix } in checks {

@@ -1,14 +1,19 @@
 //! Makes a cluster of a node that was started with `--join`. The other nodes then join it by themselves.
 
-use std::time::Instant;
+use std::{net::SocketAddr, time::Instant};
 
 use anyhow::{Context as _, bail};
 use futures_util::StreamExt;
-use tertulia_runtime::{config::Config, join::Contact, rpc::CallError};
-use tertulia_shard_map::{ClusterId, NodeId};
+use tertulia_runtime::{
+    config::{Config, JoinConfig},
+    join::Contact,
+    rpc::CallError,
+    tls::Identity,
+};
+use tertulia_shard_map::{ClusterId, NodeId, StoreId, StoreLocation};
 use tertulia_wire::cluster::{
     Founding, call,
-    join::{self, Members, Request},
+    join::{self, Members, Request, StoreRecord},
 };
 use tokio::time::sleep;
 
@@ -20,12 +25,85 @@ use crate::{
     nodes::operator,
 };
 
+/// The one node to ask: a member of a cluster, or the node that is to be the first.
+pub struct FirstSeed {
+    address: SocketAddr,
+    members: Members,
+    operator: Identity,
+}
+
+impl FirstSeed {
+    pub const fn is_member(&self) -> bool {
+        self.members.slots.is_some()
+    }
+
+    /// What the node finds in the database. The inner `None` is an empty one, and the outer a node of release 0.3.0, which cannot
+    /// be asked.
+    pub async fn inspect(
+        &self,
+        store: StoreId,
+        location: Option<&StoreLocation>,
+    ) -> anyhow::Result<Option<Option<StoreRecord>>> {
+        match self.ask(&Request::InspectStore { store, location: location.cloned() }).await? {
+            join::Answer::Store { problems, record } => doctor::refuse(problems).map(|()| Some(record.map(|it| *it))),
+            _ => Ok(None),
+        }
+    }
+
+    async fn ask(&self, request: &Request) -> anyhow::Result<join::Answer> {
+        let asked = async { Contact::as_member(self.address, &self.operator).await?.ask(request).await };
+        asked.await.with_context(|| self.address.to_string())
+    }
+
+    /// A node keeps the id that it gets here, so it must not get one beside a cluster that still has the stores.
+    async fn refuse_stores_in_use(&self, founding: &Founding) -> anyhow::Result<()> {
+        for id in founding.stores.iter().map(|store| store.id) {
+            let Some(record) = self.inspect(id, founding.topology.locations.get(&id)).await?.flatten() else {
+                continue;
+            };
+            let cluster = record.cluster;
+            if let Some(writer) = record.writers.first() {
+                let nodes = record.topology.map(|copy| Vec::from_iter(copy.nodes.into_values()).join(","));
+                bail!(
+                    "store {id} belongs to cluster {cluster}, which is running ({writer} writes to it). To add this machine to it, \
+                     start its process and tertuliactl with --join {}. To replace that cluster, stop all its processes first",
+                    nodes.as_deref().unwrap_or("and the addresses of its nodes")
+                );
+            }
+            if !founding.adopts {
+                bail!(
+                    "store {id} belongs to cluster {cluster}. If its nodes still have their folders, start them. If all are lost, \
+                     run init --adopt to keep its data in a new cluster"
+                );
+            }
+        }
+        Ok(())
+    }
+
+    /// The configuration with only this node, which is given the first id if it has none.
+    async fn as_first_node(&self, config: &Config) -> anyhow::Result<Config> {
+        let id = match self.members.own {
+            Some(id) => id,
+            None => match self.ask(&Request::BecomeFirst).await? {
+                join::Answer::BecomeFirst => NodeId::new(1),
+                _ => bail!("{} has joined a cluster meanwhile", self.address),
+            },
+        };
+        let mut config = config.clone();
+        config.nodes.clear();
+        add_node(&mut config, id, &self.address.to_string())?;
+        Ok(config)
+    }
+}
+
 /// Can be repeated after an interruption.
 pub async fn found(config: &Config, founding: &Founding, deadline: Instant) -> anyhow::Result<Initialisation> {
-    // Without a certificate, waiting does not help.
-    operator(config)?;
+    let mut seed = wait_for_first_seed(config, deadline).await?;
+    if !seed.is_member() {
+        seed.refuse_stores_in_use(founding).await?;
+    }
     loop {
-        let problem = match first_node(config).await {
+        let problem = match seed.as_first_node(config).await {
             Ok(config) => match ask(&config, founding).await? {
                 Ok(initialisation) => return Ok(initialisation),
                 Err(problem) => problem.into(),
@@ -36,36 +114,43 @@ pub async fn found(config: &Config, founding: &Founding, deadline: Instant) -> a
             return Err(problem.context("timed out"));
         }
         sleep(RETRY_INTERVAL).await;
+        seed = wait_for_first_seed(config, deadline).await?;
     }
 }
 
-/// The configuration with the one node to ask: a member of a cluster, or the node that is to be the first.
-async fn first_node(config: &Config) -> anyhow::Result<Config> {
-    let mut seeds: Vec<Seed> = ask_seeds(config).await?.collect().await;
-    // The same choice each time: two first nodes could make two clusters.
-    seeds.sort_by_key(|seed| {
-        (seed.members.as_ref().map(|it| (it.slots.is_none(), it.own.is_none())).unwrap_or((true, true)), seed.address)
-    });
-    let is_member = seeds[0].members.as_ref().is_ok_and(|members| members.slots.is_some());
-    let (address, mut seeds) = (seeds[0].address, seeds.into_iter().map(|seed| seed.members));
-    let first = seeds.next().context("there is no seed")??;
-    if !is_member {
-        // One that does not answer might belong to a cluster.
-        seeds.try_for_each(|members| members.map(drop))?;
-    }
-    let id = match first {
-        Members { own: Some(id), .. } => id,
-        Members { own: None, .. } => {
-            match Contact::as_operator(address, &operator(config)?).await?.ask(&Request::BecomeFirst).await? {
-                join::Answer::BecomeFirst => NodeId::new(1),
-                _ => bail!("{address} has joined a cluster meanwhile"),
-            }
+pub async fn wait_for_first_seed(config: &Config, deadline: Instant) -> anyhow::Result<FirstSeed> {
+    // Without a certificate, waiting does not help.
+    let operator = operator(config)?;
+    loop {
+        match first_seed(config).await {
+            Ok((address, members)) => return Ok(FirstSeed { address, members, operator }),
+            Err(problem) if Instant::now() >= deadline => return Err(problem.context("timed out")),
+            Err(_) => sleep(RETRY_INTERVAL).await,
         }
+    }
+}
+
+async fn first_seed(config: &Config) -> anyhow::Result<(SocketAddr, Members)> {
+    let (mut answers, mut silent) = (Vec::new(), Vec::new());
+    for Seed { address, members } in ask_seeds(config).await?.collect::<Vec<_>>().await {
+        match members {
+            Ok(members) => answers.push((address, members)),
+            Err(error) => silent.push((address, error)),
+        }
+    }
+    // The same choice each time: two first nodes could make two clusters.
+    answers.sort_by_key(|(address, members)| (members.slots.is_none(), members.own.is_none(), *address));
+    let has_member = answers.first().is_some_and(|(_, members)| members.slots.is_some());
+    // One that does not answer might belong to a cluster. The default port may have been only a guess.
+    let is_guess = |address: &SocketAddr| {
+        let ports = [config.join.cluster_port, JoinConfig::CLUSTER_PORT];
+        let is_other_port = |other: &SocketAddr| other.ip() == address.ip() && ports.contains(&other.port());
+        ports.contains(&address.port()) && answers.iter().any(|(other, _)| is_other_port(other))
     };
-    let mut config = config.clone();
-    config.nodes.clear();
-    add_node(&mut config, id, &address.to_string())?;
-    Ok(config)
+    if let Some((_, error)) = silent.into_iter().find(|(address, _)| !has_member && !is_guess(address)) {
+        return Err(error);
+    }
+    answers.into_iter().next().context("there is no seed")
 }
 
 /// The inner error may pass.

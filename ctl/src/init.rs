@@ -11,7 +11,16 @@ use tertulia_runtime::{
 use tertulia_shard_map::{ClusterId, NewStore, NodeId, StoreId, Topology, Weight};
 use tertulia_wire::cluster::{Founding, NodeStatus, call};
 
-use crate::{found::found, location::LocationArgs, membership::with_nodes, nodes::Nodes, output, stores};
+use crate::{
+    adoption,
+    found::{found, wait_for_first_seed},
+    location::{LocationArgs, store_and_dsn},
+    membership::with_nodes,
+    nodes::Nodes,
+    output,
+    ready::until_all_slots_are_served,
+    stores,
+};
 
 #[derive(Debug, Args)]
 pub struct InitArgs {
@@ -21,9 +30,15 @@ pub struct InitArgs {
     /// Adopt the stores, with all their data, of a cluster whose nodes have all lost their folders
     #[arg(long)]
     adopt: bool,
-    /// The first store, for nodes that were started with --join
+    /// For nodes that were started with --join: the first store, or with --adopt any one of them
     #[command(flatten)]
     location: LocationArgs,
+    /// With --adopt: a further store, if it has a new address or the others do not know it; can be repeated
+    #[arg(long, value_name = "STORE=DSN", requires_all = ["adopt", "dsn"], value_parser = store_and_dsn)]
+    store: Vec<(StoreId, String)>,
+    /// With --adopt: connect to the stores that the given ones name, without asking for confirmation
+    #[arg(long, requires = "adopt")]
+    yes: bool,
 }
 
 /// The call waits for an election and for the first map to be applied.
@@ -41,31 +56,44 @@ pub fn founding(config: &Config) -> Founding {
 }
 
 pub async fn run(config: &Config, args: &InitArgs) -> anyhow::Result<()> {
+    let (wait, location) = (Duration::from_secs(args.wait), args.location.over(None)?);
+    let has_sections = !config.nodes.is_empty() || !config.stores.is_empty();
+    ensure!(location.is_none() || !has_sections, "--dsn is for a configuration without [nodes] and [stores]");
+    ensure!(location.is_some() || has_sections, "the cluster needs a store: give --dsn");
     let mut founding = Founding { adopts: args.adopt, ..founding(config) };
-    if let Some(location) = args.location.over(None)? {
-        ensure!(
-            config.nodes.is_empty() && config.stores.is_empty(),
-            "--dsn is for a configuration without [nodes] and [stores]"
-        );
+    if let Some(location) = location {
         let id = StoreId::new(1);
         founding.stores.push(NewStore { id, name: stores::default_name(id), weight: Weight::ONE });
         founding.topology.locations.insert(id, location);
     }
-    ensure!(!founding.stores.is_empty(), "the cluster needs a store: give --dsn");
-    let outcome = create(config, &founding, Duration::from_secs(args.wait)).await?;
+    ensure!(!founding.stores.is_empty(), "the cluster needs a store: give it a section [stores.1]");
+    if args.adopt && !has_sections {
+        let seed = wait_for_first_seed(config, Instant::now() + wait).await?;
+        if !seed.is_member() {
+            founding = adoption::find_stores(&seed, &args.location, &args.store, args.yes).await?;
+        }
+    }
+    let outcome = create(config, &founding, wait).await?;
     output::print(|out| match outcome {
         Initialisation::Made(cluster) => writeln!(out, "created cluster {cluster}"),
         Initialisation::Existed(cluster) => writeln!(out, "already initialised, as cluster {cluster}: nothing to do"),
     })
 }
 
-/// Configured nodes go by their own configuration, and take only `adopts` from the founding.
+/// Configured nodes go by their own configuration, and take only `adopts` from the founding. An adoption has succeeded only once
+/// every slot is served.
 pub async fn create(config: &Config, founding: &Founding, wait: Duration) -> anyhow::Result<Initialisation> {
     let deadline = Instant::now() + wait;
-    if config.nodes.is_empty() {
-        return found(config, founding, deadline).await;
+    let outcome = match config.nodes.is_empty() {
+        true => found(config, founding, deadline).await?,
+        false => with_nodes(config, async |nodes| initialise(nodes, founding.adopts, deadline).await).await?,
+    };
+    if let (Initialisation::Made(cluster), true) = (&outcome, founding.adopts) {
+        let served = until_all_slots_are_served(config, wait).await;
+        served
+            .with_context(|| format!("cluster {cluster} is created, but does not serve yet: see tertuliactl doctor"))?;
     }
-    with_nodes(config, async |nodes| initialise(nodes, founding.adopts, deadline).await).await
+    Ok(outcome)
 }
 
 pub enum Initialisation {

@@ -6,9 +6,11 @@
 //! Exit codes: 0 success; 1 failure, or the cluster is unhealthy; 2 bad arguments or configuration; 3 `verify` found
 //! no violation but could not read everything, or `import` refused lines.
 
+mod adoption;
 mod api_key;
 mod audit;
 mod backup;
+mod bundle;
 mod convert;
 mod copies;
 mod discover;
@@ -31,10 +33,13 @@ mod nodes;
 mod output;
 mod pause;
 mod personal;
+mod preflight;
+mod processes;
 mod progress;
 mod push;
 mod queue;
 mod ready;
+mod recover;
 mod restore_point;
 mod status;
 mod stores;
@@ -87,10 +92,13 @@ enum Command {
 enum ClusterCommand {
     /// Initialise a new cluster from the configured nodes, or those at --join; waits until the nodes are reachable
     Init(init::InitArgs),
-    /// Show each node's status; exit code 1 if anything is unhealthy
+    /// Continue with the nodes that are left, after a majority of them is lost for good
+    Recover(recover::RecoverArgs),
+    /// Show every process, without writing anything; exit code 1 if a node is unhealthy, or people cannot chat
     Status(OutputArgs),
-    /// Check stores, Redis, the bucket, push credentials, clocks and certificates; exit code 1 if something does not work
-    Doctor(OutputArgs),
+    /// Probe stores, queues, issuers' keys and the bucket, and check settings, credentials and clocks; exit code 1 if
+    /// something does not work
+    Doctor(doctor::DoctorArgs),
     /// Show the cluster every second: nodes, stores, moves and the busiest slots
     Top(top::TopArgs),
     /// Show each slot's owner and store
@@ -152,7 +160,7 @@ enum ClusterCommand {
     /// Show or change the Raft members
     #[command(subcommand)]
     Raft(members::RaftCommand),
-    /// Create a development certificate authority, certificates for all configured processes, and token keys
+    /// Create a certificate authority, certificates for the operator and all configured processes, and the development sign-in's keys
     Pki {
         /// Also create the issuer with which nodes admit processes, and a certificate with which each role can join
         #[arg(long)]
@@ -194,6 +202,9 @@ pub fn main() -> ExitCode {
         match arguments.command {
             Command::OfCluster(ClusterCommand::Pki { issuer, dir: Some(dir) }) => {
                 make_pki(&dir, None, issuer).map(|()| ExitCode::SUCCESS)
+            }
+            Command::OfCluster(ClusterCommand::Restore(args)) if args.check => {
+                backup::check(&args.folder).await.map(|()| ExitCode::SUCCESS)
             }
             Command::OfCluster(command) => {
                 let config = match command.needs_map() {
@@ -305,7 +316,8 @@ async fn run(command: ClusterCommand, config: &Config) -> anyhow::Result<ExitCod
     match command {
         ClusterCommand::Init(args) => init::run(config, &args).await?,
         ClusterCommand::Status(output) => return status::run(config, &output).await,
-        ClusterCommand::Doctor(output) => return doctor::run(config, &output).await,
+        ClusterCommand::Doctor(args) => return doctor::run(config, &args).await,
+        ClusterCommand::Recover(args) => recover::run(config, &args).await?,
         ClusterCommand::Top(args) => top::run(config, &args).await?,
         ClusterCommand::Map(output) => map::run(config, &output).await?,
         ClusterCommand::Nodes(output) => members::nodes(config, &output).await?,

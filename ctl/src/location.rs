@@ -2,12 +2,12 @@
 
 use std::num::NonZeroU32;
 
-use anyhow::ensure;
+use anyhow::{Context as _, ensure};
 use clap::Args;
 use tertulia_connect::has_password;
-use tertulia_shard_map::{StoreLocation, is_label};
+use tertulia_shard_map::{StoreId, StoreLocation, is_label};
 
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Default, Args)]
 pub struct LocationArgs {
     /// The store's connection string, without a password; the shard map keeps it
     #[arg(long, value_name = "DSN", value_parser = dsn)]
@@ -27,6 +27,12 @@ pub struct LocationArgs {
 }
 
 impl LocationArgs {
+    /// The flags for another store: its DSN, and the same password's file unless it is known to have its own.
+    pub fn for_other(&self, dsn: &str, before: Option<&StoreLocation>) -> Self {
+        let password_secret = self.password_secret.clone().filter(|_| before.is_none());
+        Self { dsn: Some(dsn.to_owned()), password_secret, ..Self::default() }
+    }
+
     /// What is not given stays as it was. `None` if no flag is given and there is no location.
     pub fn over(&self, before: Option<&StoreLocation>) -> anyhow::Result<Option<StoreLocation>> {
         let Some(dsn) = self.dsn.as_ref().or(before.map(|it| &it.dsn)) else {
@@ -54,4 +60,11 @@ pub fn dsn(text: &str) -> anyhow::Result<String> {
 
 fn secret(text: &str) -> Result<String, &'static str> {
     if is_label(text) { Ok(text.to_owned()) } else { Err("expected the name of a file, without a folder") }
+}
+
+/// `2=host=db user=chat`
+pub fn store_and_dsn(text: &str) -> anyhow::Result<(StoreId, String)> {
+    let parts = text.split_once('=').and_then(|(store, dsn)| Some((StoreId::new(store.trim().parse().ok()?), dsn)));
+    let (store, text) = parts.context("expected a store's number, = and its DSN")?;
+    Ok((store, dsn(text)?))
 }

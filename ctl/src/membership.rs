@@ -13,7 +13,7 @@ use tertulia_shard_map::{Change, NewNode, NodeId, NodeState, ShardMap, StoreId, 
 use tertulia_wire::cluster::{MembershipChange, TOPOLOGY};
 use tokio::time::{Instant, sleep};
 
-use crate::{nodes::Nodes, output};
+use crate::{nodes::Nodes, output, preflight, progress::Progress};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -114,6 +114,9 @@ pub async fn join(config: &Config, args: &JoinArgs) -> anyhow::Result<()> {
 pub async fn drain(config: &Config, args: &DrainArgs) -> anyhow::Result<()> {
     let state = if args.undo { NodeState::Active } else { NodeState::Draining };
     with_nodes(config, async |nodes| {
+        if !args.undo {
+            preflight::before_drain(nodes, &*nodes.newest_map().await?, args.node).await?;
+        }
         nodes.propose(Change::SetNodeState { node: args.node, state }).await?;
         until_balanced(nodes, &args.watching, args.node).await
     })
@@ -146,6 +149,7 @@ pub async fn remove(config: &Config, args: &RemoveArgs) -> anyhow::Result<()> {
             owned == 0 || args.drain,
             "node-{id} still owns {owned} slots: run tertuliactl drain node-{id} first, or add --drain"
         );
+        preflight::before_remove(nodes, &map, id).await?;
         if !args.yes {
             confirm(&format!("node-{id} will be removed permanently, and its id cannot be reused."))?;
         }
@@ -193,7 +197,7 @@ async fn until_balanced(nodes: &Nodes, watching: &Watching, node: NodeId) -> any
 
 /// Watches the leader, which drains and removes the node.
 async fn until_removed(nodes: &Nodes, watching: &Watching, node: NodeId, has_joined: bool) -> anyhow::Result<()> {
-    let deadline = Instant::now() + Duration::from_secs(watching.wait);
+    let (deadline, mut shown) = (Instant::now() + Duration::from_secs(watching.wait), Progress::new());
     loop {
         let map = nodes.next_map().await?;
         if map.was_node_removed(node) {
@@ -212,6 +216,7 @@ async fn until_removed(nodes: &Nodes, watching: &Watching, node: NodeId, has_joi
             watching.wait,
             progress(&map, node)
         );
+        shown.show([progress(&map, node)].into_iter())?;
         sleep(POLL_INTERVAL).await;
     }
 }

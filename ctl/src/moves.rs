@@ -13,7 +13,7 @@ use tertulia_runtime::config::Config;
 use tertulia_shard_map::{
     AbortReason, Change, MoveEntry, MoveId, MovingSlot, NewMove, STALLS_MAX, ShardMap, Slot, StoreId, plan,
 };
-use tertulia_wire::cluster::{CheckScope, MoveProgress};
+use tertulia_wire::cluster::{Check, CheckScope, MoveProgress};
 
 pub use self::rebalance::{RebalanceArgs, rebalance, rebalance_with};
 use self::watch::{Ending, Watch, status_line};
@@ -108,7 +108,7 @@ pub async fn carry_out(
             && let Some(new) = next(&map, slots_max)
         {
             if checked.insert((new.source, new.target)) {
-                check_stores(nodes, &map, new.source, new.target).await?;
+                check_stores(nodes, &map, [(new.source, new.target)]).await?;
             }
             if let Some((id, entry)) = begin(nodes, new).await? {
                 watch.add(id, &entry);
@@ -124,28 +124,39 @@ pub async fn carry_out(
     }
 }
 
-/// Fails with everything that the two stores lack for a move.
-pub async fn check_stores(nodes: &Nodes, map: &ShardMap, source: StoreId, target: StoreId) -> anyhow::Result<()> {
-    all_know_the_store(nodes, map, target).await?;
-    let checkers = nodes.checkers().await;
-    doctor::require(nodes, &checkers[..checkers.len().min(1)], CheckScope::Move { source, target }).await
-}
-
-/// Checks that every node is connected to the target, because it may have to serve slots there.
-pub async fn all_know_the_store(nodes: &Nodes, map: &ShardMap, store: StoreId) -> anyhow::Result<()> {
-    let loads = nodes.loads().await;
-    for (node, _) in map.nodes() {
-        let Some((_, load)) = loads.iter().find(|(id, _)| *id == node) else {
-            bail!(
-                "cannot check that node-{node} has store {store} configured: the node is not responding; nothing was started"
-            )
-        };
-        ensure!(
-            load.stores.iter().any(|it| it.store == store),
-            "node-{node} has not opened store {store}: give it the section [stores.{store}], or the file with the password"
+/// Fails with everything that the nodes and these pairs of source and target lack for a move.
+pub async fn check_stores(
+    nodes: &Nodes,
+    map: &ShardMap,
+    pairs: impl IntoIterator<Item = (StoreId, StoreId)>,
+) -> anyhow::Result<()> {
+    let (checkers, mut checks) = (nodes.checkers().await, Vec::new());
+    for (source, target) in pairs {
+        checks.extend(nodes_without_store(nodes, map, target).await);
+        checks.extend(
+            doctor::findings(nodes, &checkers[..checkers.len().min(1)], CheckScope::Move { source, target }).await,
         );
     }
-    Ok(())
+    doctor::refuse(checks)
+}
+
+/// Every node that owns slots must be connected to the target, because it may have to serve them there. One that is away and has
+/// none checks its stores when it returns.
+pub async fn nodes_without_store(nodes: &Nodes, map: &ShardMap, store: StoreId) -> Vec<Check> {
+    let loads = nodes.loads().await;
+    let check = |(node, _)| match loads.iter().find(|(id, _)| *id == node) {
+        Some((_, load)) if load.stores.iter().any(|it| it.store == store) => None,
+        Some(_) => Some(Check::problem(
+            "nodes",
+            format!("node-{node} has not opened store {store}"),
+            format!("give it the section [stores.{store}], or the file with the password"),
+        )),
+        None => map.owned_by(node).next().map(|_| {
+            let text = format!("node-{node} owns slots and is not responding");
+            Check::problem("nodes", text, "start it, or wait until others have taken its slots")
+        }),
+    };
+    map.nodes().filter_map(check).collect()
 }
 
 /// Starts a move. Returns `None` if the map has changed and the move must be planned again.

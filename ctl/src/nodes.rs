@@ -11,7 +11,7 @@ use tertulia_runtime::{
     tasks::Supervisor,
     tls::Identity,
 };
-use tertulia_shard_map::{Change, ChangeRefused, MapVersion, MoveStep, NodeId, ShardMap, Slot, TopologyChange};
+use tertulia_shard_map::{Change, ChangeRefused, Level, MapVersion, MoveStep, NodeId, ShardMap, Slot, TopologyChange};
 use tertulia_wire::cluster::{
     Answer, Call, Check, MembershipChange, MoveProgress, NodeLoad, NodeStatus, Refusal, TOPOLOGY,
     call::{self, Request},
@@ -155,7 +155,7 @@ impl Nodes {
 
     /// The nodes that answer, and whose release runs checks.
     pub async fn checkers(&self) -> Vec<NodeId> {
-        checkers(&self.statuses().await)
+        supporting(&self.statuses().await, TOPOLOGY)
     }
 
     pub async fn check(&self, node: NodeId, request: impl Request<Answer = Vec<Check>>) -> anyhow::Result<Vec<Check>> {
@@ -244,10 +244,24 @@ impl Nodes {
     }
 }
 
-/// A node's own level is the first that it lists.
-pub fn checkers(statuses: &[(NodeId, Result<NodeStatus, CallError>)]) -> Vec<NodeId> {
-    let level = |status: &Result<NodeStatus, _>| Some(status.as_ref().ok()?.levels.as_ref()?.processes.first()?.level);
-    statuses.iter().filter(|(_, status)| level(status) >= Some(TOPOLOGY)).map(|(id, _)| *id).collect()
+pub type Statuses = [(NodeId, Result<NodeStatus, CallError>)];
+
+pub fn answering(statuses: &Statuses) -> impl Iterator<Item = &NodeStatus> {
+    statuses.iter().filter_map(|(_, status)| status.as_ref().ok())
+}
+
+/// The nodes that answer, and whose release has this level. Those that have a map come first.
+pub fn supporting(statuses: &Statuses, level: Level) -> Vec<NodeId> {
+    // A node's own level is the first that it lists.
+    let own_level = |status: &NodeStatus| Some(status.levels.as_ref()?.processes.first()?.level);
+    let mut able: Vec<&NodeStatus> = answering(statuses).filter(|status| own_level(status) >= Some(level)).collect();
+    able.sort_by_key(|status| status.cluster.is_none());
+    able.into_iter().map(|status| status.node).collect()
+}
+
+/// `node-2, node-3`
+pub fn names<'a>(nodes: impl IntoIterator<Item = &'a NodeId>) -> String {
+    nodes.into_iter().map(|node| format!("node-{node}")).collect::<Vec<_>>().join(", ")
 }
 
 /// Whether the map already reflects a change that would be refused if repeated. Ids are never reused, so a missing

@@ -1,15 +1,19 @@
-//! Brings freshly started processes to the point where people can chat, for `tertulia-server dev`.
+//! Brings freshly started processes to the point where people can chat: for `tertulia-server dev`, and after a recovery.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, ensure};
 use tertulia_runtime::{config::Config, health::Probe};
+use tertulia_shard_map::{NodeId, ShardMap};
 use tertulia_wire::cluster::{LEVEL, NodeStatus};
 use tokio::time::{sleep, timeout};
 
 use crate::{
+    discover::{Passwords, complete},
     init::{self, RETRY_INTERVAL},
     membership::with_nodes,
+    nodes::Statuses,
+    progress::Progress,
 };
 
 /// Initialises the cluster if it is new. Returns once it serves all slots with all features, and its routers are ready.
@@ -17,6 +21,34 @@ pub async fn initialise_and_wait(config: &Config, limit: Duration) -> anyhow::Re
     init::create(config, &init::founding(config), limit).await?;
     timeout(limit, slots_are_served(config)).await.context("the node did not take over its slots")??;
     timeout(limit, routers_are_ready(config)).await.context("the router did not become ready")?
+}
+
+/// Also follows nodes that join meanwhile.
+pub async fn until_all_slots_are_served(config: &Config, limit: Duration) -> anyhow::Result<()> {
+    let (began, mut progress) = (Instant::now(), Progress::new());
+    loop {
+        let config = complete(config.clone(), Passwords::Unneeded).await?;
+        let (map, statuses) =
+            with_nodes(&config, async |nodes| Ok(tokio::join!(nodes.newest_map(), nodes.statuses()))).await?;
+        let map = map?;
+        let (slots, unserved) = (map.slots().len(), unserved_slots(&map, &statuses));
+        if unserved == 0 {
+            return Ok(progress.clear()?);
+        }
+        ensure!(began.elapsed() < limit, "{unserved} of {slots} slots are not served after {} s", limit.as_secs());
+        progress.show([format!("{} of {slots} slots are served", slots - unserved)].into_iter())?;
+        sleep(RETRY_INTERVAL).await;
+    }
+}
+
+/// A node whose map is far behind may serve slots that it has lost, so each counts for no more than it owns.
+pub fn unserved_slots(map: &ShardMap, statuses: &Statuses) -> usize {
+    let serving = |(node, status): &(NodeId, Result<NodeStatus, _>)| {
+        status.as_ref().map_or(0, |it| (it.slots_serving as usize).min(map.owned_by(*node).count()))
+    };
+    // A move seals slots for a moment.
+    let sealed = map.slots().filter(|(_, entry)| entry.sealed_by.is_some()).count();
+    map.slots().len().saturating_sub(statuses.iter().map(serving).sum::<usize>() + sealed)
 }
 
 async fn slots_are_served(config: &Config) -> anyhow::Result<()> {

@@ -1,7 +1,6 @@
-//! `tertuliactl status`.
+//! `tertuliactl status`. It writes nothing, so it can run every few seconds.
 
 use std::{
-    collections::BTreeMap,
     io::{self, Write},
     process::ExitCode,
 };
@@ -9,13 +8,15 @@ use std::{
 use serde::Serialize;
 use tertulia_runtime::config::Config;
 use tertulia_shard_map::{ClusterId, Level, NodeId, StoreId};
-use tertulia_wire::cluster::{Check, CheckScope, Levels, NodeStatus, ProcessLevel, Severity};
+use tertulia_wire::cluster::{Check, CheckScope, NodeStatus, PROBES, Severity, TOPOLOGY};
 
 use crate::{
     OutputArgs,
     copies::{Short, short},
-    nodes::{Nodes, checkers},
+    doctor,
+    nodes::{Nodes, answering, supporting},
     output,
+    processes::{self, Process},
 };
 
 #[derive(Debug, Serialize)]
@@ -32,15 +33,8 @@ struct Report {
     /// The cluster's level; 0 if no node reports it.
     level: Level,
     processes: Vec<Process>,
-}
-
-#[derive(Debug, PartialEq, Eq, Serialize)]
-struct Process {
-    process: String,
-    /// The node's release; absent for the first release, which does not report it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    version: Option<String>,
-    level: Level,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    findings: Vec<Check>,
 }
 
 #[derive(Debug, Serialize)]
@@ -69,10 +63,16 @@ struct State {
 pub async fn run(config: &Config, args: &OutputArgs) -> anyhow::Result<ExitCode> {
     let nodes = Nodes::connect(config)?;
     let (map, mut statuses) = tokio::join!(nodes.newest_map(), nodes.statuses());
-    let redis = match checkers(&statuses).first() {
-        Some(node) => nodes.check(*node, CheckScope::Redis).await.unwrap_or_default().into_iter().next(),
-        None => None,
+    let check = async |level, scope| match supporting(&statuses, level).first() {
+        Some(node) => nodes.check(*node, scope).await.unwrap_or_default(),
+        None => Vec::new(),
     };
+    let (mut redis, paths, processes) = tokio::join!(
+        check(TOPOLOGY, CheckScope::Redis),
+        check(PROBES, CheckScope::Serving),
+        processes::list(&nodes, &statuses)
+    );
+    redis.truncate(1);
     nodes.close().await;
     let takes_part = |store: StoreId| map.as_ref().is_ok_and(|map| map.store(store).is_some());
     for status in statuses.iter_mut().filter_map(|(_, status)| status.as_mut().ok()) {
@@ -81,15 +81,26 @@ pub async fn run(config: &Config, args: &OutputArgs) -> anyhow::Result<ExitCode>
 
     let stores_short = short(config, &statuses);
     let cluster = statuses.iter().find_map(|(_, status)| status.as_ref().ok()?.cluster);
-    let healthy = stores_short.is_empty() && statuses.iter().all(|(_, status)| status.as_ref().is_ok_and(is_healthy));
-    let levels: Vec<Levels> = statuses.iter().filter_map(|(_, status)| status.as_ref().ok()?.levels.clone()).collect();
-    let level = levels.iter().map(|seen| seen.level).max().unwrap_or_default();
-    let processes = processes(levels);
+    let findings = [paths, processes::troubles(&processes)].concat();
+    let healthy = stores_short.is_empty()
+        && statuses.iter().all(|(_, status)| status.as_ref().is_ok_and(is_healthy))
+        && !findings.iter().any(doctor::is_problem);
+    let findings = Check::tidy([findings, processes::differences(&processes)].concat());
+    let level = answering(&statuses).filter_map(|it| Some(it.levels.as_ref()?.level)).max().unwrap_or_default();
     let lines = statuses.into_iter().map(|(node, status)| match status {
         Ok(status) => Line { node, error: None, state: Some(state(&status)) },
         Err(error) => Line { node, error: Some(error.to_string()), state: None },
     });
-    let report = Report { healthy, cluster, nodes: lines.collect(), stores_short, redis, level, processes };
+    let report = Report {
+        healthy,
+        cluster,
+        nodes: lines.collect(),
+        stores_short,
+        redis: redis.pop(),
+        level,
+        processes,
+        findings,
+    };
     if args.json {
         let text = serde_json::to_string_pretty(&report)?;
         output::print(|out| writeln!(out, "{text}"))?;
@@ -121,13 +132,6 @@ fn state(status: &NodeStatus) -> State {
         sessions: status.sessions,
         stores_away: status.stores_away().collect(),
     }
-}
-
-/// Lists each process once. Every node sees all of them, so the last node's view is used.
-fn processes(levels: Vec<Levels>) -> Vec<Process> {
-    let seen = levels.into_iter().flat_map(|seen| seen.processes);
-    let by_name: BTreeMap<String, ProcessLevel> = seen.map(|it| (it.name.clone(), it)).collect();
-    by_name.into_values().map(|it| Process { process: it.name, version: it.version, level: it.level }).collect()
 }
 
 fn write_text(out: &mut dyn Write, report: &Report) -> io::Result<()> {
@@ -166,14 +170,12 @@ fn write_text(out: &mut dyn Write, report: &Report) -> io::Result<()> {
     if let Some(Check { severity, text, .. }) = &report.redis {
         writeln!(out, "Redis: {}{text}", if *severity == Severity::Ok { "" } else { "unusable: " })?;
     }
-    if !report.processes.is_empty() {
-        writeln!(out, "\nlevel {}\n{:<16} {:<9} {:>5}", report.level, "process", "version", "level")?;
+    out.write_all(doctor::as_text(&report.findings).as_bytes())?;
+    if report.processes.is_empty() {
+        return Ok(());
     }
-    for process in &report.processes {
-        let version = process.version.as_deref().unwrap_or("before 0.2");
-        writeln!(out, "{:<16} {version:<9} {:>5}", process.process, process.level)?;
-    }
-    Ok(())
+    writeln!(out, "\nlevel {}", report.level)?;
+    processes::write_table(out, &report.processes)
 }
 
 #[cfg(test)]
@@ -198,23 +200,6 @@ mod tests {
             levels: None,
             stores: vec![StoreSeen { store: StoreId::new(1), copies: Some(1) }],
         }
-    }
-
-    #[test]
-    fn each_process_is_listed_once_however_many_nodes_see_it() {
-        let seen = |name: &str, version: Option<&str>, level| ProcessLevel {
-            name: name.to_owned(),
-            version: version.map(str::to_owned),
-            level: Level::new(level),
-        };
-        let node = |processes| Levels { level: Level::ZERO, processes };
-        let found = processes(vec![
-            node(vec![seen("node-1", Some("0.2.0"), 1), seen("router-1", None, 0)]),
-            node(vec![seen("node-2", Some("0.2.0"), 1), seen("router-1", None, 0)]),
-        ]);
-        let names: Vec<_> = found.iter().map(|it| (it.process.as_str(), it.level.get())).collect();
-        assert_eq!(names, [("node-1", 1), ("node-2", 1), ("router-1", 0)]);
-        assert_eq!(serde_json::to_string(&found[2]).unwrap(), r#"{"process":"router-1","level":0}"#);
     }
 
     #[test]

@@ -2,12 +2,15 @@
 
 use std::{process::ExitCode, time::Duration};
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, bail, ensure};
 use clap::{Args, Subcommand};
+use futures_util::future::join_all;
 use tertulia_connect::{Dsn, locate_store};
 use tertulia_runtime::config::{Config, StoreConfig};
-use tertulia_shard_map::{Change, NewStore, NodeId, StoreId, StoreLocation, StoreState, TopologyChange, Weight};
-use tertulia_wire::cluster::call;
+use tertulia_shard_map::{
+    Change, NewStore, NodeId, ShardMap, StoreId, StoreLocation, StoreState, TopologyChange, Weight,
+};
+use tertulia_wire::cluster::{Check, CheckScope, PROBES, call};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_postgres::config::TargetSessionAttrs;
 
@@ -15,13 +18,14 @@ use crate::{
     OutputArgs, convert, doctor,
     location::LocationArgs,
     membership::{confirm, parse_weight, with_nodes},
-    moves::{Pace, all_know_the_store, rebalance_with},
-    nodes::Nodes,
+    moves::{Pace, nodes_without_store, rebalance_with},
+    nodes::{Nodes, supporting},
     output,
 };
 
 /// Nodes read their configuration again every two seconds.
 const OPENED_WITHIN: Duration = Duration::from_secs(6);
+const REACHED_WITHIN: Duration = Duration::from_secs(30);
 const OPENED_POLL: Duration = Duration::from_millis(200);
 const PRIMARY_WITHIN: Duration = Duration::from_secs(5);
 /// Differs between two running servers, even if one is a copy of the other.
@@ -151,14 +155,20 @@ async fn add(config: &Config, nodes: &Nodes, args: &AddArgs) -> anyhow::Result<E
     ensure!(same.is_none_or(|(known, _)| *known == id), "another store has that DSN");
     if let Some(location) = location {
         let name = args.name.clone().unwrap_or_else(|| default_name(id));
-        check_location(nodes, id, &location).await?;
+        let mut checks = check_location(nodes, id, &location).await?;
+        if args.rebalance || map.topology().auto_rebalance.is_some() {
+            checks.extend(check_sources(nodes, &map).await);
+        }
+        doctor::refuse(checks)?;
         let store = NewStore { id, name, weight: args.weight.unwrap_or_default() };
         nodes.change_topology(TopologyChange::AddStore { store, location }).await?;
-        until_open(nodes, id).await?;
+        // Every node has just reached it, so on a busy machine only the wait can be too short.
+        let opened = until_open(nodes, id, REACHED_WITHIN).await;
+        opened.with_context(|| format!("store {id} is added, but not in use yet; repeat this command"))?;
     } else {
         let entry =
             config.stores.get(&id).with_context(|| format!("the configuration has no [stores.{id}]; or give --dsn"))?;
-        until_open(nodes, id).await?;
+        until_open(nodes, id, OPENED_WITHIN).await?;
         nodes.propose(Change::AddStore(NewStore { id, name: entry.name.clone(), weight: entry.weight })).await?;
     }
     if args.rebalance {
@@ -172,11 +182,15 @@ async fn add(config: &Config, nodes: &Nodes, args: &AddArgs) -> anyhow::Result<E
 }
 
 /// Waits until every node has opened the store, and reaches it.
-async fn until_open(nodes: &Nodes, id: StoreId) -> anyhow::Result<()> {
+async fn until_open(nodes: &Nodes, id: StoreId, limit: Duration) -> anyhow::Result<()> {
     let began = Instant::now();
     loop {
         let look = async {
-            all_know_the_store(nodes, &*nodes.newest_map().await?, id).await?;
+            if let Some(Check { text, fix, .. }) =
+                nodes_without_store(nodes, &*nodes.newest_map().await?, id).await.pop()
+            {
+                bail!("{text}: {}", fix.unwrap_or_default());
+            }
             for (node, status) in nodes.statuses().await {
                 let is_away = status.is_ok_and(|status| status.stores_away().any(|store| store == id));
                 ensure!(
@@ -187,24 +201,32 @@ async fn until_open(nodes: &Nodes, id: StoreId) -> anyhow::Result<()> {
             Ok(())
         };
         match look.await {
-            Err(_) if began.elapsed() < OPENED_WITHIN => sleep(OPENED_POLL).await,
+            Err(_) if began.elapsed() < limit => sleep(OPENED_POLL).await,
             outcome => return outcome,
         }
     }
 }
 
 /// Every node that answers must be able to use it.
-async fn check_location(nodes: &Nodes, store: StoreId, location: &StoreLocation) -> anyhow::Result<()> {
+async fn check_location(nodes: &Nodes, store: StoreId, location: &StoreLocation) -> anyhow::Result<Vec<Check>> {
     nodes.map_with_topology().await?;
     let asked: Vec<NodeId> = nodes.checkers().await;
-    doctor::require(nodes, &asked, call::processes::CheckLocation { store, location: location.clone() }).await
+    Ok(doctor::findings(nodes, &asked, call::processes::CheckLocation { store, location: location.clone() }).await)
+}
+
+/// What the stores lack to give slots to a new one.
+async fn check_sources(nodes: &Nodes, map: &ShardMap) -> Vec<Check> {
+    let asked = supporting(&nodes.statuses().await, PROBES);
+    let sources = map.stores().map(|(id, _)| id).filter(|id| map.held_by(*id).next().is_some());
+    let check = |source| doctor::findings(nodes, &asked[..asked.len().min(1)], CheckScope::MoveFrom(source));
+    join_all(sources.map(check)).await.concat()
 }
 
 async fn set(config: &Config, nodes: &Nodes, args: &SetArgs) -> anyhow::Result<ExitCode> {
     let (id, map) = (StoreId::new(args.store), nodes.newest_map().await?);
     let name = &map.store(id).with_context(|| format!("the cluster has no store {id}"))?.name;
     let location = args.location.over(map.topology().locations.get(&id))?.context("give --dsn")?;
-    check_location(nodes, id, &location).await?;
+    doctor::refuse(check_location(nodes, id, &location).await?)?;
     // Nodes switch one after the other, so two primaries would each get some of the writes.
     let new = locate_store(name, &location, &config.cluster.secrets_dir)?;
     if let Some(old) = config.stores.get(&id)

@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use anyhow::Context;
 use tertulia_connect::redis_client;
-use tertulia_queue::{BestEffort, WebhookQueues};
+use tertulia_queue::{BestEffort, QueueName, WebhookQueues};
 use tertulia_runtime::{
     PeerName,
     cli::{Role, Start},
@@ -31,11 +31,12 @@ use crate::{
         arrival::Arrival,
         controller::{Controller, Levels},
         directory::Directory,
+        identity::{self, IdentityWatch, RaftGate},
         losses::{self, Losses},
         moves::{Mover, Progresses},
         peer_versions::PeerVersions,
         peers::Peers,
-        raft::{self, Raft, RaftConfig},
+        raft::{Raft, RaftConfig},
         slots::SlotTable,
         store_catalog::StoreCatalog,
         store_probe::StoreProbe,
@@ -55,7 +56,7 @@ use crate::{
     mailbox::{self, InboxWriterSettings, MailboxParts},
     metrics,
     ownership::{self, Ownership},
-    service::{Load, NodeService, Parts},
+    service::{Load, NodeService, Parts, inspect_store},
     store::{Stores, Writer, cache},
 };
 
@@ -64,7 +65,7 @@ const NOTIFICATIONS_MAX: usize = 200_000;
 
 /// The node's role, for a program to run.
 pub fn part() -> Part {
-    Part::new(Role::Node, run)
+    Part::new(Role::Node, run).inspecting(inspect_store)
 }
 
 /// Runs until a signal, or until a part fails without which a node is of no use.
@@ -84,7 +85,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
     let redis = redis_client(&config.redis)?;
     redis.follow(&config, &supervisor);
     let dir = setup.folder.clone();
-    let incarnation = raft::next_incarnation(&dir)?;
+    let incarnation = identity::claim(&setup, node, &address).await?;
     let writer = Writer { node, incarnation };
     let stores = Stores::new(&supervisor);
     let catalog = StoreCatalog::new(stores.clone(), &config, writer)?;
@@ -108,6 +109,16 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
         raft_endpoint.peer(peer, Class::Raft, Arc::new(NoInbox))
     };
     let raft = Raft::start(raft_config, Arc::new(make_client), &supervisor).await?;
+    let gate = RaftGate::default();
+    let watch = IdentityWatch {
+        setup: setup.clone(),
+        writer,
+        address: address.clone(),
+        endpoint: endpoint.clone(),
+        raft: raft.clone(),
+        gate: gate.clone(),
+    };
+    supervisor.spawn(TaskSpec::fatal("identity").abort_last(), watch.run());
     let peers = Peers::new(endpoint.clone(), raft.map());
     catalog.start(raft.map(), &config, &supervisor);
     supervisor.spawn(TaskSpec::fatal("reports").abort_last(), report_to(peers.clone(), setup.report.clone()));
@@ -130,13 +141,12 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
     let backlog = Backlog::default();
     let load = Load { meter, lanes: lanes.clone(), backlog: backlog.clone() };
     let settings = InboxWriterSettings { interval: Duration::from_millis(tuning.fold_interval_ms) };
-    let is_notifying = config.queue.enabled && config.push.enabled;
     let notify = notify::start(
         NotifyParts {
             stores: stores.clone(),
             peers: peers.clone(),
             redis: redis.clone(),
-            tracker: is_notifying.then(|| pending_settings(&config)),
+            tracker: is_notifying(&config).then(|| pending_settings(&config)),
         },
         &supervisor,
     );
@@ -203,7 +213,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
 
     let store_probe = StoreProbe::start(&stores, raft.map(), table.clone(), losses);
     stored_level::start(&stores, raft.map());
-    let arrival = Arrival::new(node, raft.clone());
+    let arrival = Arrival::new(node, raft.clone(), stores.clone());
     supervisor
         .spawn(TaskSpec::fatal("arrival").abort_last(), arrival.clone().watch(peers.clone(), peer_versions.clone()));
     let node_timeout = Duration::from_millis(tuning.node_timeout_ms);
@@ -243,7 +253,9 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
         setup: setup.clone(),
         config: config.clone(),
         endpoint: endpoint.clone(),
+        queues: queues_in_use(&config),
         redis,
+        gate,
         catalog,
         directory: Directory::default(),
         raft: raft.clone(),
@@ -294,7 +306,9 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
     supervisor.spawn(TaskSpec::fatal("announce"), announcement.run(raft.clone(), token.clone()));
 
     let is_stopping = controller.is_stopping();
-    let admin = Admin { writer, raft: raft.clone(), table, store_probe, arrival, is_stopping, metrics: rendered };
+    let has_joined = setup.secret.is_some() && !setup.known_nodes().is_empty();
+    let admin =
+        Admin { writer, has_joined, raft: raft.clone(), table, store_probe, arrival, is_stopping, metrics: rendered };
     supervisor.spawn(TaskSpec::fatal("admin"), port::run(admin, console, admin_listener, token));
 
     let reason = supervisor.wait_for_end().await?;
@@ -312,6 +326,15 @@ async fn report_to(peers: Peers, report: ProcessReport) -> anyhow::Result<()> {
     let map = || peers.map().borrow().clone().filter(|map| map.level() >= TOPOLOGY);
     keep_reporting(report, || map().map(|map| peers.others(&map)).unwrap_or_default(), peers.map()).await;
     Ok(())
+}
+
+const fn is_notifying(config: &Config) -> bool {
+    config.queue.enabled && config.push.enabled
+}
+
+fn queues_in_use(config: &Config) -> Vec<QueueName> {
+    let of_webhooks = config.webhook_receivers().map(|receiver| QueueName::of_receiver(receiver.name));
+    is_notifying(config).then_some(QueueName::Push).into_iter().chain(of_webhooks).collect()
 }
 
 fn pending_settings(config: &Config) -> PendingSettings {

@@ -98,7 +98,7 @@ async fn members_and_other_senders_are_found_without_looking_at_every_conversati
     // As an earlier release, or a move, leaves a slot.
     sql.batch_execute("TRUNCATE involvement, involvement_cursor").await.unwrap();
     assert_eq!(of_all().await, [(1, 3); 3], "older nodes may still write");
-    owner.store.record_level(stamp().cluster, LEVEL).await.unwrap();
+    owner.store.record(stamp().cluster, LEVEL, None).await.unwrap();
     assert_eq!(of_all().await, [(1, 3), (1, 1), (1, 1)]);
     assert_eq!(found(&owner, OUTSIDER).await, (1, 1));
 }

@@ -1,18 +1,22 @@
-//! What only a router can check for `tertuliactl doctor`.
+//! What only a router can check for `tertuliactl doctor`, and what it says of itself for `status`.
 
 use std::time::Duration;
 
 use tertulia_connect::RedisClient;
-use tertulia_runtime::{report::check_expiry, rpc::Endpoint};
-use tertulia_wire::cluster::Check;
+use tertulia_runtime::{config::Config, report::check_expiry, rpc::Endpoint, setup::Setup};
+use tertulia_wire::cluster::{Check, ProcessFacts, Severity};
 use tokio::time::timeout;
 
-use crate::{attachments::Attachments, edge::ClientTls};
+use crate::{attachments::Attachments, auth::Verifier, edge::ClientTls, session::Registry};
 
 const BUCKET_WITHIN: Duration = Duration::from_secs(8);
 
 pub struct Checks {
+    pub setup: Setup,
+    pub config: Config,
     pub endpoint: Endpoint,
+    pub registry: Registry,
+    pub verifier: Verifier,
     pub redis: RedisClient,
     pub client_tls: Option<ClientTls>,
     pub attachments: Option<Attachments>,
@@ -20,12 +24,20 @@ pub struct Checks {
 }
 
 impl Checks {
+    pub async fn facts(&self) -> ProcessFacts {
+        let troubles = self.verifier.key_checks().into_iter().filter(|check| check.severity != Severity::Ok).collect();
+        let facts =
+            ProcessFacts { sessions: Some(self.registry.len() as u64), troubles, ..self.setup.facts(&self.config) };
+        self.redis.add_place(facts).await
+    }
+
     pub async fn run(&self) -> Vec<Check> {
         let bucket = async {
             let silent = |_| Check::problem("bucket", "does not answer", "check attachments.endpoint");
             Some(timeout(BUCKET_WITHIN, self.attachments.as_ref()?.check()).await.unwrap_or_else(silent))
         };
-        let (bucket, mut checks) = tokio::join!(bucket, self.redis.check());
+        let (bucket, mut checks, ()) = tokio::join!(bucket, self.redis.check(), self.verifier.fetch_keys());
+        checks.extend(self.verifier.key_checks());
         let renew = "replace router.tls_cert_file and router.tls_key_file";
         checks.extend(self.client_tls.as_ref().map(|tls| check_expiry("client TLS", tls.expires_at(), renew)));
         let dev = || Check::warning("sign-in", "anybody can sign in as anybody", "remove auth.dev_signing_key_file");

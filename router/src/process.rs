@@ -153,14 +153,22 @@ pub async fn start(
     let inbox = Arc::new(inbox);
     spawn(supervisor, "deferred pushes", deferred.run(routes.clone(), inbox.clone()));
     let checks = Checks {
+        setup: setup.clone(),
+        config: config.clone(),
         endpoint: endpoint.clone(),
+        registry: registry.clone(),
+        verifier: sessions.shared.verifier.clone(),
         redis,
         client_tls: client_tls.clone(),
         attachments: attachments.clone(),
         has_dev_sign_in: dev.is_some(),
     };
     let (reporter, report, asked) = (routes.clone(), setup.report.clone(), offers.clone());
-    spawn(supervisor, "reports", async move { reporter.report(report, &asked, || checks.run()).await });
+    spawn(
+        supervisor,
+        "reports",
+        async move { reporter.report(report, &asked, || checks.run(), || checks.facts()).await },
+    );
     let follower =
         Follower::new(routes.clone(), endpoint.clone(), inbox, offers, setup.nodes.clone(), supervisor.clone());
     // These go on while sessions say goodbye.

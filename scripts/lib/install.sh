@@ -81,7 +81,7 @@ install_wanted() {
         die "could not install the missing packages; as root, run: apt-get update && apt-get install -y ${WANTED[*]}"
     fi
     # Disable the services just installed: the scripts start their own instances.
-    for service in redis-server prometheus haproxy nginx patroni etcd docker-registry; do
+    for service in redis-server pgbouncer prometheus haproxy nginx patroni etcd docker-registry; do
         if [[ -d /run/systemd/system && " ${WANTED[*]} " == *" $service "* ]]; then
             as_root systemctl disable --quiet --now "$service" || true
         fi

@@ -17,6 +17,7 @@ NEEDS=(
     'program haproxy' ' edge::(balancer|polling)::| operations::packages::nginx'
     'program nginx' ' operations::packages::nginx'
     'program prometheus' ' operations::(alerts|prometheus)::| operations::packages::the_one_machine'
+    'pgbouncer' ' operations::joining::pooler::'
     'program pgbackrest' ' (faults::recovery::|run::recovery)'
     'typescript' ' (clients|releases|edge::polling)::'
     'sqlite' ' releases::old_data::.*client_databases'
@@ -52,6 +53,7 @@ NEEDS=(
 UNAVAILABLE=77
 
 need_program() { want "$1" "$1" && install_wanted; }
+need_pgbouncer() { want /usr/sbin/pgbouncer pgbouncer && install_wanted; }
 need_relays() { want socat socat && want ss iproute2 && install_wanted; }
 need_servers() { want_servers && install_wanted; }
 need_schemathesis() { install_schemathesis; }

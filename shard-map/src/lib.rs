@@ -26,6 +26,7 @@ mod openapi;
 mod outages;
 mod plan;
 mod rebalance;
+mod recovery;
 mod report;
 mod ring;
 mod slot;
@@ -56,6 +57,7 @@ pub use plan::{
     MoveReason, OwnerReason, Plan, PlannedOwnerChange, STORE_SLACK_PERCENT, StoreMove, plan, plan_around, take_over,
 };
 pub use rebalance::{Pace, Rebalance, RebalanceEnd, STALLS_MAX};
+pub use recovery::{Fence, RecoveryRefused, StoresEvidence, TopologyCopy, last_token_after_loss};
 pub use slot::{InvalidSlotCount, Slot, SlotCount};
 pub use topology::{
     JoinToken, JoinedNode, MAX_DSN_BYTES, MAX_JOIN_TOKENS, ProcessRole, SecretHash, StoreLocation, Topology,

@@ -32,7 +32,7 @@ pub struct Topology {
     /// Nodes that the leader removes once they own no slots.
     pub leaving: BTreeSet<NodeId>,
     pub tokens: BTreeMap<JoinTokenId, JoinToken>,
-    /// The newest id. A token up to it that is not in `tokens` was revoked.
+    /// The newest id, or a higher number after a recovery. A token up to it that is not in `tokens` counts as revoked.
     pub last_token: JoinTokenId,
     /// The running plan, or the last one.
     pub rebalance: Option<Rebalance>,

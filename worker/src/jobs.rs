@@ -173,6 +173,10 @@ impl Attempt {
         M: Fn(Arc<Taken>, Option<Trace>) -> F,
         F: Future<Output = Done>,
     {
+        if self.job.is_probe() {
+            self.tell(|| self.source.consumer.finish(&self.job)).await;
+            return;
+        }
         let started = Instant::now();
         let mut step = self.source.traces.step(self.source.step, (self.source.trace)(&self.job));
         let done = if self.source.consumer.is_spent(&self.job) {

@@ -60,14 +60,14 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
     let endpoint = setup.bind(&supervisor)?.beside(neighbours);
     let (routes, offers) = (Routes::new(), Offers::new());
     let (reporter, report, asked) = (routes.clone(), setup.report.clone(), offers.clone());
-    let checked = (endpoint.clone(), redis.clone(), services.clone());
+    let checked = (endpoint.clone(), redis.clone(), services.clone(), setup.clone(), config.clone());
     supervisor.spawn(TaskSpec::fatal("reports").abort_last(), async move {
-        let (endpoint, redis, services) = &checked;
+        let (endpoint, redis, services, setup, config) = &checked;
         let check = move || async move {
             let (redis, push) = tokio::join!(redis.check(), services.check());
             [redis, push, vec![endpoint.identity().check()]].concat()
         };
-        reporter.report(report, &asked, check).await;
+        reporter.report(report, &asked, check, move || redis.add_place(setup.facts(config))).await;
         Ok(())
     });
     let follower = Follower::new(

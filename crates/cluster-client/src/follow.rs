@@ -40,6 +40,8 @@ pub struct Offers {
     newest: Arc<watch::Sender<BTreeMap<ClusterId, Arc<ShardMap>>>>,
     /// Set off by a node that wants this process to run its checks.
     pub(crate) check_wanted: Arc<Notify>,
+    /// The same for its facts.
+    pub(crate) facts_wanted: Arc<Notify>,
 }
 
 /// There is one, unless somebody's configuration is wrong.
@@ -47,11 +49,19 @@ const CLUSTERS_MAX: usize = 4;
 
 impl Offers {
     pub fn new() -> Self {
-        Self { newest: Arc::new(watch::Sender::new(BTreeMap::new())), check_wanted: Arc::default() }
+        Self {
+            newest: Arc::new(watch::Sender::new(BTreeMap::new())),
+            check_wanted: Arc::default(),
+            facts_wanted: Arc::default(),
+        }
     }
 
     pub fn want_check(&self) {
         self.check_wanted.notify_one();
+    }
+
+    pub fn want_facts(&self) {
+        self.facts_wanted.notify_one();
     }
 
     pub fn offer(&self, map: Box<ShardMap>) {
@@ -72,6 +82,7 @@ impl Inbox for Offers {
         match notice {
             Notice::Map(map) => self.offer(map),
             Notice::Check => self.want_check(),
+            Notice::Describe => self.want_facts(),
             Notice::Push(_) => {}
         }
     }

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use tertulia_runtime::{report::keep_reporting, rpc::Client};
 use tertulia_shard_map::RouterId;
-use tertulia_wire::cluster::{Check, ProcessReport, TOPOLOGY, call};
+use tertulia_wire::cluster::{Check, ProcessFacts, ProcessReport, TOPOLOGY, call};
 
 use crate::{Offers, Routes, ask::ask_each};
 
@@ -13,12 +13,13 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 const NODES_ASKED: usize = 3;
 
 impl Routes {
-    /// Reports where this process is, and runs `check` whenever a node asks for it. Never returns.
-    pub async fn report<F: Future<Output = Vec<Check>>>(
+    /// Reports where this process is, and runs `check` or `describe` whenever a node asks for it. Never returns.
+    pub async fn report<F: Future<Output = Vec<Check>>, D: Future<Output = ProcessFacts>>(
         &self,
         report: ProcessReport,
         offers: &Offers,
         check: impl Fn() -> F,
+        describe: impl Fn() -> D,
     ) {
         let changes = self.changes();
         let reporting = keep_reporting(report, || self.nodes_with_directory(), changes);
@@ -28,7 +29,13 @@ impl Routes {
                 ask_each(self.nodes_with_directory(), call::processes::Findings(check().await), ANSWER_WITHIN).await;
             }
         };
-        tokio::join!(reporting, checking);
+        let describing = async {
+            loop {
+                offers.facts_wanted.notified().await;
+                ask_each(self.nodes_with_directory(), describe().await, ANSWER_WITHIN).await;
+            }
+        };
+        tokio::join!(reporting, checking, describing);
     }
 
     /// The client ports of the routers that are connected to nodes. `None` if no node answers.

@@ -17,5 +17,5 @@ mod trust;
 pub use dsn::{Dsn, InvalidDsn, LoginRefused};
 pub use lineage::PrimaryRefused;
 pub use location::{has_password, locate_store};
-pub use redis::{KeyScan, RedisClient, RedisLink, redis_client};
+pub use redis::{KeyScan, REDIS_DATABASE, RedisClient, RedisLink, redis_client};
 pub use store_check::{StoreUse, check_store};

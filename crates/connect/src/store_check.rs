@@ -30,6 +30,8 @@ const FACTS: &str = "SELECT current_setting('server_version_num')::int / 10000 A
        current_setting('max_replication_slots')::int - (SELECT count(*) FROM pg_replication_slots) AS free_slots, \
        current_setting('max_wal_senders')::int - (SELECT count(*) FROM pg_stat_replication) AS free_senders, \
        current_setting('max_logical_replication_workers')::int8 AS workers, \
+       current_setting('max_worker_processes')::int8 AS processes, rolsuper AS is_superuser, \
+       current_setting('max_active_replication_origins', true)::int8 AS origins, \
        current_setting('max_connections')::int8 AS connections_max, \
        (SELECT sum(numbackends) FROM pg_stat_database) AS connections, \
        current_setting('max_locks_per_transaction')::int8 AS locks, \
@@ -42,7 +44,10 @@ const FACTS: &str = "SELECT current_setting('server_version_num')::int / 10000 A
 pub enum StoreUse {
     Serve,
     MoveFrom,
-    MoveTo,
+    /// `source_has_password`: whether the source's connection string has one.
+    MoveTo {
+        source_has_password: bool,
+    },
 }
 
 #[derive(Debug, Clone)]
@@ -61,6 +66,10 @@ struct Facts {
     free_slots: i64,
     free_senders: i64,
     workers: i64,
+    processes: i64,
+    /// Since PostgreSQL 18.
+    origins: Option<i64>,
+    is_superuser: bool,
     connections_max: i64,
     connections: i64,
     locks: i64,
@@ -98,6 +107,9 @@ impl Facts {
             free_slots: row.try_get("free_slots")?,
             free_senders: row.try_get("free_senders")?,
             workers: row.try_get("workers")?,
+            processes: row.try_get("processes")?,
+            origins: row.try_get("origins")?,
+            is_superuser: row.try_get("is_superuser")?,
             connections_max: row.try_get("connections_max")?,
             connections: row.try_get("connections")?,
             locks: row.try_get("locks")?,
@@ -108,11 +120,11 @@ impl Facts {
     fn judge(&self, subject: &str, purpose: StoreUse, slots: SlotCount) -> Vec<Check> {
         use Severity::{Problem, Warning};
         let Self { role, database, version, encoding, .. } = self;
-        let needed_for = |move_end| match purpose {
-            StoreUse::Serve => Some(Warning),
-            _ => (purpose == move_end).then_some(Problem),
+        let (as_source, as_target) = match purpose {
+            StoreUse::Serve => (Some(Warning), Some(Warning)),
+            StoreUse::MoveFrom => (Some(Problem), None),
+            StoreUse::MoveTo { .. } => (None, Some(Problem)),
         };
-        let (as_source, as_target) = (needed_for(StoreUse::MoveFrom), needed_for(StoreUse::MoveTo));
         // A move needs one of each to get on at all.
         let scarce =
             |free: i64, severity: Option<Severity>| if free < 1 { severity } else { severity.and(Some(Warning)) };
@@ -162,10 +174,19 @@ impl Facts {
             &format!("slots cannot move in: the role {role} may not subscribe"),
             grant,
         );
+        let lacks_password = purpose == StoreUse::MoveTo { source_has_password: false };
+        let text = format!(
+            "slots cannot move in: the role {role} is no superuser, so it must log in to the source with a password"
+        );
+        let fix = "give the source store a password, also in its replication_dsn".to_owned();
+        lacks(lacks_password && self.major >= 16 && !self.is_superuser, as_target, &text, fix);
         for (free, end, setting) in [
             (self.free_slots, as_source.or(as_target), "max_replication_slots"),
             (self.free_senders, as_source, "max_wal_senders"),
             (self.workers, as_target, "max_logical_replication_workers"),
+            // One of them launches the others.
+            (self.processes - 1, as_target, "max_worker_processes"),
+            (self.origins.unwrap_or(PER_MOVE), as_target, "max_active_replication_origins"),
         ] {
             let text = format!("{setting} leaves fewer than the {PER_MOVE} that a move needs");
             lacks(free < PER_MOVE, scarce(free, end), &text, set(setting, "32"));

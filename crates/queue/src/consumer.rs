@@ -15,7 +15,7 @@ use crate::{
     scripts::{FAIL, FINISH, PART_IS_DONE, TAKE},
 };
 
-const GROUP: &str = "workers";
+pub(crate) const GROUP: &str = "workers";
 /// What the fields of parts that are done begin with.
 const PART: &str = "done:";
 const ERROR_CHARACTERS_MAX: usize = 300;

@@ -17,6 +17,7 @@ mod backoff;
 mod consumer;
 mod link;
 mod operator;
+mod probe;
 mod producer;
 mod scripts;
 mod webhooks;
@@ -28,6 +29,7 @@ use tertulia_runtime::config::Config;
 pub use backoff::backoff;
 pub use consumer::{Consumer, Failed, Taken};
 pub use operator::{Depth, JobState, KnownJob, Operator};
+pub use probe::Prober;
 pub use producer::{Job, JobStage, JobStatus, Producer};
 pub use webhooks::{BestEffort, WebhookQueues};
 

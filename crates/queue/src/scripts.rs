@@ -197,3 +197,14 @@ for _ = 1, 1000 do
 end
 return -1
 ";
+
+/// KEYS: stream, open, job, final. ARGV: group, id. Removes every trace of a job that is never retried.
+pub(crate) const WITHDRAW: &str = "
+local entry = redis.call('HGET', KEYS[3], 'entry')
+if entry then
+    redis.call('XACK', KEYS[1], ARGV[1], entry)
+    redis.call('XDEL', KEYS[1], entry)
+end
+redis.call('ZREM', KEYS[2], ARGV[2])
+redis.call('DEL', KEYS[3], KEYS[4])
+";

@@ -5,8 +5,8 @@
 use std::{collections::HashSet, time::Duration};
 
 use tertulia_queue::{
-    Consumer, Depth, Failed, Job, JobStage, JobState, JobStatus, Operator, Producer, QueueError, QueueName, Rules,
-    Taken, backoff,
+    Consumer, Depth, Failed, Job, JobStage, JobState, JobStatus, Operator, Prober, Producer, QueueError, QueueName,
+    Rules, Taken, backoff,
 };
 use tertulia_test_support::{Cluster, Member, eventually};
 
@@ -303,4 +303,22 @@ async fn an_idle_worker_waits_in_redis_but_not_for_a_job_that_came_before() {
     let started = std::time::Instant::now();
     worker.wait().await.unwrap();
     assert!(started.elapsed().as_millis() >= 400, "the same jobs do not wake it twice");
+}
+
+#[tokio::test]
+async fn a_probe_leaves_nothing_whether_a_worker_takes_it_or_not() {
+    let (_cluster, client) = redis().await;
+    let (prober, worker) = (Prober::new(client.clone(), QUEUE), consumer(&client, "worker-1"));
+    assert!(!prober.probe(Duration::from_millis(200)).await.unwrap());
+    assert!(worker.take(10).await.unwrap().is_empty());
+
+    let (is_finished, ()) = tokio::join!(prober.probe(Duration::from_secs(10)), async {
+        let probe = eventually("the probe", async || worker.take(10).await.unwrap().pop()).await;
+        assert!(probe.is_probe());
+        worker.finish(&probe).await.unwrap();
+    });
+    assert!(is_finished.unwrap());
+    assert_eq!(Operator::new(client.clone(), QUEUE).depth().await.unwrap(), Depth::default());
+    let mut connection = client.get_multiplexed_async_connection().await.unwrap();
+    assert_eq!(redis::cmd("KEYS").arg("*probe*").query_async::<Vec<String>>(&mut connection).await.unwrap(), [""; 0]);
 }

@@ -18,7 +18,7 @@ use tokio::runtime::Runtime;
 use crate::{
     PeerName,
     config::{Config, ConfigError, JoinConfig, Unusable},
-    join::{Joiner, NoCredential},
+    join::{InspectStore, Joiner, NoCredential},
     launch::Launch,
     roles::{NoRole, Part},
     rpc::{BindError, Neighbours},
@@ -73,16 +73,24 @@ impl ConfigArgs {
         self.load_with(Vec::new())
     }
 
-    fn load_with(&self, mut sets: Vec<String>) -> Result<Config, ConfigError> {
-        let with_port = |seed: &String| match seed.ends_with(']') || !seed.contains(':') {
-            true => format!("{seed}:{}", JoinConfig::CLUSTER_PORT),
-            false => seed.clone(),
+    fn load_with(&self, sets: Vec<String>) -> Result<Config, ConfigError> {
+        let has_port = |seed: &String| seed.contains(':') && !seed.ends_with(']');
+        let load = |ports: &[u16]| {
+            let addresses = |seed: &String| match has_port(seed) {
+                true => vec![seed.clone()],
+                false => ports.iter().map(|port| format!("{seed}:{port}")).collect(),
+            };
+            let seeds: Vec<String> = self.join.iter().flat_map(addresses).collect();
+            let seeds = (!seeds.is_empty()).then(|| format!("join.seeds={}", seeds.join(",")));
+            let sets: Vec<String> = sets.iter().cloned().chain(seeds).chain(self.sets.iter().cloned()).collect();
+            Config::load(self.file(), environment(), &sets)
         };
-        if !self.join.is_empty() {
-            sets.push(format!("join.seeds={}", self.join.iter().map(with_port).collect::<Vec<_>>().join(",")));
+        let config = load(&[JoinConfig::CLUSTER_PORT])?;
+        // A seed may use the configured port, as in a cluster with one file, or the default, as a neighbour on this machine does.
+        match config.join.cluster_port {
+            port if port == JoinConfig::CLUSTER_PORT || self.join.iter().all(has_port) => Ok(config),
+            port => load(&[port, JoinConfig::CLUSTER_PORT]),
         }
-        sets.extend(self.sets.iter().cloned());
-        Config::load(self.file(), environment(), &sets)
     }
 }
 
@@ -228,14 +236,14 @@ struct UnknownProcess {
 }
 
 /// Runs a node, a router or a worker as a process of its own: sets up arguments, configuration, logs, metrics and the runtime.
-pub fn run_process(Part { role, main }: Part) -> ExitCode {
+pub fn run_process(Part { role, main, inspect }: Part) -> ExitCode {
     let (binary, about) = (role.program(), role.about());
     let args = match parse::<ProcessArgs>(binary, about) {
         Ok(args) => args,
         Err(code) => return code,
     };
     let run = || {
-        let (config, launch) = prepare(&args, role)?;
+        let (config, launch) = prepare(&args, role, inspect)?;
         init_logs(&config.log, &launch.name().map_or_else(|| role.in_map().to_string(), |name| name.to_string()))?;
         let metrics = Metrics::install(&config.metrics, VERSION)?;
         let Some((name, launch)) = launch.named(&config)? else { return Ok(ExitReason::Requested) };
@@ -291,7 +299,7 @@ pub(crate) fn build_runtime(
     builder.enable_all().build()
 }
 
-fn prepare(args: &ProcessArgs, role: Role) -> anyhow::Result<(Config, Launch)> {
+fn prepare(args: &ProcessArgs, role: Role, inspect: Option<InspectStore>) -> anyhow::Result<(Config, Launch)> {
     let (config, file) = (args.load()?, args.config.file().display().to_string());
     let present = role.ids(&config);
     let launch = match args.id {
@@ -301,7 +309,7 @@ fn prepare(args: &ProcessArgs, role: Role) -> anyhow::Result<(Config, Launch)> {
             let present = if present.is_empty() { "none".to_owned() } else { present.join(", ") };
             return Err(UnknownProcess { id, file, section: role.section(), present }.into());
         }
-        None => Launch::Joining(Box::new(Joiner::new(role.in_map(), &config)?)),
+        None => Launch::Joining(Box::new(Joiner::new(role.in_map(), &config, inspect)?)),
     };
     role.require_secrets(&config)?;
     Ok((config, launch))
@@ -345,22 +353,32 @@ mod tests {
 
     #[test]
     fn an_id_that_the_configuration_does_not_have_is_a_usage_error() {
-        let error = prepare(&args(9, &[]), Role::Node).unwrap_err();
+        let error = prepare(&args(9, &[]), Role::Node, None).unwrap_err();
         assert!(error.to_string().ends_with("has no [nodes.9]; configured ids: 1, 2, 3"), "{error}");
         assert_eq!(exit_code(&error), 2);
     }
 
     #[test]
     fn a_wrong_configuration_or_log_level_is_a_usage_error_and_anything_else_is_not() {
-        let wrong = prepare(&args(1, &["node.pool_size=0"]), Role::Node).unwrap_err();
+        let wrong = prepare(&args(1, &["node.pool_size=0"]), Role::Node, None).unwrap_err();
         assert_eq!(exit_code(&wrong.context("starting")), 2);
-        let (config, _) = prepare(&args(1, &["log.level=a=b=c"]), Role::Router).unwrap();
+        let (config, _) = prepare(&args(1, &["log.level=a=b=c"]), Role::Router, None).unwrap();
         assert_eq!(exit_code(&init_logs(&config.log, "router-1").unwrap_err().into()), 2);
         let unusable = Unusable::file("auth.public_key_file", "jwt.pub.pem".as_ref(), "not a key");
         let unusable = anyhow::Error::from(unusable);
         assert_eq!(format!("{unusable:#}"), "auth.public_key_file = jwt.pub.pem cannot be used: not a key");
         assert_eq!(exit_code(&unusable), 2);
         assert_eq!(exit_code(&anyhow::anyhow!("disk full")), 1);
+    }
+
+    #[test]
+    fn a_seed_without_a_port_is_looked_for_at_the_configured_one_too() {
+        let seeds = |sets: &[&str]| {
+            let config = ConfigArgs { join: vec!["a".to_owned(), "b:1".to_owned()], ..args(1, sets).config };
+            config.load().unwrap().join.seeds.iter().map(ToString::to_string).collect::<Vec<_>>()
+        };
+        assert_eq!(seeds(&[]), ["a:7101", "b:1"]);
+        assert_eq!(seeds(&["join.cluster_port=9000"]), ["a:9000", "a:7101", "b:1"]);
     }
 
     #[test]

@@ -1,10 +1,10 @@
-//! A development authority: certificates for the processes of a cluster on one machine, and the key pair that signs
-//! development tokens. A real deployment brings its own, with the same names ([`PeerName::dns_name`]) in them.
+//! A small certificate authority: certificates for the processes of a cluster, and the key pair that signs
+//! development tokens. A deployment can bring its own, with the same names ([`PeerName::dns_name`]) in them.
 
 use std::{
     fs::{self, OpenOptions},
     io::{self, Write},
-    os::unix::fs::{DirBuilderExt, OpenOptionsExt},
+    os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt},
     path::{Path, PathBuf},
     time::Duration,
 };
@@ -19,7 +19,7 @@ use crate::{
     config::TlsConfig,
     issuer::{self, common_name, leaf_params, new_key},
     peer::domain,
-    tls::{Identity, IdentityError, PeerNameError, unix_time},
+    tls::{Identity, IdentityError, Keys, PeerNameError, expiry, unix_time},
 };
 
 pub const CA_FILE: &str = "ca.pem";
@@ -28,8 +28,9 @@ pub const CA_KEY_FILE: &str = "ca.key";
 pub const JWT_KEY_FILE: &str = "jwt.key.pem";
 /// Its public half, which every router has.
 pub const JWT_PUBLIC_KEY_FILE: &str = "jwt.pub.pem";
-/// Of the issuer and of the roles' certificates.
+/// Of the issuer, of the roles' certificates, and beside them of the operator's.
 const JOIN_LIFETIME: Duration = Duration::from_secs(3 * 365 * 86_400);
+const RENEWED_WITHIN: Duration = Duration::from_secs(30 * 86_400);
 
 #[derive(Debug, thiserror::Error)]
 pub enum PkiError {
@@ -39,6 +40,11 @@ pub enum PkiError {
     Key { path: PathBuf, source: rcgen::Error },
     #[error("cannot create a certificate for {name}")]
     Certificate { name: String, source: rcgen::Error },
+    #[error(
+        "the issuer in {0} was made before the cluster had this name, and its key could sign for the named cluster's operator: \
+         create a new CA in an empty folder"
+    )]
+    EarlierIssuer(PathBuf),
 }
 
 /// The folder of a development authority.
@@ -64,6 +70,10 @@ impl DevPki {
                 ..TlsConfig::default()
             },
         };
+        let is_usable = |cluster| issuer::Issuer::load(&TlsConfig { cluster, ..pki.files.clone() }).is_ok();
+        if !is_usable(cluster.cloned()) && is_usable(None) {
+            return Err(PkiError::EarlierIssuer(dir.to_owned()));
+        }
         let issuer = pki.issuer()?;
         for name in names {
             pki.certificate(name, &issuer)?;
@@ -73,6 +83,7 @@ impl DevPki {
     }
 
     /// Creates the [issuer](crate::issuer) for nodes, and a certificate with which each role can join. Existing ones stay.
+    /// The operator's certificate gets their lifetime, and is renewed in its last month.
     pub fn add_issuer(&self) -> Result<(), PkiError> {
         let (root, cluster) = (self.issuer()?, self.files.cluster.as_ref());
         let mut params = CertificateParams::default();
@@ -85,14 +96,21 @@ impl DevPki {
             excluded_subtrees: vec![GeneralSubtree::DnsName(PeerName::Operator.dns_name(cluster))],
         });
         let roles = ProcessRole::ALL.map(|role| (role.as_str(), leaf_params(Holder::Role(role), cluster)));
-        for (stem, params) in roles.into_iter().chain([(issuer::FILE_STEM, Ok(params))]) {
-            let path = self.files.dir.join(format!("{stem}.pem"));
-            if !path.exists() {
-                let failed = |source| PkiError::Certificate { name: stem.to_owned(), source };
-                let (mut params, key) = (params.map_err(failed)?, self.key_pair(&format!("{stem}.key"))?);
-                params.not_after = rcgen::date_time_ymd(1970, 1, 1) + unix_time() + JOIN_LIFETIME;
-                write_new(&path, &params.signed_by(&key, &root).map_err(failed)?.pem())?;
-            }
+        let mut wanted: Vec<_> = roles.into_iter().chain([(issuer::FILE_STEM, Ok(params))]).collect();
+        wanted.retain(|(stem, _)| !self.files.dir.join(format!("{stem}.pem")).exists());
+        let left = |keys: Keys| expiry(&keys.chain).saturating_sub(unix_time());
+        if Keys::load("operator", &self.files).is_ok_and(|keys| !(RENEWED_WITHIN..=JOIN_LIFETIME).contains(&left(keys)))
+        {
+            wanted.push(("operator", leaf_params(Holder::Process { name: PeerName::Operator, token: None }, cluster)));
+        }
+        for (stem, params) in wanted {
+            let failed = |source| PkiError::Certificate { name: stem.to_owned(), source };
+            let (mut params, key) = (params.map_err(failed)?, self.key_pair(&format!("{stem}.key"))?);
+            params.not_after = rcgen::date_time_ymd(1970, 1, 1) + unix_time() + JOIN_LIFETIME;
+            write_new(
+                &self.files.dir.join(format!("{stem}.pem")),
+                &params.signed_by(&key, &root).map_err(failed)?.pem(),
+            )?;
         }
         Ok(())
     }
@@ -114,6 +132,9 @@ impl DevPki {
                 .self_signed(&key)
                 .map_err(|source| PkiError::Certificate { name: "the certificate authority".to_owned(), source })?;
             write_new(path, &certificate.pem())?;
+            // It is public, and a copy that root makes must be readable for the service's user.
+            let opened = fs::set_permissions(path, fs::Permissions::from_mode(0o644));
+            opened.map_err(|source| PkiError::Io { path: path.clone(), source })?;
         }
         // The same parameters and key give the same issuer as the certificate on disk.
         Ok(Issuer::new(params, key))
@@ -167,7 +188,7 @@ pub(crate) fn write_new(path: &Path, text: &str) -> Result<(), PkiError> {
 
 #[cfg(test)]
 mod tests {
-    use std::{collections::BTreeMap, os::unix::fs::PermissionsExt};
+    use std::collections::BTreeMap;
 
     use tertulia_shard_map::{NodeId, RouterId};
 
@@ -177,7 +198,7 @@ mod tests {
         let entry = |entry: io::Result<fs::DirEntry>| {
             let entry = entry.unwrap();
             let mode = entry.metadata().unwrap().permissions().mode() & 0o777;
-            assert_eq!(mode, 0o600, "{:?}", entry.path());
+            assert_eq!(mode, if entry.file_name() == CA_FILE { 0o644 } else { 0o600 }, "{:?}", entry.path());
             (entry.file_name().into_string().unwrap(), fs::read_to_string(entry.path()).unwrap())
         };
         fs::read_dir(dir).unwrap().map(entry).collect()
@@ -234,6 +255,19 @@ mod tests {
         assert!(matches!(error, IdentityError::Nameless { source: PeerNameError::Stranger(_), .. }), "{error}");
         let of_another = TlsConfig { cluster: Some(staging), ..named.files().clone() };
         assert!(Identity::load(node, &of_another).is_err());
+    }
+
+    #[test]
+    fn with_an_issuer_the_operator_expires_and_the_cluster_cannot_be_named_later() {
+        let (dir, prod) = (tempfile::tempdir().unwrap(), ClusterName::try_from("prod".to_owned()).unwrap());
+        let pki = DevPki::create(dir.path(), None, [PeerName::Operator]).unwrap();
+        pki.add_issuer().unwrap();
+        assert!(Identity::load(PeerName::Operator, pki.files()).unwrap().expires_at() <= unix_time() + JOIN_LIFETIME);
+        let before = files(dir.path());
+        pki.add_issuer().unwrap();
+        let named = DevPki::create(dir.path(), Some(&prod), [PeerName::Operator]);
+        assert!(matches!(named, Err(PkiError::EarlierIssuer(_))), "{named:?}");
+        assert_eq!(files(dir.path()), before);
     }
 
     #[test]

@@ -1,6 +1,9 @@
 //! What every process tells the nodes about itself: where it is, what time it has, and how its certificate stands.
 
-use std::{collections::HashMap, time::Duration};
+use std::{
+    collections::{BTreeMap, HashMap},
+    time::Duration,
+};
 
 use futures_util::future::join_all;
 use tertulia_wire::cluster::{Check, ProcessReport};
@@ -11,6 +14,7 @@ use tokio::{
 
 use crate::{
     PeerName,
+    config::Config,
     rpc::{CallOptions, Client},
     tls::unix_time,
 };
@@ -47,6 +51,34 @@ pub async fn keep_reporting<T>(
             () = sleep(LOOK_EVERY) => {}
         }
     }
+}
+
+/// The settings of this role that must be the same in all processes that use them. A change of any needs a restart.
+pub(crate) fn shared_settings(name: PeerName, config: &Config) -> BTreeMap<String, String> {
+    let Config { cluster, conversations, attachments, retention, .. } = config;
+    let receivers: Vec<&str> = config.webhook_receivers().map(|it| it.name.unwrap_or("webhooks.url")).collect();
+    let receivers =
+        ("the receivers of webhooks", if receivers.is_empty() { "none".to_owned() } else { receivers.join(", ") });
+    let of_role = match name {
+        PeerName::Node(_) => vec![
+            receivers,
+            ("cluster.level_max", cluster.level_max.map_or_else(|| "not set".to_owned(), |it| it.to_string())),
+            ("push.enabled", config.push.enabled.to_string()),
+            ("retention.days", retention.days.to_string()),
+            ("retention.messages", retention.messages.to_string()),
+            ("search.messages", config.search.messages.to_string()),
+            ("search.people", config.search.people.to_string()),
+        ],
+        PeerName::Router(_) => vec![
+            ("attachments.bucket", if attachments.enabled { attachments.bucket.clone() } else { "off".to_owned() }),
+            ("conversations.users_create_groups", conversations.users_create_groups.to_string()),
+            ("conversations.users_open_direct", conversations.users_open_direct.to_string()),
+        ],
+        PeerName::Worker(_) => vec![receivers],
+        PeerName::Operator => Vec::new(),
+    };
+    let all = of_role.into_iter().chain([("queue.enabled", config.queue.enabled.to_string())]);
+    all.map(|(key, value)| (key.to_owned(), value)).collect()
 }
 
 /// Judges a certificate that somebody must replace. `expires_at` is since 1970.

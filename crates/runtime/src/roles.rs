@@ -19,7 +19,7 @@ use crate::{
     PeerName,
     cli::{ProcessArgs, Role, Start, VERSION, build_runtime, fail, parse},
     config::{Config, Unusable},
-    join::{Joiner, NoCredential},
+    join::{InspectStore, Joiner, NoCredential},
     launch::Launch,
     rpc::Neighbours,
     tasks::{ExitReason, Supervisor, signalled},
@@ -48,6 +48,7 @@ pub(crate) struct NoRole {
 pub struct Part {
     pub(crate) role: Role,
     pub(crate) main: Main,
+    pub(crate) inspect: Option<InspectStore>,
 }
 
 type Main = Box<dyn FnOnce(Start) -> Pin<Box<dyn Future<Output = Ended>>> + Send>;
@@ -58,7 +59,13 @@ impl Part {
     where
         F: Future<Output = Ended> + 'static,
     {
-        Self { role, main: Box::new(move |start| Box::pin(main(start))) }
+        Self { role, main: Box::new(move |start| Box::pin(main(start))), inspect: None }
+    }
+
+    /// For a node, which looks into stores for the operator while it waits for a cluster.
+    #[must_use]
+    pub fn inspecting(self, inspect: InspectStore) -> Self {
+        Self { inspect: Some(inspect), ..self }
     }
 
     pub const fn role(&self) -> Role {
@@ -91,7 +98,7 @@ fn choose(args: &ServerArgs, config: &Config, mut parts: Vec<Part>) -> anyhow::R
         let launch = match args.process.id {
             Some(id) if part.role.ids(config).contains(&id) => Launch::Configured(part.role.name(id)),
             Some(_) => continue,
-            None => match Joiner::new(part.role.in_map(), config) {
+            None => match Joiner::new(part.role.in_map(), config, part.inspect) {
                 Ok(joiner) => Launch::Joining(Box::new(joiner)),
                 Err(error) if args.roles.is_empty() && error.is::<NoCredential>() => {
                     lacking.get_or_insert(error);

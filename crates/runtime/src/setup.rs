@@ -4,17 +4,19 @@ use std::{
     net::{Ipv4Addr, SocketAddr},
     path::PathBuf,
     sync::Arc,
+    time::Instant,
 };
 
 use anyhow::Context as _;
 use tertulia_shard_map::{NodeId, SecretHash, SlotCount};
-use tertulia_wire::cluster::ProcessReport;
+use tertulia_wire::cluster::{ProcessFacts, ProcessReport};
 
 use crate::{
     PeerName,
     config::{Address, Config},
     join::Joiner,
     metrics::CERTIFICATE_RENEWAL_PENDING,
+    report::shared_settings,
     rpc::{Endpoint, EndpointConfig},
     tasks::{Supervisor, TaskSpec},
     tls::Identity,
@@ -36,6 +38,7 @@ pub struct Setup {
     pub zone: Option<String>,
     /// Set if the node has no section, and gets its certificates for this secret.
     pub secret: Option<SecretHash>,
+    pub(crate) started: Instant,
     pub(crate) joiner: Option<Joiner>,
 }
 
@@ -70,12 +73,32 @@ impl Setup {
             folder: config.cluster.data_dir.join(name.to_string()),
             zone: node.and_then(|node| node.zone.clone()),
             secret: None,
+            started: Instant::now(),
             joiner: None,
         })
     }
 
     pub fn name(&self) -> PeerName {
         self.identity.name()
+    }
+
+    /// The certificate that the process has started with.
+    pub fn identity(&self) -> &Identity {
+        &self.identity
+    }
+
+    /// The addresses of the nodes that it knows without a map, perhaps with its own.
+    pub fn known_nodes(&self) -> Vec<String> {
+        match &self.joiner {
+            Some(joiner) => joiner.known_nodes().collect(),
+            None => self.nodes.iter().map(|(_, address)| address.clone()).collect(),
+        }
+    }
+
+    /// The facts that all roles have.
+    pub fn facts(&self, config: &Config) -> ProcessFacts {
+        let (uptime_s, settings) = (self.started.elapsed().as_secs(), shared_settings(self.name(), config));
+        ProcessFacts { uptime_s, settings, ..ProcessFacts::default() }
     }
 
     /// Opens the process's QUIC endpoint, and keeps its certificate valid. Only a node's has a known port.

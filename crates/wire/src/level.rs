@@ -15,7 +15,8 @@ use tertulia_shard_map::Level;
 /// - 9: [`MOBILE`].
 /// - 10: [`SHARED_TABLES`].
 /// - 11: [`TOPOLOGY`].
-pub const LEVEL: Level = TOPOLOGY;
+/// - 12: [`PROBES`].
+pub const LEVEL: Level = PROBES;
 
 /// The level of settings, kept state, threads, forwarding, mentions of all, scheduled messages, and `custom`.
 pub const OPEN_FIELDS: Level = Level::new(2);
@@ -49,3 +50,6 @@ pub const SHARED_TABLES: Level = Level::new(10);
 
 /// The level at which the map has the topology, processes join by address, and the leader chooses voters and carries out plans.
 pub const TOPOLOGY: Level = Level::new(11);
+
+/// The level at which stores keep a copy of the topology, processes describe themselves, and workers recognise probes.
+pub const PROBES: Level = Level::new(12);

@@ -75,6 +75,26 @@ pub async fn backup(config: &Config, args: &BackupArgs) -> anyhow::Result<()> {
     output::print(|out| writeln!(out, "saved {what} of {} stores in {}", manifest.stores.len(), folder.display()))
 }
 
+/// Reads every dump to its end.
+pub async fn check(folder: &Path) -> anyhow::Result<()> {
+    let manifest = Manifest::read(folder)?;
+    let dumped: Vec<StoreId> =
+        manifest.stores.iter().filter(|(_, it)| it.schema.is_some()).map(|(id, _)| *id).collect();
+    for &store in &dumped {
+        let mut command = Command::new("pg_restore");
+        command.args(["--file", "/dev/null"]).arg(dump_of(folder, store));
+        run_for(store, command).await?;
+    }
+    output::print(|out| {
+        writeln!(
+            out,
+            "the backup is whole: the topology of {} stores, and the data of {}",
+            manifest.stores.len(),
+            dumped.len()
+        )
+    })
+}
+
 /// Only its owner may read it: it gets every message.
 fn create_empty(folder: &Path) -> anyhow::Result<()> {
     let created = fs::DirBuilder::new().recursive(true).mode(0o700).create(folder).and_then(|()| fs::read_dir(folder));
@@ -102,8 +122,12 @@ fn quoted(name: &str) -> String {
 
 /// The connection's settings go by the environment, where other users cannot see a password.
 async fn run_on(config: &Config, store: StoreId, mut command: Command) -> anyhow::Result<()> {
-    let program = command.as_std().get_program().display().to_string();
     command.envs(primary_of(store, &config.stores[&store])?.libpq_environment()).arg("--no-password");
+    run_for(store, command).await
+}
+
+async fn run_for(store: StoreId, mut command: Command) -> anyhow::Result<()> {
+    let program = command.as_std().get_program().display().to_string();
     match command.stdin(Stdio::null()).kill_on_drop(true).output().await {
         Ok(ended) if ended.status.success() => Ok(()),
         Ok(ended) => {

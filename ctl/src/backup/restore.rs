@@ -31,9 +31,12 @@ const HAS_SCHEMA: &str = "SELECT to_regnamespace($1::text) IS NOT NULL";
 #[derive(Debug, Args)]
 pub struct RestoreArgs {
     /// The folder that tertuliactl backup wrote, or - for a topology on standard input
-    folder: PathBuf,
+    pub folder: PathBuf,
+    /// Only read the whole backup, and report damage; needs no cluster and no database
+    #[arg(long, conflicts_with_all = ["dsn", "keep_data"])]
+    pub check: bool,
     /// A store's new connection string, without a password; can be repeated
-    #[arg(long, value_name = "STORE=DSN", value_parser = store_and_dsn)]
+    #[arg(long, value_name = "STORE=DSN", value_parser = location::store_and_dsn)]
     dsn: Vec<(StoreId, String)>,
     /// Leave stores that have data as they are: those that another tool, or an interrupted run, has restored
     #[arg(long)]
@@ -41,12 +44,6 @@ pub struct RestoreArgs {
     /// How long to wait for the nodes
     #[arg(long, value_name = "SECONDS", default_value_t = 60)]
     wait: u64,
-}
-
-fn store_and_dsn(text: &str) -> anyhow::Result<(StoreId, String)> {
-    let parts = text.split_once('=').and_then(|(store, dsn)| Some((StoreId::new(store.trim().parse().ok()?), dsn)));
-    let (store, dsn) = parts.context("expected a store's number, = and its DSN")?;
-    Ok((store, location::dsn(dsn)?))
 }
 
 pub async fn restore(config: &Config, args: &RestoreArgs) -> anyhow::Result<()> {

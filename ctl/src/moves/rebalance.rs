@@ -85,8 +85,7 @@ pub async fn rebalance_with(nodes: &Nodes, pace: &Pace, output: &OutputArgs) -> 
 
 async fn checked_plan(nodes: &Nodes, pace: &Pace) -> anyhow::Result<TopologyChange> {
     let map = nodes.map_with_topology().await?;
-    for (source, target) in plan(&map).store_moves.iter().map(|it| (it.from, it.to)).collect::<BTreeSet<_>>() {
-        check_stores(nodes, &map, source, target).await?;
-    }
+    check_stores(nodes, &map, plan(&map).store_moves.iter().map(|it| (it.from, it.to)).collect::<BTreeSet<_>>())
+        .await?;
     Ok(TopologyChange::BeginRebalance(pace.into()))
 }

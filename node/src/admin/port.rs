@@ -14,6 +14,8 @@ use crate::{
 #[derive(Clone)]
 pub struct Admin {
     pub writer: Writer,
+    /// A cluster has admitted the node by address.
+    pub has_joined: bool,
     pub raft: Raft,
     pub table: SlotTable,
     pub store_probe: StoreProbe,
@@ -35,7 +37,12 @@ impl Admin {
     fn findings(&self) -> Findings {
         let starting =
             |reason: &str| Findings { has_started: false, reasons: vec![reason.to_owned()], warnings: Vec::new() };
-        let Some(map) = self.raft.map().borrow().clone() else { return starting("the cluster is not initialised") };
+        let Some(map) = self.raft.map().borrow().clone() else {
+            return starting(match self.has_joined {
+                true => "the node has joined, but no leader has reached it yet: check --advertise and the firewall",
+                false => "the cluster is not initialised",
+            });
+        };
         let Some(entry) = map.node(self.writer.node) else { return starting("this node is not in the shard map") };
         if entry.incarnation != self.writer.incarnation {
             return starting("this incarnation of the node is not in the shard map yet");

@@ -1,4 +1,4 @@
-//! Keeps slots from a node that has just started until the other processes have reached it.
+//! Keeps slots from a node that has just started until it can open its home store, and the other processes have reached it.
 //!
 //! A name can lead to the node's former address for half a minute. Until every process that the leader knows has connected,
 //! the node counts as absent and is not ready, so a rolling restart waits too.
@@ -13,10 +13,13 @@ use tokio::{
     time::{Instant, sleep},
 };
 
-use crate::cluster::{
-    peer_versions::PeerVersions,
-    peers::Peers,
-    raft::{Leadership, Raft},
+use crate::{
+    cluster::{
+        peer_versions::PeerVersions,
+        peers::Peers,
+        raft::{Leadership, Raft},
+    },
+    store::Stores,
 };
 
 const LOOK_EVERY: Duration = Duration::from_millis(100);
@@ -29,20 +32,26 @@ const WAIT_MAX: Duration = Duration::from_secs(90);
 pub struct Arrival {
     node: NodeId,
     raft: Raft,
+    stores: Stores,
     /// The processes that have not connected yet; empty before the leader has said who they are, and `None` after the wait.
     awaited: Arc<watch::Sender<Option<Vec<String>>>>,
 }
 
 impl Arrival {
-    pub fn new(node: NodeId, raft: Raft) -> Self {
-        Self { node, raft, awaited: Arc::new(watch::Sender::new(Some(Vec::new()))) }
+    pub fn new(node: NodeId, raft: Raft, stores: Stores) -> Self {
+        Self { node, raft, stores, awaited: Arc::new(watch::Sender::new(Some(Vec::new()))) }
     }
 
     /// Why the node should get no slots yet. It keeps those that it has, as after a start of the whole cluster.
     pub fn obstacle(&self, map: &ShardMap) -> Option<String> {
+        if map.level() < TOPOLOGY || map.owned_by(self.node).next().is_some() {
+            return None;
+        }
+        if let Some(home) = map.node(self.node).map(|it| it.home_store).filter(|it| self.stores.get(it).is_none()) {
+            return Some(format!("store {home} cannot be opened: see tertuliactl doctor"));
+        }
         let awaited = self.awaited.borrow();
-        let awaited =
-            awaited.as_ref().filter(|_| map.level() >= TOPOLOGY && map.owned_by(self.node).next().is_none())?;
+        let awaited = awaited.as_ref()?;
         Some(match awaited.is_empty() {
             true => "the node does not know yet whether the others reach it".to_owned(),
             false => format!("not reached yet by {}", awaited.join(", ")),

@@ -11,14 +11,16 @@ use tertulia_runtime::{
     PeerName,
     rpc::{Connection, ConnectionId},
 };
-use tertulia_wire::cluster::{Check, Notice, ProcessReport};
+use tertulia_wire::cluster::{Check, Notice, ProcessFacts, ProcessReport};
 use tokio::time::{Instant, sleep};
 
 use crate::clock;
 
 /// Longer than a process gives the services that it checks.
 const FINDINGS_WITHIN: Duration = Duration::from_secs(12);
-const FINDINGS_POLL: Duration = Duration::from_millis(50);
+/// Longer than a process waits for Redis.
+const FACTS_WITHIN: Duration = Duration::from_secs(3);
+const ANSWER_POLL: Duration = Duration::from_millis(50);
 const LEFT_MAX: usize = 4_096;
 
 /// Cheap to clone; all clones are one.
@@ -31,8 +33,12 @@ pub struct Directory {
 struct Entry {
     connection: Connection,
     listing: Listing,
-    findings: Option<(Instant, Vec<Check>)>,
+    findings: Answered<Vec<Check>>,
+    facts: Answered<ProcessFacts>,
 }
+
+/// The last answer, and when it came.
+type Answered<T> = Option<(Instant, T)>;
 
 #[derive(Debug, Clone)]
 pub struct Listing {
@@ -45,13 +51,19 @@ impl Directory {
     pub fn reported(&self, connection: &Connection, report: ProcessReport) {
         let listing = Listing { clock_ahead_ms: report.clock_ms.saturating_sub(clock::unix_ms()), report };
         let mut entries = self.entries();
-        let findings = entries.remove(&connection.id()).and_then(|before| before.findings);
-        entries.insert(connection.id(), Entry { connection: connection.clone(), listing, findings });
+        let (findings, facts) = entries.remove(&connection.id()).map(|it| (it.findings, it.facts)).unwrap_or_default();
+        entries.insert(connection.id(), Entry { connection: connection.clone(), listing, findings, facts });
     }
 
     pub fn found(&self, connection: &Connection, checks: Vec<Check>) {
         if let Some(entry) = self.entries().get_mut(&connection.id()) {
             entry.findings = Some((Instant::now(), checks));
+        }
+    }
+
+    pub fn described(&self, connection: &Connection, facts: ProcessFacts) {
+        if let Some(entry) = self.entries().get_mut(&connection.id()) {
+            entry.facts = Some((Instant::now(), facts));
         }
     }
 
@@ -77,23 +89,37 @@ impl Directory {
 
     /// Has every router and worker run its checks. `None` for one that has not answered in time.
     pub async fn ask_for_findings(&self) -> BTreeMap<PeerName, Option<Vec<Check>>> {
+        self.ask(&Notice::Check, FINDINGS_WITHIN, |entry| &entry.findings).await
+    }
+
+    /// The same for what they know about themselves.
+    pub async fn ask_for_facts(&self) -> BTreeMap<PeerName, Option<ProcessFacts>> {
+        self.ask(&Notice::Describe, FACTS_WITHIN, |entry| &entry.facts).await
+    }
+
+    async fn ask<T: Clone>(
+        &self,
+        notice: &Notice,
+        within: Duration,
+        answer_in: fn(&Entry) -> &Answered<T>,
+    ) -> BTreeMap<PeerName, Option<T>> {
         let is_asked = |entry: &&Entry| {
-            !matches!(entry.connection.peer(), PeerName::Node(_)) && entry.connection.notify(Notice::Check).is_ok()
+            !matches!(entry.connection.peer(), PeerName::Node(_)) && entry.connection.notify(notice.clone()).is_ok()
         };
         let began = Instant::now();
         let asked: Vec<ConnectionId> = self.entries().values().filter(is_asked).map(|it| it.connection.id()).collect();
         let answers = || {
             let entries = self.entries();
             let answer =
-                |entry: &Entry| entry.findings.clone().filter(|(at, _)| *at >= began).map(|(_, checks)| checks);
+                |entry: &Entry| answer_in(entry).clone().filter(|(at, _)| *at >= began).map(|(_, answer)| answer);
             asked.iter().filter_map(|id| entries.get(id)).map(|it| (it.connection.peer(), answer(it))).collect()
         };
         loop {
             let answers: BTreeMap<_, _> = answers();
-            if answers.values().all(Option::is_some) || began.elapsed() > FINDINGS_WITHIN {
+            if answers.values().all(Option::is_some) || began.elapsed() > within {
                 return answers;
             }
-            sleep(FINDINGS_POLL).await;
+            sleep(ANSWER_POLL).await;
         }
     }
 

@@ -9,6 +9,7 @@ pub mod controller;
 pub mod directory;
 #[cfg(test)]
 pub(crate) mod fixtures;
+pub(crate) mod identity;
 pub(crate) mod losses;
 pub(crate) mod map_event;
 pub(crate) mod moves;

@@ -13,7 +13,7 @@ use tertulia_runtime::{
     PeerName,
     rpc::{Connection, ConnectionId},
 };
-use tertulia_shard_map::{Level, NodeId, ShardMap};
+use tertulia_shard_map::{JoinTokenId, Level, NodeId, ShardMap};
 use tertulia_wire::cluster::{Dismissal, Introduction, LEVEL, Outdated, ProcessLevel, TOPOLOGY};
 use tokio::time::Instant;
 
@@ -74,6 +74,11 @@ impl PeerVersions {
         {
             guest.connection.close("the process is too old, revoked or removed");
         }
+    }
+
+    /// Whether this process has a connection by a certificate of this token.
+    pub fn is_connected(&self, name: PeerName, token: JoinTokenId) -> bool {
+        self.seen().here.values().any(|it| (it.connection.peer(), it.connection.token()) == (name, Some(token)))
     }
 
     /// The connected processes, ordered by name.

@@ -1,10 +1,10 @@
-//! Records the cluster's level in every store, so that a cluster that adopts the stores starts at that level.
+//! Records the cluster's level and topology in every store, so that a new cluster can adopt the stores.
 
 use std::{sync::Arc, time::Duration};
 
 use tertulia_runtime::tasks::TaskSpec;
-use tertulia_shard_map::{Level, ShardMap};
-use tertulia_wire::cluster::{LEVEL, MERGES};
+use tertulia_shard_map::{Level, Rev, ShardMap, TopologyCopy};
+use tertulia_wire::cluster::{LEVEL, MERGES, PROBES};
 use tokio::{sync::watch, time::timeout};
 
 use crate::{
@@ -25,15 +25,33 @@ pub fn start(stores: &Stores, maps: Maps) {
     });
 }
 
+struct Record {
+    level: Level,
+    /// It changes when a store has lost commits, perhaps this record.
+    revs_from: Rev,
+    topology: TopologyCopy,
+}
+
+impl Record {
+    fn of(map: &ShardMap) -> Self {
+        Self { level: map.level(), revs_from: map.revs_from(), topology: TopologyCopy::of(map) }
+    }
+
+    fn has_content_of(&self, other: &Self) -> bool {
+        (self.level, self.revs_from) == (other.level, other.revs_from) && self.topology.has_content_of(&other.topology)
+    }
+}
+
 async fn record(store: Store, mut maps: Maps) -> anyhow::Result<()> {
-    // `revs_from` changes when a store has lost commits, perhaps this one.
-    let state = |map: &ShardMap| Some((map.level(), map.revs_from()));
-    let mut recorded = None;
+    let mut recorded: Option<Record> = None;
     loop {
-        let map = maps.borrow_and_update().clone();
-        if let Some(map) = map.filter(|map| map.store(store.id()).is_some() && state(map) != recorded) {
-            match store.record_level(map.cluster(), map.level()).await {
-                Ok(true) => recorded = state(&map),
+        let map = maps.borrow_and_update().clone().filter(|map| map.store(store.id()).is_some());
+        let wanted = map.map(|map| Record::of(&map));
+        if let Some(wanted) = wanted.filter(|wanted| recorded.as_ref().is_none_or(|it| !it.has_content_of(wanted))) {
+            // Below that level, nodes of an older release could change the topology and leave the copy behind.
+            let topology = (wanted.level >= PROBES).then_some(&wanted.topology);
+            match store.record(wanted.topology.cluster, wanted.level, topology).await {
+                Ok(true) => recorded = Some(wanted),
                 Ok(false) => {}
                 Err(error) => {
                     tracing::debug!(store = %store.id(), error = %clock::chain(&error), "failed to record the level");

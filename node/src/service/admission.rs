@@ -2,15 +2,15 @@
 
 use std::{sync::Arc, time::Duration};
 
-use tertulia_runtime::{Holder, PeerName, issuer::Issuer};
+use tertulia_runtime::{Holder, PeerName, config::Config, issuer::Issuer};
 use tertulia_shard_map::{JoinTokenId, JoinedNode, NodeId, ProcessRole, SecretHash, ShardMap, TopologyChange};
 use tertulia_wire::cluster::{
     TOPOLOGY,
-    join::{Answer, Applicant, CHOSEN_IDS, CertificateRequest, JoinSecret, Members, NodeApplicant, Refused, Request},
+    join::{Answer, Applicant, CHOSEN_IDS, CertificateRequest, Members, NodeApplicant, Refused, Request},
 };
 use tokio::time::timeout;
 
-use super::Shared;
+use super::{Shared, inspect_store};
 use crate::{clock, cluster::raft::ProposeError};
 
 const PROPOSE_WITHIN: Duration = Duration::from_secs(5);
@@ -25,8 +25,12 @@ enum Admitted<'a> {
 
 pub async fn answer(shared: &Shared, from: Option<Holder>, request: Request) -> Result<Answer, Refused> {
     let is_operator = matches!(from, Some(Holder::Process { name: PeerName::Operator, .. }));
+    let is_node = matches!(from, Some(Holder::Process { name: PeerName::Node(_), .. }));
     match request {
-        Request::Members if is_operator => Ok(Answer::Members(members(shared))),
+        Request::Members if is_operator || is_node => Ok(Answer::Members(members(shared))),
+        Request::InspectStore { store, location } if is_operator => {
+            Ok(inspect_store(Config::clone(&shared.config), store, location).await)
+        }
         Request::Certificate(request) => certify(shared, from, &request).await,
         _ => Err(Refused::Never("this node does not take that request from this peer".to_owned())),
     }
@@ -34,21 +38,46 @@ pub async fn answer(shared: &Shared, from: Option<Holder>, request: Request) -> 
 
 fn members(shared: &Shared) -> Members {
     let map = shared.map.borrow().clone();
-    let nodes = map.iter().flat_map(|map| map.nodes()).map(|(id, node)| (id, node.address.clone())).collect();
-    Members { own: Some(shared.node), slots: map.map(|map| map.slot_count()), nodes }
+    let nodes = || map.iter().flat_map(|map| map.nodes());
+    Members {
+        own: Some(shared.node),
+        slots: map.as_ref().map(|map| map.slot_count()),
+        nodes: nodes().map(|(id, node)| (id, node.address.clone())).collect(),
+        cluster: map.as_ref().map(|map| map.cluster()),
+        incarnations: nodes().map(|(id, node)| (id, node.incarnation)).collect(),
+    }
+}
+
+/// A router or worker whose certificate has run out cannot show it. Its token and its open connection stand in for it.
+fn connected_holder(shared: &Shared, map: &ShardMap, request: &CertificateRequest) -> Option<Holder> {
+    let name = match request.applicant {
+        Applicant::Router(id) => PeerName::Router(id),
+        Applicant::Worker(id) => PeerName::Worker(id),
+        Applicant::Node(_) => return None,
+    };
+    let (token, _) = map.topology().token_with(SecretHash::of(&request.token?.0))?;
+    shared.peer_versions.is_connected(name, token).then_some(Holder::Process { name, token: Some(token) })
 }
 
 async fn certify(shared: &Shared, from: Option<Holder>, request: &CertificateRequest) -> Result<Answer, Refused> {
     let not_now = |reason: &str| Refused::NotNow(reason.to_owned());
     let map = shared.map.borrow().clone().ok_or_else(|| not_now("the cluster is not initialised"))?;
+    let from = from.or_else(|| connected_holder(shared, &map, request));
     let admitted = admit(&map, from, request, clock::unix_ms()).map_err(|refused| match refused {
         // This node's map may be old.
         Refused::Never(reason) if !shared.raft.is_led() => Refused::NotNow(reason),
         refused => refused,
     })?;
     // The cause names this machine's files, and is for `doctor`.
-    let issuer =
-        Issuer::load(&shared.config.tls).ok().flatten().ok_or_else(|| not_now("this node has no usable issuer"))?;
+    let Some(issuer) = Issuer::load(&shared.config.tls).ok().flatten() else {
+        return match admitted {
+            // It may replace the only node that had the issuer.
+            Admitted::NewNode(node, None) if request.has_issuer => {
+                Ok(Answer::Admitted { id: add_node(shared, &map, node, None).await?, members: members(shared) })
+            }
+            _ => Err(not_now("this node has no usable issuer")),
+        };
+    };
     let (name, token) = match admitted {
         Admitted::Process(name, token) => (name, token),
         Admitted::NewNode(node, token) => (PeerName::Node(add_node(shared, &map, node, token).await?), token),
@@ -87,7 +116,7 @@ fn admit<'a>(
                     Err(Refused::Never(format!("node-{id} is no member; delete its folder to join anew")))
                 }
                 (None, None) => {
-                    Ok(Admitted::NewNode(node, entitlement(map, ProcessRole::Node, from, request.token, now_ms)?))
+                    Ok(Admitted::NewNode(node, entitlement(map, ProcessRole::Node, from, request, now_ms)?))
                 }
             };
         }
@@ -98,11 +127,11 @@ fn admit<'a>(
     match from {
         // A renewal, which an expired token still allows.
         Some(Holder::Process { name: shown, token: Some(token) })
-            if shown == name && !map.topology().is_revoked(token) =>
+            if shown == name && map.topology().tokens.contains_key(&token) =>
         {
             Ok(Admitted::Process(name, Some(token)))
         }
-        _ => Ok(Admitted::Process(name, entitlement(map, role, from, request.token, now_ms)?)),
+        _ => Ok(Admitted::Process(name, entitlement(map, role, from, request, now_ms)?)),
     }
 }
 
@@ -111,19 +140,22 @@ fn entitlement(
     map: &ShardMap,
     role: ProcessRole,
     from: Option<Holder>,
-    secret: Option<JoinSecret>,
+    request: &CertificateRequest,
     now_ms: i64,
 ) -> Result<Option<JoinTokenId>, Refused> {
     if from == Some(Holder::Role(role)) {
         return Ok(None);
     }
-    let secret =
-        secret.ok_or_else(|| Refused::Never(format!("a {role} needs a join token, or the certificate of its role")))?;
+    // A running process goes on: its issuer may come back, or another node, to which it is still connected, may renew it.
+    let unless_running = |reason| if request.is_renewal { Refused::NotNow(reason) } else { Refused::Never(reason) };
+    let secret = request
+        .token
+        .ok_or_else(|| unless_running(format!("a {role} needs a join token, or the certificate of its role")))?;
     Err(Refused::Never(match map.topology().token_with(SecretHash::of(&secret.0)) {
         None => "the join token is unknown, or was revoked".to_owned(),
         Some((id, token)) if token.role != role => format!("join token {id} is for {}s, not for {role}s", token.role),
         Some((id, token)) if token.expires_at_ms.is_some_and(|end| end <= now_ms) => {
-            format!("join token {id} has expired")
+            return Err(unless_running(format!("join token {id} has expired")));
         }
         Some((id, _)) => return Ok(Some(id)),
     }))

@@ -18,8 +18,8 @@ use tertulia_wire::{
 use tokio::time::Instant;
 
 use super::{
-    NodeService, conversations, external_ids, genesis, keys, mailboxes, notifications, processes, relayed, schedule,
-    strangers, unread,
+    NodeService, Shared, conversations, external_ids, genesis, keys, mailboxes, notifications, processes, relayed,
+    schedule, strangers, unread,
 };
 use crate::{
     cluster::{controller::Pulse, slots::Serving},
@@ -52,7 +52,16 @@ impl NodeService {
             }
             Call::Raft(request) => {
                 let PeerName::Node(node) = peer else { return reply.refuse(Refusal::Forbidden) };
-                shared.raft.handle(node, &request, |response| reply.send(Answer::Raft(response)));
+                let handle = move |shared: &Shared, reply: Responder| {
+                    shared.raft.handle(node, &request, |response| reply.send(Answer::Raft(response)));
+                };
+                if shared.gate.is_open() {
+                    return handle(shared, reply);
+                }
+                let shared = shared.clone();
+                self.spawn(trace, async move {
+                    if shared.gate.opens().await { handle(&shared, reply) } else { reply.refuse(Refusal::NotServing) }
+                });
             }
             Call::Heartbeat { is_stopping, stores_away } => {
                 let PeerName::Node(node) = peer else { return reply.refuse(Refusal::Forbidden) };

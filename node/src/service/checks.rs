@@ -6,10 +6,10 @@ use futures_util::future::join_all;
 use tertulia_connect::StoreUse;
 use tertulia_runtime::{PeerName, issuer::Issuer, report::check_expiry};
 use tertulia_shard_map::{SlotCount, StoreId, StoreLocation};
-use tertulia_wire::cluster::{Check, CheckScope, Severity};
+use tertulia_wire::cluster::{Check, CheckScope, PROBES, Severity, join::StoreRecord};
 
-use super::Shared;
-use crate::{clock, store::Former};
+use super::{Shared, probes::Depth};
+use crate::clock;
 
 /// Tokens and certificates are judged by each machine's own clock.
 const CLOCK_SKEW_MAX_MS: u64 = 5_000;
@@ -29,11 +29,18 @@ impl Shared {
                 [stores.concat(), redis, vec![self.endpoint.identity().check()], self.check_issuer()].concat()
             }
             CheckScope::Processes => self.check_processes().await,
-            CheckScope::Redis => self.redis.check().await,
+            CheckScope::Redis => vec![self.redis.check_presence().await],
+            CheckScope::Serving => self.check_paths(Depth::Look).await,
+            CheckScope::Probe if self.map.borrow().as_ref().is_some_and(|map| map.level() >= PROBES) => {
+                self.check_paths(Depth::Probe).await
+            }
+            // A worker of an older release would take a probe for a job.
+            CheckScope::Probe => self.check_paths(Depth::Look).await,
+            CheckScope::MoveFrom(source) => self.check_store(source, StoreUse::MoveFrom).await,
             CheckScope::Move { source, target } => {
                 let both = tokio::join!(
                     self.check_store(source, StoreUse::MoveFrom),
-                    self.check_store(target, StoreUse::MoveTo)
+                    self.check_store(target, self.move_from([source]))
                 );
                 [both.0, both.1].concat()
             }
@@ -49,13 +56,16 @@ impl Shared {
         };
         let map = self.map.borrow().clone();
         let is_known = map.as_ref().is_some_and(|map| map.store(id).is_some());
-        let purpose = if is_known || map.is_none() { StoreUse::Serve } else { StoreUse::MoveTo };
+        let purpose = match &map {
+            Some(map) if !is_known => self.move_from(map.stores().map(|(source, _)| source)),
+            _ => StoreUse::Serve,
+        };
         let mut checks = store.check(purpose, self.slots()).await;
         let Some(map) = map.filter(|_| checks.iter().all(|check| check.severity != Severity::Problem)) else {
             return checks;
         };
         let wrong = match store.former().await {
-            Ok(Some(Former { cluster, store, .. })) if (cluster, store) != (map.cluster(), id.get().into()) => {
+            Ok(Some(StoreRecord { cluster, store, .. })) if (cluster, store) != (map.cluster(), id.get().into()) => {
                 format!("this database is store {store} of cluster {cluster}")
             }
             Ok(None) if map.held_by(id).next().is_some() => {
@@ -73,6 +83,12 @@ impl Shared {
             (None, Some(store)) => store.check(purpose, self.slots()).await,
             (failure, _) => vec![unopened(format!("store {id}"), failure.as_deref().unwrap_or("its DSN is unknown"))],
         }
+    }
+
+    /// The use of a store that gets slots from these.
+    fn move_from(&self, sources: impl IntoIterator<Item = StoreId>) -> StoreUse {
+        let mut sources = sources.into_iter().filter_map(|id| self.stores.get(&id));
+        StoreUse::MoveTo { source_has_password: sources.all(|source| source.replicates_with_password()) }
     }
 
     fn check_issuer(&self) -> Vec<Check> {
@@ -117,7 +133,7 @@ impl Shared {
     }
 }
 
-fn unopened(subject: String, cause: &str) -> Check {
+pub(super) fn unopened(subject: String, cause: &str) -> Check {
     let fix = "give every node the store's DSN (tertuliactl store set, or a section), and its password's file in cluster.secrets_dir";
     Check::problem(subject, cause, fix)
 }

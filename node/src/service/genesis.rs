@@ -2,24 +2,30 @@
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use tertulia_runtime::config::{Config, StoreConfig};
-use tertulia_shard_map::{
-    Change, ChangeRefused, ClusterId, HeldSlot, Inherited, JoinedNode, NewNode, NewStore, Rev, Slot, SlotCount, StoreId,
+use tertulia_runtime::{
+    config::{Config, StoreConfig},
+    tls::unix_time,
 };
-use tertulia_wire::cluster::{Founding, LEVEL, Refusal};
+use tertulia_shard_map::{
+    Change, ChangeRefused, ClusterId, HeldSlot, Inherited, JoinedNode, NewNode, NewStore, Rev, Slot, SlotCount,
+    StoreId, Topology, TopologyCopy, last_token_after_loss,
+};
+use tertulia_wire::cluster::{Founding, LEVEL, Refusal, TOPOLOGY, join::StoreRecord};
 use tokio::time::timeout;
 
 use super::{Shared, processes::refuse_password_in};
 use crate::{
     clock,
     cluster::{losses, stored_level},
-    store::{Former, Stamp, Store, StoreError},
+    store::{Holdings, Stamp, Store, StoreError},
 };
 
 type OpenStores = BTreeMap<StoreId, Arc<Store>>;
 
 /// A store that is away is none that is known to be of another cluster.
 const LOOK_WITHIN: Duration = Duration::from_secs(2);
+const NAME_ALL_STORES: &str = "Nothing was changed: name every store, with init --adopt --store N=DSN, \
+     or for configured nodes with a section [stores.N]. A store that has lost its data must be restored first";
 
 /// Makes a cluster of the configured nodes and stores.
 pub async fn initialise(shared: Arc<Shared>) -> Result<ClusterId, Refusal> {
@@ -30,7 +36,10 @@ pub async fn initialise(shared: Arc<Shared>) -> Result<ClusterId, Refusal> {
 
 /// The same, from the stores of a cluster that lost all its nodes.
 pub async fn adopt(shared: Arc<Shared>) -> Result<ClusterId, Refusal> {
-    let (cluster, inherited) = take_over(&shared, &configured_stores(&shared)?, shared.config.cluster.slots).await?;
+    let (cluster, mut inherited) =
+        take_over(&shared, &configured_stores(&shared)?, shared.config.cluster.slots).await?;
+    inherited.topology =
+        (inherited.level >= Some(TOPOLOGY)).then(|| Box::new(void_unknown_tokens(Topology::default())));
     begin(&shared, cluster, Some(inherited)).await
 }
 
@@ -59,12 +68,20 @@ pub async fn found(shared: Arc<Shared>, founding: Founding) -> Result<ClusterId,
             Inherited { slots: Vec::new(), revs_from: Rev::ZERO, level: None, topology: None },
         ),
     };
+    if adopts {
+        topology = void_unknown_tokens(topology);
+    }
     topology.joined = [(shared.node, JoinedNode { secret, token: None })].into();
     let inherited = Some(Inherited { level: Some(LEVEL), topology: Some(Box::new(topology)), ..inherited });
     let join = &shared.config.join;
     let node =
         NewNode { id: shared.node, address, home_store: join.home_store.unwrap_or(home.id), weight: join.weight };
     create(&shared, Change::Genesis { cluster, slots, stores, nodes: vec![node], inherited }).await
+}
+
+/// Processes may still have certificates of tokens that the former cluster has created.
+fn void_unknown_tokens(topology: Topology) -> Topology {
+    Topology { last_token: last_token_after_loss(topology.last_token, unix_time().as_secs()), ..topology }
 }
 
 fn configured_stores(shared: &Shared) -> Result<OpenStores, Refusal> {
@@ -75,7 +92,7 @@ fn configured_stores(shared: &Shared) -> Result<OpenStores, Refusal> {
 /// Refused where a store holds something already.
 async fn new_cluster(stores: &OpenStores) -> Result<ClusterId, Refusal> {
     for (id, store) in stores {
-        if let Ok(Ok(Some(Former { cluster, .. }))) = timeout(LOOK_WITHIN, store.former()).await {
+        if let Ok(Ok(Some(StoreRecord { cluster, .. }))) = timeout(LOOK_WITHIN, store.former()).await {
             let reason =
                 format!("store {id} belongs to cluster {cluster}: run init --adopt to keep its data in a new cluster");
             return Err(Refusal::Invalid(reason));
@@ -99,6 +116,24 @@ async fn take_over(shared: &Shared, stores: &OpenStores, slots: SlotCount) -> Re
     let connected = shared.peer_versions.processes().into_iter().map(|process| process.level);
     let level = stored_level::inherited(recorded, connected.chain(shared.config.cluster.level_max))
         .map_err(Refusal::Invalid)?;
+    let mut holdings = Vec::new();
+    for id in formers.keys() {
+        holdings.push(stores[id].holdings().await.map_err(refuse(*id))?);
+    }
+    let copy = TopologyCopy::newest(formers.values().filter_map(|former| former.topology.as_ref()));
+    let listed: Option<Vec<StoreId>> = copy.map(|copy| copy.stores.iter().map(|store| store.id).collect());
+    if let Some(id) = listed.iter().flatten().find(|id| !stores.contains_key(id)) {
+        let at = copy.and_then(|copy| copy.locations.get(id)).map(|it| format!(", at {}", it.dsn)).unwrap_or_default();
+        return Err(Refusal::Invalid(format!("the former cluster also had store {id}{at}. {NAME_ALL_STORES}")));
+    }
+    let has_all_stores = listed.is_some_and(|ids| ids.iter().all(|id| formers.contains_key(id)));
+    match missing_slots(&holdings, slots, has_all_stores) {
+        0 => {}
+        missing => {
+            let reason = format!("{missing} of {} slots are in none of these stores. {NAME_ALL_STORES}", slots.get());
+            return Err(Refusal::Invalid(reason));
+        }
+    }
     let mut held: BTreeMap<Slot, HeldSlot> = BTreeMap::new();
     // Where a move has them in both stores, they are the same.
     let mut unowned: BTreeMap<Slot, HeldSlot> = BTreeMap::new();
@@ -137,6 +172,15 @@ async fn take_over(shared: &Shared, stores: &OpenStores, slots: SlotCount) -> Re
     Ok((cluster, inherited))
 }
 
+/// The number of slots whose data must be somewhere else. A slot that no store knows has never had an owner, if no store can be
+/// missing or nothing was ever stored.
+fn missing_slots(holdings: &[Holdings], slots: SlotCount, has_all_stores: bool) -> usize {
+    let may_be_new = has_all_stores || holdings.iter().all(|store| store.is_empty);
+    let elsewhere =
+        (0..slots.get()).map(Slot::new).filter(|slot| holdings.iter().all(|store| !store.here.contains(slot)));
+    elsewhere.filter(|slot| !may_be_new || holdings.iter().any(|store| store.gone.contains(slot))).count()
+}
+
 /// Before any store is touched.
 fn refuse_where_there_is_one(shared: &Shared) -> Result<(), Refusal> {
     match &*shared.map.borrow() {
@@ -147,7 +191,7 @@ fn refuse_where_there_is_one(shared: &Shared) -> Result<(), Refusal> {
 
 /// Which cluster the stores were of, and which comes after it, whose id is the next one. Where an adoption broke off, stores may have that
 /// already: then it goes on under the same.
-fn succession(formers: &BTreeMap<StoreId, Former>, slots: SlotCount) -> Result<(ClusterId, ClusterId), String> {
+fn succession(formers: &BTreeMap<StoreId, StoreRecord>, slots: SlotCount) -> Result<(ClusterId, ClusterId), String> {
     let number = |cluster: ClusterId| u128::from_be_bytes(cluster.to_bytes());
     let used = formers.values().filter(|former| !former.is_unused).map(|former| number(former.cluster)).min();
     let newest = formers.values().map(|former| number(former.cluster)).max();
@@ -197,28 +241,42 @@ async fn create(shared: &Shared, genesis: Change) -> Result<ClusterId, Refusal> 
 mod tests {
     use super::*;
 
-    fn former(cluster: u128, store: i64) -> (StoreId, Former) {
-        let former = Former {
+    fn former(cluster: u128, store: i64) -> (StoreId, StoreRecord) {
+        let former = StoreRecord {
             cluster: ClusterId::from_u128(cluster),
             store,
             slots: 8,
             level: None,
             is_unused: false,
             writers: Vec::new(),
+            topology: None,
         };
         (StoreId::new(store as u32), former)
     }
 
     #[test]
+    fn a_slot_that_no_store_has_starts_empty_only_if_it_cannot_have_data() {
+        let store = |here: &[u16], gone: &[u16], is_empty| {
+            let slots = |slots: &[u16]| slots.iter().copied().map(Slot::new).collect();
+            Holdings { here: slots(here), gone: slots(gone), is_empty }
+        };
+        let missing = |stores: &[Holdings], has_all| missing_slots(stores, SlotCount::try_from(4).unwrap(), has_all);
+        assert_eq!(missing(&[store(&[0, 1], &[2, 3], false), store(&[2, 3], &[], false)], false), 0);
+        assert_eq!(missing(&[store(&[0, 1], &[2], false)], false), 2);
+        assert_eq!(missing(&[store(&[0, 1], &[2], false)], true), 1);
+        assert_eq!(missing(&[store(&[0], &[], true)], false), 0);
+    }
+
+    #[test]
     fn stores_of_one_cluster_are_adopted_also_where_some_are_already() {
         let eight = SlotCount::try_from(8).unwrap();
-        let next = |formers: [(StoreId, Former); 2]| {
+        let next = |formers: [(StoreId, StoreRecord); 2]| {
             succession(&formers.into(), eight).map(|(from, to)| [from, to].map(|id| u128::from_be_bytes(id.to_bytes())))
         };
         assert_eq!(next([former(7, 1), former(7, 2)]), Ok([7, 8]));
         let unused = |cluster, store| {
             let (id, former) = former(cluster, store);
-            (id, Former { is_unused: true, ..former })
+            (id, StoreRecord { is_unused: true, ..former })
         };
         assert_eq!(next([unused(8, 1), former(7, 2)]), Ok([7, 8]), "it broke off between the two");
         assert_eq!(next([unused(8, 1), unused(8, 2)]), Ok([7, 8]), "it broke off before there was a map");

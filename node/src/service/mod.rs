@@ -9,15 +9,18 @@ mod external_ids;
 mod feed;
 mod genesis;
 mod import;
+mod inspection;
 mod keys;
 mod lists;
 mod mailboxes;
 mod notifications;
 mod own;
 mod personal;
+mod probes;
 mod processes;
 mod push_attempts;
 mod reads;
+mod recovery;
 mod relayed;
 mod reports;
 mod retention;
@@ -35,6 +38,7 @@ use std::{
 
 use futures_util::{FutureExt, future::BoxFuture};
 use tertulia_connect::RedisClient;
+use tertulia_queue::QueueName;
 use tertulia_runtime::{
     Holder, PeerName,
     config::Config,
@@ -57,13 +61,14 @@ use tokio::{
 use tokio_util::task::TaskTracker;
 use tracing::Instrument;
 
-pub use self::own::Own;
 use self::reads::Reads;
+pub use self::{inspection::inspect_store, own::Own};
 use crate::{
     clock,
     cluster::{
         controller::Pulses,
         directory::Directory,
+        identity::RaftGate,
         moves::Progresses,
         peer_versions::{PeerVersions, dismissal},
         peers::Peers,
@@ -118,7 +123,10 @@ pub struct Parts {
     pub setup: Setup,
     pub config: Arc<Config>,
     pub endpoint: Endpoint,
+    /// Those that this node offers jobs to.
+    pub queues: Vec<QueueName>,
     pub redis: RedisClient,
+    pub gate: RaftGate,
     pub catalog: StoreCatalog,
     pub directory: Directory,
     pub raft: Raft,

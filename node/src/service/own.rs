@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures_util::future::join_all;
 use tertulia_wire::cluster::{Check, CheckScope, MoveProgress, NodeLoad, NodeStatus};
 
 use super::{NodeService, Shared};
@@ -30,8 +31,8 @@ impl Own {
 
     /// What this node and the processes that are connected to it find wrong.
     pub async fn findings(&self) -> Vec<Check> {
-        let (own, others) = tokio::join!(self.shared.check(CheckScope::Node), self.shared.check(CheckScope::Processes));
-        own.into_iter().chain(others).collect()
+        let scopes = [CheckScope::Node, CheckScope::Processes, CheckScope::Serving];
+        join_all(scopes.map(|scope| self.shared.check(scope))).await.concat()
     }
 
     pub fn directory(&self) -> &Directory {

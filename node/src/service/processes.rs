@@ -1,5 +1,7 @@
 //! Takes what processes say about themselves, and tells routers where the others are.
 
+use std::collections::BTreeMap;
+
 use tertulia_connect::has_password;
 use tertulia_runtime::{
     PeerName,
@@ -8,46 +10,85 @@ use tertulia_runtime::{
 use tertulia_shard_map::{Change, StoreLocation, TopologyChange};
 use tertulia_wire::{
     Trace,
-    cluster::{Answer, ProcessAnswer, ProcessCall, Refusal},
+    cluster::{
+        Answer, PROBES, ProcessAnswer, ProcessCall, ProcessEntry, ProcessFacts, RecoveredState, Refusal,
+        call::{Request as _, processes::PlanRecovery},
+    },
 };
 
-use super::NodeService;
-use crate::clock;
+use super::{NodeService, Shared};
+use crate::{clock, cluster::directory::Listing};
 
 impl NodeService {
     pub(super) fn process_call(&self, from: &Connection, trace: Option<Trace>, call: ProcessCall, reply: Responder) {
         if !call.is_within_limits() {
             return reply.refuse(Refusal::Invalid("the report is too large".to_owned()));
         }
-        let (shared, answer) = (self.shared.clone(), |answer| reply.send(Answer::Processes(Box::new(answer))));
+        let (shared, answer) =
+            (self.shared.clone(), |reply: Responder, it| reply.send(Answer::Processes(Box::new(it))));
         match call {
             ProcessCall::Report(report) => {
                 if let (PeerName::Node(node), Some(address)) = (from.peer(), &report.address) {
                     shared.raft.found_at(node, address);
                 }
                 shared.directory.reported(from, report);
-                answer(ProcessAnswer::Report);
+                answer(reply, ProcessAnswer::Report);
             }
             ProcessCall::Findings(checks) => {
                 shared.directory.found(from, checks);
-                answer(ProcessAnswer::Report);
+                answer(reply, ProcessAnswer::Report);
             }
             ProcessCall::Routers => {
                 let routers = shared.directory.listings().into_iter().filter_map(|(name, listing)| match name {
                     PeerName::Router(id) => Some((id, listing.report.address?)),
                     _ => None,
                 });
-                answer(ProcessAnswer::Routers(routers.collect()));
+                answer(reply, ProcessAnswer::Routers(routers.collect()));
             }
             ProcessCall::Check(scope) => {
-                self.spawn(trace, async move { answer(ProcessAnswer::Checks(shared.check(scope).await)) });
+                self.spawn(trace, async move { answer(reply, ProcessAnswer::Checks(shared.check(scope).await)) });
             }
             ProcessCall::CheckLocation { store, location } => {
                 self.spawn(trace, async move {
-                    answer(ProcessAnswer::Checks(shared.check_location(store, &location).await))
+                    answer(reply, ProcessAnswer::Checks(shared.check_location(store, &location).await))
                 });
             }
+            ProcessCall::Facts(facts) => {
+                shared.directory.described(from, facts);
+                answer(reply, ProcessAnswer::Report);
+            }
+            ProcessCall::Describe { with_others } => {
+                self.spawn(trace, async move {
+                    answer(reply, ProcessAnswer::Processes(shared.describe(with_others).await))
+                });
+            }
+            ProcessCall::PlanRecovery { survivors } => self.spawn(trace, async move {
+                let planned = shared.plan_recovery(&survivors).await;
+                reply.send(planned.map_or_else(Answer::Refused, PlanRecovery::answer));
+            }),
+            ProcessCall::Recover(state) => self.spawn(trace, async move {
+                reply.send(shared.recover(*state).await.map_or_else(Answer::Refused, RecoveredState::answer));
+            }),
         }
+    }
+}
+
+impl Shared {
+    async fn describe(&self, with_others: bool) -> Vec<ProcessEntry> {
+        let own = ProcessFacts { sessions: Some(self.mailboxes.sessions()), ..self.setup.facts(&self.config) };
+        let may_ask = with_others && self.map.borrow().as_ref().is_some_and(|map| map.level() >= PROBES);
+        let others = async { if may_ask { self.directory.ask_for_facts().await } else { BTreeMap::new() } };
+        let (own, mut facts) = tokio::join!(self.redis.add_place(own), others);
+        let own =
+            ProcessEntry { name: self.setup.name().to_string(), report: self.setup.report.clone(), facts: Some(own) };
+        let listed =
+            self.directory.listings().into_iter().filter(|(name, _)| with_others && !matches!(name, PeerName::Node(_)));
+        let entry = |(name, listing): (PeerName, Listing)| ProcessEntry {
+            name: name.to_string(),
+            report: listing.report,
+            facts: facts.remove(&name).flatten(),
+        };
+        std::iter::once(own).chain(listed.map(entry)).collect()
     }
 }
 

@@ -1,6 +1,9 @@
 //! Lets a new cluster adopt a store whose cluster lost its nodes: reads its identity and contents, and transfers it.
 
-use tertulia_shard_map::{ClusterId, Epoch, Level, Slot};
+use std::collections::{BTreeMap, BTreeSet};
+
+use tertulia_shard_map::{ClusterId, Epoch, Fence, Level, Slot, TopologyCopy};
+use tertulia_wire::cluster::join::StoreRecord;
 use tokio::time::timeout;
 use tokio_postgres::Row;
 use uuid::Uuid;
@@ -8,15 +11,20 @@ use uuid::Uuid;
 use super::{REPLY_TIMEOUT, Stamp, Store, StoreError, column, counter, schema, slot_column, slot_from_column};
 
 const IS_MADE: &str = "SELECT to_regclass('store_identity') IS NOT NULL";
-/// A store that is not migrated yet has no column `level`.
-const IDENTITY: &str = "SELECT cluster_id, store_id, slots, (to_jsonb(i) ->> 'level')::bigint FROM store_identity i";
+/// A store that is not migrated yet lacks the columns `level` and `topology`.
+const IDENTITY: &str = "SELECT cluster_id, store_id, slots, (to_jsonb(i) ->> 'level')::bigint, to_jsonb(i) ->> 'topology' \
+     FROM store_identity i";
+const RECORD_TOPOLOGY: &str = "UPDATE store_identity SET topology = $2, topology_version = $3 \
+     WHERE cluster_id = $1 AND coalesce(topology_version, 0) < $3";
+const FENCES: &str = "SELECT slot, epoch, node <> 0 FROM slot_fence";
+const IS_EMPTY: &str = "SELECT NOT EXISTS (SELECT 1 FROM conversation) AND NOT EXISTS (SELECT 1 FROM profile)";
 const RECORD_LEVEL: &str = "WITH raised AS ( \
          UPDATE store_identity SET level = $2 WHERE cluster_id = $1 AND (level IS NULL OR level < $2)) \
      SELECT 1 FROM store_identity WHERE cluster_id = $1";
 const WRITERS: &str = "SELECT DISTINCT application_name FROM pg_stat_activity \
      WHERE datname = current_database() AND application_name LIKE 'tertulia node-% lane %'";
 /// Whoever had slots here writes no more: its lanes are gone, and its epochs are over. Moves are counted from 1 again.
-const TAKE_OVER: &str = "WITH stamped AS (UPDATE store_identity SET cluster_id = $1), \
+const TAKE_OVER: &str = "WITH stamped AS (UPDATE store_identity SET cluster_id = $1, topology_version = NULL), \
          ended AS (DELETE FROM lane), marks AS (DELETE FROM slot_move), markers AS (DELETE FROM move_marker) \
      UPDATE slot_fence SET epoch = epoch + (SELECT (cluster_id <> $1)::int FROM store_identity) \
      WHERE node <> 0 RETURNING slot, epoch";
@@ -26,20 +34,6 @@ const UNOWNED: &str = "SELECT f.slot, f.epoch FROM slot_fence f WHERE f.node = 0
 const DISOWN: &str = "UPDATE slot_fence SET node = 0, incarnation = 0, sealed = false WHERE slot = ANY ($1)";
 const IS_UNUSED: &str = "SELECT NOT EXISTS (SELECT 1 FROM lane)";
 
-/// A store's record of the cluster that it belonged to.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Former {
-    pub cluster: ClusterId,
-    pub store: i64,
-    pub slots: i32,
-    /// `None` if only releases up to 0.2.0 have used the store.
-    pub level: Option<Level>,
-    /// Nobody has written to it since it was taken over.
-    pub is_unused: bool,
-    /// Processes that still write.
-    pub writers: Vec<String>,
-}
-
 /// Slots that a store has, with the last epoch at which they had an owner there.
 #[derive(Debug, Default)]
 pub struct Estate {
@@ -47,34 +41,84 @@ pub struct Estate {
     pub unowned: Vec<(Slot, Epoch)>,
 }
 
+#[derive(Debug, Default)]
+pub struct Holdings {
+    pub here: BTreeSet<Slot>,
+    /// They have moved to another store.
+    pub gone: BTreeSet<Slot>,
+    /// It has no conversation and no user.
+    pub is_empty: bool,
+}
+
+fn slot_and_epoch(row: &Row) -> Result<(Slot, Epoch), StoreError> {
+    Ok((slot_from_column(row.try_get(0)?)?, Epoch::new(counter(row.try_get(1)?))))
+}
+
 impl Store {
     /// `None` of one that was never in a cluster.
-    pub async fn former(&self) -> Result<Option<Former>, StoreError> {
+    pub async fn former(&self) -> Result<Option<StoreRecord>, StoreError> {
         let client = self.connect("adopt").await?;
         if !client.query_one(IS_MADE, &[]).await?.try_get::<_, bool>(0)? {
             return Ok(None);
         }
         let Some(row) = client.query_opt(IDENTITY, &[]).await? else { return Ok(None) };
+        let copy: Option<&str> = row.try_get(4)?;
         let writers = client.query(WRITERS, &[]).await?;
-        Ok(Some(Former {
+        Ok(Some(StoreRecord {
             cluster: ClusterId::from_bytes(row.try_get::<_, Uuid>(0)?.into_bytes()),
             store: row.try_get(1)?,
             slots: row.try_get(2)?,
             level: row.try_get::<_, Option<i64>>(3)?.map(|level| Level::new(counter(level))),
             is_unused: client.query_one(IS_UNUSED, &[]).await?.try_get(0)?,
             writers: writers.iter().map(|row| row.try_get(0)).collect::<Result<_, _>>()?,
+            topology: copy.and_then(|json| serde_json::from_str(json).ok()).filter(TopologyCopy::is_readable),
         }))
     }
 
-    /// Raises the level that [`former`](Self::former) returns. `false` if the store is not this cluster's yet.
-    pub async fn record_level(&self, cluster: ClusterId, level: Level) -> Result<bool, StoreError> {
+    /// Raises the level, and replaces an older topology, that [`former`](Self::former) returns. `false` if the store is not this
+    /// cluster's yet.
+    pub async fn record(
+        &self,
+        cluster: ClusterId,
+        level: Level,
+        topology: Option<&TopologyCopy>,
+    ) -> Result<bool, StoreError> {
         let client = self.connect("level").await?;
         let (cluster, level) = (Uuid::from_bytes(cluster.to_bytes()), column(level.get()));
         let recording = async {
             let is_made: bool = client.query_one(IS_MADE, &[]).await?.try_get(0)?;
-            Ok(is_made && client.query_opt(RECORD_LEVEL, &[&cluster, &level]).await?.is_some())
+            let is_ours = is_made && client.query_opt(RECORD_LEVEL, &[&cluster, &level]).await?.is_some();
+            if let Some(copy) = topology.filter(|_| is_ours) {
+                let json = serde_json::to_string(copy).expect("it holds only numbers and text");
+                client.execute(RECORD_TOPOLOGY, &[&cluster, &json, &column(copy.version.get())]).await?;
+            }
+            Ok(is_ours)
         };
         timeout(REPLY_TIMEOUT, recording).await.unwrap_or(Err(StoreError::Unavailable(None)))
+    }
+
+    pub async fn fences(&self) -> Result<Vec<Fence>, StoreError> {
+        let fence = |row: &Row| -> Result<_, StoreError> {
+            let (slot, epoch) = slot_and_epoch(row)?;
+            Ok(Fence { slot, store: self.id, epoch, has_owner: row.try_get(2)? })
+        };
+        self.connect("adopt").await?.query(FENCES, &[]).await?.iter().map(fence).collect()
+    }
+
+    /// Which slots [`take_over`](Self::take_over) would find. Only the schema is brought up to date.
+    pub async fn holdings(&self) -> Result<Holdings, StoreError> {
+        let mut client = self.connect("adopt").await?;
+        self.lock_schema(&client).await?;
+        schema::migrate(&mut client).await?;
+        let unowned =
+            client.query(UNOWNED, &[]).await?.iter().map(slot_and_epoch).collect::<Result<BTreeMap<_, _>, _>>()?;
+        let mut holdings =
+            Holdings { is_empty: client.query_one(IS_EMPTY, &[]).await?.try_get(0)?, ..Holdings::default() };
+        for Fence { slot, has_owner, .. } in self.fences().await? {
+            let is_here = has_owner || unowned.contains_key(&slot);
+            if is_here { &mut holdings.here } else { &mut holdings.gone }.insert(slot);
+        }
+        Ok(holdings)
     }
 
     /// Gives the store to the new cluster. Returns what is in it, with epochs above those that anybody had. To do it again changes nothing
@@ -87,13 +131,10 @@ impl Store {
         let moves = self.moves_of(from).await?;
         moves.unsubscribe().await?;
         moves.unpublish().await?;
-        let held = |row: &Row| -> Result<_, StoreError> {
-            Ok((slot_from_column(row.try_get(0)?)?, Epoch::new(counter(row.try_get(1)?))))
-        };
         let unowned = client.query(UNOWNED, &[]).await?;
         Ok(Estate {
-            owned: rows.iter().map(held).collect::<Result<_, _>>()?,
-            unowned: unowned.iter().map(held).collect::<Result<_, _>>()?,
+            owned: rows.iter().map(slot_and_epoch).collect::<Result<_, _>>()?,
+            unowned: unowned.iter().map(slot_and_epoch).collect::<Result<_, _>>()?,
         })
     }
 

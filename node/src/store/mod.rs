@@ -6,6 +6,7 @@
 
 mod adopt;
 mod audit;
+mod blockage;
 mod blocks;
 pub mod cache;
 mod claim;
@@ -62,7 +63,7 @@ use deadpool_postgres::{
     Connect, Manager, ManagerConfig, Object, Pool, PoolError, RecyclingMethod, Runtime, TimeoutType,
 };
 use futures_util::{FutureExt, future::BoxFuture};
-use tertulia_connect::{Dsn, InvalidDsn, LoginRefused, PrimaryRefused, StoreUse, check_store};
+use tertulia_connect::{Dsn, InvalidDsn, LoginRefused, PrimaryRefused, StoreUse, check_store, has_password};
 use tertulia_runtime::{config::StoreConfig, reload::Live};
 use tertulia_shard_map::{ClusterId, ConversationId, EventId, Incarnation, NodeId, Slot, SlotCount, StoreId, UserId};
 use tertulia_wire::cluster::Check;
@@ -74,7 +75,7 @@ use tokio_postgres::{
 };
 use uuid::Uuid;
 
-pub use adopt::{Estate, Former};
+pub use adopt::{Estate, Holdings};
 pub use blocks::{BlockKey, Sight, StoredBlock};
 pub use conversations::{
     ConversationKey, HOT_CONVERSATION_STATEMENTS, NEWEST_EVENTS, StoredConversation, StoredMember, StoredPosition,
@@ -337,6 +338,14 @@ impl Store {
 
     pub async fn check(&self, purpose: StoreUse, slots: SlotCount) -> Vec<Check> {
         check_store(&format!("store {}", self.id), &self.dsn, purpose, slots).await
+    }
+
+    /// Whether the target of a move logs in here with a password.
+    pub fn replicates_with_password(&self) -> bool {
+        match self.replication_dsn.get().as_ref() {
+            Some(dsn) => has_password(dsn).unwrap_or(true),
+            None => self.dsn.current().get_password().is_some(),
+        }
     }
 
     pub fn id(&self) -> StoreId {

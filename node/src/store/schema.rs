@@ -28,6 +28,7 @@ const MIGRATIONS: &[(&str, &str)] = &migrations!(
     "V19__app_rules"
     "V20__mobile"
     "V21__shared_tables"
+    "V22__topology"
 );
 
 macro_rules! functions {
@@ -191,6 +192,6 @@ mod tests {
     #[test]
     fn other_functions_come_with_a_new_migration() {
         let hash = format!("{:016x}", xxh3_64(FUNCTIONS.as_bytes()));
-        assert_eq!((MIGRATIONS.len(), &*hash), (21, "a6ed859448d148da"), "the hash may change only with the number");
+        assert_eq!((MIGRATIONS.len(), &*hash), (22, "a6ed859448d148da"), "the hash may change only with the number");
     }
 }

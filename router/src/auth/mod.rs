@@ -29,6 +29,7 @@ use tertulia_shard_map::{InvalidExternalId, UserId};
 use tertulia_wire::{
     SignIn,
     client::{ErrorCode, ErrorReply},
+    cluster::Check,
     limits::TOKEN_BYTES,
 };
 use tokio::{sync::watch, time::timeout};
@@ -146,6 +147,20 @@ impl Verifier {
         let is_pending = || matches!(signer(&self.issuers.get(), &token), Err(TokenError::KeyPending));
         let waiting = async { while is_pending() && fetched.changed().await.is_ok() {} };
         let _known_or_not = timeout(KEYS_PATIENCE, waiting).await;
+    }
+
+    /// Fetches every issuer's keys anew, and waits a few seconds for the outcome.
+    pub async fn fetch_keys(&self) {
+        let (issuers, mut fetched) = (self.issuers.get(), self.fetched.subscribe());
+        let asked: Vec<_> =
+            issuers.iter().filter_map(|issuer| issuer.jwks.as_ref()).map(|it| (it, it.refresh())).collect();
+        let waiting = fetched.wait_for(|()| asked.iter().all(|(jwks, fetch)| jwks.has_ended(*fetch)));
+        let _ended_or_not = timeout(KEYS_PATIENCE, waiting).await.map(drop);
+    }
+
+    /// The outcome of the last fetch of each issuer's keys.
+    pub fn key_checks(&self) -> Vec<Check> {
+        self.issuers.get().iter().filter_map(|issuer| Some(issuer.jwks.as_ref()?.status())).collect()
     }
 }
 

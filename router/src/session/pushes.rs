@@ -176,6 +176,7 @@ impl Inbox for RouterInbox {
         match notice {
             Notice::Map(map) => self.offers.offer(map),
             Notice::Check => self.offers.want_check(),
+            Notice::Describe => self.offers.want_facts(),
             Notice::Push(batch) => self.deliver(&batch),
         }
     }

@@ -64,6 +64,7 @@ fn link(url: &str) -> anyhow::Result<RedisLink> {
         url: Secret::new(url),
         addresses: Vec::new(),
         master_name: None,
+        sentinel_user: None,
         sentinel_password: None,
         ca_file: None,
         cert_file: None,

@@ -38,6 +38,7 @@ const READY_WITHIN: Duration = Duration::from_secs(90);
 pub struct Fleet {
     folder: PathBuf,
     hosts: Hosts<u32>,
+    redis: SocketAddr,
     stores: BTreeMap<u32, (PostgresFolder, u16)>,
     /// By the name of its log.
     running: Mutex<BTreeMap<String, Process>>,
@@ -60,7 +61,7 @@ impl Fleet {
             (store, (server, port))
         });
         let stores = stores.collect();
-        let fleet = Self { folder, hosts, stores, running: Mutex::default(), watchdog: Some(watchdog), ports };
+        let fleet = Self { folder, hosts, redis, stores, running: Mutex::default(), watchdog: Some(watchdog), ports };
         for machine in 0..=machines {
             let own = fleet.folder_of(machine);
             ["pki", "secrets"]
@@ -118,6 +119,30 @@ impl Fleet {
     /// Without the password.
     pub fn dsn(&self, store: u32) -> String {
         format!("host={} port={} user={STORE_ROLE} dbname=chat", self.hosts.gateway(), self.stores[&store].1)
+    }
+
+    pub fn redis_url(&self, database: u8) -> String {
+        format!("redis://{}/{database}", self.redis)
+    }
+
+    /// Starts PgBouncer in front of a store, set up as the manual says. Returns the DSN that leads through it.
+    pub async fn pool(&mut self, store: u32) -> String {
+        let (name, host, port) = (format!("pgbouncer-{store}"), self.hosts.gateway(), self.ports.take());
+        let (settings, users) = (self.folder.join(format!("{name}.ini")), self.folder.join("users.txt"));
+        fs::write(&users, format!("\"{STORE_ROLE}\" \"{PASSWORD}\"\n")).expect("a file can be written");
+        let text = format!(
+            "[databases]\nchat = host={host} port={}\n[pgbouncer]\nlisten_addr = {host}\nlisten_port = {port}\nunix_socket_dir =\n\
+             auth_type = scram-sha-256\nauth_file = {}\npool_mode = session\ndefault_pool_size = 100\n\
+             ignore_startup_parameters = options, extra_float_digits\n",
+            self.stores[&store].1,
+            users.display()
+        );
+        fs::write(&settings, text).expect("a file can be written");
+        let mut command = Command::new("/usr/sbin/pgbouncer");
+        command.args(postgres::account().map(|_| "--user=postgres")).arg(settings);
+        self.spawn(&name, command, &self.folder);
+        eventually("PgBouncer", async || tokio::net::TcpStream::connect((host, port)).await.ok()).await;
+        format!("host={host} port={port} user={STORE_ROLE} dbname=chat")
     }
 
     /// Copies files from the operator's keys.

@@ -238,6 +238,9 @@ fn postgres_account() -> Account {
 
 /// The folder with the programs of the newest Postgres from 15 on.
 pub fn programs() -> PathBuf {
+    if let Some(chosen) = std::env::var_os("TERTULIA_POSTGRES") {
+        return chosen.into();
+    }
     let debian = fs::read_dir("/usr/lib/postgresql").into_iter().flatten().flatten().filter_map(|entry| {
         let version: u32 = entry.file_name().to_str()?.parse().ok()?;
         Some((version, entry.path().join("bin")))

@@ -8,6 +8,8 @@ use crate::{GuardedFolder, PortBlock, eventually, eventually_within, member::Pro
 const FAIL_OVER_LIMIT: Duration = Duration::from_secs(60);
 const MASTER_NAME: &str = "chat";
 const PASSWORD: &str = "for-the-data";
+/// Processes log in to the Sentinels as this user, with the data's password.
+const SENTINEL_USER: &str = "watcher";
 const SENTINEL_PASSWORD: &str = "for-the-sentinels";
 
 /// The servers, each known by its port. Dropping this kills them.
@@ -47,7 +49,8 @@ impl RedisServers {
         servers.start_data(&format!("replicaof 127.0.0.1 {primary}")).await;
         servers.wait_for_replicas().await;
         let watch = format!(
-            "requirepass {SENTINEL_PASSWORD}\nsentinel monitor {MASTER_NAME} 127.0.0.1 {primary} 2\n\
+            "requirepass {SENTINEL_PASSWORD}\nuser {SENTINEL_USER} on >{PASSWORD} +@all\n\
+             sentinel monitor {MASTER_NAME} 127.0.0.1 {primary} 2\n\
              sentinel auth-pass {MASTER_NAME} {PASSWORD}\nsentinel down-after-milliseconds {MASTER_NAME} 1500\n\
              sentinel failover-timeout {MASTER_NAME} 3000"
         );
@@ -67,7 +70,9 @@ impl RedisServers {
         let mut settings =
             vec![("url", format!("redis://:{PASSWORD}@{}", addresses[0])), ("addresses", addresses[1..].join(","))];
         if !self.sentinels.is_empty() {
-            settings.extend([("master_name", MASTER_NAME.into()), ("sentinel_password", SENTINEL_PASSWORD.into())]);
+            let sentinels =
+                [("master_name", MASTER_NAME), ("sentinel_user", SENTINEL_USER), ("sentinel_password", PASSWORD)];
+            settings.extend(sentinels.map(|(key, value)| (key, value.to_owned())));
         }
         settings.into_iter().map(|(key, value)| (format!("redis.{key}"), value)).collect()
     }
@@ -86,6 +91,17 @@ impl RedisServers {
         let is_whole = |port: &u16| !self.ask(*port, "CLUSTER INFO").contains("cluster_state:fail");
         let has_ended = async || (self.primaries().len() == count && self.data.keys().all(is_whole)).then_some(());
         eventually_within("a replica to take over", FAIL_OVER_LIMIT, has_ended).await;
+    }
+
+    /// Kills the primary that has the key, and its replica. The cluster goes on serving its other keys.
+    pub fn lose_shard_of(&mut self, key: &str) {
+        let primary = self.primary_of(key);
+        let is_lost = |port: &u16| {
+            *port == primary || self.ask(*port, "INFO replication").contains(&format!("master_port:{primary}\r"))
+        };
+        let (lost, others): (Vec<u16>, Vec<u16>) = self.data.keys().partition(|port| is_lost(port));
+        others.iter().for_each(|port| assert_eq!(self.ask(*port, "CONFIG SET cluster-require-full-coverage no"), "OK"));
+        lost.iter().for_each(|port| _ = self.data.remove(port).expect("it runs").kill());
     }
 
     /// Moves the slot of the key to another primary of the cluster. `halfway` runs when half of its keys have moved.

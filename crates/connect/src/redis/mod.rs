@@ -2,6 +2,7 @@
 //!
 //! Callers see no difference, as long as each script and each transaction keeps to keys with one hash tag.
 
+mod check;
 mod connection;
 mod link;
 mod scan;
@@ -16,12 +17,9 @@ use tertulia_runtime::{
     reload::{self, Live},
     tasks::Supervisor,
 };
-use tertulia_wire::cluster::Check;
 
 use self::servers::Servers;
-pub use self::{link::RedisLink, scan::KeyScan};
-
-const CHECK_PATIENCE: Duration = Duration::from_secs(1);
+pub use self::{check::REDIS_DATABASE, link::RedisLink, scan::KeyScan};
 
 /// Opens connections with the user and password that are configured at the time. Cheap to clone; all clones are one.
 #[derive(Clone)]
@@ -39,36 +37,6 @@ pub fn redis_client(config: &RedisConfig) -> Result<RedisClient, Unusable> {
 }
 
 impl RedisClient {
-    /// Says what answers now, and whether it runs scripts and keeps what it is given.
-    pub async fn check(&self) -> Vec<Check> {
-        const SUBJECT: &str = "Redis";
-        let link = RedisLink::required(self.clone());
-        let tried = async {
-            let server = self.0.get().find().await?.server;
-            let mut write = redis::cmd("EVAL");
-            write.arg("return redis.call('SET', KEYS[1], 1, 'PX', 1)").arg(1).arg("tertulia:doctor");
-            link.command::<()>(&write, CHECK_PATIENCE).await.map(|()| server)
-        };
-        let mut checks = match tried.await {
-            Ok(server) => vec![Check::ok(SUBJECT, server.to_string())],
-            Err(error) => {
-                let text = error.detail().map_or_else(|| error.to_string(), str::to_owned);
-                return vec![Check::problem(
-                    SUBJECT,
-                    text,
-                    "check [redis], and that the server runs and has free memory",
-                )];
-            }
-        };
-        // Managed services refuse `CONFIG`.
-        let policy = link.command(redis::cmd("CONFIG").arg("GET").arg("maxmemory-policy"), CHECK_PATIENCE).await;
-        if let Some((_, policy)) = policy.ok().filter(|(_, policy): &(String, String)| policy.starts_with("allkeys")) {
-            let text = format!("maxmemory-policy is {policy}, so a full Redis drops dead letters");
-            checks.push(Check::warning(SUBJECT, text, "CONFIG SET maxmemory-policy noeviction"));
-        }
-        checks
-    }
-
     /// Begins to list all keys. Each request may take `patience`.
     pub async fn scan(&self, patience: Duration) -> RedisResult<KeyScan> {
         KeyScan::begin(&self.0.get(), patience).await
@@ -78,8 +46,8 @@ impl RedisClient {
     pub fn follow(&self, config: &Config, supervisor: &Supervisor) {
         let (live, mut in_use, runtime) = (self.0.clone(), config.redis.clone(), tokio::runtime::Handle::current());
         reload::follow(config, "redis", supervisor, move |config| {
-            let RedisConfig { url, sentinel_password, .. } = config.redis.clone();
-            let wanted = RedisConfig { url, sentinel_password, ..in_use.clone() };
+            let RedisConfig { url, sentinel_user, sentinel_password, .. } = config.redis.clone();
+            let wanted = RedisConfig { url, sentinel_user, sentinel_password, ..in_use.clone() };
             if wanted == in_use {
                 return Ok(false);
             }

@@ -26,6 +26,7 @@ pub(super) struct Servers {
     seeds: Vec<ConnectionInfo>,
     /// Set if the seeds are Sentinels.
     master_name: Option<String>,
+    sentinel_user: Option<String>,
     sentinel_password: Option<Secret>,
     certificates: Option<TlsCertificates>,
 }
@@ -40,7 +41,7 @@ pub(super) struct Found {
 impl Servers {
     pub fn only(client: &Client) -> Self {
         let seeds = vec![client.get_connection_info().clone()];
-        Self { seeds, master_name: None, sentinel_password: None, certificates: None }
+        Self { seeds, master_name: None, sentinel_user: None, sentinel_password: None, certificates: None }
     }
 
     pub fn new(config: &RedisConfig) -> Result<Self, Unusable> {
@@ -55,6 +56,7 @@ impl Servers {
         Ok(Self {
             seeds: [vec![first], others].concat(),
             master_name: config.master_name.clone(),
+            sentinel_user: config.sentinel_user.clone(),
             sentinel_password: config.sentinel_password.clone(),
             certificates,
         })
@@ -97,6 +99,9 @@ impl Servers {
 
     async fn ask_sentinel(&self, seed: &ConnectionInfo, name: &str) -> RedisResult<ConnectionInfo> {
         let mut login = RedisConnectionInfo::default();
+        if let Some(user) = &self.sentinel_user {
+            login = login.set_username(user);
+        }
         if let Some(password) = &self.sentinel_password {
             login = login.set_password(password.expose());
         }

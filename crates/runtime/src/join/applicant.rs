@@ -19,7 +19,7 @@ use tertulia_wire::cluster::{
 use tokio::time::sleep;
 
 use super::{
-    Contact, TokenText,
+    Contact, InspectStore, TokenText,
     client::{Trust, resolve},
     first_node::wait_to_be_chosen,
     node_file::NodeFile,
@@ -42,9 +42,15 @@ const REFUSED_FOR: Duration = Duration::from_secs(2);
 const USABLE_FOR: Duration = Duration::from_secs(1);
 
 #[derive(Debug, thiserror::Error)]
-#[error("cannot join as a {role}: give a join token for {role}s with --token-file, or put {role}.pem and {role}.key in {}", .dir.display())]
+#[error(
+    "cannot join as a {role}: {}give a join token for {role}s with --token-file, or put {role}.pem and {role}.key in {}",
+    .given.map_or_else(String::new, |given| format!("this token is for {given}s; ")),
+    .dir.display()
+)]
 pub struct NoCredential {
     role: ProcessRole,
+    /// The role of a token that was given instead.
+    given: Option<ProcessRole>,
     dir: PathBuf,
 }
 
@@ -61,16 +67,19 @@ pub struct Joiner {
     /// As others reach this process.
     host: String,
     members: Members,
+    inspect: Option<InspectStore>,
 }
 
 impl Joiner {
     /// Fails unless this machine has something with which the role can join.
-    pub fn new(role: ProcessRole, config: &Config) -> anyhow::Result<Self> {
+    pub fn new(role: ProcessRole, config: &Config, inspect: Option<InspectStore>) -> anyhow::Result<Self> {
         config.require_secrets("join")?;
         let (tls, join, id) = (config.tls.clone(), config.join.clone(), rand::random_range(CHOSEN_IDS));
-        let token = TokenText::configured(&join, role)?;
+        let tokens = TokenText::configured(&join)?;
+        let token = tokens.iter().find(|token| token.role() == role).copied();
         let (host, members) = Default::default();
-        let mut joiner = Self { role, tls, join, token, name: None, keys: None, node_file: None, host, members };
+        let mut joiner =
+            Self { role, tls, join, token, name: None, keys: None, node_file: None, host, members, inspect };
         let has_credential = token.is_some() || joiner.role_keys()?.is_some();
         match role {
             ProcessRole::Router => joiner.name = Some(PeerName::Router(RouterId::new(id))),
@@ -86,7 +95,7 @@ impl Joiner {
         if has_credential || joiner.keys.is_some() {
             return Ok(joiner);
         }
-        Err(NoCredential { role, dir: config.tls.dir.clone() }.into())
+        Err(NoCredential { role, given: tokens.first().map(TokenText::role), dir: config.tls.dir.clone() }.into())
     }
 
     pub const fn name(&self) -> Option<PeerName> {
@@ -98,7 +107,7 @@ impl Joiner {
         let (listen, host) = self.addresses().await;
         self.host = host;
         if self.name.is_none() {
-            self.join_or_become_first(SocketAddr::new(listen, self.join.cluster_port)).await?;
+            self.join_or_become_first(SocketAddr::new(listen, self.join.cluster_port), config).await?;
         } else if self.usable_keys().is_none() {
             self.renew_patiently().await?;
         }
@@ -124,6 +133,7 @@ impl Joiner {
             folder: folder(config),
             zone: join.zone.clone(),
             secret: self.node_file.as_ref().map(|file| SecretHash::of(&file.secret.0)),
+            started: Instant::now(),
             joiner: Some(self),
         })
     }
@@ -159,12 +169,12 @@ impl Joiner {
         }
     }
 
-    async fn join_or_become_first(&mut self, listen: SocketAddr) -> anyhow::Result<()> {
-        let tls = self.tls.clone();
+    async fn join_or_become_first(&mut self, listen: SocketAddr, config: &Config) -> anyhow::Result<()> {
+        let inspect = self.inspect;
         tokio::select! {
             // First, so that a node whose port is taken never becomes a member.
             biased;
-            chosen = wait_to_be_chosen(listen, &tls) => chosen?,
+            chosen = wait_to_be_chosen(listen, config, inspect) => chosen?,
             joined = self.renew_patiently() => return joined,
         }
         self.name = Some(PeerName::Node(NodeId::new(1)));
@@ -216,11 +226,14 @@ impl Joiner {
     /// Connects to all nodes at once, and asks them in the order in which they answer.
     async fn ask_nodes(&self) -> anyhow::Result<(Keys, Members)> {
         let (key, trust) = (new_key()?, self.trust()?);
+        let issuer = &Issuer::load(&self.tls)?.filter(|_| self.name.is_none());
         let shown = self.role_keys()?.or_else(|| self.usable_keys().cloned());
         let request = Request::Certificate(CertificateRequest {
             applicant: self.applicant(),
             public_key: Bytes::copy_from_slice(key.public_key_raw()),
             token: self.token.map(|token| token.secret),
+            is_renewal: self.keys.is_some(),
+            has_issuer: issuer.is_some(),
         });
         let (trust, shown, cluster) = (&trust, shown.as_ref(), self.tls.cluster.as_ref());
         let connect = |address| async move { (address, Contact::connect(address, trust, shown, cluster).await) };
@@ -233,6 +246,10 @@ impl Joiner {
                     Answer::Certificate { chain, members } => {
                         let chain = chain.into_iter().map(|it| Vec::from(it).into()).collect();
                         Ok((keys_of(&key, chain, contact.authorities), members))
+                    }
+                    Answer::Admitted { id, members } => {
+                        let holder = Holder::Process { name: PeerName::Node(id), token: None };
+                        Ok((issuer.as_ref().context("unexpected answer")?.issue_keys(holder)?, members))
                     }
                     Answer::Refused(refused) => Err(refused.into()),
                     _ => bail!("unexpected answer"),
@@ -292,10 +309,14 @@ impl Joiner {
         Ok(Identity::new(self.keys.clone().context("the process has no certificate")?, &self.tls, origin)?)
     }
 
-    fn node_addresses(&self) -> Vec<String> {
+    /// The nodes that this process has learned of. The first node of a cluster knows none.
+    pub fn known_nodes(&self) -> impl Iterator<Item = String> {
         let known = self.members.nodes.iter().map(|(_, address)| address);
-        let known = known.chain(self.node_file.iter().flat_map(|file| &file.nodes)).cloned();
-        self.join.seeds.iter().map(Address::to_string).chain(known).collect()
+        known.chain(self.node_file.iter().flat_map(|file| &file.nodes)).cloned()
+    }
+
+    fn node_addresses(&self) -> Vec<String> {
+        self.join.seeds.iter().map(Address::to_string).chain(self.known_nodes()).collect()
     }
 }
 

@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use anyhow::{Context as _, bail, ensure};
+use anyhow::{Context as _, bail};
 use futures_util::future::join_all;
 use quinn::{ConnectionError, TransportErrorCode, crypto::rustls::QuicClientConfig};
 use rustls::{
@@ -16,7 +16,7 @@ use rustls::{
     crypto::{WebPkiSupportedAlgorithms, verify_tls13_signature},
 };
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
-use tertulia_shard_map::ProcessRole;
+use tertulia_shard_map::{NodeId, ProcessRole};
 use tertulia_wire::cluster::join::{self, ANSWER_BYTES_MAX, Answer, Refused, Request};
 use tokio::{net::lookup_host, time::timeout};
 
@@ -31,6 +31,9 @@ const RESOLVE_WITHIN: Duration = Duration::from_secs(5);
 /// Such a node ends the handshake of a peer that has no certificate.
 const NO_ISSUER: &str =
     "this node has no issuer: name one that has it in --join, or put issuer.pem and issuer.key into its tls.dir";
+
+const OTHER_CA: &str =
+    "the node has another CA than the one that the token pins: the token is mistyped, or is of another cluster";
 
 /// Every socket address that these `host:port` stand for. A name that does not resolve is left out.
 pub async fn resolve<A: AsRef<str>>(addresses: impl IntoIterator<Item = A>) -> BTreeSet<SocketAddr> {
@@ -54,14 +57,20 @@ pub(super) enum Trust {
 /// A peer that has proved to be a node of the cluster.
 pub struct Contact {
     connection: quinn::Connection,
+    node: Option<NodeId>,
     pub(super) authorities: Vec<CertificateDer<'static>>,
 }
 
 impl Contact {
-    /// Connects as the operator.
-    pub async fn as_operator(address: SocketAddr, operator: &Identity) -> anyhow::Result<Self> {
-        let trust = Trust::Authorities(operator.keys().authorities.clone());
-        Self::connect(address, &trust, Some(operator.keys()), operator.cluster()).await
+    /// Connects as the operator, or as a node.
+    pub async fn as_member(address: SocketAddr, own: &Identity) -> anyhow::Result<Self> {
+        let trust = Trust::Authorities(own.keys().authorities.clone());
+        Self::connect(address, &trust, Some(own.keys()), own.cluster()).await
+    }
+
+    /// The id in the peer's certificate. `None` of a node that has not joined yet.
+    pub const fn node(&self) -> Option<NodeId> {
+        self.node
     }
 
     pub(super) async fn connect(
@@ -73,7 +82,7 @@ impl Contact {
         let any = if address.is_ipv4() { IpAddr::V4(Ipv4Addr::UNSPECIFIED) } else { Ipv6Addr::UNSPECIFIED.into() };
         let connecting = quinn::Endpoint::client((any, 0).into())?.connect_with(config(shown)?, address, "node")?;
         let connection = timeout(IDLE_TIMEOUT, connecting).await.context("no answer")??;
-        let mut contact = Self { connection, authorities: Vec::new() };
+        let mut contact = Self { connection, node: None, authorities: Vec::new() };
         contact.authorities = match trust {
             Trust::Authorities(known) => known.clone(),
             Trust::Token(token) => {
@@ -81,15 +90,16 @@ impl Contact {
                     bail!("unexpected answer")
                 };
                 let pinned = all.into_iter().find(|authority| token.pins(authority));
-                vec![Vec::from(pinned.context("the node has another CA than the one that the token pins")?).into()]
+                vec![Vec::from(pinned.ok_or_else(|| Refused::Never(OTHER_CA.to_owned()))?).into()]
             }
         };
         let chain = rpc::chain_of(&contact.connection);
         verify(&chain, &contact.authorities).context("the node's certificate is not of this cluster's CA")?;
-        let holder = holder_of(&chain, cluster)?;
-        let is_node =
-            matches!(holder, Holder::Process { name: PeerName::Node(_), .. } | Holder::Role(ProcessRole::Node));
-        ensure!(is_node, "the peer is not a node");
+        contact.node = match holder_of(&chain, cluster)? {
+            Holder::Process { name: PeerName::Node(id), .. } => Some(id),
+            Holder::Role(ProcessRole::Node) => None,
+            _ => bail!("the peer is not a node"),
+        };
         Ok(contact)
     }
 

@@ -4,18 +4,32 @@
 use std::{net::SocketAddr, sync::Arc};
 
 use anyhow::Context as _;
-use futures_util::{StreamExt, stream::FuturesUnordered};
+use futures_util::{StreamExt, future::BoxFuture, stream::FuturesUnordered};
 use quinn::crypto::rustls::QuicServerConfig;
-use tertulia_shard_map::ProcessRole;
+use tertulia_shard_map::{ProcessRole, StoreId, StoreLocation};
 use tertulia_wire::cluster::join::{self, Answer, Members, Refused, Request};
 
 use super::server::serve;
-use crate::{Holder, PeerName, config::TlsConfig, issuer::Issuer, rpc::transport, tls::Keys};
+use crate::{
+    Holder, PeerName,
+    config::{Config, TlsConfig},
+    issuer::Issuer,
+    rpc::transport,
+    tls::Keys,
+};
 
 const CONNECTIONS_MAX: usize = 64;
 
+/// Answers [`Request::InspectStore`], so that the operator can look into the stores before the node takes an id.
+pub type InspectStore = fn(Config, StoreId, Option<StoreLocation>) -> BoxFuture<'static, Answer>;
+
 /// Returns once an operator has chosen this node. A node without an issuer never is, because nobody could join it.
-pub(super) async fn wait_to_be_chosen(listen: SocketAddr, tls: &TlsConfig) -> anyhow::Result<()> {
+pub(super) async fn wait_to_be_chosen(
+    listen: SocketAddr,
+    config: &Config,
+    inspect: Option<InspectStore>,
+) -> anyhow::Result<()> {
+    let tls = &config.tls;
     let endpoint = quinn::Endpoint::client(listen).with_context(|| format!("cannot listen on UDP {listen}"))?;
     if Issuer::load(tls)?.is_none() {
         return std::future::pending().await;
@@ -25,7 +39,7 @@ pub(super) async fn wait_to_be_chosen(listen: SocketAddr, tls: &TlsConfig) -> an
     loop {
         tokio::select! {
             Some(incoming) = endpoint.accept(), if connections.len() < CONNECTIONS_MAX => {
-                connections.push(is_chosen_by(incoming, tls));
+                connections.push(is_chosen_by(incoming, config, inspect));
             }
             Some(is_chosen) = connections.next() => {
                 if is_chosen == Some(true) {
@@ -46,21 +60,24 @@ fn server_config(tls: &TlsConfig) -> anyhow::Result<(quinn::ServerConfig, Keys)>
     Ok((config, keys))
 }
 
-async fn is_chosen_by(incoming: quinn::Incoming, tls: &TlsConfig) -> Option<bool> {
-    let (config, keys) = server_config(tls).ok()?;
-    let connection = incoming.accept_with(Arc::new(config)).ok()?.await.ok()?;
-    let is_chosen = std::cell::Cell::new(false);
-    let answer = |holder, request| {
+async fn is_chosen_by(incoming: quinn::Incoming, config: &Config, inspect: Option<InspectStore>) -> Option<bool> {
+    let (server, keys) = server_config(&config.tls).ok()?;
+    let connection = incoming.accept_with(Arc::new(server)).ok()?.await.ok()?;
+    let is_chosen = &std::cell::Cell::new(false);
+    let answer = |holder, request| async move {
         let is_operator = matches!(holder, Some(Holder::Process { name: PeerName::Operator, .. }));
-        std::future::ready(match request {
-            Request::Members if is_operator => Answer::Members(Members::default()),
-            Request::BecomeFirst if is_operator => {
+        match (request, inspect) {
+            (Request::Members, _) if is_operator => Answer::Members(Members::default()),
+            (Request::InspectStore { store, location }, Some(inspect)) if is_operator => {
+                inspect(config.clone(), store, location).await
+            }
+            (Request::BecomeFirst, _) if is_operator => {
                 is_chosen.set(true);
                 Answer::BecomeFirst
             }
             _ => Answer::Refused(Refused::NotNow("the node is in no cluster; tertuliactl init creates one".to_owned())),
-        })
+        }
     };
-    serve(&connection, &keys.authorities, tls.cluster.as_ref(), answer).await;
+    serve(&connection, &keys.authorities, config.tls.cluster.as_ref(), answer).await;
     Some(is_chosen.get())
 }

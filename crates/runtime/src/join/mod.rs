@@ -16,6 +16,7 @@ mod token;
 pub(crate) use applicant::Joiner;
 pub use applicant::NoCredential;
 pub use client::{Contact, resolve};
+pub use first_node::InspectStore;
 pub use token::{InvalidToken, TokenText};
 
 use std::time::Duration;

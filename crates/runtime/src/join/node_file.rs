@@ -1,5 +1,5 @@
 //! What a node that has joined remembers. The file lies beside the Raft log, so that both are lost together: a node that
-//! has forgotten its votes must not keep its id.
+//! has forgotten its votes must not keep its id. The node refuses a folder that has lost only the log.
 
 use std::{
     fs, io,

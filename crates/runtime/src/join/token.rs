@@ -43,11 +43,15 @@ impl TokenText {
         Sha256::digest(authority)[..] == self.authority
     }
 
-    /// The one for this role among those of `join.token`.
-    pub(super) fn configured(config: &JoinConfig, role: ProcessRole) -> Result<Option<Self>, Unusable> {
+    pub(super) const fn role(&self) -> ProcessRole {
+        self.role
+    }
+
+    /// The tokens in `join.token`.
+    pub(super) fn configured(config: &JoinConfig) -> Result<Vec<Self>, Unusable> {
         let texts = config.token.iter().flat_map(|tokens| tokens.expose().split([' ', '\t', '\r', '\n', ',']));
         let tokens: Result<Vec<Self>, _> = texts.filter(|text| !text.is_empty()).map(str::parse).collect();
-        Ok(tokens.map_err(|error| Unusable::value("join.token", error))?.into_iter().find(|token| token.role == role))
+        tokens.map_err(|error| Unusable::value("join.token", error))
     }
 }
 
@@ -74,14 +78,13 @@ mod tests {
     use crate::config::Secret;
 
     #[test]
-    fn each_role_finds_its_token_and_a_cut_one_is_refused() {
+    fn several_tokens_are_read_and_a_cut_one_is_refused() {
         let token = |role| TokenText { role, authority: [0xfb; 32], secret: JoinSecret([0xff; 32]) };
         let (router, worker) = (token(ProcessRole::Router), token(ProcessRole::Worker));
         let config = |text: String| JoinConfig { token: Some(Secret::new(text)), ..JoinConfig::default() };
         let both = config(format!(" {router}\r\n{worker}"));
-        let found = ProcessRole::ALL.map(|role| TokenText::configured(&both, role).unwrap());
-        assert_eq!(found, [None, Some(router), Some(worker)]);
+        assert_eq!(TokenText::configured(&both).unwrap(), [router, worker]);
         let text = router.to_string();
-        assert!((1..text.len()).all(|end| TokenText::configured(&config(text[..end].into()), router.role).is_err()));
+        assert!((1..text.len()).all(|end| TokenText::configured(&config(text[..end].into())).is_err()));
     }
 }

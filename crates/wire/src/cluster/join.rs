@@ -7,10 +7,14 @@ use std::fmt;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use tertulia_shard_map::{NodeId, RouterId, SlotCount, StoreId, Weight, WorkerId};
+use tertulia_shard_map::{
+    ClusterId, Incarnation, Level, NodeId, RouterId, SlotCount, StoreId, StoreLocation, TopologyCopy, Weight, WorkerId,
+};
+
+use super::Check;
 
 pub const ALPN: &[u8] = b"tertulia-join/1";
-pub const REQUEST_BYTES_MAX: usize = 4 * 1024;
+pub const REQUEST_BYTES_MAX: usize = 8 * 1024;
 pub const ANSWER_BYTES_MAX: usize = 256 * 1024;
 /// The ids that routers and workers choose for themselves. Configured ones are expected below.
 pub const CHOSEN_IDS: std::ops::Range<u32> = 100_000_000..1_000_000_000;
@@ -19,11 +23,17 @@ pub const CHOSEN_IDS: std::ops::Range<u32> = 100_000_000..1_000_000_000;
 pub enum Request {
     /// From anybody. A process that has only a token's hash of the CA needs its certificate to verify the node.
     Authorities,
-    /// From an operator.
+    /// From an operator or a node.
     Members,
     /// From an operator, to a node that has no id yet: it becomes node 1, and waits for `Call::Found`.
     BecomeFirst,
     Certificate(CertificateRequest),
+    /// From an operator, also to a node that has no id yet: what is in this database? Without a location, the node's
+    /// configuration has it. Changes nothing.
+    InspectStore {
+        store: StoreId,
+        location: Option<StoreLocation>,
+    },
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,6 +43,12 @@ pub struct CertificateRequest {
     pub public_key: Bytes,
     /// A join token's secret. Without it, the certificate of the connection must entitle the applicant.
     pub token: Option<JoinSecret>,
+    /// The process is running, and holds or held a certificate.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_renewal: bool,
+    /// A new node that can issue its own certificate, and needs only an id.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_issuer: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -75,6 +91,33 @@ pub enum Answer {
         members: Members,
     },
     Refused(Refused),
+    /// From a node without an issuer, to a new node that has one.
+    Admitted {
+        id: NodeId,
+        members: Members,
+    },
+    Store {
+        /// If it has any, the store cannot be used.
+        problems: Vec<Check>,
+        /// `None` of a database that was never in a cluster.
+        record: Option<Box<StoreRecord>>,
+    },
+}
+
+/// A store's record of the cluster that it belongs, or belonged, to.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StoreRecord {
+    pub cluster: ClusterId,
+    pub store: i64,
+    pub slots: i32,
+    /// `None` if only releases up to 0.2.0 have used the store.
+    pub level: Option<Level>,
+    /// Nobody has written to it since it was taken over.
+    pub is_unused: bool,
+    /// Processes that still write.
+    pub writers: Vec<String>,
+    /// `None` below level 12.
+    pub topology: Option<TopologyCopy>,
 }
 
 /// What a node knows of its cluster.
@@ -85,6 +128,12 @@ pub struct Members {
     /// `None` before the cluster is initialised.
     pub slots: Option<SlotCount>,
     pub nodes: Vec<(NodeId, String)>,
+    /// `None` also from release 0.3.0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cluster: Option<ClusterId>,
+    /// The newest start of each node. Empty from release 0.3.0.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub incarnations: Vec<(NodeId, Incarnation)>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
@@ -111,8 +160,13 @@ mod tests {
     #[test]
     fn requests_keep_their_bytes_and_nothing_may_follow_them() {
         let applicant = Applicant::Router(RouterId::new(7));
-        let request =
-            Request::Certificate(CertificateRequest { applicant, public_key: Bytes::from_static(b"k"), token: None });
+        let request = Request::Certificate(CertificateRequest {
+            applicant,
+            public_key: Bytes::from_static(b"k"),
+            token: None,
+            is_renewal: false,
+            has_issuer: false,
+        });
         let golden = b"\x81\xabCertificate\x83\xa9applicant\x81\xa6Router\x07\xaapublic_key\xc4\x01k\xa5token\xc0";
         assert_eq!(encode(&request), golden);
         assert_eq!(decode(golden), Some(request));

@@ -2,10 +2,10 @@
 //!
 //! Routers and workers are not in the shard map. A node knows them, in memory, for as long as they are connected.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{RouterId, StoreId};
+use tertulia_shard_map::{RouterId, ShardMap, StoreId};
 
 use super::ProcessCall;
 
@@ -18,6 +18,8 @@ pub enum ProcessAnswer {
     Report,
     Routers(Vec<(RouterId, String)>),
     Checks(Vec<Check>),
+    Processes(Vec<ProcessEntry>),
+    Map(Box<ShardMap>),
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -30,17 +32,56 @@ pub struct ProcessReport {
     pub clock_ms: i64,
 }
 
+/// What a process knows about itself without writing anything.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ProcessFacts {
+    pub uptime_s: u64,
+    /// `None` of a worker.
+    pub sessions: Option<u64>,
+    /// Settings that must be the same in all processes that report them. None is secret.
+    pub settings: BTreeMap<String, String>,
+    /// What it has found wrong in its ordinary work. A problem keeps people from chatting.
+    pub troubles: Vec<Check>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ProcessEntry {
+    /// Such as `router-2`.
+    pub name: String,
+    pub report: ProcessReport,
+    /// `None` if it has not answered in time.
+    pub facts: Option<ProcessFacts>,
+}
+
+/// The state with which the remaining nodes continue after the loss of a majority. All of them get the same.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecoveredState {
+    pub map: ShardMap,
+    /// The highest Raft term and log index among them.
+    pub term: u64,
+    pub index: u64,
+}
+
 impl ProcessCall {
     /// A node keeps reports and findings in memory, so it refuses large ones.
     pub fn is_within_limits(&self) -> bool {
         let fits = |text: &String| text.len() <= TEXT_BYTES_MAX;
+        let all_fit = |checks: &[Check]| {
+            let mut texts = checks.iter().flat_map(|it| [&it.subject, &it.text].into_iter().chain(&it.fix));
+            checks.len() <= CHECKS_MAX && texts.all(fits)
+        };
         match self {
             Self::Report(report) => report.address.iter().chain(&report.metrics_address).all(fits),
-            Self::Findings(checks) => {
-                let mut texts = checks.iter().flat_map(|it| [&it.subject, &it.text].into_iter().chain(&it.fix));
-                checks.len() <= CHECKS_MAX && texts.all(fits)
+            Self::Findings(checks) => all_fit(checks),
+            Self::Facts(ProcessFacts { settings, troubles, .. }) => {
+                all_fit(troubles) && settings.len() <= CHECKS_MAX && settings.keys().chain(settings.values()).all(fits)
             }
-            Self::Routers | Self::Check(_) | Self::CheckLocation { .. } => true,
+            Self::Routers
+            | Self::Check(_)
+            | Self::CheckLocation { .. }
+            | Self::Describe { .. }
+            | Self::PlanRecovery { .. }
+            | Self::Recover(_) => true,
         }
     }
 }
@@ -51,11 +92,19 @@ pub enum CheckScope {
     Node,
     /// The clocks of the connected processes, and what only routers and workers can check.
     Processes,
+    /// Whether Redis answers. Writes nothing.
     Redis,
     Move {
         source: StoreId,
         target: StoreId,
     },
+    /// Whether anything blocks a store's writes, which is a problem, or a queue, which is a warning. Writes nothing. Since level
+    /// 12, as the next two.
+    Serving,
+    /// Commits in each store, and sends a probe through each queue to a worker.
+    Probe,
+    /// Whether slots can leave this store.
+    MoveFrom(StoreId),
 }
 
 /// The result of one check.

@@ -139,6 +139,8 @@ pub enum Notice {
     Push(PushBatch),
     /// From a node to a router or a worker, which then sends `ProcessCall::Findings`. Since level 11.
     Check,
+    /// The same for `ProcessCall::Facts`. Since level 12.
+    Describe,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

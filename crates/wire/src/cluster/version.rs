@@ -103,7 +103,7 @@ impl Frame {
             }
             Self::Notice(Notice::Push(PushBatch { traces, .. })) => traces.clear(),
             Self::Answer { answer: Answer::Load(load), .. } => load.delivery_lag_ms = None,
-            Self::Answer { .. } | Self::Notice(Notice::Map(_) | Notice::Check) => {}
+            Self::Answer { .. } | Self::Notice(Notice::Map(_) | Notice::Check | Notice::Describe) => {}
         }
     }
 }

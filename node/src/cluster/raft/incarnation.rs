@@ -22,6 +22,11 @@ pub fn next_incarnation(folder: &Path) -> anyhow::Result<Incarnation> {
     Ok(next)
 }
 
+/// 0 before the first start.
+pub fn last_incarnation(folder: &Path) -> anyhow::Result<Incarnation> {
+    read(&folder.join(FILE_NAME))
+}
+
 fn read(path: &Path) -> anyhow::Result<Incarnation> {
     let text = match fs::read_to_string(path) {
         Ok(text) => text,

@@ -25,6 +25,7 @@ mod membership;
 mod network;
 mod peers;
 mod propose;
+mod recover;
 mod rpc;
 mod status;
 mod types;
@@ -41,7 +42,7 @@ mod fuzz;
 mod test_cluster;
 
 use std::{
-    path::PathBuf,
+    path::{Path, PathBuf},
     sync::{Arc, Weak},
     time::Duration,
 };
@@ -63,7 +64,7 @@ use tokio_util::task::TaskTracker;
 use self::{disk::Disk, log::LogStore, machine::Machine, network::Network, peers::Peers, types::Types};
 pub use self::{
     history::{AppliedChange, History},
-    incarnation::next_incarnation,
+    incarnation::{last_incarnation, next_incarnation},
     peers::MakeClient,
     propose::ProposeError,
     status::{Leadership, Member, RaftStatus, Role, Voting},
@@ -114,6 +115,7 @@ struct Inner {
     inbound: TaskTracker,
     disk: Weak<Disk>,
     history: History,
+    began_empty: bool,
     changing_members: tokio::sync::Mutex<()>,
 }
 
@@ -127,10 +129,10 @@ impl Raft {
             std::fs::create_dir_all(&dir)?;
             let disk = Arc::new(Disk::open(&dir, node)?);
             let machine = Machine::load(Arc::clone(&disk), node)?;
-            anyhow::Ok((disk, machine))
+            anyhow::Ok((disk.log_ends()?.last.is_none(), disk, machine))
         });
         let cannot_open = || format!("cannot open the Raft log {}", file.display());
-        let (disk, machine) = opened.await.with_context(cannot_open)?.with_context(cannot_open)?;
+        let (began_empty, disk, machine) = opened.await.with_context(cannot_open)?.with_context(cannot_open)?;
 
         let map = machine.map();
         let map_sender = machine.map_sender();
@@ -166,6 +168,7 @@ impl Raft {
             inbound,
             disk: weak_disk,
             history,
+            began_empty,
             changing_members: tokio::sync::Mutex::default(),
         };
         Ok(Self { inner: Arc::new(inner) })
@@ -175,6 +178,11 @@ impl Raft {
     /// decision use [`Raft::read_linearizable`].
     pub fn map(&self) -> watch::Receiver<Option<Arc<ShardMap>>> {
         self.inner.map.clone()
+    }
+
+    /// Whether the log had no entry when this process started, and there is no map yet.
+    pub fn is_empty(&self) -> bool {
+        self.inner.began_empty && self.inner.map.borrow().is_none()
     }
 
     /// What has changed in the map since this node started.
@@ -249,6 +257,18 @@ impl Raft {
             sleep(CLOSE_POLL_INTERVAL).await;
         }
     }
+}
+
+/// Whether the folder has Raft's file.
+pub fn has_file(dir: &Path) -> bool {
+    std::fs::metadata(dir.join(disk::FILE_NAME)).is_ok_and(|file| file.len() > 0)
+}
+
+/// Opens Raft's file, or creates it, and closes it again. Fails if another process has it open.
+pub fn touch_file(dir: &Path, node: NodeId) -> anyhow::Result<()> {
+    std::fs::create_dir_all(dir).with_context(|| format!("cannot create {}", dir.display()))?;
+    let opened = Disk::open(dir, node).map(drop);
+    opened.with_context(|| format!("cannot open the Raft log {}", dir.join(disk::FILE_NAME).display()))
 }
 
 fn settings(config: &RaftConfig) -> anyhow::Result<openraft::Config> {

@@ -1,5 +1,7 @@
 use tertulia_shard_map::{Change, JoinToken, RouterId, Weight, WorkerId, apply};
 
+use tertulia_wire::cluster::join::JoinSecret;
+
 use super::*;
 use crate::cluster::raft::fixtures::genesis;
 
@@ -31,7 +33,9 @@ fn node(secret: JoinSecret, id: Option<u32>) -> Applicant {
 fn outcome(applicant: &Applicant, from: Option<Holder>, token: Option<u8>) -> String {
     let (public_key, token) = (vec![4; PUBLIC_KEY_BYTES].into(), token.map(|id| JoinSecret([id; 32])));
     let by = |token: Option<JoinTokenId>| token.map_or_else(String::new, |id| format!(" by {id}"));
-    match admit(&map(), from, &CertificateRequest { applicant: applicant.clone(), public_key, token }, NOW_MS) {
+    let request =
+        CertificateRequest { applicant: applicant.clone(), public_key, token, is_renewal: false, has_issuer: false };
+    match admit(&map(), from, &request, NOW_MS) {
         Ok(Admitted::Process(PeerName::Node(id), token)) => format!("node-{id}{}", by(token)),
         Ok(Admitted::Process(_, token)) => format!("yes{}", by(token)),
         Ok(Admitted::NewNode(_, token)) => format!("new{}", by(token)),
@@ -60,6 +64,7 @@ fn a_credential_admits_its_own_role_and_no_other() {
         (Some(Holder::Role(ProcessRole::Worker)), None, ["-", "-", "yes"]),
         (process(&same, Some(4)), None, ["-", "yes by 4", "-"]),
         (process(&same, Some(5)), Some(5), ["-", "-", "-"]),
+        (process(&same, Some(6)), Some(6), ["-", "-", "-"]),
         (process(&same, None), None, ["-", "-", "-"]),
         (process("router-1", Some(2)), None, ["-", "-", "-"]),
         (process("node-4", Some(1)), None, ["-", "-", "-"]),

@@ -42,7 +42,7 @@ const KEYS_MAX: usize = 64;
 
 pub(in crate::auth) struct Fetcher {
     /// The issuer's name in the configuration. Logs have this instead of the URL, which may hold a password.
-    name: String,
+    pub(super) name: String,
     url: Url,
     http: Client,
 }
@@ -79,14 +79,10 @@ impl Fetcher {
                     fresh
                 }
                 Err(error) => {
+                    let (issuer, error) = (&self.name, format!("{error:#}"));
+                    let cached_keys = cache.fail(error.clone());
                     if let Some(Trouble { failures, .. }) = trouble.failed(Instant::now()) {
-                        let (issuer, error) = (&self.name, format!("{error:#}"));
-                        tracing::warn!(
-                            issuer,
-                            error,
-                            failures,
-                            "failed to fetch an issuer's keys; using the cached keys"
-                        );
+                        tracing::warn!(issuer, error, failures, cached_keys, "failed to fetch an issuer's keys");
                     }
                     logged = None;
                     count("failed").increment(1);

@@ -14,6 +14,7 @@ use std::{
 use jsonwebtoken::Algorithm;
 use sha2::{Digest, Sha256};
 use tertulia_runtime::tasks::{Supervisor, TaskSpec};
+use tertulia_wire::cluster::Check;
 use tokio::sync::{Notify, watch};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
@@ -26,6 +27,8 @@ const UNKNOWN_KIDS_MAX: usize = 1024;
 /// Cheap to clone. Fetching ends with the last clone.
 #[derive(Clone)]
 pub(super) struct Jwks {
+    /// The issuer's, in the configuration.
+    name: Arc<str>,
     cache: Arc<Cache>,
     _fetching: Arc<DropGuard>,
 }
@@ -51,6 +54,8 @@ struct KeySet {
     begun: u64,
     /// The number of the fetch that brought `keys`.
     fetched: u64,
+    /// The number of the last fetch that failed, and the cause.
+    failed: (u64, String),
     /// By the hash of a `kid`: the value of `begun` when it was first seen.
     unknown: HashMap<[u8; 32], u64>,
 }
@@ -59,16 +64,47 @@ impl Jwks {
     /// `ended` is signalled after each fetch.
     pub fn start(fetcher: Fetcher, ended: watch::Sender<()>, supervisor: &Supervisor) -> Self {
         let (cache, dropped) = (Arc::<Cache>::default(), CancellationToken::new());
+        let name = fetcher.name.as_str().into();
         let fetching = dropped.clone().run_until_cancelled_owned(fetcher.run(cache.clone(), ended));
         supervisor.spawn(TaskSpec::fatal("JWKS refresh").abort_last(), async move {
             fetching.await;
             Ok(())
         });
-        Self { cache, _fetching: Arc::new(dropped.drop_guard()) }
+        Self { name, cache, _fetching: Arc::new(dropped.drop_guard()) }
     }
 
     pub fn check(&self, token: &Token<'_>) -> Finding {
         self.cache.check(token)
+    }
+
+    /// Asks for another fetch, and returns its number.
+    pub fn refresh(&self) -> u64 {
+        let next = self.cache.copy().begun + 1;
+        self.cache.wanted.notify_one();
+        next
+    }
+
+    pub fn has_ended(&self, fetch: u64) -> bool {
+        let copy = self.cache.copy();
+        copy.fetched.max(copy.failed.0) >= fetch
+    }
+
+    pub fn status(&self) -> Check {
+        let (copy, name) = (self.cache.copy(), &self.name);
+        let (subject, fix) =
+            (format!("keys of {name}"), format!("check auth.issuers.{name}.jwks_url, and that routers reach it"));
+        let failure = (copy.failed.0 > copy.fetched).then_some(&copy.failed.1);
+        match (copy.keys.len(), failure) {
+            (0, Some(cause)) => {
+                Check::problem(subject, format!("cannot be fetched, so its users cannot sign in: {cause}"), fix)
+            }
+            (0, None) if copy.fetched == 0 => Check::warning(subject, "have not arrived yet", fix),
+            (0, None) => Check::problem(subject, "the issuer publishes no usable key", fix),
+            (_, Some(cause)) => {
+                Check::warning(subject, format!("cannot be fetched, so new keys are not known: {cause}"), fix)
+            }
+            (count, None) => Check::ok(subject, format!("{count} fetched")),
+        }
     }
 }
 
@@ -107,6 +143,13 @@ impl Cache {
     fn replace(&self, keys: Vec<TokenKey>) {
         let mut copy = self.copy();
         (copy.keys, copy.fetched) = (Arc::new(keys), copy.begun);
+    }
+
+    /// Returns how many keys remain in use.
+    fn fail(&self, cause: String) -> usize {
+        let mut copy = self.copy();
+        copy.failed = (copy.begun, cause);
+        copy.keys.len()
     }
 
     fn copy(&self) -> MutexGuard<'_, KeySet> {

@@ -63,3 +63,33 @@ async fn a_new_cluster_adopts_the_stores_of_one_whose_nodes_are_lost() {
     assert!(verified.status.success(), "{}", String::from_utf8_lossy(&verified.stdout));
     cluster.assert_no_errors();
 }
+
+#[tokio::test]
+async fn an_empty_folder_under_an_id_that_has_run_is_refused_before_it_votes() {
+    let (cluster, node) = (Cluster::builder().routers(0).stores(1).patient().start().await, Member::Node(3));
+    cluster.kill(node);
+    fs::remove_dir_all(cluster.folder().join("data/node-3")).unwrap();
+    // The second start must not get further than the first.
+    for _ in 0..2 {
+        let before = cluster.log(node).len();
+        cluster.start(node);
+        eventually("the node to stop", async || (!cluster.is_running(node)).then_some(())).await;
+        let log = &cluster.log(node)[before..];
+        assert!(log.contains("node-3 has run before") && !log.contains("took slots over"), "{log}");
+    }
+}
+
+#[tokio::test]
+async fn two_configured_nodes_of_five_continue_without_the_others() {
+    let cluster = Cluster::builder().nodes(5).routers(1).patient().start().await;
+    cluster.wait_for_level().await;
+    let (mut ana, bea) = (cluster.connect(1, "ana").await, cluster.login("bea").await.user);
+    ana.send(bea, "before", "hello").await;
+    [1, 3, 5].into_iter().for_each(|node| cluster.kill(Member::Node(node)));
+    let recovered = cluster.ctl(&["recover", "--lost", "1,3,5", "--yes"]);
+    assert!(recovered.status.success(), "{recovered:?}");
+    assert_eq!(cluster.connect(1, "ana").await.send(bea, "after", "hello").await.seq.get(), 2);
+    for command in ["status", "verify"] {
+        eventually(command, async || cluster.ctl(&[command]).status.success().then_some(())).await;
+    }
+}

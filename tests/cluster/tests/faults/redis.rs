@@ -121,3 +121,22 @@ async fn the_primary_is_followed_through_a_sentinel_fail_over() {
     stage.cluster.wait_ready(Member::Worker(1)).await;
     stage.cluster.assert_no_errors();
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_loss_of_a_queues_shard_is_named_although_redis_answers() {
+    let mut stage = Stage::on(RedisServers::cluster().await).await;
+    let ctl = |cluster: &Cluster, command| {
+        let output = tokio::task::block_in_place(|| cluster.ctl(&[command]));
+        (output.status.success(), String::from_utf8_lossy(&output.stdout).into_owned())
+    };
+    let names_queue =
+        |text: &str, severity| text.lines().any(|it| it.starts_with(severity) && it.contains("queue webhook"));
+    let (is_well, text) = ctl(&stage.cluster, "doctor");
+    assert!(is_well && names_queue(&text, "ok"), "{text}");
+
+    stage.redis.lose_shard_of(WEBHOOKS);
+    let (is_well, text) = ctl(&stage.cluster, "doctor");
+    assert!(!is_well && names_queue(&text, "problem"), "{text}");
+    let (can_chat, text) = ctl(&stage.cluster, "status");
+    assert!(can_chat && names_queue(&text, "warning"), "{text}");
+}

@@ -3,13 +3,18 @@
 mod backup;
 mod doctor;
 mod growth;
+mod health;
+mod identity;
 mod machines;
+mod pooler;
+mod recovery;
 mod tokens;
 
-use std::{process::Output, time::Duration};
+use std::{fs, process::Output, time::Duration};
 
 use serde_json::Value;
-use tertulia_test_support::{Fleet, SLOTS_RETURN, eventually_within};
+use tertulia_shard_map::UserId;
+use tertulia_test_support::{Fleet, SLOTS_RETURN, eventually_within, fleet::STORE_ROLE};
 
 /// Short, so that every test sees renewals.
 const CERTIFICATE_LIFETIME: Duration = Duration::from_secs(12);
@@ -43,4 +48,35 @@ fn failure(output: &Output) -> String {
     let text = [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes)).concat();
     assert!(!output.status.success(), "{text}");
     text
+}
+
+/// Three voters, of which only the first has the issuer, and two stores that both have slots. Returns the flag with the nodes' token.
+async fn three_nodes_and_two_stores(machines: u32) -> (Fleet, String) {
+    let fleet = founded(machines, 2).await;
+    let token = fleet.token("node").await;
+    fleet.ctl_with(&["store", "add", "--dsn", &fleet.dsn(2), "--password-secret", STORE_ROLE, "--rebalance"]).await;
+    for (machine, nodes) in [(2, &[1, 2][..]), (3, &[1, 2, 3])] {
+        fleet.join(machine, "tertulia-node", &token);
+        nodes_serve(&fleet, nodes).await;
+    }
+    eventually_within("three voters", SLOTS_RETURN, async || {
+        fleet.list("raft members").await.iter().all(|member| member["votes"] == true).then_some(())
+    })
+    .await;
+    (fleet, token)
+}
+
+/// Sends the last of the texts in many conversations, which lie in all stores, and checks that each then has all of them.
+async fn say_everywhere(fleet: &Fleet, machine: u32, texts: &[&str]) {
+    let (mut ana, text) = (fleet.connect(machine, "ana").await, texts[texts.len() - 1]);
+    for peer in 1..=24 {
+        let event = ana.send(UserId::from_u128(peer), text, text).await;
+        let history = ana.history(event.conversation_id).await;
+        assert_eq!(Vec::from_iter(history.into_iter().filter_map(|event| event.content)), texts);
+    }
+}
+
+fn lose_disk(fleet: &Fleet, machine: u32) {
+    fleet.kill(machine);
+    fs::remove_dir_all(fleet.folder_of(machine).join("data")).expect("it has a data folder");
 }

@@ -130,6 +130,9 @@ pub struct RedisConfig {
     /// The name by which Sentinels know the primary. With it, the hosts of `url` and `addresses` are Sentinels.
     #[serde(default)]
     pub master_name: Option<String>,
+    /// The Sentinels' own user, if they have ACLs.
+    #[serde(default)]
+    pub sentinel_user: Option<String>,
     /// The Sentinels' own password. The login in `url` is for the primary.
     #[serde(default)]
     pub sentinel_password: Option<Secret>,

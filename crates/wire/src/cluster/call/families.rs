@@ -1,9 +1,10 @@
 //! The calls that share a variant of [`Call`] with the others of their feature.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use tertulia_shard_map::{
-    ConversationId, DeviceId, Level, QueuePosition, ReportId, RouterId, Seq, Slot, StoreId, StoreLocation, UserId,
+    ConversationId, DeviceId, Level, NodeId, QueuePosition, ReportId, RouterId, Seq, ShardMap, Slot, StoreId,
+    StoreLocation, UserId,
 };
 
 use super::{ANY, Answers, Request, UnexpectedAnswer, callers::*, rate::Rate};
@@ -267,6 +268,18 @@ pub mod processes {
                 => { from: OPERATORS, level: ANY, rate: None, users: [] }
             /// Checks a store that is about to be added or to get another address.
             CheckLocation { store: StoreId, location: StoreLocation } -> ProcessAnswer::Checks(Vec<Check>)
+                => { from: OPERATORS, level: ANY, rate: None, users: [] }
+            /// In response to `Notice::Describe`. Since level 12, as the rest.
+            Facts(facts: ProcessFacts) -> ProcessAnswer::Report
+                => { from: ROUTERS | WORKERS, level: ANY, rate: None, users: [] }
+            /// The node itself, and if asked the routers and workers that are connected to it.
+            Describe { with_others: bool } -> ProcessAnswer::Processes(Vec<ProcessEntry>)
+                => { from: OPERATORS, level: ANY, rate: None, users: [] }
+            /// The map with which these nodes can continue without the others. Changes nothing.
+            PlanRecovery { survivors: BTreeSet<NodeId> } -> ProcessAnswer::Map(Box<ShardMap>)
+                => { from: OPERATORS, level: ANY, rate: None, users: [] }
+            /// Replaces the node's Raft state. It is harmless to repeat.
+            Recover(state: Box<RecoveredState>) -> ProcessAnswer::Report
                 => { from: OPERATORS, level: ANY, rate: None, users: [] }
         }
     }

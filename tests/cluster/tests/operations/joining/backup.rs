@@ -7,11 +7,10 @@ use tertulia_test_support::{
     fleet::{ROUTER_ADMIN_PORT, STORE_ROLE},
 };
 
-use super::{failure, founded, say};
+use super::{failure, founded, lose_disk, say};
 
 fn lose_the_node(fleet: &Fleet) {
-    fleet.kill(1);
-    fs::remove_dir_all(fleet.folder_of(1).join("data")).unwrap();
+    lose_disk(fleet, 1);
     fleet.join(1, "tertulia-server", "");
 }
 
@@ -27,6 +26,14 @@ async fn a_backup_brings_stores_and_join_tokens_to_other_servers() {
     fleet.ctl("backup saved").await;
     assert!(failure(&fleet.try_ctl(&["backup", "saved"]).await).contains("is not empty"));
     say(&fleet, 1, "lost").await;
+    let later = fleet.token("router").await;
+
+    assert!(fleet.ctl("restore saved --check").await.contains("the data of 2"));
+    let dump = fleet.folder_of(0).join("saved/store-2.dump");
+    let whole = fs::read(&dump).unwrap();
+    fs::write(&dump, &whole[..whole.len() - 100]).unwrap();
+    assert!(failure(&fleet.try_ctl(&["restore", "saved", "--check"]).await).contains("for store 2"));
+    fs::write(&dump, whole).unwrap();
 
     lose_the_node(&fleet);
     assert!(failure(&fleet.try_ctl(&["restore", "pki"]).await).contains("not a complete backup"));
@@ -34,8 +41,13 @@ async fn a_backup_brings_stores_and_join_tokens_to_other_servers() {
     let [first, second] = [1, 2].map(|store| format!("--dsn={store}={}", fleet.dsn(store + 2)));
     fleet.ctl_with(&["restore", "saved", &first, &second]).await;
 
-    fleet.join(2, "tertulia-router", &revoked);
-    assert!(!fleet.ended(2).await.success());
+    for refused in [revoked, later] {
+        fleet.join(2, "tertulia-router", &refused);
+        assert!(!fleet.ended(2).await.success());
+    }
+    fleet.token("worker").await;
+    let tokens = fleet.list("join-token list").await;
+    assert!(tokens[1]["id"].as_u64() > Some(3), "a number of the lost history is not given out again: {tokens:?}");
     fleet.join(2, "tertulia-router", &token);
     fleet.wait_ready(2, ROUTER_ADMIN_PORT).await;
     assert_eq!(say(&fleet, 2, "new").await, ["kept", "new"]);

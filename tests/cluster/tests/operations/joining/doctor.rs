@@ -33,7 +33,15 @@ async fn everything_that_is_missing_is_named_at_once_with_its_fix() {
     assert_eq!(fleet.list("stores").await.len(), 1);
 
     admin.batch_execute(&format!("ALTER ROLE {STORE_ROLE} SUPERUSER")).await.unwrap();
-    fleet.ctl_with(&["store", "add", "--dsn", &fleet.dsn(2), "--password-secret", STORE_ROLE]).await;
+    let source = fleet.sql(1, "postgres").await;
+    source
+        .batch_execute(&format!("ALTER DATABASE chat OWNER TO {STORE_ROLE}; ALTER ROLE {STORE_ROLE} NOSUPERUSER"))
+        .await
+        .unwrap();
+    let both = ["store", "add", "--dsn", &fleet.dsn(2), "--password-secret", STORE_ROLE, "--rebalance"];
+    assert!(failure(&fleet.try_ctl(&both).await).contains("slots cannot move out"));
+    assert_eq!(fleet.list("stores").await.len(), 1, "what the source lacks is named before the store is added");
+    fleet.ctl_with(&both[..6]).await;
     for store in 1..=2 {
         let managed = format!("ALTER DATABASE chat OWNER TO {STORE_ROLE}; ALTER ROLE {STORE_ROLE} NOSUPERUSER");
         fleet.sql(store, "postgres").await.batch_execute(&managed).await.unwrap();

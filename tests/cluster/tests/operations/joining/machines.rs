@@ -4,12 +4,12 @@ use std::fs;
 
 use tertulia_test_support::{
     eventually,
-    fleet::{NODE_ADMIN_PORT, ROUTER_ADMIN_PORT},
+    fleet::{NODE_ADMIN_PORT, ROUTER_ADMIN_PORT, STORE_ROLE},
     http,
 };
 use tokio::time::sleep;
 
-use super::{CERTIFICATE_LIFETIME, failure, founded, nodes_serve, say};
+use super::{CERTIFICATE_LIFETIME, failure, founded, lose_disk, nodes_serve, say};
 
 #[tokio::test]
 async fn a_lost_disk_and_new_addresses_restart_no_other_process() {
@@ -21,8 +21,7 @@ async fn a_lost_disk_and_new_addresses_restart_no_other_process() {
     }
     say(&fleet, 1, "before").await;
 
-    fleet.kill(3);
-    fs::remove_dir_all(fleet.folder_of(3).join("data")).unwrap();
+    lose_disk(&fleet, 3);
     fleet.join(3, "tertulia-node", &token);
     nodes_serve(&fleet, &[1, 2, 4]).await;
 
@@ -86,4 +85,26 @@ async fn a_cluster_that_was_off_for_longer_than_its_certificates_last_starts_aga
     fleet.wait_ready(4, ROUTER_ADMIN_PORT).await;
     nodes_serve(&fleet, &[1, 2, 3]).await;
     assert_eq!(say(&fleet, 4, "after").await, ["before", "after"]);
+}
+
+#[tokio::test]
+async fn a_node_without_the_password_or_with_a_wrong_address_says_so_and_blocks_nothing() {
+    let fleet = founded(3, 2).await;
+    let token = fleet.token("node").await;
+    let password = fleet.folder_of(2).join("secrets").join(STORE_ROLE);
+    fs::rename(&password, password.with_extension("later")).unwrap();
+    fleet.join(2, "tertulia-node", &token);
+    eventually("the node to name the store", async || {
+        let answer = http::request(fleet.address(2, NODE_ADMIN_PORT), "GET", "/health/ready", None).await.ok()?;
+        (answer.status == 503 && answer.body.contains("store 1 cannot be opened")).then_some(())
+    })
+    .await;
+    fs::rename(password.with_extension("later"), &password).unwrap();
+    nodes_serve(&fleet, &[1, 2]).await;
+
+    let nobody = fleet.hosts().network().replace(".0/24", ".201");
+    fleet.join(3, "tertulia-node", &format!("{token} --advertise {nobody}"));
+    eventually("a warning", async || fleet.log(3).contains("no leader has reached it").then_some(())).await;
+    assert!(failure(&fleet.try_ctl(&["doctor"]).await).contains(&format!("reachable at {nobody}:7101")));
+    fleet.ctl_with(&["store", "add", "--dsn", &fleet.dsn(2), "--password-secret", STORE_ROLE, "--rebalance"]).await;
 }

@@ -1,6 +1,8 @@
 //! Who may join, and for how long.
 
-use tertulia_test_support::{Fleet, eventually, fleet::ROUTER_ADMIN_PORT};
+use std::fs;
+
+use tertulia_test_support::{Fleet, eventually, fleet::ROUTER_ADMIN_PORT, http};
 use tokio::time::sleep;
 
 use super::{CERTIFICATE_LIFETIME, failure, founded, nodes_serve, say};
@@ -15,9 +17,8 @@ async fn is_refused(fleet: &Fleet, machine: u32, program: &str, flags: &str, rea
 #[tokio::test]
 async fn a_token_is_shown_only_to_the_cluster_that_it_pins() {
     let (fleet, other) = tokio::join!(founded(2, 1), founded(1, 1));
-    fleet.join(2, "tertulia-router", &other.token("router").await);
     let refusal = "the node has another CA than the one that the token pins";
-    eventually("the router to refuse the node", async || fleet.log(2).contains(refusal).then_some(())).await;
+    is_refused(&fleet, 2, "tertulia-router", &other.token("router").await, refusal).await;
 }
 
 #[tokio::test]
@@ -40,7 +41,7 @@ async fn a_token_admits_its_role_until_it_expires_and_revoking_it_stops_its_proc
     fleet.join(2, "tertulia-router", &token);
     fleet.join(3, "tertulia-router", &other);
     is_refused(&fleet, 4, "tertulia-router", "", "give a join token for routers").await;
-    is_refused(&fleet, 4, "tertulia-node", &token, "cannot join as a node").await;
+    is_refused(&fleet, 4, "tertulia-node", &token, "cannot join as a node: this token is for routers").await;
     for machine in [2, 3] {
         fleet.wait_ready(machine, ROUTER_ADMIN_PORT).await;
     }
@@ -63,4 +64,36 @@ async fn a_token_admits_its_role_until_it_expires_and_revoking_it_stops_its_proc
     nodes_serve(&fleet, &[1, 2]).await;
     assert!(failure(&fleet.try_ctl(&["join-token", "revoke", "3", "--yes"]).await).contains("node 2 has joined"));
     fleet.assert_no_errors([1, 3]);
+}
+
+#[tokio::test]
+async fn a_router_outlasts_an_outage_of_the_issuer_although_its_token_has_expired() {
+    let fleet = founded(2, 1).await;
+    fleet.join(2, "tertulia-router", &fleet.token("router").await);
+    fleet.wait_ready(2, ROUTER_ADMIN_PORT).await;
+    fleet.ctl("join-token expire 1").await;
+    let is_waiting = async |expected: u8| {
+        let metrics = http::request(fleet.address(2, ROUTER_ADMIN_PORT), "GET", "/metrics", None).await.ok()?;
+        metrics.body.contains(&format!("\ntertulia_certificate_renewal_pending {expected}")).then_some(())
+    };
+
+    fs::remove_file(fleet.folder_of(1).join("pki/issuer.key")).unwrap();
+    sleep(CERTIFICATE_LIFETIME).await;
+    eventually("the renewal to be overdue", async || is_waiting(1).await).await;
+    fleet.give_issuer(1);
+    eventually("the renewal", async || is_waiting(0).await).await;
+    assert_eq!(say(&fleet, 2, "still here").await, ["still here"]);
+}
+
+#[tokio::test]
+async fn the_last_issuer_and_the_last_owner_are_not_removed() {
+    let fleet = founded(2, 1).await;
+    assert!(failure(&fleet.try_ctl(&["drain", "node-1"]).await).contains("could serve node-1's slots"));
+    fleet.join(2, "tertulia-node", &fleet.token("node").await);
+    nodes_serve(&fleet, &[1, 2]).await;
+    let refused = failure(&fleet.try_ctl(&["remove", "node-1", "--drain", "--yes"]).await);
+    assert!(refused.contains("only node-1 has it") && refused.contains("nothing was changed"), "{refused}");
+
+    fs::remove_file(fleet.folder_of(1).join("pki/issuer.key")).unwrap();
+    assert!(failure(&fleet.try_ctl(&["doctor"]).await).contains("0 of the nodes can renew certificates"));
 }

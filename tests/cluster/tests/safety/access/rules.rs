@@ -39,14 +39,16 @@ const ROUTERS: &str = "Append, Mark, Block, Conversation, Members, Typing, Live,
     UnwatchPresence, Devices, ChangeDevice, NotificationSettings, SetNotifications, ReadKeys, WriteKeys, ChangeSchedule, \
     Schedule, Relay, StoreUserTexts, UserTexts, Retention, Feed, Audit::Read, Personal::*, Reports::Hold, Reports::List, \
     Reports::Get, Reports::Resolve, Reports::Remove, Reports::Removals, Notify::Attempts, Processes::Report, \
-    Processes::Findings, Processes::Routers";
+    Processes::Findings, Processes::Facts, Processes::Routers";
 const NODES: &str = "Raft, Heartbeat, Propose, Load, Moves, Deliver, DeliverTyping, DeliverLive, Announce, Interest, Heads, Append, \
     Conversation, Members, History, Thread, Profiles, Reports::Written, Processes::Report";
 const WORKERS: &str = "History, Profiles, Devices, ChangeDevice, Notification, CheckUnread, StoreUserTexts, UserTexts, Personal::Erased, \
-    Notify::Heading, Notify::Unread, Notify::Counts, Notify::Targets, Notify::Record, Processes::Report, Processes::Findings";
+    Notify::Heading, Notify::Unread, Notify::Counts, Notify::Targets, Notify::Record, Processes::Report, Processes::Findings, \
+    Processes::Facts";
 const OPERATORS: &str = "Propose, Load, Moves, ChangeMembership, Initialise, Adopt, Import, ImportProfile, \
     StoreUserTexts, UserTexts, Audit::Read, Audit::Trim, Audit::Note, Personal::Start, Personal::Job, \
-    Personal::Erasures, Personal::StartMerge, Notify::Explain, Found, Processes::Check, Processes::CheckLocation";
+    Personal::Erasures, Personal::StartMerge, Notify::Explain, Found, Processes::Check, Processes::CheckLocation, \
+    Processes::Describe, Processes::PlanRecovery, Processes::Recover";
 
 /// A sentence for each rule that a cell of this line breaks.
 pub fn broken(surface: Surface, Line { row, cells, .. }: &Line<'_>) -> Vec<String> {

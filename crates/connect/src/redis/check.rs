@@ -1,0 +1,97 @@
+//! Checks Redis for `tertuliactl status` and `doctor`.
+
+use std::time::Duration;
+
+use redis::{InfoDict, RedisError, RedisResult, aio::MultiplexedConnection};
+use tertulia_wire::cluster::{Check, ProcessFacts};
+
+use super::{RedisClient, RedisLink, link::within, server::RedisMode, servers::Found};
+
+/// The name under which processes report the number of their Redis database.
+pub const REDIS_DATABASE: &str = "the database in redis.url";
+const SUBJECT: &str = "Redis";
+const ANSWER_WITHIN: Duration = Duration::from_secs(1);
+
+impl RedisClient {
+    /// Says which server answers. Writes nothing.
+    pub async fn check_presence(&self) -> Check {
+        self.0
+            .get()
+            .find()
+            .await
+            .map_or_else(|error| unusable(&error), |found| Check::ok(SUBJECT, found.server.to_string()))
+    }
+
+    /// Also checks that it runs scripts, and keeps what it is given.
+    pub async fn check(&self) -> Vec<Check> {
+        let tried = async {
+            let found = self.0.get().find().await?;
+            let mut write = redis::cmd("EVAL");
+            write.arg("return redis.call('SET', KEYS[1], 1, 'PX', 1)").arg(1).arg("tertulia:doctor");
+            RedisLink::required(self.clone()).command::<()>(&write, ANSWER_WITHIN).await.map(|()| found)
+        };
+        let Found { mut connection, server, .. } = match tried.await {
+            Ok(found) => found,
+            Err(error) => return vec![unusable(&error)],
+        };
+        let warnings = info(&mut connection).await.map(|info| judge(&info)).unwrap_or_default();
+        [vec![Check::ok(SUBJECT, server.to_string())], warnings].concat()
+    }
+
+    /// Adds the server and the database to the settings that all processes must share. Writes nothing.
+    pub async fn add_place(&self, mut facts: ProcessFacts) -> ProcessFacts {
+        let servers = self.0.get();
+        let server = async {
+            let mut found = servers.find().await.ok().filter(|found| found.server.mode != RedisMode::Cluster)?;
+            let run: String = info(&mut found.connection).await.ok()?.get("run_id")?;
+            Some(("the Redis server".to_owned(), format!("run_id {run:.8}")))
+        };
+        facts.settings.insert(REDIS_DATABASE.to_owned(), servers.place().1.to_string());
+        facts.settings.extend(server.await);
+        facts
+    }
+}
+
+/// Managed services refuse `CONFIG`, but answer this.
+async fn info(connection: &mut MultiplexedConnection) -> RedisResult<InfoDict> {
+    within(ANSWER_WITHIN, redis::cmd("INFO").query_async(connection)).await
+}
+
+fn unusable(error: &RedisError) -> Check {
+    let text = error.detail().map_or_else(|| error.to_string(), str::to_owned);
+    Check::problem(SUBJECT, text, "check [redis], and that the server runs and has free memory")
+}
+
+fn judge(info: &InfoDict) -> Vec<Check> {
+    let mut checks = Vec::new();
+    // Jobs have a time to live, so the `volatile` policies evict them too.
+    if let Some(policy) = info.get::<String>("maxmemory_policy").filter(|policy| policy != "noeviction") {
+        let text = format!("maxmemory-policy is {policy}, so a full Redis drops jobs");
+        checks.push(Check::warning(SUBJECT, text, "set maxmemory-policy noeviction"));
+    }
+    if info.get::<u64>("maxmemory") == Some(0) {
+        let text = "maxmemory is not set, so a long queue can exhaust the machine's memory";
+        checks.push(Check::warning(SUBJECT, text, "set maxmemory"));
+    }
+    if info.get::<u8>("aof_enabled") == Some(0) {
+        let text = "appendonly is off, so a restart loses dead letters and some webhooks";
+        checks.push(Check::warning(SUBJECT, text, "set appendonly yes"));
+    }
+    checks
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn settings_that_lose_jobs_are_named() {
+        let fixes = |info: &str| judge(&InfoDict::new(info)).into_iter().filter_map(|it| it.fix).collect::<Vec<_>>();
+        assert_eq!(fixes("maxmemory:9\r\nmaxmemory_policy:noeviction\r\naof_enabled:1"), [""; 0]);
+        assert_eq!(
+            fixes("maxmemory:0\r\nmaxmemory_policy:volatile-lru\r\naof_enabled:0"),
+            ["set maxmemory-policy noeviction", "set maxmemory", "set appendonly yes"]
+        );
+        assert_eq!(fixes(""), [""; 0], "a proxy may say nothing");
+    }
+}

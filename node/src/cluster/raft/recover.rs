@@ -1,0 +1,39 @@
+//! Continues Raft with the nodes that are left after a majority is lost for good.
+//!
+//! Each of them installs the same snapshot, as if a leader of a far later term had sent it. Its members are only these nodes,
+//! so they elect a leader among themselves. Nothing restarts.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
+
+use openraft::{BasicNode, CommittedLeaderId};
+use tertulia_shard_map::MAX_VOTERS;
+use tertulia_wire::cluster::RecoveredState;
+
+use super::{
+    ProposeError, Raft,
+    types::{LogId, Membership, RaftNodeId, Snapshot, SnapshotMeta, State, Vote},
+};
+
+/// Above any term or index that a remaining node can have reached since the operator asked for them.
+const MARGIN: u64 = 1_000_000;
+/// No node has this id.
+const NOBODY: RaftNodeId = 0;
+
+impl Raft {
+    /// Does nothing if this node has that state already, or a later one.
+    pub async fn recover(&self, RecoveredState { map, term, index }: RecoveredState) -> Result<(), ProposeError> {
+        let (term, index) = (term.saturating_add(MARGIN), index.saturating_add(MARGIN));
+        let nodes: BTreeMap<RaftNodeId, BasicNode> =
+            map.nodes().map(|(id, node)| (id.get().into(), BasicNode::new(&node.address))).collect();
+        let voters: BTreeSet<RaftNodeId> = nodes.keys().copied().take(MAX_VOTERS).collect();
+        let last_log_id = Some(LogId::new(CommittedLeaderId::new(term, NOBODY), index));
+        let last_membership = Membership::new(last_log_id, openraft::Membership::new(vec![voters], nodes));
+        let meta = SnapshotMeta { last_log_id, last_membership, snapshot_id: format!("recovered-{term}-{index}") };
+        let snapshot = Snapshot { meta, snapshot: Box::new(State { map: Some(Arc::new(map)) }) };
+        let installed = self.inner.raft.install_full_snapshot(Vote::new_committed(term, NOBODY), snapshot).await;
+        installed.map(drop).map_err(|_| ProposeError::Stopped)
+    }
+}

@@ -1,0 +1,52 @@
+//! Finds out whether a store that answers also takes writes.
+
+use std::time::Duration;
+
+use tokio::time::timeout;
+use tokio_postgres::error::SqlState;
+
+use super::{Store, StoreError};
+
+const COMMIT_WITHIN: Duration = Duration::from_secs(4);
+/// A batch takes milliseconds.
+const STUCK_WRITE: &str = "SELECT coalesce(wait_event_type || ' ' || wait_event, 'the CPU') FROM pg_stat_activity \
+     WHERE datname = current_database() AND application_name LIKE 'tertulia node-% lane %' \
+         AND state = 'active' AND query_start < now() - interval '3 seconds' LIMIT 1";
+/// The locks of an ordinary write. A backup's pause is shorter than the timeout.
+const TRY_LOCKS: &str = "BEGIN; SET LOCAL lock_timeout = '2s'; \
+     LOCK TABLE ONLY lane, ONLY conversation, ONLY event, ONLY inbox IN ROW EXCLUSIVE MODE; ROLLBACK";
+const LOCK_HOLDER: &str = "SELECT format('%s (pid %s)', coalesce(nullif(a.application_name, ''), 'a session'), l.pid) \
+     FROM pg_locks l LEFT JOIN pg_stat_activity a USING (pid) \
+     WHERE l.granted AND l.mode IN ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock') \
+         AND l.database = (SELECT oid FROM pg_database WHERE datname = current_database()) \
+         AND l.relation IN ('lane'::regclass, 'conversation'::regclass, 'event'::regclass, 'inbox'::regclass) LIMIT 1";
+/// It changes no value, but is logged, synced and replicated like a message.
+const WRITE: &str = "UPDATE store_identity SET only_row = true";
+
+impl Store {
+    /// Why writes cannot finish, if they cannot. Writes nothing.
+    pub async fn blockage(&self) -> Result<Option<String>, StoreError> {
+        let client = self.connect("check").await?;
+        match client.batch_execute(TRY_LOCKS).await {
+            Err(error) if error.code() == Some(&SqlState::LOCK_NOT_AVAILABLE) => {
+                client.batch_execute("ROLLBACK").await?;
+                let holder: Option<String> =
+                    client.query_opt(LOCK_HOLDER, &[]).await?.map(|row| row.try_get(0)).transpose()?;
+                return Ok(Some(format!(
+                    "its tables are locked by {}",
+                    holder.as_deref().unwrap_or("another session")
+                )));
+            }
+            outcome => outcome?,
+        }
+        let awaited: Option<String> =
+            client.query_opt(STUCK_WRITE, &[]).await?.map(|row| row.try_get(0)).transpose()?;
+        Ok(awaited.map(|awaited| format!("a write has waited for over 3 s, for {awaited}")))
+    }
+
+    /// Commits a write that nobody can see.
+    pub async fn commit_probe(&self) -> Result<(), StoreError> {
+        let client = self.connect("check").await?;
+        Ok(timeout(COMMIT_WITHIN, client.batch_execute(WRITE)).await.map_err(|_| StoreError::Unavailable(None))??)
+    }
+}
