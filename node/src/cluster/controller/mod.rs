@@ -152,6 +152,7 @@ impl Controller {
         let mut calm_since = Instant::now();
         let mut proposal: Option<BoxFuture<'static, ()>> = None;
         let mut balanced = None;
+        let mut started = 0;
         metrics::gauge!(names::NODES_ABSENT).set(0.0);
         loop {
             tokio::select! {
@@ -164,6 +165,11 @@ impl Controller {
                         tell(&outages, &known);
                         self.absent.send_replace(outages.absent.clone());
                         (known, balanced) = (outages, None);
+                        calm_since = Instant::now();
+                    }
+                    // A new node counts as present until its first heartbeat, which may say that it wants no slots yet.
+                    let started_before = std::mem::replace(&mut started, pulse::started(&map).count());
+                    if started > started_before && map.level() >= TOPOLOGY {
                         calm_since = Instant::now();
                     }
                     if proposal.is_none() && matches!(*self.raft.leadership().borrow(), Leadership::Leading { .. }) {

@@ -37,6 +37,11 @@ pub struct Pulse {
 /// machine: nobody could be heard meanwhile, so it counts against nobody.
 const STANDSTILL_PART: u32 = 3;
 
+/// The nodes that have started at least once.
+pub(super) fn started(map: &ShardMap) -> impl Iterator<Item = NodeId> {
+    map.nodes().filter(|(_, entry)| entry.incarnation.get() > 0).map(|(id, _)| id)
+}
+
 impl Pulses {
     /// A node, which may be this one, is alive.
     pub fn heard(&self, node: NodeId, pulse: &Pulse, now: Instant) {
@@ -62,9 +67,8 @@ impl Pulses {
         }
         at.retain(|node, _| map.node(*node).is_some());
         stopping.retain(|node| map.node(*node).is_some());
-        let expected = map.nodes().filter(|(_, entry)| entry.incarnation.get() > 0).map(|(id, _)| id);
         let mut is_silent = |id| id != own && now.saturating_duration_since(*at.entry(id).or_insert(now)) >= timeout;
-        let absent = expected.filter(|&id| stopping.contains(&id) || is_silent(id)).collect();
+        let absent = started(map).filter(|&id| stopping.contains(&id) || is_silent(id)).collect();
         reach.retain(|node| map.node(node).is_some());
         let mut cut_off = reach.cut_off(&absent, now);
         // One that is yet to join need not be there for all.
