@@ -2,6 +2,7 @@
 
 use std::{
     fs::{self, File},
+    process::Command,
     time::Duration,
 };
 
@@ -25,6 +26,13 @@ fn number_on(screen: &str) -> Vec<&str> {
 fn recovery_key_on(screen: &str) -> String {
     let is_row = |word: &&str| word.split('-').count() == 7 && word.split('-').all(|group| group.len() == 4);
     screen.split_whitespace().filter(is_row).collect::<Vec<_>>().join("-")
+}
+
+fn signal(terminals: &[&Terminal], name: &str) {
+    for terminal in terminals {
+        let kill = format!("kill -{name} {}", terminal.pid());
+        assert!(Command::new("sh").args(["-c", &kill]).status().unwrap().success());
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -81,7 +89,15 @@ async fn two_terminals_encrypt_compare_numbers_and_a_third_device_reads_from_the
     ana.says("canary-in-the-dark, three");
     bruno.shows("canary-in-the-dark, three").await;
 
-    // A new device of Ana's.
+    let sql = cluster.sql(1).await;
+    eventually("the backup to have the keys of both", async || {
+        let keys = sql.query("SELECT 1 FROM key_backup WHERE entry_id <> ''", &[]).await.unwrap();
+        (keys.len() >= 2).then_some(())
+    })
+    .await;
+
+    // A new device of Ana's. The others are stopped, or they would answer its requests for keys before it restores them.
+    signal(&[&ana, &bruno], "STOP");
     let tablet = Terminal::of_device(&cluster, "ana", "tablet", &cluster.ws_url(2), SIZE);
     tablet.shows("bruno").await;
     tablet.key("Enter");
@@ -93,6 +109,7 @@ async fn two_terminals_encrypt_compare_numbers_and_a_third_device_reads_from_the
             ["one", "two", "three"].iter().all(|word| screen.contains(&format!("canary-in-the-dark, {word}")))
         })
         .await;
+    signal(&[&ana, &bruno], "CONT");
     tablet.says("canary-in-the-dark, four");
 
     // To Bruno she is not verified any more, until he says so.
