@@ -31,7 +31,7 @@ use crate::{
     ready::unserved_slots,
 };
 
-/// Longer than slots take to change their owner.
+/// Longer than slots take to change their owner, and processes to connect again.
 const HAND_OVER_LIMIT: Duration = Duration::from_secs(3);
 
 #[derive(Debug, Args)]
@@ -122,7 +122,8 @@ async fn examine(nodes: &Nodes) -> anyhow::Result<Examination> {
     let deadline = Instant::now() + HAND_OVER_LIMIT;
     let (statuses, map) = loop {
         let (statuses, map) = tokio::join!(nodes.statuses(), nodes.newest_map());
-        if !map.as_ref().is_ok_and(|map| unserved_slots(map, &statuses) > 0) || Instant::now() > deadline {
+        let is_unserved = map.as_ref().is_ok_and(|map| unserved_slots(map, &statuses) > 0);
+        if !is_unserved && missing_links(&statuses).is_empty() || Instant::now() > deadline {
             break (statuses, map.ok());
         }
         sleep(RETRY_INTERVAL).await;
@@ -137,7 +138,7 @@ async fn examine(nodes: &Nodes) -> anyhow::Result<Examination> {
     let of_cluster = judge_cluster(&statuses, map.as_deref(), issuers(&of_nodes).len());
     let of_processes = [processes::troubles(&processes), processes::differences(&processes)].concat();
     Ok(Examination {
-        checks: [of_cluster, merge(of_nodes), of_others, of_paths, of_processes].concat(),
+        checks: [of_cluster, missing_links(&statuses), merge(of_nodes), of_others, of_paths, of_processes].concat(),
         processes,
         statuses: answering(&statuses).cloned().collect(),
         map,
@@ -166,6 +167,23 @@ fn merge(by_node: BTreeMap<NodeId, Vec<Check>>) -> Vec<Check> {
         false => check,
     };
     found.into_iter().map(named).collect()
+}
+
+/// Every process connects to every node, so all nodes should see the same processes.
+fn missing_links(statuses: &Statuses) -> Vec<Check> {
+    let seen_by = |status: &NodeStatus| {
+        let (own, others) = (format!("node-{}", status.node), &status.levels.as_ref()?.processes);
+        let names = others.iter().map(|it| it.name.clone()).chain([own]).filter(|name| name != "operator");
+        status.cluster.map(|_| (status.node, BTreeSet::from_iter(names)))
+    };
+    let seen: BTreeMap<NodeId, BTreeSet<String>> = answering(statuses).filter_map(seen_by).collect();
+    let check = |name: &String| {
+        let missed = Vec::from_iter(seen.iter().filter(|(_, names)| !names.contains(name)).map(|(node, _)| *node));
+        let fix = "check UDP between their machines, and read the log of the first";
+        (!missed.is_empty())
+            .then(|| Check::problem("network", format!("{name} is not connected to {}", names(&missed)), fix))
+    };
+    BTreeSet::from_iter(seen.values().flatten()).into_iter().filter_map(check).collect()
 }
 
 fn judge_cluster(statuses: &Statuses, map: Option<&ShardMap>, issuers: usize) -> Vec<Check> {

@@ -144,7 +144,7 @@ DELIVERY = Dashboard("delivery", "Delivery", [
           {"{{status}}": rate("messages_sent_total", "status")}, stacked=True),
     Panel("Ack latency", "How long does a sender wait?", "s",
           quantiles("tertulia_router_command_latency_seconds", where='type="dm:send"'), limit=0.5),
-    Panel("Delivery latency", "How long does a message take from its commit to the recipient's session?", "s",
+    Panel("Delivery latency", "How long does a message take from the sender's router to the recipient's socket?", "s",
           quantiles("message_delivery_latency_seconds"), limit=0.2),
     Panel("Late deliveries", "How old is the oldest message that has not reached a mailbox yet?", "s",
           {"{{process}}": "max by (process) (tertulia_node_delivery_lag_seconds)"}),

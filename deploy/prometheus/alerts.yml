@@ -92,6 +92,30 @@ groups:
           description: "It is connected to {{ $value }} of the nodes, and more than that serve slots. Its requests to the others fail."
           runbook: docs/operate/recovery.md#alerts
 
+      - alert: TertuliaNetworkPoor
+        # A stray lost packet is a large share of the few that an idle process sends.
+        expr: >-
+          rate(tertulia_rpc_packets_lost_total[2m]) > clamp_min(0.02 * rate(tertulia_rpc_packets_total[2m]), 0.2)
+          or rate(tertulia_rpc_round_trip_seconds_sum[2m]) > 0.1 * rate(tertulia_rpc_round_trip_seconds_count[2m])
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The network of {{ $labels.process }} is poor"
+          description: "It loses over 2% of its packets to other processes, or round trips take over 100 ms on average."
+          runbook: docs/operate/recovery.md#alerts
+
+      - alert: TertuliaNodeDiskPoor
+        # Nodes write only when the shard map changes.
+        expr: >-
+          rate(tertulia_node_raft_sync_seconds_sum[10m]) > 0.25 * rate(tertulia_node_raft_sync_seconds_count[10m])
+          or tertulia_node_disk_free_bytes < 100 * 1024 * 1024
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.process }} is slow or nearly full"
+          description: "Syncs of its Raft log take over 250 ms, which delays fail-overs, or less than 100 MiB are free. A node exits when its disk is full."
+          runbook: docs/operate/recovery.md#alerts
+
   - name: tertulia-stores
     rules:
       - alert: TertuliaStoreUnreachable
@@ -318,7 +342,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Messages arrive late"
-          description: "The 95th percentile from commit to the recipient's session is {{ $value | humanizeDuration }}. The target is 200 ms."
+          description: "The 95th percentile from the sender's router to the recipient's socket is {{ $value | humanizeDuration }}. The target is 200 ms."
           runbook: docs/operate/recovery.md#alerts
 
       # An undelivered message has no latency sample, so the alert above cannot detect it.

@@ -409,6 +409,68 @@ tests:
               description: 100% of the connections in its pool `reads` are busy. The target is at most 80%.
               runbook: docs/operate/recovery.md#alerts
 
+  - name: one node loses packets, one has long round trips, and an idle one loses a stray packet
+    interval: 15s
+    input_series:
+      - series: tertulia_rpc_packets_total{process="node-1"}
+        values: 0+1000x60
+      - series: tertulia_rpc_packets_lost_total{process="node-1"}
+        values: 0+50x60
+      - series: tertulia_rpc_round_trip_seconds_sum{process="node-2"}
+        values: 0+3x60
+      - series: tertulia_rpc_round_trip_seconds_count{process="node-2"}
+        values: 0+15x60
+      - series: tertulia_rpc_packets_total{process="node-3"}
+        values: 0+20x60
+      - series: tertulia_rpc_packets_lost_total{process="node-3"}
+        values: 0+1x60
+    alert_rule_test:
+      - {alertname: TertuliaNetworkPoor, eval_time: 30s}
+      - alertname: TertuliaNetworkPoor
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning, process: node-1}
+            exp_annotations:
+              summary: The network of node-1 is poor
+              description: It loses over 2% of its packets to other processes, or round trips take over 100 ms on average.
+              runbook: docs/operate/recovery.md#alerts
+          - exp_labels: {severity: warning, process: node-2}
+            exp_annotations:
+              summary: The network of node-2 is poor
+              description: It loses over 2% of its packets to other processes, or round trips take over 100 ms on average.
+              runbook: docs/operate/recovery.md#alerts
+
+  - name: one node's disk is slow, one is nearly full, and one is well
+    interval: 15s
+    input_series:
+      - series: tertulia_node_raft_sync_seconds_sum{process="node-1"}
+        values: 0+1x60
+      - series: tertulia_node_raft_sync_seconds_count{process="node-1"}
+        values: 0+2x60
+      - series: tertulia_node_disk_free_bytes{process="node-2"}
+        values: 1000000x60
+      - series: tertulia_node_raft_sync_seconds_sum{process="node-3"}
+        values: 0+0.01x60
+      - series: tertulia_node_raft_sync_seconds_count{process="node-3"}
+        values: 0+2x60
+      - series: tertulia_node_disk_free_bytes{process="node-3"}
+        values: 1000000000x60
+    alert_rule_test:
+      - {alertname: TertuliaNodeDiskPoor, eval_time: 30s}
+      - alertname: TertuliaNodeDiskPoor
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: {severity: warning, process: node-1}
+            exp_annotations:
+              summary: The disk of node-1 is slow or nearly full
+              description: Syncs of its Raft log take over 250 ms, which delays fail-overs, or less than 100 MiB are free. A node exits when its disk is full.
+              runbook: docs/operate/recovery.md#alerts
+          - exp_labels: {severity: warning, process: node-2}
+            exp_annotations:
+              summary: The disk of node-2 is slow or nearly full
+              description: Syncs of its Raft log take over 250 ms, which delays fail-overs, or less than 100 MiB are free. A node exits when its disk is full.
+              runbook: docs/operate/recovery.md#alerts
+
   - name: a move is aborted and retried successfully, and later only aborted
     interval: 15s
     input_series:
@@ -771,7 +833,7 @@ tests:
           - exp_labels: {severity: warning}
             exp_annotations:
               summary: Messages arrive late
-              description: The 95th percentile from commit to the recipient's session is 350ms. The target is 200 ms.
+              description: The 95th percentile from the sender's router to the recipient's socket is 350ms. The target is 200 ms.
               runbook: docs/operate/recovery.md#alerts
 
   - name: mailboxes change owner, and later one accepts nothing; without deliveries, latency shows nothing

@@ -11,6 +11,7 @@ pub const LANE_REOPEN_FAILURES_TOTAL: &str = "tertulia_node_lane_reopen_failures
 pub const STORE_COPIES_MISSING: &str = "tertulia_node_store_copies_missing";
 pub const STORE_SIZE_BYTES: &str = "tertulia_node_store_size_bytes";
 pub const DATA_BYTES: &str = "tertulia_node_data_bytes";
+pub const RAFT_SYNC_SECONDS: &str = "tertulia_node_raft_sync_seconds";
 pub const DISK_FREE_BYTES: &str = "tertulia_node_disk_free_bytes";
 pub const DISK_SIZE_BYTES: &str = "tertulia_node_disk_size_bytes";
 pub const LANE_QUEUED_BYTES: &str = "tertulia_node_lane_queued_bytes";
@@ -245,6 +246,11 @@ fn describe_disks() {
         "Size of a {store} on disk, without its write-ahead log. The Raft leader measures it; NaN on other nodes"
     );
     describe_gauge!(DATA_BYTES, Unit::Bytes, "Size of the files in this node's data folder");
+    describe_histogram!(
+        RAFT_SYNC_SECONDS,
+        Unit::Seconds,
+        "Time to write entries to the Raft log and sync them to disk"
+    );
     describe_gauge!(DISK_FREE_BYTES, Unit::Bytes, "Free space on the file system of this node's data folder");
     describe_gauge!(DISK_SIZE_BYTES, Unit::Bytes, "Size of the file system of this node's data folder");
 }

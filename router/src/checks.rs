@@ -38,6 +38,7 @@ impl Checks {
         };
         let (bucket, mut checks, ()) = tokio::join!(bucket, self.redis.check(), self.verifier.fetch_keys());
         checks.extend(self.verifier.key_checks());
+        checks.extend(self.endpoint.check_network());
         let renew = "replace router.tls_cert_file and router.tls_key_file";
         checks.extend(self.client_tls.as_ref().map(|tls| check_expiry("client TLS", tls.expires_at(), renew)));
         let dev = || Check::warning("sign-in", "anybody can sign in as anybody", "remove auth.dev_signing_key_file");

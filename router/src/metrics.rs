@@ -58,7 +58,11 @@ pub const UPLOADS_SWEPT: &str = "tertulia_router_uploads_swept_total";
 pub fn describe() {
     tertulia_cluster_client::metrics::describe();
     describe_counter!(MESSAGES_SENT, "Completed message sends, by {status}: ok or the error code");
-    describe_histogram!(DELIVERY_LATENCY, Unit::Seconds, "Time from committing a message to queueing it for a session");
+    describe_histogram!(
+        DELIVERY_LATENCY,
+        Unit::Seconds,
+        "Time from a message's arrival at the sender's router to its write to a recipient's socket"
+    );
     describe_gauge!(ACTIVE_CONNECTIONS, "Open sessions, by WebSocket or long polling");
     describe_counter!(
         CONNECTIONS_REFUSED,

@@ -46,7 +46,7 @@ const CHARTS = [
   { id: "queued", title: "Waiting for a commit", floor: 1e4, format: size, lines: ofNodes("queued_bytes") },
   latency("ack", "Send to ack"),
   latency("commit", "Commit"),
-  latency("delivery", "Commit to delivery"),
+  latency("delivery", "Delivery"),
 ];
 
 /** @returns {Pane} */

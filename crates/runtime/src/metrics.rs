@@ -19,6 +19,9 @@ pub const RPC_CALLS_TOTAL: &str = "tertulia_rpc_calls_total";
 pub const RPC_CALL_SECONDS: &str = "tertulia_rpc_call_seconds";
 pub const RPC_CONNECTIONS: &str = "tertulia_rpc_connections";
 pub const RPC_CONNECTS_TOTAL: &str = "tertulia_rpc_connects_total";
+pub const RPC_PACKETS_TOTAL: &str = "tertulia_rpc_packets_total";
+pub const RPC_PACKETS_LOST_TOTAL: &str = "tertulia_rpc_packets_lost_total";
+pub const RPC_ROUND_TRIP_SECONDS: &str = "tertulia_rpc_round_trip_seconds";
 pub const AUDIT_ACTS_TOTAL: &str = "tertulia_audit_acts_total";
 pub const SPANS_TOTAL: &str = "tertulia_spans_total";
 
@@ -60,6 +63,13 @@ pub fn describe() {
     describe_histogram!(RPC_CALL_SECONDS, Unit::Seconds, "Time from a call to its answer, by {side} and {kind}");
     describe_gauge!(RPC_CONNECTIONS, "Open connections between processes, by {side} and {class}");
     describe_counter!(RPC_CONNECTS_TOTAL, "Connection attempts between processes, by {side}, {class} and {outcome}");
+    describe_counter!(RPC_PACKETS_TOTAL, "UDP packets sent to other processes");
+    describe_counter!(RPC_PACKETS_LOST_TOTAL, "Those of them that were lost, or overtaken by several others");
+    describe_histogram!(
+        RPC_ROUND_TRIP_SECONDS,
+        Unit::Seconds,
+        "Round-trip time of each connection to another process, sampled every second"
+    );
     describe_counter!(
         AUDIT_ACTS_TOTAL,
         "Audit log entries, by {outcome}: stored, or dropped because the write queue was full"

@@ -43,7 +43,11 @@ async fn a_call_is_answered_with_its_caller_and_trace_known() {
     let node = Process::serving(&authority, NODE).await;
     let router = Process::calling(&authority, ROUTER);
     let client = router.client_of(&node, Class::Data);
-    let trace = TraceId::new(0xabc).map(|id| Trace { id, span: SpanId::new(7) });
+    let trace = TraceId::new(0xabc).map(|id| Trace {
+        id,
+        span: SpanId::new(7),
+        received_at_ms: 1_800_000_000_000.try_into().ok(),
+    });
     assert_eq!(client.call(echo(5), PATIENT.traced(trace)).await, Ok(echoed(5)));
     let seen = node.service.calls.lock().unwrap().clone();
     assert_eq!(seen, [support::Seen { from: ROUTER, class: Class::Data, trace, call: echo(5) }]);

@@ -3,7 +3,7 @@
 //!
 //! Payloads never contain message content; a worker fetches that from the owners.
 
-use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde::{Deserialize, Serialize, Serializer, de::DeserializeOwned};
 use tertulia_shard_map::{ConversationId, EventId, SanctionId, Seq, UserId};
 
 use crate::{
@@ -22,7 +22,7 @@ pub struct PushJob {
     pub seq: Seq,
     pub event: EventId,
     /// The message's trace. Absent if the job was rebuilt from the store.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[serde(default, skip_serializing_if = "Option::is_none", serialize_with = "without_time")]
     pub trace: Option<Trace>,
 }
 
@@ -141,7 +141,7 @@ pub enum WebhookJob {
         seq: Seq,
         event: EventId,
         /// As of a [`PushJob`].
-        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[serde(default, skip_serializing_if = "Option::is_none", serialize_with = "without_time")]
         trace: Option<Trace>,
     },
     UserFirstSeen {
@@ -163,7 +163,7 @@ pub enum WebhookJob {
         event: EventId,
         reason: String,
         /// As of a [`PushJob`].
-        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[serde(default, skip_serializing_if = "Option::is_none", serialize_with = "without_time")]
         trace: Option<Trace>,
     },
     /// A report was filed, or a message held.
@@ -192,7 +192,7 @@ pub enum WebhookJob {
         seq: Seq,
         event: EventId,
         /// As of a [`PushJob`].
-        #[serde(default, skip_serializing_if = "Option::is_none")]
+        #[serde(default, skip_serializing_if = "Option::is_none", serialize_with = "without_time")]
         trace: Option<Trace>,
     },
     MessageUnread {
@@ -309,6 +309,11 @@ pub fn decode_job<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, JobError> {
         Some((&version, _)) => Err(JobError::Version(version)),
         None => Err(JobError::Malformed),
     }
+}
+
+/// A worker of any release may take a job.
+fn without_time<S: Serializer>(trace: &Option<Trace>, serializer: S) -> Result<S::Ok, S::Error> {
+    trace.map(Trace::without_time).serialize(serializer)
 }
 
 #[cfg(test)]

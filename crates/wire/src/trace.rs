@@ -2,7 +2,7 @@
 
 use std::{
     fmt,
-    num::{NonZeroU64, NonZeroU128},
+    num::{NonZeroI64, NonZeroU64, NonZeroU128},
     str::FromStr,
 };
 
@@ -18,12 +18,14 @@ pub struct SpanId(NonZeroU64);
 
 /// The trace of a command and everything that it causes. It is displayed as its id.
 ///
-/// On the wire it is the id's 16 bytes, followed by the span's 8 if there is one.
+/// On the wire it is the id's 16 bytes, followed by the span's 8 and the time's 6, each if there is one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct Trace {
     pub id: TraceId,
     /// The parent of the next step. It is present only if the trace is sampled.
     pub span: Option<SpanId>,
+    /// The Unix time at which a router received the command. Delivery latency counts from it. Since version 4.
+    pub received_at_ms: Option<NonZeroI64>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
@@ -60,11 +62,17 @@ impl SpanId {
 
 impl From<TraceId> for Trace {
     fn from(id: TraceId) -> Self {
-        Self { id, span: None }
+        Self { id, span: None, received_at_ms: None }
     }
 }
 
 impl Trace {
+    /// What older releases can read.
+    #[must_use]
+    pub const fn without_time(self) -> Self {
+        Self { received_at_ms: None, ..self }
+    }
+
     /// Formats the trace as a W3C `traceparent`. That requires a span id, so an unsampled trace derives one from its
     /// own id.
     pub fn traceparent(&self) -> String {
@@ -130,7 +138,7 @@ impl FromStr for Trace {
         }
         let span = u64::from_str_radix(span, 16).ok().and_then(SpanId::new).ok_or(InvalidTrace)?;
         let flags = u8::from_str_radix(flags, 16).map_err(|_| InvalidTrace)?;
-        Ok(Self { id: id.parse()?, span: (flags & SAMPLED != 0).then_some(span) })
+        Ok(Self { id: id.parse()?, span: (flags & SAMPLED != 0).then_some(span), received_at_ms: None })
     }
 }
 
@@ -143,15 +151,19 @@ fn hex(text: &str, digits: usize) -> Option<&str> {
 
 impl Serialize for Trace {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut bytes = [0; ID_BYTES + SPAN_BYTES];
-        bytes[..ID_BYTES].copy_from_slice(&self.id.get().to_be_bytes());
-        match self.span {
-            Some(span) => {
-                bytes[ID_BYTES..].copy_from_slice(&span.get().to_be_bytes());
-                serializer.serialize_bytes(&bytes)
-            }
-            None => serializer.serialize_bytes(&bytes[..ID_BYTES]),
+        let (mut bytes, mut length) = ([0; ID_BYTES + SPAN_BYTES + TIME_BYTES], 0);
+        let mut append = |part: &[u8]| {
+            bytes[length..length + part.len()].copy_from_slice(part);
+            length += part.len();
+        };
+        append(&self.id.get().to_be_bytes());
+        if let Some(span) = self.span {
+            append(&span.get().to_be_bytes());
         }
+        if let Some(time) = self.received_at_ms {
+            append(&time.get().to_be_bytes()[size_of::<i64>() - TIME_BYTES..]);
+        }
+        serializer.serialize_bytes(&bytes[..length])
     }
 }
 
@@ -163,6 +175,7 @@ impl<'de> Deserialize<'de> for Trace {
 
 const ID_BYTES: usize = size_of::<u128>();
 const SPAN_BYTES: usize = size_of::<u64>();
+const TIME_BYTES: usize = 6;
 
 struct Bytes;
 
@@ -170,18 +183,23 @@ impl de::Visitor<'_> for Bytes {
     type Value = Trace;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{ID_BYTES} bytes, or {SPAN_BYTES} more")
+        write!(f, "{ID_BYTES} bytes, with {SPAN_BYTES} more for a span and {TIME_BYTES} for a time")
     }
 
     fn visit_bytes<E: de::Error>(self, bytes: &[u8]) -> Result<Trace, E> {
         let trace = || {
-            let (id, span) = bytes.split_first_chunk::<ID_BYTES>()?;
+            let (id, rest) = bytes.split_first_chunk::<ID_BYTES>()?;
             let id = TraceId::new(u128::from_be_bytes(*id))?;
-            let span = match span {
-                [] => None,
-                span => Some(SpanId::new(u64::from_be_bytes(span.try_into().ok()?))?),
+            let (span, rest) = match rest.split_first_chunk::<SPAN_BYTES>() {
+                Some((span, rest)) => (Some(SpanId::new(u64::from_be_bytes(*span))?), rest),
+                None => (None, rest),
             };
-            Some(Trace { id, span })
+            let received_at_ms = match *rest {
+                [] => None,
+                [a, b, c, d, e, f] => NonZeroI64::new(i64::from_be_bytes([0, 0, a, b, c, d, e, f])),
+                _ => return None,
+            };
+            Some(Trace { id, span, received_at_ms })
         };
         trace().ok_or_else(|| E::invalid_value(de::Unexpected::Bytes(bytes), &self))
     }
@@ -219,17 +237,20 @@ mod tests {
     #[test]
     fn what_is_passed_on_can_be_read_by_the_next() {
         for id in [ID, "10000000000000000000000000000000"] {
-            let id = id.parse().unwrap();
-            for trace in [Trace { id, span: SpanId::new(7) }, Trace::from(id)] {
+            let id: TraceId = id.parse().unwrap();
+            for trace in [Trace { span: SpanId::new(7), ..Trace::from(id) }, Trace::from(id)] {
                 assert_eq!(trace.traceparent().parse(), Ok(trace));
             }
         }
     }
 
     #[test]
-    fn it_is_on_the_wire_the_id_that_it_always_was_and_then_the_span() {
-        let id = ID.parse().unwrap();
-        for (trace, bytes) in [(Trace::from(id), 16), (Trace { id, span: SpanId::new(9) }, 24)] {
+    fn it_is_on_the_wire_the_id_that_it_always_was_and_then_the_span_and_the_time() {
+        let id: TraceId = ID.parse().unwrap();
+        let timed = Trace { received_at_ms: NonZeroI64::new(1_800_000_000_000), ..Trace::from(id) };
+        let sampled = Trace { span: SpanId::new(9), ..timed };
+        for (trace, bytes) in [(timed.without_time(), 16_u8), (timed, 22), (sampled.without_time(), 24), (sampled, 30)]
+        {
             let encoded = rmp_serde::to_vec(&trace).unwrap();
             assert_eq!((encoded[0], encoded[1], encoded.len()), (0xc4, bytes, usize::from(bytes) + 2));
             assert_eq!(rmp_serde::from_slice::<Trace>(&encoded).unwrap(), trace);

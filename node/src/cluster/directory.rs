@@ -22,12 +22,39 @@ const FINDINGS_WITHIN: Duration = Duration::from_secs(12);
 const FACTS_WITHIN: Duration = Duration::from_secs(3);
 const ANSWER_POLL: Duration = Duration::from_millis(50);
 const LEFT_MAX: usize = 4_096;
+/// A lost process that is not replaced is named for this long.
+const LOST_FOR: Duration = Duration::from_secs(3_600);
+const LOST_MAX: usize = 64;
 
 /// Cheap to clone; all clones are one.
 #[derive(Clone, Default)]
 pub struct Directory {
     entries: Arc<Mutex<HashMap<ConnectionId, Entry>>>,
     left: Arc<Mutex<BTreeSet<PeerName>>>,
+    /// The oldest first.
+    lost: Arc<Mutex<Vec<Lost>>>,
+}
+
+/// A router or worker that has fallen silent without shutting down.
+#[derive(Debug, Clone)]
+pub struct Lost {
+    pub name: PeerName,
+    pub metrics_address: Option<String>,
+    since: Instant,
+}
+
+impl Lost {
+    /// One that joins by address has a new name after each start.
+    fn is(&self, name: PeerName, report: &ProcessReport) -> bool {
+        self.name == name
+            || self.has_role_of(name)
+                && self.metrics_address.is_some()
+                && self.metrics_address == report.metrics_address
+    }
+
+    fn has_role_of(&self, name: PeerName) -> bool {
+        mem::discriminant(&self.name) == mem::discriminant(&name)
+    }
 }
 
 struct Entry {
@@ -51,6 +78,12 @@ impl Directory {
     pub fn reported(&self, connection: &Connection, report: ProcessReport) {
         let listing = Listing { clock_ahead_ms: report.clock_ms.saturating_sub(clock::unix_ms()), report };
         let mut entries = self.entries();
+        if !entries.contains_key(&connection.id()) {
+            // It has come back, or else it replaces the one that was lost first.
+            let (name, mut lost) = (connection.peer(), self.lost_mut());
+            let same = lost.iter().position(|it| it.is(name, &listing.report));
+            same.or_else(|| lost.iter().position(|it| it.has_role_of(name))).map(|place| lost.remove(place));
+        }
         let (findings, facts) = entries.remove(&connection.id()).map(|it| (it.findings, it.facts)).unwrap_or_default();
         entries.insert(connection.id(), Entry { connection: connection.clone(), listing, findings, facts });
     }
@@ -68,11 +101,33 @@ impl Directory {
     }
 
     pub fn went(&self, connection: &Connection) {
-        self.entries().remove(&connection.id());
+        let (name, mut entries) = (connection.peer(), self.entries());
+        if let Some(entry) = entries.remove(&connection.id())
+            && connection.is_lost()
+            && !matches!(name, PeerName::Node(_))
+        {
+            let gone = Lost { name, metrics_address: entry.listing.report.metrics_address, since: Instant::now() };
+            let is_back = entries.values().any(|it| gone.is(it.connection.peer(), &it.listing.report));
+            let mut lost = self.lost_mut();
+            if !is_back && lost.len() < LOST_MAX {
+                lost.push(gone);
+            }
+        }
         let mut left = self.left.lock().unwrap_or_else(PoisonError::into_inner);
         if connection.has_left() && left.len() < LEFT_MAX {
             left.insert(connection.peer());
         }
+    }
+
+    /// The routers and workers that were lost in the last hour, and that no other has replaced.
+    pub fn lost(&self) -> Vec<Lost> {
+        self.lost_mut().clone()
+    }
+
+    fn lost_mut(&self) -> MutexGuard<'_, Vec<Lost>> {
+        let mut lost = self.lost.lock().unwrap_or_else(PoisonError::into_inner);
+        lost.retain(|it| it.since.elapsed() < LOST_FOR);
+        lost
     }
 
     /// The processes that have closed a connection in order since the last call.

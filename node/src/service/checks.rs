@@ -8,8 +8,11 @@ use tertulia_runtime::{PeerName, issuer::Issuer, report::check_expiry};
 use tertulia_shard_map::{SlotCount, StoreId, StoreLocation};
 use tertulia_wire::cluster::{Check, CheckScope, PROBES, Severity, join::StoreRecord};
 
-use super::{Shared, probes::Depth};
-use crate::clock;
+use super::{
+    Shared,
+    probes::{Depth, check_disk},
+};
+use crate::{clock, cluster::directory::Lost};
 
 /// Tokens and certificates are judged by each machine's own clock.
 const CLOCK_SKEW_MAX_MS: u64 = 5_000;
@@ -25,8 +28,10 @@ impl Shared {
                     None => self.stores.all().keys().copied().collect(),
                 };
                 let stores = join_all(ids.into_iter().map(|id| self.check_store(id, StoreUse::Serve)));
-                let (stores, redis) = tokio::join!(stores, self.redis.check());
-                [stores.concat(), redis, vec![self.endpoint.identity().check()], self.check_issuer()].concat()
+                let (stores, redis, disk) =
+                    tokio::join!(stores, self.redis.check(), check_disk(self.setup.folder.clone()));
+                let own = disk.into_iter().chain([self.endpoint.identity().check()]).collect();
+                [stores.concat(), redis, own, self.endpoint.check_network(), self.check_issuer()].concat()
             }
             CheckScope::Processes => self.check_processes().await,
             CheckScope::Redis => vec![self.redis.check_presence().await],
@@ -125,7 +130,16 @@ impl Shared {
                 Check { text: format!("{} ({})", check.text, who.join(", ")), ..check }
             }
         };
-        found.into_iter().map(named).collect()
+        let lost = |Lost { name, metrics_address, .. }| {
+            let place = metrics_address.map(|address| format!(" at {address}")).unwrap_or_default();
+            let text = format!("{name}{place} has stopped answering node-{}, without a shutdown", self.node);
+            Check::warning(
+                "processes",
+                text,
+                "start it again, and read the end of its log; if it runs, check UDP to the nodes",
+            )
+        };
+        found.into_iter().map(named).chain(self.directory.lost().into_iter().map(lost)).collect()
     }
 
     fn slots(&self) -> SlotCount {

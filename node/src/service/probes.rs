@@ -1,13 +1,19 @@
 //! Checks the paths that messages and jobs take, not only that their servers answer.
 
-use std::time::Duration;
+use std::{
+    fs::{self, File},
+    io::{self, Write as _},
+    path::{Path, PathBuf},
+    time::{Duration, Instant},
+};
 
 use futures_util::future::join_all;
-use tertulia_queue::{Prober, QueueError, QueueName};
+use rustix::fs::statvfs;
+use tertulia_queue::{Depth as QueueDepth, Operator, Prober, QueueError, QueueName};
 use tertulia_runtime::PeerName;
 use tertulia_shard_map::StoreId;
 use tertulia_wire::cluster::{Check, Severity};
-use tokio::time::timeout;
+use tokio::{task::spawn_blocking, time::timeout};
 
 use super::Shared;
 use crate::{
@@ -17,6 +23,12 @@ use crate::{
 
 const STORE_WITHIN: Duration = Duration::from_secs(8);
 const WORKER_WITHIN: Duration = Duration::from_secs(5);
+const DISK_WITHIN: Duration = Duration::from_secs(5);
+/// A healthy disk takes a few milliseconds.
+const SYNC_SLOW: Duration = Duration::from_millis(250);
+const DISK_FREE_MIN_BYTES: u64 = 100 * 1024 * 1024;
+/// Some jobs need a retry also on a good day.
+const RETRIES_LONG: Duration = Duration::from_secs(10);
 const START_A_WORKER: &str = "start a worker, with the same [redis] and [webhooks] as the nodes";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -30,14 +42,19 @@ impl Shared {
     pub(super) async fn check_paths(&self, depth: Depth) -> Vec<Check> {
         let Some(map) = self.map.borrow().clone() else { return Vec::new() };
         // Those that do not answer are reported anyway.
-        let answering = self.store_probe.seen(Some(&map)).into_iter().filter(|seen| seen.copies.is_some());
-        let in_use = answering.filter(|seen| map.held_by(seen.store).next().is_some());
-        let stores: Vec<_> = in_use.filter_map(|seen| self.stores.get(&seen.store)).collect();
+        let in_use =
+            self.store_probe.seen(Some(&map)).into_iter().filter(|seen| map.held_by(seen.store).next().is_some());
+        let stores: Vec<_> = in_use.filter_map(|seen| Some((self.stores.get(&seen.store)?, seen.copies?))).collect();
         let (stores, queues) = tokio::join!(
-            join_all(stores.iter().map(|store| check_writes(store, depth))),
+            join_all(stores.iter().map(|(store, copies)| check_writes(store, *copies, depth))),
             join_all(self.queues.iter().map(|queue| self.check_queue(*queue, depth))),
         );
         stores.into_iter().chain(queues).flatten().collect()
+    }
+
+    /// The stores that have just refused a write of this node for lack of resources.
+    pub(super) fn refused_writes(&self) -> Vec<Check> {
+        self.stores.all().values().filter_map(|store| Some(takes_no_writes(store.id(), &store.shortage()?))).collect()
     }
 
     async fn check_queue(&self, queue: QueueName, depth: Depth) -> Option<Check> {
@@ -55,7 +72,7 @@ impl Shared {
                 }
                 (true, Depth::Look) => None,
                 (true, Depth::Probe) if prober.probe(WORKER_WITHIN).await? => {
-                    Some(Check::ok(&subject, "a worker has taken a probe"))
+                    Some(judge_jobs(&subject, &Operator::new(self.redis.clone(), queue).depth().await?))
                 }
                 (true, Depth::Probe) => {
                     let text = format!(
@@ -79,17 +96,63 @@ impl Shared {
     }
 }
 
-async fn check_writes(store: &Store, depth: Depth) -> Option<Check> {
-    let checking = async {
-        let blockage = store.blockage().await?;
-        if blockage.is_none() && depth == Depth::Probe {
-            store.commit_probe().await?;
+/// Of a queue whose workers run.
+fn judge_jobs(subject: &str, depth: &QueueDepth) -> Check {
+    let fix = "tertuliactl queue list shows their errors";
+    match *depth {
+        QueueDepth { retrying: retrying @ 1.., oldest: Some(age), .. } if age > RETRIES_LONG => {
+            Check::warning(subject, format!("{retrying} jobs keep failing, and wait for a retry"), fix)
         }
-        Ok(blockage)
+        QueueDepth { dead: dead @ 1.., .. } => {
+            Check::warning(subject, format!("workers have given up {dead} jobs"), fix)
+        }
+        _ => Check::ok(subject, "a worker has taken a probe"),
+    }
+}
+
+async fn check_writes(store: &Store, copies: u32, depth: Depth) -> Option<Check> {
+    let (subject, wanted) = (format!("store {}", store.id()), store.copies_wanted());
+    let checking = async {
+        if let Some(cause) = store.blockage().await? {
+            return Ok(Some(takes_no_writes(store.id(), &cause)));
+        }
+        if depth == Depth::Look {
+            return Ok(None);
+        }
+        let took = store.commit_probe().await?;
+        Ok(if copies < wanted {
+            let text = format!("acknowledges messages with {copies} of {wanted} configured copies");
+            Some(Check::warning(&subject, text, "bring its standby back, or set synchronous_standby_names"))
+        } else {
+            let text = format!("is slow: a commit took {} ms", took.as_millis());
+            (took > SYNC_SLOW).then(|| Check::warning(&subject, text, "check its disk and its synchronous standbys"))
+        })
     };
     let outcome = timeout(STORE_WITHIN, checking).await.unwrap_or(Err(StoreError::Unavailable(None)));
-    let cause = outcome.unwrap_or_else(|error| Some(clock::chain(&error).to_string()))?;
-    Some(takes_no_writes(store.id(), &cause))
+    outcome.unwrap_or_else(|error| Some(takes_no_writes(store.id(), &clock::chain(&error).to_string())))
+}
+
+/// Writes and syncs a file beside the Raft log, and deletes it.
+pub(super) async fn check_disk(folder: PathBuf) -> Option<Check> {
+    let fix = "check the disk of the node's data folder: changes of the shard map and fail-overs wait for it";
+    let text = match timeout(DISK_WITHIN, spawn_blocking(move || probe_disk(&folder))).await {
+        Ok(Ok(Err(error))) => return Some(Check::problem("disk", format!("takes no writes: {error}"), fix)),
+        Ok(Ok(Ok((_, free_bytes)))) if free_bytes < DISK_FREE_MIN_BYTES => "is nearly full".to_owned(),
+        Ok(Ok(Ok((took, _)))) if took <= SYNC_SLOW => return None,
+        _ => format!("is slow: a sync took over {} ms", SYNC_SLOW.as_millis()),
+    };
+    Some(Check::warning("disk", text, fix))
+}
+
+/// How long the sync took, and the free bytes.
+fn probe_disk(folder: &Path) -> io::Result<(Duration, u64)> {
+    let (path, began) = (folder.join("probe"), Instant::now());
+    let synced = File::create(&path).and_then(|mut file| file.write_all(b"probe").and_then(|()| file.sync_data()));
+    let took = began.elapsed();
+    // Another check may have deleted it.
+    let _gone = fs::remove_file(&path);
+    let disk = statvfs(folder)?;
+    synced.map(|()| (took, disk.f_bavail.saturating_mul(disk.f_frsize)))
 }
 
 fn takes_no_writes(store: StoreId, cause: &str) -> Check {

@@ -75,7 +75,8 @@ impl NodeService {
 
 impl Shared {
     async fn describe(&self, with_others: bool) -> Vec<ProcessEntry> {
-        let own = ProcessFacts { sessions: Some(self.mailboxes.sessions()), ..self.setup.facts(&self.config) };
+        let (sessions, troubles) = (Some(self.mailboxes.sessions()), self.refused_writes());
+        let own = ProcessFacts { sessions, troubles, ..self.setup.facts(&self.config) };
         let may_ask = with_others && self.map.borrow().as_ref().is_some_and(|map| map.level() >= PROBES);
         let others = async { if may_ask { self.directory.ask_for_facts().await } else { BTreeMap::new() } };
         let (own, mut facts) = tokio::join!(self.redis.add_place(own), others);

@@ -1,6 +1,9 @@
 //! Finds out whether a store that answers also takes writes.
 
-use std::time::Duration;
+use std::{
+    sync::PoisonError,
+    time::{Duration, Instant},
+};
 
 use tokio::time::timeout;
 use tokio_postgres::error::SqlState;
@@ -8,6 +11,7 @@ use tokio_postgres::error::SqlState;
 use super::{Store, StoreError};
 
 const COMMIT_WITHIN: Duration = Duration::from_secs(4);
+const SHORTAGE_COUNTS: Duration = Duration::from_secs(10);
 /// A batch takes milliseconds.
 const STUCK_WRITE: &str = "SELECT coalesce(wait_event_type || ' ' || wait_event, 'the CPU') FROM pg_stat_activity \
      WHERE datname = current_database() AND application_name LIKE 'tertulia node-% lane %' \
@@ -44,9 +48,27 @@ impl Store {
         Ok(awaited.map(|awaited| format!("a write has waited for over 3 s, for {awaited}")))
     }
 
-    /// Commits a write that nobody can see.
-    pub async fn commit_probe(&self) -> Result<(), StoreError> {
-        let client = self.connect("check").await?;
-        Ok(timeout(COMMIT_WITHIN, client.batch_execute(WRITE)).await.map_err(|_| StoreError::Unavailable(None))??)
+    /// Commits a write that nobody can see, and returns how long that took.
+    pub async fn commit_probe(&self) -> Result<Duration, StoreError> {
+        let (client, began) = (self.connect("check").await?, Instant::now());
+        timeout(COMMIT_WITHIN, client.batch_execute(WRITE)).await.map_err(|_| StoreError::Unavailable(None))??;
+        Ok(began.elapsed())
+    }
+
+    /// Why the store has refused a write in the last seconds, if it was short of something. A full disk still takes a probe,
+    /// which needs no new page.
+    pub fn shortage(&self) -> Option<String> {
+        let last = self.last_shortage.lock().unwrap_or_else(PoisonError::into_inner);
+        last.as_ref().filter(|(at, _)| at.elapsed() < SHORTAGE_COUNTS).map(|(_, cause)| (*cause).to_owned())
+    }
+
+    pub(super) fn note_refusal(&self, error: &tokio_postgres::Error) {
+        let cause = match error.code() {
+            Some(&SqlState::DISK_FULL) => "its disk is full",
+            Some(&SqlState::OUT_OF_MEMORY) => "it is out of memory",
+            Some(&SqlState::IO_ERROR) => "its disk fails",
+            _ => return,
+        };
+        *self.last_shortage.lock().unwrap_or_else(PoisonError::into_inner) = Some((Instant::now(), cause));
     }
 }

@@ -250,6 +250,7 @@ pub struct Store {
     lane_clients: Arc<idle::LaneClients>,
     has_shared_tables: Arc<AtomicBool>,
     copies_wanted: Live<u32>,
+    last_shortage: Arc<std::sync::Mutex<Option<(std::time::Instant, &'static str)>>>,
 }
 
 impl Store {
@@ -297,6 +298,7 @@ impl Store {
             meter,
             feed_ends: Arc::default(),
             lane_clients: Arc::default(),
+            last_shortage: Arc::default(),
             has_shared_tables: Arc::default(),
             copies_wanted: Live::new(1),
         })

@@ -19,6 +19,7 @@ const AT_ONCE: usize = 1024;
 /// One push, and the sessions that are [behind](PushQueue::fall_behind) until it is handed to them or dropped.
 pub(super) struct DeferredPush {
     pub item: PushItem,
+    pub trace: Option<tertulia_wire::Trace>,
     pub missing: Vec<UserId>,
     pub sessions: Vec<Arc<PushQueue>>,
 }

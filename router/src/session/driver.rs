@@ -8,6 +8,7 @@
 use std::{
     collections::VecDeque,
     future::Future,
+    num::NonZeroI64,
     pin::Pin,
     sync::Arc,
     task::{Context, Poll},
@@ -36,7 +37,7 @@ use super::{
     encoding::{encoded_push, encoded_reply, resync_name},
     fragments::Fragments,
     lanes::Ticket,
-    push_queue::PushQueue,
+    push_queue::{PushQueue, Queued},
     sessions::End,
 };
 use crate::{commands::Outcome, metrics::RESYNCS, pipe::Carrier};
@@ -58,8 +59,10 @@ pub(super) struct Driver<S, F> {
     work: Running<F>,
     effects: Vec<Effect>,
     /// Encoded envelopes for the client, and their bytes.
-    out: VecDeque<Bytes>,
+    out: VecDeque<Queued>,
     out_bytes: usize,
+    /// The times of the events that are in a frame which the socket has not taken yet.
+    unwritten: Vec<NonZeroI64>,
     output: Output,
     /// What was taken out of them last.
     fragments: Fragments,
@@ -97,6 +100,7 @@ where
             effects: Vec::new(),
             out: VecDeque::new(),
             out_bytes: 0,
+            unwritten: Vec::new(),
             output: Output::Nothing,
             fragments: Fragments::default(),
             ping: false,
@@ -139,7 +143,7 @@ where
         let before = self.out.len();
         let room = if self.core.is_active() { self.room() } else { 0 };
         let taken = self.push_queue.take(room, &mut self.out);
-        self.out_bytes += self.out.iter().skip(before).map(Bytes::len).sum::<usize>();
+        self.out_bytes += self.out.iter().skip(before).map(|it| it.envelope.len()).sum::<usize>();
         if self.out.len() > before {
             if taken.has_only_receipts { self.delay(0) } else { self.output = Output::Due }
         }
@@ -211,7 +215,7 @@ where
             Effect::DelayableReply { id, reply } => {
                 let envelope = encoded_reply(self.push_queue.format, id, &reply).0;
                 self.out_bytes += envelope.len();
-                self.out.push_back(envelope);
+                self.out.push_back(envelope.into());
                 self.delay(1);
             }
             Effect::FetchedReply { id, reply } => self.queue(encoded_reply(self.push_queue.format, id, &reply).0),
@@ -236,7 +240,7 @@ where
 
     fn queue(&mut self, envelope: Bytes) {
         self.out_bytes += envelope.len();
-        self.out.push_back(envelope);
+        self.out.push_back(envelope.into());
         self.output = Output::Due;
     }
 
@@ -307,6 +311,10 @@ where
 
     /// The socket takes something again: the client reads, which is a word from it while nothing else is looked at.
     fn note_progress(&mut self) {
+        if !self.unwritten.is_empty() && self.fragments.bytes_left() == 0 {
+            self.unwritten.drain(..).for_each(|since_ms| self.shared.meter.delivered(since_ms));
+            self.unwritten.shrink_to(OUT_IDLE_CAPACITY);
+        }
         if self.blocked.take().is_some() {
             self.core.heard(Now::read());
         }
@@ -326,13 +334,16 @@ where
 
     fn next_payload(&mut self) -> Bytes {
         let payload = if self.out.len() == 1 {
-            self.out.pop_front().unwrap_or_default()
+            let only = self.out.pop_front().unwrap_or_default();
+            self.unwritten.extend(only.since_ms);
+            only.envelope
         } else {
             let mut frame = FrameBuilder::new(self.push_queue.format, FRAME_BYTES);
-            while let Some(envelope) = self.out.front()
+            while let Some(Queued { envelope, since_ms }) = self.out.front()
                 && frame.fits(envelope.len())
             {
                 frame.push(envelope);
+                self.unwritten.extend(since_ms);
                 self.out_bytes -= envelope.len();
                 self.out.pop_front();
             }

@@ -1,16 +1,18 @@
 //! Counts sessions' replies. The success counters are looked up once, because every command uses them.
 
-use std::time::Duration;
+use std::{num::NonZeroI64, time::Duration};
 
 use metrics::{Counter, Histogram};
 use tertulia_wire::client::{Command, ErrorReply, Reply};
 
-use crate::metrics::{COMMAND_LATENCY, COMMANDS, ERRORS, MESSAGES_SENT, SEND, count_command};
+use crate::clock::unix_ms;
+use crate::metrics::{COMMAND_LATENCY, COMMANDS, DELIVERY_LATENCY, ERRORS, MESSAGES_SENT, SEND, count_command};
 
 pub struct Meter {
     /// In the order of [`Command::TYPES`].
     succeeded: Vec<(Counter, Histogram)>,
     sent: Counter,
+    delivery: Histogram,
 }
 
 impl Meter {
@@ -23,7 +25,13 @@ impl Meter {
         Self {
             succeeded: Command::TYPES.iter().map(of).collect(),
             sent: metrics::counter!(MESSAGES_SENT, "status" => "ok"),
+            delivery: metrics::histogram!(DELIVERY_LATENCY),
         }
+    }
+
+    /// Records that an event was written to a client's connection.
+    pub fn delivered(&self, since_ms: NonZeroI64) {
+        self.delivery.record(unix_ms().saturating_sub(since_ms.get()).max(0) as f64 / 1000.0);
     }
 
     /// `kind` is the command's type, `after` the time since it came.

@@ -37,7 +37,7 @@ pub use self::{
     lanes::Ticket,
     meter::Meter,
     perform::{begin, perform},
-    push_queue::{PushQueue, Pushed, SignedIn, Taken},
+    push_queue::{PushQueue, Pushed, Queued, SignedIn, Taken},
     pushes::RouterInbox,
     registry::Registry,
     sessions::{Client, Sessions},

@@ -6,6 +6,7 @@
 
 use std::{
     collections::VecDeque,
+    num::NonZeroI64,
     sync::{
         Mutex, MutexGuard, PoisonError,
         atomic::{AtomicU32, Ordering},
@@ -48,7 +49,7 @@ pub struct PushQueue {
 
 #[derive(Default)]
 struct State {
-    pushes: VecDeque<Bytes>,
+    pushes: VecDeque<Queued>,
     queued_bytes: usize,
     /// Whether one of the pushes is no receipt.
     has_urgent: bool,
@@ -83,6 +84,20 @@ pub struct SignedIn {
     pub is_listed: bool,
 }
 
+/// An envelope on its way to the client.
+#[derive(Debug, Default)]
+pub struct Queued {
+    pub envelope: Bytes,
+    /// Of an event: the Unix time from which its delivery latency counts.
+    pub since_ms: Option<NonZeroI64>,
+}
+
+impl From<Bytes> for Queued {
+    fn from(envelope: Bytes) -> Self {
+        Self { envelope, since_ms: None }
+    }
+}
+
 /// What became of a push.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Pushed {
@@ -111,17 +126,17 @@ impl PushQueue {
         }
     }
 
-    pub fn push(&self, envelope: Bytes) -> Pushed {
-        self.queue(envelope, true)
+    pub fn push(&self, push: impl Into<Queued>) -> Pushed {
+        self.queue(push.into(), true)
     }
 
     /// A receipt may [wait for the next write](super::delay).
     pub fn push_receipt(&self, envelope: Bytes) -> Pushed {
-        self.queue(envelope, false)
+        self.queue(envelope.into(), false)
     }
 
-    fn queue(&self, envelope: Bytes, is_urgent: bool) -> Pushed {
-        let cost = envelope.len() + PUSH_OVERHEAD_BYTES;
+    fn queue(&self, push: Queued, is_urgent: bool) -> Pushed {
+        let cost = push.envelope.len() + PUSH_OVERHEAD_BYTES;
         let outcome = {
             let mut state = self.state();
             // After a drop nothing is queued until the client is told: what it would get has a hole before it anyway.
@@ -131,7 +146,7 @@ impl PushQueue {
             } else {
                 state.queued_bytes += cost;
                 state.has_urgent |= is_urgent;
-                state.pushes.push_back(envelope);
+                state.pushes.push_back(push);
                 Pushed::Queued
             }
         };
@@ -179,7 +194,7 @@ impl PushQueue {
         }
         state.queued_bytes += cost;
         state.has_urgent = true;
-        state.pushes.push_back(envelope);
+        state.pushes.push_back(envelope.into());
         Pushed::Queued
     }
 
@@ -366,14 +381,14 @@ impl PushQueue {
 
     /// Moves up to `bytes_max` of pushes into `into`, at least one where there is any and room at all. `resync` is given out
     /// only when everything before it has been, and there is room; the other words always.
-    pub fn take(&self, bytes_max: usize, into: &mut VecDeque<Bytes>) -> Taken {
+    pub fn take(&self, bytes_max: usize, into: &mut VecDeque<Queued>) -> Taken {
         let mut state = self.state();
         let mut taken_bytes = 0;
         while taken_bytes < bytes_max {
-            let Some(envelope) = state.pushes.pop_front() else { break };
-            state.queued_bytes -= envelope.len() + PUSH_OVERHEAD_BYTES;
-            taken_bytes += envelope.len();
-            into.push_back(envelope);
+            let Some(push) = state.pushes.pop_front() else { break };
+            state.queued_bytes -= push.envelope.len() + PUSH_OVERHEAD_BYTES;
+            taken_bytes += push.envelope.len();
+            into.push_back(push);
         }
         let has_only_receipts = !state.has_urgent;
         state.has_urgent &= !state.pushes.is_empty();
@@ -397,113 +412,4 @@ impl PushQueue {
 const IDLE_CAPACITY: usize = 8;
 
 #[cfg(test)]
-mod tests {
-    use std::time::{Duration, Instant};
-
-    use super::{super::drain::Drain, *};
-
-    fn push_queue(queue_bytes: usize) -> PushQueue {
-        PushQueue::new(SessionId::from_u128(1), Format::Json, queue_bytes)
-    }
-
-    fn envelope() -> Bytes {
-        Bytes::from_static(b"0123456789abcdef0123456789abcdef0123")
-    }
-
-    #[test]
-    fn an_overflow_drops_pushes_and_ends_with_a_resync() {
-        let slot = push_queue(250);
-        let outcomes = [(); 4].map(|()| slot.push(envelope()));
-        assert_eq!(outcomes, [Pushed::Queued, Pushed::Queued, Pushed::Dropped, Pushed::Dropped]);
-
-        let mut out = VecDeque::new();
-        let taken = slot.take(1, &mut out);
-        assert_eq!((out.len(), taken.resync), (1, None), "the resync waits for what was queued before the drop");
-        assert_eq!(slot.push(envelope()), Pushed::Dropped, "nothing overtakes the resync");
-        let taken = slot.take(1000, &mut out);
-        assert_eq!((out.len(), taken.resync), (2, Some(ResyncReason::Overflow)));
-        assert_eq!(slot.push(envelope()), Pushed::Queued, "live again once told");
-    }
-
-    #[test]
-    fn a_client_without_room_hears_of_a_drop_later_and_of_its_end_at_once() {
-        let slot = push_queue(250);
-        let mut out = VecDeque::new();
-        slot.resync(ResyncReason::OwnerChanged);
-        let disabled =
-            ProfileFlags { shares_presence: true, disabled: true, signed_out: false, restraints: Restraints::NONE };
-        slot.set_flags(disabled.clone());
-        let taken = slot.take(0, &mut out);
-        assert_eq!((taken.resync, taken.flags), (None, Some(disabled)));
-        assert_eq!(slot.take(1, &mut out).resync, Some(ResyncReason::OwnerChanged));
-    }
-
-    #[test]
-    fn flags_that_were_pushed_are_newer_than_an_answer_that_was_asked_for_before() {
-        let flags = |shares_presence| ProfileFlags {
-            shares_presence,
-            disabled: false,
-            signed_out: false,
-            restraints: Restraints::NONE,
-        };
-        let take = |slot: &PushQueue| slot.take(0, &mut VecDeque::new()).flags;
-        let slot = push_queue(250);
-        slot.ask_flags();
-        slot.answer_flags(flags(false));
-        assert_eq!(take(&slot), Some(flags(false)));
-        slot.ask_flags();
-        slot.set_flags(flags(true));
-        slot.answer_flags(flags(false));
-        assert_eq!(take(&slot), Some(flags(true)));
-    }
-
-    #[test]
-    fn many_small_pushes_are_bounded_too() {
-        let slot = push_queue(1000);
-        let queued = (0..1000).filter(|_| slot.push(Bytes::from_static(b"x")) == Pushed::Queued).count();
-        assert!(queued < 20, "{queued}");
-    }
-
-    #[test]
-    fn what_is_ephemeral_is_dropped_first_and_without_a_word() {
-        let slot = push_queue(1000);
-        let queued = |outcome| outcome == Pushed::Queued;
-        assert_eq!([(); 4].map(|()| queued(slot.push_ephemeral(envelope()))), [true, true, false, false]);
-        assert!(queued(slot.push(envelope())), "there is room for what counts");
-        let mut out = VecDeque::new();
-        assert_eq!(slot.take(1000, &mut out).resync, None);
-        assert_eq!(out.len(), 3);
-        assert!(queued(slot.push_ephemeral(envelope())), "again once the client has caught up");
-    }
-
-    #[test]
-    fn a_presence_that_was_dropped_is_still_news() {
-        let (slot, user) = (push_queue(300), UserId::from_u128(1));
-        slot.watch(&[user]).unwrap();
-        let online = Presence { user, online: true, last_seen_ms: None };
-        slot.push(envelope());
-        assert_eq!(slot.push_presence(&online, envelope()), Pushed::Dropped);
-        assert!(slot.is_news(&online));
-        slot.take(1000, &mut VecDeque::new());
-        let slot = push_queue(1000);
-        slot.watch(&[user]).unwrap();
-        assert_eq!(slot.push_presence(&online, envelope()), Pushed::Queued);
-        assert!(!slot.is_news(&online));
-        assert_eq!(slot.take_watches(), [user]);
-        assert!(!slot.is_news(&online), "nobody is watched any more");
-    }
-
-    #[test]
-    fn a_word_to_the_session_is_given_out_once() {
-        let slot = push_queue(1000);
-        let leave = Drain::new(Duration::from_secs(1), 1, Instant::now()).leave(Instant::now(), 0.0);
-        slot.go_away(leave);
-        slot.resync(ResyncReason::OwnerChanged);
-        let mut out = VecDeque::new();
-        let taken = slot.take(1000, &mut out);
-        assert!(taken.leave == Some(Box::new(leave)) && taken.flags.is_none());
-        assert_eq!(taken.resync, Some(ResyncReason::OwnerChanged));
-        let taken = slot.take(1000, &mut out);
-        assert!(taken.leave.is_none() && taken.resync.is_none());
-    }
-}
+mod tests;

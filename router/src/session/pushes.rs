@@ -3,6 +3,8 @@
 //! It runs inline in the reader of a node's connection, so nothing here waits. Each item is decoded once and encoded
 //! once per format, however many sessions receive it. One that needs the text of a user id is [deferred](super::deferred_pushes).
 
+use std::num::NonZeroI64;
+
 use bytes::Bytes;
 use tertulia_cluster_client::Offers;
 use tertulia_runtime::{
@@ -29,9 +31,8 @@ use super::{
 };
 use crate::{
     attachments::Receipts,
-    clock::unix_ms,
     commands::{presence_state, profile},
-    metrics::{DELIVERY_LATENCY, EPHEMERAL_DROPPED, PUSHES, PUSHES_DROPPED, PUSHES_UNREADABLE},
+    metrics::{EPHEMERAL_DROPPED, PUSHES, PUSHES_DROPPED, PUSHES_UNREADABLE},
 };
 
 /// The router's end of every connection to a node.
@@ -41,7 +42,6 @@ pub struct RouterInbox {
     pushed: metrics::Counter,
     dropped: metrics::Counter,
     ephemeral_dropped: metrics::Counter,
-    latency: metrics::Histogram,
     traces: Traces,
     receipts: Option<Receipts>,
     deferred: mpsc::Sender<DeferredPush>,
@@ -62,7 +62,6 @@ impl RouterInbox {
             pushed: metrics::counter!(PUSHES),
             dropped: metrics::counter!(PUSHES_DROPPED),
             ephemeral_dropped: metrics::counter!(EPHEMERAL_DROPPED, "what" => "push"),
-            latency: metrics::histogram!(DELIVERY_LATENCY),
             traces,
             receipts,
             deferred,
@@ -71,7 +70,6 @@ impl RouterInbox {
     }
 
     fn deliver(&self, batch: &PushBatch) {
-        let now_ms = unix_ms();
         let mut items: Vec<Lazy<'_>> = batch.items.iter().map(|item| Lazy::new(item, self.receipts.as_ref())).collect();
         for target in &batch.targets {
             let place = target.item as usize;
@@ -86,14 +84,15 @@ impl RouterInbox {
                 }
                 let envelope = item.encoded(push_queue.format);
                 if item.missing.is_empty() && !push_queue.is_behind() {
-                    self.hand_over(item.item, envelope, &push_queue, now_ms);
+                    self.hand_over(item.item, trace, envelope, &push_queue);
                 } else {
                     push_queue.fall_behind();
                     behind.push(push_queue);
                 }
             }
             if !behind.is_empty() {
-                let push = DeferredPush { item: item.item.clone(), missing: item.missing.clone(), sessions: behind };
+                let push =
+                    DeferredPush { item: item.item.clone(), trace, missing: item.missing.clone(), sessions: behind };
                 self.deferred.try_send(push).unwrap_or_else(|full| self.give_up(full.into_inner()));
             }
         }
@@ -101,10 +100,10 @@ impl RouterInbox {
 
     /// Hands over a push that has waited.
     pub(super) fn resume(&self, push: DeferredPush) {
-        let (mut item, now_ms) = (Lazy::new(&push.item, self.receipts.as_ref()), unix_ms());
+        let mut item = Lazy::new(&push.item, self.receipts.as_ref());
         for push_queue in push.sessions {
             if !matches!(&push.item, PushItem::Presence(presence) if !push_queue.is_news(presence)) {
-                self.hand_over(&push.item, item.encoded(push_queue.format), &push_queue, now_ms);
+                self.hand_over(&push.item, push.trace, item.encoded(push_queue.format), &push_queue);
             }
             push_queue.catch_up();
         }
@@ -150,23 +149,23 @@ impl RouterInbox {
         }
     }
 
-    fn hand_over(&self, item: &PushItem, envelope: Bytes, push_queue: &PushQueue, now_ms: i64) {
+    fn hand_over(&self, item: &PushItem, trace: Option<Trace>, envelope: Bytes, push_queue: &PushQueue) {
         let (pushed, dropped) = match item {
             PushItem::Presence(presence) => (push_queue.push_presence(presence, envelope), &self.ephemeral_dropped),
             PushItem::Typing(_) | PushItem::KeysWaiting(_) | PushItem::Live(_) => {
                 (push_queue.push_ephemeral(envelope), &self.ephemeral_dropped)
             }
             PushItem::Receipt { .. } => (push_queue.push_receipt(envelope), &self.dropped),
+            PushItem::Event(record) => {
+                // An event that was read from the log again, or has passed an older release, counts from its commit.
+                let since_ms = trace.and_then(|it| it.received_at_ms).or(NonZeroI64::new(record.created_at_ms));
+                (push_queue.push(super::Queued { envelope, since_ms }), &self.dropped)
+            }
             _ => (push_queue.push(envelope), &self.dropped),
         };
-        match (pushed, item) {
-            (Pushed::Queued, PushItem::Event(record)) => {
-                self.pushed.increment(1);
-                let latency_ms = now_ms.saturating_sub(record.created_at_ms).max(0);
-                self.latency.record(latency_ms as f64 / 1000.0);
-            }
-            (Pushed::Queued, _) => self.pushed.increment(1),
-            (Pushed::Dropped, _) => dropped.increment(1),
+        match pushed {
+            Pushed::Queued => self.pushed.increment(1),
+            Pushed::Dropped => dropped.increment(1),
         }
     }
 }

@@ -7,6 +7,7 @@
 use std::{
     collections::VecDeque,
     future::Future,
+    num::NonZeroI64,
     pin::Pin,
     sync::Arc,
     task::{Context, Poll},
@@ -34,7 +35,9 @@ use super::{
 use crate::{
     commands::Outcome,
     metrics::RESYNCS,
-    session::{Core, Effect, End, Job, Now, PushQueue, Shared, Ticket, encoded_push, encoded_reply, resync_name},
+    session::{
+        Core, Effect, End, Job, Now, PushQueue, Queued, Shared, Ticket, encoded_push, encoded_reply, resync_name,
+    },
 };
 
 /// Packets handed to the library that are not written yet.
@@ -72,7 +75,7 @@ pub(super) struct Driver<S, F> {
     out: VecDeque<Outgoing>,
     out_bytes: usize,
     /// The sizes of what the library has and has not written.
-    transit: VecDeque<usize>,
+    transit: VecDeque<(usize, Option<NonZeroI64>)>,
     transit_bytes: usize,
     greeting: Option<Box<Greeting>>,
     news: News,
@@ -84,6 +87,7 @@ pub(super) struct Driver<S, F> {
 /// A reply or a push, in the native protocol's envelope.
 struct Outgoing {
     envelope: Bytes,
+    since_ms: Option<NonZeroI64>,
     /// An answer to this callback; an event otherwise.
     to: Option<AckSender>,
 }
@@ -185,7 +189,9 @@ where
     fn take_news(&mut self) -> Option<End> {
         self.news = self.link.news();
         for _ in 0..self.news.packets_written {
-            self.transit_bytes -= self.transit.pop_front().unwrap_or(0);
+            let (bytes, since_ms) = self.transit.pop_front().unwrap_or_default();
+            self.transit_bytes -= bytes;
+            since_ms.into_iter().for_each(|since_ms| self.shared.meter.delivered(since_ms));
         }
         if let Some(instant) = self.news.heard {
             self.core.heard(Now { instant, ..Now::read() });
@@ -217,8 +223,8 @@ where
         // Where the queue is full no pushes are taken, but that the session is to leave is heard.
         let room = if self.core.is_active() { self.queue_bytes().saturating_sub(self.waiting_bytes()) } else { 0 };
         let taken = self.push_queue.take(room, &mut pushes);
-        for envelope in pushes {
-            self.queue(envelope, None);
+        for push in pushes {
+            self.queue(push, None);
         }
         if let Some(reason) = taken.resync {
             metrics::counter!(RESYNCS, "reason" => resync_name(reason)).increment(1);
@@ -333,9 +339,10 @@ where
         self.queue(encoded_push(Format::Json, push), None);
     }
 
-    fn queue(&mut self, envelope: Bytes, to: Option<AckSender>) {
+    fn queue(&mut self, envelope: impl Into<Queued>, to: Option<AckSender>) {
+        let Queued { envelope, since_ms } = envelope.into();
         self.out_bytes += envelope.len();
-        self.out.push_back(Outgoing { envelope, to });
+        self.out.push_back(Outgoing { envelope, since_ms, to });
     }
 
     /// Hands to the library what it has room for.
@@ -346,11 +353,11 @@ where
             if !fits && !self.transit.is_empty() {
                 return;
             }
-            let Some(Outgoing { envelope, to }) = self.out.pop_front() else { return };
+            let Some(Outgoing { envelope, since_ms, to }) = self.out.pop_front() else { return };
             self.out_bytes -= bytes;
             match emit(&self.socket, &envelope, to) {
                 Ok(()) => {
-                    self.transit.push_back(bytes);
+                    self.transit.push_back((bytes, since_ms));
                     self.transit_bytes += bytes;
                 }
                 // The queue is full of the library's own answers to a client that does not read them.
@@ -382,7 +389,7 @@ where
         let stays_away = closing.end == End::Closed(CloseCode::Unauthorized);
         closing.stage = match closing.stage {
             Stage::Draining if stays_away && self.socket.clone().disconnect().is_ok() => {
-                self.transit.push_back(0);
+                self.transit.push_back((0, None));
                 Stage::Disconnecting
             }
             Stage::Draining | Stage::Disconnecting => {

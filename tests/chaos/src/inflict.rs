@@ -6,12 +6,12 @@ use std::{
 };
 
 use anyhow::Context as _;
-use tertulia_test_support::{HoldBack, Hosts, Member, Sync};
+use tertulia_test_support::{Cluster, HoldBack, Hosts, Member, Sync};
 use tokio::time::sleep;
 
 use crate::{
     run::{HEAL_POLL, Run},
-    schedule::{Kind, NODES, Planned, ROUTERS},
+    schedule::{Kind, NODES, Planned, ROUTERS, WORKERS},
 };
 
 /// Of packets, between any two hosts.
@@ -35,6 +35,7 @@ const ENDS_WITHIN: Duration = Duration::from_secs(15);
 const RECOVERS_WITHIN: Duration = Duration::from_secs(60);
 /// In its log, of the task that has failed then.
 const RAFT_FAILED: &str = r#""task":"raft""#;
+const PUSH_QUEUE: &str = "tertulia:queue:{push}:stream";
 
 impl Run<'_> {
     pub async fn inflict(&mut self, planned: Planned) -> anyhow::Result<()> {
@@ -42,23 +43,20 @@ impl Run<'_> {
         let cluster = self.cluster;
         match kind {
             Kind::KillNode | Kind::KillRouter | Kind::KillRedis | Kind::KillWorker => {
-                self.note_counters(victim).await;
-                cluster.kill(victim);
-                sleep(hold).await;
-                cluster.start(victim);
+                self.kill_all(&[victim], planned).await
             }
             Kind::KillNodeFreezeLanes => {
                 self.note_counters(victim).await;
                 let backends = self.lanes_of(victim).await?;
                 signal("STOP", &backends);
                 cluster.kill(victim);
-                sleep(hold).await;
+                self.hold(planned).await;
                 signal("CONT", &backends);
                 cluster.start(victim);
             }
             Kind::PauseNode | Kind::PauseRedis | Kind::ExpireCertificate => {
                 cluster.pause(victim);
-                sleep(hold).await;
+                self.hold(planned).await;
                 cluster.resume(victim);
             }
             Kind::RestartNode | Kind::RestartRouter => self.restart(victim).await,
@@ -68,7 +66,7 @@ impl Run<'_> {
                 for router in (1..=ROUTERS).map(Member::Router).filter(|router| *router != victim) {
                     self.restart(router).await;
                 }
-                sleep(hold).await;
+                self.hold(planned).await;
                 cluster.start(victim);
             }
             Kind::RollingRestart => {
@@ -79,19 +77,19 @@ impl Run<'_> {
             }
             Kind::CrashPostgres => {
                 cluster.crash(victim).await;
-                sleep(hold).await;
+                self.hold(planned).await;
                 cluster.start(victim);
             }
             Kind::FlushRedis => cluster.flush_redis().await.context("Redis")?,
             Kind::FullRedis => {
                 cluster.fill_redis(true).await.context("Redis")?;
-                sleep(hold).await;
+                self.hold(planned).await;
                 cluster.fill_redis(false).await.context("Redis")?;
             }
             Kind::SpoilPush => {
                 let how = self.absentees.spoil(planned.severity);
                 self.course.note(format!("the push service: {how:?}"));
-                sleep(hold).await;
+                self.hold(planned).await;
                 self.absentees.mend();
             }
             Kind::CutOffNode
@@ -103,7 +101,7 @@ impl Run<'_> {
             | Kind::LosePackets => {
                 let hosts = cluster.hosts().context("this fault requires each process on a host of its own")?;
                 spoil(hosts, &cluster.members(), kind, victim, other);
-                sleep(hold).await;
+                self.hold(planned).await;
                 hosts.mend();
             }
             Kind::ConvertStore => self.convert(planned.store).await?,
@@ -128,17 +126,22 @@ impl Run<'_> {
             Kind::DiskFull => {
                 let disks = cluster.disks().context("this fault requires a disk for each store")?;
                 disks.fill(planned.store);
-                sleep(hold).await;
+                self.hold(planned).await;
                 disks.free(planned.store);
             }
             Kind::SlowFsyncNode => {
                 let time = between(NODE_SYNC_MIN, NODE_SYNC_MAX, planned.severity);
                 self.course.note(format!("each fsync takes {} ms more", time.as_millis()));
-                let start = Instant::now();
                 let strace = cluster.spoil_syncs(victim, Sync::Slow(time));
-                while start.elapsed() < hold {
-                    self.change_map(other).await;
-                    sleep(MAP_CHANGE_INTERVAL).await;
+                let keep_changing = async {
+                    loop {
+                        change_map(cluster, other).await;
+                        sleep(MAP_CHANGE_INTERVAL).await;
+                    }
+                };
+                tokio::select! {
+                    () = self.hold(planned) => {}
+                    () = keep_changing => {}
                 }
                 drop(strace);
             }
@@ -146,26 +149,56 @@ impl Run<'_> {
                 let time = between(STORE_SYNC_MIN, STORE_SYNC_MAX, planned.severity);
                 self.course.note(format!("each fsync takes {} ms more", time.as_millis()));
                 let strace = cluster.spoil_syncs(victim, Sync::Slow(time));
-                sleep(hold).await;
+                self.hold(planned).await;
                 drop(strace);
             }
             Kind::KillPrimary
             | Kind::KillPatroni
             | Kind::KillPrimaryAndPatroni
             | Kind::CutOffPrimary
-            | Kind::SwitchPrimary => self.depose_primary(kind).await?,
+            | Kind::SwitchPrimary => self.depose_primary(planned).await?,
             Kind::FailingFsyncNode => self.fail_syncs_of_node(planned).await,
             Kind::FailingFsyncStore => self.fail_syncs_of_postgres(victim).await,
+            Kind::KillMajority => self.kill_all(&[victim, other], planned).await,
+            Kind::KillWorkers => self.kill_all(&Vec::from_iter((1..=WORKERS).map(Member::Worker)), planned).await,
+            Kind::LockStore => {
+                let session = cluster.sql(planned.store).await;
+                session.batch_execute("BEGIN; LOCK TABLE ONLY event IN EXCLUSIVE MODE").await?;
+                self.hold(planned).await;
+                session.batch_execute("ROLLBACK").await?;
+            }
+            Kind::LoseKeys => {
+                let missing = format!("http://{}/missing", cluster.metrics_address(victim));
+                cluster.kill(victim);
+                cluster.start_with(victim, &[("auth.issuers.app.jwks_url", &missing)]);
+                self.hold(planned).await;
+                self.restart(victim).await;
+            }
+            Kind::FreezeRedisShard => {
+                let redis = self.redis.context("this fault requires a Redis Cluster")?;
+                let frozen = redis.freeze_shard_of(PUSH_QUEUE);
+                self.hold(planned).await;
+                redis.thaw(&frozen);
+            }
         }
         Ok(())
     }
 
+    async fn kill_all(&mut self, members: &[Member], planned: Planned) {
+        for member in members {
+            self.note_counters(*member).await;
+            self.cluster.kill(*member);
+        }
+        self.hold(planned).await;
+        members.iter().for_each(|member| self.cluster.start(*member));
+    }
+
     /// Until the other machine has taken over.
-    async fn depose_primary(&mut self, kind: Kind) -> anyhow::Result<()> {
+    async fn depose_primary(&mut self, planned: Planned) -> anyhow::Result<()> {
         let store = self.machines.as_mut().context("this fault requires a store on two machines")?;
         let primary = store.settled().await;
         let start = Instant::now();
-        match kind {
+        match planned.kind {
             Kind::KillPrimary => store.kill_postgres(primary),
             Kind::KillPatroni => store.kill_patroni(primary),
             Kind::KillPrimaryAndPatroni => {
@@ -177,7 +210,8 @@ impl Run<'_> {
         }
         store.taken_over_from(primary).await;
         self.course.note(format!("{primary} is deposed, {:.2} s after the fault", start.elapsed().as_secs_f64()));
-        store.repair(primary);
+        self.hold(planned).await;
+        self.machines.iter_mut().for_each(|store| store.repair(primary));
         Ok(())
     }
 
@@ -196,7 +230,7 @@ impl Run<'_> {
         if planned.kind == Kind::Duplicate {
             hosts.double(DOUBLED);
         }
-        sleep(planned.hold).await;
+        self.hold(planned).await;
         hosts.mend();
         drop(held);
         Ok(())
@@ -210,7 +244,7 @@ impl Run<'_> {
         let start = Instant::now();
         while cluster.is_running(node) && start.elapsed() < ENDS_WITHIN {
             if strace.spoilt() == 0 {
-                self.change_map(planned.other).await;
+                change_map(cluster, planned.other).await;
             }
             sleep(HEAL_POLL).await;
         }
@@ -225,7 +259,7 @@ impl Run<'_> {
         let own = format!("{node}: ");
         let is_caused = |line: &String| line.starts_with(&own) && line.contains(RAFT_FAILED);
         self.caused.extend(cluster.errors().into_iter().filter(is_caused));
-        sleep(planned.hold).await;
+        self.hold(planned).await;
         cluster.start(node);
     }
 
@@ -249,14 +283,6 @@ impl Run<'_> {
         self.course.note(format!("{postgres} has recovered, {:.2} s later", start.elapsed().as_secs_f64()));
     }
 
-    /// Has every node write to its log. The change is none, so that nothing moves.
-    async fn change_map(&self, node: Member) {
-        let mut ctl = self.cluster.binary("tertuliactl");
-        ctl.args(["weight", &node.to_string(), "1", "--no-wait"]);
-        // It may fail, as what it asks for meets the fault.
-        let _ = tokio::task::spawn_blocking(move || ctl.output()).await;
-    }
-
     async fn restart(&mut self, member: Member) {
         self.note_counters(member).await;
         if self.cluster.terminate_or_kill(member).await.is_none() {
@@ -272,6 +298,14 @@ impl Run<'_> {
         let rows = self.cluster.sql(1).await.query(writers, &[&format!("tertulia {node} i% lane %")]).await?;
         rows.iter().map(|row| Ok(row.try_get(0)?)).collect()
     }
+}
+
+/// Has every node write to its log. The change is none, so that nothing moves.
+async fn change_map(cluster: &Cluster, node: Member) {
+    let mut ctl = cluster.binary("tertuliactl");
+    ctl.args(["weight", &node.to_string(), "1", "--no-wait"]);
+    // It may fail, as what it asks for meets the fault.
+    let _ = tokio::task::spawn_blocking(move || ctl.output()).await;
 }
 
 fn between(least: Duration, most: Duration, severity: f64) -> Duration {

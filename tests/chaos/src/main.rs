@@ -6,6 +6,7 @@
 
 mod absentees;
 mod course;
+mod diagnosis;
 mod inflict;
 mod moves;
 mod outage;
@@ -54,6 +55,10 @@ pub struct Options {
     /// every few seconds, and each one restarts the move that is under way.
     #[arg(long)]
     busy_machine: bool,
+    /// Make each fault that can last as bad as it gets, and hold it until `tertuliactl doctor` names it and an alert fires. Afterwards
+    /// both must become quiet. Needs Prometheus.
+    #[arg(long)]
+    diagnose: bool,
     #[command(flatten)]
     crowd: Crowd,
     /// Also write the result as JSON here; `-` for standard output alone.
@@ -86,8 +91,11 @@ impl Options {
     /// The kinds of faults to be, at least one.
     fn faults(&self) -> anyhow::Result<Vec<Kind>> {
         let named = !self.faults.is_empty();
-        let comes_unasked =
-            |kind: &Kind| kind.needs() != Need::Machines && *kind != Kind::ConvertStore && !kind.needs_joining();
+        let comes_unasked = |kind: &Kind| {
+            let needs_other_cluster =
+                matches!(kind.needs(), Need::Machines | Need::RedisCluster) || kind.needs_joining();
+            !needs_other_cluster && *kind != Kind::ConvertStore && (self.diagnose || !kind.is_for_diagnosis())
+        };
         let unasked = || Kind::value_variants().iter().copied().filter(comes_unasked).collect();
         let mut kinds: Vec<Kind> = if named { self.faults.clone() } else { unasked() };
         let needs: BTreeSet<Need> = kinds.iter().map(|kind| kind.needs()).collect();
@@ -95,6 +103,10 @@ impl Options {
         ensure!(
             !needs.contains(&Need::Machines) || needs.iter().all(|need| with_machines.contains(need)),
             "store machine faults can be combined only with process faults"
+        );
+        ensure!(
+            !needs.contains(&Need::RedisCluster) || kinds.iter().all(|kind| *kind == Kind::FreezeRedisShard),
+            "freeze-redis-shard cannot be combined with other faults"
         );
         for (need, why) in needs.into_iter().filter_map(|need| Some((need, need.unavailable()?))) {
             let (without, left): (Vec<Kind>, Vec<Kind>) = kinds.into_iter().partition(|kind| kind.needs() == need);

@@ -61,6 +61,8 @@ pub struct Observed {
     pub inbox_gaps: u64,
     /// Slots taken from a node that was there, while packets were lost, late or doubled.
     pub spurious_take_overs: u64,
+    /// Faults that `doctor` and an alert have shown.
+    pub diagnosed: u64,
     pub pushes: Pushes,
     pub features: FeatureReport,
     /// ERROR lines and panics of the processes, and processes that ended by themselves.
@@ -95,6 +97,8 @@ pub struct Report {
     /// While packets were lost, late or doubled: how often a node lost its slots that was there all the time.
     spurious_take_overs: u64,
     faults: BTreeMap<String, u64>,
+    /// How many of them `doctor` and an alert have shown.
+    diagnosed: u64,
     pushes: Pushes,
     features: FeatureReport,
     /// Why the run has failed; empty where it has not.
@@ -173,6 +177,7 @@ impl Report {
             inbox_gaps: observed.inbox_gaps,
             spurious_take_overs: observed.spurious_take_overs,
             faults: counts,
+            diagnosed: observed.diagnosed,
             pushes: observed.pushes,
             features: observed.features.clone(),
             failures,
@@ -225,6 +230,9 @@ impl fmt::Display for Report {
             waits(self.outage_ms),
             waits(self.stall_ms)
         )?;
+        if self.diagnosed > 0 {
+            writeln!(f, "  faults that doctor and an alert have shown: {}", self.diagnosed)?;
+        }
         match self.failures.as_slice() {
             [] => writeln!(f, "faultless"),
             failures => writeln!(f, "FAILED: {}", failures.join("; ")),

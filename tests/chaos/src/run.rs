@@ -19,7 +19,7 @@ use tertulia_soak::{
     world::{Wait, World},
 };
 use tertulia_test_invariants::{Invariant, Violations};
-use tertulia_test_support::{Cluster, Member, Patroni, target_folder};
+use tertulia_test_support::{Cluster, Member, Patroni, RedisServers, target_folder};
 use tokio::{
     task::{JoinError, spawn_local},
     time::{sleep, timeout},
@@ -29,6 +29,7 @@ use crate::{
     Options,
     absentees::{Absentees, PushService},
     course::Course,
+    diagnosis::{Diagnosis, Symptoms},
     outage::{SlotWait, Window},
     report::{Happened, Observed, Report},
     schedule::{CERTIFICATE_LIFETIME, Effect, Kind, NODES, Need, Planned, ROUTERS, STORES, Schedule, WORKERS},
@@ -51,6 +52,8 @@ const PROBE_LIMIT: Duration = Duration::from_secs(1);
 /// A node that served all its slots is whole; with so many of them over all nodes the cluster is.
 /// Acks that took this long are told of.
 const WAIT_TOLD: Duration = Duration::from_millis(500);
+/// A diagnosed fault lasts no longer than this just because it was planned to.
+const HOLD_DIAGNOSED_MAX: Duration = Duration::from_secs(9);
 const SERVING: &str = "tertulia_node_slots_serving";
 const FENCED: &str = "tertulia_node_fenced_batches_total";
 const INBOX_GAPS: &str = "tertulia_node_inbox_gaps_total";
@@ -78,11 +81,16 @@ pub async fn chaos(options: &Options) -> anyhow::Result<Report> {
         None
     };
     let cluster = match &machines {
-        Some(store) => cluster.store_at(ON_MACHINES, store.dsn(DATABASE)),
+        Some(store) => {
+            cluster.store_at(ON_MACHINES, store.dsn(DATABASE)).set(&format!("stores.{ON_MACHINES}.copies"), 2)
+        }
         None => cluster,
     };
+    let redis = if needs(Need::RedisCluster) { Some(RedisServers::cluster().await) } else { None };
+    let cluster = cluster.set_all(redis.as_ref().map(RedisServers::settings).unwrap_or_default());
     let cluster =
         if faults.contains(&Kind::ConvertStore) { cluster.start_unconverted().await } else { cluster.start().await };
+    let diagnosis = if options.diagnose { Some(Diagnosis::start(&cluster).await) } else { None };
     let routers = (1..=ROUTERS).map(|id| cluster.address(Member::Router(id))).collect();
     let chat = Chat::start(&options.crowd, routers, options.time()).await?;
     let world = chat.world.clone();
@@ -94,6 +102,8 @@ pub async fn chaos(options: &Options) -> anyhow::Result<Report> {
         world: &world,
         absentees: &absentees,
         machines,
+        redis: redis.as_ref(),
+        diagnosis,
         course: Course::new(),
         observed: Observed::default(),
         caused: Vec::new(),
@@ -120,7 +130,7 @@ pub async fn chaos(options: &Options) -> anyhow::Result<Report> {
             break;
         }
         sleep(at - Instant::now()).await;
-        run.fault(planned).await?;
+        run.fault(if options.diagnose { Planned { severity: 1.0, ..planned } } else { planned }).await?;
         if run.is_lost {
             break;
         }
@@ -172,6 +182,8 @@ pub struct Run<'a> {
     pub absentees: &'a Absentees,
     /// Those that a store is on, where it is on several.
     pub machines: Option<Patroni>,
+    pub redis: Option<&'a RedisServers>,
+    diagnosis: Option<Diagnosis>,
     pub course: Course,
     pub observed: Observed,
     /// ERROR lines that a fault was to cause.
@@ -215,7 +227,27 @@ impl Run<'_> {
             self.observed.spurious_take_overs += self.take_overs() - take_overs;
         }
         self.observed.faults.push(Happened { kind, window, healed_in });
+        if let Some(diagnosis) = self.diagnosis.as_ref().filter(|_| !self.is_lost) {
+            let outcome = diagnosis.quiet(self.cluster).await;
+            self.note_diagnosis(kind, outcome.map(|()| "doctor and the alerts are quiet".to_owned()));
+        }
         Ok(())
+    }
+
+    /// Lets a fault last: for its time, and with a diagnosis until the tools show it.
+    pub async fn hold(&mut self, planned: Planned) {
+        let (Some(diagnosis), Some(symptoms)) = (&self.diagnosis, Symptoms::of(planned)) else {
+            return sleep(planned.hold).await;
+        };
+        let (outcome, ()) =
+            tokio::join!(diagnosis.find(self.cluster, &symptoms), sleep(planned.hold.min(HOLD_DIAGNOSED_MAX)));
+        self.observed.diagnosed += u64::from(outcome.is_ok());
+        self.note_diagnosis(planned.kind, outcome);
+    }
+
+    fn note_diagnosis(&mut self, kind: Kind, outcome: Result<String, String>) {
+        self.observed.complaints.extend(outcome.as_ref().err().map(|error| format!("{}: {error}", kind.name())));
+        self.course.note(outcome.unwrap_or_else(|error| error));
     }
 
     /// How often the controllers took slots from a node, by their logs.

@@ -87,6 +87,16 @@ pub enum Kind {
     ReplaceRouters,
     /// A router is frozen until its certificate has expired, and must get a new one.
     ExpireCertificate,
+    /// SIGKILL of two nodes. Only if it is named, or with --diagnose, as the next three.
+    KillMajority,
+    /// SIGKILL of all workers.
+    KillWorkers,
+    /// A session keeps a store's log locked.
+    LockStore,
+    /// A router restarts with an issuer whose keys are at a 404.
+    LoseKeys,
+    /// SIGSTOP of the primary and the replica that have the queue of notifications, in a Redis Cluster. Only if it is named.
+    FreezeRedisShard,
 }
 
 impl Kind {
@@ -134,12 +144,22 @@ impl Kind {
             | Self::ConvertStore
             | Self::ReplaceRouters
             | Self::ExpireCertificate
+            | Self::KillMajority
+            | Self::KillWorkers
+            | Self::LockStore
+            | Self::LoseKeys
+            | Self::FreezeRedisShard
             | Self::SwitchPrimary => Effect::Other,
         }
     }
 
     pub const fn needs_joining(self) -> bool {
         matches!(self, Self::ReplaceRouters | Self::ExpireCertificate)
+    }
+
+    /// These are outages, in which only the tools have something to prove.
+    pub const fn is_for_diagnosis(self) -> bool {
+        matches!(self, Self::KillMajority | Self::KillWorkers | Self::LockStore | Self::LoseKeys)
     }
 
     /// What it is done with.
@@ -164,7 +184,12 @@ impl Kind {
             | Self::ConvertStore
             | Self::ReplaceRouters
             | Self::ExpireCertificate
+            | Self::KillMajority
+            | Self::KillWorkers
+            | Self::LockStore
+            | Self::LoseKeys
             | Self::MoveSlotsCrashPostgres => Need::Nothing,
+            Self::FreezeRedisShard => Need::RedisCluster,
             Self::CutOffNode
             | Self::DeafenNode
             | Self::MuteNode
@@ -204,13 +229,14 @@ pub enum Need {
     Strace,
     /// A store on two machines, with Patroni. Each fault takes up to half a minute: only whoever names them has them.
     Machines,
+    RedisCluster,
 }
 
 impl Need {
     /// Why it cannot be had here, in words.
     pub fn unavailable(self) -> Option<&'static str> {
         match self {
-            Self::Nothing => None,
+            Self::Nothing | Self::RedisCluster => None,
             Self::Hosts => Hosts::unavailable(),
             Self::Datagrams => Hosts::unavailable_for_datagrams(),
             Self::Disks => Disks::unavailable(),
@@ -304,15 +330,16 @@ impl Iterator for Schedule {
         let stopped = Duration::from_secs(1).mul_f64(dice.random_range(0.5..=stopped)).min(PAUSE_MAX);
         let (store, severity, seed) = (dice.random_range(1..=STORES), dice.random(), dice.random());
         let (victim, hold) = match kind {
-            Kind::KillNode | Kind::KillNodeFreezeLanes => (node, down),
+            Kind::KillNode | Kind::KillNodeFreezeLanes | Kind::KillMajority => (node, down),
             Kind::PauseNode => (node, stopped),
             Kind::RestartNode | Kind::RollingRestart => (node, Duration::ZERO),
-            Kind::KillRouter | Kind::ReplaceRouters => (router, down),
+            Kind::KillRouter | Kind::ReplaceRouters | Kind::LoseKeys => (router, down),
             Kind::ExpireCertificate => (router, CERTIFICATE_LIFETIME + down),
             Kind::RestartRouter => (router, Duration::ZERO),
             Kind::CrashPostgres => (Member::Postgres, down / 3),
             Kind::KillRedis | Kind::FlushRedis | Kind::PauseRedis | Kind::FullRedis => (Member::Redis, down),
-            Kind::KillWorker => (Member::Worker(id.min(WORKERS)), down),
+            Kind::FreezeRedisShard => (Member::Redis, parted),
+            Kind::KillWorker | Kind::KillWorkers => (Member::Worker(id.min(WORKERS)), down),
             Kind::SpoilPush => (Member::Worker(1), parted),
             Kind::CutOffNode | Kind::DeafenNode | Kind::MuteNode | Kind::PartNodes | Kind::PartStores => (node, parted),
             Kind::PartRouter => (router, parted),
@@ -323,7 +350,7 @@ impl Iterator for Schedule {
             Kind::DiskFull => (Member::Postgres, FULL_MAX.mul_f64(0.3 + 0.7 * severity)),
             Kind::SlowFsyncNode => (node, parted),
             Kind::FailingFsyncNode => (node, down),
-            Kind::SlowFsyncStore => (Member::Postgres, parted),
+            Kind::SlowFsyncStore | Kind::LockStore => (Member::Postgres, parted),
             Kind::FailingFsyncStore
             | Kind::KillPrimary
             | Kind::KillPatroni

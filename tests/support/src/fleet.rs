@@ -18,7 +18,7 @@ use tertulia_wire::client::Format;
 use tokio_postgres::NoTls;
 
 use crate::{
-    Client, DEADLINE, Hosts, Login, PortBlock, binary, client, eventually, eventually_within,
+    Client, DEADLINE, Disks, Hosts, Login, PortBlock, binary, client, eventually, eventually_within,
     folder::new_folder,
     http,
     member::{Process, Signal, is_error, keep_logs},
@@ -71,10 +71,7 @@ impl Fleet {
                 .expect("a file can be written");
             fs::write(own.join("secrets").join(STORE_ROLE), format!("{PASSWORD}\n")).expect("a file can be written");
         }
-        let mut command = Command::new("redis-server");
-        command.args(["--bind", &redis.ip().to_string(), "--port", &redis.port().to_string()]);
-        command.args(["--save", "", "--protected-mode", "no"]);
-        fleet.spawn("redis", command, &fleet.folder);
+        fleet.start_redis();
         for &store in fleet.stores.keys() {
             fleet.start_store(store).await;
             let admin = fleet.sql(store, "postgres").await;
@@ -202,6 +199,48 @@ impl Fleet {
         self.with("redis", Process::kill);
     }
 
+    pub fn start_redis(&self) {
+        let mut command = Command::new("redis-server");
+        command.args(["--bind", &self.redis.ip().to_string(), "--port", &self.redis.port().to_string()]);
+        command.args(["--save", "", "--protected-mode", "no"]);
+        self.spawn("redis", command, &self.folder);
+    }
+
+    pub async fn crash_store(&self, store: u32) {
+        let name = format!("store-{store}");
+        self.with(&name, |process| process.signal(Signal::Quit));
+        self.end_of(&name).await;
+    }
+
+    /// Puts the tables of a store that is still empty on a disk of their own, which is disk 1 of [`Self::disks_of`].
+    pub async fn give_disk(&mut self, store: u32) {
+        self.stores.get_mut(&store).expect("it is a store").0.add_disks(1);
+        let (admin, folder) = (self.sql(store, "postgres").await, self.disks_of(store).folder(1));
+        let create = format!("CREATE TABLESPACE disk LOCATION '{}'", folder.display());
+        for statement in [&create, "ALTER DATABASE chat SET TABLESPACE disk"] {
+            admin.batch_execute(statement).await.expect("a database can be moved");
+        }
+    }
+
+    pub fn disks_of(&self, store: u32) -> &Disks {
+        self.stores[&store].0.disks().expect("it was given one")
+    }
+
+    /// Starts a synchronous standby of a store. Returns the DSN of both servers, and a superuser's session on the standby.
+    pub async fn add_standby(&mut self, store: u32) -> (String, tokio_postgres::Client) {
+        let (host, standby, (server, primary)) = (self.hosts.gateway(), self.ports.take(), &self.stores[&store]);
+        server.make_standby((host, *primary).into(), (host, standby).into());
+        let mut command = server.standby();
+        command.args(["-c", "max_connections=200"]);
+        self.spawn(&format!("standby-{store}"), command, &self.folder);
+        let (session, admin) =
+            (connect(&format!("host={host} port={standby} dbname=chat")).await, self.sql(store, "chat").await);
+        for statement in ["ALTER SYSTEM SET synchronous_standby_names = '*'", "SELECT pg_reload_conf()"] {
+            admin.batch_execute(statement).await.expect("a setting can be changed");
+        }
+        (format!("host={host},{host} port={primary},{standby} user={STORE_ROLE} dbname=chat"), session)
+    }
+
     /// Stops a store's Postgres, and starts it on another port.
     pub async fn move_store(&mut self, store: u32) {
         let name = format!("store-{store}");
@@ -260,11 +299,7 @@ impl Fleet {
 
     /// As the superuser, who needs no password.
     pub async fn sql(&self, store: u32, database: &str) -> tokio_postgres::Client {
-        let dsn = format!("{} user={} dbname={database}", self.dsn(store), postgres::USER);
-        let connected = eventually("Postgres", async || tokio_postgres::connect(&dsn, NoTls).await.ok());
-        let (client, connection) = connected.await;
-        tokio::spawn(connection);
-        client
+        connect(&format!("{} dbname={database}", self.dsn(store))).await
     }
 
     pub fn log(&self, machine: u32) -> String {
@@ -278,7 +313,7 @@ impl Fleet {
         }
     }
 
-    async fn start_store(&self, store: u32) {
+    pub async fn start_store(&self, store: u32) {
         let (server, port) = &self.stores[&store];
         let mut command = server.server();
         command.args(["-c", "max_connections=200", "-p", &port.to_string()]);
@@ -317,6 +352,13 @@ impl Drop for Fleet {
         drop(self.watchdog.take());
         self.running().values_mut().for_each(|process| _ = process.kill());
     }
+}
+
+async fn connect(dsn: &str) -> tokio_postgres::Client {
+    let dsn = format!("{dsn} user={}", postgres::USER);
+    let (client, connection) = eventually("Postgres", async || tokio_postgres::connect(&dsn, NoTls).await.ok()).await;
+    tokio::spawn(connection);
+    client
 }
 
 /// The timeouts are for many unoptimised processes on two cores.

@@ -2,7 +2,10 @@
 
 use std::{collections::BTreeMap, fs, process::Command, time::Duration};
 
-use crate::{GuardedFolder, PortBlock, eventually, eventually_within, member::Process};
+use crate::{
+    GuardedFolder, PortBlock, eventually, eventually_within,
+    member::{Process, Signal},
+};
 
 /// Sentinel retries a fail-over that it could not begin only after a pause.
 const FAIL_OVER_LIMIT: Duration = Duration::from_secs(60);
@@ -95,13 +98,29 @@ impl RedisServers {
 
     /// Kills the primary that has the key, and its replica. The cluster goes on serving its other keys.
     pub fn lose_shard_of(&mut self, key: &str) {
+        self.do_without_shard_of(key).iter().for_each(|port| _ = self.data.remove(port).expect("it runs").kill());
+    }
+
+    /// The same by SIGSTOP. Returns their ports, for [`Self::thaw`].
+    pub fn freeze_shard_of(&self, key: &str) -> Vec<u16> {
+        let ports = self.do_without_shard_of(key);
+        ports.iter().for_each(|port| self.data[port].signal(Signal::Stop));
+        ports
+    }
+
+    pub fn thaw(&self, ports: &[u16]) {
+        ports.iter().for_each(|port| self.data[port].signal(Signal::Continue));
+    }
+
+    /// Has the other servers go on when the key's shard is gone. Returns the ports of that shard.
+    fn do_without_shard_of(&self, key: &str) -> Vec<u16> {
         let primary = self.primary_of(key);
         let is_lost = |port: &u16| {
             *port == primary || self.ask(*port, "INFO replication").contains(&format!("master_port:{primary}\r"))
         };
         let (lost, others): (Vec<u16>, Vec<u16>) = self.data.keys().partition(|port| is_lost(port));
         others.iter().for_each(|port| assert_eq!(self.ask(*port, "CONFIG SET cluster-require-full-coverage no"), "OK"));
-        lost.iter().for_each(|port| _ = self.data.remove(port).expect("it runs").kill());
+        lost
     }
 
     /// Moves the slot of the key to another primary of the cluster. `halfway` runs when half of its keys have moved.

@@ -1,14 +1,14 @@
 //! RPC metrics. Handles are looked up once per label combination.
 
 use std::{
-    sync::OnceLock,
+    sync::{Arc, OnceLock},
     time::{Duration, Instant},
 };
 
 use metrics::{Counter, Gauge, Histogram, counter, gauge, histogram};
 use tertulia_wire::cluster::CallKind;
 
-use super::Class;
+use super::{Class, network::Network};
 use crate::metrics::{RPC_CALL_SECONDS, RPC_CALLS_TOTAL, RPC_CONNECTIONS, RPC_CONNECTS_TOTAL};
 
 /// How a call ended.
@@ -64,12 +64,15 @@ pub(super) struct Counters {
     side: Side,
     calls: [[OnceLock<Counter>; CallEnd::COUNT]; CallKind::COUNT],
     seconds: [OnceLock<Histogram>; CallKind::COUNT],
+    /// The same for both sides.
+    pub network: Arc<Network>,
 }
 
 impl Counters {
-    pub fn new(side: Side) -> Self {
+    pub fn new(side: Side, network: Arc<Network>) -> Self {
         Self {
             side,
+            network,
             calls: [const { [const { OnceLock::new() }; CallEnd::COUNT] }; CallKind::COUNT],
             seconds: [const { OnceLock::new() }; CallKind::COUNT],
         }

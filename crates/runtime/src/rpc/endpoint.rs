@@ -15,12 +15,13 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    Class, Client, IDLE_TIMEOUT, Inbox, KEEP_ALIVE, PeerAddress, Service, close,
+    Class, Client, IDLE_TIMEOUT, Inbox, KEEP_ALIVE, PeerAddress, Service,
+    accept::{self, Acceptor},
+    close,
     counters::{Counters, Side},
     credentials::{Credentials, RenewError},
     line::{In, Line, Neighbours, NobodyThere, Out},
     link::{self, Dismissals, Shared},
-    server::{self, Acceptor},
 };
 use crate::{
     PeerName,
@@ -106,7 +107,7 @@ impl Endpoint {
             neighbours: Neighbours::default(),
             local_address,
             supervisor: supervisor.clone(),
-            client_counters: Arc::new(Counters::new(Side::Client)),
+            client_counters: Arc::new(Counters::new(Side::Client, Arc::default())),
             dismissals,
             stop: CancellationToken::new(),
         })
@@ -132,6 +133,11 @@ impl Endpoint {
         self.local_address
     }
 
+    /// Names the peers to which the network has been poor in the last seconds.
+    pub fn check_network(&self) -> Vec<tertulia_wire::cluster::Check> {
+        self.client_counters.network.checks(std::time::Instant::now())
+    }
+
     /// A client of one peer. The connection is made at the first call (or [`Client::watch_state`]) and kept from then on.
     pub fn peer(&self, peer: PeerAddress, class: Class, inbox: Arc<dyn Inbox>) -> Client {
         let stop = self.stop.child_token();
@@ -149,9 +155,10 @@ impl Endpoint {
     /// Accepts connections from now on and hands their calls to `service`. To be called once.
     pub fn serve(&self, service: Arc<dyn Service>) {
         self.credentials.serve(&self.quic);
-        let acceptor = Arc::new(Acceptor::new(self.credentials.clone(), service, self.supervisor.token()));
-        let receiving = server::receive(self.neighbours.visitors(self.name), acceptor.clone(), self.supervisor.clone());
-        let accepting = server::accept(self.quic.clone(), acceptor, self.supervisor.clone());
+        let counters = Counters::new(Side::Server, self.client_counters.network.clone());
+        let acceptor = Arc::new(Acceptor::new(self.credentials.clone(), service, counters, self.supervisor.token()));
+        let receiving = accept::receive(self.neighbours.visitors(self.name), acceptor.clone(), self.supervisor.clone());
+        let accepting = accept::accept(self.quic.clone(), acceptor, self.supervisor.clone());
         self.supervisor.spawn(TaskSpec::fatal("rpc accept").abort_last(), async move {
             accepting.await;
             Ok(())

@@ -41,8 +41,15 @@ pub(super) struct Ending {
 impl Line {
     /// The negotiated version. Without negotiation it is the first release's.
     pub fn version(&self) -> Version {
-        let Self::Quic(connection) = self else { return Version::V3 };
+        let Self::Quic(connection) = self else { return Version::NEWEST };
         alpn_of(connection).and_then(|name| Version::from_alpn(&name)).unwrap_or(Version::V1)
+    }
+
+    pub const fn quic(&self) -> Option<&quinn::Connection> {
+        match self {
+            Self::Quic(connection) => Some(connection),
+            Self::Memory(_) => None,
+        }
     }
 
     pub fn close(&self, code: VarInt, reason: &[u8]) {

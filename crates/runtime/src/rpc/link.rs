@@ -193,7 +193,7 @@ async fn keep_for_ever(shared: &Arc<Shared>, way: &Way) {
                 let gauge = shared.counters.connected(shared.class);
                 tracing::info!(peer = %shared.name, class = shared.class.as_str(), generation, "connected");
                 shared.enter(Phase::Up(session.link.clone()));
-                let reason = session.run().await;
+                let reason = session.run(shared).await;
                 shared.enter(Phase::Connecting);
                 drop(gauge);
                 tracing::info!(peer = %shared.name, class = shared.class.as_str(), generation, %reason, "connection lost");
@@ -230,7 +230,9 @@ async fn connect(shared: &Arc<Shared>, way: &Way, address: &str, generation: u64
     let (line, out, into) = open(shared, way, address).await?;
     let first = match line.version() {
         Version::V1 | Version::V2 => Call::Ping,
-        Version::V3 => Call::Introduce(Introduction { version: env!("CARGO_PKG_VERSION").to_owned(), level: LEVEL }),
+        Version::V3 | Version::V4 => {
+            Call::Introduce(Introduction { version: env!("CARGO_PKG_VERSION").to_owned(), level: LEVEL })
+        }
     };
     let session = Session::start(shared, line, out, into, generation);
     let answered = async { session.link.send(first, None)?.await };
@@ -278,8 +280,11 @@ impl Session {
     }
 
     /// Until the connection is lost; says why.
-    async fn run(mut self) -> anyhow::Error {
-        let ended = self.tasks.join_next().await;
+    async fn run(mut self, shared: &Shared) -> anyhow::Error {
+        let ended = tokio::select! {
+            ended = self.tasks.join_next() => ended,
+            never = shared.counters.network.watch(shared.name, self.line.quic()) => match never {},
+        };
         let reason = match ended {
             Some(Ok(Ok(()))) | None => anyhow::anyhow!("the peer ended the stream"),
             Some(Ok(Err(ReadFrameError::Codec(error)))) => {

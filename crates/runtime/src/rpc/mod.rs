@@ -17,23 +17,25 @@
 //! Deliberately absent: retries of calls (only the caller knows whether a call may be repeated), and more than one stream per
 //! class (a slow large answer delays what is behind it, so what must not wait gets a class of its own).
 
+mod accept;
 mod client;
 mod counters;
 mod credentials;
 mod endpoint;
 mod line;
 mod link;
+mod network;
 mod outbox;
 mod server;
 mod stream;
 
 pub use client::{CallError, CallOptions, Client, Inbox, LinkState, NoInbox, PeerAddress};
 
+pub(crate) use accept::chain_of;
 pub use credentials::RenewError;
 pub(crate) use endpoint::transport;
 pub use endpoint::{BindError, Endpoint, EndpointConfig};
 pub use line::Neighbours;
-pub(crate) use server::chain_of;
 pub use server::{Connection, ConnectionId, NotifyError, Responder, Service};
 
 use std::time::Duration;

@@ -71,7 +71,7 @@ impl Outbox {
     }
 
     pub fn push(&self, frame: &Frame, bound: Bound) -> Result<(), PushError> {
-        if self.version < Version::V3 {
+        if self.version < Version::NEWEST {
             return self.push_as_it_is(&frame.for_version(self.version), bound);
         }
         self.push_as_it_is(frame, bound)
@@ -179,7 +179,7 @@ mod tests {
 
     #[tokio::test]
     async fn what_was_pushed_before_the_writer_ran_is_one_batch_in_order() {
-        let outbox = Outbox::new(1024, Version::V3);
+        let outbox = Outbox::new(1024, Version::NEWEST);
         for id in 0..3 {
             outbox.push(&call(id), Bound::Limited).unwrap();
         }
@@ -192,7 +192,7 @@ mod tests {
 
     #[tokio::test]
     async fn what_can_wait_goes_with_the_next_write_or_after_a_moment() {
-        let (outbox, start) = (Outbox::new(1024, Version::V3), Instant::now());
+        let (outbox, start) = (Outbox::new(1024, Version::NEWEST), Instant::now());
         let patient = Frame::Answer { id: 1, answer: Answer::Typing };
         for _ in 0..2 {
             outbox.push(&patient, Bound::Limited).unwrap();
@@ -211,7 +211,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_peer_of_an_older_version_gets_what_it_can_read() {
-        let trace = |span| TraceId::new(1).map(|id| Trace { id, span });
+        let trace = |span| TraceId::new(1).map(|id| Trace { span, ..Trace::from(id) });
         let ping = |trace| Frame::Call { id: 1, trace, call: Call::Ping };
         let (sampled, plain) = (ping(trace(SpanId::new(2))), ping(trace(None)));
         for (version, expected) in [(Version::V1, &plain), (Version::V2, &sampled)] {
@@ -224,7 +224,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_full_outbox_refuses_what_is_limited_until_it_is_drained() {
-        let outbox = Outbox::new(16, Version::V3);
+        let outbox = Outbox::new(16, Version::NEWEST);
         while outbox.push(&call(1), Bound::Limited).is_ok() {}
         assert!(matches!(outbox.push(&call(1), Bound::Limited), Err(PushError::Full)));
         outbox.push(&Frame::Answer { id: 1, answer: Answer::Ping }, Bound::Unlimited).unwrap();
@@ -235,7 +235,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_closed_outbox_hands_out_its_rest_and_then_ends() {
-        let outbox = Outbox::new(1024, Version::V3);
+        let outbox = Outbox::new(1024, Version::NEWEST);
         outbox.push(&call(1), Bound::Limited).unwrap();
         outbox.close();
         assert!(matches!(outbox.push(&call(2), Bound::Limited), Err(PushError::Closed)));

@@ -1,17 +1,16 @@
-//! The answering side: accepts connections, reads calls in order, and carries answers and notices back.
+//! The answering side: reads a connection's calls in order, and carries answers and notices back.
 
 use std::{
     fmt,
     sync::{
-        Arc,
-        atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering},
+        Arc, OnceLock,
+        atomic::{AtomicU64, AtomicUsize, Ordering},
     },
     time::{Duration, Instant},
 };
 
 use futures_util::{FutureExt, future::BoxFuture};
-use quinn::{Incoming, VarInt};
-use rustls_pki_types::CertificateDer;
+use quinn::{ConnectionError, VarInt};
 use tertulia_shard_map::JoinTokenId;
 use tertulia_wire::{
     Trace,
@@ -20,24 +19,19 @@ use tertulia_wire::{
     },
 };
 use tokio::{
-    sync::{Notify, Semaphore, mpsc},
+    sync::Notify,
     time::{sleep, timeout},
 };
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    CLOSE_DRAIN, CONNECT_TIMEOUT, CONNECTIONS_MAX, Class, JOINING_MAX, QUEUE_BYTES_MAX, SERVED_IN_FLIGHT_MAX, close,
-    counters::{CallEnd, Counters, Side},
-    credentials::Credentials,
-    line::{In, Line, Out, Visitor, alpn_of},
+    CLOSE_DRAIN, Class, QUEUE_BYTES_MAX, SERVED_IN_FLIGHT_MAX, close,
+    counters::{CallEnd, Counters},
+    line::Visitor,
     outbox::{Bound, Outbox, PushError},
     stream::{FrameReader, ReadFrameError, write_batches},
 };
-use crate::{
-    Holder, PeerName,
-    tasks::{Supervisor, TaskSpec},
-    tls::PeerNameError,
-};
+use crate::{Holder, PeerName};
 
 /// How long the last bytes of a connection may take to arrive at the peer.
 const FLUSH_TIMEOUT: Duration = Duration::from_millis(500);
@@ -78,8 +72,8 @@ struct Inner {
     id: ConnectionId,
     peer: PeerName,
     token: Option<JoinTokenId>,
-    /// Set once the peer has closed the connection because it is stopping.
-    has_left: AtomicBool,
+    /// Set at the end, unless this side has closed the connection.
+    end: OnceLock<ConnectionError>,
     class: Class,
     outbox: Outbox,
     /// Cancelled by [`Connection::close`].
@@ -116,7 +110,12 @@ impl Connection {
 
     /// Whether the peer has ended the connection in order, and did not just fall silent.
     pub fn has_left(&self) -> bool {
-        self.inner.has_left.load(Ordering::Relaxed)
+        matches!(self.inner.end.get(), Some(ConnectionError::ApplicationClosed(_)))
+    }
+
+    /// Whether the peer has fallen silent: it has crashed, is frozen or is cut off.
+    pub fn is_lost(&self) -> bool {
+        matches!(self.inner.end.get(), Some(ConnectionError::TimedOut | ConnectionError::Reset))
     }
 
     pub fn class(&self) -> Class {
@@ -214,139 +213,23 @@ impl fmt::Debug for Responder {
     }
 }
 
-/// Accepts connections for ever. At shutdown it turns new ones away.
-pub(super) async fn accept(endpoint: quinn::Endpoint, acceptor: Arc<Acceptor>, supervisor: Supervisor) {
-    let room = Arc::new(Semaphore::new(CONNECTIONS_MAX));
-    while let Some(incoming) = endpoint.accept().await {
-        let permit = match room.clone().try_acquire_owned() {
-            Ok(permit) if !acceptor.stop.is_cancelled() => permit,
-            _ => {
-                incoming.refuse();
-                continue;
-            }
-        };
-        let acceptor = acceptor.clone();
-        supervisor.spawn(TaskSpec::log_and_end("rpc connection"), async move {
-            let _permit = permit;
-            acceptor.serve(incoming).await;
-            Ok(())
-        });
-    }
+pub(super) struct Server {
+    pub service: Arc<dyn Service>,
+    pub counters: Arc<Counters>,
+    pub last_id: AtomicU64,
+    pub stop: CancellationToken,
 }
 
-/// Accepts connections from other roles of this process.
-pub(super) async fn receive(mut visitors: mpsc::Receiver<Visitor>, acceptor: Arc<Acceptor>, supervisor: Supervisor) {
-    while let Some(visitor) = visitors.recv().await {
-        // One that comes during a shutdown sees that its connection is dropped.
-        if acceptor.stop.is_cancelled() {
-            continue;
-        }
-        let acceptor = acceptor.clone();
-        supervisor.spawn(TaskSpec::log_and_end("in-process connection"), async move {
-            acceptor.run(visitor).await;
-            Ok(())
-        });
-    }
-}
-
-pub(super) struct Acceptor {
-    credentials: Credentials,
-    joining: Semaphore,
-    service: Arc<dyn Service>,
-    counters: Arc<Counters>,
-    last_id: AtomicU64,
-    stop: CancellationToken,
-}
-
-enum Arrival {
-    Member(Visitor),
-    Joining(quinn::Connection),
-}
-
-#[derive(Debug, thiserror::Error)]
-enum AcceptError {
-    #[error("the handshake failed")]
-    Handshake(#[from] quinn::ConnectionError),
-    #[error("the handshake timed out after {} ms", CONNECT_TIMEOUT.as_millis())]
-    Timeout,
-    #[error("cannot identify the peer")]
-    Nameless(#[from] PeerNameError),
-    #[error("the stream's first byte did not arrive")]
-    FirstByte(#[from] quinn::ReadExactError),
-    #[error("traffic class {0} is unknown")]
-    UnknownClass(u8),
-}
-
-impl Acceptor {
-    pub fn new(credentials: Credentials, service: Arc<dyn Service>, stop: CancellationToken) -> Self {
-        Self {
-            credentials,
-            joining: Semaphore::new(JOINING_MAX),
-            service,
-            counters: Arc::new(Counters::new(Side::Server)),
-            last_id: AtomicU64::new(0),
-            stop,
-        }
-    }
-
-    async fn serve(&self, incoming: Incoming) {
-        let address = incoming.remote_address();
-        match timeout(CONNECT_TIMEOUT, self.welcome(incoming)).await.unwrap_or(Err(AcceptError::Timeout)) {
-            Ok(Arrival::Member(visitor)) => self.run(visitor).await,
-            Ok(Arrival::Joining(quic)) => self.admit(&quic).await,
-            Err(error) => {
-                let error = anyhow::Error::from(error);
-                tracing::info!(%address, error = format!("{error:#}"), "a peer failed to connect");
-            }
-        }
-    }
-
-    async fn admit(&self, quic: &quinn::Connection) {
-        let Ok(_place) = self.joining.try_acquire() else {
-            return quic.close(close::UNWELCOME, b"too many are joining");
-        };
-        let (identity, answer) = (self.credentials.identity(), |from, request| self.service.join(from, request));
-        let serving = crate::join::server::serve(quic, &identity.keys().authorities, identity.cluster(), answer);
-        self.stop.run_until_cancelled(serving).await;
-    }
-
-    async fn welcome(&self, incoming: Incoming) -> Result<Arrival, AcceptError> {
-        let quic = incoming.await?;
-        if alpn_of(&quic).is_some_and(|name| name == join::ALPN) {
-            return Ok(Arrival::Joining(quic));
-        }
-        let (peer, token) = match self.credentials.identity().process_in(&chain_of(&quic)) {
-            Ok(peer) => peer,
-            Err(error) => {
-                quic.close(close::UNWELCOME, error.to_string().as_bytes());
-                return Err(error.into());
-            }
-        };
-        let (send, mut recv) = quic.accept_bi().await?;
-        let mut class = [0];
-        recv.read_exact(&mut class).await?;
-        let Some(class) = Class::from_byte(class[0]) else {
-            quic.close(close::PROTOCOL_ERROR, b"unknown traffic class");
-            return Err(AcceptError::UnknownClass(class[0]));
-        };
-        Ok(Arrival::Member(Visitor {
-            peer,
-            token,
-            class,
-            line: Line::Quic(quic),
-            out: Out::Quic(send),
-            into: In::Quic(recv),
-        }))
-    }
-
-    async fn run(&self, visitor: Visitor) {
+impl Server {
+    /// Serves one connection until it ends.
+    pub async fn run(&self, visitor: Visitor) {
         let Visitor { peer, token, class, line, mut out, into } = visitor;
         let connection = Connection {
             inner: Arc::new(Inner {
                 id: ConnectionId(self.last_id.fetch_add(1, Ordering::Relaxed) + 1),
                 peer,
                 token,
-                has_left: AtomicBool::new(false),
+                end: OnceLock::new(),
                 class,
                 outbox: Outbox::new(QUEUE_BYTES_MAX, line.version()),
                 closing: CancellationToken::new(),
@@ -396,10 +279,12 @@ impl Acceptor {
                 },
                 _ = &mut writing => (close::ENDED, "broken".to_owned()),
                 () = overdue => (close::ENDED, "closed".to_owned()),
+                never = self.counters.network.watch(peer, line.quic()) => match never {},
             }
         };
-        let has_left = matches!(line.close_reason(), Some(quinn::ConnectionError::ApplicationClosed(_)));
-        connection.inner.has_left.store(has_left, Ordering::Relaxed);
+        if let Some(reason) = line.close_reason() {
+            connection.inner.end.get_or_init(|| reason);
+        }
         drop(end);
         if self.stop.is_cancelled() && line.close_reason().is_none() {
             let _unacknowledged = timeout(FLUSH_TIMEOUT, out.finish()).await;
@@ -500,9 +385,4 @@ async fn read_calls(
         }
     }
     Ok(())
-}
-
-/// The peer's certificates; none if it has shown none.
-pub(crate) fn chain_of(quic: &quinn::Connection) -> Vec<CertificateDer<'static>> {
-    quic.peer_identity().and_then(|identity| identity.downcast().ok()).map_or_else(Vec::new, |chain| *chain)
 }

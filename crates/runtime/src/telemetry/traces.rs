@@ -10,6 +10,7 @@ mod export;
 
 use std::{
     fmt,
+    num::NonZeroI64,
     sync::{
         Arc,
         atomic::{AtomicU64, Ordering},
@@ -18,6 +19,8 @@ use std::{
 };
 
 use tertulia_wire::{SpanId, Trace, TraceId};
+
+use crate::tls::unix_time;
 
 pub use export::TracesError;
 use export::{Ended, Export, Value};
@@ -45,11 +48,12 @@ impl Traces {
         Ok(Self(Some(Arc::new(Recorder { export, sampler: Sampler::new(config.sample_percent) }))))
     }
 
-    /// Starts a command's first step, which decides whether the trace is sampled.
+    /// Starts a command's first step, which notes the time and decides whether the trace is sampled.
     pub fn begin(&self, name: &'static str, trace: Trace) -> Step {
+        let trace = Trace { received_at_ms: NonZeroI64::new(unix_time().as_millis() as i64), ..trace };
         match &self.0 {
             Some(recorder) if recorder.sampler.takes(&trace) => Step::open(recorder, name, trace, SystemTime::now()),
-            _ => Step { trace: Some(Trace::from(trace.id)), open: None },
+            _ => Step { trace: Some(decided(trace, false)), open: None },
         }
     }
 
@@ -57,7 +61,7 @@ impl Traces {
     pub fn begin_again(&self, name: &'static str, trace: Trace) -> Step {
         match &self.0 {
             Some(recorder) if recorder.sampler.took(&trace) => Step::open(recorder, name, trace, SystemTime::now()),
-            _ => Step { trace: Some(Trace::from(trace.id)), open: None },
+            _ => Step { trace: Some(decided(trace, false)), open: None },
         }
     }
 
@@ -104,7 +108,7 @@ impl Step {
         let step =
             Ended { name, trace: trace.id, span, parent: trace.span, started, attributes: Vec::new(), error: None };
         let open = Some(Box::new(Open { recorder: recorder.clone(), step }));
-        Self { trace: Some(Trace { id: trace.id, span: Some(span) }), open }
+        Self { trace: Some(Trace { span: Some(span), ..trace }), open }
     }
 
     /// The trace to pass to the following steps.
@@ -129,9 +133,10 @@ impl Step {
         self.open.is_some()
     }
 
-    /// The step's trace with its sampling decision, for [`Traces::begin_again`].
+    /// The step's trace with its time and its sampling decision, for [`Traces::begin_again`].
     pub fn decided(&self, trace: Trace) -> Trace {
-        decided(trace, self.is_recorded())
+        let received_at_ms = self.trace.and_then(|own| own.received_at_ms);
+        decided(Trace { received_at_ms, ..trace }, self.is_recorded())
     }
 
     pub fn count(&mut self, key: &'static str, count: u64) {
@@ -166,7 +171,7 @@ impl Drop for Step {
 
 /// A wish that was not granted is forgotten.
 fn decided(trace: Trace, is_recorded: bool) -> Trace {
-    if is_recorded { trace } else { trace.id.into() }
+    if is_recorded { trace } else { Trace { span: None, ..trace } }
 }
 
 /// Which traces are recorded. A command that is tried again is recorded whole, or not at all: the dice say the same of
@@ -224,7 +229,7 @@ mod tests {
     use super::*;
 
     fn trace(id: u128, span: Option<u64>) -> Trace {
-        Trace { id: TraceId::new(id).unwrap(), span: span.and_then(SpanId::new) }
+        Trace { id: TraceId::new(id).unwrap(), span: span.and_then(SpanId::new), received_at_ms: None }
     }
 
     #[test]
@@ -266,9 +271,14 @@ mod tests {
         let asked = trace(1, Some(2));
         let begun = traces.begin("command", asked);
         assert_eq!(
-            (begun.trace(), begun.is_recorded()),
+            (begun.trace().map(Trace::without_time), begun.is_recorded()),
             (Some(trace(1, None)), false),
             "nobody else records it either"
+        );
+        assert_eq!(
+            traces.begin_again("command", begun.decided(asked)).trace(),
+            begun.trace(),
+            "a retry keeps the time"
         );
         let step = traces.step("append", Some(asked));
         assert_eq!((step.trace(), step.part_since("commit", SystemTime::now()).trace()), (Some(asked), Some(asked)));

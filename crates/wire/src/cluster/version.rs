@@ -7,7 +7,8 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{JoinTokenId, Level, NodeId};
 
-use super::{Announcement, Answer, Call, Deliver, DeliverEntry, DeliverEvent, Frame, Notice, PushBatch};
+use super::{Answer, Call, Deliver, DeliverEntry, Frame, Notice, PushBatch};
+use crate::Trace;
 
 /// The first thing that a process sends on each connection.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,7 +38,8 @@ pub enum Dismissal {
 }
 
 /// Protocol versions that this build speaks, the newest first, as ALPN names.
-pub const ALPN: &[&[u8]] = &[b"tertulia-cluster/3", b"tertulia-cluster/2", b"tertulia-cluster/1"];
+pub const ALPN: &[&[u8]] =
+    &[b"tertulia-cluster/4", b"tertulia-cluster/3", b"tertulia-cluster/2", b"tertulia-cluster/1"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Version {
@@ -46,15 +48,20 @@ pub enum Version {
     V2,
     /// Processes introduce themselves, the map has a level, and nodes report unreachable stores.
     V3,
+    /// Traces carry the time at which their command was received.
+    V4,
 }
 
 impl Version {
+    pub const NEWEST: Self = Self::V4;
+
     /// What was negotiated. `None` for what this build has not offered.
     pub fn from_alpn(name: &[u8]) -> Option<Self> {
         match name {
             b"tertulia-cluster/1" => Some(Self::V1),
             b"tertulia-cluster/2" => Some(Self::V2),
             b"tertulia-cluster/3" => Some(Self::V3),
+            b"tertulia-cluster/4" => Some(Self::V4),
             _ => None,
         }
     }
@@ -65,6 +72,9 @@ impl Frame {
     #[must_use]
     pub fn for_version(&self, version: Version) -> Self {
         let mut frame = self.clone();
+        if version < Version::V4 {
+            frame.for_each_trace(|trace| *trace = trace.map(Trace::without_time));
+        }
         if version < Version::V3 {
             match &mut frame {
                 Self::Answer { answer: Answer::WatchMap(Some(map)), .. } | Self::Notice(Notice::Map(map)) => {
@@ -84,25 +94,34 @@ impl Frame {
         frame
     }
 
+    /// Version 1 has only the id of a call's trace.
     fn forget_traces(&mut self) {
+        let of_call = if let Self::Call { trace, .. } = self { *trace } else { None };
+        self.for_each_trace(|trace| *trace = None);
+        match self {
+            Self::Call { trace, .. } => *trace = of_call.map(|trace| trace.id.into()),
+            Self::Notice(Notice::Push(PushBatch { traces, .. })) => traces.clear(),
+            Self::Answer { answer: Answer::Load(load), .. } => load.delivery_lag_ms = None,
+            _ => {}
+        }
+    }
+
+    fn for_each_trace(&mut self, mut change: impl FnMut(&mut Option<Trace>)) {
         match self {
             Self::Call { trace, call, .. } => {
-                *trace = trace.map(|trace| trace.id.into());
+                change(trace);
                 match call {
                     Call::Deliver(Deliver { entries, .. }) => entries.iter_mut().for_each(|entry| match entry {
-                        DeliverEntry::Event(event) => event.trace = None,
+                        DeliverEntry::Event(event) => change(&mut event.trace),
                         DeliverEntry::Standing(_) => {}
                     }),
                     Call::Announce(announcements) => {
-                        for Announcement { event: DeliverEvent { trace, .. }, .. } in announcements {
-                            *trace = None;
-                        }
+                        announcements.iter_mut().for_each(|it| change(&mut it.event.trace))
                     }
                     _ => {}
                 }
             }
-            Self::Notice(Notice::Push(PushBatch { traces, .. })) => traces.clear(),
-            Self::Answer { answer: Answer::Load(load), .. } => load.delivery_lag_ms = None,
+            Self::Notice(Notice::Push(PushBatch { traces, .. })) => traces.iter_mut().for_each(change),
             Self::Answer { .. } | Self::Notice(Notice::Map(_) | Notice::Check | Notice::Describe) => {}
         }
     }
@@ -115,7 +134,7 @@ mod tests {
     #[test]
     fn every_version_that_is_offered_is_known_and_the_newest_comes_first() {
         let known: Vec<Option<Version>> = ALPN.iter().map(|name| Version::from_alpn(name)).collect();
-        assert_eq!(known, [Some(Version::V3), Some(Version::V2), Some(Version::V1)]);
+        assert_eq!(known, [Some(Version::NEWEST), Some(Version::V3), Some(Version::V2), Some(Version::V1)]);
         assert_eq!(Version::from_alpn(b"h3"), None);
     }
 }

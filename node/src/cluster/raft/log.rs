@@ -90,7 +90,9 @@ impl RaftLogStorage<Types> for LogStore {
         I::IntoIter: OptionalSend,
     {
         let entries: Vec<Entry> = entries.into_iter().collect();
+        let began = std::time::Instant::now();
         self.disk.run(move |disk| disk.append(&entries)).await.map_err(|e| write_logs(&e))?;
+        metrics::histogram!(crate::metrics::RAFT_SYNC_SECONDS).record(began.elapsed());
         callback.log_io_completed(Ok(()));
         Ok(())
     }

@@ -186,7 +186,8 @@ impl Lane {
         let open = self.open.as_ref().ok_or(StoreError::Unavailable(None))?;
         let client = open.client.get()?;
         let query = client.execute(statement, params);
-        tokio::time::timeout(REPLY_TIMEOUT, query).await.map_err(|_| StoreError::Unavailable(None))??;
+        let outcome = tokio::time::timeout(REPLY_TIMEOUT, query).await.map_err(|_| StoreError::Unavailable(None))?;
+        outcome.inspect_err(|error| self.store.note_refusal(error))?;
         Ok(())
     }
 
@@ -205,7 +206,8 @@ impl Lane {
             };
             client.query(&statement, params).await
         };
-        Ok(tokio::time::timeout(REPLY_TIMEOUT, asking).await.map_err(|_| StoreError::Unavailable(None))??)
+        let outcome = tokio::time::timeout(REPLY_TIMEOUT, asking).await.map_err(|_| StoreError::Unavailable(None))?;
+        Ok(outcome.inspect_err(|error| self.store.note_refusal(error))?)
     }
 }
 

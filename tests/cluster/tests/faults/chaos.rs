@@ -20,7 +20,14 @@ async fn routers_that_come_and_go_and_certificates_that_expire_break_no_promise(
     break_no_promise(6, &["--faults", "replace-routers,expire-certificate,kill-node"]).await;
 }
 
-async fn break_no_promise(count: u64, flags: &[&str]) {
+/// `scripts/chaos --diagnose` has all kinds. These are the ones that no other test shows to both `doctor` and an alert.
+#[tokio::test]
+async fn doctor_and_an_alert_show_each_fault_that_lasts() {
+    let faults = "lose-packets,part-router,slow-fsync-node,disk-full,spoil-push";
+    assert_eq!(break_no_promise(5, &["--diagnose", "--faults", faults]).await["diagnosed"], 5);
+}
+
+async fn break_no_promise(count: u64, flags: &[&str]) -> Value {
     let mut command = Command::new(binary("tertulia-chaos"));
     // It ends with the last fault, a minute and a half after the start, or much later on a slow day.
     command.args(["--minutes", "8", "--count", &count.to_string(), "--every", "1", "--seed", SEED]);
@@ -45,4 +52,5 @@ async fn break_no_promise(count: u64, flags: &[&str]) {
     // Both counts grow with the time that the faults take, which is half a minute on a fast day.
     assert!(report["pushes"]["wanted"].as_u64() > Some(10), "{report:#}");
     println!("{report:#}\n{course}");
+    report
 }

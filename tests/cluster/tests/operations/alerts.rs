@@ -54,11 +54,14 @@ const WORKER_HAS_ANOTHER_REDIS: [&str; 1] = ["TertuliaQueueStalled"];
 const STORE_IS_LOCKED: [&str; 1] = ["TertuliaStoreStalled"];
 const ROUTERS_ARE_CUT_OFF: [&str; 4] =
     ["TertuliaNoRouter", "TertuliaNodeUnreachable", "TertuliaBudgetBurnsFast", "TertuliaBudgetBurnsSlowly"];
+/// Raised in `faults::chaos`.
+const HARDWARE_IS_POOR: [&str; 2] = ["TertuliaNetworkPoor", "TertuliaNodeDiskPoor"];
 
 #[test]
 fn every_alert_has_its_fault_here() {
     let there: BTreeSet<&str> = ALERTS.lines().filter_map(|line| line.trim().strip_prefix("- alert: ")).collect();
-    let faults: [&[&str]; 22] = [
+    let faults: [&[&str]; 23] = [
+        &HARDWARE_IS_POOR,
         &ISSUER_IS_GONE,
         &EXPO_REFUSES,
         &STANDBY_IS_AWAY,

@@ -6,6 +6,7 @@ mod growth;
 mod health;
 mod identity;
 mod machines;
+mod outages;
 mod pooler;
 mod recovery;
 mod tokens;
@@ -50,11 +51,33 @@ fn failure(output: &Output) -> String {
     text
 }
 
+/// Waits until the command ends with this code and prints the text. Returns all that it printed.
+async fn says(fleet: &Fleet, command: &str, code: i32, text: &str) -> String {
+    eventually_within(&format!("{command} to exit with {code} and print {text:?}"), SLOTS_RETURN, async || {
+        let Output { status, stdout, .. } = fleet.try_ctl(&[command]).await;
+        let printed = String::from_utf8_lossy(&stdout).into_owned();
+        println!("{command}: {status}\n{printed}");
+        (status.code() == Some(code) && printed.contains(text)).then_some(printed)
+    })
+    .await
+}
+
+async fn is_quiet(fleet: &Fleet) {
+    says(fleet, "status", 0, "").await;
+    says(fleet, "doctor", 0, "").await;
+}
+
+async fn add_store(fleet: &Fleet, dsn: &str, flags: &[&str]) {
+    fleet
+        .ctl_with(&[&["store", "add", "--dsn", dsn, "--password-secret", STORE_ROLE, "--rebalance"], flags].concat())
+        .await;
+}
+
 /// Three voters, of which only the first has the issuer, and two stores that both have slots. Returns the flag with the nodes' token.
 async fn three_nodes_and_two_stores(machines: u32) -> (Fleet, String) {
     let fleet = founded(machines, 2).await;
     let token = fleet.token("node").await;
-    fleet.ctl_with(&["store", "add", "--dsn", &fleet.dsn(2), "--password-secret", STORE_ROLE, "--rebalance"]).await;
+    add_store(&fleet, &fleet.dsn(2), &[]).await;
     for (machine, nodes) in [(2, &[1, 2][..]), (3, &[1, 2, 3])] {
         fleet.join(machine, "tertulia-node", &token);
         nodes_serve(&fleet, nodes).await;

@@ -182,3 +182,22 @@ async fn a_message_is_followed_by_its_trace_from_router_to_node_to_worker() {
     assert!(!unknown.status.success() && unknown.stdout.is_empty());
     stage.cluster.assert_no_errors();
 }
+
+#[tokio::test]
+async fn delivery_latency_includes_the_way_to_the_owner() {
+    const FROZEN: Duration = Duration::from_millis(700);
+    let cluster = Cluster::builder().nodes(1).stores(1).start().await;
+    let (mut ana, mut bea) = (cluster.connect(1, "ana").await, cluster.connect(2, "bea").await);
+    cluster.pause(Member::Node(1));
+    ana.begin(&Command::Send(message(bea.user(), "late", "hello"))).await;
+    // Commands start in order, so the router has the message by now.
+    ana.call(Command::Ping).await;
+    tokio::time::sleep(FROZEN).await;
+    cluster.resume(Member::Node(1));
+    bea.new_message().await;
+    let measured = async || {
+        let seconds = cluster.try_metric(Member::Router(2), "message_delivery_latency_seconds_sum").await.ok()?;
+        (seconds > 0.0).then_some(seconds)
+    };
+    assert!(eventually("a measurement", measured).await >= FROZEN.as_secs_f64());
+}

@@ -34,7 +34,9 @@ fn body() -> impl Strategy<Value = Bytes> {
 
 fn trace() -> impl Strategy<Value = Option<Trace>> {
     let span = option::of(any::<u64>()).prop_map(|span| span.and_then(SpanId::new));
-    (any::<u128>(), span).prop_map(|(id, span)| Some(Trace { id: TraceId::new(id)?, span }))
+    let time = prop_oneof![Just(0), 0..1_i64 << 48].prop_map(std::num::NonZeroI64::new);
+    (any::<u128>(), span, time)
+        .prop_map(|(id, span, received_at_ms)| Some(Trace { id: TraceId::new(id)?, span, received_at_ms }))
 }
 
 fn record() -> impl Strategy<Value = EventRecord> {
@@ -143,14 +145,16 @@ proptest! {
 
     #[test]
     fn what_an_older_version_does_not_know_is_left_out_for_it_and_nothing_else(frame in frame()) {
-        for version in [Version::V1, Version::V2, Version::V3] {
+        for version in [Version::V1, Version::V2, Version::V3, Version::V4] {
             let older = frame.for_version(version);
             let came = decode_frame(&mut encoded(&older)).unwrap();
             prop_assert_eq!(came.as_ref(), Some(&older));
             prop_assert_eq!(&older.for_version(version), &older);
             prop_assert!(encoded(&older).len() <= encoded(&frame).len());
         }
-        prop_assert_eq!(&frame.for_version(Version::V3), &frame);
+        prop_assert_eq!(&frame.for_version(Version::NEWEST), &frame);
+        let older = format!("{:?}", frame.for_version(Version::V3));
+        prop_assert!(!older.contains("received_at_ms: Some"), "{}", older);
     }
 
     #[test]
@@ -186,7 +190,7 @@ fn every_call_answer_and_push_comes_back_as_it_was() {
     let frames = (samples::calls().into_iter().map(|call| Frame::Call { id: 1, trace: None, call }))
         .chain(samples::answers().into_iter().map(|answer| Frame::Answer { id: 2, answer }));
     for frame in frames {
-        for version in [Version::V1, Version::V2, Version::V3] {
+        for version in [Version::V1, Version::V2, Version::V3, Version::V4] {
             let sent = frame.for_version(version);
             assert_eq!(decode_frame(&mut encoded(&sent)).unwrap(), Some(sent), "{version:?}");
         }
@@ -326,7 +330,8 @@ fn frames_on_the_wire_are_what_they_were_in_version_1() {
         assert_eq!(frame.for_version(Version::V1), frame);
     }
     let span = SpanId::new(0x00f0_67aa_0ba9_02b7);
-    let sampled = Frame::Call { id: 0, trace: id_of_trace.map(|id| Trace { id, span }), call: Call::Ping };
+    let sampled =
+        Frame::Call { id: 0, trace: id_of_trace.map(|id| Trace { span, ..Trace::from(id) }), call: Call::Ping };
     let expected = ["00000027", "81a443616c6c9300c4180af7651916cd43dd8448eb211c80319c00f067aa0ba902b7a450696e67"];
     assert_eq!(hex(&sampled), expected.concat(), "what version 2 adds");
 }

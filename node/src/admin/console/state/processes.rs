@@ -47,7 +47,7 @@ pub struct ProcessLine {
 pub struct Latency {
     /// At the router, from a send to its acknowledgement.
     pub ack: Option<Percentiles>,
-    /// From the commit to the recipient's session.
+    /// From the sender's router to the recipient's socket.
     pub delivery: Option<Percentiles>,
     pub commit: Option<Percentiles>,
 }

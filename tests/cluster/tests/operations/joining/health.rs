@@ -1,30 +1,14 @@
 //! What `tertuliactl status` and `doctor` say during an outage, and after it.
 
-use std::{fs, process::Output};
+use std::fs;
 
 use serde_json::Value;
 use tertulia_test_support::{
-    Fleet, Receiver, eventually_within,
+    Fleet, Receiver,
     fleet::{NODE_ADMIN_PORT, ROUTER_ADMIN_PORT, STORE_ROLE},
 };
 
-use super::{CERTIFICATE_LIFETIME, SLOTS_RETURN, founded, say};
-
-/// Waits until the command ends with this code and prints the text. Returns all that it printed.
-async fn says(fleet: &Fleet, command: &str, code: i32, text: &str) -> String {
-    eventually_within(&format!("{command} to exit with {code} and print {text:?}"), SLOTS_RETURN, async || {
-        let Output { status, stdout, .. } = fleet.try_ctl(&[command]).await;
-        let printed = String::from_utf8_lossy(&stdout).into_owned();
-        println!("{command}: {status}\n{printed}");
-        (status.code() == Some(code) && printed.contains(text)).then_some(printed)
-    })
-    .await
-}
-
-async fn is_quiet(fleet: &Fleet) {
-    says(fleet, "status", 0, "").await;
-    says(fleet, "doctor", 0, "").await;
-}
+use super::{CERTIFICATE_LIFETIME, founded, is_quiet, say, says};
 
 #[tokio::test]
 async fn a_locked_store_and_a_read_only_one_are_named() {

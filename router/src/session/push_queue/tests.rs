@@ -1,0 +1,108 @@
+use std::time::{Duration, Instant};
+
+use super::{super::drain::Drain, *};
+
+fn push_queue(queue_bytes: usize) -> PushQueue {
+    PushQueue::new(SessionId::from_u128(1), Format::Json, queue_bytes)
+}
+
+fn envelope() -> Bytes {
+    Bytes::from_static(b"0123456789abcdef0123456789abcdef0123")
+}
+
+#[test]
+fn an_overflow_drops_pushes_and_ends_with_a_resync() {
+    let slot = push_queue(250);
+    let outcomes = [(); 4].map(|()| slot.push(envelope()));
+    assert_eq!(outcomes, [Pushed::Queued, Pushed::Queued, Pushed::Dropped, Pushed::Dropped]);
+
+    let mut out = VecDeque::new();
+    let taken = slot.take(1, &mut out);
+    assert_eq!((out.len(), taken.resync), (1, None), "the resync waits for what was queued before the drop");
+    assert_eq!(slot.push(envelope()), Pushed::Dropped, "nothing overtakes the resync");
+    let taken = slot.take(1000, &mut out);
+    assert_eq!((out.len(), taken.resync), (2, Some(ResyncReason::Overflow)));
+    assert_eq!(slot.push(envelope()), Pushed::Queued, "live again once told");
+}
+
+#[test]
+fn a_client_without_room_hears_of_a_drop_later_and_of_its_end_at_once() {
+    let slot = push_queue(250);
+    let mut out = VecDeque::new();
+    slot.resync(ResyncReason::OwnerChanged);
+    let disabled =
+        ProfileFlags { shares_presence: true, disabled: true, signed_out: false, restraints: Restraints::NONE };
+    slot.set_flags(disabled.clone());
+    let taken = slot.take(0, &mut out);
+    assert_eq!((taken.resync, taken.flags), (None, Some(disabled)));
+    assert_eq!(slot.take(1, &mut out).resync, Some(ResyncReason::OwnerChanged));
+}
+
+#[test]
+fn flags_that_were_pushed_are_newer_than_an_answer_that_was_asked_for_before() {
+    let flags = |shares_presence| ProfileFlags {
+        shares_presence,
+        disabled: false,
+        signed_out: false,
+        restraints: Restraints::NONE,
+    };
+    let take = |slot: &PushQueue| slot.take(0, &mut VecDeque::new()).flags;
+    let slot = push_queue(250);
+    slot.ask_flags();
+    slot.answer_flags(flags(false));
+    assert_eq!(take(&slot), Some(flags(false)));
+    slot.ask_flags();
+    slot.set_flags(flags(true));
+    slot.answer_flags(flags(false));
+    assert_eq!(take(&slot), Some(flags(true)));
+}
+
+#[test]
+fn many_small_pushes_are_bounded_too() {
+    let slot = push_queue(1000);
+    let queued = (0..1000).filter(|_| slot.push(Bytes::from_static(b"x")) == Pushed::Queued).count();
+    assert!(queued < 20, "{queued}");
+}
+
+#[test]
+fn what_is_ephemeral_is_dropped_first_and_without_a_word() {
+    let slot = push_queue(1000);
+    let queued = |outcome| outcome == Pushed::Queued;
+    assert_eq!([(); 4].map(|()| queued(slot.push_ephemeral(envelope()))), [true, true, false, false]);
+    assert!(queued(slot.push(envelope())), "there is room for what counts");
+    let mut out = VecDeque::new();
+    assert_eq!(slot.take(1000, &mut out).resync, None);
+    assert_eq!(out.len(), 3);
+    assert!(queued(slot.push_ephemeral(envelope())), "again once the client has caught up");
+}
+
+#[test]
+fn a_presence_that_was_dropped_is_still_news() {
+    let (slot, user) = (push_queue(300), UserId::from_u128(1));
+    slot.watch(&[user]).unwrap();
+    let online = Presence { user, online: true, last_seen_ms: None };
+    slot.push(envelope());
+    assert_eq!(slot.push_presence(&online, envelope()), Pushed::Dropped);
+    assert!(slot.is_news(&online));
+    slot.take(1000, &mut VecDeque::new());
+    let slot = push_queue(1000);
+    slot.watch(&[user]).unwrap();
+    assert_eq!(slot.push_presence(&online, envelope()), Pushed::Queued);
+    assert!(!slot.is_news(&online));
+    assert_eq!(slot.take_watches(), [user]);
+    assert!(!slot.is_news(&online), "nobody is watched any more");
+}
+
+#[test]
+fn a_word_to_the_session_is_given_out_once() {
+    let slot = push_queue(1000);
+    let leave = Drain::new(Duration::from_secs(1), 1, Instant::now()).leave(Instant::now(), 0.0);
+    slot.go_away(leave);
+    slot.resync(ResyncReason::OwnerChanged);
+    let mut out = VecDeque::new();
+    let taken = slot.take(1000, &mut out);
+    assert!(taken.leave == Some(Box::new(leave)) && taken.flags.is_none());
+    assert_eq!(taken.resync, Some(ResyncReason::OwnerChanged));
+    let taken = slot.take(1000, &mut out);
+    assert!(taken.leave.is_none() && taken.resync.is_none());
+}
