@@ -1,6 +1,9 @@
 //! Makes a cluster of a node that was started with `--join`. The other nodes then join it by themselves.
 
-use std::{net::SocketAddr, time::Instant};
+use std::{
+    net::SocketAddr,
+    time::{Duration, Instant},
+};
 
 use anyhow::{Context as _, bail};
 use futures_util::StreamExt;
@@ -24,6 +27,9 @@ use crate::{
     membership::with_nodes,
     nodes::operator,
 };
+
+/// A node that has just been started needs less.
+const HINT_AFTER: Duration = Duration::from_secs(5);
 
 /// The one node to ask: a member of a cluster, or the node that is to be the first.
 pub struct FirstSeed {
@@ -121,11 +127,17 @@ pub async fn found(config: &Config, founding: &Founding, deadline: Instant) -> a
 pub async fn wait_for_first_seed(config: &Config, deadline: Instant) -> anyhow::Result<FirstSeed> {
     // Without a certificate, waiting does not help.
     let operator = operator(config)?;
+    let mut hint_at = Some(Instant::now() + HINT_AFTER);
     loop {
         match first_seed(config).await {
             Ok((address, members)) => return Ok(FirstSeed { address, members, operator }),
             Err(problem) if Instant::now() >= deadline => return Err(problem.context("timed out")),
-            Err(_) => sleep(RETRY_INTERVAL).await,
+            Err(problem) => {
+                if hint_at.take_if(|at| *at <= Instant::now()).is_some() {
+                    eprintln!("waiting for every seed to answer: {problem:#}");
+                }
+                sleep(RETRY_INTERVAL).await;
+            }
         }
     }
 }

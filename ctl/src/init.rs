@@ -96,6 +96,13 @@ pub async fn create(config: &Config, founding: &Founding, wait: Duration) -> any
     Ok(outcome)
 }
 
+/// The cluster of the nodes that answer now, if they have one.
+pub async fn existing(config: &Config) -> Option<ClusterId> {
+    let config = crate::discover::complete(config.clone(), crate::discover::Passwords::Unneeded).await.ok()?;
+    let surveyed = crate::membership::with_nodes(&config, async |nodes| Ok(survey(nodes).await)).await.ok()?;
+    if let Survey::Initialised(cluster) = surveyed { Some(cluster) } else { None }
+}
+
 pub enum Initialisation {
     Made(ClusterId),
     Existed(ClusterId),

@@ -208,9 +208,13 @@ pub fn main() -> ExitCode {
             }
             Command::OfCluster(command) => {
                 let config = match command.needs_map() {
-                    Some(passwords) => complete(config()?, passwords).await?,
-                    None => config()?,
+                    Some(passwords) => complete(config()?, passwords).await,
+                    None => config(),
                 };
+                if let (Err(error), ClusterCommand::Status(OutputArgs { json: true })) = (&config, &command) {
+                    status::print_unreachable(error)?;
+                }
+                let config = config?;
                 if command.is_witnessed() {
                     witnessed(&config, act, run(command, &config)).await
                 } else {
@@ -339,8 +343,8 @@ async fn run(command: ClusterCommand, config: &Config) -> anyhow::Result<ExitCod
         ClusterCommand::Export(args) => export::run(config, &args).await?,
         ClusterCommand::User(command) => personal::run(config, &command).await?,
         ClusterCommand::RestorePoint(args) => restore_point::run(config, &args).await?,
-        ClusterCommand::Backup(args) => backup::backup(config, &args).await?,
-        ClusterCommand::Restore(args) => backup::restore(config, &args).await?,
+        ClusterCommand::Backup(args) => backup::until_terminated(backup::backup(config, &args)).await?,
+        ClusterCommand::Restore(args) => backup::until_terminated(backup::restore(config, &args)).await?,
         ClusterCommand::Queue(command) => queue::run(config, &command).await?,
         ClusterCommand::Push(command) => return push::run(config, &command).await,
         ClusterCommand::Trace(args) => trace::run(config, &args)?,

@@ -19,7 +19,9 @@ use crate::{
     processes::{self, Process},
 };
 
-#[derive(Debug, Serialize)]
+const RUN_DOCTOR: &str = "tertuliactl doctor looks for the cause";
+
+#[derive(Debug, Default, Serialize)]
 struct Report {
     healthy: bool,
     cluster: Option<ClusterId>,
@@ -91,7 +93,7 @@ pub async fn run(config: &Config, args: &OutputArgs) -> anyhow::Result<ExitCode>
         Ok(status) => Line { node, error: None, state: Some(state(&status)) },
         Err(error) => Line { node, error: Some(error.to_string()), state: None },
     });
-    let report = Report {
+    let mut report = Report {
         healthy,
         cluster,
         nodes: lines.collect(),
@@ -102,12 +104,38 @@ pub async fn run(config: &Config, args: &OutputArgs) -> anyhow::Result<ExitCode>
         findings,
     };
     if args.json {
+        report.findings.extend(findings_in(&report));
         let text = serde_json::to_string_pretty(&report)?;
         output::print(|out| writeln!(out, "{text}"))?;
     } else {
         output::print(|out| write_text(out, &report))?;
     }
     Ok(if healthy { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+/// What the text shows in lines of their own. So in JSON, `findings` has a problem whenever `healthy` is false.
+fn findings_in(report: &Report) -> Vec<Check> {
+    let of_node = |Line { node, error, state }: &Line| {
+        let text = match state {
+            None => error.clone().unwrap_or_default(),
+            Some(State { role: role @ ("uninitialised" | "no leader"), .. }) => (*role).to_owned(),
+            Some(State { stores_away: away, .. }) if !away.is_empty() => format!("store {} does not answer", away[0]),
+            Some(it) if it.slots_serving != it.slots_owned => {
+                format!("serves {} of {} slots", it.slots_serving, it.slots_owned)
+            }
+            Some(_) => return None,
+        };
+        Some(Check::problem(format!("node-{node}"), text, RUN_DOCTOR))
+    };
+    let of_stores = report.stores_short.iter().map(|short| Check::problem("stores", short.to_string(), RUN_DOCTOR));
+    report.nodes.iter().filter_map(of_node).chain(of_stores).collect()
+}
+
+/// For programs, also when no node can be found.
+pub fn print_unreachable(error: &anyhow::Error) -> anyhow::Result<()> {
+    let findings = vec![Check::problem("cluster", format!("{error:#}"), RUN_DOCTOR)];
+    let text = serde_json::to_string_pretty(&Report { findings, ..Report::default() })?;
+    output::print(|out| writeln!(out, "{text}"))
 }
 
 /// Whether the node has a leader, serves all its slots and reaches all stores.

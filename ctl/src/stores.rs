@@ -28,8 +28,9 @@ const OPENED_WITHIN: Duration = Duration::from_secs(6);
 const REACHED_WITHIN: Duration = Duration::from_secs(30);
 const OPENED_POLL: Duration = Duration::from_millis(200);
 const PRIMARY_WITHIN: Duration = Duration::from_secs(5);
-/// Differs between two running servers, even if one is a copy of the other.
-const SERVER_START: &str = "SELECT extract(epoch FROM pg_postmaster_start_time())::text";
+/// Differs between two places that take writes, even if one is a copy of the other.
+const PLACE: &str =
+    "SELECT concat_ws(' ', extract(epoch FROM pg_postmaster_start_time()), current_database(), current_schema())";
 
 #[derive(Debug, Subcommand)]
 pub enum StoreCommand {
@@ -232,7 +233,10 @@ async fn set(config: &Config, nodes: &Nodes, args: &SetArgs) -> anyhow::Result<E
     if let Some(old) = config.stores.get(&id)
         && let (Some(old), new) = tokio::join!(primary_of(old), primary_of(&new))
     {
-        ensure!(Some(old) == new, "another server still takes writes for store {id} at its old address: stop it first");
+        ensure!(
+            Some(old) == new,
+            "another server or database still takes writes for store {id} at its old address: stop it first"
+        );
     }
     nodes.change_topology(TopologyChange::SetStoreLocation { store: id, location }).await?;
     done(&format!("the nodes now reach store {id} with these settings"))
@@ -242,7 +246,7 @@ async fn set(config: &Config, nodes: &Nodes, args: &SetArgs) -> anyhow::Result<E
 async fn primary_of(store: &StoreConfig) -> Option<String> {
     let mut dsn = Dsn::parse(store.dsn.expose()).ok()?;
     dsn.target_session_attrs(TargetSessionAttrs::ReadWrite);
-    let ask = async { dsn.connect().await?.query_one(SERVER_START, &[]).await?.try_get(0) };
+    let ask = async { dsn.connect().await?.query_one(PLACE, &[]).await?.try_get(0) };
     timeout(PRIMARY_WITHIN, ask).await.ok()?.ok()
 }
 

@@ -86,7 +86,7 @@ pub async fn check_store(subject: &str, dsn: &Dsn, purpose: StoreUse, slots: Slo
         Ok(Err(error)) => error.source().map_or_else(|| error.to_string(), ToString::to_string),
         Err(_) => "no answer".to_owned(),
     };
-    let fix = "check its DSN and password, that its database exists, and that pg_hba.conf admits the nodes";
+    let fix = "start Postgres if it is down; otherwise check its DSN and password, that its database exists, and that pg_hba.conf admits the nodes";
     vec![Check::problem(subject, format!("cannot connect to a primary: {cause}"), fix)]
 }
 

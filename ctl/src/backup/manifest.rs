@@ -2,12 +2,14 @@
 
 use std::{
     collections::BTreeMap,
-    fs, io,
+    fs,
+    io::{self, BufRead as _, BufReader},
     path::{Path, PathBuf},
 };
 
 use anyhow::{Context as _, ensure};
 use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
 use tertulia_runtime::config::{read_text, read_text_from};
 use tertulia_shard_map::{
     JoinToken, JoinTokenId, NewStore, Pace, ShardMap, SlotCount, StoreId, StoreLocation, Topology, Weight,
@@ -18,6 +20,7 @@ const FILE: &str = "cluster.json";
 /// In place of a folder: standard output or input, for a container that has nowhere to write.
 pub const STREAM: &str = "-";
 const FORMAT: u32 = 1;
+const READ_BYTES: usize = 1 << 20;
 
 /// Nodes are not in it: they join the new cluster under new ids.
 #[derive(Debug, Serialize, Deserialize)]
@@ -38,6 +41,9 @@ pub struct SavedStore {
     pub location: Option<StoreLocation>,
     /// The Postgres schema in its dump. `None` without a dump.
     pub schema: Option<String>,
+    /// Of its dump, in hex. Backups of 0.3.0 have none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sha256: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -56,6 +62,7 @@ impl Manifest {
                     weight: store.weight,
                     location: locations.get(&id).cloned(),
                     schema: None,
+                    sha256: None,
                 },
             )
         });
@@ -69,6 +76,17 @@ impl Manifest {
         let (tokens, last_token, auto_rebalance) = (self.tokens.clone(), self.last_token, self.auto_rebalance);
         let topology = Topology { locations, tokens, last_token, auto_rebalance, ..Topology::default() };
         Founding { slots: self.slots, stores: stores.collect(), topology, adopts: true }
+    }
+
+    /// Fails unless the store's dump is the one that was saved.
+    pub fn check_dump(&self, folder: &Path, store: StoreId) -> anyhow::Result<()> {
+        let (file, Some(saved)) = (dump_of(folder, store), &self.stores[&store].sha256) else { return Ok(()) };
+        ensure!(
+            *saved == sha256_of(&file)?,
+            "the dump for store {store} is damaged, or is not of this backup: {}",
+            file.display()
+        );
+        Ok(())
     }
 
     pub fn write(&self, folder: &Path) -> anyhow::Result<()> {
@@ -99,4 +117,17 @@ impl Manifest {
 
 pub fn dump_of(folder: &Path, store: StoreId) -> PathBuf {
     folder.join(format!("store-{store}.dump"))
+}
+
+pub fn sha256_of(file: &Path) -> anyhow::Result<String> {
+    let hash = || {
+        let (mut reader, mut hash) = (BufReader::with_capacity(READ_BYTES, fs::File::open(file)?), Sha256::new());
+        while let chunk @ [_, ..] = reader.fill_buf()? {
+            hash.update(chunk);
+            let length = chunk.len();
+            reader.consume(length);
+        }
+        io::Result::Ok(hash.finalize().iter().map(|byte| format!("{byte:02x}")).collect())
+    };
+    hash().with_context(|| format!("failed to read {}", file.display()))
 }

@@ -9,6 +9,7 @@ use std::{
     os::unix::fs::DirBuilderExt,
     path::{Path, PathBuf},
     process::Stdio,
+    time::Duration,
 };
 
 use anyhow::{Context as _, bail, ensure};
@@ -16,10 +17,14 @@ use clap::Args;
 use futures_util::future::try_join_all;
 use tertulia_runtime::config::Config;
 use tertulia_shard_map::StoreId;
-use tokio::process::Command;
+use tokio::{
+    process::Command,
+    signal::unix::{SignalKind, signal},
+    time::sleep,
+};
 use tokio_postgres::Client;
 
-use self::manifest::{Manifest, STREAM, dump_of};
+use self::manifest::{Manifest, STREAM, dump_of, sha256_of};
 pub use self::restore::{RestoreArgs, restore};
 use crate::{
     membership::with_nodes,
@@ -31,6 +36,8 @@ use crate::{
 const NO_TIMEOUTS: &str = "-c statement_timeout=0 -c idle_in_transaction_session_timeout=0";
 const BEGIN: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
 const EXPORT: &str = "SELECT pg_export_snapshot(), current_schema()::text";
+/// `pg_dump` waits for a frozen server for ever. It writes nothing while it reads the catalogue, which can take minutes.
+const STALL_LIMIT: Duration = Duration::from_secs(15 * 60);
 
 #[derive(Debug, Args)]
 pub struct BackupArgs {
@@ -67,7 +74,11 @@ pub async fn backup(config: &Config, args: &BackupArgs) -> anyhow::Result<()> {
         let snapshots = pause(&config, async |_| try_join_all(exporters.iter().map(export)).await).await?.result;
         try_join_all(snapshots.iter().map(|snapshot| dump(&config, snapshot, folder))).await?;
         for Snapshot { store, schema, .. } in snapshots {
-            manifest.stores.entry(store).and_modify(|saved| saved.schema = Some(schema));
+            let sha256 = sha256_of(&dump_of(folder, store))?;
+            manifest
+                .stores
+                .entry(store)
+                .and_modify(|saved| (saved.schema, saved.sha256) = (Some(schema), Some(sha256)));
         }
     }
     manifest.write(folder)?;
@@ -81,6 +92,7 @@ pub async fn check(folder: &Path) -> anyhow::Result<()> {
     let dumped: Vec<StoreId> =
         manifest.stores.iter().filter(|(_, it)| it.schema.is_some()).map(|(id, _)| *id).collect();
     for &store in &dumped {
+        manifest.check_dump(folder, store)?;
         let mut command = Command::new("pg_restore");
         command.args(["--file", "/dev/null"]).arg(dump_of(folder, store));
         run_for(store, command).await?;
@@ -110,10 +122,30 @@ async fn export((store, client): &(StoreId, Client)) -> anyhow::Result<Snapshot>
 }
 
 async fn dump(config: &Config, snapshot: &Snapshot, folder: &Path) -> anyhow::Result<()> {
-    let mut command = Command::new("pg_dump");
+    let (mut command, file) = (Command::new("pg_dump"), dump_of(folder, snapshot.store));
     command.args(["--format=custom", "--no-publications", "--no-subscriptions", "--snapshot", &snapshot.id]);
-    command.args(["--schema", &quoted(&snapshot.schema), "--file"]).arg(dump_of(folder, snapshot.store));
-    run_on(config, snapshot.store, command).await
+    command.args(["--schema", &quoted(&snapshot.schema), "--file"]).arg(&file);
+    tokio::select! {
+        ended = run_on(config, snapshot.store, command) => ended,
+        () = stalled(&file, STALL_LIMIT) => bail!("store {} has sent nothing for {} minutes", snapshot.store, STALL_LIMIT.as_secs() / 60),
+    }
+}
+
+/// Returns once the file has not grown for this long.
+async fn stalled(file: &Path, limit: Duration) {
+    let mut before = None;
+    while before.replace(fs::metadata(file).map_or(0, |it| it.len())) != before {
+        sleep(limit).await;
+    }
+}
+
+/// Ends the work at SIGTERM, and with it `pg_dump` or `pg_restore`, which would otherwise go on alone.
+pub async fn until_terminated(work: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
+    let mut terminate = signal(SignalKind::terminate()).context("failed to listen for signals")?;
+    tokio::select! {
+        ended = work => ended,
+        _ = terminate.recv() => bail!("interrupted: repeat the command"),
+    }
 }
 
 fn quoted(name: &str) -> String {
@@ -142,5 +174,24 @@ async fn run_for(store: StoreId, mut command: Command) -> anyhow::Result<()> {
             )
         }
         Err(error) => Err(error).with_context(|| format!("failed to run {program}")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_dump_has_stalled_only_when_a_whole_period_adds_nothing() {
+        let (file, limit) =
+            (std::env::temp_dir().join(format!("tertulia-stalled-{}", std::process::id())), Duration::from_millis(1));
+        let mut waiting = std::pin::pin!(stalled(&file, limit));
+        for size in 1..=3 {
+            fs::write(&file, vec![0; size]).unwrap();
+            assert!(futures_util::FutureExt::now_or_never(&mut waiting).is_none());
+            sleep(3 * limit).await;
+        }
+        waiting.await;
+        fs::remove_file(&file).unwrap();
     }
 }

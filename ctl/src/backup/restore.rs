@@ -57,11 +57,20 @@ pub async fn restore(config: &Config, args: &RestoreArgs) -> anyhow::Result<()> 
         store.location = Some(StoreLocation { dsn: dsn.clone(), replication_dsn: None, ..before });
     }
     let with_stores = with_stores_of(config, &manifest)?;
+    if let Some(cluster) = init::existing(config).await {
+        bail!(
+            "these nodes belong to cluster {cluster}, and nothing was loaded. For a copy, give --config or --join of new nodes. \
+             Only to replace that cluster and lose what it has stored since, stop all its processes and delete its nodes' folders"
+        );
+    }
     let clients = connect_all(&with_stores, NO_TIMEOUTS).await?;
     let mut loads = Vec::new();
     for (id, client) in &clients {
         match (client.query_one(HAS_TABLES, &[]).await?.try_get(0)?, &manifest.stores[id].schema) {
-            (false, Some(schema)) => loads.push(load(&with_stores, (*id, client), schema, &args.folder)),
+            (false, Some(schema)) => {
+                manifest.check_dump(&args.folder, *id)?;
+                loads.push(load(&with_stores, (*id, client), schema, &args.folder));
+            }
             (false, None) => {
                 bail!("store {id} is empty, and the backup has only the topology: restore the store first")
             }
@@ -79,7 +88,7 @@ pub async fn restore(config: &Config, args: &RestoreArgs) -> anyhow::Result<()> 
         }
         Initialisation::Existed(cluster) => {
             bail!(
-                "the nodes belong to cluster {cluster}: start them with empty folders, and repeat this with --keep-data"
+                "the stores have their data, but the nodes belong to cluster {cluster}: repeat this with --keep-data and new nodes"
             )
         }
     }

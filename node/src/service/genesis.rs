@@ -12,6 +12,7 @@ use tertulia_shard_map::{
 };
 use tertulia_wire::cluster::{Founding, LEVEL, Refusal, TOPOLOGY, join::StoreRecord};
 use tokio::time::timeout;
+use xxhash_rust::xxh3::xxh3_64;
 
 use super::{Shared, processes::refuse_password_in};
 use crate::{
@@ -111,7 +112,9 @@ async fn take_over(shared: &Shared, stores: &OpenStores, slots: SlotCount) -> Re
             formers.insert(*id, former);
         }
     }
-    let (from, cluster) = succession(&formers, slots).map_err(Refusal::Invalid)?;
+    // Two restores of one backup, such as a staging copy, must not be able to take each other's stores.
+    let step = xxh3_64(shared.setup.report.address.as_deref().unwrap_or_default().as_bytes()) as u32;
+    let (from, cluster) = succession(&formers, slots, step).map_err(Refusal::Invalid)?;
     let recorded = formers.values().filter_map(|former| former.level).max();
     let connected = shared.peer_versions.processes().into_iter().map(|process| process.level);
     let level = stored_level::inherited(recorded, connected.chain(shared.config.cluster.level_max))
@@ -189,15 +192,24 @@ fn refuse_where_there_is_one(shared: &Shared) -> Result<(), Refusal> {
     }
 }
 
-/// Which cluster the stores were of, and which comes after it, whose id is the next one. Where an adoption broke off, stores may have that
-/// already: then it goes on under the same.
-fn succession(formers: &BTreeMap<StoreId, StoreRecord>, slots: SlotCount) -> Result<(ClusterId, ClusterId), String> {
-    let number = |cluster: ClusterId| u128::from_be_bytes(cluster.to_bytes());
-    let used = formers.values().filter(|former| !former.is_unused).map(|former| number(former.cluster)).min();
-    let newest = formers.values().map(|former| number(former.cluster)).max();
-    let newest = newest.ok_or("the stores are empty: run init without --adopt to create a cluster")?;
-    let next = used.map_or(newest, |last| last.wrapping_add(1));
-    let (first, next) = (ClusterId::from_u128(next.wrapping_sub(1)), ClusterId::from_u128(next));
+/// Which cluster the stores were of, and which comes after it: its id is greater by `step`. Where an adoption broke off, stores may have
+/// such an id already: then it goes on under the same.
+fn succession(
+    formers: &BTreeMap<StoreId, StoreRecord>,
+    slots: SlotCount,
+    step: u32,
+) -> Result<(ClusterId, ClusterId), String> {
+    let (number, step) = (|former: &StoreRecord| former.cluster.to_u128(), u128::from(step.max(1)));
+    let numbers = || formers.values().map(number);
+    let (oldest, newest) = numbers()
+        .min()
+        .zip(numbers().max())
+        .ok_or("the stores are empty: run init without --adopt to create a cluster")?;
+    let used = formers.values().filter(|former| !former.is_unused).map(number).min();
+    let first = used.unwrap_or(if oldest < newest { oldest } else { newest.wrapping_sub(step) });
+    let follows = |it: &u128| (1..=u128::from(u32::MAX)).contains(&it.wrapping_sub(first));
+    let next = numbers().find(follows).unwrap_or(first.wrapping_add(step));
+    let (first, next) = (ClusterId::from_u128(first), ClusterId::from_u128(next));
     for (id, former) in formers {
         if former.cluster != first && former.cluster != next {
             return Err(format!(
@@ -271,7 +283,8 @@ mod tests {
     fn stores_of_one_cluster_are_adopted_also_where_some_are_already() {
         let eight = SlotCount::try_from(8).unwrap();
         let next = |formers: [(StoreId, StoreRecord); 2]| {
-            succession(&formers.into(), eight).map(|(from, to)| [from, to].map(|id| u128::from_be_bytes(id.to_bytes())))
+            succession(&formers.into(), eight, 1)
+                .map(|(from, to)| [from, to].map(|id| u128::from_be_bytes(id.to_bytes())))
         };
         assert_eq!(next([former(7, 1), former(7, 2)]), Ok([7, 8]));
         let unused = |cluster, store| {
@@ -281,13 +294,15 @@ mod tests {
         assert_eq!(next([unused(8, 1), former(7, 2)]), Ok([7, 8]), "it broke off between the two");
         assert_eq!(next([unused(8, 1), unused(8, 2)]), Ok([7, 8]), "it broke off before there was a map");
         assert_eq!(next([former(7, 1), unused(7, 2)]), Ok([7, 8]), "a store that had no slots yet");
-        assert!(next([former(9, 1), former(7, 2)]).unwrap_err().contains("other stores belong to"));
+        assert_eq!(next([unused(900, 1), former(7, 2)]), Ok([7, 900]), "another node had begun it");
+        assert_ne!(succession(&[former(7, 1)].into(), eight, 1), succession(&[former(7, 1)].into(), eight, 2));
+        assert!(next([former(1 << 80, 1), former(7, 2)]).unwrap_err().contains("other stores belong to"));
         let (_, misplaced) = former(7, 2);
         assert!(next([(StoreId::new(1), misplaced), former(7, 2)]).unwrap_err().contains("was store 2"));
         let (id, mut written) = former(7, 1);
         written.writers.push("tertulia node-3 i1 lane 0".to_owned());
         assert!(next([(id, written), former(7, 2)]).unwrap_err().contains("node-3"));
-        assert!(succession(&BTreeMap::new(), eight).is_err());
-        assert!(succession(&[former(7, 1)].into(), SlotCount::DEFAULT).unwrap_err().contains("8 slots"));
+        assert!(succession(&BTreeMap::new(), eight, 1).is_err());
+        assert!(succession(&[former(7, 1)].into(), SlotCount::DEFAULT, 1).unwrap_err().contains("8 slots"));
     }
 }

@@ -11,7 +11,7 @@ use futures_util::future::join_all;
 use rustix::fs::statvfs;
 use tertulia_queue::{Depth as QueueDepth, Operator, Prober, QueueError, QueueName};
 use tertulia_runtime::PeerName;
-use tertulia_shard_map::StoreId;
+use tertulia_shard_map::{ClusterId, StoreId};
 use tertulia_wire::cluster::{Check, Severity};
 use tokio::{task::spawn_blocking, time::timeout};
 
@@ -46,7 +46,7 @@ impl Shared {
             self.store_probe.seen(Some(&map)).into_iter().filter(|seen| map.held_by(seen.store).next().is_some());
         let stores: Vec<_> = in_use.filter_map(|seen| Some((self.stores.get(&seen.store)?, seen.copies?))).collect();
         let (stores, queues) = tokio::join!(
-            join_all(stores.iter().map(|(store, copies)| check_writes(store, *copies, depth))),
+            join_all(stores.iter().map(|(store, copies)| check_writes(store, map.cluster(), *copies, depth))),
             join_all(self.queues.iter().map(|queue| self.check_queue(*queue, depth))),
         );
         stores.into_iter().chain(queues).flatten().collect()
@@ -54,7 +54,12 @@ impl Shared {
 
     /// The stores that have just refused a write of this node for lack of resources.
     pub(super) fn refused_writes(&self) -> Vec<Check> {
-        self.stores.all().values().filter_map(|store| Some(takes_no_writes(store.id(), &store.shortage()?))).collect()
+        let fix = "give the store's machine more room, or replace its disk; Postgres's log has more";
+        self.stores
+            .all()
+            .values()
+            .filter_map(|store| Some(takes_no_writes(store.id(), &store.shortage()?, fix)))
+            .collect()
     }
 
     async fn check_queue(&self, queue: QueueName, depth: Depth) -> Option<Check> {
@@ -110,11 +115,21 @@ fn judge_jobs(subject: &str, depth: &QueueDepth) -> Check {
     }
 }
 
-async fn check_writes(store: &Store, copies: u32, depth: Depth) -> Option<Check> {
+async fn check_writes(store: &Store, cluster: ClusterId, copies: u32, depth: Depth) -> Option<Check> {
     let (subject, wanted) = (format!("store {}", store.id()), store.copies_wanted());
     let checking = async {
+        let text = match store.cluster().await? {
+            Some(found) if found == cluster => None,
+            Some(other) => Some(format!("its database belongs to cluster {other}")),
+            None => Some("its database is empty".to_owned()),
+        };
+        if let Some(text) = text {
+            let fix = "bring the right database back, or give its address with tertuliactl store set; if it is lost, restore a backup";
+            return Ok(Some(Check::problem(&subject, text, fix)));
+        }
         if let Some(cause) = store.blockage().await? {
-            return Ok(Some(takes_no_writes(store.id(), &cause)));
+            let fix = "wait for that work or end it; check Postgres's disk and its synchronous standbys";
+            return Ok(Some(takes_no_writes(store.id(), &cause, fix)));
         }
         if depth == Depth::Look {
             return Ok(None);
@@ -129,7 +144,8 @@ async fn check_writes(store: &Store, copies: u32, depth: Depth) -> Option<Check>
         })
     };
     let outcome = timeout(STORE_WITHIN, checking).await.unwrap_or(Err(StoreError::Unavailable(None)));
-    outcome.unwrap_or_else(|error| Some(takes_no_writes(store.id(), &clock::chain(&error).to_string())))
+    let fix = "mend that cause in Postgres, or in the password's file; Postgres's log has more";
+    outcome.unwrap_or_else(|error| Some(takes_no_writes(store.id(), &clock::chain(&error).to_string(), fix)))
 }
 
 /// Writes and syncs a file beside the Raft log, and deletes it.
@@ -155,7 +171,6 @@ fn probe_disk(folder: &Path) -> io::Result<(Duration, u64)> {
     synced.map(|()| (took, disk.f_bavail.saturating_mul(disk.f_frsize)))
 }
 
-fn takes_no_writes(store: StoreId, cause: &str) -> Check {
-    let fix = "wait for that work or end it; check Postgres's disk and its synchronous standbys";
+fn takes_no_writes(store: StoreId, cause: &str, fix: &str) -> Check {
     Check::problem(format!("store {store}"), format!("takes no writes: {cause}"), fix)
 }

@@ -5,8 +5,10 @@ use std::{
     time::{Duration, Instant},
 };
 
+use tertulia_shard_map::ClusterId;
 use tokio::time::timeout;
 use tokio_postgres::error::SqlState;
+use uuid::Uuid;
 
 use super::{Store, StoreError};
 
@@ -24,10 +26,21 @@ const LOCK_HOLDER: &str = "SELECT format('%s (pid %s)', coalesce(nullif(a.applic
      WHERE l.granted AND l.mode IN ('ShareLock', 'ShareRowExclusiveLock', 'ExclusiveLock', 'AccessExclusiveLock') \
          AND l.database = (SELECT oid FROM pg_database WHERE datname = current_database()) \
          AND l.relation IN ('lane'::regclass, 'conversation'::regclass, 'event'::regclass, 'inbox'::regclass) LIMIT 1";
+const CLUSTER: &str = "SELECT cluster_id FROM store_identity";
 /// It changes no value, but is logged, synced and replicated like a message.
 const WRITE: &str = "UPDATE store_identity SET only_row = true";
 
 impl Store {
+    /// The cluster whose data the database has; `None` if it is empty.
+    pub async fn cluster(&self) -> Result<Option<ClusterId>, StoreError> {
+        match self.connect("check").await?.query_opt(CLUSTER, &[]).await {
+            Err(error) if error.code() == Some(&SqlState::UNDEFINED_TABLE) => Ok(None),
+            row => {
+                Ok(row?.map(|row| row.try_get(0)).transpose()?.map(|id: Uuid| ClusterId::from_bytes(id.into_bytes())))
+            }
+        }
+    }
+
     /// Why writes cannot finish, if they cannot. Writes nothing.
     pub async fn blockage(&self) -> Result<Option<String>, StoreError> {
         let client = self.connect("check").await?;

@@ -102,7 +102,14 @@ impl Diagnosis {
             Some(doctor(cluster).await).filter(is_complete)
         });
         let (prometheus, found) = tokio::join!(Prometheus::watch(cluster), found);
-        Self { prometheus, usual: found.into_iter().filter(|finding| finding.starts_with("warning")).collect() }
+        Self {
+            prometheus,
+            usual: found
+                .iter()
+                .filter(|finding| finding.starts_with("warning"))
+                .map(|it| without_processes(it).to_owned())
+                .collect(),
+        }
     }
 
     /// Waits for the symptoms. Returns what was seen, or else what is missing.
@@ -130,7 +137,12 @@ impl Diagnosis {
             let mut left = Vec::from_iter(self.prometheus.firing().await);
             left.retain(|alert| !MAY_FIRE.contains(&alert.as_str()));
             if left.is_empty() {
-                left.extend(doctor(cluster).await.into_iter().filter(|finding| !self.usual.contains(finding)));
+                left.extend(
+                    doctor(cluster)
+                        .await
+                        .into_iter()
+                        .filter(|finding| !self.usual.contains(without_processes(finding))),
+                );
             }
             match left.is_empty() {
                 true => return Ok(()),
@@ -139,6 +151,11 @@ impl Diagnosis {
             }
         }
     }
+}
+
+/// Those that join by address have other names after a restart.
+fn without_processes(finding: &str) -> &str {
+    finding.rsplit_once(" (").map_or(finding, |(text, _)| text)
 }
 
 /// The problems and warnings, each as `severity subject: text`.

@@ -168,7 +168,8 @@ impl Run<'_> {
                 session.batch_execute("ROLLBACK").await?;
             }
             Kind::LoseKeys => {
-                let missing = format!("http://{}/missing", cluster.metrics_address(victim));
+                // Its own port, unless it has a host of its own: there nothing listens on loopback.
+                let missing = format!("http://127.0.0.1:{}/missing", cluster.metrics_address(victim).port());
                 cluster.kill(victim);
                 cluster.start_with(victim, &[("auth.issuers.app.jwks_url", &missing)]);
                 self.hold(planned).await;

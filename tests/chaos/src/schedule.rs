@@ -93,7 +93,7 @@ pub enum Kind {
     KillWorkers,
     /// A session keeps a store's log locked.
     LockStore,
-    /// A router restarts with an issuer whose keys are at a 404.
+    /// A router restarts with an issuer whose keys cannot be fetched.
     LoseKeys,
     /// SIGSTOP of the primary and the replica that have the queue of notifications, in a Redis Cluster. Only if it is named.
     FreezeRedisShard,

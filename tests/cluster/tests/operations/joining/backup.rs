@@ -33,12 +33,15 @@ async fn a_backup_brings_stores_and_join_tokens_to_other_servers() {
     let whole = fs::read(&dump).unwrap();
     fs::write(&dump, &whole[..whole.len() - 100]).unwrap();
     assert!(failure(&fleet.try_ctl(&["restore", "saved", "--check"]).await).contains("for store 2"));
+    fs::copy(dump.with_file_name("store-1.dump"), &dump).unwrap();
+    assert!(failure(&fleet.try_ctl(&["restore", "saved", "--check"]).await).contains("is not of this backup"));
     fs::write(&dump, whole).unwrap();
+    let [first, second] = [1, 2].map(|store| format!("--dsn={store}={}", fleet.dsn(store + 2)));
+    assert!(failure(&fleet.try_ctl(&["restore", "saved", &first, &second]).await).contains("nothing was loaded"));
 
     lose_the_node(&fleet);
     assert!(failure(&fleet.try_ctl(&["restore", "pki"]).await).contains("not a complete backup"));
     assert!(failure(&fleet.try_ctl(&["restore", "saved"]).await).contains("store 1 is not empty"));
-    let [first, second] = [1, 2].map(|store| format!("--dsn={store}={}", fleet.dsn(store + 2)));
     fleet.ctl_with(&["restore", "saved", &first, &second]).await;
 
     for refused in [revoked, later] {

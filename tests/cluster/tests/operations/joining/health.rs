@@ -8,7 +8,7 @@ use tertulia_test_support::{
     fleet::{NODE_ADMIN_PORT, ROUTER_ADMIN_PORT, STORE_ROLE},
 };
 
-use super::{CERTIFICATE_LIFETIME, founded, is_quiet, say, says};
+use super::{CERTIFICATE_LIFETIME, failure, founded, is_quiet, say, says};
 
 #[tokio::test]
 async fn a_locked_store_and_a_read_only_one_are_named() {
@@ -34,6 +34,35 @@ async fn a_locked_store_and_a_read_only_one_are_named() {
     says(&fleet, "doctor", 1, "store 1").await;
     sql.batch_execute("ALTER DATABASE chat RESET default_transaction_read_only").await.unwrap();
     is_quiet(&fleet).await;
+}
+
+#[tokio::test]
+async fn a_copy_on_the_same_server_is_not_taken_for_the_store_and_a_foreign_database_is_named() {
+    let fleet = founded(1, 1).await;
+    let sql = fleet.sql(1, "chat").await;
+    // A dump has the same.
+    sql.batch_execute("CREATE SCHEMA copy; CREATE TABLE copy.store_identity AS TABLE store_identity; CREATE TABLE copy.slot_fence AS TABLE slot_fence").await.unwrap();
+    let copy = format!("{} options=-csearch_path=copy,public", fleet.dsn(1));
+    let refused =
+        failure(&fleet.try_ctl(&["store", "set", "1", "--dsn", &copy, "--password-secret", STORE_ROLE]).await);
+    assert!(refused.contains("still takes writes"), "{refused}");
+
+    sql.batch_execute("UPDATE store_identity SET cluster_id = gen_random_uuid()").await.unwrap();
+    for command in ["status", "doctor"] {
+        says(&fleet, command, 1, "its database belongs to cluster").await;
+    }
+}
+
+#[tokio::test]
+async fn status_in_json_has_a_problem_also_when_no_node_answers() {
+    let fleet = founded(1, 1).await;
+    fleet.kill(1);
+    let output = fleet.try_ctl(&["status", "--json"]).await;
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert!(
+        !output.status.success() && report["healthy"] == false && report["findings"][0]["severity"] == "problem",
+        "{report}"
+    );
 }
 
 #[tokio::test]
