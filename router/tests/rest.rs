@@ -441,6 +441,6 @@ async fn a_trace_is_carried_along_and_named_in_the_answer() {
     let headers = [&format!("authorization: Bearer {}", ana.token), &format!("x-trace-id: {TRACE}")];
     let answer = raw(ana.address, "GET", "/v1/sync", &headers.map(String::as_str), "").await;
     assert_eq!((answer.header("x-trace-id"), answer.header("cache-control")), (Some(TRACE), Some("no-store")));
-    assert!(node.memory().traces.contains(&TRACE.parse().unwrap()));
+    assert!(node.memory().traces.iter().any(|trace| trace.id.to_string() == TRACE));
     cluster.stop().await;
 }
