@@ -24,13 +24,18 @@ impl RedisClient {
 
     /// Also checks that it runs scripts, and keeps what it is given.
     pub async fn check(&self) -> Vec<Check> {
-        let tried = async {
+        let attempt = async || {
             let found = self.0.get().find().await?;
             let mut write = redis::cmd("EVAL");
             write.arg("return redis.call('SET', KEYS[1], 1, 'PX', 1)").arg(1).arg("tertulia:doctor");
             RedisLink::required(self.clone()).command::<()>(&write, ANSWER_WITHIN).await.map(|()| found)
         };
-        let Found { mut connection, server, .. } = match tried.await {
+        // A busy machine can miss one deadline.
+        let tried = match attempt().await {
+            Err(error) if error.is_timeout() => attempt().await,
+            tried => tried,
+        };
+        let Found { mut connection, server, .. } = match tried {
             Ok(found) => found,
             Err(error) => return vec![unusable(&error)],
         };
