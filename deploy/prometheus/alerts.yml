@@ -379,5 +379,5 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Devices are notified late"
-          description: "The 95th percentile from the decision to notify to the end of the job is {{ $value | humanizeDuration }}. The target is 5 s."
+          description: "The 95th percentile from the commit to the push service's answer is {{ $value | humanizeDuration }}. The target is 5 s."
           runbook: docs/operate/recovery.md#alerts

@@ -923,11 +923,11 @@ tests:
   - name: notifications; webhooks do not count
     interval: 15s
     input_series:
-      - series: tertulia_worker_job_age_seconds_bucket{job="tertulia-worker", process="worker-1", queue="push", le="5"}
+      - series: tertulia_worker_push_latency_seconds_bucket{job="tertulia-worker", process="worker-1", le="5"}
         values: 0+96x39 3840+90x40
-      - series: tertulia_worker_job_age_seconds_bucket{job="tertulia-worker", process="worker-1", queue="push", le="10"}
+      - series: tertulia_worker_push_latency_seconds_bucket{job="tertulia-worker", process="worker-1", le="10"}
         values: 0+100x80
-      - series: tertulia_worker_job_age_seconds_bucket{job="tertulia-worker", process="worker-1", queue="push", le="+Inf"}
+      - series: tertulia_worker_push_latency_seconds_bucket{job="tertulia-worker", process="worker-1", le="+Inf"}
         values: 0+100x80
       - series: tertulia_worker_job_age_seconds_bucket{job="tertulia-worker", process="worker-1", queue="webhook", le="10"}
         values: 0x80
@@ -941,5 +941,5 @@ tests:
           - exp_labels: {severity: warning}
             exp_annotations:
               summary: Devices are notified late
-              description: The 95th percentile from the decision to notify to the end of the job is 7.5s. The target is 5 s.
+              description: The 95th percentile from the commit to the push service's answer is 7.5s. The target is 5 s.
               runbook: docs/operate/recovery.md#alerts

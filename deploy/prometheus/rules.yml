@@ -55,9 +55,8 @@ groups:
       - record: tertulia:query_seconds:p95
         labels: {query: read}
         expr: histogram_quantile(0.95, sum by (le) (rate(tertulia_node_query_seconds_bucket[2m])))
-      # From the decision to notify to the end of the job.
       - record: tertulia:push_seconds:p95
-        expr: histogram_quantile(0.95, sum by (le) (rate(tertulia_worker_job_age_seconds_bucket{queue="push"}[2m])))
+        expr: histogram_quantile(0.95, sum by (le) (rate(tertulia_worker_push_latency_seconds_bucket[2m])))
       # Counts only failures that the cluster caused.
       - record: tertulia:sends_failed:ratio
         expr: >-

@@ -32,6 +32,8 @@ BEGIN
             ON CONFLICT (slot, id) DO UPDATE SET
                 name = excluded.name, members = excluded.members, large = excluded.large,
                 created_by = excluded.created_by, created_at_ms = excluded.created_at_ms, settings = excluded.settings;
+        INSERT INTO typed_conversation SELECT c.slot, type_keys(c.settings), c.id FROM unnest(c_slot, c_id, c_settings) AS c (slot, id, settings)
+            WHERE c.settings IS NOT NULL ON CONFLICT DO NOTHING;
     END IF;
     IF cardinality(m_slot) > 0 THEN
         INSERT INTO member (slot, conversation_id, user_id, role, joined_seq, left_seq)

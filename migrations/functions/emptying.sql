@@ -82,3 +82,62 @@ BEGIN
     PERFORM note_emptied(p_slot, p_conversation, emptied || targets);
     RETURN cardinality(emptied);
 END $$;
+
+-- The offset after the MessagePack value at p_at. Bodies have no floats and no extension types.
+CREATE OR REPLACE FUNCTION msgpack_end(p_bytes bytea, p_at integer) RETURNS integer LANGUAGE plpgsql IMMUTABLE AS $$
+DECLARE
+    pending integer := 1;
+    head    integer;
+    size    integer;
+BEGIN
+    WHILE pending > 0 LOOP
+        head := get_byte(p_bytes, p_at);
+        size := CASE WHEN head BETWEEN 128 AND 159 THEN head % 16 WHEN head BETWEEN 160 AND 191 THEN head - 160
+                     WHEN head BETWEEN 204 AND 211 THEN 1 << (head % 4) ELSE 0 END;
+        FOR place IN 1 .. CASE WHEN head IN (196, 217) THEN 1 WHEN head IN (197, 218, 220, 222) THEN 2
+                               WHEN head IN (198, 219, 221, 223) THEN 4 ELSE 0 END LOOP
+            p_at := p_at + 1;
+            size := size * 256 + get_byte(p_bytes, p_at);
+        END LOOP;
+        IF head BETWEEN 128 AND 143 OR head IN (222, 223) THEN
+            pending := pending + 2 * size;
+        ELSIF head BETWEEN 144 AND 159 OR head IN (220, 221) THEN
+            pending := pending + size;
+        ELSE
+            p_at := p_at + size;
+        END IF;
+        p_at := p_at + 1;
+        pending := pending - 1;
+    END LOOP;
+    RETURN p_at;
+END $$;
+
+-- A GroupBody of crates/wire without its name (n) and settings (s).
+CREATE OR REPLACE FUNCTION without_settings(p_body bytea) RETURNS bytea LANGUAGE plpgsql IMMUTABLE STRICT AS $$
+DECLARE
+    body   constant bytea := p_body || ''::bytea;
+    kept   bytea := '\x0180';
+    start  integer := 2;
+    finish integer;
+BEGIN
+    WHILE start < length(body) LOOP
+        finish := msgpack_end(body, start + 2);
+        IF chr(get_byte(body, start + 1)) NOT IN ('n', 's') THEN
+            kept := set_byte(kept, 1, get_byte(kept, 1) + 1) || substr(body, start + 1, finish - start);
+        END IF;
+        start := finish;
+    END LOOP;
+    RETURN kept;
+END $$;
+
+-- Takes names and settings from those of the events that are creations (5), renamings (6) or updates (10). The feed still needs the
+-- members, and an erasure needs to know who changed which setting.
+CREATE OR REPLACE FUNCTION empty_settings(p_slot integer, p_conversation uuid, p_seqs bigint[]) RETURNS void
+LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
+BEGIN
+    UPDATE event e SET body = without_settings(e.body)
+        WHERE e.slot = p_slot AND e.conversation_id = p_conversation AND e.seq = ANY (p_seqs) AND e.kind IN (5, 6, 10);
+    IF FOUND THEN
+        PERFORM note_emptied(p_slot, p_conversation, p_seqs);
+    END IF;
+END $$;

@@ -1,6 +1,6 @@
 -- === The conversations of a user ===
--- Commits add members to `involvement`, and senders who are no members. A slot that was moved here, or written below level 10, is indexed by
--- the first export, erasure or merge.
+-- Commits add members to `involvement`, and senders who are no members. A slot that was moved here, or written before schema V23, is indexed
+-- by the first export, erasure, merge or list by type. That also fills typed_conversation.
 
 -- Indexes the slot's next conversations, and returns whether all are indexed. It gives way to commits and moves.
 CREATE OR REPLACE FUNCTION index_involvements(p_slot integer, p_conversations integer) RETURNS boolean
@@ -28,6 +28,8 @@ BEGIN
             FROM sender s WHERE s.id IS NOT NULL)
     INSERT INTO involvement SELECT p_slot, s.id, s.conversation FROM sender s WHERE s.id IS NOT NULL
         UNION SELECT p_slot, m.user_id, m.conversation_id FROM member m WHERE m.slot = p_slot AND m.conversation_id = ANY (ids)
+        ON CONFLICT DO NOTHING;
+    INSERT INTO typed_conversation SELECT p_slot, type_keys(c.settings), c.id FROM conversation c WHERE c.slot = p_slot AND c.id = ANY (ids)
         ON CONFLICT DO NOTHING;
     UPDATE involvement_cursor k
         SET next_id = (SELECT c.id FROM conversation c WHERE c.slot = p_slot AND c.id > ids[cardinality(ids)] ORDER BY c.id LIMIT 1)

@@ -148,24 +148,27 @@ BEGIN
     RETURN QUERY SELECT 'report'::text, erase_from_reports(p_slot, p_user);
 END $$;
 
--- Empties what deletions have left of a user's events in a stretch of a log: reactions, shadowed events (kinds 129 to 132), words in the
--- search index, and the hashes of payloads, with which a guess at a short message could be confirmed.
+-- Empties what deletions have left of a user's events in a stretch of a log: reactions, shadowed events (kinds 129 to 132), edits (2) that
+-- a later one has replaced, words in the search index, and the hashes of payloads, with which a guess at a short message could be confirmed.
 CREATE OR REPLACE FUNCTION erase_derived_rows(
     p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slot integer, p_epoch bigint, p_now bigint, p_user uuid,
     p_conversation uuid, p_after bigint, p_up_to bigint
 ) RETURNS TABLE (place text, removed bigint) LANGUAGE plpgsql SET plan_cache_mode = force_custom_plan AS $$
 DECLARE
-    seqs     bigint[];
-    shadowed bigint;
+    seqs    bigint[];
+    emptied bigint;
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
     PERFORM lock_content(p_slot);
     seqs := ARRAY(SELECT e.seq FROM event e WHERE e.slot = p_slot AND e.conversation_id = p_conversation AND e.seq > p_after
                       AND e.seq <= p_up_to AND e.sender_id = p_user AND e.kind IN (1, 2, 4, 129, 130, 132));
     UPDATE event e SET body = '', deleted_at_ms = CASE WHEN e.kind = 129 THEN p_now END
-        WHERE e.slot = p_slot AND e.conversation_id = p_conversation AND e.seq = ANY (seqs) AND e.kind > 128 AND e.body <> '';
-    GET DIAGNOSTICS shadowed = ROW_COUNT;
-    RETURN QUERY SELECT 'event'::text, shadowed + empty_events(p_slot, p_conversation, seqs, p_now);
+        WHERE e.slot = p_slot AND e.conversation_id = p_conversation AND e.seq = ANY (seqs) AND e.body <> ''
+          AND (e.kind > 128 OR e.kind = 2 AND EXISTS (SELECT 1 FROM event x WHERE x.slot = p_slot AND x.conversation_id = p_conversation
+                                                          AND x.target_seq = e.target_seq AND x.kind = 2 AND x.seq > e.seq));
+    GET DIAGNOSTICS emptied = ROW_COUNT;
+    UPDATE conversation c SET emptyings = c.emptyings + 1 WHERE c.slot = p_slot AND c.id = p_conversation AND emptied > 0;
+    RETURN QUERY SELECT 'event'::text, emptied + empty_events(p_slot, p_conversation, seqs, p_now);
     PERFORM note_expired(p_slot, p_conversation, seqs, p_now);
     UPDATE event e SET payload_hash = 0
         WHERE e.slot = p_slot AND e.conversation_id = p_conversation AND e.seq = ANY (seqs) AND e.payload_hash <> 0;
@@ -185,6 +188,10 @@ BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
     PERFORM lock_content(p_slot);
     place := 'event';
+    -- It may have expired since it was read.
+    IF EXISTS (SELECT 1 FROM conversation c WHERE c.slot = p_slot AND c.id = p_conversation AND c.floor_seq >= p_seq) THEN
+        p_body := without_settings(p_body);
+    END IF;
     UPDATE event e SET body = p_body, payload_hash = CASE WHEN e.sender_id = p_user THEN 0 ELSE e.payload_hash END
         WHERE e.slot = p_slot AND e.conversation_id = p_conversation AND e.seq = p_seq AND e.kind IN (5, 10) AND e.body NOT IN (p_body, '\x0180');
     GET DIAGNOSTICS removed = ROW_COUNT;

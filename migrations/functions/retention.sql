@@ -165,6 +165,7 @@ BEGIN
     expired := new_floor - c.floor_seq;
     removed := new_removed - c.removed_seq;
     IF expired > 0 THEN
+        PERFORM empty_settings(c.slot, c.id, ARRAY(SELECT generate_series(greatest(c.floor_seq, new_removed) + 1, new_floor)));
         PERFORM note_trimmed(c.slot, c.id, new_floor, p_now);
     END IF;
     IF cut > new_floor THEN

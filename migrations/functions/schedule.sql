@@ -37,6 +37,24 @@ BEGIN
     RETURN 'done';
 END $$;
 
+-- The same, with the message's condition, which p_hash covers.
+CREATE OR REPLACE FUNCTION set_scheduled_if(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slot integer, p_epoch bigint, p_now bigint,
+    p_user uuid, p_conversation uuid, p_temp_id text, p_peer uuid, p_thread uuid, p_mentions_all boolean, p_body bytea,
+    p_hash bigint, p_at bigint, p_places bigint, p_bytes bigint, p_if_last bigint
+) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE
+    outcome text := set_scheduled(p_node, p_lane, p_incarnation, p_token, p_slot, p_epoch, p_now, p_user, p_conversation, p_temp_id,
+                                  p_peer, p_thread, p_mentions_all, p_body, p_hash, p_at, p_places, p_bytes);
+BEGIN
+    IF outcome = 'done' THEN
+        EXECUTE format('UPDATE schedule SET if_last_message_no = $4 WHERE slot = %1$s AND user_id = $1 AND conversation_id = $2 '
+                       'AND temp_id = $3 AND if_last_message_no IS DISTINCT FROM $4', p_slot)
+            USING p_user, p_conversation, p_temp_id, p_if_last;
+    END IF;
+    RETURN outcome;
+END $$;
+
 -- Answers 'done'; 'over' where the message is on its way or sent; or 'unknown'.
 CREATE OR REPLACE FUNCTION cancel_scheduled(
     p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slot integer, p_epoch bigint, p_now bigint,
@@ -59,7 +77,7 @@ BEGIN
 END $$;
 
 -- Messages that are due, in order. They cannot be changed any more, and are due again at p_again unless they are settled before. Those of a
--- disabled user come with a failure.
+-- disabled user come with a failure. A sender's postponed messages come with the next one to that conversation, which must not overtake them.
 CREATE OR REPLACE FUNCTION claim_scheduled(
     p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slot integer, p_epoch bigint, p_now bigint,
     p_again bigint, p_limit bigint
@@ -67,8 +85,13 @@ CREATE OR REPLACE FUNCTION claim_scheduled(
 BEGIN
     PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
     RETURN QUERY EXECUTE format($q$
-        WITH due AS MATERIALIZED (
-            SELECT user_id, place FROM schedule WHERE slot = %1$s AND due_at_ms <= $1 ORDER BY due_at_ms, send_at_ms, changed_at_ms, place LIMIT $3
+        WITH first AS MATERIALIZED (
+            SELECT user_id, place, conversation_id, send_at_ms FROM schedule WHERE slot = %1$s AND due_at_ms <= $1
+            ORDER BY due_at_ms, send_at_ms, changed_at_ms, place LIMIT $3
+        ), due AS MATERIALIZED (
+            SELECT user_id, place FROM first
+            UNION SELECT s.user_id, s.place FROM first f JOIN schedule s ON s.slot = %1$s AND s.user_id = f.user_id
+                WHERE s.conversation_id = f.conversation_id AND s.state = 'waiting' AND s.send_at_ms <= f.send_at_ms AND s.due_at_ms > s.send_at_ms
         ), claimed AS (
             UPDATE schedule s SET state = 'sending', due_at_ms = $2,
                 failure = (SELECT 'forbidden' FROM profile p WHERE p.slot = %1$s AND p.user_id = s.user_id AND p.disabled)
@@ -92,6 +115,21 @@ BEGIN
         WHERE s.slot = %1$s AND s.user_id = x.user_id AND s.conversation_id = x.conversation_id AND s.temp_id = x.temp_id
             AND s.state = 'sending'
     $q$, p_slot) USING s_user, s_conversation, s_temp_id, s_failure, p_now;
+END $$;
+
+-- Claimed messages that were refused for now. Until their new time they can be changed and cancelled again.
+CREATE OR REPLACE FUNCTION postpone_scheduled(
+    p_node bigint, p_lane smallint, p_incarnation bigint, p_token bigint, p_slot integer, p_epoch bigint, p_now bigint,
+    s_user uuid[], s_conversation uuid[], s_temp_id text[], s_due bigint[]
+) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM check_fence(p_node, p_lane, p_incarnation, p_token, ARRAY[p_slot], ARRAY[p_epoch]);
+    EXECUTE format($q$
+        UPDATE schedule s SET state = 'waiting', due_at_ms = x.due
+        FROM unnest($1, $2, $3, $4) AS x (user_id, conversation_id, temp_id, due)
+        WHERE s.slot = %1$s AND s.user_id = x.user_id AND s.conversation_id = x.conversation_id AND s.temp_id = x.temp_id
+            AND s.state = 'sending'
+    $q$, p_slot) USING s_user, s_conversation, s_temp_id, s_due;
 END $$;
 
 -- When each slot has a message due next, in their order; NULL for never.

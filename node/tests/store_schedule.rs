@@ -65,12 +65,12 @@ async fn a_claimed_message_stays_as_it_is_and_is_due_again_for_the_next_owner() 
     let mut new = Owner::take(&cluster, writer(2, 1), 2).await;
     let owned = (SLOT, new.epoch);
     assert!(matches!(
-        old.lane.settle_scheduled((SLOT, old.epoch), 11, &claimed).await,
+        old.lane.settle_scheduled((SLOT, old.epoch), 11, &Vec::from_iter(&claimed)).await,
         Err(StoreError::SlotsFenced(_))
     ));
     assert_eq!(new.store.next_scheduled(&[owned]).await.unwrap(), [Some(20)]);
     assert_eq!(new.lane.claim_scheduled(owned, 20, 30).await.unwrap(), claimed);
-    new.lane.settle_scheduled(owned, 21, &claimed).await.unwrap();
+    new.lane.settle_scheduled(owned, 21, &Vec::from_iter(&claimed)).await.unwrap();
     assert_eq!(new.store.next_scheduled(&[owned]).await.unwrap(), [None]);
 
     let disable = "INSERT INTO profile (slot, user_id, own_name, shares_presence, disabled) SELECT slot, user_id, false, true, true FROM schedule";

@@ -122,9 +122,10 @@ mod tests {
     }
 
     /// Only `import()` loads these. `tests/browser/app.test.mjs` weighs the first load in a browser.
-    const ON_DEMAND: [&str; 5] = [
+    const ON_DEMAND: [&str; 6] = [
         "chat/samples/",
         "chat/vendor/emoji.js",
+        "chat/view/emoji-picker.js",
         "chat/view/reactors-dialog.js",
         "chat/view/report-dialog.js",
         "chat/view/timer-dialog.js",

@@ -6,6 +6,7 @@ pub const JOBS: &str = "tertulia_worker_jobs_total";
 pub const JOB_SECONDS: &str = "tertulia_worker_job_seconds";
 pub const JOBS_UNDER_WAY: &str = "tertulia_worker_jobs_under_way";
 pub const ATTEMPTS: &str = "tertulia_worker_job_attempts";
+pub const PUSH_LATENCY_SECONDS: &str = "tertulia_worker_push_latency_seconds";
 pub const AGE_SECONDS: &str = "tertulia_worker_job_age_seconds";
 pub const DEAD_FORGOTTEN: &str = "tertulia_worker_dead_letters_forgotten_total";
 pub const QUEUE_FAILURES: &str = "tertulia_worker_queue_failures_total";
@@ -28,6 +29,11 @@ pub fn describe() {
     describe_histogram!(JOB_SECONDS, Unit::Seconds, "Duration of job attempts, by {queue}");
     describe_gauge!(JOBS_UNDER_WAY, "Jobs in progress on this worker, by {queue}");
     describe_histogram!(ATTEMPTS, "Attempts per completed job, by {queue}");
+    describe_histogram!(
+        PUSH_LATENCY_SECONDS,
+        Unit::Seconds,
+        "Time from a message's commit until a push service has accepted its notification for a device"
+    );
     describe_histogram!(AGE_SECONDS, Unit::Seconds, "Time from first enqueueing a job to finishing it, by {queue}");
     describe_counter!(DEAD_FORGOTTEN, "Dead letters evicted to make room for newer ones, by {queue}");
     describe_counter!(QUEUE_FAILURES, "Failed Redis queue operations, by {queue}");

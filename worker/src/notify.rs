@@ -6,6 +6,7 @@
 mod attempts;
 mod badge;
 mod device;
+mod languages;
 mod message;
 mod silent;
 mod texts;
@@ -132,6 +133,7 @@ impl Notifier {
                 body,
                 image: None,
                 badge: 0,
+                unread_here: 1,
                 is_direct: true,
                 user: user.clone(),
                 carried: None,

@@ -58,6 +58,7 @@ fn notification() -> Notification {
         body: "¿Vienes? 👨‍👩‍👧‍👦".to_owned(),
         image: Some("https://cdn.test/ana.png".to_owned()),
         badge: 3,
+        unread_here: 2,
         is_direct: true,
         user: "bea".to_owned(),
         carried: None,
@@ -100,7 +101,7 @@ async fn arrives(platform: Platform) -> Sent {
 #[tokio::test]
 async fn an_android_phone_gets_its_own_block_and_no_other() {
     let sent = arrives(Platform::Android).await;
-    assert_eq!(sent.badge, Some(3));
+    assert_eq!(sent.badge, Some(2), "the conversation's count");
     assert!(sent.message.get("apns").is_none() && sent.message.get("webpush").is_none());
 }
 

@@ -52,6 +52,7 @@ fn notification() -> Notification {
         body: "¿Vienes?".to_owned(),
         image: None,
         badge: 3,
+        unread_here: 2,
         is_direct: true,
         user: "auth0|bea".to_owned(),
         carried: Some(CARRIED.to_owned()),

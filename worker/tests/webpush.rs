@@ -81,6 +81,7 @@ fn notification() -> Notification {
         body: "hola".to_owned(),
         image: None,
         badge: 3,
+        unread_here: 2,
         is_direct: true,
         user: "bea".to_owned(),
         carried: None,

@@ -19,6 +19,13 @@ export class Api {
      */
     pages(path: string, query: Record<string, string | number>, items: string, after: (last: any) => Record<string, string | number>): AsyncGenerator<any, void, any>;
     /**
+     * The same for pages with a `next_cursor`, which may be empty.
+     * @param {string} path
+     * @param {Record<string, string | number | undefined>} query
+     * @param {string} items
+     */
+    cursorPages(path: string, query: Record<string, string | number | undefined>, items: string): AsyncGenerator<any, void, any>;
+    /**
      * @param {string} method
      * @param {string} path
      * @param {object} body

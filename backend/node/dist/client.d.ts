@@ -17,6 +17,14 @@ export class Tertulia extends ConversationCalls {
      */
     getUsers(users: readonly UserId[]): Promise<Pick<User, "user_id" | "name" | "avatar_url" | "custom">[]>;
     /**
+     * All users, in no useful order. Pages are fetched as you iterate.
+     * @param {{ page_size?: number }} [options]
+     * @returns {AsyncGenerator<User, void>}
+     */
+    allUsers({ page_size }?: {
+        page_size?: number;
+    }): AsyncGenerator<User, void>;
+    /**
      * Makes `user` block `other`.
      * @param {UserId} user
      * @param {UserId} other

@@ -1,5 +1,5 @@
 /** @import { ChangeOptions, Conversation, ConversationChange, Event, HistoryPage } from "./types.js" */
-/** @import { Member, NewMessage, Role, UserId } from "./types.js" */
+/** @import { Ban, ConversationSummary, Member, NewMessage, Role, UserId } from "./types.js" */
 export class ConversationCalls {
     /** @param {import("./api.js").Api} api */
     constructor(api: import("./api.js").Api);
@@ -207,6 +207,37 @@ export class ConversationCalls {
      * @param {ChangeOptions} [options]
      */
     setRole(conversationId: string, user: UserId, role: Role, options?: ChangeOptions): Promise<import("./schemas.generated.js").Event>;
+    /**
+     * Removes those who are members. Until `unban` they can neither join nor be added.
+     * @param {string} conversationId
+     * @param {readonly UserId[]} users
+     * @param {ChangeOptions} [options]
+     */
+    ban(conversationId: string, users: readonly UserId[], options?: ChangeOptions): Promise<import("./schemas.generated.js").Event>;
+    /**
+     * @param {string} conversationId
+     * @param {UserId} user
+     * @param {ChangeOptions} [options]
+     */
+    unban(conversationId: string, user: UserId, options?: ChangeOptions): Promise<import("./schemas.generated.js").Event>;
+    /**
+     * All bans. Pages are fetched as you iterate.
+     * @param {string} conversationId
+     * @param {{ page_size?: number }} [options]
+     * @returns {AsyncGenerator<Ban, void>}
+     */
+    bans(conversationId: string, { page_size }?: {
+        page_size?: number;
+    }): AsyncGenerator<Ban, void>;
+    /**
+     * All conversations, or those of one type, in no useful order. Pages are fetched as you iterate.
+     * @param {{ type?: string, page_size?: number }} [options]
+     * @returns {AsyncGenerator<ConversationSummary, void>}
+     */
+    allConversations({ type, page_size }?: {
+        type?: string;
+        page_size?: number;
+    }): AsyncGenerator<ConversationSummary, void>;
     #private;
 }
 import type { NewMessage } from "./types.js";
@@ -218,3 +249,5 @@ import type { ConversationChange } from "./types.js";
 import type { Conversation } from "./types.js";
 import type { Member } from "./types.js";
 import type { Role } from "./types.js";
+import type { Ban } from "./types.js";
+import type { ConversationSummary } from "./types.js";

@@ -36,6 +36,13 @@ export type AuditList = {
     /** Absent at the beginning of the log. With a filter, a page before that can be short or empty. */
     next_before_seq?: number;
 };
+/** A user who can neither join a group nor be added to it. */
+export type Ban = {
+    user_id: string;
+    /** An id of 26 zeros means the app. */
+    created_by: string;
+    created_at_ms: number;
+};
 /** The direct conversation that continues a closed one. It may not have begun yet. */
 export type Continuation = {
     conversation_id: string;
@@ -179,6 +186,29 @@ export type ConversationSettings = {
     slow_mode_s: number;
     /** What those who join from now on can read: the events since they joined, or all. */
     history: HistoryAccess;
+};
+/** A conversation in the list of all. */
+export type ConversationSummary = {
+    conversation_id: string;
+    kind: ConversationKind;
+    /** The group's name. */
+    name?: string;
+    /** The two users of a direct conversation. */
+    user_ids?: string[];
+    /** From its settings. */
+    type?: string;
+    /** From its settings. */
+    key?: string;
+    /** From its settings. */
+    closed: boolean;
+    /** The number of members. */
+    members: number;
+    created_by: string;
+    created_at_ms: number;
+    /** The `seq` of the newest event. */
+    last_seq: number;
+    /** The time of the newest event. */
+    last_at_ms: number;
 };
 /** The app's own JSON object: up to 4,096 bytes, nested up to 8 deep. */
 export type Custom = {

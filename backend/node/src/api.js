@@ -41,6 +41,21 @@ export class Api {
   }
 
   /**
+   * The same for pages with a `next_cursor`, which may be empty.
+   * @param {string} path
+   * @param {Record<string, string | number | undefined>} query
+   * @param {string} items
+   */
+  async *cursorPages(path, query, items) {
+    let cursor;
+    do {
+      const page = await this.call("GET", path, { ...query, cursor });
+      yield* page[items];
+      cursor = page.next_cursor;
+    } while (cursor);
+  }
+
+  /**
    * @param {string} method
    * @param {string} path
    * @param {object} body

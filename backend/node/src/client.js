@@ -39,6 +39,15 @@ export class Tertulia extends ConversationCalls {
   }
 
   /**
+   * All users, in no useful order. Pages are fetched as you iterate.
+   * @param {{ page_size?: number }} [options]
+   * @returns {AsyncGenerator<User, void>}
+   */
+  async *allUsers({ page_size = 500 } = {}) {
+    yield* this.#api.cursorPages("/directory/users", { limit: page_size }, "users");
+  }
+
+  /**
    * Makes `user` block `other`.
    * @param {UserId} user
    * @param {UserId} other
@@ -198,12 +207,7 @@ export class Tertulia extends ConversationCalls {
    */
   async *reports({ state, user, order } = {}) {
     const query = { state, user_id: user == null ? undefined : userText(user), order };
-    let cursor;
-    do {
-      const page = await this.#api.call("GET", "/reports", { ...query, cursor });
-      yield* page.reports;
-      cursor = page.next_cursor;
-    } while (cursor);
+    yield* this.#api.cursorPages("/reports", query, "reports");
   }
 
   /**

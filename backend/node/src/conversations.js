@@ -7,7 +7,7 @@ import { segment, userSegment } from "./ids.js";
 import { StreamWriter } from "./streams.js";
 
 /** @import { ChangeOptions, Conversation, ConversationChange, Event, HistoryPage } from "./types.js" */
-/** @import { Member, NewMessage, Role, UserId } from "./types.js" */
+/** @import { Ban, ConversationSummary, Member, NewMessage, Role, UserId } from "./types.js" */
 
 export class ConversationCalls {
   #api;
@@ -312,5 +312,44 @@ export class ConversationCalls {
    */
   async setRole(conversationId, user, role, options) {
     return this.#api.change("PATCH", `${membersPath(conversationId)}/${userSegment(user)}`, { role }, options);
+  }
+
+  /**
+   * Removes those who are members. Until `unban` they can neither join nor be added.
+   * @param {string} conversationId
+   * @param {readonly UserId[]} users
+   * @param {ChangeOptions} [options]
+   */
+  async ban(conversationId, users, options) {
+    return this.#api.change("POST", `${conversationPath(conversationId)}/bans`, { user_ids: texts(users) }, options);
+  }
+
+  /**
+   * @param {string} conversationId
+   * @param {UserId} user
+   * @param {ChangeOptions} [options]
+   */
+  async unban(conversationId, user, options) {
+    return this.#api.change("DELETE", `${conversationPath(conversationId)}/bans/${userSegment(user)}`, {}, options);
+  }
+
+  /**
+   * All bans. Pages are fetched as you iterate.
+   * @param {string} conversationId
+   * @param {{ page_size?: number }} [options]
+   * @returns {AsyncGenerator<Ban, void>}
+   */
+  async *bans(conversationId, { page_size = 500 } = {}) {
+    const path = `${conversationPath(conversationId)}/bans`;
+    yield* this.#api.pages(path, { limit: page_size }, "bans", (last) => ({ after: last.user_id }));
+  }
+
+  /**
+   * All conversations, or those of one type, in no useful order. Pages are fetched as you iterate.
+   * @param {{ type?: string, page_size?: number }} [options]
+   * @returns {AsyncGenerator<ConversationSummary, void>}
+   */
+  async *allConversations({ type, page_size = 500 } = {}) {
+    yield* this.#api.cursorPages("/directory/conversations", { type, limit: page_size }, "conversations");
   }
 }

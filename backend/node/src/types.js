@@ -17,6 +17,8 @@
 /** @typedef {schemas.KeptChange} KeptChange */
 /** @typedef {schemas.ListedSanction} ListedSanction */
 /** @typedef {schemas.Member} Member */
+/** @typedef {schemas.Ban} Ban */
+/** @typedef {schemas.ConversationSummary} ConversationSummary */
 /** @typedef {schemas.ConversationPreview} Preview */
 /** @typedef {schemas.Removal} Removal */
 /** @typedef {schemas.ReportDetails} ReportDetails */

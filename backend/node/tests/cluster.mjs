@@ -243,6 +243,15 @@ async function manageAGroup(chat) {
   await chat.setRole(group, 2, "admin");
   const members = await all(chat.members(group, { page_size: 2 }));
   assert.deepEqual(members.map((it) => `${it.user_id} ${it.role}`).sort(), ["1 owner", "2 admin", "6 member"]);
+
+  await chat.ban(group, [3, 4, 5]);
+  await chat.unban(group, 4);
+  assert.deepEqual((await all(chat.bans(group, { page_size: 1 }))).map((it) => it.user_id).sort(), ["3", "5"]);
+  await chat.updateConversation(group, { settings: { type: `of ${group}` } });
+  const [listed, ...others] = await all(chat.allConversations({ type: `of ${group}`, page_size: 1 }));
+  assert.deepEqual([listed.name, others], ["Big dogs", []]);
+  await chat.updateUser("listed", { name: "Lis" });
+  assert.ok((await all(chat.allUsers({ page_size: 2 }))).some((it) => it.user_id === "listed"));
   return group;
 }
 

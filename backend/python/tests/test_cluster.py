@@ -243,6 +243,14 @@ def manage_a_group(chat: Tertulia) -> str:
     chat.set_role(group, 2, "admin")
     roles = sorted((member["user_id"], member["role"]) for member in chat.members(group, page_size=2))
     assert roles == [("1", "owner"), ("2", "admin"), ("6", "member")]
+
+    chat.ban(group, [3, 4, 5])
+    chat.unban(group, 4)
+    assert sorted(ban["user_id"] for ban in chat.bans(group, page_size=1)) == ["3", "5"]
+    chat.update_conversation(group, {"settings": {"type": f"of {group}"}})
+    assert [it["name"] for it in chat.all_conversations(type=f"of {group}", page_size=1)] == ["Big dogs"]
+    chat.update_user("listed", name="Lis")
+    assert "listed" in [user["user_id"] for user in chat.all_users(page_size=2)]
     return group
 
 

@@ -126,6 +126,11 @@ impl TertuliaClient {
         self.0.set_stage(Stage::Background { flush_ms });
     }
 
+    /// Sets whether nobody is using the app. What arrives meanwhile is still notified on the user's devices.
+    pub fn set_idle(&self, is_idle: bool) {
+        self.0.set_idle(is_idle);
+    }
+
     /// Disconnects and stays disconnected.
     pub fn offline(&self) {
         self.0.set_stage(Stage::Offline);
@@ -282,6 +287,16 @@ impl TertuliaClient {
     /// Removes users from a group.
     pub fn remove_members(&self, conversation_id: String, member_ids: Vec<String>) -> Fallible<()> {
         Ok(self.0.remove_members(id(&conversation_id)?, ids(&member_ids)?)?)
+    }
+
+    /// Bans users from a group, and removes those who are members.
+    pub fn ban(&self, conversation_id: String, user_ids: Vec<String>) -> Fallible<()> {
+        Ok(self.0.ban(id(&conversation_id)?, ids(&user_ids)?)?)
+    }
+
+    /// Lifts bans from a group.
+    pub fn unban(&self, conversation_id: String, user_ids: Vec<String>) -> Fallible<()> {
+        Ok(self.0.unban(id(&conversation_id)?, ids(&user_ids)?)?)
     }
 
     /// Changes a member's role.

@@ -215,6 +215,7 @@ impl Engine {
             Input::Woken => {}
             Input::Network(reachability) => self.network(reachability, step),
             Input::Stage(stage) => self.staged(stage, step),
+            Input::Idle(is_idle) => self.marks.set_idle(is_idle),
             Input::Said(command) => self.queue(command, step),
             Input::Sealed { order, command } => self.outbox.sealed(order, command),
             Input::NotSealed { order, failure } => self.not_sealed(order, &failure, step),

@@ -29,6 +29,8 @@ pub enum Input {
     Woken,
     Network(Reachability),
     Stage(Stage),
+    /// Whether nobody is using the app, although it stays connected.
+    Idle(bool),
 
     // --- the app ---
     /// Something was put into the outbox, and is committed there.

@@ -13,6 +13,9 @@ use crate::{
 };
 
 const MARKS_MAX: usize = 4;
+/// After a delivery that was held back. It doubles, up to about a minute.
+const HELD_PAUSE_MS: u64 = 1_000;
+const HELD_DOUBLINGS_MAX: u32 = 6;
 
 #[derive(Debug, Clone, Default)]
 pub struct Marks {
@@ -21,6 +24,11 @@ pub struct Marks {
     asked: BTreeSet<ConversationId>,
     not_before: Option<Moment>,
     attempt: u32,
+    is_idle: bool,
+    /// What the session has been set to.
+    is_session_idle: bool,
+    /// Deliveries in a row that the server has held back, because their notifications were pending.
+    held: u32,
 }
 
 impl Marks {
@@ -47,7 +55,16 @@ impl Marks {
         };
     }
 
+    pub fn set_idle(&mut self, is_idle: bool) {
+        self.is_idle = is_idle;
+        if !is_idle && std::mem::take(&mut self.held) > 0 {
+            self.not_before = None;
+        }
+    }
+
+    /// The connection has ended.
     pub fn unanswered(&mut self, windows: &BTreeMap<ConversationId, Window>) {
+        self.is_session_idle = false;
         for id in std::mem::take(&mut self.asked) {
             if let Some(window) = windows.get(&id) {
                 self.consider(window);
@@ -81,6 +98,10 @@ impl Engine {
     }
 
     pub(crate) fn mark_what_is_due(&mut self, step: &mut Step<'_>) {
+        #[cfg(feature = "v0_4")]
+        if std::mem::replace(&mut self.marks.is_session_idle, self.marks.is_idle) != self.marks.is_idle {
+            self.ask(Command::Idle(tertulia_wire::client::SetIdle::new(self.marks.is_idle)), Asked::Ephemeral, step);
+        }
         self.marks.not_before = self.marks.not_before.filter(|at| *at > step.now);
         // First what people wait for. What is read on screen is said at once.
         if self.marks.not_before.is_some() || !self.inbox.is_settled() {
@@ -115,6 +136,12 @@ impl Engine {
                 window.read = window.read.max(marked.read_seq);
                 let (delivered, read) = (window.delivered, window.read);
                 step.changes.push(Change::Marked { conversation: id, delivered, read });
+                if self.marks.is_idle && window.heard > delivered {
+                    self.marks.not_before = Some(step.now + (HELD_PAUSE_MS << self.marks.held.min(HELD_DOUBLINGS_MAX)));
+                    self.marks.held += 1;
+                } else {
+                    self.marks.held = 0;
+                }
             }
             Reply::Error(error) if !error.retryable => {
                 // Never again: no member any more, or the server has lost what was marked.

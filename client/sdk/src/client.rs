@@ -231,6 +231,13 @@ impl Client {
         self.0.requests.tell(Input::Stage(stage));
     }
 
+    /// Sets whether nobody is using the app, as when its window is hidden or has had no input for minutes. What arrives meanwhile
+    /// is still notified on the user's devices.
+    #[cfg(feature = "v0_4")]
+    pub fn set_idle(&self, is_idle: bool) {
+        self.0.requests.tell(Input::Idle(is_idle));
+    }
+
     /// Reports the device's network status.
     pub fn network_changed(&self, reachability: Reachability) {
         self.0.requests.tell(Input::Network(reachability));

@@ -17,6 +17,7 @@ const MET_MAX: usize = 1_000;
 #[derive(Debug)]
 pub struct Wishes {
     stage: Stage,
+    is_idle: bool,
     /// The deadline for the background flush.
     flush_until: Option<Instant>,
     shown: BTreeSet<ConversationId>,
@@ -28,6 +29,7 @@ impl Default for Wishes {
     fn default() -> Self {
         Self {
             stage: Stage::Offline,
+            is_idle: false,
             flush_until: None,
             shown: BTreeSet::new(),
             watched: BTreeSet::new(),
@@ -46,6 +48,7 @@ impl Wishes {
                     Stage::Foreground | Stage::Offline => None,
                 };
             }
+            Input::Idle(is_idle) => self.is_idle = *is_idle,
             Input::Shown(conversation) => {
                 self.shown.insert(*conversation);
             }
@@ -91,6 +94,7 @@ impl Wishes {
         let mut inputs: Vec<Input> = self.shown.iter().copied().map(Input::Shown).collect();
         inputs.push(Input::Watch(self.watched.iter().copied().collect()));
         inputs.push(Input::Met(self.met.iter().copied().collect()));
+        inputs.extend(self.is_idle.then_some(Input::Idle(true)));
         inputs.push(Input::Stage(stage));
         inputs
     }

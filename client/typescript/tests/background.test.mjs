@@ -98,3 +98,23 @@ test("a message that slow mode holds beyond the deadline is not waited for", { t
   const item = await client.send(conversation, "early");
   assert.deepEqual(await client.background({ timeoutMs: 600_000 }), [item]);
 });
+
+test("an idle client says so on each connection, and confirms a held delivery when it is used again", async (t) => {
+  const { server, showing, answers } = await stage(t);
+  const { client } = await showing("seen");
+  const heard = (type) => server.heardOf(type).map(({ data }) => data.idle ?? data.seq);
+  answers["dm:delivered"] = ({ conversation_id }) => ok({ conversation_id, delivered_seq: 1, read_seq: 0 });
+  client.setIdle(true);
+  await client.stop();
+  client.start();
+  await isOnline(client);
+  server.write(ANA, ME, "held");
+  await until("the first confirmation", () => heard("dm:delivered").includes(2));
+  assert.equal(heard("session:idle").at(-1), true);
+
+  const before = heard("dm:delivered").length;
+  delete answers["dm:delivered"];
+  client.setIdle(false);
+  await until("the next", () => heard("dm:delivered").length > before);
+  assert.equal(heard("session:idle").at(-1), false);
+});

@@ -101,7 +101,7 @@ pub struct Terms {
     /// The body as the sender wrote it, if the action has a masked one. It is hashed, and not stored.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub written: Option<Bytes>,
-    /// For an edit or a deletion: the accounts that were merged into the sender's. Since level 6.
+    /// For an edit, a deletion or joining: the accounts that were merged into the sender's. Since level 6.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub former_ids: Vec<UserId>,
     /// For joining: the creator of the invitation is disabled or under a sanction.

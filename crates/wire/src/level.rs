@@ -16,7 +16,8 @@ use tertulia_shard_map::Level;
 /// - 10: [`SHARED_TABLES`].
 /// - 11: [`TOPOLOGY`].
 /// - 12: [`PROBES`].
-pub const LEVEL: Level = PROBES;
+/// - 13: [`IDLE_SESSIONS`], [`SCHEDULED_CONDITIONS`], [`BANS`] and [`DIRECTORY`].
+pub const LEVEL: Level = IDLE_SESSIONS;
 
 /// The level of settings, kept state, threads, forwarding, mentions of all, scheduled messages, and `custom`.
 pub const OPEN_FIELDS: Level = Level::new(2);
@@ -53,3 +54,15 @@ pub const TOPOLOGY: Level = Level::new(11);
 
 /// The level at which stores keep a copy of the topology, processes describe themselves, and workers recognise probes.
 pub const PROBES: Level = Level::new(12);
+
+/// The level at which a delivery to an idle session leaves a notification alone.
+pub const IDLE_SESSIONS: Level = Level::new(13);
+
+/// The level at which a scheduled message keeps its `if_last_message_no`.
+pub const SCHEDULED_CONDITIONS: Level = Level::new(13);
+
+/// The level of bans from groups.
+pub const BANS: Level = Level::new(13);
+
+/// The level at which the back end can list all conversations and users.
+pub const DIRECTORY: Level = Level::new(13);

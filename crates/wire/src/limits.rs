@@ -146,6 +146,8 @@ client_limits! {
     PINS_MAX: usize = 50;
     /// Most invitations of a group that have not expired.
     INVITATIONS_MAX: usize = 20;
+    /// Most users who are banned from a group.
+    BANS_MAX: usize = 10_000;
     /// Shortest and longest code of an invitation, in bytes.
     INVITATION_CODE_BYTES_MIN: usize = 16;
     INVITATION_CODE_BYTES: usize = 128;

@@ -9,12 +9,13 @@ use crate::{
 };
 
 /// What is left out, its table, and which rows of that.
-const ROWS: [(&str, &str, &str); 10] = [
+const ROWS: [(&str, &str, &str); 11] = [
     (
         "expired starts of conversations",
         "conversation",
         "floor_seq > 0 AND floor_seq + 1 IS DISTINCT FROM (to_jsonb(t) ->> 'deleted_seq')::bigint",
     ),
+    ("groups' lists of bans", "conversation", "to_jsonb(t) ->> 'banned' IS NOT NULL"),
     ("scheduled messages", "schedule", "state IN ('waiting', 'sending', 'failed')"),
     ("held messages", "report", "kind = 'held' AND (state = 'open' OR is_pending)"),
     ("reports and removals", "report", "kind <> 'held' OR NOT (state = 'open' OR is_pending)"),

@@ -1,4 +1,4 @@
-//! Handles the reads for previews, the badge, who reacted and who is online.
+//! Handles the reads for previews, the badge, who reacted, who is online, bans, and the lists of all conversations and users.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -6,13 +6,15 @@ use futures_util::{StreamExt, stream};
 use tertulia_runtime::rpc::Responder;
 use tertulia_shard_map::{ShardMap, Slot, UserId};
 use tertulia_wire::{
-    Trace,
-    cluster::{Answer, LIST_ITEMS_MAX, ListAnswer, ListCall, PreviewRecord, Reader, Refusal, UnreadSpan},
+    Role, Trace,
+    cluster::{
+        Answer, DirectoryPosition, LIST_ITEMS_MAX, ListAnswer, ListCall, PreviewRecord, Reader, Refusal, UnreadSpan,
+    },
     limits::{HISTORY_PAGE_BYTES, MEMBERS_PAGE_MAX},
 };
 use tokio::time::Instant;
 
-use super::{NodeService, Shared, mailboxes::flush};
+use super::{NodeService, Shared, directory, mailboxes::flush};
 use crate::{
     clock,
     cluster::slots::Serving,
@@ -31,6 +33,8 @@ impl NodeService {
             ListCall::Reactions(read) => self.slot(|map| map.slot_of_conversation(read.conversation)),
             ListCall::Previews { spans, .. } | ListCall::Counts { spans, .. } => self.first_served(spans, slot_of_span),
             ListCall::Online { users, .. } => self.first_served(users, slot_of_user),
+            ListCall::Bans { read } => self.slot(|map| map.slot_of_conversation(read.conversation)),
+            ListCall::Users { from, .. } | ListCall::Conversations { from, .. } => self.slot_of_position(*from),
         };
         match first {
             Ok((slot, serving)) => self.read(serving, trace, reply, |shared| async move {
@@ -38,6 +42,13 @@ impl NodeService {
             }),
             Err(refusal) => reply.refuse(refusal),
         }
+    }
+
+    fn slot_of_position(&self, position: DirectoryPosition) -> Result<(Slot, Serving), Refusal> {
+        if self.shared.map.borrow().as_ref().is_some_and(|map| map.get(position.slot).is_none()) {
+            return Err(Refusal::Invalid("the cursor is not of this cluster".into()));
+        }
+        self.slot(|_| position.slot)
     }
 
     fn first_served<T>(&self, items: &[T], slot_of: fn(&ShardMap, &T) -> Slot) -> Result<(Slot, Serving), Refusal> {
@@ -75,6 +86,17 @@ async fn answer(shared: &Shared, slot: Slot, serving: Serving, call: ListCall) -
             page.map(ListAnswer::Reactions).ok_or(Refusal::NotFound)
         }
         ListCall::Online { reader, users } => Ok(ListAnswer::Online(online(shared, reader, users).await)),
+        ListCall::Bans { mut read } => {
+            read.limit = read.limit.clamp(1, MEMBERS_PAGE_MAX);
+            match store.bans(at, &read).await.map_err(|error| shared.refusal(&error))?.ok_or(Refusal::NotFound)? {
+                (Role::Member, _) => Err(Refusal::NotAllowed("you must be an admin to do this".into())),
+                (_, page) => Ok(ListAnswer::Bans(page)),
+            }
+        }
+        ListCall::Users { from, limit } => directory::users(shared, from, limit).await.map(ListAnswer::Users),
+        ListCall::Conversations { from, limit, of_type } => {
+            directory::conversations(shared, from, limit, of_type.as_deref()).await.map(ListAnswer::Conversations)
+        }
     }
 }
 

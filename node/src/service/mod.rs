@@ -5,6 +5,7 @@ mod audit;
 mod calls;
 mod checks;
 mod conversations;
+mod directory;
 mod external_ids;
 mod feed;
 mod genesis;

@@ -17,7 +17,11 @@ use tertulia_wire::{
 };
 use tokio::time::timeout;
 
-use super::{NodeService, Shared, mailboxes::inbox, notifications::record};
+use super::{
+    NodeService, Shared,
+    mailboxes::{flush, inbox},
+    notifications::record,
+};
 use crate::{
     cluster::slots::Serving,
     jobs::notify::{Item, Wish},
@@ -51,6 +55,7 @@ impl NodeService {
             NotifyCall::Targets { user }
             | NotifyCall::Record { user, .. }
             | NotifyCall::Attempts { user }
+            | NotifyCall::FirstPending { user, .. }
             | NotifyCall::Explain { user } => (user, self.slot(|map| map.slot_of_user(user))),
         };
         match place {
@@ -75,6 +80,12 @@ impl About {
             }
             NotifyCall::Attempts { .. } => Ok(NotifyAnswer::Attempts(self.stored().await?.attempts)),
             NotifyCall::Explain { .. } => self.explain().await.map(NotifyAnswer::Explained),
+            NotifyCall::FirstPending { user, conversation } => {
+                // Sessions get a message before its row is committed, which is when its notification becomes pending.
+                flush(&self.shared, self.slot, self.serving.store).await?;
+                let first = self.shared.notify.first_pending(self.slot, user, conversation).await;
+                first.map(NotifyAnswer::FirstPending).ok_or(Refusal::NotServing)
+            }
             NotifyCall::Unread { .. } | NotifyCall::Counts { .. } => Err(Refusal::Internal),
         }
     }

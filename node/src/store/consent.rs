@@ -24,12 +24,12 @@ const WHO_ADDS: &str = concat!(
     ", want.id, (SELECT b.by_user FROM block b WHERE b.slot = $1 AND b.user_id = want.id AND b.other_id = $6) IS TRUE, \
        (SELECT p.fields FROM profile p WHERE p.slot = $1 AND p.user_id = want.id) FROM unnest($5::uuid[]) AS want (id)"
 );
-/// By the leaf's (conversation_id, sender_id, temp_id).
+/// By the leaf's (conversation_id, sender_id, temp_id). Only a message counts, also a shadowed one (129).
 const HAS_WRITTEN: &str = concat!(
     "SELECT ",
     owner!(),
     ", EXISTS (SELECT 1 FROM event e WHERE e.slot = $1 AND e.conversation_id = $5 AND e.sender_id = $6 \
-               AND e.seq + 0 > (SELECT c.deleted_seq FROM conversation c WHERE c.slot = $1 AND c.id = $5))"
+               AND e.kind IN (1, 129) AND e.seq + 0 > (SELECT c.deleted_seq FROM conversation c WHERE c.slot = $1 AND c.id = $5))"
 );
 
 impl Store {

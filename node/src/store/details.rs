@@ -66,7 +66,7 @@ const MEMBERS_EVER: &str = "SELECT m.user_id FROM member m WHERE m.slot = $1 AND
 /// By the leaf's (conversation_id, seq). 129 is a shadowed message, and an imported one's key begins with U+0001.
 const LAST_MESSAGES: &str = "SELECT e.sender_id, max(e.created_at_ms) \
      FROM (SELECT * FROM event x WHERE x.slot = $1 AND x.conversation_id = $2 ORDER BY x.seq DESC LIMIT $3) e \
-     WHERE e.kind IN (1, 129) AND ascii(e.temp_id) <> 1 GROUP BY 1";
+     WHERE e.kind IN (1, 129) AND ascii(e.temp_id) <> 1 AND e.silent IS NOT TRUE GROUP BY 1";
 
 /// The newest events that [`Store::load_last_messages`] reads. A member whose last message is older need not wait.
 const LAST_MESSAGES_EVENTS_MAX: i64 = 5_000;

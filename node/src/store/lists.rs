@@ -38,7 +38,8 @@ const REACTIONS: &str = concat!(
      LEFT JOIN LATERAL (SELECT r.user_id, array_agg(r.emoji ORDER BY r.emoji) AS emojis FROM reaction r \
           WHERE r.slot = $1 AND r.conversation_id = $5 AND r.message_seq = e.seq AND e.deleted_at_ms IS NULL \
             AND r.user_id >= coalesce($9::uuid, '00000000-0000-0000-0000-000000000000') AND r.user_id IS DISTINCT FROM $9 \
-          GROUP BY r.user_id HAVING $10::text IS NULL OR bool_or(r.emoji = $10) ORDER BY r.user_id LIMIT $11) who ON true \
+          GROUP BY r.user_id HAVING $10::text IS NULL OR bool_or(replace(r.emoji, U&'\\FE0F', '') = replace($10, U&'\\FE0F', '')) \
+          ORDER BY r.user_id LIMIT $11) who ON true \
      ORDER BY who.user_id"
 );
 
@@ -48,7 +49,7 @@ const SHOW_PRESENCE: &str = concat!(
     owner!(),
     ", ARRAY(SELECT want.id FROM unnest($5::uuid[]) AS want (id) \
          WHERE (SELECT b.by_user OR b.by_other FROM block b WHERE b.slot = $1 AND b.user_id = want.id AND b.other_id = $6) IS NOT TRUE \
-           AND (SELECT p.shares_presence FROM profile p WHERE p.slot = $1 AND p.user_id = want.id) IS NOT FALSE)"
+           AND (want.id = $6 OR (SELECT p.shares_presence FROM profile p WHERE p.slot = $1 AND p.user_id = want.id) IS NOT FALSE))"
 );
 
 /// What clients ask, by name: a test explains each.

@@ -6,6 +6,7 @@
 
 mod adopt;
 mod audit;
+mod bans;
 mod blockage;
 mod blocks;
 pub mod cache;
@@ -15,6 +16,7 @@ mod conversations;
 mod cursors;
 mod details;
 mod direct;
+mod directory;
 mod duplicates;
 pub mod entry;
 mod external_ids;
@@ -83,6 +85,7 @@ pub use conversations::{
 pub use cursors::{Consumer, PageReach, StoredCursors, WebhookItem, WebhookPage, WebhookSubject};
 pub use details::{MemberKey, PositionKey, Senior, StoredTarget, TargetKey};
 pub use direct::Candidate;
+pub use directory::{Directory, DirectoryIds};
 pub use duplicates::{DuplicateKey, HOT_DUPLICATE_STATEMENTS, StoredEvent};
 pub use feed::FeedEnds;
 pub use fence::TakenSlot;

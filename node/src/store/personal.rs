@@ -2,7 +2,9 @@
 
 use tertulia_shard_map::{ConversationId, Epoch, ReportId, Seq, Slot, UserId};
 use tertulia_wire::{
+    EventKind, GroupBody, Open,
     cluster::{ERASURES_PAGE_MAX, Involvement, Party, PersonalAnswer, PersonalJob, PersonalJobKind},
+    decode_group, encode_group,
     reports::{ReportKind, ReportRecord},
 };
 use tokio::time::timeout;
@@ -62,7 +64,8 @@ const INDEX: &str = concat!("SELECT ", owner!(), ", index_involvements($1, $5)")
 const EVENTS: &str = concat!(
     "SELECT ",
     owner!(),
-    ", (SELECT l.seq FROM event l WHERE l.slot = $1 AND l.conversation_id = $6 ORDER BY l.seq DESC LIMIT 1), ",
+    ", (SELECT l.seq FROM event l WHERE l.slot = $1 AND l.conversation_id = $6 ORDER BY l.seq DESC LIMIT 1), \
+       (SELECT c.floor_seq FROM conversation c WHERE c.slot = $1 AND c.id = $6), ",
     record_columns!(),
     " FROM (VALUES (1)) one LEFT JOIN (SELECT * FROM event e WHERE e.slot = $1 AND e.conversation_id = $6 \
          AND e.seq > $7 AND e.seq <= $8 AND coalesce(e.sender_id = $5, e.kind IN (5, 10)) \
@@ -189,10 +192,22 @@ impl Store {
         let rows = self.ask(Query::Personal, EVENTS, &claim.and(&[&user, &conversation, &from, &to, &limit])).await?;
         let head = owned(&rows)?;
         let last_seq = head.try_get::<_, Option<i64>>(1)?.map_or(0, counter);
-        let events = match head.try_get::<_, Option<Uuid>>(2)? {
-            Some(_) => rows.iter().map(|row| record(row, 2)).collect::<Result<Vec<_>, _>>()?,
+        let floor_seq = head.try_get::<_, Option<i64>>(2)?.map_or(0, counter);
+        let mut events = match head.try_get::<_, Option<Uuid>>(3)? {
+            Some(_) => rows.iter().map(|row| record(row, 3)).collect::<Result<Vec<_>, _>>()?,
             None => Vec::new(),
         };
+        // They are gone, although the sweeper may not have emptied them yet.
+        for event in events.iter_mut().filter(|event| event.seq.get() <= floor_seq) {
+            match event.kind {
+                EventKind::Created | EventKind::Renamed | EventKind::Updated => {
+                    let body = decode_group(&event.body).unwrap_or_default();
+                    event.body = encode_group(&GroupBody { name: None, settings: Open::default(), ..body });
+                }
+                kind if kind.is_of_groups() => {}
+                _ => event.body.clear(),
+            }
+        }
         let up_to = events.get(EVENTS_AT_ONCE - 1).map_or(Seq::new(end.min(last_seq)), |last| last.seq);
         Ok(PersonalAnswer::Events { events, up_to, has_more: up_to.get() < last_seq })
     }

@@ -1,6 +1,6 @@
 //! Reads scheduled messages. `lane::schedule` writes them.
 
-use tertulia_shard_map::{ConversationId, Epoch, Slot, UserId};
+use tertulia_shard_map::{ConversationId, Epoch, EventId, MessageNo, Slot, UserId};
 use tertulia_wire::{
     Open,
     client::ErrorCode,
@@ -11,7 +11,7 @@ use tokio_postgres::Row;
 use uuid::Uuid;
 
 use super::{
-    REPLY_TIMEOUT, Store, StoreError, conversation_column, conversation_from, event_from,
+    REPLY_TIMEOUT, Store, StoreError, conversation_column, conversation_from, counter, event_from,
     history::{owned, owner},
     meter::Query,
     slot_column, user_column, user_from,
@@ -21,8 +21,8 @@ use super::{
 const OF_USER: &str = concat!(
     "SELECT ",
     owner!(),
-    ", s.user_id, s.conversation_id, s.temp_id, s.peer_id, s.thread_id, s.mentions_all, s.body, s.send_at_ms, s.failure \
-     FROM (VALUES (1)) one LEFT JOIN schedule s ON s.slot = $1 AND s.user_id = $5 AND s.body IS NOT NULL \
+    ", s.user_id, s.conversation_id, s.temp_id, s.peer_id, s.thread_id, s.mentions_all, s.body, s.send_at_ms, s.failure, \
+       s.if_last_message_no FROM (VALUES (1)) one LEFT JOIN schedule s ON s.slot = $1 AND s.user_id = $5 AND s.body IS NOT NULL \
          AND s.conversation_id = coalesce($6, s.conversation_id) ORDER BY s.send_at_ms, s.changed_at_ms, s.place"
 );
 
@@ -53,8 +53,44 @@ impl Store {
     }
 }
 
+/// The terms that a scheduled message is stored with.
+pub(super) struct KeptTerms {
+    pub thread: Option<EventId>,
+    pub mentions_all: bool,
+    pub if_last_message_no: Option<MessageNo>,
+}
+
+impl KeptTerms {
+    /// `None` if a term would be lost. It names every term, so that the compiler asks about a new one.
+    pub fn of(terms: Terms) -> Option<Self> {
+        let Terms {
+            thread,
+            mentions_all,
+            if_last_message_no,
+            silent,
+            // Checked when the message is scheduled, which is also when it is masked.
+            level: _,
+            written: _,
+            // Decided when it is sent.
+            treatment: _,
+            on_behalf: _,
+            // Not for a message that a user sends.
+            unwilling: _,
+            former_ids: _,
+            inviter_is_barred: _,
+            held_at_ms: _,
+            settings: _,
+            default_history: _,
+            imported_timer: _,
+        } = terms;
+        (!silent).then_some(Self { thread, mentions_all, if_last_message_no })
+    }
+}
+
 pub(super) fn scheduled(row: &Row) -> Result<ScheduledAppend, StoreError> {
     let thread = row.try_get::<_, Option<Uuid>>("thread_id")?.map(event_from);
+    let mentions_all = row.try_get("mentions_all")?;
+    let if_last_message_no = row.try_get::<_, Option<i64>>("if_last_message_no")?.map(|it| MessageNo::new(counter(it)));
     let append = Append {
         conversation: conversation_from(row.try_get("conversation_id")?),
         direct_peer: row.try_get::<_, Option<Uuid>>("peer_id")?.map(user_from),
@@ -63,7 +99,7 @@ pub(super) fn scheduled(row: &Row) -> Result<ScheduledAppend, StoreError> {
         origin: None,
         temp_id: row.try_get("temp_id")?,
         action: Action::Message { body: row.try_get::<_, Vec<u8>>("body")?.into() },
-        terms: Open::new(Terms { thread, mentions_all: row.try_get("mentions_all")?, ..Terms::default() }),
+        terms: Open::new(Terms { thread, mentions_all, if_last_message_no, ..Terms::default() }),
     };
     let code = |text: &str| ErrorCode::ALL.into_iter().find(|it| it.as_str() == text).unwrap_or(ErrorCode::Internal);
     let failed = row.try_get::<_, Option<&str>>("failure")?.map(code);

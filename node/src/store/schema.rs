@@ -29,6 +29,7 @@ const MIGRATIONS: &[(&str, &str)] = &migrations!(
     "V20__mobile"
     "V21__shared_tables"
     "V22__topology"
+    "V23__level_13"
 );
 
 macro_rules! functions {
@@ -43,6 +44,7 @@ macro_rules! functions {
 const FUNCTIONS: &str = functions!(
     "partitions" "fences" "commits" "moves" "comparison" "keys" "external_ids" "personal"
     "audit" "schedule" "reports" "webhooks" "emptying" "past" "retention" "feed" "search" "involvements" "layout"
+    "bans" "directory"
 );
 
 /// The store's newest migration, and the hash of the script that its functions are from.
@@ -192,6 +194,6 @@ mod tests {
     #[test]
     fn other_functions_come_with_a_new_migration() {
         let hash = format!("{:016x}", xxh3_64(FUNCTIONS.as_bytes()));
-        assert_eq!((MIGRATIONS.len(), &*hash), (22, "a6ed859448d148da"), "the hash may change only with the number");
+        assert_eq!((MIGRATIONS.len(), &*hash), (23, "01c7233ca586e653"), "the hash may change only with the number");
     }
 }

@@ -37,6 +37,7 @@ use tertulia_runtime::{
     tasks::Supervisor,
 };
 
+pub(crate) use self::path::uploader;
 use self::{copies::Copies, credentials::BucketKeys, media::Allowed, storage::Storage};
 pub use self::{
     personal::{FileContent, Folder},

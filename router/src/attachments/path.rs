@@ -114,7 +114,7 @@ pub fn uploader(key: &str) -> Option<UserId> {
     user.parse().ok().filter(|user| is_of(*user, key))
 }
 
-/// The uploader of a file in an event, if it is the sender or was verified when the file was forwarded.
+/// The uploader of a file in an event, if it is the sender or was verified when the file was forwarded or edited in.
 pub fn proven_uploader(sender: UserId, file: &FileAttachment) -> Option<UserId> {
     uploader(&file.key).filter(|user| *user == sender || file.receipt.is_some())
 }

@@ -246,6 +246,16 @@ pub(super) fn remove(caller: &Caller, command: MembersChange) -> Result<Planned,
     Ok(event(caller, command.conversation_id, command.temp_id, Action::Remove { users: command.user_ids }))
 }
 
+pub(super) fn ban(caller: &Caller, command: MembersChange) -> Result<Planned, ErrorReply> {
+    command.validate()?;
+    Ok(event(caller, command.conversation_id, command.temp_id, Action::Ban { users: command.user_ids }))
+}
+
+pub(super) fn unban(caller: &Caller, command: MembersChange) -> Result<Planned, ErrorReply> {
+    command.validate()?;
+    Ok(event(caller, command.conversation_id, command.temp_id, Action::Unban { users: command.user_ids }))
+}
+
 pub(super) fn set_role(caller: &Caller, command: RoleChange) -> Result<Planned, ErrorReply> {
     command.validate()?;
     let action = Action::SetRole { user: command.user_id, role: command.role.into() };

@@ -134,6 +134,12 @@ pub async fn carry_out(
             (Box::pin(screened.carry_out(&Steps { routes, deadline, trace })).await, left)
         }
         Work::Profiles(users) => (profiles(routes, users, deadline, trace).await, None),
+        Work::IdleDelivery(mark) => {
+            match admit(limits, Deed::read(Reader::Member(mark.user)).filter(|deed| limits.counts(*deed))).await {
+                Ok(left) => (Box::pin(Steps { routes, deadline, trace }.deliver_to_idle(mark.clone())).await, left),
+                Err(limited) => (Outcome::Failed(Failure::Limited(limited)), Some(limited.allowance)),
+            }
+        }
         Work::Barred(error) => (Outcome::Failed(Failure::Stopped(error.clone())), None),
         Work::List { reader, work } => {
             match admit(limits, Deed::read(*reader).filter(|deed| limits.counts(*deed))).await {

@@ -1,4 +1,4 @@
-//! Previews, the badge, who reacted and who is online (ADR 43).
+//! Previews, the badge, who reacted, who is online, and bans (ADR 43).
 //!
 //! The first owner of a command must answer. The further ones get one call each, and are left out if they do not.
 
@@ -11,7 +11,10 @@ use futures_util::{StreamExt, future::OptionFuture, stream};
 use tertulia_cluster_client::{HoldReason, Key};
 use tertulia_shard_map::{ConversationId, NodeId, UserId, with_missing_texts};
 use tertulia_wire::{
-    client::{Badge, ConversationPreview, ConversationRow, ErrorReply, OnlineMembers, ReactionsQuery, Reply, SyncPage},
+    client::{
+        Badge, ConversationPreview, ConversationRow, ErrorReply, MembersQuery, OnlineMembers, ReactionsQuery, Reply,
+        SyncPage,
+    },
     cluster::{
         APP_RULES, Answer, ConversationRead, ConversationView, FramedReply, GroupSize, InboxRow, LIST_ITEMS_MAX,
         MembersRead, PreviewRecord, ReactionsRead, Reader, Refusal, SyncRead, UnreadSpan,
@@ -38,6 +41,7 @@ pub enum ListWork {
     Badge(UserId),
     Reactions(ReactionsRead),
     Online(ConversationId),
+    Bans(MembersRead),
 }
 
 impl ListWork {
@@ -55,6 +59,11 @@ impl ListWork {
         }))
     }
 
+    pub(super) fn bans(caller: &Caller, command: &MembersQuery) -> Result<Self, ErrorReply> {
+        let (page, conversation) = (command.validate()?, command.conversation_id);
+        Ok(Self::Bans(MembersRead { conversation, reader: caller.reader(), after: page.after, limit: page.limit }))
+    }
+
     pub(super) fn planned(self, caller: &Caller) -> Planned {
         let work = Work::List { reader: caller.reader(), work: Box::new(self) };
         Planned::Query(Query { work, asked: Asked::Relayed })
@@ -66,6 +75,7 @@ impl ListWork {
             Self::Badge(_) => "badge:get",
             Self::Reactions(_) => "reaction:list",
             Self::Online(_) => "conversation:online",
+            Self::Bans(_) => "conversation:bans",
         }
     }
 }
@@ -79,6 +89,10 @@ impl Steps<'_> {
                 self.ask(Key::Conversation(read.conversation), read.clone()).await.map(Reply::ReactionPage)
             }
             ListWork::Online(conversation) => self.online(reader, *conversation).await,
+            ListWork::Bans(read) => {
+                let request = call::list::Bans { read: read.clone() };
+                self.ask(Key::Conversation(read.conversation), request).await.map(Reply::BanPage)
+            }
         };
         reply.map(|reply| Answer::Relay(FramedReply(Box::new(reply)))).into()
     }

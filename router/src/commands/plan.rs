@@ -53,6 +53,8 @@ pub enum Work {
         reader: Reader,
         work: Box<ListWork>,
     },
+    /// A `dm:delivered` of an idle session. It marks only what comes before a pending notification.
+    IdleDelivery(Mark),
     /// Profiles of users in any slots, answered as one `Answer::Profiles`.
     Profiles(Vec<UserId>),
     /// The same, without those who are strangers to the reader.
@@ -83,6 +85,9 @@ pub fn plan(caller: &Caller, receipts: Option<&Receipts>, command: Command) -> R
         Command::Rename(it) => event::rename(caller, it),
         Command::AddMembers(it) => event::add(caller, it),
         Command::RemoveMembers(it) => event::remove(caller, it),
+        Command::Ban(it) => event::ban(caller, it),
+        Command::Unban(it) => event::unban(caller, it),
+        Command::Bans(it) => Ok(ListWork::bans(caller, &it)?.planned(caller)),
         Command::SetRole(it) => event::set_role(caller, it),
         Command::Leave(it) => event::leave(caller, it),
         Command::Update(it) => event::update(caller, it),
@@ -118,6 +123,7 @@ pub fn plan(caller: &Caller, receipts: Option<&Receipts>, command: Command) -> R
         Command::Relayed(it) => query::relay(caller, it),
         Command::Hello(_) | Command::Ping => Err(not_expected("`hello` and `ping` require a session")),
         Command::Renew(_) => Err(not_expected("`session:renew` requires a session")),
+        Command::Idle(_) => Err(not_expected("`session:idle` requires a session")),
     }
 }
 

@@ -22,6 +22,7 @@ use super::{
     strangers::strangers,
 };
 use crate::{
+    attachments::uploader,
     limits::{self, Deed},
     metrics::SCREENED,
     moderation::{Finding, HookVerdict, Masked, Question, Screen, Stop},
@@ -90,6 +91,9 @@ impl Screened {
         }
         if let Some(masked) = &masked {
             append.mask(encode_message(&masked.body));
+        }
+        if !self.finding.former_ids.is_empty() {
+            prove_own_files(&mut append);
         }
         let stop = match stop {
             // Releasing it would show it.
@@ -228,6 +232,17 @@ async fn hold(steps: &Steps<'_>, append: Append, rule: &str) -> Result<Moderatio
     }
     count("held", rule);
     Ok(ModerationKind::Held)
+}
+
+/// An edited message keeps its sender, who may be a former account. Readers get a file of another uploader only if the message has
+/// a receipt for it, whose text they never see. The real one was checked when the command came.
+fn prove_own_files(append: &mut Append) {
+    let Action::Edit { body, .. } = &append.action else { return };
+    let Some(mut message) = decode_message(body).ok().filter(|it| !it.attachments.is_empty()) else { return };
+    for file in message.attachments.iter_mut().filter(|file| uploader(&file.key) == Some(append.sender)) {
+        file.receipt.get_or_insert_with(|| "checked".to_owned());
+    }
+    append.mask(encode_message(&message));
 }
 
 fn cannot_check() -> ErrorReply {

@@ -2,7 +2,7 @@
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 use tertulia_cluster_client::{HoldReason, Key, Routes};
-use tertulia_shard_map::{ConversationId, DirectPair, UserId};
+use tertulia_shard_map::{ConversationId, DirectPair, Seq, UserId};
 use tertulia_wire::{
     Open, Trace,
     client::{Invitation, Kept, KeptChange, WhoAddsMe},
@@ -127,6 +127,19 @@ impl Steps<'_> {
             unwilling.extend((!is_willing).then_some(user));
         }
         Ok(unwilling)
+    }
+
+    /// A delivery cancels the notifications up to it, so this one stops before the first that is pending.
+    pub async fn deliver_to_idle(&self, mark: Mark) -> Outcome {
+        let Mark { user, conversation, .. } = mark;
+        match self.ask(Key::User(user), call::notify::FirstPending { user, conversation }).await {
+            Ok(pending) => {
+                let delivered =
+                    pending.map_or(mark.delivered, |seq| mark.delivered.min(Seq::new(seq.get().saturating_sub(1))));
+                self.take(Key::Conversation(conversation), &Call::Mark(Mark { delivered, ..mark })).await
+            }
+            Err(failure) => Outcome::Failed(failure),
+        }
     }
 
     /// The row of a conversation follows its first event: for a member it is waited for.

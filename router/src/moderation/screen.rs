@@ -127,6 +127,7 @@ impl Screen<'_> {
         finding.is_shadowed = writing == Writing::Shadowed;
         match (&append.action, writing) {
             // Everybody may take back what they wrote, and come and go.
+            (Action::Join { .. }, _) if !finding.former_ids.is_empty() => finding.is_shadowed = false,
             (Action::Leave | Action::Join { .. }, _) => return None,
             (Action::Delete { .. }, Writing::Free) => {}
             // The owner hides no deletion for this mark, but lets an admin with it delete only their own messages.
@@ -159,6 +160,8 @@ impl Screen<'_> {
             (
                 Action::Add { .. }
                 | Action::Remove { .. }
+                | Action::Ban { .. }
+                | Action::Unban { .. }
                 | Action::SetRole { .. }
                 | Action::HandOver(_)
                 | Action::OpenDirect(_)

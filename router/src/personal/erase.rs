@@ -14,8 +14,8 @@ use tertulia_wire::{
     audit::{Act, Actor, Outcome},
     client::KeptChange,
     cluster::{
-        Action, Append, Authority, Block, BlockChange, ErasedRows, Involvement, Keep, ListedErasure, PersonalJobKind,
-        Refusal, call, removed, server_temp_id,
+        Action, Append, Authority, Block, BlockChange, ErasedRows, HistoryRange, HistoryRead, Involvement, Keep,
+        ListedErasure, PersonalJobKind, Reader, Refusal, call, removed, server_temp_id,
     },
     decode_reaction,
 };
@@ -145,6 +145,10 @@ impl Attempt {
             for (place, append) in events.iter().filter_map(undoing) {
                 appends.push(self.append(place, append));
             }
+            let is_own = |seq| events.iter().any(|it| it.seq == seq);
+            for edit in events.iter().filter(|it| it.target.is_some_and(|target| !is_own(target.seq))) {
+                self.undo_edit(edit).await?;
+            }
             // Taking a reaction back makes another event of the user, which a further stretch has.
             next = (has_more || !appends.is_empty()).then_some(up_to);
             try_join_all(appends).await?;
@@ -165,6 +169,24 @@ impl Attempt {
             self.count(removed::BLOCKS, 1);
         }
         Ok(settings)
+    }
+
+    /// An edit replaces the whole content. So another sender's message that still has the user's edit is nothing but the user's
+    /// words, and is deleted. An edit that a later one has replaced is emptied with the derived rows.
+    async fn undo_edit(&self, edit: &EventRecord) -> anyhow::Result<()> {
+        let is_edit = edit.kind.behind_shadow().unwrap_or(edit.kind) == EventKind::Edit;
+        let Some(target) = edit.target.filter(|_| is_edit && !edit.body.is_empty()) else {
+            return Ok(());
+        };
+        let (conversation, range) = (edit.conversation, HistoryRange::After(Seq::new(target.seq.get() - 1)));
+        let read = HistoryRead { conversation, reader: Reader::App, range, limit: 1 };
+        let page = self.means.calls.ask(Key::Conversation(conversation), read).await?;
+        if page.events.iter().any(|message| message.id == target.id && message.body == edit.body) {
+            let temp_id = server_temp_id(format_args!("erased:{}", edit.id));
+            self.append(removed::MESSAGES, as_app(conversation, APP, temp_id, Action::Delete { message: target.id }))
+                .await?;
+        }
+        Ok(())
     }
 
     pub(super) async fn append(&self, place: &str, append: Append) -> anyhow::Result<()> {

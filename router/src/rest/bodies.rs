@@ -186,7 +186,7 @@ impl MemberIds {
         Command::RemoveMembers(self.change(conversation_id))
     }
 
-    fn change(self, conversation_id: ConversationId) -> MembersChange {
+    pub fn change(self, conversation_id: ConversationId) -> MembersChange {
         MembersChange { conversation_id, temp_id: self.temp_id, user_ids: self.user_ids }
     }
 }

@@ -23,6 +23,7 @@ use super::{
         messages as app_messages, personal as app_personal, reports as app_reports, sanctions as app_sanctions,
         sessions as app_sessions, users as app_users,
     },
+    bans,
     problem::{MEDIA_TYPE, ProblemBody},
     schemas::attachment_limits,
     scopes, socket_payloads,
@@ -121,6 +122,8 @@ pub fn routes() -> (axum::Router<Api>, openapi::OpenApi) {
         .routes(routes!(members::list_members, members::add_members))
         .routes(routes!(members::remove_members))
         .routes(routes!(members::remove_member, members::set_role))
+        .routes(routes!(bans::list_bans, bans::ban_users))
+        .routes(routes!(bans::lift_ban))
         .routes(routes!(messages::mark_delivered))
         .routes(routes!(messages::mark_read))
         .routes(routes!(sync::sync))
@@ -155,6 +158,10 @@ pub fn routes() -> (axum::Router<Api>, openapi::OpenApi) {
         .routes(routes!(app_conversations::list_members_as_app, app_conversations::add_members_as_app))
         .routes(routes!(app_conversations::remove_members_as_app))
         .routes(routes!(app_conversations::remove_member_as_app, app_conversations::set_role_as_app))
+        .routes(routes!(bans::list_bans_as_app, bans::ban_users_as_app))
+        .routes(routes!(bans::lift_ban_as_app))
+        .routes(routes!(super::app::directory::list_all_conversations_as_app))
+        .routes(routes!(super::app::directory::list_all_users_as_app))
         .routes(routes!(app_messages::list_messages_as_app, app_messages::send_message_as_app))
         .routes(routes!(app_messages::delete_message_as_app))
         .routes(routes!(app_messages::send_direct_message_as_app))

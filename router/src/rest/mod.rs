@@ -10,6 +10,7 @@
 mod admission;
 mod app;
 mod audit;
+mod bans;
 mod bodies;
 mod caller;
 mod cluster;

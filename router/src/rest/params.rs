@@ -100,6 +100,21 @@ pub struct MembersParams {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
+pub struct UserDirectoryParams {
+    pub cursor: Option<String>,
+    pub limit: Option<u32>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ConversationDirectoryParams {
+    pub r#type: Option<String>,
+    pub cursor: Option<String>,
+    pub limit: Option<u32>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
 pub struct BlocksParams {
     pub after: Option<UserId>,
     pub limit: Option<u32>,
@@ -189,6 +204,11 @@ described! {
         optional("limit", schemas::sync_limit()),
         optional("cursor", cursor::schema()).description(Some("`next_cursor` from the previous page."));
     MembersParams: after(), optional("limit", schemas::members_limit());
+    UserDirectoryParams: optional("cursor", schemas::directory_cursor()), optional("limit", schemas::members_limit());
+    ConversationDirectoryParams:
+        optional("type", schemas::conversation_type()).description(Some("Returns only conversations of this type.")),
+        optional("cursor", schemas::directory_cursor()),
+        optional("limit", schemas::members_limit());
     ReactionsParams:
         optional("emoji", schemas::emoji()).description(Some("Returns only users who reacted with this.")),
         after(),

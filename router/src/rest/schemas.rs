@@ -248,6 +248,15 @@ pub fn sync_limit() -> ObjectBuilder {
     page_limit(limits::SYNC_PAGE_MAX, limits::SYNC_PAGE_DEFAULT)
 }
 
+pub fn directory_cursor() -> ObjectBuilder {
+    let description = "`next_cursor` from the previous page. Treat it as opaque.";
+    ObjectBuilder::new().schema_type(Type::String).pattern(Some("^d1[0-9a-f]{36}$")).description(Some(description))
+}
+
+pub fn conversation_type() -> ObjectBuilder {
+    ObjectBuilder::new().schema_type(Type::String).min_length(Some(1)).max_length(Some(limits::CONVERSATION_TYPE_BYTES))
+}
+
 pub fn members_limit() -> ObjectBuilder {
     page_limit(limits::MEMBERS_PAGE_MAX, limits::MEMBERS_PAGE_DEFAULT)
 }

@@ -18,6 +18,8 @@ pub fn required(route: &str, access: Access) -> Option<Scope> {
         ["reports", ..] | ["users", _, "sanctions" | "removals", ..] => Resource::Moderation,
         ["users", _, "exports" | "erasure" | "merge", ..] => Resource::PersonalData,
         ["conversations", _, "signals" | "streams", ..] => Resource::Messages,
+        ["conversations", _, "bans", ..] => Resource::Bans,
+        ["directory", _] => Resource::Directory,
         ["feed"] => Resource::Feed,
         ["direct", _, _] => Resource::Conversations,
         ["audit"] => Resource::Audit,

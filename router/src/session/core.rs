@@ -234,6 +234,8 @@ pub struct Core {
     phase: Phase,
     /// From the `welcome` on.
     restraints: Restraints,
+    /// As the client has last set it.
+    is_idle: bool,
     lanes: Lanes,
     marks: Marks,
     mark_calls: Option<Box<MarkCalls>>,
@@ -260,6 +262,7 @@ impl Core {
             bearer,
             phase: Phase::AwaitHello { until, user: None },
             restraints: Restraints::NONE,
+            is_idle: false,
             lanes: Lanes::default(),
             marks: Marks::default(),
             mark_calls: None,
@@ -324,6 +327,10 @@ impl Core {
                 }
             }
             (Phase::Active { .. }, Command::Renew(renew)) => self.renew(id, &renew.token, now, effects),
+            (Phase::Active { .. }, Command::Idle(it)) => {
+                self.is_idle = it.idle;
+                self.answer(id, kind, Reply::Ok, effects);
+            }
             (Phase::Active { identity, .. }, command) => {
                 let origin = RelayOrigin { at_ms: now.unix_ms, sign_in: Some(identity.sign_in) };
                 let caller =

@@ -81,6 +81,7 @@ fn name(job: &Job) -> &'static str {
         Job::Unwatch(_) => "presence:unsubscribe",
         Job::Hold(Work::Profiles(_) | Work::KnownProfiles { .. }) => "profile:get",
         Job::Hold(Work::Screened(screened)) => screened.append.action.command(),
+        Job::Hold(Work::IdleDelivery(_)) => "dm:delivered",
         Job::Hold(Work::Barred(_)) => CallKind::Live.as_str(),
         Job::Hold(Work::List { work, .. }) => work.command(),
         Job::Hold(Work::Texts(_)) => CallKind::UserTexts.as_str(),

@@ -367,7 +367,9 @@ fn body_of(append: &Append) -> bytes::Bytes {
         Action::React { emoji, change, .. } => encode_reaction(&ReactionBody { emoji: emoji.clone(), change: *change }),
         Action::Create { name, users } => group(Some(name), users, Role::Member),
         Action::Rename { name } => group(Some(name), &[], Role::Member),
-        Action::Add { users } | Action::Remove { users } => group(None, users, Role::Member),
+        Action::Add { users } | Action::Remove { users } | Action::Ban { users } | Action::Unban { users } => {
+            group(None, users, Role::Member)
+        }
         Action::SetRole { user, role } => group(None, &[*user], *role),
         Action::Update(_) | Action::HandOver(_) | Action::OpenDirect(_) | Action::DeleteConversation => {
             group(None, &[], Role::Member)

@@ -177,6 +177,7 @@ pub const CASES: &[Case] = cases! {
     }
     "thread:get" { "limit": HISTORY_PAGE_MAX, Number; }
     "conversation:members" { "limit": MEMBERS_PAGE_MAX, Number; }
+    "conversation:bans" { "limit": MEMBERS_PAGE_MAX, Number; }
     "search:messages" {
         "text": SEARCH_TEXT_BYTES, Text;
         "limit": SEARCH_PAGE_MAX, Number;
@@ -197,6 +198,7 @@ pub const CASES: &[Case] = cases! {
     }
     "conversation:add" { "user_ids": GROUP_CHANGE_USERS_MAX, Users; }
     "conversation:remove" { "user_ids": GROUP_CHANGE_USERS_MAX, Users; }
+    "conversation:ban" { "user_ids": GROUP_CHANGE_USERS_MAX, Users; }
 
     "GET /v1/conversations" { "limit": SYNC_PAGE_MAX, Number; }
     "POST /v1/devices/register" {

@@ -44,6 +44,8 @@ impl Way {
             "conversation:rename" => "PATCH ~",
             "conversation:add" => "POST ~/members",
             "conversation:remove" => "POST ~/members/remove",
+            "conversation:ban" => "POST ~/bans",
+            "conversation:bans" => "GET ~/bans",
             "conversation:role" => "PATCH ~/members/{user_id}",
             "conversation:members" => "GET ~/members",
             "conversation:update" => "PATCH ~/settings",
@@ -85,13 +87,15 @@ impl Way {
 }
 
 /// What a back end can do like a user.
-const OF_BACK_END: [&str; 10] = [
+const OF_BACK_END: [&str; 12] = [
     "dm:send",
     "conversation:create",
     "conversation:rename",
     "conversation:add",
     "conversation:remove",
     "conversation:members",
+    "conversation:ban",
+    "conversation:bans",
     "conversation:update",
     "history",
     "profile:get",

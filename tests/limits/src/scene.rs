@@ -71,6 +71,8 @@ impl Scene {
             "conversation:create" => json!({ "temp_id": temp_id, "name": "Limits", "user_ids": [user] }),
             "conversation:rename" => in_group(json!({ "temp_id": temp_id, "name": text(16) })),
             "conversation:add" | "conversation:remove" => in_group(json!({ "temp_id": temp_id, "user_ids": [id] })),
+            "conversation:ban" => in_group(json!({ "temp_id": temp_id, "user_ids": [id] })),
+            "conversation:bans" => in_group(json!({})),
             "conversation:role" => in_group(json!({ "temp_id": temp_id, "user_id": id, "role": "admin" })),
             "conversation:update" => in_group(json!({ "temp_id": temp_id, "change": { "name": text(16) } })),
             "conversation:join" | "conversation:leave" | "schedule:cancel" => in_group(json!({ "temp_id": temp_id })),

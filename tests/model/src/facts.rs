@@ -17,6 +17,7 @@ pub enum Query {
     Search,
     Scheduled,
     Blocks(User),
+    Bans(Chat),
     Previews(User),
     Badge(User),
     Reactors(No),

@@ -8,7 +8,8 @@ use crate::{
     model::Model,
     pools::{EXTRAS, Pools},
     steps::{
-        Action, Action::*, Change, Chat, Extra, Lines, No, PEOPLE, Penalty, Step, TimerStart, User, Via, WhoAddsMe,
+        Action, Action::*, Change, Chat, Extra, Lines, No, PEOPLE, Penalty, Step, Time, TimerStart, User, Via,
+        WhoAddsMe,
     },
 };
 
@@ -40,6 +41,7 @@ const FEATURES: &[Row] = &[
     (6.0, ANYBODY, |p| p.message().map(React)),
     (4.0, ANYBODY, |p| p.message().and_then(|no| Some(Unreact(no, *p.any(p.model.messages[&no].reactions.keys())?)))),
     (2.0, ANYBODY, |p| p.own_message().map(Retry)),
+    (5.0, APP, |p| p.any(&p.model.repeatable).copied().map(Repeat)),
     (6.0, ANYBODY, |p| p.message().map(Read)),
     (1.2, ANYBODY, |p| p.message().map(Delivered)),
     (0.4, &[Via::Socket, Via::Backend], |p| p.chat().map(Typing)),
@@ -51,6 +53,8 @@ const FEATURES: &[Row] = &[
     (1.0, ANYBODY, |p| p.group().map(Rename)),
     (6.0, ANYBODY, |p| Some(Add(p.group()?, p.people()?))),
     (2.5, ANYBODY, |p| Some(Remove(p.group()?, p.people()?))),
+    (3.0, ANYBODY, |p| Some(Ban(p.group()?, p.people()?))),
+    (3.0, ANYBODY, |p| p.group().and_then(|chat| Some(Unban(chat, *p.any(&p.model.chats[&chat].bans)?)))),
     (2.0, ANYBODY, |p| Some(SetRole(p.group()?, p.person()?, p.role()?))),
     (6.0, USER, |p| {
         let chat = p.group()?;
@@ -95,6 +99,12 @@ const FEATURES: &[Row] = &[
         })
     }),
     (1.0, MOSTLY_BACKEND, |p| Some(Send(p.chat()?, vec![Extra::Streamed]))),
+    (3.0, USER, |p| {
+        let chat = p.chat()?;
+        let newest = p.model.chats.get(&chat).map_or(0, |it| it.messages);
+        Some(Schedule(chat, vec![Extra::IfLastMessageNo(newest)], Time::Tomorrow))
+    }),
+    (3.0, &[Via::Backend], |p| p.message().map(|no| Edit(no, Vec::new()))),
     (1.5, MOSTLY_BACKEND, |p| p.chat().map(Stream)),
     (2.5, ANYBODY, |p| Some(Signal(p.chat()?, p.perhaps(Pools::person)))),
     (4.0, ANYBODY, |p| p.message().map(Clear)),
@@ -129,6 +139,9 @@ pub fn plan(seed: u64) -> Vec<Step> {
     let chances = EXTRAS.map(|(chance, _)| chance * favour());
     let rows: Vec<Row> = FEATURES.iter().map(|row| (row.0 * favour(), row.1, row.2)).chain(BASICS).collect();
     let mut plan = Plan { model: Model::new(), steps: Vec::new() };
+    if seed % 8 == 5 {
+        plan.as_app(HideStrangers);
+    }
     for phase in 1..=PHASES {
         while plan.steps.len() < phase * STEPS_PER_PHASE {
             let row = if plan.model.chats.values().all(|it| it.is_deleted)

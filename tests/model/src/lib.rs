@@ -2,18 +2,21 @@
 //!
 //! The `generator` turns a seed into `steps`. The `driver` takes them on a real cluster, and the pure `model` says how each must
 //! end and which `facts` each reader must then see. Every text is a `canary`, which the `scan` looks for in all that the cluster
-//! stores. Seeds have users of their own, so many share one `stage`, and one `round_trip` through export and import.
+//! stores and sends to its `observers`. Between steps it meets `disturbances`. Seeds have users of their own, so many share one `stage`,
+//! and one `round_trip` through export and import.
 //!
 //! To add a feature, give it an `Action` or a `Query` and follow the compiler. Then add its row to `operations`, and its weight to
 //! the `generator`. The model states what the manual says, and never what the code happens to do.
 
 mod canary;
+mod disturbances;
 mod driver;
 mod facts;
 mod failure;
 mod feed;
 mod generator;
 mod model;
+mod observers;
 mod operations;
 mod pools;
 mod round_trip;
@@ -33,24 +36,30 @@ use futures_util::{StreamExt, stream};
 use self::{
     failure::Failure,
     stage::{Depth, Stage},
-    steps::Step,
+    steps::{Step, hides_strangers},
 };
 
 /// Scans, and listings of the development bucket, take longer with each seed that a cluster has seen.
 const SEEDS_PER_STAGE: usize = 25;
 /// One works while the other starts, or waits for its last seed.
 const STAGES_AT_ONCE: usize = 2;
-/// Played beside the seeds, in which a user's removal of exactly one member over REST seldom succeeds.
+/// Played beside the seeds, in which a user's removal of exactly one member over REST, or lifting of a ban, seldom succeeds.
 const RARE_STEPS: &str = r#"
     {"no":1,"by":"Ana","via":"Socket","do":{"Create":["Bea","Cai"]}}
     {"no":2,"by":"Ana","via":"Rest","do":{"Remove":[1,["Bea"]]}}
     {"no":3,"by":"Cai","via":"Socket","do":{"Send":[1,[]]}}
-    {"no":4,"by":"App","via":"Backend","do":"Check"}"#;
+    {"no":4,"by":"Ana","via":"Rest","do":{"Ban":[1,["Bea","Cai"]]}}
+    {"no":5,"by":"Ana","via":"Rest","do":{"Unban":[1,"Bea"]}}
+    {"no":6,"by":"Ana","via":"Socket","do":{"Add":[1,["Bea","Cai"]]}}
+    {"no":7,"by":"App","via":"Backend","do":"Check"}"#;
 
 /// Plays the seeds, and panics if any fails. Returns the operations that never succeeded.
 pub async fn run(seeds: Range<u64>) -> Vec<String> {
-    let (labels, plans): (Vec<_>, Vec<_>) = plans(seeds).into_iter().unzip();
-    let shares = labels.chunks(SEEDS_PER_STAGE).zip(plans.chunks(SEEDS_PER_STAGE));
+    let (apart, usual): (Vec<_>, Vec<_>) = plans(seeds).into_iter().partition(|(_, steps)| hides_strangers(steps));
+    let by_configuration: [(Vec<_>, Vec<_>); 2] = [usual, apart].map(|all| all.into_iter().unzip());
+    let shares = by_configuration
+        .iter()
+        .flat_map(|(labels, plans)| labels.chunks(SEEDS_PER_STAGE).zip(plans.chunks(SEEDS_PER_STAGE)));
     let mut plays = stream::iter(shares)
         .map(|(labels, plans)| async move { (labels, play(&labels[0], plans).await) })
         .buffer_unordered(STAGES_AT_ONCE);
@@ -79,7 +88,7 @@ pub async fn run(seeds: Range<u64>) -> Vec<String> {
 
 /// On a new stage. Returns the failures of each plan, and the operations that have succeeded.
 async fn play(label: &str, plans: &[Vec<Step>]) -> (Vec<Vec<Failure>>, BTreeSet<String>) {
-    let stage = Stage::start().await;
+    let stage = Stage::start(&plans[0]).await;
     let unknown = operations::unknown(&stage.openapi().await);
     assert!(unknown.is_empty(), "use these in tests/model, or give a reason in its operations.rs: {unknown:#?}");
     let mut failures = stage.play(plans, Depth::RoundTrip).await;

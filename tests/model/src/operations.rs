@@ -47,6 +47,9 @@ const USED: &[(&str, &[Via], &str)] = &[
     ("conversation:add", ALL, "POST /conversations/{conversation_id}/members"),
     ("conversation:remove", ALL, "POST /conversations/{conversation_id}/members/remove"),
     ("remove member", HTTP, "DELETE /conversations/{conversation_id}/members/{user_id}"),
+    ("conversation:ban", ALL, "POST /conversations/{conversation_id}/bans"),
+    ("conversation:unban", ALL, "DELETE /conversations/{conversation_id}/bans/{user_id}"),
+    ("conversation:bans", ALL, "GET /conversations/{conversation_id}/bans"),
     ("conversation:role", ALL, "PATCH /conversations/{conversation_id}/members/{user_id}"),
     ("conversation:join", USER, "POST /conversations/{conversation_id}/join"),
     ("conversation:leave", USER, "POST /conversations/{conversation_id}/leave"),
@@ -109,15 +112,28 @@ const USED: &[(&str, &[Via], &str)] = &[
     ("merge", &[Backend], "GET /users/{user_id}/merge"),
 ];
 
+/// What the observers must get, so that their checks are not empty.
+const OBSERVED: [&str; 4] = ["push.send", "message.created", "message.edited", "message.unread"];
+
 /// A reason, and the operations that it covers.
 const LEFT_OUT: &[(&str, &[&str])] = &[
     (
         "they change which tokens are valid, and nothing that a user can read",
-        &["session:renew", "session:sign_out", "POST /v1/session/sign_out", "POST /v1/app/users/{user_id}/sign-out"],
+        &[
+            "session:renew",
+            "session:idle",
+            "session:sign_out",
+            "POST /v1/session/sign_out",
+            "POST /v1/app/users/{user_id}/sign-out",
+        ],
     ),
     (
-        "they change only which notifications are sent, and the model has none",
+        "they change only which notifications are sent, which the model leaves open",
         &["DELETE /v1/devices/{device_id}", "PUT /v1/notifications/quiet-hours", "PUT /v1/notifications/previews"],
+    ),
+    (
+        "they list all worlds at once; `app::directory` tests them",
+        &["GET /v1/app/directory/conversations", "GET /v1/app/directory/users"],
     ),
     (
         "keys are opaque to the server and belong to no conversation; `safety::personal::canary` erases them",
@@ -152,7 +168,7 @@ pub fn resolve(name: &str, wanted: Via) -> (Via, String) {
 }
 
 pub fn unused(used: &BTreeSet<String>) -> Vec<String> {
-    listed().filter(|it| !used.contains(it)).collect()
+    listed().chain(OBSERVED.map(String::from)).filter(|it| !used.contains(it)).collect()
 }
 
 pub fn unknown(openapi: &Value) -> Vec<String> {

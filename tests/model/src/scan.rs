@@ -47,24 +47,26 @@ struct Scan {
 
 impl Scanner {
     /// What a scan finds that begins after this call.
-    pub async fn find(&self, cluster: &Cluster, sql: &tokio_postgres::Client, world: World) -> Found {
+    pub async fn find(&self, cluster: &Cluster, stores: &[tokio_postgres::Client], world: World) -> Found {
         let asked = Instant::now();
         let mut last = self.0.lock().await;
         if last.as_ref().is_none_or(|scan| scan.began < asked) {
             sleep_until(last.as_ref().map_or(asked, |scan| scan.next)).await;
-            *last = Some(Scan::of(cluster, sql).await);
+            *last = Some(Scan::of(cluster, stores).await);
         }
         last.as_ref().and_then(|scan| scan.found.get(&world).cloned()).unwrap_or_default()
     }
 }
 
 impl Scan {
-    async fn of(cluster: &Cluster, sql: &tokio_postgres::Client) -> Self {
+    async fn of(cluster: &Cluster, stores: &[tokio_postgres::Client]) -> Self {
         let began = Instant::now();
         let mut scan = Self { began, next: began, found: BTreeMap::new() };
-        let query: String = sql.query_one(MAKE_QUERY, &[]).await.expect("the tables are listed").get(0);
-        for row in sql.query(&query, &[]).await.expect("the tables are read") {
-            scan.note(&Place::Table(row.get(0)), row.get::<_, Option<&[u8]>>(1).unwrap_or_default());
+        for sql in stores {
+            let query: String = sql.query_one(MAKE_QUERY, &[]).await.expect("the tables are listed").get(0);
+            for row in sql.query(&query, &[]).await.expect("the tables are read") {
+                scan.note(&Place::Table(row.get(0)), row.get::<_, Option<&[u8]>>(1).unwrap_or_default());
+            }
         }
         scan.note(&Place::Redis, &cluster.dump_redis().await.expect("Redis saves"));
         scan.walk(&cluster.folder().join("bucket/objects"));

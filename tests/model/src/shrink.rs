@@ -9,21 +9,21 @@ use crate::{
     failure::Failure,
     round_trip,
     stage::{Depth, Stage},
-    steps::{No, Step, variant},
+    steps::{Action, No, Step, variant},
 };
 
 /// Most attempts fail, and each of those waits this long.
 const PATIENCE: Duration = Duration::from_secs(15);
 
 pub async fn shrink(mut failure: Failure) -> Failure {
-    let stage = &Stage::start().await;
+    let stage = &Stage::start(&failure.steps).await;
     stage.patience.set(stage.patience.get().min(PATIENCE));
     // From coarse to fine, because long attempts are expensive.
     let groupings: [fn(&Step) -> String; 3] =
         [|it| variant(&it.action), |it| (it.no / 8).to_string(), |it| it.no.to_string()];
     for group_of in groupings {
         let mut groups = BTreeMap::<String, BTreeSet<No>>::new();
-        for step in failure.steps.iter().rev().skip(1) {
+        for step in failure.steps.iter().rev().skip(1).filter(|it| it.action != Action::HideStrangers) {
             groups.entry(group_of(step)).or_default().insert(step.no);
         }
         // First each group alone; then more and more of those together that were not needed.

@@ -11,22 +11,25 @@ use std::{
 use futures_util::{StreamExt, stream};
 use serde_json::{Value, json};
 use tertulia_shard_map::{SlotCount, UserId};
-use tertulia_test_support::{Builder, Cluster, Member, Receiver, target_folder};
+use tertulia_test_support::{Builder, Cluster, Member, target_folder};
+use tokio_postgres::{Row, types::ToSql};
 
 use crate::{
     canary::World,
+    disturbances::Disturbances,
     driver::{Driver, now_ms},
     failure::Failure,
     feed::Feed,
     model::{FANOUT_LIMIT, GROUPS_KEEP_MESSAGES},
+    observers::Observers,
     round_trip,
     scan::Scanner,
-    steps::Step,
+    steps::{Step, hides_strangers},
 };
 
 pub const API_KEY: &str = "tertulia_test";
 const API_KEY_HASH: &str = "6a9196215dd36ed3eb98ba41a7faac81930f0fdb29786149d1f3df1c6101de67";
-const SLOTS: u32 = 4;
+pub const SLOTS: u32 = 4;
 const WORLDS_AT_ONCE: usize = 25;
 /// Only a failing seed waits this long. A job that a loaded machine delays is tried again after 10 s.
 const PATIENCE_S: u64 = 60;
@@ -41,8 +44,9 @@ pub struct Stage {
     pub cluster: Cluster,
     /// Has only what is imported from the first.
     pub copy: Cluster,
-    pub webhooks: Receiver,
-    pub sql: tokio_postgres::Client,
+    pub observers: Observers,
+    pub disturbances: Disturbances,
+    pub stores: [tokio_postgres::Client; 2],
     pub scanner: Scanner,
     pub feed: Feed,
     /// How long the cluster may take to agree with the model.
@@ -58,17 +62,19 @@ fn small() -> Builder {
 }
 
 impl Stage {
-    pub async fn start() -> Self {
-        let webhooks = Receiver::start().await;
-        let mut builder = small()
+    /// For plans like this one.
+    pub async fn start(plan: &[Step]) -> Self {
+        let observers = Observers::start().await;
+        let mut builder = observers
+            .configure(small())
+            .nodes(2)
+            .stores(2)
+            .patient_with_moves()
             .routers(2)
             .workers(1)
             .with_bucket()
             .set("attachments.content_types", "application/json")
-            .set("webhooks.url", webhooks.url())
-            .set("webhooks.secret", webhooks.secret())
-            .set("webhooks.events", "report.resolved")
-            .set("push.enabled", false)
+            .set("conversations.users_open_direct", !hides_strangers(plan))
             .set("search.people", true)
             .set("cache.profiles", true)
             .set("retention.group.messages", GROUPS_KEEP_MESSAGES)
@@ -88,10 +94,11 @@ impl Stage {
         tokio::join!(cluster.wait_for_level(), copy.wait_for_level());
         let patience_s = env::var("MODEL_PATIENCE_S").map_or(PATIENCE_S, |it| it.parse().expect("a number of seconds"));
         Self {
-            sql: cluster.sql(1).await,
+            stores: [cluster.sql(1).await, cluster.sql(2).await],
             cluster,
             copy,
-            webhooks,
+            observers,
+            disturbances: Disturbances::default(),
             scanner: Scanner::default(),
             feed: Feed::default(),
             patience: Duration::from_secs(patience_s).into(),
@@ -102,6 +109,7 @@ impl Stage {
 
     /// Plays each plan in a new world, and returns the failures of each.
     pub async fn play(&self, plans: &[Vec<Step>], depth: Depth) -> Vec<Vec<Failure>> {
+        self.disturbances.plan(plans.iter().map(Vec::len).sum());
         let plays = plans.iter().map(|steps| Driver::play(self, self.worlds.replace(self.worlds.get() + 1), steps));
         let mut drivers: Vec<Driver<'_>> = stream::iter(plays).buffer_unordered(WORLDS_AT_ONCE).collect().await;
         drivers.sort_by_key(|it| it.names.world);
@@ -113,8 +121,9 @@ impl Stage {
 
     /// Makes a scheduled message due in the store, because waiting for a real time would race with the steps before.
     pub async fn bring_forward(&self, temp_id: &str) {
-        let update = "UPDATE schedule SET due_at_ms = $2, send_at_ms = $2 WHERE temp_id = $1 AND state = 'waiting' RETURNING slot";
-        for row in self.sql.query(update, &[&temp_id, &now_ms()]).await.expect("the row is changed") {
+        let update = "UPDATE schedule SET due_at_ms = $2, send_at_ms = $2 \
+            WHERE temp_id = $1 AND state = 'waiting' AND slot_is_here(slot) RETURNING slot";
+        for row in self.in_stores(update, &[&temp_id, &now_ms()]).await {
             // The owner remembers when its slot is due next. Another user's message makes it look.
             let (slots, slot) = (SlotCount::try_from(SLOTS).expect("a power of two"), row.get::<_, i32>(0).to_string());
             let mut users = (1..1000).map(UserId::from_u128);
@@ -129,9 +138,18 @@ impl Stage {
 
     /// `None` while a scheduled message is on its way. Its sender may be unable to ask.
     pub async fn outcome_of_scheduled(&self, temp_id: &str) -> Option<Result<(), String>> {
-        let query = "SELECT failure FROM schedule WHERE temp_id = $1 AND state IN ('sent', 'failed')";
-        let row = self.sql.query(query, &[&temp_id]).await.expect("the row is read").pop()?;
+        let query =
+            "SELECT failure FROM schedule WHERE temp_id = $1 AND state IN ('sent', 'failed') AND slot_is_here(slot)";
+        let row = self.in_stores(query, &[&temp_id]).await.pop()?;
         Some(row.get::<_, Option<String>>(0).map_or(Ok(()), Err))
+    }
+
+    async fn in_stores(&self, statement: &str, params: &[&(dyn ToSql + Sync)]) -> Vec<Row> {
+        let mut rows = Vec::new();
+        for store in &self.stores {
+            rows.extend(store.query(statement, params).await.expect("the store answers"));
+        }
+        rows
     }
 
     pub async fn openapi(&self) -> Value {

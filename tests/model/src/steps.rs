@@ -91,6 +91,8 @@ pub enum Action {
     Unreact(No, No),
     /// Repeats an earlier `Send`.
     Retry(No),
+    /// Repeats any other request that has made an event. Whatever the answer, it changes nothing and shows nothing that is gone.
+    Repeat(No),
     Read(No),
     Delivered(No),
     Typing(Chat),
@@ -115,6 +117,8 @@ pub enum Action {
     Rename(Chat),
     Add(Chat, Vec<User>),
     Remove(Chat, Vec<User>),
+    Ban(Chat, Vec<User>),
+    Unban(Chat, User),
     SetRole(Chat, User, Role),
     /// With an invitation, or without.
     Join(Chat, Option<No>),
@@ -145,8 +149,20 @@ pub enum Action {
     /// The first into the second.
     Merge(User, User),
 
+    /// Only as the first step: the cluster has `users_open_direct` off.
+    HideStrangers,
     /// Ends a phase: everybody reads everything, and the cluster is scanned.
     Check,
+}
+
+impl Action {
+    pub fn is_repeatable(&self) -> bool {
+        use Action::*;
+        matches!(
+            self,
+            Edit(..) | Delete(_) | React(_) | Unreact(..) | Create(_) | CreateWith(..) | Rename(_) | Update(..)
+        ) || matches!(self, Add(..) | Remove(..) | Ban(..) | Unban(..) | SetRole(..) | Join(..) | Leave(_))
+    }
 }
 
 /// What a message has besides a plain text.
@@ -258,6 +274,10 @@ pub enum WhoAddsMe {
     #[default]
     Everybody,
     Nobody,
+}
+
+pub fn hides_strangers(steps: &[Step]) -> bool {
+    steps.first().is_some_and(|it| it.action == Action::HideStrangers)
 }
 
 /// The name of an enum's variant.

@@ -49,6 +49,10 @@ pub struct ApnsPush {
 struct Book {
     public_key: Vec<u8>,
     accepted: Vec<ApnsPush>,
+    /// Those that only set the icon's number.
+    badges: Vec<ApnsPush>,
+    /// Since when a token is unregistered, in Unix milliseconds.
+    unregistered_at_ms: HashMap<String, u128>,
     faults: HashMap<String, Refusal>,
     /// For each connection, its provider token and when that was issued.
     connections: Vec<Option<(String, u64)>>,
@@ -133,7 +137,14 @@ impl FakeApns {
     }
 
     pub fn unregister(&self, token: &str) {
+        let now_ms = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
+        lock(&self.book).unregistered_at_ms.insert(token.to_owned(), now_ms);
         self.refuse(token, 410, "Unregistered");
+    }
+
+    /// The number that the last push without an alert has put on the icon.
+    pub fn badge(&self, token: &str) -> Option<u64> {
+        lock(&self.book).badges.iter().rfind(|it| it.token == token)?.payload["aps"]["badge"].as_u64()
     }
 
     pub fn refuse(&self, token: &str, status: u16, reason: &'static str) {
@@ -170,10 +181,17 @@ async fn receive(State(on): State<Connection>, Path(token): Path<String>, sent: 
         .and_then(|()| require(body.len() <= 4096, (413, "PayloadTooLarge")))
         .and_then(|()| check(&push));
     let Some((status, reason)) = checked.err().or(book.faults.get(&push.token).copied()) else {
-        book.accepted.push(push);
+        let is_badge = push.payload["aps"].as_object().is_some_and(|aps| aps.keys().eq(["badge"]));
+        if is_badge {
+            book.badges.push(push)
+        } else {
+            book.accepted.push(push)
+        }
         return StatusCode::OK.into_response();
     };
-    (StatusCode::from_u16(status).expect("a status"), Json(json!({ "reason": reason }))).into_response()
+    let mut body = json!({ "reason": reason });
+    book.unregistered_at_ms.get(&push.token).into_iter().for_each(|at_ms| body["timestamp"] = json!(at_ms));
+    (StatusCode::from_u16(status).expect("a status"), Json(body)).into_response()
 }
 
 fn authenticate(book: &mut Book, connection: usize, push: &ApnsPush) -> Result<(), Refusal> {
@@ -212,7 +230,7 @@ fn check(push: &ApnsPush) -> Result<(), Refusal> {
     require(is_known && aps.get("badge").is_none_or(Value::is_u64), (400, "PayloadEmpty"))?;
     let priority = header("apns-priority").unwrap_or("10");
     let is_allowed = match header("apns-push-type") {
-        Some("alert") if aps["alert"].is_object() => matches!(priority, "1" | "5" | "10"),
+        Some("alert") if aps["alert"].is_object() || aps["badge"].is_u64() => matches!(priority, "1" | "5" | "10"),
         Some("background") if *aps == json!({"content-available": 1}) => priority == "5",
         _ => return Err((400, "InvalidPushType")),
     };

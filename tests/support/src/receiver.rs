@@ -61,6 +61,8 @@ struct Shared {
 #[derive(Default)]
 struct Book {
     taken: BTreeMap<String, Vec<Value>>,
+    /// The same bodies as they came, until they are collected.
+    new: Vec<Value>,
     /// What the last request of an id said to be part of.
     traces: BTreeMap<String, String>,
     /// All that came, whatever was answered.
@@ -123,6 +125,11 @@ impl Receiver {
         first.filter(|(_, body)| body["type"] == event).collect()
     }
 
+    /// The bodies that were taken since the last call, in order.
+    pub fn collect_new(&self) -> Vec<Value> {
+        std::mem::take(&mut self.shared.book().new)
+    }
+
     /// The header `traceparent` of the last request with this id.
     pub fn traceparent(&self, id: &str) -> Option<String> {
         self.shared.book().traces.get(id).cloned()
@@ -182,12 +189,12 @@ async fn receive(State(shared): State<Arc<Shared>>, headers: HeaderMap, body: By
     match answer {
         Answer::Take => {
             let verdict = shared.book().decide.map(|decide| decide(&body));
-            let count = {
+            {
                 let mut book = shared.book();
+                book.new.push(body.clone());
                 book.taken.entry(id).or_default().push(body);
-                book.taken.values().map(Vec::len).sum()
-            };
-            shared.taken.send_replace(count);
+            }
+            shared.taken.send_modify(|count| *count += 1);
             let Some((pause, verdict)) = verdict else { return StatusCode::NO_CONTENT.into_response() };
             tokio::time::sleep(pause).await;
             verdict.to_string().into_response()

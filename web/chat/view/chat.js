@@ -1,6 +1,7 @@
 // The second screen: the list and one conversation, side by side or, on a phone, one at a time. It follows the address.
 
 import { hashOf, routeOf } from "../model/route.js";
+import { watchActivity } from "../ui/activity.js";
 import { announce, attempt, toast } from "../ui/announce.js";
 import { confirmed, hasDialog } from "../ui/dialog.js";
 import { composes, h } from "../ui/dom.js";
@@ -58,6 +59,10 @@ export class ChatView {
     }
     addEventListener("beforeunload", (event) => this.#app.uploads.hasFiles && event.preventDefault(), { signal });
     document.addEventListener("close", () => this.#render(), { signal, capture: true });
+    watchActivity((isIdle) => {
+      client.setIdle(isIdle);
+      if (!isIdle) this.#drawing.ask();
+    }, signal);
     document.addEventListener("visibilitychange", () => this.#cameIntoView(), { signal });
     const endings = [
       client.on("change", () => this.#drawing.ask()),

@@ -11,7 +11,7 @@ import { isolated, nameOf, titleOf } from "../words/names.js";
 import { refusalText } from "../words/refusals.js";
 import { messageText } from "../words/summaries.js";
 import { DraftField } from "./draft-field.js";
-import { openEmojiPicker } from "./emoji-picker.js";
+import { openEmojiPicker } from "./emoji.js";
 import { Mentions } from "./mentions.js";
 import { TrayView } from "./tray.js";
 

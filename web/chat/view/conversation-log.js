@@ -5,6 +5,7 @@
 
 import { nextChange } from "../model/waiting.js";
 import { foldThreads, hasUnreadBefore, messageOf } from "../model/rows.js";
+import { isIdle } from "../ui/activity.js";
 import { toast } from "../ui/announce.js";
 import { button, h, redraw, setText } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
@@ -42,7 +43,7 @@ export class ConversationLog {
   render() {
     const conversation = this.#conversation;
     // What comes while the user looks elsewhere gets a line of its own.
-    if (document.hidden && conversation.unread > 0) conversation.unreadFromNo = conversation.readNo;
+    if (isIdle() && conversation.unread > 0) conversation.unreadFromNo = conversation.readNo;
     this.#showRows();
     setText(this.#list.head, this.#headText());
     if (this.#lacksUnread) this.#fetchMore();

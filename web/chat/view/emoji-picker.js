@@ -1,10 +1,10 @@
-// Chooses an emoji by group or by name. The list of them is loaded when it is first opened.
+// Chooses an emoji by group or by name.
 
 import { matches } from "../model/people.js";
-import { toast } from "../ui/announce.js";
 import { button, composes, fill, h } from "../ui/dom.js";
 import { moveFocus } from "../ui/focus.js";
 import { choosing, openPopup } from "../ui/menu.js";
+import EMOJI from "../vendor/emoji.js";
 
 /** @typedef {{ emoji: string, name: string }} Emoji */
 
@@ -17,9 +17,8 @@ const FOUND_MAX = 20 * COLUMNS;
  * @param {Element} anchor
  * @param {(emoji: string) => void} picked
  */
-export async function openEmojiPicker({ preferences }, anchor, picked) {
-  const groups = await load().catch(() => null);
-  if (!groups) return toast("The emoji could not be loaded. Check the connection.");
+export function showEmojiPicker({ preferences }, anchor, picked) {
+  const groups = parseGroups();
   const all = [...groups.values()].flat();
   const { recentEmoji } = preferences.values;
   const recent = recentEmoji.flatMap((it) => all.find(({ emoji }) => emoji === it) ?? []);
@@ -74,14 +73,13 @@ export async function openEmojiPicker({ preferences }, anchor, picked) {
   );
 }
 
-/** @returns {Promise<Map<string, Emoji[]>>} */
-async function load() {
-  const { default: groups } = await import("../vendor/emoji.js");
+/** @returns {Map<string, Emoji[]>} */
+function parseGroups() {
   const parse = (/** @type {string} */ entry) => ({
     emoji: entry.split(" ")[0],
     name: entry.slice(entry.indexOf(" ") + 1),
   });
-  return new Map(Object.entries(groups).map(([name, entries]) => [name, entries.split("|").map(parse)]));
+  return new Map(Object.entries(EMOJI).map(([name, entries]) => [name, entries.split("|").map(parse)]));
 }
 
 /**

@@ -2,6 +2,7 @@
 // The list is one stop for the Tab key; arrow keys move between messages, and Tab goes into the focused one.
 
 import { messageOf } from "../model/rows.js";
+import { isIdle } from "../ui/activity.js";
 import { hasDialog } from "../ui/dialog.js";
 import { KeyedList, h } from "../ui/dom.js";
 import { moveFocus } from "../ui/focus.js";
@@ -18,8 +19,8 @@ const FLASH_MS = 2_000;
 /** What stays visible above the first unread message: the line, and the end of what was read. */
 const ABOVE_UNREAD_PX = 120;
 
-/** Whether the user can see the lists at all. */
-export const isWatched = () => !document.hidden && !hasDialog();
+/** Whether the user is there, and can see the lists. */
+export const isWatched = () => !isIdle() && !hasDialog();
 
 export class MessageList {
   /** The first row in view, and how far below the top it was, when the list had this width. */

@@ -8,7 +8,7 @@ import { button, h } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
 import { choosing, menuItem, openMenu } from "../ui/menu.js";
 import { namesText } from "../words/summaries.js";
-import { openEmojiPicker } from "./emoji-picker.js";
+import { openEmojiPicker } from "./emoji.js";
 import { openPalette } from "./palette.js";
 
 const QUICK_REACTIONS = ["👍", "❤️", "😂", "😮", "😢", "🙏"];

@@ -16,8 +16,25 @@ use super::{Ended, Notifier};
 /// A conversation whose owner takes longer counts as its inbox row has it.
 const OWNERS_WITHIN: Duration = Duration::from_millis(2500);
 
+#[derive(Default)]
+pub(super) struct Badge {
+    counts: BTreeMap<ConversationId, u64>,
+    /// In conversations beyond those.
+    further: u64,
+}
+
+impl Badge {
+    pub fn total(&self) -> u64 {
+        self.further + self.counts.values().sum::<u64>()
+    }
+
+    pub fn of(&self, conversation: ConversationId) -> u64 {
+        self.counts.get(&conversation).copied().unwrap_or(0)
+    }
+}
+
 impl Notifier {
-    pub(super) async fn badge(&self, user: UserId, trace: Option<Trace>) -> Result<u64, Ended> {
+    pub(super) async fn badge(&self, user: UserId, trace: Option<Trace>) -> Result<Badge, Ended> {
         let (spans, further) = self.ask(trace, Key::User(user), call::notify::Unread { user }).await?;
         let mut counts: BTreeMap<ConversationId, u64> = BTreeMap::new();
         let mut by_node: BTreeMap<NodeId, Vec<UnreadSpan>> = BTreeMap::new();
@@ -35,6 +52,6 @@ impl Notifier {
         for found in join_all(calls).await.into_iter().flatten() {
             counts.extend(found.into_iter().map(|it| (it.conversation, it.unread_visible)));
         }
-        Ok(further + counts.values().sum::<u64>())
+        Ok(Badge { counts, further })
     }
 }

@@ -4,7 +4,9 @@ use futures_util::future::try_join_all;
 use tertulia_cluster_client::{Key, Unanswered};
 use tertulia_queue::Taken;
 use tertulia_shard_map::{DeviceId, UserId};
-use tertulia_wire::cluster::{DeviceChange, DeviceOptions, DeviceWork, NotificationDevice, Platform, Refusal, call};
+use tertulia_wire::cluster::{
+    DeviceChange, DeviceOptions, DeviceWork, NotificationDevice, Platform, PushProvider, Refusal, call,
+};
 
 use super::{
     Ended, Notifier, Sending,
@@ -46,14 +48,12 @@ impl Notifier {
         push: Push<'_>,
     ) -> Result<DeviceResult, Ended> {
         let Sending { taken, user, subject } = sending;
-        let NotificationDevice { device, platform, token, options } = device;
+        let (target, device) = (target_of(&device), device.device);
         if self.has_changed_hands(user, device).await? {
             self.deactivate(user, device, "another user has registered it").await?;
             return Err(finished("changed_hands"));
         }
-        let DeviceOptions { provider, app, sandbox, .. } = options.value();
-        let (part, route, sent_ms) = (device.to_string(), Route { provider, app, sandbox }, unix_ms());
-        let target = Target { device: part.clone(), platform: platform_of(platform), token, route };
+        let (part, sent_ms) = (device.to_string(), unix_ms());
         let outcome = self.services.send(&target, push).await.ok_or(finished("not_configured"))?;
         let result = match outcome {
             PushOutcome::Sent => DeviceResult::settled(device, "sent"),
@@ -62,7 +62,10 @@ impl Notifier {
                 self.receipts.expect(&Awaited { ticket, app: target.route.app, user, device, sent_ms, note }).await;
                 DeviceResult::settled(device, "sent")
             }
-            PushOutcome::InvalidToken => {
+            PushOutcome::InvalidSince { at_ms } if self.registered_at_ms(user, device).await? > Some(at_ms) => {
+                DeviceResult::refused(device, "the token was invalid, and has been registered again since".to_owned())
+            }
+            PushOutcome::InvalidToken | PushOutcome::InvalidSince { .. } => {
                 self.deactivate(user, device, INVALID_TOKEN).await?;
                 DeviceResult::settled(device, "invalid_token")
             }
@@ -83,12 +86,23 @@ impl Notifier {
         Ok(result)
     }
 
+    /// Tries once, and records nothing: the next notification has the badge too.
+    pub(super) async fn set_badge(&self, user: UserId, device: &NotificationDevice, badge: u64) {
+        let target = target_of(device);
+        // A webhook gets the badge with the withdrawal.
+        if target.provider() != PushProvider::Webhook
+            && matches!(self.has_changed_hands(user, device.device).await, Ok(false))
+        {
+            self.services.send(&target, Push::Badge(badge)).await;
+        }
+    }
+
     /// Acts on Expo's receipt. False if that has to be tried again later.
     pub async fn receipt(&self, awaited: &Awaited, outcome: PushOutcome) -> bool {
         let &Awaited { user, device, sent_ms, .. } = awaited;
         let result = match outcome {
             PushOutcome::Sent => DeviceResult::settled(device, "handed_on"),
-            PushOutcome::InvalidToken => {
+            PushOutcome::InvalidToken | PushOutcome::InvalidSince { .. } => {
                 let Ok(registered_at_ms) = self.registered_at_ms(user, device).await else { return false };
                 // An app that has registered again since then has a valid token.
                 let is_stale = registered_at_ms.is_some_and(|at_ms| at_ms <= sent_ms);
@@ -143,6 +157,12 @@ impl Notifier {
 /// it was taken after the worker had heard of it.
 fn is_lost(own_ms: Option<i64>, theirs: &[Option<i64>]) -> bool {
     own_ms.is_none_or(|own_ms| theirs.iter().flatten().any(|their_ms| *their_ms > own_ms))
+}
+
+fn target_of(device: &NotificationDevice) -> Target {
+    let DeviceOptions { provider, app, sandbox, .. } = device.options.value();
+    let (platform, route) = (platform_of(device.platform), Route { provider, app, sandbox });
+    Target { device: device.device.to_string(), platform, token: device.token.clone(), route }
 }
 
 const fn platform_of(platform: Platform) -> push::Platform {

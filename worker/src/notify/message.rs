@@ -11,8 +11,8 @@ use tertulia_wire::{
     EventRecord, PushJob, Trace,
     client::{Event, TimerStart},
     cluster::{
-        ConversationHeading, DeviceOptions, HistoryRange, HistoryRead, MOBILE, Notification, NotificationRead, Reader,
-        call,
+        ConversationHeading, DeviceOptions, HistoryRange, HistoryRead, MOBILE, Notification, NotificationDevice,
+        NotificationRead, Platform, Reader, call,
     },
     decode_message,
 };
@@ -20,11 +20,13 @@ use tertulia_wire::{
 use super::{
     Ended, Notifier, Sending,
     attempts::{DeviceResult, unix_ms},
+    badge::Badge,
     finished,
     texts::{Content, Wording},
 };
 use crate::{
     ask::profile,
+    metrics::PUSH_LATENCY_SECONDS,
     push::{self, Push},
 };
 
@@ -34,7 +36,7 @@ impl Notifier {
         let body = decode_message(&message.body).map_err(|_| finished("unreadable"))?;
         let mentioned = body.mentions_all || body.mentions.contains(&job.user);
         let PushJob { user, conversation, seq, event, trace } = job;
-        let (sender, revived) = (message.sender, sending.taken.is_revived);
+        let (sender, created_at_ms, revived) = (message.sender, message.created_at_ms, sending.taken.is_revived);
         let read = NotificationRead { user, conversation, seq, sender, mentioned, revived };
         let (devices, unread_total, previews) = match self.ask(trace, Key::User(user), read).await? {
             Notification::Wanted { devices, badge, hides_previews } => (devices, badge, !hides_previews),
@@ -46,7 +48,9 @@ impl Notifier {
         // Each of these is fetched only if a device needs it.
         let has_templates = options.iter().any(|it| self.texts.apply_to(it)) && self.routes.level() >= MOBILE;
         let heading = if has_templates { self.heading(job).await? } else { ConversationHeading::default() };
-        let badge = if options.iter().any(has_clients_badge) { self.badge(user, trace).await? } else { 0 };
+        let has_android = devices.iter().any(|it| it.platform == Platform::Android) && self.routes.level() >= MOBILE;
+        let is_counted = has_android || options.iter().any(has_clients_badge);
+        let badge = if is_counted { self.badge(user, trace).await? } else { Badge::default() };
         let is_carried = previews && options.iter().any(|it| it.events);
         let carried = if is_carried { self.carried(&message, trace).await } else { None };
 
@@ -55,6 +59,10 @@ impl Notifier {
         let image = avatar.filter(|url| previews && is_shown(url, &self.picture_hosts));
         let content = Content { sender: name.as_deref(), heading: &heading, body: previews.then_some(&body) };
         let (user, mut sends) = (self.user_text(user).await?, Vec::new());
+        // The mailbox withdraws a notification only for a deletion that comes after its answer above.
+        if devices.iter().any(NotificationDevice::takes_withdrawals) {
+            self.message(job).await?;
+        }
         for (device, options) in devices.into_iter().zip(options) {
             let Wording { title, body } = self.texts.of_message(&options, content);
             let notification = push::Notification {
@@ -64,14 +72,22 @@ impl Notifier {
                 title,
                 body,
                 image: image.clone(),
-                badge: if has_clients_badge(&options) { badge } else { unread_total },
+                badge: if has_clients_badge(&options) { badge.total() } else { unread_total },
+                unread_here: badge.of(conversation).max(1),
                 is_direct: conversation.is_direct(),
                 user: user.clone(),
                 carried: carried.clone().filter(|_| options.events),
                 is_test: false,
                 expires_in: expires_in(&message),
             };
-            sends.push(async move { self.send(sending, device, Push::Show(&notification)).await });
+            sends.push(async move {
+                let result = self.send(sending, device, Push::Show(&notification)).await;
+                if result.outcome == "sent" {
+                    metrics::histogram!(PUSH_LATENCY_SECONDS)
+                        .record((unix_ms() - created_at_ms).max(0) as f64 / 1000.0);
+                }
+                result
+            });
         }
         Ok(join_all(sends).await)
     }

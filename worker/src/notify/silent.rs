@@ -55,18 +55,22 @@ impl Notifier {
             return Err(finished("unneeded"));
         }
         let (mut results, mut allowed) = (Vec::new(), Vec::new());
-        for device in self.not_yet_sent(sending.taken, devices).await? {
+        let devices = self.not_yet_sent(sending.taken, devices).await?;
+        // Silent pushes are few, and do not reach an app that was swiped away.
+        let on_ios = Vec::from_iter(devices.iter().filter(|it| it.platform == Platform::Ios).cloned());
+        for device in devices {
             match self.budget.spend(job, &device).await? {
                 true => allowed.push(device),
                 false => results.push(DeviceResult::of(Some(device.device), Done::Finished("over_budget"))),
             }
         }
-        if !allowed.is_empty() {
-            let what = deleted.map_or(Withdrawn::UpTo(seq), Withdrawn::Event);
-            let (badge, user) = (self.badge(user, None).await?, self.user_text(user).await?);
-            let withdrawal = Withdrawal { user, conversation, badge, what };
+        if !allowed.is_empty() || !on_ios.is_empty() {
+            let (what, badge) =
+                (deleted.map_or(Withdrawn::UpTo(seq), Withdrawn::Event), self.badge(user, None).await?.total());
+            let withdrawal = Withdrawal { user: self.user_text(user).await?, conversation, badge, what };
             let sends = allowed.into_iter().map(|device| self.send(sending, device, Push::Withdraw(&withdrawal)));
             results.extend(join_all(sends).await);
+            join_all(on_ios.iter().map(|device| self.set_badge(user, device, badge))).await;
         }
         Ok(results)
     }

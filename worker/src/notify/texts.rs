@@ -1,6 +1,6 @@
 //! A notification's title and body, by the device's language and the conversation's type. Pure.
 
-use std::{borrow::Borrow, iter::successors};
+use std::borrow::Borrow;
 
 use tertulia_runtime::config::{Language, PushConfig, PushTemplates, fill_template};
 use tertulia_wire::{
@@ -9,6 +9,7 @@ use tertulia_wire::{
     cluster::{ConversationHeading, DeviceOptions},
 };
 
+use super::languages::Languages;
 use crate::push::body::preview;
 
 /// Each key in English and in Spanish.
@@ -30,6 +31,8 @@ const BUILT_IN: [(&str, &str, &str); 13] = [
 
 pub struct Texts {
     templates: PushTemplates,
+    /// Those of the templates, and the built-in ones.
+    languages: Languages,
     default_language: Option<Language>,
 }
 
@@ -50,7 +53,8 @@ pub(super) struct Wording {
 
 impl Texts {
     pub fn new(config: &PushConfig) -> Self {
-        Self { templates: config.templates.clone(), default_language: config.default_language.clone() }
+        let languages = Languages::new(config.templates.keys().map(Borrow::borrow).chain(["en", "es"]));
+        Self { templates: config.templates.clone(), languages, default_language: config.default_language.clone() }
     }
 
     /// If not, the device gets what apps without these options were written for: the sender's name and the text.
@@ -91,11 +95,11 @@ impl Texts {
         Wording { title, body }
     }
 
-    /// From the first language that has it: the device's, the default one, English. Each goes from `es-mx` to `es`.
+    /// From the first language that has it: the device's, the default one, English.
     fn template(&self, device: &DeviceOptions, r#type: &str, key: &str) -> &str {
         let default: Option<&str> = self.default_language.as_ref().map(Borrow::borrow);
         let languages = [device.language.as_deref(), default, Some("en")].into_iter();
-        let mut tags = languages.flat_map(|tag| successors(tag, |&tag| Some(tag.rsplit_once('-')?.0)));
+        let mut tags = languages.flatten().flat_map(|tag| self.languages.matching(tag));
         let configured = |tag: &str| {
             let by_type = self.templates.get(tag).filter(|_| self.apply_to(device))?;
             [r#type, "default"].into_iter().find_map(|it| by_type.get(it)?.get(key))

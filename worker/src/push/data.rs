@@ -22,6 +22,7 @@ pub(super) fn data(target: &Target, push: Push<'_>, scheme: &str) -> Value {
             "link": format!("{scheme}://chat/{}", it.conversation),
             "event": it.carried,
         }),
+        Push::Badge(_) => json!({"type": "badge"}),
         Push::Withdraw(it) => {
             let (up_to_seq, event) = match it.what {
                 Withdrawn::UpTo(seq) => (Some(seq.to_string()), None),

@@ -69,6 +69,9 @@ impl Expo {
 
 fn message(target: &Target, push: Push<'_>, scheme: &str) -> Value {
     let (data, is_ios) = (data(target, push, scheme), target.platform == Platform::Ios);
+    if let Push::Badge(badge) = push {
+        return json!({"to": target.token, "badge": super::badge_i32(badge), "priority": "normal", "ttl": 0});
+    }
     let Push::Show(it) = push else {
         // Not stored for iOS: see `apns::headers`.
         let ttl = if is_ios { 0 } else { push.ttl_s() };

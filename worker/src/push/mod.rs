@@ -100,6 +100,8 @@ pub struct Notification {
     pub image: Option<String>,
     /// The number on the app's icon: all unread messages of the user.
     pub badge: u64,
+    /// Those of them in this conversation, and at least this one. Android adds up the numbers of an app's notifications.
+    pub unread_here: u64,
     pub is_direct: bool,
     /// The recipient's id, as clients know it.
     pub user: String,
@@ -114,6 +116,10 @@ pub struct Notification {
 impl Notification {
     fn icon_badge(&self) -> Option<i32> {
         (!self.is_test).then(|| badge_i32(self.badge))
+    }
+
+    fn item_count(&self) -> Option<i32> {
+        (!self.is_test).then(|| badge_i32(self.unread_here))
     }
 }
 
@@ -154,6 +160,8 @@ pub enum Withdrawn {
 pub enum Push<'a> {
     Show(&'a Notification),
     Withdraw(&'a Withdrawal),
+    /// Sets the number on the icon of an iOS app, which need not run for that.
+    Badge(u64),
 }
 
 impl Push<'_> {
@@ -161,7 +169,7 @@ impl Push<'_> {
     fn ttl_s(self) -> u64 {
         match self {
             Self::Show(it) => it.expires_in.unwrap_or(KEPT).min(KEPT).as_secs(),
-            Self::Withdraw(_) => KEPT.as_secs(),
+            Self::Withdraw(_) | Self::Badge(_) => KEPT.as_secs(),
         }
     }
 }
@@ -175,6 +183,8 @@ pub enum PushOutcome {
     Ticket(String),
     /// The service will never take this token again.
     InvalidToken,
+    /// The same, unless the app has registered it again after this Unix time.
+    InvalidSince { at_ms: i64 },
     /// Retry later, and not before `after` if the service set it. It may also have been delivered, because a response
     /// can be lost.
     Retry { after: Option<Duration>, why: String },
@@ -192,7 +202,7 @@ impl PushOutcome {
         match self {
             Self::Sent => "sent",
             Self::Ticket(_) => "ticket",
-            Self::InvalidToken => "invalid_token",
+            Self::InvalidToken | Self::InvalidSince { .. } => "invalid_token",
             Self::Retry { .. } => "again",
             Self::Busy => "busy",
             Self::Rejected { .. } => "rejected",
@@ -236,6 +246,7 @@ mod tests {
             body: "secret".to_owned(),
             image: Some("secret".to_owned()),
             badge: 4,
+            unread_here: 1,
             is_direct: true,
             user: "bea".to_owned(),
             carried: Some("secret".to_owned()),

@@ -99,7 +99,7 @@ impl Services {
             (PushProvider::Expo, _) => app.expo.as_ref()?.send(target, push, &app.scheme).await,
             (PushProvider::Webhook, _) => app.webhook.as_ref()?.send(target, push, &app.scheme).await,
             (PushProvider::WebPush, Push::Show(it)) => self.webpush.as_ref()?.send(target, it).await,
-            (PushProvider::WebPush, Push::Withdraw(_)) => return None,
+            (PushProvider::WebPush, Push::Withdraw(_) | Push::Badge(_)) => return None,
         };
         if outcome != PushOutcome::Busy {
             let platform = target.platform.as_str();

@@ -37,7 +37,7 @@ impl PushWebhook {
                 Push::Show(it) => {
                     Some(json!({"title": it.title, "body": it.body, "image": it.image, "badge": it.icon_badge()}))
                 }
-                Push::Withdraw(_) => None,
+                Push::Withdraw(_) | Push::Badge(_) => None,
             };
             let data = json!({
                 "device_id": target.device,
@@ -60,6 +60,7 @@ fn id(target: &Target, push: Push<'_>, now: Duration) -> String {
     let what = match push {
         Push::Show(it) if it.is_test => format!("test {}", now.as_nanos()),
         Push::Show(it) => format!("show {} {}", it.event, it.user),
+        Push::Badge(_) => format!("badge {}", now.as_nanos()),
         Push::Withdraw(it) => match it.what {
             Withdrawn::UpTo(seq) => format!("read {} {seq} {}", it.conversation, it.user),
             Withdrawn::Event(event) => format!("delete {event} {}", it.user),

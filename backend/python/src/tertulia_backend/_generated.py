@@ -63,6 +63,15 @@ class AuditList(_AuditList, total=False):
     """Absent at the beginning of the log. With a filter, a page before that can be short or empty."""
 
 
+class Ban(TypedDict):
+    """A user who can neither join a group nor be added to it."""
+
+    user_id: str
+    created_by: str
+    """An id of 26 zeros means the app."""
+    created_at_ms: int
+
+
 class Continuation(TypedDict):
     """The direct conversation that continues a closed one. It may not have begun yet."""
 
@@ -102,6 +111,34 @@ class _ConversationRow(TypedDict):
     """The highest `delivered_seq` of the other members; 0 in a large group."""
     others_read_seq: int
     """The highest `read_seq` of the other members; 0 in a large group."""
+
+
+class _ConversationSummary(TypedDict):
+    conversation_id: str
+    kind: ConversationKind
+    closed: bool
+    """From its settings."""
+    members: int
+    """The number of members."""
+    created_by: str
+    created_at_ms: int
+    last_seq: int
+    """The `seq` of the newest event."""
+    last_at_ms: int
+    """The time of the newest event."""
+
+
+class ConversationSummary(_ConversationSummary, total=False):
+    """A conversation in the list of all."""
+
+    name: str
+    """The group's name."""
+    user_ids: list[str]
+    """The two users of a direct conversation."""
+    type: str
+    """From its settings."""
+    key: str
+    """From its settings."""
 
 
 DevicePlatform: TypeAlias = Literal["ios", "android", "web"]

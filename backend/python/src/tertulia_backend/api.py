@@ -51,6 +51,14 @@ class Api:
                 return
             query = {**query, **after(page[items][-1])}
 
+    def _cursor_pages(self, path: str, query: Fields, items: str) -> Iterator[Any]:
+        while True:
+            page = self._call("GET", path, query)
+            yield from page[items]
+            if "next_cursor" not in page:
+                return
+            query = {**query, "cursor": page["next_cursor"]}
+
     def _change(self, method: str, path: str, body: Fields, as_user: UserId | None, temp_id: str | None) -> Event:
         once = {"temp_id": uuid.uuid4().hex if temp_id is None else temp_id}
         try:

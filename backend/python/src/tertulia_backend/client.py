@@ -58,6 +58,10 @@ class Tertulia(ConversationCalls):
         ids = [text.replace("\\", "\\\\").replace(",", "\\,") for text in texts(users)]
         return cast(list[Profile], self._call("GET", "/users", {"user_ids": ",".join(ids)})["users"]) if ids else []
 
+    def all_users(self, *, page_size: int = 500) -> Iterator[User]:
+        """All users, in no useful order. Pages are fetched as you iterate."""
+        return self._cursor_pages("/directory/users", {"limit": page_size}, "users")
+
     def block(self, user: UserId, other: UserId) -> None:
         """Makes `user` block `other`."""
         self._call("PUT", f"{user_path(user)}/blocks/{user_segment(other)}")
@@ -138,12 +142,7 @@ class Tertulia(ConversationCalls):
     ) -> Iterator[ReportSummary]:
         """Reports and held messages without their text. `user` is the reported user."""
         query = {"state": state, "user_id": None if user is None else user_text(user), "order": order}
-        while True:
-            page = self._call("GET", "/reports", query)
-            yield from page["reports"]
-            if "next_cursor" not in page:
-                return
-            query["cursor"] = page["next_cursor"]
+        yield from self._cursor_pages("/reports", query, "reports")
 
     def get_report(self, report_id: str) -> ReportDetails:
         """A report with its evidence."""

@@ -13,7 +13,9 @@ from .feed import FeedRecord, read_feed
 from .ids import UserId, segment, user_segment
 from .streams import Stream, StreamWriter
 from .types import (
+    Ban,
     Conversation,
+    ConversationSummary,
     Event,
     HistoryPage,
     Member,
@@ -269,3 +271,30 @@ class ConversationCalls(Api):
     ) -> Event:
         path = f"{members_path(conversation_id)}/{user_segment(user)}"
         return self._change("PATCH", path, {"role": role}, as_user, temp_id)
+
+    def ban(
+        self,
+        conversation_id: str,
+        users: Iterable[UserId],
+        *,
+        as_user: UserId | None = None,
+        temp_id: str | None = None,
+    ) -> Event:
+        """Removes those who are members. Until `unban` they can neither join nor be added."""
+        path = f"{conversation_path(conversation_id)}/bans"
+        return self._change("POST", path, {"user_ids": texts(users)}, as_user, temp_id)
+
+    def unban(
+        self, conversation_id: str, user: UserId, *, as_user: UserId | None = None, temp_id: str | None = None
+    ) -> Event:
+        path = f"{conversation_path(conversation_id)}/bans/{user_segment(user)}"
+        return self._change("DELETE", path, {}, as_user, temp_id)
+
+    def bans(self, conversation_id: str, *, page_size: int = 500) -> Iterator[Ban]:
+        """All bans. Pages are fetched as you iterate."""
+        path = f"{conversation_path(conversation_id)}/bans"
+        return self._pages(path, {"limit": page_size}, "bans", lambda last: {"after": last["user_id"]})
+
+    def all_conversations(self, *, type: str | None = None, page_size: int = 500) -> Iterator[ConversationSummary]:
+        """All conversations, or those of one type, in no useful order. Pages are fetched as you iterate."""
+        return self._cursor_pages("/directory/conversations", {"type": type, "limit": page_size}, "conversations")

@@ -7,8 +7,10 @@ from . import _generated as schemas
 Attachment = schemas.FileAttachment
 AttachmentLink = schemas.AttachmentLink
 AuditPage = schemas.AuditList
+Ban = schemas.Ban
 Conversation = schemas.ConversationInfo
 ConversationRow = schemas.ConversationRow
+ConversationSummary = schemas.ConversationSummary
 Device = schemas.Device
 Event = schemas.Event
 ExportPart = schemas.UserExportPart

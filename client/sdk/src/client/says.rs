@@ -246,6 +246,26 @@ impl Client {
         self.say(conversation_id, Command::RemoveMembers(change)).map(|_| ())
     }
 
+    /// Bans users from a group, and removes those who are members.
+    ///
+    /// # Errors
+    /// As for [`send`](Self::send).
+    #[cfg(feature = "v0_4")]
+    pub fn ban(&self, conversation_id: ConversationId, user_ids: Vec<UserId>) -> Result<(), ClientError> {
+        let change = MembersChange { conversation_id, temp_id: String::new(), user_ids };
+        self.say(conversation_id, Command::Ban(change)).map(|_| ())
+    }
+
+    /// Lifts bans from a group.
+    ///
+    /// # Errors
+    /// As for [`send`](Self::send).
+    #[cfg(feature = "v0_4")]
+    pub fn unban(&self, conversation_id: ConversationId, user_ids: Vec<UserId>) -> Result<(), ClientError> {
+        let change = MembersChange { conversation_id, temp_id: String::new(), user_ids };
+        self.say(conversation_id, Command::Unban(change)).map(|_| ())
+    }
+
     /// Sets a member's role.
     ///
     /// # Errors

@@ -7,6 +7,7 @@ use super::{Errand, Lookup};
 /// What is to be done.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Effect {
+    SetIdle(bool),
     ReadList,
     /// So many events from the end, or as many as it takes to reach `until`.
     ReadPage {

@@ -77,6 +77,7 @@ pub struct Notice {
 
 /// A connection that comes back so soon is not worth a word.
 pub const TROUBLE_AFTER_MS: i64 = 700;
+const IDLE_AFTER_MS: i64 = 180_000;
 const NOTICE_MS: i64 = 6_000;
 /// Below so many columns one thing is shown at a time.
 pub const TWO_PANES: u16 = 76;
@@ -90,6 +91,9 @@ pub struct App {
     turn: u64,
     pub size: (u16, u16),
     pub is_looked_at: bool,
+    last_input_ms: i64,
+    /// Whether the terminal has lost the focus, or has had no input for a while.
+    is_idle: bool,
     pub connection: Connection,
     pub connection_since_ms: i64,
     /// Why there is no token.
@@ -118,6 +122,8 @@ impl App {
             turn: 0,
             size,
             is_looked_at: true,
+            last_input_ms: now_ms,
+            is_idle: false,
             connection: Connection::Offline,
             connection_since_ms: now_ms,
             no_token: None,
@@ -140,6 +146,9 @@ impl App {
         self.people.forget_typing(now_ms);
         self.notice.take_if(|notice| notice.until_ms <= now_ms);
         effects.extend(self.thread.as_mut().and_then(|thread| thread.typing_again(now_ms)));
+        if matches!(event, Event::Key(_) | Event::Paste(_) | Event::Looked(true)) {
+            self.last_input_ms = now_ms;
+        }
         match event {
             Event::Key(key) => self.pressed(key, effects),
             Event::Paste(text) => self.pasted(&text, effects),
@@ -151,6 +160,10 @@ impl App {
             Event::SignedIn(result) => self.no_token = result.err(),
             Event::Unreachable(reason) => self.unreachable = reason,
             Event::Ended => self.quit(effects),
+        }
+        let is_idle = !self.is_looked_at || now_ms >= self.last_input_ms + IDLE_AFTER_MS;
+        if std::mem::replace(&mut self.is_idle, is_idle) != is_idle {
+            effects.push(Effect::SetIdle(is_idle));
         }
         self.settle();
         self.see(effects);
@@ -170,7 +183,8 @@ impl App {
         let trouble = (self.connection != Connection::Online && trouble > self.now_ms).then_some(trouble);
         let notice = self.notice.as_ref().map(|notice| notice.until_ms);
         let typing = self.thread.as_ref().and_then(Thread::typing_due);
-        [trouble, notice, typing, self.people.typing_until()].into_iter().flatten().min()
+        let idle = (!self.is_idle).then_some(self.last_input_ms + IDLE_AFTER_MS);
+        [trouble, notice, typing, idle, self.people.typing_until()].into_iter().flatten().min()
     }
 
     pub fn has_two_panes(&self) -> bool {
@@ -199,7 +213,7 @@ impl App {
 
     /// The newest event that is on screen has been seen.
     fn see(&mut self, effects: &mut Vec<Effect>) {
-        if !self.is_looked_at || !self.shows_thread() || self.overlay.is_some() {
+        if self.is_idle || !self.shows_thread() || self.overlay.is_some() {
             return;
         }
         let Some(thread) = self.thread.as_mut().filter(|thread| thread.scroll == Scroll::Bottom) else { return };

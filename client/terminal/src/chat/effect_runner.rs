@@ -146,6 +146,7 @@ impl Clerk {
             Effect::Show(conversation) => client.show(conversation),
             Effect::Hide(conversation) => client.hide(conversation),
             Effect::LoadOlder(conversation) => client.load_older(conversation),
+            Effect::SetIdle(is_idle) => client.set_idle(is_idle),
             Effect::See { conversation, seq } => client.see(conversation, seq)?,
             Effect::Typing { conversation, is_typing } => client.typing(conversation, is_typing),
             Effect::Watch(users) => client.watch(users),

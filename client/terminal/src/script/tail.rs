@@ -61,6 +61,7 @@ pub fn tail(account: &AccountArgs, arguments: &TailArgs) -> anyhow::Result<ExitC
     if let Some(only) = only {
         tail.session.client().show(only);
     }
+    tail.session.client().set_idle(true);
     tail.session.client().set_stage(Stage::Foreground);
     loop {
         match next(&mut changes, Instant::now() + WAIT) {

@@ -52,6 +52,11 @@ export class ClientBase {
     background(): Promise<void>;
     /** The app is in front again. A client that was stopped stays so. */
     foreground(): void;
+    /**
+     * Sets whether nobody is using the app although it stays connected, as in a hidden tab. What arrives meanwhile is still
+     * notified on the user's devices.
+     */
+    setIdle(isIdle: boolean): void;
     /** Asks whether the link still lives; a dead one is noticed within seconds. */
     probe(): void;
     /**

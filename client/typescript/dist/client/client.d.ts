@@ -226,6 +226,23 @@ export class Client extends ClientBase {
         }[];
         has_more: boolean;
     }>;
+    /**
+     * A page of a group's bans, for its admins.
+     * @param {Conversation} conversation
+     * @param {{ after?: string, limit?: number }} [options] `after` is the last user of the page before
+     * @returns {Promise<{ bans: { user_id: string, created_by: string, created_at_ms: number }[], has_more: boolean }>}
+     */
+    bans(conversation: Conversation, options?: {
+        after?: string;
+        limit?: number;
+    }): Promise<{
+        bans: {
+            user_id: string;
+            created_by: string;
+            created_at_ms: number;
+        }[];
+        has_more: boolean;
+    }>;
     #private;
 }
 export type Conversation = import("../model/conversation.js").Conversation;

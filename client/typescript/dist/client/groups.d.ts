@@ -33,6 +33,17 @@ export class Groups {
      */
     remove(conversation: Conversation, userIds: (string | number)[]): Promise<import("./outbox.js").Outgoing>;
     /**
+     * Removes those who are members. Until `unban` they can neither join nor be added.
+     * @param {Conversation} conversation
+     * @param {(string | number)[]} userIds
+     */
+    ban(conversation: Conversation, userIds: (string | number)[]): Promise<import("./outbox.js").Outgoing>;
+    /**
+     * @param {Conversation} conversation
+     * @param {(string | number)[]} userIds
+     */
+    unban(conversation: Conversation, userIds: (string | number)[]): Promise<import("./outbox.js").Outgoing>;
+    /**
      * @param {Conversation} conversation
      * @param {string | number} userId
      * @param {Role} role

@@ -27,6 +27,7 @@ export class Marker {
     /** What an earlier life saw and could not tell any more. */
     restored(conversation: Conversation): void;
     welcomed(): void;
+    setIdle(isIdle: boolean): void;
     /** In the background, reads go out at once. Deliveries wait, because confirming one cancels its notification. */
     setAway(isAway: boolean): void;
     get hasReads(): boolean;

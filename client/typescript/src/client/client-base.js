@@ -136,6 +136,14 @@ export class ClientBase {
     this.network(true);
   }
 
+  /**
+   * Sets whether nobody is using the app although it stays connected, as in a hidden tab. What arrives meanwhile is still
+   * notified on the user's devices.
+   */
+  setIdle(/** @type {boolean} */ isIdle) {
+    this.#core.marker.setIdle(isIdle);
+  }
+
   #resume() {
     if (this.isInBackground && this.#core.background.leave()) this.start();
   }

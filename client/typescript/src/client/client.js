@@ -437,6 +437,16 @@ export class Client extends ClientBase {
   reactors(conversation, message, options) {
     return this.request("reaction:list", { ...options, conversation_id: conversation.id, message_id: message.id });
   }
+
+  /**
+   * A page of a group's bans, for its admins.
+   * @param {Conversation} conversation
+   * @param {{ after?: string, limit?: number }} [options] `after` is the last user of the page before
+   * @returns {Promise<{ bans: { user_id: string, created_by: string, created_at_ms: number }[], has_more: boolean }>}
+   */
+  bans(conversation, options) {
+    return this.request("conversation:bans", { ...options, conversation_id: conversation.id });
+  }
 }
 
 /**

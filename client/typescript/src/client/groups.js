@@ -66,6 +66,23 @@ export class Groups {
   }
 
   /**
+   * Removes those who are members. Until `unban` they can neither join nor be added.
+   * @param {Conversation} conversation
+   * @param {(string | number)[]} userIds
+   */
+  async ban(conversation, userIds) {
+    return this.#change(conversation, "conversation:ban", { user_ids: userIds.map(checkedUser) });
+  }
+
+  /**
+   * @param {Conversation} conversation
+   * @param {(string | number)[]} userIds
+   */
+  async unban(conversation, userIds) {
+    return this.#change(conversation, "conversation:unban", { user_ids: userIds.map(checkedUser) });
+  }
+
+  /**
    * @param {Conversation} conversation
    * @param {string | number} userId
    * @param {Role} role

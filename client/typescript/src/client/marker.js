@@ -9,6 +9,8 @@ import { report } from "./patience.js";
 const INTERVAL_MS = 400;
 const COMMANDS_AT_ONCE = 4;
 const RETRY_MS = 2_000;
+/** The pause after a delivery that was held back doubles up to this. */
+const HELD_PAUSE_MAX_MS = 60_000;
 
 export class Marker {
   #connection;
@@ -17,6 +19,9 @@ export class Marker {
   /** @type {ReturnType<typeof setTimeout> | null} */
   #timer = null;
   #isAway = false;
+  #isIdle = false;
+  /** The pause after the last round, if the server held a delivery back because its notification was pending. */
+  #heldMs = 0;
 
   /**
    * @param {{ connection: Pick<import("./connection.js").Connection, "isOnline" | "request">,
@@ -47,6 +52,7 @@ export class Marker {
   read(conversation, seq) {
     if (!conversation.isMember) return;
     this.#marks.read(conversation.id, seq);
+    this.#endHeldPause();
     this.#arm(INTERVAL_MS);
   }
 
@@ -68,6 +74,26 @@ export class Marker {
   }
 
   welcomed() {
+    if (this.#isIdle) this.#sendIdle();
+    this.#arm(INTERVAL_MS);
+  }
+
+  setIdle(/** @type {boolean} */ isIdle) {
+    if (isIdle === this.#isIdle) return;
+    this.#isIdle = isIdle;
+    if (this.#connection.isOnline) this.#sendIdle();
+    this.#endHeldPause();
+  }
+
+  #sendIdle() {
+    // A router before 0.4 does not know the command, and the next connection sends it again.
+    this.#connection.request("session:idle", { idle: this.#isIdle }).catch(() => {});
+  }
+
+  #endHeldPause() {
+    if (this.#heldMs === 0) return;
+    clearTimeout(this.#timer ?? undefined);
+    [this.#timer, this.#heldMs] = [null, 0];
     this.#arm(INTERVAL_MS);
   }
 
@@ -91,9 +117,13 @@ export class Marker {
   async #flush() {
     // Without a connection it waits: `welcomed` begins anew.
     const commands = this.#connection.isOnline ? this.#marks.due(COMMANDS_AT_ONCE, this.#isAway) : [];
+    const lastHeldMs = this.#heldMs;
+    this.#heldMs = 0;
     const results = await Promise.all(commands.map((command) => this.#tell(command)));
     this.#timer = null;
-    if (commands.length > 0) this.#arm(results.every(Boolean) ? INTERVAL_MS : RETRY_MS);
+    const isHeld = commands.some(({ data }) => this.#marks.told(data.conversation_id).deliveredSeq < data.seq);
+    if (this.#isIdle && isHeld) this.#heldMs = Math.min(2 * lastHeldMs || RETRY_MS, HELD_PAUSE_MAX_MS);
+    if (commands.length > 0) this.#arm(this.#heldMs || (results.every(Boolean) ? INTERVAL_MS : RETRY_MS));
   }
 
   async #tell(/** @type {{ type: string, data: { conversation_id: string, seq: number } }} */ { type, data }) {

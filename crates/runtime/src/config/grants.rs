@@ -16,6 +16,8 @@ pub enum Resource {
     PersonalData,
     Audit,
     Feed,
+    Bans,
+    Directory,
 }
 
 /// Writing does not include reading.
@@ -40,10 +42,10 @@ pub struct InvalidScope(String);
 impl Scope {
     pub fn all() -> impl Iterator<Item = Self> {
         use Resource::*;
-        [Conversations, Messages, Attachments, Users, Moderation, PersonalData, Audit, Feed]
+        [Conversations, Messages, Attachments, Users, Moderation, PersonalData, Audit, Feed, Bans, Directory]
             .into_iter()
             .flat_map(|resource| [Access::Read, Access::Write].map(|access| Self { resource, access }))
-            .filter(|scope| !matches!((scope.resource, scope.access), (Audit | Feed, Access::Write)))
+            .filter(|scope| !matches!((scope.resource, scope.access), (Audit | Feed | Directory, Access::Write)))
     }
 }
 
@@ -58,6 +60,8 @@ impl fmt::Display for Scope {
             Resource::PersonalData => "personal-data",
             Resource::Audit => "audit",
             Resource::Feed => "feed",
+            Resource::Bans => "bans",
+            Resource::Directory => "directory",
         };
         let access = match self.access {
             Access::Read => "read",

@@ -6,7 +6,7 @@ use tertulia_shard_map::{EventId, Level, Seq, UserId};
 
 use crate::{
     EventKind, Open, ReactionChange, Role,
-    level::{APP_RULES, MERGES, OPEN_FIELDS},
+    level::{APP_RULES, BANS, MERGES, OPEN_FIELDS},
     settings::ConversationChange,
 };
 
@@ -57,6 +57,13 @@ pub enum Action {
     OpenDirect(Box<super::OpenDirect>),
     /// Ends all memberships, and removes the content. Only for the app.
     DeleteConversation,
+    /// Removes those who are members. If none is, its event is `Updated`.
+    Ban {
+        users: Vec<UserId>,
+    },
+    Unban {
+        users: Vec<UserId>,
+    },
 }
 
 impl Action {
@@ -78,6 +85,8 @@ impl Action {
             Self::HandOver(_) => ("merge", EventKind::Updated, MERGES),
             Self::DeleteConversation => ("conversation:delete", EventKind::Left, APP_RULES),
             Self::OpenDirect(_) => ("direct:open", EventKind::Updated, APP_RULES),
+            Self::Ban { .. } => ("conversation:ban", EventKind::Left, BANS),
+            Self::Unban { .. } => ("conversation:unban", EventKind::Updated, BANS),
         }
     }
 
@@ -95,10 +104,14 @@ impl Action {
         settings.map_or(Level::ZERO, |it| it.level()).max(self.description().2)
     }
 
-    /// The users whom it adds, removes or gives a role.
+    /// The users whom it adds, removes, bans or gives a role.
     pub fn users(&self) -> &[UserId] {
         match self {
-            Self::Create { users, .. } | Self::Add { users } | Self::Remove { users } => users,
+            Self::Create { users, .. }
+            | Self::Add { users }
+            | Self::Remove { users }
+            | Self::Ban { users }
+            | Self::Unban { users } => users,
             Self::SetRole { user, .. } => std::slice::from_ref(user),
             _ => &[],
         }
@@ -137,6 +150,7 @@ impl Action {
             Self::Join { code } => take(code.as_deref().unwrap_or_default().as_bytes()),
             Self::HandOver(it) => take(&[it.from.to_bytes(), it.into.to_bytes()].concat()),
             Self::OpenDirect(it) => take(it.settings.bytes().unwrap_or_default()),
+            Self::Ban { .. } | Self::Unban { .. } => take(self.command().as_bytes()),
             Self::Delete { .. } | Self::Add { .. } | Self::Remove { .. } | Self::Leave | Self::DeleteConversation => {}
         }
     }
@@ -177,6 +191,8 @@ mod tests {
             (Action::Add { users: vec![user, user] }, format!("{u}{u}")),
             (Action::SetRole { user, role: Role::Admin }, format!("{u}\x01")),
             (Action::Leave, String::new()),
+            (Action::Ban { users: vec![user] }, format!("{u}conversation:ban")),
+            (Action::Unban { users: vec![user] }, format!("{u}conversation:unban")),
             (Action::Join { code: Some("c".into()) }, "c".to_owned()),
         ] {
             let mut payload = Vec::new();

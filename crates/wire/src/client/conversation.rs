@@ -59,15 +59,15 @@ pub struct RenameConversation {
     pub name: String,
 }
 
-/// `conversation:add` and `conversation:remove`: change a group's members. By default only admins may. Users who are
-/// already members, or already not, are skipped.
+/// `conversation:add`, `conversation:remove`, `conversation:ban` and `conversation:unban`: change a group's members or
+/// bans. By default only admins may.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 pub struct MembersChange {
     pub conversation_id: ConversationId,
     pub temp_id: String,
-    /// 1 to 1,000 users. Adding skips those who are members, and removing those who are not.
+    /// 1 to 1,000 users. Those for whom nothing would change are skipped.
     pub user_ids: Vec<UserId>,
 }
 
@@ -125,7 +125,7 @@ pub struct ConversationInfo {
     pub settings: Option<ConversationSettings>,
 }
 
-/// `conversation:members`: lists the members, ordered by user id.
+/// `conversation:members` and `conversation:bans`: list the members or the bans, ordered by user id.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
@@ -134,7 +134,7 @@ pub struct MembersQuery {
     /// Return only user ids above this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<UserId>,
-    /// 1 to 500 members; the default is 100.
+    /// 1 to 500; the default is 100.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<u32>,
 }
@@ -160,6 +160,37 @@ pub struct Member {
     pub delivered_seq: Seq,
     /// A watermark, with the same rules as `delivered_seq`.
     pub read_seq: Seq,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct BanPage {
+    pub bans: Vec<Ban>,
+    pub has_more: bool,
+}
+
+impl BanPage {
+    pub const fn new(bans: Vec<Ban>, has_more: bool) -> Self {
+        Self { bans, has_more }
+    }
+}
+
+/// A user who can neither join a group nor be added to it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct Ban {
+    pub user_id: UserId,
+    /// An id of 26 zeros means the app.
+    pub created_by: UserId,
+    pub created_at_ms: i64,
+}
+
+impl Ban {
+    pub const fn new(user_id: UserId, created_by: UserId, created_at_ms: i64) -> Self {
+        Self { user_id, created_by, created_at_ms }
+    }
 }
 
 /// `conversation:update`: changes a conversation's name, settings, pins or invitations.

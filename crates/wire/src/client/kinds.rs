@@ -205,6 +205,12 @@ commands! {
         /// → `dm:ack`
         RemoveMembers(MembersChange) = "conversation:remove" once by temp_id,
         /// → `dm:ack`
+        Ban(MembersChange) = "conversation:ban" in "v0_4" once by temp_id,
+        /// → `dm:ack`
+        Unban(MembersChange) = "conversation:unban" in "v0_4" once by temp_id,
+        /// → `ban:page`
+        Bans(MembersQuery) = "conversation:bans" in "v0_4",
+        /// → `dm:ack`
         SetRole(RoleChange) = "conversation:role" once by temp_id,
         /// → `dm:ack`
         Leave(LeaveConversation) = "conversation:leave" once by temp_id,
@@ -257,6 +263,8 @@ commands! {
         /// → `renewed`
         Renew(RenewSession) = "session:renew",
         /// → `ok`
+        Idle(SetIdle) = "session:idle" in "v0_4",
+        /// → `ok`
         Signal(SendSignal) = "signal:send",
         /// → `ok`
         AppendStream(AppendStream) = "stream:append",
@@ -302,6 +310,7 @@ replies! {
         Marked(Marked) = "dm:marked",
         Conversation(ConversationInfo) = "conversation",
         MemberPage(MemberPage) = "member:page",
+        BanPage(BanPage) = "ban:page" in "v0_4",
         SyncPage(SyncPage) = "sync:page",
         HistoryPage(HistoryPage) = "history:page",
         HistoryPages(HistoryPages) = "history:pages",

@@ -73,6 +73,22 @@ pub struct RenewSession {
     pub token: String,
 }
 
+/// `session:idle`: whether anybody is using this session.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct SetIdle {
+    /// `true` while the app is hidden, or has had no input for some minutes. A session begins with `false`.
+    pub idle: bool,
+}
+
+impl SetIdle {
+    pub const fn new(idle: bool) -> Self {
+        Self { idle }
+    }
+}
+
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 pub struct Renewed {

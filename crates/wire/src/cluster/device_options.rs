@@ -51,7 +51,9 @@ pub fn language_tag(text: &str) -> Option<String> {
     let language =
         parts.next().filter(|it| (2..=3).contains(&it.len()) && it.bytes().all(|byte| byte.is_ascii_alphabetic()))?;
     let is_subtag = |it: &&str| (2..=8).contains(&it.len()) && it.bytes().all(|byte| byte.is_ascii_alphanumeric());
-    let parts: Vec<&str> = std::iter::once(language).chain(parts.take_while(is_subtag).take(2)).collect();
+    // Java writes the script last.
+    let script = text.split_once("_#").and_then(|(_, rest)| rest.split(['-', '_']).next()).filter(is_subtag);
+    let parts: Vec<&str> = std::iter::once(language).chain(script).chain(parts.take_while(is_subtag)).take(3).collect();
     Some(parts.join("-").to_ascii_lowercase())
 }
 
@@ -68,7 +70,7 @@ mod tests {
             ("pt_BR.UTF-8", "pt-br"),
             ("en_US@rg=eszzzz", "en-us"),
             ("de-DE-u-mu-celsius", "de-de"),
-            ("zh_CN_#Hans", "zh-cn"),
+            ("zh_CN_#Hans", "zh-hans-cn"),
             ("zh-Hant-TW-more-and-more", "zh-hant-tw"),
         ] {
             assert_eq!(language_tag(given).as_deref(), Some(tag));

@@ -1,10 +1,13 @@
-//! Reads for previews, the badge, who reacted and who is online. Since level 8, from routers.
+//! Reads for previews, the badge, who reacted, who is online, bans, and the lists of all conversations and users. From routers.
 
 use serde::{Deserialize, Serialize};
-use tertulia_shard_map::{ConversationId, EventId, Seq, UserId};
+use tertulia_shard_map::{ConversationId, EventId, Seq, Slot, UserId};
 
-use super::{InboxRow, Reader};
-use crate::{EventRecord, client::ReactionPage};
+use super::{ConversationRecord, InboxRow, ProfileRecord, Reader};
+use crate::{
+    EventRecord,
+    client::{BanPage, ReactionPage},
+};
 
 /// The most conversations or users in one call, and the most conversations that a badge looks into.
 pub const LIST_ITEMS_MAX: usize = 1000;
@@ -19,6 +22,9 @@ pub enum ListAnswer {
     Previews(Vec<PreviewRecord>),
     Reactions(ReactionPage),
     Online(Vec<UserId>),
+    Bans(BanPage),
+    Users(DirectoryPage<ProfileRecord>),
+    Conversations(DirectoryPage<ListedConversation>),
 }
 
 /// The part of a conversation's log that an inbox row counts as unread.
@@ -64,4 +70,43 @@ pub struct ReactionsRead {
     pub emoji: Option<String>,
     pub after: Option<UserId>,
     pub limit: u32,
+}
+
+/// A place in the list of all conversations or of all users. It stays valid when slots move.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct DirectoryPosition {
+    pub slot: Slot,
+    /// The lowest id that has not been listed.
+    pub id: [u8; 16],
+}
+
+impl DirectoryPosition {
+    pub const START: Self = Self::start_of(Slot::new(0));
+
+    pub const fn start_of(slot: Slot) -> Self {
+        Self { slot, id: [0; 16] }
+    }
+
+    #[must_use]
+    pub const fn next(self) -> Self {
+        match u128::from_be_bytes(self.id).checked_add(1) {
+            Some(id) => Self { id: id.to_be_bytes(), ..self },
+            None => Self::start_of(Slot::new(self.slot.get() + 1)),
+        }
+    }
+}
+
+/// It may have fewer items than were asked for, or none, although more follow.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DirectoryPage<T> {
+    pub items: Vec<T>,
+    pub next: Option<DirectoryPosition>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ListedConversation {
+    pub id: ConversationId,
+    /// As the app reads it. Of its settings it has only `type`, `key` and `closed`.
+    pub record: ConversationRecord,
+    pub last_at_ms: i64,
 }

@@ -21,6 +21,7 @@ pub enum NotifyAnswer {
     /// The newest first.
     Attempts(Vec<PushAttempt>),
     Explained(PushExplanation),
+    FirstPending(Option<Seq>),
 }
 
 /// What templates know of a conversation.

@@ -4,18 +4,28 @@ use std::collections::BTreeMap;
 
 use futures_util::future::join_all;
 use tertulia_shard_map::{Epoch, Slot};
-use tertulia_wire::cluster::ScheduledAppend;
+use tertulia_wire::cluster::{Refusal, ScheduledAppend};
 
 use super::redirect;
 use crate::{clock, cluster::peers::Peers, features::sanctions, metrics as names, store::Store};
 
-/// Returns those that are sent, or have `failed` for good.
+/// Slow mode may be turned off meanwhile.
+const POSTPONE_MAX_MS: u64 = 30_000;
+
+/// A claimed message whose outcome is known.
+#[derive(Clone)]
+pub(super) struct Attempted {
+    pub message: ScheduledAppend,
+    /// Set if slow mode holds it back. Otherwise it is sent, or has `failed` for good.
+    pub retry_at_ms: Option<i64>,
+}
+
 pub(super) async fn send(
     peers: &Peers,
     store: &Store,
     owned: (Slot, Epoch),
     mut claimed: Vec<ScheduledAppend>,
-) -> Vec<ScheduledAppend> {
+) -> Vec<Attempted> {
     if let Err(error) = sanctions::apply(store, owned, claimed.iter_mut().map(|it| &mut it.append).collect()).await {
         tracing::debug!(error = %clock::chain(&error), "scheduled messages delayed: failed to read sender profiles");
         count("delayed");
@@ -28,28 +38,38 @@ pub(super) async fn send(
     join_all(by_conversation.into_values().map(|messages| in_order(peers, store, owned, messages))).await.concat()
 }
 
-/// Ends at the first whose outcome is unknown.
+/// Ends at the first whose outcome is unknown. A sender who is slowed holds up nobody else.
 async fn in_order(
     peers: &Peers,
     store: &Store,
     owned: (Slot, Epoch),
     messages: Vec<ScheduledAppend>,
-) -> Vec<ScheduledAppend> {
-    let mut settled = Vec::new();
+) -> Vec<Attempted> {
+    let (mut attempted, mut slowed) = (Vec::new(), BTreeMap::new());
     for mut message in messages {
-        if message.failed.is_none()
-            && let Err(refusal) = redirect::append(peers, store, owned, message.append.clone()).await
-        {
-            let Some(code) = refusal.final_code() else {
-                count("delayed");
-                break;
-            };
-            message.failed = Some(code);
+        let sender = message.append.sender;
+        if message.failed.is_none() && !slowed.contains_key(&sender) {
+            match redirect::append(peers, store, owned, message.append.clone()).await {
+                Ok(_) => {}
+                Err(Refusal::SlowMode { retry_after_ms }) => {
+                    slowed.insert(sender, clock::unix_ms() + retry_after_ms.min(POSTPONE_MAX_MS) as i64);
+                }
+                Err(refusal) if refusal.final_code().is_some() => message.failed = refusal.final_code(),
+                Err(_) => {
+                    count("delayed");
+                    break;
+                }
+            }
         }
-        count(if message.failed.is_some() { "refused" } else { "sent" });
-        settled.push(message);
+        let retry_at_ms = slowed.get(&sender).copied().filter(|_| message.failed.is_none());
+        count(match (message.failed, retry_at_ms) {
+            (Some(_), _) => "refused",
+            (None, Some(_)) => "delayed",
+            (None, None) => "sent",
+        });
+        attempted.push(Attempted { message, retry_at_ms });
     }
-    settled
+    attempted
 }
 
 fn count(outcome: &'static str) {

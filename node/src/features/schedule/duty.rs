@@ -3,7 +3,7 @@
 use tertulia_runtime::rpc::Responder;
 use tertulia_wire::cluster::{Answer, Refusal, ScheduleChange, ScheduledAppend};
 
-use super::courier;
+use super::courier::{self, Attempted};
 use crate::{
     clock,
     cluster::peers::Peers,
@@ -21,7 +21,7 @@ impl Duty for Schedule {
     type Write = ScheduleChange;
     type Reply = Responder;
     type Claimed = ScheduledAppend;
-    type Settled = ScheduledAppend;
+    type Settled = Attempted;
     const LANE: LaneId = LaneId::SCHEDULE;
     const WHAT: &str = "scheduled messages";
     const SLOTS_WORKING_MAX: usize = 16;
@@ -46,11 +46,16 @@ impl Duty for Schedule {
         lane.claim_scheduled(claim.owned, claim.now_ms, claim.again_ms).await
     }
 
-    async fn work(&self, owned: Owned, claimed: Vec<ScheduledAppend>) -> Vec<ScheduledAppend> {
+    async fn work(&self, owned: Owned, claimed: Vec<ScheduledAppend>) -> Vec<Attempted> {
         courier::send(&self.peers, &self.store, owned, claimed).await
     }
 
-    async fn settle(lane: &mut Lane, claim: Claim, settled: &[ScheduledAppend]) -> Result<(), StoreError> {
-        lane.settle_scheduled(claim.owned, clock::unix_ms(), settled).await
+    async fn settle(lane: &mut Lane, claim: Claim, attempted: &[Attempted]) -> Result<(), StoreError> {
+        let postponed = Vec::from_iter(attempted.iter().filter_map(|it| Some((&it.message, it.retry_at_ms?))));
+        if !postponed.is_empty() {
+            lane.postpone_scheduled(claim.owned, clock::unix_ms(), &postponed).await?;
+        }
+        let settled = Vec::from_iter(attempted.iter().filter(|it| it.retry_at_ms.is_none()).map(|it| &it.message));
+        lane.settle_scheduled(claim.owned, clock::unix_ms(), &settled).await
     }
 }

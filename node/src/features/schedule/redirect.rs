@@ -27,6 +27,10 @@ pub(super) async fn append(
         {
             return Err(Refusal::NotAllowed("the message is encrypted for an account that was merged".into()));
         }
+        if append.terms.get().is_some_and(|terms| terms.if_last_message_no.is_some()) {
+            // It counts the messages of the conversation that has ended.
+            return Err(Refusal::Conflict);
+        }
         append.readdress(heir, key.as_deref());
         append.terms.change(|terms| (terms.thread, terms.treatment) = (None, None));
         sanctions::apply(store, owned, vec![&mut append]).await.map_err(|_| Refusal::StoreUnavailable)?;

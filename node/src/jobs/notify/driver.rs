@@ -3,7 +3,7 @@
 use std::{collections::HashMap, time::Duration};
 
 use tertulia_queue::JobStatus;
-use tertulia_shard_map::{Epoch, Seq, Slot, StoreId, UserId};
+use tertulia_shard_map::{ConversationId, Epoch, Seq, Slot, StoreId, UserId};
 use tertulia_wire::WithdrawalJob;
 use tokio::{
     sync::{mpsc, oneshot},
@@ -72,6 +72,12 @@ pub(super) enum NotifyInput {
         item: Item,
         reply: oneshot::Sender<Option<Wish>>,
     },
+    FirstPending {
+        slot: Slot,
+        user: UserId,
+        conversation: ConversationId,
+        reply: oneshot::Sender<Option<Option<Seq>>>,
+    },
 }
 
 pub(super) struct DriverParts {
@@ -117,16 +123,16 @@ pub(super) async fn run(parts: DriverParts, stop: CancellationToken) -> anyhow::
         tokio::select! {
             biased;
             () = stop.cancelled() => return Ok(()),
-            Some(told) = told.recv() => driver.told(told),
+            Some(told) = told.recv() => {
+                // Its answer must know of all that was committed before.
+                if matches!(told, NotifyInput::FirstPending { .. }) {
+                    driver.learn((0..facts.len()).map_while(|_| facts.try_recv().ok()));
+                }
+                driver.told(told);
+            }
             Some(outcome) = outcomes.recv() => driver.outcome(outcome),
             Some(loaded) = driver.loads.join_next() => driver.loaded(loaded?),
-            _ = facts.recv_many(&mut lots, LOTS_AT_ONCE) => {
-                let now_ms = clock::unix_ms();
-                for fact in lots.drain(..).flatten() {
-                    driver.tracker.fact(fact, now_ms);
-                    driver.shown.fact(fact, now_ms);
-                }
-            }
+            _ = facts.recv_many(&mut lots, LOTS_AT_ONCE) => driver.learn(lots.drain(..)),
             () = sleep(TICK) => {}
         }
         driver.proceed();
@@ -134,6 +140,14 @@ pub(super) async fn run(parts: DriverParts, stop: CancellationToken) -> anyhow::
 }
 
 impl Driver {
+    fn learn(&mut self, lots: impl Iterator<Item = Vec<Fact>>) {
+        let now_ms = clock::unix_ms();
+        for fact in lots.flatten() {
+            self.tracker.fact(fact, now_ms);
+            self.shown.fact(fact, now_ms);
+        }
+    }
+
     fn told(&mut self, told: NotifyInput) {
         let now_ms = clock::unix_ms();
         match told {
@@ -156,6 +170,9 @@ impl Driver {
             NotifyInput::Wants { item, reply } => {
                 // Who asked may have gone.
                 let _ = reply.send(self.tracker.wants(&item));
+            }
+            NotifyInput::FirstPending { slot, user, conversation, reply } => {
+                let _gone = reply.send(self.tracker.first_pending(slot, user, conversation));
             }
         }
     }

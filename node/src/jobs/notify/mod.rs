@@ -21,7 +21,7 @@ use tertulia_runtime::{
     rpc::Responder,
     tasks::{Supervisor, TaskSpec},
 };
-use tertulia_shard_map::{Epoch, Slot, StoreId, UserId};
+use tertulia_shard_map::{ConversationId, Epoch, Seq, Slot, StoreId, UserId};
 use tertulia_wire::{
     DeviceJob, PushJob,
     cluster::{DeviceWork, PushAttempt, SetNotifications},
@@ -164,6 +164,16 @@ impl NotifyHandle {
         }
         let (reply, answer) = oneshot::channel();
         self.tell(NotifyInput::Wants { item, reply });
+        answer.await.ok().flatten()
+    }
+
+    /// The first message whose notification is still to be sent. The outer `None`: that is not known yet.
+    pub async fn first_pending(&self, slot: Slot, user: UserId, conversation: ConversationId) -> Option<Option<Seq>> {
+        if !self.is_on() {
+            return Some(None);
+        }
+        let (reply, answer) = oneshot::channel();
+        self.tell(NotifyInput::FirstPending { slot, user, conversation, reply });
         answer.await.ok().flatten()
     }
 

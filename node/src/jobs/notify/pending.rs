@@ -384,6 +384,16 @@ impl PendingNotifications {
         }
     }
 
+    /// The first message whose notification is pending; `None` if the slot is not loaded yet. While some are only in the store, any
+    /// message of a user with a device may be one.
+    pub fn first_pending(&self, slot: Slot, user: UserId, conversation: ConversationId) -> Option<Option<Seq>> {
+        let slate = self.slots.get(&slot).filter(|slate| slate.is_loaded)?;
+        if !slate.is_whole() && slate.users.contains(&user) {
+            return Some(Some(Seq::new(1)));
+        }
+        Some(slate.conversations.get(&(user, conversation)).and_then(|untold| untold.items.keys().next().copied()))
+    }
+
     fn waiting(&mut self, item: &Item) -> Option<&mut Waiting> {
         let slate = self.slots.get_mut(&item.slot)?;
         slate.conversations.get_mut(&(item.user, item.conversation))?.items.get_mut(&item.seq)

@@ -7,7 +7,7 @@ use std::{
 
 use tertulia_shard_map::{ConversationId, DirectPair, MessageNo, Seq, Slot, UserId};
 use tertulia_wire::{
-    Open, Role,
+    EventKind, EventRecord, Open, Role,
     client::{Continuation, ConversationSettings},
     cluster::{Appended, ConversationView, GroupSize, Recipient, Refusal, Standing},
 };
@@ -336,9 +336,11 @@ impl Conversation {
         senders
     }
 
-    /// The store answers retries of what is too large to be remembered.
+    /// The store answers retries of what is too large to be remembered, and of what has settings: those may be others' words, and
+    /// be erased meanwhile. Any other answer has only what the retry itself brings.
     pub fn remember(&mut self, recent: Recent) {
-        if recent.appended.record.as_ref().is_some_and(|record| record.body.len() > RECENT_BYTES_MAX) {
+        let has_settings = |record: &EventRecord| matches!(record.kind, EventKind::Created | EventKind::Updated);
+        if recent.appended.record.as_ref().is_some_and(|it| it.body.len() > RECENT_BYTES_MAX || has_settings(it)) {
             return;
         }
         if self.recent.len() == RECENT {

@@ -59,6 +59,8 @@ pub struct Details {
     pub(super) past: Past,
     /// The present and former members of the conversations that the batch deletes.
     pub(super) members_ever: HashMap<ConversationId, Vec<UserId>>,
+    /// Who is banned from the groups that somebody enters, or whose bans change.
+    pub(super) bans: HashMap<ConversationId, BTreeSet<UserId>>,
     targets: HashMap<(ConversationId, EventId), TargetMessage>,
     positions: HashMap<(ConversationId, Seq), MessageNo>,
     seniority: HashMap<ConversationId, Vec<Senior>>,

@@ -77,7 +77,8 @@ pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
     if append.is(Treatment::Withheld) {
         return Err(Refusal::Withheld);
     }
-    if scene.conversation.last_messages.is_some() && new.kind == EventKind::Message && !append.is_imported() {
+    let starts_wait = new.kind == EventKind::Message && !append.is_imported() && !append.is_silent();
+    if scene.conversation.last_messages.is_some() && starts_wait {
         scene.conversation.note_message(append.sender, scene.at_ms);
     }
     if is_shadowed {
@@ -240,11 +241,14 @@ fn found<'a>(
     append: &Append,
     message: EventId,
 ) -> Result<&'a mut TargetMessage, Refusal> {
-    let first = scene.conversation.member(append.sender).map(|member| member.first_seq());
+    let member = scene.conversation.member(append.sender).map(|member| (member.first_seq(), member.granted_seq()));
     let deleted_seq = scene.conversation.deleted_seq;
     let found = scene.details.target(scene.id, message).filter(|it| it.seq > deleted_seq).ok_or(Refusal::NotFound)?;
+    // One's own words can be deleted also after clearing them, and if they were shadowed under a former id.
+    let deletes_own = matches!(append.action, Action::Delete { .. }) && append.is_by(found.sender);
+    let first = member.map(|(first, granted)| if deletes_own { granted } else { first });
     let is_visible = append.authority == Authority::App || first.is_some_and(|first| first <= found.seq);
-    let sees_shadow = append.authority == Authority::App || found.sender == append.sender;
+    let sees_shadow = append.authority == Authority::App || found.sender == append.sender || deletes_own;
     let kind = found.kind.behind_shadow().filter(|_| sees_shadow).unwrap_or(found.kind);
     if is_visible && kind == EventKind::Message { Ok(found) } else { Err(Refusal::NotFound) }
 }

@@ -11,6 +11,7 @@ use tertulia_wire::{
 };
 
 use super::{
+    bans,
     commit::{Audience, NewEvent, commit},
     conversation::{Kind, Member},
     log::{Decision, Scene},
@@ -21,7 +22,7 @@ use super::{
 use crate::store::{MemberPast, Senior, WrittenMember};
 
 /// Why a change is not made now.
-enum Not {
+pub(super) enum Not {
     Allowed(Refusal),
     /// Who is senior has to be looked up first.
     Known,
@@ -44,6 +45,9 @@ pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
         Action::Remove { users } => remove(scene, append, users),
         Action::SetRole { user, role } => set_role(scene, append, *user, *role),
         Action::Join { .. } => enter(scene, append).map_err(Not::from),
+        Action::Ban { users } => bans::ban(scene, append, users),
+        Action::Unban { users } => bans::unban(scene, append, users).map_err(Not::from),
+        Action::HandOver(it) => remove(scene, append, &[it.from]),
         Action::Leave => leave(scene, append),
         _ => Err(Not::Allowed(Refusal::Internal)),
     };
@@ -105,6 +109,10 @@ fn add(scene: &mut Scene<'_, '_>, append: &Append, users: &[UserId]) -> Result<N
     if members.is_empty() {
         return Err(Refusal::NoChange("all of these users are already members".into()));
     }
+    members.retain(|member| !bans::is_banned(scene, member.user));
+    if members.is_empty() {
+        return Err(Refusal::NotAllowed("these users are banned from the group; lift their bans first".into()));
+    }
     members.retain(|member| is_willing(append, member.user));
     if members.is_empty() {
         return Err(Refusal::NotAllowed("these users do not allow you to add them to groups".into()));
@@ -120,6 +128,10 @@ fn is_willing(append: &Append, user: UserId) -> bool {
 fn enter(scene: &mut Scene<'_, '_>, append: &Append) -> Result<NewEvent, Refusal> {
     if scene.conversation.member(append.sender).is_some() {
         return Err(Refusal::NoChange("you are already a member".into()));
+    }
+    let former_ids = append.terms.get().map_or(&[][..], |terms| &terms.former_ids);
+    if former_ids.iter().chain([&append.sender]).any(|user| bans::is_banned(scene, *user)) {
+        return Err(Refusal::NotAllowed("you are banned from this group".into()));
     }
     grow(scene, vec![GroupMember { user: append.sender, role: Role::Member }])
 }
@@ -153,7 +165,7 @@ fn join(scene: &mut Scene<'_, '_>, kind: EventKind, mut body: GroupBody) -> NewE
     change(kind, &body, joining, audience)
 }
 
-fn remove(scene: &mut Scene<'_, '_>, append: &Append, users: &[UserId]) -> Result<NewEvent, Not> {
+pub(super) fn remove(scene: &mut Scene<'_, '_>, append: &Append, users: &[UserId]) -> Result<NewEvent, Not> {
     let own = scene.conversation.require(append, Role::Admin)?;
     if append.authority == Authority::Member && users.contains(&append.sender) {
         return Err(Refusal::Invalid("use `conversation:leave` to remove yourself".into()).into());

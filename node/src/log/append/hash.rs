@@ -65,12 +65,14 @@ pub fn check(append: &Append) -> Result<(), Refusal> {
             invalid("a name must not contain a NUL character")
         }
         Action::React { emoji, .. } if emoji.contains('\0') => invalid("an emoji must not contain a NUL character"),
-        Action::Create { users, .. } | Action::Add { users } | Action::Remove { users }
-            if users.len() > GROUP_CHANGE_USERS_MAX =>
-        {
-            invalid(&format!("expected at most {GROUP_CHANGE_USERS_MAX} users, got {}", users.len()))
+        action if action.users().len() > GROUP_CHANGE_USERS_MAX => {
+            invalid(&format!("expected at most {GROUP_CHANGE_USERS_MAX} users, got {}", action.users().len()))
         }
-        Action::Add { users } | Action::Remove { users } if users.is_empty() => invalid("expected at least one user"),
+        Action::Add { users } | Action::Remove { users } | Action::Ban { users } | Action::Unban { users }
+            if users.is_empty() =>
+        {
+            invalid("expected at least one user")
+        }
         Action::HandOver(it) if it.from == it.into || append.authority != Authority::App => {
             invalid("only the app can merge users, and the two users must differ")
         }

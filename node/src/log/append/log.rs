@@ -18,7 +18,7 @@ use tertulia_wire::{
 };
 
 use super::{
-    Request,
+    Request, bans,
     conversation::{Conversation, Existence, Kind, Recent},
     deletion,
     details::Details,
@@ -385,8 +385,11 @@ impl Scene<'_, '_> {
             }
             Action::OpenDirect(it) => direct::decide(self, append, it, payload_hash),
             Action::DeleteConversation => deletion::decide(self, append, payload_hash),
+            // The place is given up, so that a merge does not undo a ban.
+            Action::HandOver(it) if bans::is_banned(self, it.into) => group::decide(self, append, payload_hash),
             Action::HandOver(it) => hand_over::decide(self, append, it, payload_hash),
             Action::Update(change) => update::decide(self, append, &change.value(), payload_hash),
+            Action::Unban { .. } => group::decide(self, append, payload_hash),
             action if action.kind().is_of_groups() => group::decide(self, append, payload_hash),
             _ => event::decide(self, append, payload_hash),
         }

@@ -6,6 +6,7 @@
 //! fan-out. Fan-out's progress ([`cursors`]) is written with later batches.
 
 mod backlog;
+mod bans;
 mod commit;
 mod conversation;
 mod cursors;

@@ -1,4 +1,4 @@
-//! Commits what members may read of the past, and deletions of conversations, in the statement of their batch.
+//! Commits what members may read of the past, bans, and deletions of conversations, in the statement of their batch.
 
 use std::sync::OnceLock;
 
@@ -27,6 +27,8 @@ pub struct WrittenPast {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PastChange {
     Member { user: UserId, joined_seq: Seq, past: MemberPast },
+    Banned { user: UserId, by: UserId, at_ms: i64 },
+    Unbanned(UserId),
     Deleted(Seq),
 }
 
@@ -39,7 +41,7 @@ impl Lane {
         of_batch: &[&(dyn ToSql + Sync)],
     ) -> Result<(), StoreError> {
         static WHOLE: OnceLock<String> = OnceLock::new();
-        let (mut members, mut deletions) = (Vec::new(), Vec::new());
+        let (mut members, mut deletions, mut bans) = (Vec::new(), Vec::new(), Vec::new());
         for it in changes {
             let (slot, conversation) = (slot_column(it.slot), conversation_column(it.conversation));
             match it.change {
@@ -47,10 +49,19 @@ impl Lane {
                     let joined = past.reads_all.then_some(column(joined_seq.get()));
                     members.push((slot, conversation, user_column(user), joined, column(past.cleared_seq.get())));
                 }
+                PastChange::Banned { user, by, at_ms } => {
+                    bans.push((slot, conversation, user_column(user), Some(user_column(by)), Some(at_ms)));
+                }
+                PastChange::Unbanned(user) => bans.push((slot, conversation, user_column(user), None, None)),
                 PastChange::Deleted(seq) => deletions.push((slot, conversation, column(seq.get()))),
             }
         }
-        let params: [&(dyn ToSql + Sync); 8] = [
+        let params: [&(dyn ToSql + Sync); 13] = [
+            &collect(&bans, |it| it.0),
+            &collect(&bans, |it| it.1),
+            &collect(&bans, |it| it.2),
+            &collect(&bans, |it| it.3),
+            &collect(&bans, |it| it.4),
             &collect(&members, |it| it.0),
             &collect(&members, |it| it.1),
             &collect(&members, |it| it.2),
@@ -62,7 +73,9 @@ impl Lane {
         ];
         let whole = WHOLE.get_or_init(|| {
             let places = Vec::from_iter((1..=params.len()).map(|place| format!("${}", of_batch.len() + place)));
-            format!("{statement}, commit_past({})", places.join(","))
+            // In this order, because a deletion lifts all bans.
+            let (of_bans, of_past) = places.split_at(5);
+            format!("{statement}, commit_bans({}), commit_past({})", of_bans.join(","), of_past.join(","))
         });
         self.ask(whole, &[of_batch, &params].concat()).await.map(drop)
     }

@@ -11,14 +11,17 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::{Lane, collect};
 use crate::store::{
-    StoreError, column, conversation_column, event_column, schedule::scheduled, slot_column, user_column,
+    StoreError, column, conversation_column, event_column,
+    schedule::{KeptTerms, scheduled},
+    slot_column, user_column,
 };
 
-const SET: &str = "SELECT set_scheduled($1,$2,$3,$4,$5,$6,$7, $8,$9,$10,$11,$12,$13,$14,$15,$16,$17,$18)";
+const SET: &str = "SELECT set_scheduled_if($1,$2,$3,$4,$5,$6,$7, $8,$9,$10,$11,$12,$13,$14,$15,$16,$17,$18,$19)";
 const CANCEL: &str = "SELECT cancel_scheduled($1,$2,$3,$4,$5,$6,$7, $8,$9,$10)";
-const CLAIM: &str = "SELECT user_id, conversation_id, temp_id, peer_id, thread_id, mentions_all, body, send_at_ms, failure \
-     FROM claim_scheduled($1,$2,$3,$4,$5,$6,$7, $8,$9)";
+const CLAIM: &str = "SELECT user_id, conversation_id, temp_id, peer_id, thread_id, mentions_all, body, send_at_ms, failure, \
+         if_last_message_no FROM claim_scheduled($1,$2,$3,$4,$5,$6,$7, $8,$9)";
 const SETTLE: &str = "SELECT settle_scheduled($1,$2,$3,$4,$5,$6,$7, $8,$9,$10,$11)";
+const POSTPONE: &str = "SELECT postpone_scheduled($1,$2,$3,$4,$5,$6,$7, $8,$9,$10,$11)";
 
 /// The most messages claimed at once from one slot.
 const CLAIMED_AT_ONCE: i64 = 32;
@@ -34,20 +37,27 @@ impl Lane {
         let rows = match change {
             ScheduleChange::Set { append, send_at_ms } => {
                 let Action::Message { body } = &append.action else { return Ok(Err(Refusal::Internal)) };
-                let terms = append.terms.value();
-                let hash = xxh3_64_with_seed(body, terms.thread.map_or(0, |id| id.to_u128() as u64)) as i64;
-                let params: [&(dyn ToSql + Sync); 11] = [
+                let Some(KeptTerms { thread, mentions_all, if_last_message_no }) = KeptTerms::of(append.terms.value())
+                else {
+                    return Ok(Err(Refusal::Invalid("a scheduled message cannot be `silent`".into())));
+                };
+                let condition = if_last_message_no.map(|it| column(it.get()));
+                // Without a condition it is the hash that earlier releases have stored.
+                let seed = thread.map_or(0, |id| id.to_u128() as u64) ^ condition.map_or(0, |it| !it as u64);
+                let hash = xxh3_64_with_seed(body, seed) as i64;
+                let params: [&(dyn ToSql + Sync); 12] = [
                     &user,
                     &conversation_column(append.conversation),
                     &append.temp_id,
                     &append.direct_peer.map(user_column),
-                    &terms.thread.map(event_column),
-                    &terms.mentions_all,
+                    &thread.map(event_column),
+                    &mentions_all,
                     &&body[..],
                     &hash,
                     send_at_ms,
                     &i64::from(SCHEDULED_MAX),
                     &i64::from(SCHEDULED_BYTES),
+                    &condition,
                 ];
                 self.ask_of_slot(SET, owned, now_ms, &params).await?
             }
@@ -81,7 +91,7 @@ impl Lane {
         &mut self,
         owned: (Slot, Epoch),
         now_ms: i64,
-        settled: &[ScheduledAppend],
+        settled: &[&ScheduledAppend],
     ) -> Result<(), StoreError> {
         let params: [&(dyn ToSql + Sync); 4] = [
             &collect(settled, |it| user_column(it.append.sender)),
@@ -90,6 +100,22 @@ impl Lane {
             &collect(settled, |it| it.failed.map(ErrorCode::as_str)),
         ];
         self.ask_of_slot(SETTLE, owned, now_ms, &params).await.map(drop)
+    }
+
+    /// Gives claimed messages a new time, until which they wait as before.
+    pub async fn postpone_scheduled(
+        &mut self,
+        owned: (Slot, Epoch),
+        now_ms: i64,
+        postponed: &[(&ScheduledAppend, i64)],
+    ) -> Result<(), StoreError> {
+        let params: [&(dyn ToSql + Sync); 4] = [
+            &collect(postponed, |(it, _)| user_column(it.append.sender)),
+            &collect(postponed, |(it, _)| conversation_column(it.append.conversation)),
+            &collect(postponed, |(it, _)| it.append.temp_id.as_str()),
+            &collect(postponed, |(_, due_ms)| *due_ms),
+        ];
+        self.ask_of_slot(POSTPONE, owned, now_ms, &params).await.map(drop)
     }
 
     pub(super) async fn ask_of_slot(

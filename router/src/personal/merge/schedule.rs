@@ -26,8 +26,10 @@ impl Merge<'_> {
                 continue;
             }
             let (conversation, temp_id) = (append.conversation, append.temp_id.clone());
-            // It is encrypted as from a device of `from`.
-            let is_moved = !is_encrypted(&append) && self.give(append, send_at_ms).await?;
+            // It is encrypted as from a device of `from`, or counts the messages of a conversation that has ended.
+            let has_condition = append.terms.get().is_some_and(|terms| terms.if_last_message_no.is_some());
+            let is_bound = is_encrypted(&append) || has_condition && conversation.is_direct();
+            let is_moved = !is_bound && self.give(append, send_at_ms).await?;
             self.schedule(ScheduleChange::Cancel { user: self.from, conversation, temp_id }).await?;
             self.count(if is_moved { "scheduled_messages" } else { "dropped_scheduled_messages" });
         }

@@ -5,6 +5,7 @@ pub mod audit;
 pub mod conversations;
 pub mod deletion;
 pub mod direct;
+pub mod directory;
 pub mod feed;
 pub mod lists;
 pub mod live;

@@ -10,7 +10,7 @@ use tertulia_shard_map::UserId;
 use tertulia_wire::{
     Trace,
     client::{Command, CommandId, ErrorReply, Reply, SignedOut},
-    cluster::{Call, Mark, Refusal, Typing},
+    cluster::{Call, IDLE_SESSIONS, Mark, Refusal, Typing},
 };
 
 use super::{Core, Effect, Job, Now, OVERLOADED_RETRY_AFTER_MS, PendingQuery, Phase, typing::Throttle};
@@ -61,6 +61,12 @@ impl Core {
         let receipts = self.shared.attachments.as_ref().map(Attachments::receipts);
         let refused = match plan(caller, receipts, command.lowered_to(self.shared.routes.level())) {
             Ok(Planned::Ordered(ordered)) => self.ordered(id, kind, ordered, now, effects),
+            Ok(Planned::Mark(mark))
+                if self.is_idle && mark.read.get() == 0 && self.shared.routes.level() >= IDLE_SESSIONS =>
+            {
+                self.query(id, kind, Asked::Mark(mark.conversation), Job::Hold(Work::IdleDelivery(mark)), now, effects);
+                Ok(())
+            }
             Ok(Planned::Mark(mark)) => {
                 self.mark(id, kind, mark, now, effects);
                 Ok(())

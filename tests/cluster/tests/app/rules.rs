@@ -1,4 +1,4 @@
-//! What devices and sessions get of silent messages, of the app's typing, and of a closed conversation.
+//! What devices and sessions get of silent messages, of the app's typing, and of a closed conversation; and rules where features meet.
 
 use std::time::Duration;
 
@@ -7,10 +7,10 @@ use tertulia_test_support::{
     Cluster, FakeFcm, Member,
     actor::{Actor, Transport},
 };
-use tertulia_wire::client::Push;
+use tertulia_wire::client::{ErrorCode, Push, Reply};
 
 use crate::{
-    fixtures::commands::about,
+    fixtures::commands::{about, command, keep, once},
     safety::moderation::{API_KEY, API_KEY_HASH},
 };
 
@@ -54,4 +54,34 @@ async fn a_silent_message_notifies_nobody_and_nobody_types_in_a_closed_conversat
     let notified: Vec<String> = fcm.sent().into_iter().map(|sent| sent.data["event_id"].clone()).collect();
     assert_eq!(notified, [loud.id.to_string()]);
     cluster.assert_no_errors();
+}
+
+#[tokio::test]
+async fn reactions_presence_and_clearing_follow_their_rules_where_they_meet_others() {
+    let cluster = Cluster::builder().nodes(1).routers(1).stores(1).slots(4).patient().start().await;
+    cluster.wait_for_level().await;
+    let connect = |name| Actor::connect(&cluster, 1, name, Transport::NativeJson);
+    let (mut ana, mut bea) = tokio::join!(connect("ana"), connect("bea"));
+    bea.call(command("profile:set", &json!({ "who_adds_me": "contacts", "shares_presence": false }))).await;
+    let hello = ana.send(bea.user(), "1", "hello").await;
+    let direct = hello.conversation_id;
+    bea.make(once("dm:react", direct, json!({ "message_id": hello.id, "emoji": "❤\u{fe0f}" }))).await;
+
+    let listed = ana.call(about("reaction:list", direct, json!({ "message_id": hello.id, "emoji": "❤" }))).await;
+    assert!(matches!(&listed, Reply::ReactionPage(page) if page.users.len() == 1), "{listed:?}");
+    let online = bea.call(about("conversation:online", direct, json!({}))).await;
+    assert!(matches!(&online, Reply::Online(it) if it.user_ids.contains(&bea.user())), "{online:?}");
+
+    let (group, newcomer) = (ana.create("g", "us", &[]).await.conversation_id, json!({ "user_ids": [bea.user()] }));
+    let refusal = ana.refused(once("conversation:add", group, newcomer.clone())).await;
+    assert_eq!(refusal.code, ErrorCode::Forbidden, "a reaction makes no contact");
+    let answer = bea.send(ana.user(), "2", "hi").await;
+    ana.make(once("conversation:add", group, newcomer)).await;
+
+    bea.call(keep(direct, json!({ "cleared_seq": answer.seq }))).await;
+    assert_eq!(
+        bea.refused(once("dm:react", direct, json!({ "message_id": answer.id, "emoji": "👍" }))).await.code,
+        ErrorCode::NotFound
+    );
+    bea.make(once("dm:delete", direct, json!({ "message_id": answer.id }))).await;
 }

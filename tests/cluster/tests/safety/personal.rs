@@ -2,6 +2,7 @@
 
 mod canary;
 mod faults;
+mod leftovers;
 mod merge;
 mod merge_features;
 mod pages;

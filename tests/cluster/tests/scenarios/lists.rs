@@ -96,12 +96,12 @@ async fn sees_online(actor: &mut Actor, group: ConversationId, mut users: Vec<Us
 
 pub async fn members_see_who_is_online_unless_hidden_or_blocked(stage: &Stage<'_>) {
     let (mut ana, mut bea, mut caro) = stage.three().await;
-    let (me, absent) = (ana.user(), UserId::from_u128(4711));
+    let (me, caro_id, absent) = (ana.user(), caro.user(), UserId::from_u128(4711));
     let group = ana.create("g", "four", &[bea.user(), caro.user(), absent]).await.conversation_id;
     sees_online(&mut ana, group, vec![me, bea.user(), caro.user()]).await;
     caro.call(command("profile:set", &json!({ "shares_presence": false }))).await;
     sees_online(&mut ana, group, vec![me, bea.user()]).await;
     bea.call(command("block", &json!({ "user_id": me }))).await;
     sees_online(&mut ana, group, vec![me]).await;
-    sees_online(&mut caro, group, vec![me, bea.user()]).await;
+    sees_online(&mut caro, group, vec![me, bea.user(), caro_id]).await;
 }

@@ -4,12 +4,12 @@
 use std::{fs, path::PathBuf};
 
 use tertulia_test_support::{
-    Cluster, Member,
+    Cluster, FakeFcm, Member,
     browser::{self, Browser, ColourScheme, Network, Page},
     client::message,
     eventually,
 };
-use tertulia_wire::client::SendMessage;
+use tertulia_wire::client::{Push, SendMessage};
 
 use crate::clients::backend::app_login;
 
@@ -323,4 +323,48 @@ async fn a_group_in_the_page_shows_what_happens_to_it_and_to_its_messages() {
     for page in [&ana, &bruno] {
         assert_eq!(unexpected_errors(page).await, Vec::<String>::new());
     }
+}
+
+/// Headless Chromium shows every tab, so this sets what the page reads.
+async fn set_hidden(page: &Page, is_hidden: bool) {
+    let hide = format!("Object.defineProperty(document, 'hidden', {{ value: {is_hidden}, configurable: true }})");
+    page.eval::<bool>(&format!("({hide}, document.dispatchEvent(new Event('visibilitychange')))")).await;
+}
+
+#[tokio::test]
+async fn a_hidden_page_leaves_the_notification_to_the_phone_and_reading_withdraws_it() {
+    let fcm = FakeFcm::start().await;
+    let cluster = Cluster::builder().nodes(1).routers(1).stores(1).workers(1).patient().notifying_by(&fcm);
+    // At this interval the node learns that a notification was sent. Only then does the delivery count.
+    let cluster = cluster.set("queue.resweep_ms", 1000).start().await;
+    cluster.wait_for_level().await;
+    let (browser, mut ana) = (Browser::launch().await, cluster.connect(1, "ana").await);
+    let (page, bruno) = (browser.page(&cluster.router_url(1)).await, cluster.login("bruno").await);
+    sign_in(&page, "bruno").await;
+    ana.send(bruno.user, "1", "at the desk").await;
+    open(&page, "ana").await;
+    shows(&page, &["at the desk"]).await;
+    let conversation = ana.sync(None).await.0[0].conversation_id;
+    while !matches!(ana.push().await, Push::Receipt(receipt) if receipt.read_seq.get() > 0) {}
+
+    let phone = r#"{"token": "phone", "platform": "android", "app_version": "1", "withdraw": true}"#;
+    let registered = cluster.ask_as(&bruno.token, Member::Router(1), "POST", "/v1/devices/register", Some(phone)).await;
+    assert_eq!(registered.unwrap().status, 200);
+    set_hidden(&page, true).await;
+    let away = ana.send(bruno.user, "2", "at lunch").await;
+    let sent = async |count| eventually("a push", async || Some(fcm.sent()).filter(|sent| sent.len() >= count)).await;
+    assert_eq!(sent(1).await[0].body, "at lunch");
+    let receipt = loop {
+        match ana.push().await {
+            Push::Receipt(receipt) if receipt.delivered_seq == away.seq => break receipt,
+            _ => {}
+        }
+    };
+    assert!(receipt.read_seq < away.seq, "{receipt:?}");
+
+    set_hidden(&page, false).await;
+    let withdrawal = sent(2).await.remove(1).data;
+    let what = ["type", "conversation_id", "up_to_seq"].map(|key| withdrawal[key].clone());
+    assert_eq!(what, ["withdraw".to_owned(), conversation.to_string(), away.seq.to_string()]);
+    assert_eq!(unexpected_errors(&page).await, Vec::<String>::new());
 }

@@ -56,6 +56,7 @@ impl Driver<'_> {
             Query::Streams(_) => each("streams").map(|it| written(&it["text"]).map(Fact::Live)).collect(),
             Query::Heard(no) => Some((*answer == true).then_some(Fact::Live(no)).into_iter().collect()),
             Query::Feed(_) => self.copy(list(answer)),
+            Query::Bans(_) => each("bans").map(|it| self.user(&it["user_id"]).map(Fact::Person)).collect(),
             Query::Blocks(_) | Query::Online(..) => {
                 each("user_ids").map(|it| self.user(it).map(Fact::Person)).collect()
             }

@@ -64,7 +64,7 @@ impl Driver<'_> {
     pub(super) async fn check_storage(&mut self) {
         let (stage, mut patience) = (self.stage, Patience::new(self.stage));
         loop {
-            let found = stage.scanner.find(&stage.cluster, &stage.sql, self.names.world).await;
+            let found = stage.scanner.find(&stage.cluster, &stage.stores, self.names.world).await;
             let mut wrong = Vec::new();
             for (place, canaries) in &found {
                 wrong.extend(
@@ -89,6 +89,24 @@ impl Driver<'_> {
             for leak in self.leaks("a frame", &frame, &self.ever_readable[&user]) {
                 self.fail(leak.kind, format!("{user:?} receives {frame}"));
             }
+        }
+    }
+
+    /// A webhook or a push can be late too, but not later than the check that has found its text gone from all queues.
+    pub(super) fn check_observers(&mut self) {
+        for body in self.stage.observers.claim(self.names.world) {
+            let (kind, data) = (text(&body["type"]), &body["data"]);
+            let reader = match kind {
+                "push.send" => self.names.user_of(&self.model, &data["data"]["user_id"]),
+                "message.unread" => self.names.user_of(&self.model, &data["user_id"]),
+                _ => None,
+            };
+            let mut allowed = self.lately_readable.get(&reader.unwrap_or(User::App)).cloned().unwrap_or_default();
+            allowed.extend(PEOPLE.map(Canary::Id));
+            for leak in self.leaks(&format!("`{kind}`"), &body.to_string(), &allowed) {
+                self.fail(leak.kind, body.to_string());
+            }
+            self.stage.used.borrow_mut().insert(kind.to_owned());
         }
     }
 

@@ -42,6 +42,8 @@ pub struct Driver<'a> {
     /// Messages that have expired in the model, and perhaps not yet in the cluster.
     expiring: BTreeSet<No>,
     ever_readable: BTreeMap<User, BTreeSet<Canary>>,
+    /// Since the last `Check`, and also for the app.
+    lately_readable: BTreeMap<User, BTreeSet<Canary>>,
 }
 
 impl<'a> Driver<'a> {
@@ -56,12 +58,27 @@ impl<'a> Driver<'a> {
             sent: BTreeMap::new(),
             expiring: BTreeSet::new(),
             ever_readable: BTreeMap::new(),
+            lately_readable: BTreeMap::new(),
         };
+        let (calm, mut disturbances) = (stage.disturbances.before_step(stage).await, stage.disturbances.count());
         for user in PEOPLE {
             driver.transport.sign_in(user, driver.names.subject(user), None).await;
             driver.transport.call(user, Via::Socket, &Request("ping", json!({}))).await.expect("a new user connects");
+            let token = format!("{world}-{user:?}");
+            let phone = json!({ "token": token, "platform": "android", "app_version": "1", "provider": "webhook", "withdraw": true });
+            driver
+                .transport
+                .call(user, Via::Rest, &Request("register device", phone))
+                .await
+                .expect("a phone registers");
         }
+        drop(calm);
         for step in steps {
+            let _calm = stage.disturbances.before_step(stage).await;
+            // A session that is not attached again yet would miss a signal.
+            if std::mem::replace(&mut disturbances, stage.disturbances.count()) != disturbances {
+                driver.transport.close_sockets();
+            }
             if let Some((next, objections)) = driver.model.after(step).filter(|_| driver.failures.is_empty()) {
                 driver.take(step, next, &objections).await;
             }
@@ -91,9 +108,7 @@ impl<'a> Driver<'a> {
             return self.fail(format!("{} gives {got}, not {}", variant(&step.action), expected.join(" or ")), detail);
         }
         self.model = next;
-        for user in PEOPLE {
-            self.ever_readable.entry(user).or_default().extend(self.model.readable(user));
-        }
+        self.note_readable();
         self.expiring.extend(self.model.expire());
         if objections.is_empty() {
             self.agree(self.consequences(step)).await;
@@ -103,6 +118,19 @@ impl<'a> Driver<'a> {
             self.check_storage().await;
         }
         self.check_frames();
+        self.check_observers();
+        if step.action == Action::Check {
+            self.lately_readable.clear();
+            self.note_readable();
+        }
+    }
+
+    fn note_readable(&mut self) {
+        for user in PEOPLE.into_iter().chain([User::App]) {
+            let readable = self.model.readable(user);
+            self.ever_readable.entry(user).or_default().extend(&readable);
+            self.lately_readable.entry(user).or_default().extend(readable);
+        }
     }
 
     /// What must have caught up before a step, so that its outcome does not depend on timing.
@@ -130,6 +158,11 @@ impl<'a> Driver<'a> {
             queries.extend(chats.into_iter().map(Query::History));
         }
         match step.action {
+            Action::Create(_) | Action::CreateWith(..) | Action::Add(..)
+                if self.model.hides_strangers && step.by != User::App =>
+            {
+                queries.extend([Query::Inbox(step.by)]);
+            }
             Action::Draft(_) | Action::Mute(..) => queries.extend([Query::Inbox(step.by)]),
             Action::RemoveMessages(user, ..) | Action::Export(user) => queries.extend([Query::Inbox(user)]),
             Action::Merge(from, into) => queries.extend([from, into].map(Query::Inbox)),

@@ -7,8 +7,8 @@ use super::{
     transport::{Refusal, Reply, Request},
 };
 use crate::{
-    canary::Canary,
-    steps::{Action, Chat, Extra, Lines, No, Step},
+    canary::{self, Canary},
+    steps::{Action, Chat, Extra, Lines, No, PEOPLE, Step, User},
 };
 
 impl Driver<'_> {
@@ -23,6 +23,7 @@ impl Driver<'_> {
                 let name = self.names.text(step.no) + if lines == Lines::Two { "\nand more" } else { "" };
                 self.transport.sign_in(step.by, self.names.subject(step.by), Some(&name)).await;
             }
+            Action::Repeat(no) => self.repeat(no).await,
             Action::Due(no) => self.send_scheduled(no).await?,
             _ => {}
         }
@@ -68,6 +69,22 @@ impl Driver<'_> {
             _ => {}
         }
         Ok(())
+    }
+
+    /// An answer may echo its request. The rest of it must be what the cluster may still have.
+    async fn repeat(&mut self, no: No) {
+        let Some(&Step { by, via, .. }) = self.taken.iter().find(|it| it.no == no) else { return };
+        let (request, mut allowed) = (self.sent[&no].clone(), self.model.readable(User::App));
+        allowed.extend(canary::find(request.1.to_string().as_bytes()).map(|(_, canary)| canary));
+        allowed.extend(PEOPLE.map(Canary::Id));
+        let mut patience = Patience::new(self.stage);
+        loop {
+            let answer = self.transport.call(by, via, &request).await.unwrap_or_else(|refusal| refusal.error);
+            let leaks = self.leaks("a repeated answer", &answer.to_string(), &allowed);
+            if leaks.is_empty() || !patience.waits().await {
+                return leaks.into_iter().for_each(|it| self.fail(it.kind, format!("{}: {answer}", it.detail)));
+            }
+        }
     }
 
     async fn upload(&mut self, step: &Step) -> Result<(), Refusal> {

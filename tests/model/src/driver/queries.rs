@@ -44,8 +44,7 @@ impl Driver<'_> {
             "download" | "evidence" => self.transport.in_bucket("GET", &answer["url"], None).await,
             "export" => Ok(list(&answer["parts"]).iter().flat_map(|part| unzip(&self.object(&part["url"]))).collect()),
             "report" => {
-                let webhooks = self.stage.webhooks.taken("report.resolved");
-                answer["announced"] = webhooks.values().any(|it| it["data"]["report_id"] == answer["report_id"]).into();
+                answer["announced"] = self.stage.observers.is_announced(&answer["report_id"]).into();
                 Ok(answer)
             }
             _ => Ok(answer),
@@ -66,6 +65,7 @@ impl Driver<'_> {
             }
             Query::Details(chat) => one("conversation:get", self.in_chat(chat, none())),
             Query::Members(chat) => one("conversation:members", self.in_chat(chat, none())),
+            Query::Bans(chat) => one("conversation:bans", self.in_chat(chat, none())),
             Query::Threads(chat) => one("thread:list", self.in_chat(chat, none())),
             Query::Thread(first) => one("thread:get", self.at_message(first, none())),
             Query::File(no) => one(

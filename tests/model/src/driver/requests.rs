@@ -87,6 +87,11 @@ impl Driver<'_> {
                 }
                 _ => once("conversation:remove", self.in_chat(chat, users(members))),
             },
+            Action::Ban(chat, ref members) => once("conversation:ban", self.in_chat(chat, users(members))),
+            Action::Unban(chat, user) if step.via == Via::Socket => {
+                once("conversation:unban", self.in_chat(chat, users(&[user])))
+            }
+            Action::Unban(chat, user) => once("conversation:unban", self.in_chat(chat, self.of_user(user, json!({})))),
             Action::SetRole(chat, user, role) => {
                 once("conversation:role", self.in_chat(chat, self.of_user(user, json!({ "role": role }))))
             }
@@ -102,9 +107,10 @@ impl Driver<'_> {
             Action::SetProfile(who) => {
                 Request("profile:set", json!({ "name": canary, "custom": { "text": canary }, "who_adds_me": who }))
             }
-            Action::RegisterDevice => {
-                Request("register device", json!({ "token": canary, "platform": "android", "app_version": "1" }))
-            }
+            Action::RegisterDevice => Request(
+                "register device",
+                json!({ "token": canary, "platform": "android", "app_version": "1", "provider": "webhook" }),
+            ),
             Action::Watch(user) => Request("presence:subscribe", users(&[user])),
             Action::Unwatch(user) => Request("presence:unsubscribe", users(&[user])),
             Action::Block(user) => own_or("block", "block for", other(user)),
@@ -132,7 +138,7 @@ impl Driver<'_> {
             Action::Erase(user) => Request("start erasure", self.of_user(user, json!({}))),
             Action::Merge(from, into) => Request("start merge", self.of_user(from, json!({ "into": self.id(into) }))),
 
-            Action::Due(_) | Action::Check => return None,
+            Action::Repeat(_) | Action::Due(_) | Action::HideStrangers | Action::Check => return None,
         })
     }
 

@@ -93,6 +93,10 @@ impl<'a> Transport<'a> {
             .and_modify(|it| (it.socket, it.rest_is_current) = (None, Instant::now() + REST_REMEMBERS));
     }
 
+    pub fn close_sockets(&mut self) {
+        self.sessions.values_mut().for_each(|it| it.socket = None);
+    }
+
     pub async fn as_app(&mut self, name: &'static str, fields: Value) -> Reply {
         self.call(User::App, Via::Backend, &Request(name, fields)).await
     }

@@ -60,7 +60,8 @@ impl Model {
     pub(super) fn add(&mut self, actor: Actor, chat: Chat, users: &[User]) -> Option<()> {
         self.manage(actor, chat, self.chats.get(&chat).filter(|it| !it.members.is_empty())?.settings.who_adds)?;
         let new: Vec<User> = users.iter().copied().filter(|user| self.member(chat, *user).is_none()).collect();
-        let willing = self.willing(actor, &new)?;
+        let mut willing = self.willing(actor, &new)?;
+        willing.retain(|user| !self.chats[&chat].bans.contains(user));
         self.refuse_if(willing.is_empty(), if new.is_empty() { "no_change" } else { "forbidden" });
         self.admit(chat, &willing)
     }
@@ -72,7 +73,11 @@ impl Model {
             account.who_adds_me == WhoAddsMe::Everybody && !account.blocks.contains(&actor.user) && !is_merged(user)
         };
         defined(!actor.is_backend || !users.iter().any(is_merged))?;
-        Some(users.iter().copied().filter(|user| actor.is_backend || agrees(user)).collect())
+        let mut willing = Vec::new();
+        for user in users {
+            willing.extend((actor.is_backend || agrees(user) && self.may_reach(actor.user, *user)?).then_some(user));
+        }
+        Some(willing)
     }
 
     fn admit(&mut self, chat: Chat, users: &[User]) -> Option<()> {
@@ -93,7 +98,9 @@ impl Model {
         let is_invited = invitation.and_then(|no| group.invitations.get(&no)).is_some_and(may_add);
         let is_admitted = (is_invited || group.settings.is_open) && !group.members.is_empty();
         let is_member = group.members.contains_key(&actor.user);
+        let is_banned = self.accounts[&actor.user].former.iter().chain([&actor.user]).any(|it| group.bans.contains(it));
         self.refuse_if((is_member || is_admitted) && group.settings.closed.is_some(), "forbidden");
+        self.refuse_if(!is_member && is_admitted && is_banned, "forbidden");
         self.refuse_if(is_member, "no_change");
         self.refuse_if(!is_member && !is_admitted, "not_found");
         self.admit(chat, &[actor.user])
@@ -106,6 +113,23 @@ impl Model {
         self.refuse_if(highest.is_none(), "no_change");
         self.refuse_if(own < Role::Owner && highest > Some(Role::Member), "forbidden");
         self.chats.get_mut(&chat).map(|group| group.part(users))
+    }
+
+    pub(super) fn ban(&mut self, actor: Actor, chat: Chat, users: &[User]) -> Option<()> {
+        let own = self.manage(actor, chat, Role::Admin)?;
+        let highest = users.iter().filter_map(|user| self.member(chat, *user)).map(|it| it.role).max();
+        self.refuse_if(!actor.is_backend && users.contains(&actor.user), "bad_request");
+        self.refuse_if(users.iter().all(|user| self.chats[&chat].bans.contains(user)), "no_change");
+        self.refuse_if(own < Role::Owner && highest > Some(Role::Member), "forbidden");
+        self.chats.get_mut(&chat)?.bans.extend(users);
+        self.chats.get_mut(&chat).map(|group| group.part(users))
+    }
+
+    pub(super) fn unban(&mut self, actor: Actor, chat: Chat, user: User) -> Option<()> {
+        self.manage(actor, chat, Role::Admin)?;
+        let was_banned = self.chats.get_mut(&chat)?.bans.remove(&user);
+        self.refuse_if(!was_banned, "no_change");
+        Some(())
     }
 
     pub(super) fn leave(&mut self, actor: Actor, chat: Chat) -> Option<()> {

@@ -9,6 +9,8 @@ use crate::{
 impl Model {
     /// Forgets what the manual says an export leaves out, and returns what the copy must answer.
     pub fn import(&mut self) -> Vec<(User, Query)> {
+        // The copy has the default configuration.
+        self.hides_strangers = false;
         // The counts of a row include messages that are left out.
         let recounted = self.messages.values().filter(|it| self.may_have_expired(it)).map(|it| it.chat);
         self.recounted = recounted.collect();

@@ -50,7 +50,8 @@ impl Model {
     pub(super) fn open_continuation(&mut self, chat: Chat) -> Option<()> {
         let (old, new) = (&self.chats[&chat], self.continuation(chat));
         let (Settings { r#type, closed, timer, keep_messages, .. }, [one, other]) = (old.settings.clone(), new.pair()?);
-        if (old.is_opened || closed.is_some() || r#type.is_some()) && one != other && !self.chats.contains_key(&new) {
+        let is_the_apps = old.is_opened || closed.is_some() || r#type.is_some();
+        if (is_the_apps || self.hides_strangers && !old.is_deleted) && one != other && !self.chats.contains_key(&new) {
             let it = self.meet(new)?;
             it.settings = Settings { r#type, closed, timer, keep_messages, ..Settings::default() };
             it.texts.extend(r#type.into_iter().chain(closed));

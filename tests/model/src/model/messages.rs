@@ -70,6 +70,8 @@ impl Model {
     pub(super) fn commit(&mut self, writing: &Writing) -> Option<()> {
         let Writing { actor, chat, temp_id, .. } = *writing;
         if writing.edits.is_none() && self.begins(actor, chat) {
+            let is_own_choice = !actor.is_backend && chat.peer_of(actor.user) != Some(actor.user);
+            self.refuse_if(self.hides_strangers && is_own_choice, "forbidden");
             self.meet(chat)?;
         }
         defined(self.exists(chat) || !self.has_merged_user(chat))?;
@@ -130,16 +132,19 @@ impl Model {
         !actor.is_backend
             && self.chats[&chat].settings.is_slow
             && self.member(chat, actor.user).is_some_and(|it| it.role == Role::Member)
-            && self.messages_in(chat).any(|(_, it)| it.actor.user == actor.user)
+            && self.messages_in(chat).any(|(_, it)| it.actor.user == actor.user && !it.is_silent)
     }
 
     fn edit(&mut self, writing: &Writing, no: No) -> Option<()> {
         let (actor, body) = (writing.actor, writing.body.clone());
         let before = self.target(actor, no)?;
         let is_shadowed = self.mind_sanctions(actor, before.chat) || before.is_shadowed;
-        let is_allowed = actor.user == User::App || self.is_own(actor.user, &before);
-        // The manual does not say whose text it is when the back end edits as another user.
-        defined(!actor.is_backend || is_allowed && !self.chats[&before.chat].is_continued)?;
+        let is_allowed = actor.is_backend || self.is_own(actor.user, &before);
+        defined(!actor.is_backend || !self.chats[&before.chat].is_continued)?;
+        // The manual does not say who reads a shadowed message that the back end has edited as another user.
+        defined(
+            !actor.is_backend || !before.is_shadowed || actor.user == User::App || self.is_own(actor.user, &before),
+        )?;
         self.refuse_if(!is_allowed, "forbidden");
         self.refuse_if(before.body.text > body.text, "conflict");
         let message = self.messages.get_mut(&no)?;
@@ -155,7 +160,11 @@ impl Model {
         let message = self.messages.get(&no)?.clone();
         let role = self.append(actor, message.chat)?;
         let is_admin = role >= Role::Admin && self.penalty(actor, message.chat).is_none();
-        self.refuse_if(!self.reaches(actor, &message) || self.may_have_expired(&message), "not_found");
+        // Also what the sender has cleared, or wrote in the shadow under a former id.
+        let was_granted =
+            self.member(message.chat, actor.user).is_some_and(|it| it.reads_all || it.since <= message.at);
+        let is_reached = self.reaches(actor, &message) || was_granted && self.is_own(actor.user, &message);
+        self.refuse_if(!is_reached || self.may_have_expired(&message), "not_found");
         self.refuse_if(!message.is_live(), "no_change");
         self.refuse_if(!is_admin && !self.is_own(actor.user, &message), "forbidden");
         self.empty(no, |it| it.is_deleted = true);
@@ -237,6 +246,10 @@ impl Model {
         if continued != writing.chat {
             defined(!writing.body.is_encrypted && self.exists(writing.chat))?;
             (writing.chat, writing.thread) = (continued, None);
+            if writing.if_last_message_no.is_some() {
+                self.objections.insert("conflict");
+                return Some(());
+            }
         }
         // It would wait for hours.
         defined(!self.exists(continued) || !self.is_slowed(writing.actor, continued))?;

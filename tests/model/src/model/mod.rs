@@ -15,6 +15,7 @@ mod moderation;
 mod people;
 mod secrets;
 mod state;
+mod strangers;
 mod views;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -41,6 +42,9 @@ pub struct Model {
     pub scheduled: BTreeMap<No, Scheduled>,
     pub reports: BTreeMap<No, Report>,
     pub files: BTreeMap<No, File>,
+    pub hides_strangers: bool,
+    /// The steps other than `Send` that have made an event by a request with a `temp_id`.
+    pub repeatable: BTreeSet<No>,
     /// Erased users whose id a token or a repeated request has named since, so that routers may show it.
     named_again: BTreeSet<User>,
     temp_ids: BTreeSet<(Chat, User, TempId)>,
@@ -80,6 +84,7 @@ impl Model {
         let mut done = refused.clone();
         done.authenticate(actor)?;
         done.perform(actor, &step.action)?;
+        done.repeatable.extend(step.action.is_repeatable().then_some(step.no));
         let objections = std::mem::take(&mut done.objections);
         if objections.contains("held") {
             defined(objections.len() == 1)?;
@@ -90,7 +95,7 @@ impl Model {
 
     /// What happens even if the step is refused.
     fn begin(&mut self, actor: Actor, action: &Action) -> Option<()> {
-        let is_named = |user: &User| *user == actor.user || matches!(action, Action::Retry(_));
+        let is_named = |user: &User| *user == actor.user || matches!(action, Action::Retry(_) | Action::Repeat(_));
         self.named_again.extend(PEOPLE.into_iter().filter(|user| self.accounts[user].is_erased && is_named(user)));
         match action {
             Action::Send(_, extras) | Action::Edit(_, extras) | Action::Schedule(_, extras, _)
@@ -118,6 +123,7 @@ impl Model {
             Action::React(no) => self.react(actor, no),
             Action::Unreact(no, reaction) => self.unreact(actor, no, reaction),
             Action::Retry(no) => self.messages.get(&no).and_then(|it| defined(it.at == no && it.actor == actor)),
+            Action::Repeat(no) => defined(self.repeatable.contains(&no)),
             Action::Read(no) => self.read(actor, no),
             Action::Delivered(no) => self.enter_as_user(actor, self.messages.get(&no)?.chat),
             Action::Typing(chat) => self.chats.get(&chat).map(drop),
@@ -141,6 +147,8 @@ impl Model {
             Action::Rename(chat) => self.rename(actor, chat),
             Action::Add(chat, ref users) => self.add(actor, chat, users),
             Action::Remove(chat, ref users) => self.remove(actor, chat, users),
+            Action::Ban(chat, ref users) => self.ban(actor, chat, users),
+            Action::Unban(chat, user) => self.unban(actor, chat, user),
             Action::SetRole(chat, user, role) => self.set_role(actor, chat, user, role),
             Action::Join(chat, invitation) => self.join(actor, chat, invitation),
             Action::Leave(chat) => self.leave(actor, chat),
@@ -165,6 +173,10 @@ impl Model {
             Action::Erase(user) => self.erase(user),
             Action::Merge(from, into) => self.merge(from, into),
 
+            Action::HideStrangers => {
+                self.hides_strangers = true;
+                defined(self.chats.is_empty())
+            }
             Action::Check => self.search_everywhere(),
         }
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Account, Actor, Fate, Member, Model, defined};
+use super::{Account, Actor, Fate, Member, Message, Model, defined};
 use crate::steps::{Chat, Penalty, User, WhoAddsMe};
 
 impl Model {
@@ -75,10 +75,14 @@ impl Model {
             it.file = None;
             it.is_open &= it.held.is_none();
         });
-        for no in self.select(|it| it.actor.user == user) {
+        let is_theirs = |it: &Message| it.edits.iter().any(|edit| edit.by == user && edit.body.text == it.body.text);
+        for no in self.select(|it| it.actor.user == user || it.is_live() && is_theirs(it)) {
             self.empty(no, |it| it.is_deleted = true);
         }
-        self.messages.values_mut().for_each(|it| it.reactions.retain(|_, reaction| reaction.by != user));
+        for message in self.messages.values_mut() {
+            message.reactions.retain(|_, reaction| reaction.by != user);
+            message.edits.retain(|edit| edit.by != user);
+        }
         self.files.values_mut().filter(|it| it.uploader == user).for_each(|it| it.fate = Fate::Gone);
         self.evidence.retain(|(_, author)| *author != user);
         self.lasting.retain(|_, author| *author != user);
@@ -141,7 +145,8 @@ impl Model {
                 self.scheduled.remove(&no);
                 (it.writing.actor.user, it.writing.chat) = (into, self.continuation(it.writing.chat));
                 it.writing.thread.take_if(|_| it.writing.chat.is_direct());
-                self.scheduled.extend((!it.writing.body.is_encrypted).then_some((no, it)));
+                let is_bound = it.writing.if_last_message_no.is_some() && it.writing.chat.is_direct();
+                self.scheduled.extend((!it.writing.body.is_encrypted && !is_bound).then_some((no, it)));
             }
         }
         Some(())
@@ -149,6 +154,9 @@ impl Model {
 
     fn hand_over_conversations(&mut self, from: User, into: User) {
         for (chat, conversation) in &mut self.chats {
+            if conversation.bans.contains(&into) {
+                conversation.part(&[from]);
+            }
             let Some(old) = conversation.members.remove(&from) else { continue };
             if let Some(&cleared) =
                 conversation.cleared.get(&from).filter(|_| !conversation.members.contains_key(&into))

@@ -51,6 +51,7 @@ pub struct Conversation {
     pub members: BTreeMap<User, Member>,
     /// With how far they had read.
     pub former_members: BTreeMap<User, No>,
+    pub bans: BTreeSet<User>,
     pub settings: Settings,
     pub pins: BTreeSet<No>,
     /// With their creators.

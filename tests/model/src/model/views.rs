@@ -3,7 +3,7 @@
 use super::{Message, Model};
 use crate::{
     facts::{Consumer, Fact, Facts, Query},
-    steps::{Chat, No, PEOPLE, User},
+    steps::{Chat, No, PEOPLE, Role, User},
 };
 
 pub(super) fn passes_shadow(reader: User, author: User, is_shadowed: bool) -> bool {
@@ -53,6 +53,10 @@ impl Model {
             if self.exists(chat) {
                 all.extend([(one, Query::Members(chat)), (one, Query::Online(chat, one))]);
             }
+            if !conversation.bans.is_empty() {
+                let may_list = |it: &User| self.member(chat, *it).is_none_or(|it| it.role >= Role::Admin);
+                all.extend(readers.iter().copied().filter(may_list).map(|it| (it, Query::Bans(chat))));
+            }
             for (no, message) in self.messages_in(chat) {
                 if message.body.file.is_some_and(|file| self.has_file(file) || !message.is_live()) {
                     let barred = readers.iter().copied().find(|it| message.is_live() && !self.shows(*it, message));
@@ -69,7 +73,9 @@ impl Model {
         for user in PEOPLE {
             let account = &self.accounts[&user];
             if account.name.is_some() || account.is_disabled {
-                all.push((any(&everybody), Query::Profile(user)));
+                // The manual does not say who knows a merged account.
+                let is_open = self.hides_strangers && account.merged_into.is_some();
+                all.push((if is_open { User::App } else { any(&everybody) }, Query::Profile(user)));
             }
             if account.is_erased || !account.sanctions.is_empty() {
                 all.push((User::App, Query::Sanctions(user)));
@@ -125,11 +131,14 @@ impl Model {
             Query::Online(chat, _) if self.chats[&chat].is_large => [Fact::Refused("forbidden".into())].into(),
             Query::Streams(_) | Query::Heard(_) => self.live_for(reader).map(Fact::Live).into_iter().collect(),
             Query::Feed(_) => self.copy_by_feed(),
+            Query::Bans(chat) => self.chats[&chat].bans.iter().copied().map(Fact::Person).collect(),
             Query::Blocks(user) => self.accounts[&user].blocks.iter().copied().map(Fact::Person).collect(),
+            Query::Profile(user) if !self.may_look_up(reader, user) => Facts::new(),
             Query::Profile(user) => {
                 let it = &self.accounts[&user];
                 it.name.map(Fact::Name).into_iter().chain(it.merged_into.map(Fact::MergedInto)).collect()
             }
+            Query::People if self.hides_strangers => [Fact::Refused("forbidden".into())].into(),
             Query::People => {
                 let named = self.accounts.iter().filter(|(_, it)| it.name.is_some() && !it.is_disabled);
                 named.map(|(user, _)| Fact::Person(*user)).collect()
@@ -162,6 +171,8 @@ impl Model {
                 self.recounted.contains(&chat)
                     || self.messages.get(no).is_some_and(|it| !self.is_surplus(it) && !self.is_purged(it))
             }
+            // A stranger is left out of a list, and not found alone.
+            (Query::Profile(_), Fact::Refused(code)) => self.hides_strangers && code == "not_found",
             (_, Fact::Pin(no)) => may_have_expired(no) && self.messages[no].is_deleted,
             // Empty messages count only while history has them.
             (_, Fact::Thread { first, .. }) => {

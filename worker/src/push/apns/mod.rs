@@ -16,7 +16,7 @@ use reqwest::{Client, Url};
 use serde_json::{Value, json};
 
 use super::{
-    Push, PushOutcome, Target,
+    Push, PushOutcome, Target, badge_i32,
     data::{SOUND, data, fit},
     exchange::{Answer, TOO_MANY_WAIT, client, code, exchange},
     unix_time,
@@ -73,7 +73,10 @@ impl Apns {
         };
         match (status, reason) {
             (200, _) => PushOutcome::Sent,
-            (410, "Unregistered" | "ExpiredToken") | (400, "BadDeviceToken") => PushOutcome::InvalidToken,
+            (410, "Unregistered" | "ExpiredToken") => body["timestamp"]
+                .as_i64()
+                .map_or(PushOutcome::InvalidToken, |at_ms| PushOutcome::InvalidSince { at_ms }),
+            (400, "BadDeviceToken") => PushOutcome::InvalidToken,
             (_, "DeviceTokenNotForTopic") => PushOutcome::Refused { why: why("; check topic and the device's app") },
             (_, "BadEnvironmentKeyIdInToken" | "BadEnvironmentKeyInToken") => {
                 PushOutcome::Refused { why: why("; the key is for the other environment, see sandbox_key") }
@@ -105,8 +108,12 @@ fn payload(target: &Target, push: Push<'_>, scheme: &str) -> Value {
 
 /// Apple's part of the payload, without `alert`. FCM passes it on too.
 pub(super) fn aps(target: &Target, push: Push<'_>) -> Value {
-    // A background push may have no badge.
-    let Push::Show(it) = push else { return json!({"content-available": 1}) };
+    let it = match push {
+        Push::Show(it) => it,
+        // A background push may have no badge.
+        Push::Withdraw(_) => return json!({"content-available": 1}),
+        Push::Badge(badge) => return json!({"badge": badge_i32(badge)}),
+    };
     json!({
         "badge": it.icon_badge(),
         "sound": SOUND,
@@ -124,8 +131,8 @@ pub(super) fn headers(push: Push<'_>, now: SystemTime) -> BTreeMap<&'static str,
             // Shows a duplicate only once. iOS groups a conversation's messages itself.
             ("apns-collapse-id", it.event.to_string()),
         ]),
-        Push::Withdraw(_) => BTreeMap::from([
-            ("apns-push-type", "background".to_owned()),
+        Push::Withdraw(_) | Push::Badge(_) => BTreeMap::from([
+            ("apns-push-type", if matches!(push, Push::Badge(_)) { "alert" } else { "background" }.to_owned()),
             ("apns-priority", "5".to_owned()),
             // Apple stores one push for an offline device. A withdrawal must not replace a message there.
             ("apns-expiration", "0".to_owned()),

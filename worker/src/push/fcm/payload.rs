@@ -52,7 +52,7 @@ fn message(target: &Target, push: Push<'_>, app: &App, now: SystemTime) -> Value
             add_for_app(&mut message["data"], target, it);
         }
         Push::Show(it) => add_for_system(&mut message, target.platform, it, app),
-        Push::Withdraw(_) => {}
+        Push::Withdraw(_) | Push::Badge(_) => {}
     }
     message
 }
@@ -66,6 +66,7 @@ fn add_for_app(data: &mut Value, target: &Target, it: &Notification) {
         data["message"] = json!(it.body);
         data["channelId"] = json!(CHANNEL);
         data["tag"] = json!(it.conversation);
+        data["badge"] = json!(it.item_count().map(|count| count.to_string()));
     } else {
         data["body"] = json!(it.body);
         data["channel"] = json!(CHANNEL);
@@ -80,7 +81,7 @@ fn add_for_system(message: &mut Value, platform: Platform, it: &Notification, ap
         // By the tag, a conversation's next message replaces this one.
         Platform::Android => {
             message["android"]["notification"] = json!({
-                "channel_id": CHANNEL, "sound": SOUND, "tag": conversation, "notification_count": it.icon_badge(),
+                "channel_id": CHANNEL, "sound": SOUND, "tag": conversation, "notification_count": it.item_count(),
             });
         }
         Platform::Ios => message["apns"]["fcm_options"] = json!(it.image.as_ref().map(|url| json!({"image": url}))),
@@ -120,6 +121,7 @@ mod tests {
             body: "hola".to_owned(),
             image: image.map(str::to_owned),
             badge: 3,
+            unread_here: 2,
             is_direct: true,
             user: "bea".to_owned(),
             carried: None,
@@ -156,7 +158,7 @@ mod tests {
                     "channel_id": "messages",
                     "sound": "default",
                     "tag": CONVERSATION,
-                    "notification_count": 3,
+                    "notification_count": 2,
                 },
             },
         }});

@@ -41,7 +41,7 @@ impl App {
             let (conversation, what) = (ConversationId::from_u128(0), Withdrawn::UpTo(Seq::ZERO));
             let nothing = Withdrawal { user: String::new(), conversation, badge: 0, what };
             Some(match self.apns.as_ref()?.production.send(&nobody, Push::Withdraw(&nothing), &self.scheme).await {
-                PushOutcome::InvalidToken | PushOutcome::Sent => Ok(()),
+                PushOutcome::InvalidToken | PushOutcome::InvalidSince { .. } | PushOutcome::Sent => Ok(()),
                 other => Err(why(other)),
             })
         };

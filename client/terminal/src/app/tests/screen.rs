@@ -99,9 +99,13 @@ fn what_is_new_is_marked_and_seen_when_it_is_on_screen() {
     // Not while the user looks elsewhere.
     rig.tell(Event::Looked(false));
     rig.page(direct(), [messages, vec![said(4, BRUNO, "four")]].concat());
-    assert!(rig.done().is_empty());
+    assert!(!rig.done().iter().any(|effect| matches!(effect, Effect::See { .. })));
     rig.tell(Event::Looked(true));
-    assert_eq!(rig.done(), [Effect::See { conversation: direct(), seq: Seq::new(4) }]);
+    assert_eq!(rig.done(), [Effect::SetIdle(false), Effect::See { conversation: direct(), seq: Seq::new(4) }]);
+
+    rig.now_ms = rig.app.wakes_at().expect("it becomes idle without input");
+    rig.tell(Event::Woken);
+    assert_eq!(rig.done(), [Effect::SetIdle(true)]);
 }
 
 #[test]

@@ -239,7 +239,7 @@ impl Default for PushConfig {
     fn default() -> Self {
         Self {
             enabled: true,
-            push_after_ms: 5_000,
+            push_after_ms: 3_000,
             expires_ms: 24 * 60 * 60 * 1_000,
             link_scheme: "tertulia".to_owned(),
             fcm_service_account_file: None,

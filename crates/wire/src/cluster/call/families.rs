@@ -11,7 +11,7 @@ use super::{ANY, Answers, Request, UnexpectedAnswer, callers::*, rate::Rate};
 use crate::{
     EventRecord, Open,
     audit::{AuditAnswer, AuditPage, AuditRead, Stamped},
-    client::ReactionPage,
+    client::{BanPage, ReactionPage},
     cluster::{external_ids::mapped, *},
     reports::{Removal, ReportRecord, ReportSummary},
 };
@@ -140,6 +140,15 @@ pub mod list {
                 => { from: ROUTERS, level: APP_RULES, rate: None, users: [] }
             Online { reader: Reader, users: Vec<UserId> } -> ListAnswer::Online(Vec<UserId>)
                 => { from: ROUTERS, level: APP_RULES, rate: None, users: [] }
+            /// To the owner of the conversation's slot.
+            Bans { read: MembersRead } -> ListAnswer::Bans(BanPage)
+                => { from: ROUTERS, level: BANS, rate: None, users: [] }
+            /// To the owner of the position's slot, which reads all stores. So does the next.
+            Users { from: DirectoryPosition, limit: u32 } -> ListAnswer::Users(DirectoryPage<ProfileRecord>)
+                => { from: ROUTERS, level: DIRECTORY, rate: None, users: [] }
+            Conversations { from: DirectoryPosition, limit: u32, of_type: Option<String> }
+                -> ListAnswer::Conversations(DirectoryPage<ListedConversation>)
+                => { from: ROUTERS, level: DIRECTORY, rate: None, users: [] }
         }
     }
 }
@@ -171,6 +180,9 @@ pub mod notify {
                 => { from: ROUTERS, level: MOBILE, rate: None, users: [] }
             Explain { user: UserId } -> NotifyAnswer::Explained(PushExplanation)
                 => { from: OPERATORS, level: MOBILE, rate: None, users: [] }
+            /// The first message of the conversation whose notification is still to be sent.
+            FirstPending { user: UserId, conversation: ConversationId } -> NotifyAnswer::FirstPending(Option<Seq>)
+                => { from: ROUTERS, level: IDLE_SESSIONS, rate: None, users: [] }
         }
     }
 }

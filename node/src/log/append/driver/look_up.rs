@@ -7,7 +7,7 @@ use tertulia_shard_map::MessageNo;
 
 use super::Committer;
 use crate::{
-    log::append::{Details, Request, Wanted, backlog::Command, import::Past},
+    log::append::{Details, Log, Request, Wanted, backlog::Command, import::Past},
     store::{StoreError, StoredMember, StoredTarget},
 };
 
@@ -46,6 +46,11 @@ impl Committer {
             let (members, positions) = (store.load_members(&wanted.members), store.load_positions(&wanted.positions));
             let (targets, members, positions) = try_join3(targets, members, positions).await?;
             self.note(wanted, targets, members, positions, &mut details);
+        }
+        let with_bans = Log::wanted_bans(pairs.iter().copied());
+        if !with_bans.is_empty() {
+            let banned = self.lane.store().load_bans(&with_bans).await?;
+            details.bans.extend(with_bans.iter().zip(banned).filter_map(|(key, users)| Some((key.id, users?))));
         }
         for key in self.log.wanted_seniority(pairs.iter().copied()) {
             details.add_seniority(key.id, self.lane.store().load_seniority(key.slot, key.id).await?);

@@ -77,7 +77,8 @@ impl Log {
             let Request::Append(append) = request else { continue };
             let (id, own) = (append.conversation, [append.sender]);
             let going = match &append.action {
-                Action::Remove { users } => &users[..],
+                Action::Remove { users } | Action::Ban { users } => &users[..],
+                Action::HandOver(it) => std::slice::from_ref(&it.from),
                 Action::Leave => &own[..],
                 Action::SetRole { user, .. } => std::slice::from_ref(user),
                 _ => continue,
@@ -90,6 +91,24 @@ impl Log {
             }
         }
         wanted
+    }
+
+    /// The groups whose bans must be known. Each once.
+    pub fn wanted_bans<'a>(commands: impl Iterator<Item = (Slot, &'a Request)>) -> Vec<ConversationKey> {
+        let wanted = |(slot, request): (Slot, &Request)| {
+            let Request::Append(append) = request else { return None };
+            let minds_bans = matches!(
+                append.action,
+                Action::Add { .. }
+                    | Action::Join { .. }
+                    | Action::HandOver(_)
+                    | Action::Ban { .. }
+                    | Action::Unban { .. }
+            );
+            (minds_bans && !append.conversation.is_direct())
+                .then_some(ConversationKey { slot, id: append.conversation })
+        };
+        commands.filter_map(wanted).collect::<HashSet<_>>().into_iter().collect()
     }
 
     /// The groups in slow mode of which it must be known who wrote when; the senders are known.

@@ -19,6 +19,7 @@ const PUT_DEVICE: &str = "PUT /v1/keys/devices/{device_id}";
 pub async fn play(stage: &Stage, nearly_full: Person) {
     tokio::join!(
         members(stage, nearly_full),
+        bans(stage),
         reactions(stage),
         settings(stage),
         of_a_user(stage),
@@ -74,6 +75,14 @@ async fn members(stage: &Stage, person: Person) {
     let add = || person.scene.request("conversation:add");
     fill(stage, &person.login, 1, add).await;
     is_full(stage, "GROUP_MEMBERS_MAX", &person, add).await;
+}
+
+async fn bans(stage: &Stage) {
+    let person = stage.person().await;
+    let ban = || person.scene.request("conversation:ban");
+    let many = || ban().with("user_ids", Value::from_iter((0..GROUP_CHANGE_USERS_MAX).map(|_| new_id())));
+    fill(stage, &person.login, BANS_MAX / GROUP_CHANGE_USERS_MAX, many).await;
+    is_full(stage, "BANS_MAX", &person, ban).await;
 }
 
 async fn reactions(stage: &Stage) {

@@ -127,7 +127,10 @@ async fn an_app_gets_the_notifications_that_it_asks_for_and_the_operator_learns_
         each_device_gets_its_texts_its_badge_and_its_event(&scene),
         reads_and_deletions_withdraw_within_the_budget(&scene),
         each_outcome_has_its_reason(&scene),
+        android_gets_the_count_of_each_conversation(&scene),
+        a_device_that_has_registered_again_outlasts_apples_older_verdict(&scene),
     );
+    a_message_that_is_deleted_at_once_is_not_pushed_or_is_withdrawn(&scene).await;
     a_new_owner_withdraws_what_was_shown_before(&scene).await;
     scene.stage.no_violations();
     scene.stage.cluster.assert_no_errors();
@@ -207,6 +210,54 @@ async fn reads_and_deletions_withdraw_within_the_budget(scene: &Scene) {
     assert_eq!(scene.push(&phone, 7).await["body"]["event_id"], messages[3]["id"]);
     dora.outcome_is("withdrawal", &messages[2], "over_budget").await;
     assert_eq!(scene.apns.wait_for(&other, 4).await.len(), 4, "it did not ask for withdrawals");
+    eventually("the icon's number to fall", async || scene.apns.badge(&phone).filter(|badge| *badge == 0)).await;
+    assert_eq!(scene.apns.badge(&other), None);
+}
+
+async fn android_gets_the_count_of_each_conversation(scene: &Scene) {
+    let (first, second) = (scene.reader("gala").await, scene.reader("gala").await);
+    let device = json!({ "token": "android-of-gala", "platform": "android", "app_version": "1", "provider": "fcm" });
+    first.ask("POST", REGISTER, device).await;
+    for (count, reader) in [&first, &first, &second].into_iter().enumerate() {
+        reader.gets("hello").await;
+        scene.stage.wait_for(&["android-of-gala"], count + 1).await;
+    }
+    let sent = scene.stage.sent(&["android-of-gala"]);
+    assert_eq!(Vec::from_iter(sent.iter().filter_map(|it| it.badge)), [1, 2, 1]);
+    assert_eq!(sent[2].data["badge"], "3");
+}
+
+async fn a_device_that_has_registered_again_outlasts_apples_older_verdict(scene: &Scene) {
+    let (hugo, phone) = (scene.reader("hugo").await, FakeApns::token(20));
+    scene.apns.unregister(&phone);
+    tokio::time::sleep(std::time::Duration::from_millis(5)).await;
+    hugo.ask("POST", REGISTER, iphone(&phone, json!({ "provider": "apns" }))).await;
+    hugo.outcome_is("message", &hugo.gets("1").await, "refused").await;
+    assert_eq!(scene.stage.devices(&hugo.login).await, 1);
+    scene.apns.unregister(&phone);
+    hugo.outcome_is("message", &hugo.gets("2").await, "invalid_token").await;
+    assert_eq!(scene.stage.devices(&hugo.login).await, 0);
+}
+
+/// The deletions race with the worker.
+async fn a_message_that_is_deleted_at_once_is_not_pushed_or_is_withdrawn(scene: &Scene) {
+    let (ines, phone) = (scene.reader("ines").await, "android-of-ines");
+    let device = json!({ "token": phone, "platform": "android", "app_version": "1", "withdraw": true });
+    ines.ask("POST", REGISTER, device).await;
+    for pause_ms in 0..30 {
+        let message = ines.gets("oops").await;
+        tokio::time::sleep(std::time::Duration::from_millis(4 * pause_ms)).await;
+        ines.loses(&message).await;
+    }
+    let last = ines.gets("stays").await;
+    eventually("only the last to be shown", async || {
+        let sent = scene.stage.sent(&[phone]);
+        let events =
+            |kind: &'static str| sent.iter().filter(move |it| it.data["type"] == kind).map(|it| &it.data["event_id"]);
+        let shown = Vec::from_iter(events("message").filter(|event| events("withdraw").all(|gone| gone != *event)));
+        (json!(shown) == json!([last["id"]])).then_some(())
+    })
+    .await;
 }
 
 async fn each_outcome_has_its_reason(scene: &Scene) {

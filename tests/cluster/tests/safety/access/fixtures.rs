@@ -128,6 +128,15 @@ impl<'a> Fixtures<'a> {
                 self.app("PATCH conversations/{conversation_id}/settings", update).await;
                 code
             }
+            "banned_user" => {
+                let user = new_id();
+                self.app(
+                    "POST conversations/{conversation_id}/bans",
+                    json!({ "temp_id": new_id(), "user_ids": [user] }),
+                )
+                .await;
+                user
+            }
             "scheduled" => {
                 let (temp_id, time) = (new_id(), self.value("tomorrow_ms").await.parse::<u64>().unwrap());
                 let conversation = &self.message["conversation_id"];

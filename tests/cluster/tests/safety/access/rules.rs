@@ -38,7 +38,7 @@ const ROUTERS: &str = "Append, Mark, Block, Conversation, Members, Typing, Live,
     HasWritten, List, Attach, Detach, Sync, Inbox, Blocks, Profiles, SetProfile, Sanction, Keep, WhoAdds, Strangers, WatchPresence, \
     UnwatchPresence, Devices, ChangeDevice, NotificationSettings, SetNotifications, ReadKeys, WriteKeys, ChangeSchedule, \
     Schedule, Relay, StoreUserTexts, UserTexts, Retention, Feed, Audit::Read, Personal::*, Reports::Hold, Reports::List, \
-    Reports::Get, Reports::Resolve, Reports::Remove, Reports::Removals, Notify::Attempts, Processes::Report, \
+    Reports::Get, Reports::Resolve, Reports::Remove, Reports::Removals, Notify::Attempts, Notify::FirstPending, Processes::Report, \
     Processes::Findings, Processes::Facts, Processes::Routers";
 const NODES: &str = "Raft, Heartbeat, Propose, Load, Moves, Deliver, DeliverTyping, DeliverLive, Announce, Interest, Heads, Append, \
     Conversation, Members, History, Thread, Profiles, Reports::Written, Processes::Report";

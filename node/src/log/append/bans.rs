@@ -1,0 +1,67 @@
+//! Decides bans from groups. A ban is no part of any event, because only admins may list them.
+
+use std::collections::BTreeSet;
+
+use tertulia_shard_map::UserId;
+use tertulia_wire::{
+    EventKind, GroupBody, Role,
+    cluster::{Append, Authority, Refusal},
+    limits::BANS_MAX,
+};
+
+use super::{
+    commit::{Audience, NewEvent},
+    group::{self, Not},
+    log::Scene,
+    past,
+    rights::APP,
+};
+use crate::store::PastChange;
+
+/// Valid for the commands that [`Log::wanted_bans`](super::Log::wanted_bans) knows.
+pub(super) fn is_banned(scene: &Scene<'_, '_>, user: UserId) -> bool {
+    scene.details.bans.get(&scene.id).is_some_and(|banned| banned.contains(&user))
+}
+
+pub(super) fn ban(scene: &mut Scene<'_, '_>, append: &Append, users: &[UserId]) -> Result<NewEvent, Not> {
+    scene.conversation.require(append, Role::Admin)?;
+    if users.contains(&APP) || append.authority == Authority::Member && users.contains(&append.sender) {
+        return Err(Refusal::Invalid("you cannot ban yourself or the app".into()).into());
+    }
+    let new: BTreeSet<UserId> = users.iter().copied().filter(|user| !is_banned(scene, *user)).collect();
+    if new.is_empty() {
+        return Err(Refusal::NoChange("all of these users are already banned".into()).into());
+    }
+    if scene.details.bans.get(&scene.id).map_or(0, BTreeSet::len) + new.len() > BANS_MAX {
+        return Err(Refusal::LimitReached(format!("a group can have at most {BANS_MAX} bans; lift some first")).into());
+    }
+    let event = match users.iter().any(|user| scene.conversation.member(*user).is_some()) {
+        true => group::remove(scene, append, users)?,
+        false => updated(scene),
+    };
+    for &user in &new {
+        past::write(scene, PastChange::Banned { user, by: append.sender, at_ms: scene.at_ms });
+    }
+    scene.details.bans.entry(scene.id).or_default().extend(new);
+    Ok(event)
+}
+
+pub(super) fn unban(scene: &mut Scene<'_, '_>, append: &Append, users: &[UserId]) -> Result<NewEvent, Refusal> {
+    scene.conversation.require(append, Role::Admin)?;
+    let banned = scene.details.bans.entry(scene.id).or_default();
+    let lifted: Vec<UserId> = users.iter().copied().filter(|user| banned.remove(user)).collect();
+    if lifted.is_empty() {
+        return Err(Refusal::NoChange("none of these users is banned".into()));
+    }
+    lifted.into_iter().for_each(|user| past::write(scene, PastChange::Unbanned(user)));
+    Ok(updated(scene))
+}
+
+/// The event of a change that removes nobody. Like every update, it has the settings.
+fn updated(scene: &mut Scene<'_, '_>) -> NewEvent {
+    let seq = scene.conversation.last_seq.next();
+    scene.conversation.settings.change(|settings| settings.seq = seq);
+    let settings = scene.conversation.settings.clone();
+    let body = GroupBody { settings, changed: vec!["bans".to_owned()], ..GroupBody::default() };
+    group::change(EventKind::Updated, &body, Vec::new(), Audience::Usual)
+}

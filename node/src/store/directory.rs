@@ -1,0 +1,131 @@
+//! Reads this store's part of the lists of all conversations and of all users.
+//!
+//! These reads need no owner. They fail with `NotOwner` or `SlotsFenced` if a slot is not here, rather than leave it out.
+
+use tertulia_shard_map::{DirectPair, Seq, Slot};
+use tertulia_wire::{
+    Open, Role,
+    client::ConversationSettings,
+    cluster::{ConversationRecord, ConversationView, DirectoryPosition, ListedConversation, ProfileRecord},
+};
+use tokio::time::timeout;
+use tokio_postgres::Row;
+use uuid::Uuid;
+
+use super::{
+    DIRECT, REPLY_TIMEOUT, Store, StoreError, conversation_from, counter,
+    history::size,
+    look_up::column_of,
+    profiles::{self, profile_columns},
+    record::open,
+    slot_column, user_from,
+};
+
+const IDS: &str = "SELECT * FROM directory_ids($1, $2, $3, $4, $5)";
+/// Reads one slot, by primary key.
+const USERS: &str = concat!(
+    "SELECT want.ord, CASE WHEN p.disabled THEN is_erased($1, p.user_id) ELSE false END, ",
+    profile_columns!(),
+    " FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) \
+     JOIN profile p ON p.slot = $1 AND p.user_id = want.id WHERE slot_is_here($1)"
+);
+/// Reads one slot, by primary key, and the end of each log by the leaf's (conversation_id, seq).
+const CONVERSATIONS: &str = "SELECT want.ord, nullif(e.seq, c.deleted_seq), e.created_at_ms, c.id, c.kind, c.direct_lo, c.direct_hi, \
+            c.name, c.large, c.members, c.created_by, c.created_at_ms, c.settings \
+     FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) JOIN conversation c ON c.slot = $1 AND c.id = want.id \
+     LEFT JOIN LATERAL (SELECT x.seq, x.created_at_ms FROM event x WHERE x.slot = $1 AND x.conversation_id = want.id \
+                        ORDER BY x.seq DESC LIMIT 1) e ON true WHERE slot_is_here($1)";
+
+#[derive(Debug, Clone, Copy)]
+pub enum Directory<'a> {
+    Users,
+    Conversations { of_type: Option<&'a str> },
+}
+
+/// What a store has from some position on.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct DirectoryIds {
+    /// In order. Some may turn out not to belong in the list.
+    pub found: Vec<DirectoryPosition>,
+    /// Where the store stopped looking. `None` at the end of its slots.
+    pub next: Option<DirectoryPosition>,
+}
+
+impl Store {
+    /// `slots` are this store's from that of `from` on, in order.
+    pub async fn directory_ids(
+        &self,
+        directory: Directory<'_>,
+        slots: &[Slot],
+        from: DirectoryPosition,
+        limit: u16,
+    ) -> Result<DirectoryIds, StoreError> {
+        let (table, of_type) = match directory {
+            Directory::Users => ("profile", None),
+            Directory::Conversations { of_type } => ("conversation", of_type.map(str::as_bytes)),
+        };
+        let first = if slots.first() == Some(&from.slot) { Uuid::from_bytes(from.id) } else { Uuid::nil() };
+        let (slots, client) = (Vec::from_iter(slots.iter().copied().map(slot_column)), self.reader().await?);
+        let rows =
+            timeout(REPLY_TIMEOUT, client.query(IDS, &[&table, &of_type, &slots, &first, &i32::from(limit)])).await;
+        let mut ids = DirectoryIds::default();
+        for row in rows.map_err(|_| StoreError::Unavailable(None))?? {
+            let slot = u16::try_from(row.try_get::<_, i32>(0)?).map_err(|_| StoreError::Unreadable("slot"))?;
+            let start = DirectoryPosition::start_of(Slot::new(slot));
+            match row.try_get::<_, Option<Uuid>>(1)? {
+                Some(id) => ids.found.push(DirectoryPosition { id: id.into_bytes(), ..start }),
+                None => ids.next = Some(start),
+            }
+        }
+        if ids.found.len() == usize::from(limit) {
+            ids.next = ids.found.last().map(|last| last.next());
+        }
+        Ok(ids)
+    }
+
+    /// For each position, in order, the profile. `None` for an erased user.
+    pub async fn listed_users(&self, at: &[DirectoryPosition]) -> Result<Vec<Option<ProfileRecord>>, StoreError> {
+        self.listed(USERS, at, |row| if row.try_get(1)? { Ok(None) } else { profiles::record(row, 2).map(Some) }).await
+    }
+
+    /// For each position, in order, the conversation. `None` for one that is deleted, or has only a block.
+    pub async fn listed_conversations(
+        &self,
+        at: &[DirectoryPosition],
+    ) -> Result<Vec<Option<ListedConversation>>, StoreError> {
+        self.listed(CONVERSATIONS, at, conversation).await
+    }
+
+    async fn listed<T: Clone>(
+        &self,
+        sql: &str,
+        at: &[DirectoryPosition],
+        read: impl Fn(&Row) -> Result<T, StoreError>,
+    ) -> Result<Vec<T>, StoreError> {
+        let columns = |at: &[&DirectoryPosition]| vec![column_of(at, |it| Uuid::from_bytes(it.id))];
+        let rows = self.look_up(sql, at, |it| it.slot, columns, read).await?;
+        // Only a move removes such a row.
+        rows.into_iter().map(|row| row.ok_or(StoreError::NotOwner)).collect()
+    }
+}
+
+fn conversation(row: &Row) -> Result<Option<ListedConversation>, StoreError> {
+    let Some(last_seq) = row.try_get::<_, Option<i64>>(1)? else { return Ok(None) };
+    let view = if row.try_get::<_, i16>(4)? == DIRECT {
+        let pair = DirectPair::new(user_from(row.try_get(5)?), user_from(row.try_get(6)?));
+        ConversationView::Direct { pair, blocked: false }
+    } else {
+        ConversationView::Group { name: row.try_get(7)?, size: size(row.try_get(8)?) }
+    };
+    let ConversationSettings { r#type, key, closed, .. } = open::<ConversationSettings>(row, 12)?.value();
+    let record = ConversationRecord {
+        view,
+        members: counter(row.try_get(9)?),
+        created_by: user_from(row.try_get(10)?),
+        created_at_ms: row.try_get(11)?,
+        role: Role::Owner,
+        last_seq: Seq::new(counter(last_seq)),
+        settings: Open::new(ConversationSettings { r#type, key, closed, ..ConversationSettings::default() }),
+    };
+    Ok(Some(ListedConversation { id: conversation_from(row.try_get(3)?), record, last_at_ms: row.try_get(2)? }))
+}
