@@ -339,7 +339,9 @@ async fn a_hidden_page_leaves_the_notification_to_the_phone_and_reading_withdraw
     let cluster = cluster.set("queue.resweep_ms", 1000).start().await;
     cluster.wait_for_level().await;
     let (browser, mut ana) = (Browser::launch().await, cluster.connect(1, "ana").await);
-    let (page, bruno) = (browser.page(&cluster.router_url(1)).await, cluster.login("bruno").await);
+    let page = browser.page(&cluster.router_url(1)).await;
+    // Another sign-in than the page's, because a connected one gets no withdrawal.
+    let bruno = cluster.login_with_claims("bruno", serde_json::json!({ "sid": "phone" })).await;
     sign_in(&page, "bruno").await;
     ana.send(bruno.user, "1", "at the desk").await;
     open(&page, "ana").await;
