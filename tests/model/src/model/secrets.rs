@@ -34,10 +34,9 @@ impl Model {
                 all.extend(message.canaries(reader));
             }
             // Reactions, and taking them back, are events for all members.
-            let reactions = message
-                .reactions
-                .iter()
-                .filter(|(_, it)| !it.is_shadowed && self.member(message.chat, reader).is_some());
+            let reactions = message.reactions.iter().filter(|(_, it)| {
+                passes_shadow(reader, it.by, it.is_shadowed) && self.member(message.chat, reader).is_some()
+            });
             all.extend(reactions.map(|(no, _)| Canary::Text(*no)));
         }
         all.extend(self.live_for(reader).map(Canary::Text));
