@@ -8,6 +8,7 @@
 # `cargo nextest list --message-format oneline` prints it.
 NEEDS=(
     'servers' '^tertulia-(test-cluster|test-model|test-support|node|router|worker|queue)::'
+    'program faketime' '^tertulia-test-model::'
     'program curl' '::docs | (app::past|web::reference|safety::(retention|combinations)|faults::recovery|operations::(dev|operator|packages))::'
     'program jq' '::docs | (faults::recovery|operations::(dev|operator|packages))::'
     'program git' '::docs | operations::packages::'

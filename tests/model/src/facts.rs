@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::steps::{Chat, No, Penalty, Role, TimerStart, User};
+use crate::steps::{Chat, No, Penalty, Role, Timer, User};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Query {
@@ -161,7 +161,7 @@ pub struct Settings {
     pub who_writes: Role,
     pub who_adds: Role,
     pub who_changes: Role,
-    pub timer: Option<TimerStart>,
+    pub timer: Option<Timer>,
     pub keep_messages: u64,
     pub r#type: Option<No>,
     /// The reason.

@@ -8,8 +8,7 @@ use crate::{
     model::Model,
     pools::{EXTRAS, Pools},
     steps::{
-        Action, Action::*, Change, Chat, Extra, Lines, No, PEOPLE, Penalty, Step, Time, TimerStart, User, Via,
-        WhoAddsMe,
+        Action, Action::*, Change, Chat, Extra, Lines, No, PEOPLE, Penalty, Step, Time, Timer, User, Via, WhoAddsMe,
     },
 };
 
@@ -48,6 +47,7 @@ const FEATURES: &[Row] = &[
     (1.0, USER, |p| p.chat().map(Draft)),
     (2.0, &[Via::Rest], |p| Some(Mute(p.chat()?, p.time().filter(|_| p.rng.random_bool(0.7))))),
     (6.0, USER, |p| p.destination().and_then(|chat| Some(Schedule(chat, p.extras(chat), p.time()?)))),
+    (4.0, USER, |p| p.destination().map(|chat| Schedule(chat, p.extras(chat), Time::Soon))),
     (1.0, USER, |p| p.scheduled().map(Cancel)),
     (3.0, APP, |p| p.scheduled().map(Due)),
     (1.0, ANYBODY, |p| p.group().map(Rename)),
@@ -67,8 +67,9 @@ const FEATURES: &[Row] = &[
     (1.5, ANYBODY, |p| {
         update(p, |p, _| Some(p.any([Change::WhoWrites, Change::WhoAdds, Change::WhoChanges])?(p.role()?)))
     }),
-    (1.5, ANYBODY, |p| update(p, |p, _| p.any([None, Some(TimerStart::Sending)]).map(Change::Timer))),
-    (3.0, ANYBODY, |p| update(p, |_, _| Some(Change::Timer(Some(TimerStart::Reading))))),
+    (1.5, ANYBODY, |p| update(p, |p, _| p.any([None, Some(Timer::Sending)]).map(Change::Timer))),
+    (3.0, ANYBODY, |p| update(p, |_, _| Some(Change::Timer(Some(Timer::Reading))))),
+    (2.0, ANYBODY, |p| update(p, |_, _| Some(Change::Timer(Some(Timer::HalfAnHour))))),
     (1.0, ANYBODY, |p| update(p, |p, _| p.any([0, 1, 3]).map(Change::KeepMessages))),
     (3.0, ANYBODY, |p| update(p, |p, chat| p.message_in(chat).map(Change::Pin))),
     (1.0, ANYBODY, |p| update(p, |p, chat| p.any(&p.model.chats[&chat].pins).copied().map(Change::Unpin))),
@@ -160,6 +161,9 @@ pub fn plan(seed: u64) -> Vec<Step> {
             waiting.into_iter().for_each(|action| plan.as_app(action));
         }
         plan.as_app(Check);
+        if phase == PHASES - 1 {
+            plan.as_app(Wait);
+        }
     }
     plan.steps
 }

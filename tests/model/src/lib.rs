@@ -2,13 +2,14 @@
 //!
 //! The `generator` turns a seed into `steps`. The `driver` takes them on a real cluster, and the pure `model` says how each must
 //! end and which `facts` each reader must then see. Every text is a `canary`, which the `scan` looks for in all that the cluster
-//! stores and sends to its `observers`. Between steps it meets `disturbances`. Seeds have users of their own, so many share one `stage`,
-//! and one `round_trip` through export and import.
+//! stores and sends to its `observers`. Between steps it meets `disturbances`. Seeds have users of their own, so many share one `stage`
+//! with its `clock`, and one `round_trip` through export and import.
 //!
 //! To add a feature, give it an `Action` or a `Query` and follow the compiler. Then add its row to `operations`, and its weight to
 //! the `generator`. The model states what the manual says, and never what the code happens to do.
 
 mod canary;
+mod clock;
 mod disturbances;
 mod driver;
 mod facts;
@@ -43,7 +44,8 @@ use self::{
 const SEEDS_PER_STAGE: usize = 25;
 /// One works while the other starts, or waits for its last seed.
 const STAGES_AT_ONCE: usize = 2;
-/// Played beside the seeds, in which a user's removal of exactly one member over REST, or lifting of a ban, seldom succeeds.
+/// Played beside the seeds, in which these seldom succeed: a user's removal of exactly one member over REST, the lifting of a ban,
+/// and scheduled messages that slow mode holds back.
 const RARE_STEPS: &str = r#"
     {"no":1,"by":"Ana","via":"Socket","do":{"Create":["Bea","Cai"]}}
     {"no":2,"by":"Ana","via":"Rest","do":{"Remove":[1,["Bea"]]}}
@@ -51,7 +53,16 @@ const RARE_STEPS: &str = r#"
     {"no":4,"by":"Ana","via":"Rest","do":{"Ban":[1,["Bea","Cai"]]}}
     {"no":5,"by":"Ana","via":"Rest","do":{"Unban":[1,"Bea"]}}
     {"no":6,"by":"Ana","via":"Socket","do":{"Add":[1,["Bea","Cai"]]}}
-    {"no":7,"by":"App","via":"Backend","do":"Check"}"#;
+    {"no":7,"by":"Ana","via":"Socket","do":{"Update":[1,{"SlowMode":true}]}}
+    {"no":8,"by":"Bea","via":"Socket","do":{"Send":[1,[]]}}
+    {"no":9,"by":"Bea","via":"Socket","do":{"Schedule":[1,[],"Tomorrow"]}}
+    {"no":10,"by":"App","via":"Backend","do":{"Due":9}}
+    {"no":11,"by":"Bea","via":"Socket","do":{"Cancel":9}}
+    {"no":12,"by":"Bea","via":"Socket","do":{"Schedule":[1,[],"Tomorrow"]}}
+    {"no":13,"by":"App","via":"Backend","do":{"Due":12}}
+    {"no":14,"by":"App","via":"Backend","do":"Wait"}
+    {"no":15,"by":"Bea","via":"Socket","do":{"Send":[1,[]]}}
+    {"no":16,"by":"App","via":"Backend","do":"Check"}"#;
 
 /// Plays the seeds, and panics if any fails. Returns the operations that never succeeded.
 pub async fn run(seeds: Range<u64>) -> Vec<String> {

@@ -4,7 +4,7 @@ use rand::{Rng, rngs::StdRng};
 
 use crate::{
     model::Model,
-    steps::{Change, Chat, Extra, Job, List, No, PEOPLE, Role, Step, TempId, Time, TimerStart, User},
+    steps::{Change, Chat, Extra, Job, List, No, PEOPLE, Role, Step, TempId, Time, Timer, User},
 };
 
 pub struct Pools<'a> {
@@ -102,7 +102,7 @@ impl Pools<'_> {
 
     /// One that the back end can give any new conversation.
     pub fn setting(&mut self) -> Option<Change> {
-        let timer = Change::Timer(Some(TimerStart::Reading));
+        let timer = Change::Timer(Some(Timer::Reading));
         self.any([
             Change::Type,
             Change::Custom,

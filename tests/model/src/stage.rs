@@ -16,8 +16,9 @@ use tokio_postgres::{Row, types::ToSql};
 
 use crate::{
     canary::World,
+    clock::{Clock, HALF_AN_HOUR_S},
     disturbances::Disturbances,
-    driver::{Driver, now_ms},
+    driver::Driver,
     failure::Failure,
     feed::Feed,
     model::{FANOUT_LIMIT, GROUPS_KEEP_MESSAGES},
@@ -45,6 +46,7 @@ pub struct Stage {
     /// Has only what is imported from the first.
     pub copy: Cluster,
     pub observers: Observers,
+    pub clock: Clock,
     pub disturbances: Disturbances,
     pub stores: [tokio_postgres::Client; 2],
     pub scanner: Scanner,
@@ -57,7 +59,7 @@ pub struct Stage {
 }
 
 fn small() -> Builder {
-    let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(SLOTS).patient().without_pings();
+    let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(SLOTS).patient().without_pings().with_clock();
     builder.set("auth.api_keys.test", API_KEY_HASH).set("node.fanout_limit", FANOUT_LIMIT).set("log.level", "warn")
 }
 
@@ -98,6 +100,7 @@ impl Stage {
             cluster,
             copy,
             observers,
+            clock: Clock::default(),
             disturbances: Disturbances::default(),
             scanner: Scanner::default(),
             feed: Feed::default(),
@@ -119,10 +122,11 @@ impl Stage {
         drivers.into_iter().map(|it| it.failures).collect()
     }
 
-    /// Makes a scheduled message due in the store, because waiting for a real time would race with the steps before.
+    /// Makes a scheduled message due in the store, because the clock cannot move for one world alone.
     pub async fn bring_forward(&self, temp_id: &str) {
+        let now_ms = || self.cluster.now_ms();
         let update = "UPDATE schedule SET due_at_ms = $2, send_at_ms = $2 \
-            WHERE temp_id = $1 AND state = 'waiting' AND slot_is_here(slot) RETURNING slot";
+            WHERE temp_id = $1 AND state = 'waiting' AND due_at_ms = send_at_ms AND slot_is_here(slot) RETURNING slot";
         for row in self.in_stores(update, &[&temp_id, &now_ms()]).await {
             // The owner remembers when its slot is due next. Another user's message makes it look.
             let (slots, slot) = (SlotCount::try_from(SLOTS).expect("a power of two"), row.get::<_, i32>(0).to_string());
@@ -134,6 +138,13 @@ impl Stage {
             // The caller repeats this while the message waits.
             let _ = self.cluster.ask_as(&token, Member::Router(1), "POST", "/v1/schedule", Some(&body)).await;
         }
+    }
+
+    /// Whether slow mode has postponed the message. If so it waits for the next `Wait`: retries in real time would race with the steps.
+    pub async fn hold_if_postponed(&self, temp_id: &str) -> bool {
+        let update = "UPDATE schedule SET due_at_ms = $2, send_at_ms = $2 \
+            WHERE temp_id = $1 AND state = 'waiting' AND due_at_ms > send_at_ms AND slot_is_here(slot) RETURNING slot";
+        !self.in_stores(update, &[&temp_id, &(self.cluster.now_ms() + HALF_AN_HOUR_S * 1000)]).await.is_empty()
     }
 
     /// `None` while a scheduled message is on its way. Its sender may be unable to ask.

@@ -107,8 +107,10 @@ pub enum Action {
 
     Schedule(Chat, Vec<Extra>, Time),
     Cancel(No),
-    /// The time of a scheduled message comes.
+    /// The time of a scheduled message comes. If slow mode holds it back, it waits as one for [`Time::Soon`] does.
     Due(No),
+    /// An hour passes.
+    Wait,
 
     Create(Vec<User>),
     CreateWith(Vec<User>, Change),
@@ -216,13 +218,12 @@ pub enum Change {
     WhoWrites(Role),
     WhoAdds(Role),
     WhoChanges(Role),
-    /// Of one second.
-    Timer(Option<TimerStart>),
+    Timer(Option<Timer>),
     KeepMessages(u64),
     Type,
     /// With a reason.
     Closed(bool),
-    /// Of six hours.
+    /// Of half an hour.
     SlowMode(bool),
     SharesHistory(bool),
     Pin(No),
@@ -234,6 +235,8 @@ pub enum Change {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Time {
     Yesterday,
+    /// In half an hour. Only for a scheduled message.
+    Soon,
     Tomorrow,
     /// Tomorrow, in the wrong unit.
     InSeconds,
@@ -255,9 +258,12 @@ pub enum Role {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub enum TimerStart {
+pub enum Timer {
+    /// One second after it.
     Sending,
     Reading,
+    /// After sending.
+    HalfAnHour,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

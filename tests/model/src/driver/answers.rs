@@ -6,8 +6,9 @@ use serde_json::Value;
 use super::{Driver, list, text};
 use crate::{
     canary::{self, Canary},
+    clock::HALF_AN_HOUR_S,
     facts::{Body, Fact, Facts, Query, Settings},
-    steps::{Chat, No, User},
+    steps::{Chat, No, Timer, User},
 };
 
 impl Driver<'_> {
@@ -210,7 +211,11 @@ fn settings(settings: &Value) -> Option<Settings> {
         who_writes: read(&settings["who_writes"])?,
         who_adds: read(&settings["who_adds"])?,
         who_changes: read(&settings["who_changes"])?,
-        timer: read(&settings["disappear_from"]).filter(|_| settings["disappear_after_s"] == 1),
+        timer: match settings["disappear_after_s"].as_i64() {
+            Some(1) => read(&settings["disappear_from"]),
+            Some(HALF_AN_HOUR_S) => Some(Timer::HalfAnHour),
+            _ => None,
+        },
         keep_messages: read(&settings["retention_messages"])?,
         r#type: written(&settings["type"]),
         closed: written(&settings["closed_reason"]).filter(|_| settings["closed"] == true),

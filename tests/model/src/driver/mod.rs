@@ -9,10 +9,11 @@ mod perform;
 mod queries;
 mod requests;
 mod transport;
+mod withdrawals;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    time::{Duration, Instant, SystemTime, UNIX_EPOCH},
+    time::{Duration, Instant},
 };
 
 use serde_json::{Value, json};
@@ -41,6 +42,8 @@ pub struct Driver<'a> {
     sent: BTreeMap<No, Request>,
     /// Messages that have expired in the model, and perhaps not yet in the cluster.
     expiring: BTreeSet<No>,
+    /// The first step after the last move or take-over.
+    undisturbed_since: No,
     ever_readable: BTreeMap<User, BTreeSet<Canary>>,
     /// Since the last `Check`, and also for the app.
     lately_readable: BTreeMap<User, BTreeSet<Canary>>,
@@ -57,15 +60,16 @@ impl<'a> Driver<'a> {
             taken: Vec::new(),
             sent: BTreeMap::new(),
             expiring: BTreeSet::new(),
+            undisturbed_since: 0,
             ever_readable: BTreeMap::new(),
             lately_readable: BTreeMap::new(),
         };
+        stage.clock.begin_world().await;
         let (calm, mut disturbances) = (stage.disturbances.before_step(stage).await, stage.disturbances.count());
         for user in PEOPLE {
             driver.transport.sign_in(user, driver.names.subject(user), None).await;
             driver.transport.call(user, Via::Socket, &Request("ping", json!({}))).await.expect("a new user connects");
-            let token = format!("{world}-{user:?}");
-            let phone = json!({ "token": token, "platform": "android", "app_version": "1", "provider": "webhook", "withdraw": true });
+            let phone = json!({ "token": driver.phone(user), "platform": "android", "app_version": "1", "provider": "webhook", "withdraw": true });
             driver
                 .transport
                 .call(user, Via::Rest, &Request("register device", phone))
@@ -74,15 +78,21 @@ impl<'a> Driver<'a> {
         }
         drop(calm);
         for step in steps {
+            let outcome = driver.model.after(step).filter(|_| driver.failures.is_empty());
+            if step.action == Action::Wait && outcome.is_some() {
+                stage.clock.wait(stage).await;
+            }
             let _calm = stage.disturbances.before_step(stage).await;
             // A session that is not attached again yet would miss a signal.
             if std::mem::replace(&mut disturbances, stage.disturbances.count()) != disturbances {
                 driver.transport.close_sockets();
+                driver.undisturbed_since = step.no;
             }
-            if let Some((next, objections)) = driver.model.after(step).filter(|_| driver.failures.is_empty()) {
+            if let Some((next, objections)) = outcome {
                 driver.take(step, next, &objections).await;
             }
         }
+        stage.clock.end_world(stage).await;
         // Closes the sockets.
         driver.transport = Transport::new(stage, &stage.cluster);
         driver
@@ -113,6 +123,9 @@ impl<'a> Driver<'a> {
         if objections.is_empty() {
             self.agree(self.consequences(step)).await;
             self.after_live(step).await;
+            if let Action::Delete(no) = step.action {
+                self.check_withdrawals(no).await;
+            }
         }
         if step.action == Action::Check {
             self.check_storage().await;
@@ -217,10 +230,6 @@ impl Patience {
         }
         waited < self.limit
     }
-}
-
-pub fn now_ms() -> i64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).expect("it is after 1970").as_millis() as i64
 }
 
 fn text(value: &Value) -> &str {

@@ -25,6 +25,7 @@ impl Driver<'_> {
             }
             Action::Repeat(no) => self.repeat(no).await,
             Action::Due(no) => self.send_scheduled(no).await?,
+            Action::Wait => self.await_scheduled(step).await?,
             _ => {}
         }
         let Some(request) = self.request(step) else { return Ok(()) };
@@ -103,15 +104,41 @@ impl Driver<'_> {
         loop {
             self.stage.bring_forward(&temp_id).await;
             let waits = patience.waits().await;
-            match self.stage.outcome_of_scheduled(&temp_id).await {
-                Some(Ok(())) => {
-                    return self.look_up(no, self.model.continuation(self.model.scheduled[&no].writing.chat)).await;
-                }
-                Some(Err(code)) => return Err(Refusal::new(&code, Value::Null)),
+            if self.stage.hold_if_postponed(&temp_id).await {
+                return if self.model.is_held_back(no) { Ok(()) } else { Err(Refusal::new("a wait", Value::Null)) };
+            }
+            match self.outcome_of_scheduled(no).await {
+                Some(Ok(())) if self.model.is_held_back(no) => return Err(Refusal::new("no wait", Value::Null)),
+                Some(outcome) => return outcome,
                 None if waits => {}
                 None => return Err(Refusal::new("no end", Value::Null)),
             }
         }
+    }
+
+    /// Each message whose time has passed is sent or fails, as in the model.
+    async fn await_scheduled(&mut self, wait: &Step) -> Result<(), Refusal> {
+        let (next, _) = self.model.after(wait).expect("the step is being taken");
+        for no in self.model.due_soon() {
+            let mut patience = Patience::new(self.stage);
+            loop {
+                match (self.outcome_of_scheduled(no).await, next.messages.contains_key(&no)) {
+                    (Some(Ok(())), true) | (Some(Err(_)), false) => break,
+                    (Some(Ok(())), false) => return Err(Refusal::new("a message", no.into())),
+                    (Some(Err(refusal)), true) => return Err(refusal),
+                    (None, _) if patience.waits().await => {}
+                    (None, _) => return Err(Refusal::new("no end", no.into())),
+                }
+            }
+        }
+        Ok(())
+    }
+
+    async fn outcome_of_scheduled(&mut self, no: No) -> Option<Result<(), Refusal>> {
+        Some(match self.stage.outcome_of_scheduled(&self.names.temp_id(no)).await? {
+            Ok(()) => self.look_up(no, self.model.continuation(self.model.scheduled[&no].writing.chat)).await,
+            Err(code) => Err(Refusal::new(&code, Value::Null)),
+        })
     }
 
     async fn await_release(&mut self, no: No) -> Result<(), Refusal> {

@@ -3,8 +3,11 @@
 use serde_json::{Value, json};
 use tertulia_wire::client::Invitation;
 
-use super::{Driver, now_ms, text, transport::Request};
-use crate::steps::{Action, Change, Chat, Extra, No, Step, TempId, Time, TimerStart, User, Via};
+use super::{Driver, text, transport::Request};
+use crate::{
+    clock::HALF_AN_HOUR_S,
+    steps::{Action, Change, Chat, Extra, No, Step, TempId, Time, Timer, User, Via},
+};
 
 const DAY_MS: i64 = 86_400_000;
 
@@ -20,6 +23,7 @@ impl Driver<'_> {
             let outcome: &str = if self.model.reports[&no].held.is_some() { if_held } else { if_reported };
             Request("resolve", json!({ "report_id": self.names.reports[&no], "outcome": outcome }))
         };
+        let time = |time| self.time(time);
         let is_backend = step.via == Via::Backend;
         let own_or = |own, for_user, fields| {
             if is_backend { Request(for_user, self.of_user(step.by, fields)) } else { Request(own, fields) }
@@ -138,7 +142,7 @@ impl Driver<'_> {
             Action::Erase(user) => Request("start erasure", self.of_user(user, json!({}))),
             Action::Merge(from, into) => Request("start merge", self.of_user(from, json!({ "into": self.id(into) }))),
 
-            Action::Repeat(_) | Action::Due(_) | Action::HideStrangers | Action::Check => return None,
+            Action::Repeat(_) | Action::Due(_) | Action::Wait | Action::HideStrangers | Action::Check => return None,
         })
     }
 
@@ -157,7 +161,8 @@ impl Driver<'_> {
             Extra::File => json!({ "attachments": [names.attachments[&no]] }),
             Extra::Forward(original) => {
                 let original = &self.model.messages[&original];
-                let from = json!({ "sender_id": self.id(original.actor.user), "created_at_ms": now_ms() });
+                let from =
+                    json!({ "sender_id": self.id(original.actor.user), "created_at_ms": self.time(Time::Yesterday) });
                 json!({ "forwarded_from": from, "attachments": original.body.file.map(|file| [&names.attachments[&file]]) })
             }
             Extra::Thread(first) => json!({ "thread": names.ids[&first] }),
@@ -193,20 +198,33 @@ impl Driver<'_> {
             Change::WhoWrites(role) => set(json!({ "who_writes": role })),
             Change::WhoAdds(role) => set(json!({ "who_adds": role })),
             Change::WhoChanges(role) => set(json!({ "who_changes": role })),
+            Change::Timer(Some(Timer::HalfAnHour)) => {
+                set(json!({ "disappear_after_s": HALF_AN_HOUR_S, "disappear_from": Timer::Sending }))
+            }
             Change::Timer(Some(start)) => set(json!({ "disappear_after_s": 1, "disappear_from": start })),
-            Change::Timer(None) => set(json!({ "disappear_after_s": 0, "disappear_from": TimerStart::Sending })),
+            Change::Timer(None) => set(json!({ "disappear_after_s": 0, "disappear_from": Timer::Sending })),
             Change::KeepMessages(count) => set(json!({ "retention_messages": count })),
             Change::Type => set(json!({ "type": self.names.text(no) })),
             Change::Closed(true) => set(json!({ "closed": true, "closed_reason": self.names.text(no) })),
             Change::Closed(false) => set(json!({ "closed": false, "closed_reason": "" })),
-            Change::SlowMode(is_slow) => set(json!({ "slow_mode_s": if is_slow { 21_600 } else { 0 } })),
+            Change::SlowMode(is_slow) => set(json!({ "slow_mode_s": if is_slow { HALF_AN_HOUR_S } else { 0 } })),
             Change::SharesHistory(shares) => set(json!({ "history": if shares { "all" } else { "joined" } })),
             Change::Pin(message) => json!({ "pin": self.names.ids[&message] }),
             Change::Unpin(message) => json!({ "unpin": self.names.ids[&message] }),
-            Change::Invite(until) => json!({ "invite": { "code": self.code(no), "expires_at_ms": time(until) } }),
+            Change::Invite(until) => json!({ "invite": { "code": self.code(no), "expires_at_ms": self.time(until) } }),
             Change::Withdraw(invitation) => {
                 json!({ "withdraw": Invitation::id_of(self.names.chat(chat), &self.code(invitation)) })
             }
+        }
+    }
+
+    fn time(&self, time: Time) -> i64 {
+        let now_ms = self.stage.cluster.now_ms();
+        match time {
+            Time::Yesterday => now_ms - DAY_MS,
+            Time::Soon => now_ms + HALF_AN_HOUR_S * 1000,
+            Time::Tomorrow => now_ms + DAY_MS,
+            Time::InSeconds => (now_ms + DAY_MS) / 1000,
         }
     }
 
@@ -238,12 +256,4 @@ fn with(mut object: Value, fields: Value) -> Value {
         object.extend(fields.into_iter().filter(|(_, value)| !value.is_null()));
     }
     object
-}
-
-fn time(time: Time) -> i64 {
-    match time {
-        Time::Yesterday => now_ms() - DAY_MS,
-        Time::Tomorrow => now_ms() + DAY_MS,
-        Time::InSeconds => (now_ms() + DAY_MS) / 1000,
-    }
 }

@@ -1,7 +1,7 @@
 //! Timers, retention, and what becomes of files.
 
 use super::{Fate, GROUPS_KEEP_MESSAGES, Message, Model};
-use crate::steps::{Chat, No, TimerStart};
+use crate::steps::{Chat, No, Timer};
 
 impl Model {
     /// Lets time pass, and returns the messages that go.
@@ -17,7 +17,11 @@ impl Model {
     fn has_run_out(&self, message: &Message) -> bool {
         let chat = &self.chats[&message.chat];
         let is_read = || chat.members.iter().all(|(user, it)| *user == message.actor.user || it.marked >= message.at);
-        message.timer.is_some_and(|start| start == TimerStart::Sending || chat.is_large || is_read())
+        message.timer.is_some_and(|timer| match timer {
+            Timer::Sending => true,
+            Timer::Reading => chat.is_large || is_read(),
+            Timer::HalfAnHour => message.at < self.waited_at,
+        })
     }
 
     pub(super) fn is_surplus(&self, message: &Message) -> bool {

@@ -61,7 +61,7 @@ impl Model {
         self.manage(actor, chat, self.chats.get(&chat).filter(|it| !it.members.is_empty())?.settings.who_adds)?;
         let new: Vec<User> = users.iter().copied().filter(|user| self.member(chat, *user).is_none()).collect();
         let mut willing = self.willing(actor, &new)?;
-        willing.retain(|user| !self.chats[&chat].bans.contains(user));
+        willing.retain(|user| !self.is_banned(chat, *user));
         self.refuse_if(willing.is_empty(), if new.is_empty() { "no_change" } else { "forbidden" });
         self.admit(chat, &willing)
     }
@@ -98,7 +98,7 @@ impl Model {
         let is_invited = invitation.and_then(|no| group.invitations.get(&no)).is_some_and(may_add);
         let is_admitted = (is_invited || group.settings.is_open) && !group.members.is_empty();
         let is_member = group.members.contains_key(&actor.user);
-        let is_banned = self.accounts[&actor.user].former.iter().chain([&actor.user]).any(|it| group.bans.contains(it));
+        let is_banned = self.is_banned(chat, actor.user);
         self.refuse_if((is_member || is_admitted) && group.settings.closed.is_some(), "forbidden");
         self.refuse_if(!is_member && is_admitted && is_banned, "forbidden");
         self.refuse_if(is_member, "no_change");
@@ -115,7 +115,12 @@ impl Model {
         self.chats.get_mut(&chat).map(|group| group.part(users))
     }
 
+    fn is_banned(&self, chat: Chat, user: User) -> bool {
+        self.accounts[&user].former.iter().chain([&user]).any(|it| self.chats[&chat].bans.contains(it))
+    }
+
     pub(super) fn ban(&mut self, actor: Actor, chat: Chat, users: &[User]) -> Option<()> {
+        let users = &Vec::from_iter(users.iter().map(|user| self.heir(*user)));
         let own = self.manage(actor, chat, Role::Admin)?;
         let highest = users.iter().filter_map(|user| self.member(chat, *user)).map(|it| it.role).max();
         self.refuse_if(!actor.is_backend && users.contains(&actor.user), "bad_request");
@@ -127,8 +132,10 @@ impl Model {
 
     pub(super) fn unban(&mut self, actor: Actor, chat: Chat, user: User) -> Option<()> {
         self.manage(actor, chat, Role::Admin)?;
-        let was_banned = self.chats.get_mut(&chat)?.bans.remove(&user);
-        self.refuse_if(!was_banned, "no_change");
+        let heir = self.heir(user);
+        self.refuse_if(!self.is_banned(chat, heir), "no_change");
+        let former = &self.accounts[&heir].former;
+        self.chats.get_mut(&chat)?.bans.retain(|it| *it != heir && !former.contains(it));
         Some(())
     }
 

@@ -1,6 +1,6 @@
-//! Writing, changing, scheduling and reading messages.
+//! Writing, changing and reading messages.
 
-use super::{Actor, Edit, Message, Model, Reaction, Scheduled, Writing, defined};
+use super::{Actor, Edit, Message, Model, Reaction, Writing, defined};
 use crate::{
     facts::Body,
     steps::{Action, Chat, Extra, List, No, Penalty, Role, TempId, Time, User},
@@ -87,7 +87,7 @@ impl Model {
     }
 
     /// Whether a message would be the first of a direct conversation. A scheduled or held one does not undo a deletion.
-    fn begins(&self, actor: Actor, chat: Chat) -> bool {
+    pub(super) fn begins(&self, actor: Actor, chat: Chat) -> bool {
         self.chats.get(&chat).is_none_or(|it| it.is_deleted && (actor.is_backend || !actor.is_on_behalf))
             && chat.peer_of(actor.user).is_some_and(|peer| self.accounts[&peer].merged_into.is_none())
     }
@@ -128,11 +128,13 @@ impl Model {
         Some(())
     }
 
-    fn is_slowed(&self, actor: Actor, chat: Chat) -> bool {
+    pub(super) fn is_slowed(&self, actor: Actor, chat: Chat) -> bool {
         !actor.is_backend
             && self.chats[&chat].settings.is_slow
             && self.member(chat, actor.user).is_some_and(|it| it.role == Role::Member)
-            && self.messages_in(chat).any(|(_, it)| it.actor.user == actor.user && !it.is_silent)
+            && self
+                .messages_in(chat)
+                .any(|(_, it)| it.actor.user == actor.user && !it.is_silent && it.at >= self.waited_at)
     }
 
     fn edit(&mut self, writing: &Writing, no: No) -> Option<()> {
@@ -220,40 +222,6 @@ impl Model {
         self.account(user).muted.remove(&chat);
         self.account(user).muted.extend(until.map(|_| chat));
         self.future(until)
-    }
-
-    pub(super) fn schedule(&mut self, writing: Writing, time: Time) -> Option<()> {
-        let Writing { actor, chat, .. } = writing;
-        if !self.begins(actor, chat) {
-            self.enter(actor, chat)?;
-            defined(!self.has_merged_user(chat))?;
-        }
-        self.mind_sanctions(actor, chat);
-        self.refuse_if(matches!(writing.list, Some(List::Hold | List::Refuse)), "refused");
-        self.scheduled.insert(self.now, Scheduled { writing, has_failed: false });
-        self.future(Some(time))
-    }
-
-    pub(super) fn cancel(&mut self, actor: Actor, no: No) -> Option<()> {
-        let sender = self.scheduled.remove(&no)?.writing.actor.user;
-        self.refuse_if(sender != actor.user, "not_found");
-        Some(())
-    }
-
-    pub(super) fn send_scheduled(&mut self, no: No) -> Option<()> {
-        let mut writing = self.scheduled.remove(&no)?.writing;
-        let continued = self.continuation(writing.chat);
-        if continued != writing.chat {
-            defined(!writing.body.is_encrypted && self.exists(writing.chat))?;
-            (writing.chat, writing.thread) = (continued, None);
-            if writing.if_last_message_no.is_some() {
-                self.objections.insert("conflict");
-                return Some(());
-            }
-        }
-        // It would wait for hours.
-        defined(!self.exists(continued) || !self.is_slowed(writing.actor, continued))?;
-        self.commit_later(writing)
     }
 
     /// Commits what was scheduled or held, with the rights that its sender has now.

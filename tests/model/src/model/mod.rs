@@ -1,6 +1,6 @@
 //! What each user may do and see, as the manual says. Pure.
 //!
-//! It has no `seq`, no slots and no delays: a timer that has started is over. A rule collects every error code that applies, because
+//! It has no `seq`, no slots and no delays: a timer of a second is over once it has started. A rule collects every error code that applies, because
 //! the manual gives them no order. It returns `None` where the manual leaves the outcome open, or the step names something that
 //! does not exist. Such a step is not taken.
 
@@ -13,6 +13,7 @@ mod live;
 mod messages;
 mod moderation;
 mod people;
+mod schedule;
 mod secrets;
 mod state;
 mod strangers;
@@ -56,6 +57,8 @@ pub struct Model {
     recounted: BTreeSet<Chat>,
     live: Option<Live>,
     now: No,
+    /// The last `Wait`.
+    waited_at: No,
     objections: Objections,
 }
 
@@ -136,6 +139,7 @@ impl Model {
             Action::Schedule(.., time) => self.schedule(self.compose(actor, action)?, time),
             Action::Cancel(no) => self.cancel(actor, no),
             Action::Due(no) => self.send_scheduled(no),
+            Action::Wait => self.wait(),
 
             Action::Create(ref users) => self.create(actor, users),
             Action::CreateWith(ref users, change) => {

@@ -179,7 +179,11 @@ impl Model {
 
     /// Where a conversation goes on after all merges.
     pub fn continuation(&self, chat: Chat) -> Chat {
-        let heir = |user| std::iter::successors(Some(user), |it| self.accounts[it].merged_into).last().unwrap_or(user);
-        chat.pair().map_or(chat, |[one, other]| chat.of(heir(one), heir(other)))
+        chat.pair().map_or(chat, |[one, other]| chat.of(self.heir(one), self.heir(other)))
+    }
+
+    /// The user's account after all merges.
+    pub(super) fn heir(&self, user: User) -> User {
+        std::iter::successors(Some(user), |it| self.accounts[it].merged_into).last().unwrap_or(user)
     }
 }

@@ -6,7 +6,7 @@ use super::Actor;
 use crate::{
     canary::Canary,
     facts::{Body, Settings},
-    steps::{Chat, List, No, Penalty, Role, TempId, TimerStart, User, WhoAddsMe},
+    steps::{Chat, List, No, Penalty, Role, TempId, Timer, User, WhoAddsMe},
 };
 
 #[derive(Debug, Clone, Default)]
@@ -117,7 +117,7 @@ pub struct Message {
     pub body: Body,
     pub edits: Vec<Edit>,
     pub reactions: BTreeMap<No, Reaction>,
-    pub timer: Option<TimerStart>,
+    pub timer: Option<Timer>,
     pub is_shadowed: bool,
     pub is_deleted: bool,
     pub is_silent: bool,
@@ -149,6 +149,8 @@ pub struct Reaction {
 pub struct Scheduled {
     pub writing: Writing,
     pub has_failed: bool,
+    /// Within the next `Wait`.
+    pub is_due_soon: bool,
 }
 
 #[derive(Debug, Clone)]

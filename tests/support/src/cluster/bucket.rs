@@ -7,6 +7,7 @@ use std::{
     process::Command,
 };
 
+use super::clock::Clock;
 use crate::{
     eventually,
     member::{Process, binary},
@@ -20,10 +21,11 @@ pub struct Bucket {
 }
 
 impl Bucket {
-    pub fn start(cluster_folder: &Path, port: u16) -> Self {
+    pub(super) fn start(cluster_folder: &Path, port: u16, clock: Option<&Clock>) -> Self {
         let dir = cluster_folder.join("bucket");
         let mut command = Command::new(binary("tertulia-bucket"));
         command.arg("--dir").arg(&dir).args(["--port", &port.to_string()]);
+        clock.iter().for_each(|clock| clock.apply(&mut command));
         let process = Process::spawn(command, cluster_folder, &cluster_folder.join("log/bucket.log"));
         Self { address: (Ipv4Addr::LOCALHOST, port).into(), dir, process }
     }

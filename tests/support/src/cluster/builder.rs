@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use super::{Cluster, bucket::Bucket, releases::Earlier};
+use super::{Cluster, bucket::Bucket, clock::Clock, releases::Earlier};
 use crate::{
     FakeFcm, Hosts, Member, Release, config,
     config::{Addresses, Shape},
@@ -43,6 +43,7 @@ pub struct Builder {
     on_hosts: bool,
     on_disks: bool,
     has_bucket: bool,
+    has_clock: bool,
     routers_join: bool,
     elsewhere: BTreeMap<u32, String>,
     release: Option<Release>,
@@ -56,6 +57,7 @@ impl Default for Builder {
             on_hosts: false,
             on_disks: false,
             has_bucket: false,
+            has_clock: false,
             routers_join: false,
             elsewhere: BTreeMap::new(),
             release: None,
@@ -151,6 +153,12 @@ impl Builder {
         self
     }
 
+    /// The test can move the time forward: see [`Cluster::advance_clock`].
+    pub fn with_clock(mut self) -> Self {
+        self.has_clock = true;
+        self
+    }
+
     /// A store that is not in the cluster's own Postgres. Its database is there, and empty.
     pub fn store_at(mut self, store: u32, dsn: String) -> Self {
         self.elsewhere.insert(store, dsn);
@@ -225,7 +233,8 @@ impl Builder {
         fs::create_dir(folder.join("data")).expect("a folder can be made");
         fs::write(folder.join("cluster.toml"), config::cluster_toml(self.shape, &addresses, &self.elsewhere))
             .expect("a file can be written");
-        let bucket = self.has_bucket.then(|| Bucket::start(&folder, ports.take()));
+        let clock = self.has_clock.then(|| Clock::create(&folder));
+        let bucket = self.has_bucket.then(|| Bucket::start(&folder, ports.take(), clock.as_ref()));
         let network = hosts.as_ref().map(Hosts::network);
         let mut postgres = PostgresFolder::create(&folder, addresses.of(Member::Postgres), network.as_deref());
         if self.on_disks {
@@ -243,6 +252,7 @@ impl Builder {
             elsewhere: self.elsewhere,
             hosts,
             bucket,
+            clock,
             joining,
             earlier,
             running: Mutex::new(BTreeMap::new()),

@@ -52,7 +52,7 @@ impl Inherited {
         let bucket = cluster.folder.join("data/bucket");
         if bucket.is_dir() {
             fs::rename(bucket, cluster.folder.join("bucket")).expect("a folder can be moved");
-            cluster.bucket = Some(Bucket::start(&cluster.folder, cluster.ports.take()));
+            cluster.bucket = Some(Bucket::start(&cluster.folder, cluster.ports.take(), None));
         }
         fs::write(cluster.config_path(), moved(&configuration, &cluster)).expect("a file can be written");
         within("an inherited cluster's start", START_LIMIT, async {

@@ -3,6 +3,7 @@
 pub(crate) mod app_ids;
 mod bucket;
 mod builder;
+mod clock;
 mod faults;
 mod inherited;
 mod releases;
@@ -26,6 +27,7 @@ use tokio_postgres::{NoTls, config::TargetSessionAttrs};
 
 use bucket::Bucket;
 pub use builder::{Builder, SLOTS};
+use clock::Clock;
 pub use inherited::Inherited;
 use releases::Earlier;
 
@@ -52,6 +54,7 @@ pub struct Cluster {
     elsewhere: BTreeMap<u32, String>,
     hosts: Option<Hosts>,
     bucket: Option<Bucket>,
+    clock: Option<Clock>,
     /// By router, if routers join by address: its admin port.
     joining: BTreeMap<Member, SocketAddr>,
     /// Where the cluster began with an earlier release.
@@ -284,6 +287,9 @@ impl Cluster {
         };
         let mut command = self.program(member, self.binary_of(member, name));
         self.tell(&mut command);
+        if let (Member::Node(_) | Member::Router(_), Some(clock)) = (member, &self.clock) {
+            clock.apply(&mut command);
+        }
         if let (Member::Router(_), Some(bucket)) = (member, &self.bucket) {
             bucket.configure(&mut command);
         }
@@ -309,6 +315,7 @@ impl Cluster {
     fn told(&self, program: &Path) -> Command {
         let mut command = Command::new(program);
         self.tell(&mut command);
+        self.clock.iter().for_each(|clock| clock.apply(&mut command));
         command
     }
 

@@ -1,0 +1,44 @@
+//! The hour that passes in a `Wait`. Worlds share the cluster's clock, so it moves only when all of them wait.
+
+use std::{cell::Cell, time::Duration};
+
+use tokio::sync::watch;
+
+use crate::stage::Stage;
+
+pub const HALF_AN_HOUR_S: i64 = 1_800;
+const WAIT: Duration = Duration::from_secs(3_600);
+
+#[derive(Default)]
+pub struct Clock {
+    /// Worlds that have begun, and neither wait nor have ended.
+    running: Cell<usize>,
+    waiting: Cell<usize>,
+    advanced: watch::Sender<()>,
+}
+
+impl Clock {
+    pub async fn begin_world(&self) {
+        if self.running.get() == 0 && self.waiting.get() > 0 {
+            self.advanced.subscribe().changed().await.expect("the sender is here");
+        }
+        self.running.update(|it| it + 1);
+    }
+
+    pub async fn end_world(&self, stage: &Stage) {
+        self.running.update(|it| it - 1);
+        if self.running.get() == 0 && self.waiting.get() > 0 {
+            tokio::join!(stage.cluster.advance_clock(WAIT), stage.copy.advance_clock(WAIT));
+            self.running.set(self.waiting.take());
+            self.advanced.send_replace(());
+        }
+    }
+
+    /// Returns when the hour has passed.
+    pub async fn wait(&self, stage: &Stage) {
+        let mut advanced = self.advanced.subscribe();
+        self.waiting.update(|it| it + 1);
+        self.end_world(stage).await;
+        advanced.changed().await.expect("the sender is here");
+    }
+}
