@@ -66,6 +66,8 @@ pub(super) enum NotifyInput {
     },
     /// A worker is about to send it to a device that takes withdrawals.
     Shown(Item),
+    /// A worker has tried to send it.
+    Attempted(Item),
     /// There was no room for these.
     Missed(Vec<Fact>),
     Wants {
@@ -160,6 +162,7 @@ impl Driver {
                 self.shown.close(slot);
             }
             NotifyInput::Shown(item) => self.shown.add(item, Seq::new(item.seq.get().saturating_sub(1))),
+            NotifyInput::Attempted(item) => self.tracker.attempted(&item, now_ms),
             NotifyInput::Attached { slot, user } => self.tracker.attached(slot, user),
             NotifyInput::Left { slot, user } => self.tracker.left(slot, user),
             NotifyInput::Registered { slot, user } => self.tracker.registered(slot, user),

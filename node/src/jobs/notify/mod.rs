@@ -24,7 +24,7 @@ use tertulia_runtime::{
 use tertulia_shard_map::{ConversationId, Epoch, Seq, Slot, StoreId, UserId};
 use tertulia_wire::{
     DeviceJob, PushJob,
-    cluster::{DeviceWork, PushAttempt, SetNotifications},
+    cluster::{DeviceWork, PushAttempt, PushSubject, SetNotifications},
     encode_job,
 };
 use tokio::sync::{mpsc, oneshot};
@@ -207,6 +207,9 @@ impl NotifyHandle {
     }
 
     pub fn record(&self, place: (Slot, Epoch, StoreId), user: UserId, attempts: Vec<PushAttempt>) {
+        if let Some(&PushAttempt { subject: PushSubject::Message(conversation, seq), .. }) = attempts.first() {
+            self.tell(NotifyInput::Attempted(Item { slot: place.0, user, conversation, seq }));
+        }
         self.offer_unless_busy(place, Write::Attempts(user, attempts));
     }
 

@@ -11,6 +11,9 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use tertulia_shard_map::{ConversationId, Epoch, EventId, Seq, Slot, StoreId, UserId};
 use tertulia_wire::Trace;
 
+/// How long a worker takes from recording an attempt to finishing its job in the queue.
+const FINAL_WITHIN_MS: i64 = 500;
+
 /// Times in milliseconds.
 #[derive(Debug, Clone, Copy)]
 pub struct PendingSettings {
@@ -330,12 +333,21 @@ impl PendingNotifications {
 
     /// The offer was not taken: once more, a little later.
     pub fn not_taken(&mut self, due: &[Due], at_ms: i64) {
-        for Due { item, .. } in due {
-            let Some(waiting) = self.waiting(item) else { continue };
-            let before = std::mem::replace(&mut waiting.due_ms, at_ms);
-            self.timers.remove(&(before, *item));
-            self.timers.insert((at_ms, *item));
+        due.iter().for_each(|it| self.offer_at(&it.item, at_ms));
+    }
+
+    /// A worker has tried to send it. An idle session's confirmation waits until the job is final, so the queue is asked soon.
+    pub fn attempted(&mut self, item: &Item, now_ms: i64) {
+        if self.slots.get(&item.slot).is_some_and(|slate| slate.attached.contains(&item.user)) {
+            self.offer_at(item, now_ms + FINAL_WITHIN_MS);
         }
+    }
+
+    fn offer_at(&mut self, item: &Item, at_ms: i64) {
+        let Some(waiting) = self.waiting(item) else { return };
+        let before = std::mem::replace(&mut waiting.due_ms, at_ms);
+        self.timers.remove(&(before, *item));
+        self.timers.insert((at_ms, *item));
     }
 
     /// The queue says that the item's job is final.

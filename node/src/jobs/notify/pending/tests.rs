@@ -165,3 +165,16 @@ fn what_is_left_out_while_the_store_is_asked_is_asked_again() {
     tracker.loaded(SLOT, EPOCH, vec![], vec![], LATER);
     assert_eq!((tracker.to_load().len(), tracker.wants(&item(ANA, 2))), (0, Some(Wish::Unneeded)));
 }
+
+#[test]
+fn after_an_attempt_the_queue_is_asked_soon_only_while_the_user_has_a_session() {
+    let mut tracker = tracker();
+    tracker.fact(message(ANA, 1), LATER);
+    assert_eq!(seqs(&tracker.due(LATER, 10)), [1]);
+    tracker.attempted(&item(ANA, 1), LATER);
+    assert!(tracker.due(LATER + FINAL_WITHIN_MS, 10).is_empty());
+    tracker.attached(SLOT, ANA);
+    tracker.attempted(&item(ANA, 1), LATER);
+    assert_eq!(seqs(&tracker.due(LATER + FINAL_WITHIN_MS, 10)), [1]);
+    assert_eq!(tracker.len(), 1);
+}
