@@ -97,7 +97,8 @@ impl Node {
             let empty = || Node { place: place.clone(), value: Value::Table(BTreeMap::new()) };
             node = table.entry(key.clone()).or_insert_with(empty);
         }
-        *node = Node { place, value: Value::Untyped(value.to_owned()) };
+        let value = inline_table(value, &place).unwrap_or_else(|| Value::Untyped(value.to_owned()));
+        *node = Node { place, value };
         Ok(())
     }
 
@@ -110,6 +111,15 @@ impl Node {
             node = next;
         }
         &node.place
+    }
+}
+
+/// `{ key = value, … }`, as in a file.
+fn inline_table(text: &str, place: &Place) -> Option<Value> {
+    let parsed = DeValue::parse(text).ok()?;
+    match parsed.get_ref() {
+        DeValue::Table(inner) if !inner.is_empty() => table(inner, &|_| place.clone()).ok(),
+        _ => None,
     }
 }
 

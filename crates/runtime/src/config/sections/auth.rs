@@ -119,13 +119,18 @@ pub struct TokenKeyConfig {
 pub struct ApiKeyConfig {
     pub hash: Sha256Hash,
     /// `None`: all, including those of later releases.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "limit")]
     pub scopes: Option<Vec<Scope>>,
-    #[serde(default)]
+    #[serde(default, deserialize_with = "limit")]
     pub expires_at: Option<Expiry>,
     /// Where requests may come from. `None`: anywhere.
-    #[serde(default)]
+    #[serde(default, deserialize_with = "limit")]
     pub networks: Option<Vec<Network>>,
+}
+
+/// An empty variable unsets other optional keys. Here it is an error, because a key would lose its limit by a slip in a script.
+fn limit<'de, D: Deserializer<'de>, T: Deserialize<'de>>(deserializer: D) -> Result<Option<T>, D::Error> {
+    T::deserialize(deserializer).map(Some)
 }
 
 fn api_keys<'de, D: Deserializer<'de>>(deserializer: D) -> Result<BTreeMap<String, ApiKeyConfig>, D::Error> {

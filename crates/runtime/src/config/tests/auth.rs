@@ -67,6 +67,12 @@ fn an_api_key_has_its_limits_from_the_file_or_the_environment() {
         ("TERTULIA__AUTH__API_KEYS__A__NETWORKS", "10.0.0.0/8"),
     ];
     assert_eq!(read(SMALLEST, &variables, &[]).unwrap().auth.api_keys, of_file);
+    let flag = line.replace("[auth.api_keys]\n", "auth.api_keys.");
+    assert_eq!(read(SMALLEST, &[], &[&flag]).unwrap().auth.api_keys, of_file);
+    for (limit, _) in &variables[1..] {
+        let found = refused(SMALLEST, &[variables[0], (limit, "")], &[]);
+        assert!(found.contains(limit), "{found}");
+    }
     assert_eq!(of_file["a"].expires_at.map(Expiry::unix_ms), Some(1_893_456_000_000));
     assert_eq!(of_file["a"].scopes.as_ref().map(Vec::len), Some(2));
 }
