@@ -349,7 +349,9 @@ export class ConversationCalls {
    * @param {{ type?: string, page_size?: number }} [options]
    * @returns {AsyncGenerator<ConversationSummary, void>}
    */
-  async *allConversations({ type, page_size = 500 } = {}) {
+  async *allConversations(options = {}) {
+    if (typeof options !== "object") throw new TypeError("expected options, such as { type }");
+    const { type, page_size = 500 } = options;
     yield* this.#api.cursorPages("/directory/conversations", { type, limit: page_size }, "conversations");
   }
 }

@@ -19,6 +19,7 @@ use tertulia_wire::{
 
 use super::{
     Caller, Outcome, Planned, Routed,
+    bans::concerns_bans,
     refusal::{internal, unexpected},
     steps::{invitation_code, newcomers},
 };
@@ -69,7 +70,9 @@ impl Ordered {
     /// Whether more than one owner may have to be asked.
     pub fn has_steps(&self) -> bool {
         match self {
-            Self::Event { append, .. } => !newcomers(append).is_empty() || invitation_code(append).is_some(),
+            Self::Event { append, .. } => {
+                !newcomers(append).is_empty() || invitation_code(append).is_some() || concerns_bans(append)
+            }
             Self::Keep(_) => true,
             Self::Block(_) => false,
         }

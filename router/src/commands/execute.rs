@@ -24,8 +24,6 @@ use crate::{
     moderation::Screen,
 };
 
-/// Slots that one `profile:get` asks at the same time.
-const PROFILE_SLOTS_AT_ONCE: usize = 8;
 /// The concurrent slots of one `history:batch`, whose answers may be half a megabyte each.
 const HISTORY_SLOTS_AT_ONCE: usize = 4;
 
@@ -222,11 +220,5 @@ async fn history_batch(
 }
 
 async fn profiles(routes: &Routes, users: &[UserId], deadline: Instant, trace: Option<Trace>) -> Outcome {
-    routes.wait_for_map(deadline).await;
-    let Some(by_slot) = routes.users_by_slot(users) else {
-        return Outcome::Failed(Failure::Hold(HoldReason::NoMap));
-    };
-    let of_slot = |(slot, users)| routes.ask(Key::Slot(slot), call::Profiles { slot, users }, deadline, trace);
-    let records = stream::iter(by_slot).map(of_slot).buffer_unordered(PROFILE_SLOTS_AT_ONCE).try_concat().await;
-    records.map(Answer::Profiles).into()
+    Steps { routes, deadline, trace }.profiles(users).await.map(Answer::Profiles).into()
 }

@@ -7,15 +7,16 @@ use tertulia_wire::{
     Open, Trace,
     client::{Invitation, Kept, KeptChange, WhoAddsMe},
     cluster::{
-        Action, Answer, Append, Appended, Authority, Call, ConversationRead, Keep, Mark, Mute, OPEN_FIELDS, Reader,
-        Refusal, ScheduleChange, SetNotifications, ThreadRead, ThreadRecord, ThreadsRead, WhoAdds, WhoAddsRead,
+        Action, Answer, Append, Appended, Authority, Call, ConversationRead, Keep, Mark, Mute, OPEN_FIELDS,
+        ProfileRecord, Reader, Refusal, ScheduleChange, SetNotifications, ThreadRead, ThreadRecord, ThreadsRead,
+        WhoAdds, WhoAddsRead,
         call::{self, Request},
     },
     sanctions::Writing,
 };
 use tokio::time::Instant;
 
-use super::{Failure, Outcome};
+use super::{Failure, Outcome, bans::concerns_bans};
 use crate::clock::unix_ms;
 
 /// Owners that one command asks at the same time.
@@ -45,8 +46,11 @@ impl Steps<'_> {
     pub async fn take(&self, key: Key, call: &Call) -> Outcome {
         // Boxed: the size of this future is paid for every read.
         let answer = match call {
-            Call::Append(append) if !newcomers(append).is_empty() => {
+            Call::Append(append) if !newcomers(append).is_empty() || matches!(append.action, Action::Add { .. }) => {
                 Box::pin(self.add(append)).await.map(Answer::Append)
+            }
+            Call::Append(append) if concerns_bans(append) => {
+                Box::pin(self.change_bans(append)).await.map(Answer::Append)
             }
             Call::Append(append) if invitation_code(append).is_some() => {
                 Box::pin(self.join(append)).await.map(Answer::Append)
@@ -72,13 +76,24 @@ impl Steps<'_> {
         Ok(self.routes.ask(key, request, self.deadline, self.trace).await?)
     }
 
+    pub async fn profiles(&self, users: &[UserId]) -> Result<Vec<ProfileRecord>, Failure> {
+        self.routes.wait_for_map(self.deadline).await;
+        let by_slot = self.routes.users_by_slot(users).ok_or(Failure::Hold(HoldReason::NoMap))?;
+        let of_slot = |(slot, users)| self.ask(Key::Slot(slot), call::Profiles { slot, users });
+        stream::iter(by_slot).map(of_slot).buffer_unordered(OWNERS_AT_ONCE).try_concat().await
+    }
+
     async fn add(&self, append: &Append) -> Result<Appended, Failure> {
         let mut append = append.clone();
         self.routes.wait_for_map(self.deadline).await;
         // A command that needs the level is held until the cluster has it.
-        if self.routes.level().max(append.action.level()) >= OPEN_FIELDS {
+        if !newcomers(&append).is_empty() && self.routes.level().max(append.action.level()) >= OPEN_FIELDS {
             let unwilling = self.unwilling(append.sender, newcomers(&append)).await?;
             append.terms.change(|terms| terms.unwilling.extend(unwilling));
+        }
+        let banned = self.banned_heirs(&append).await?;
+        if !banned.is_empty() {
+            append.terms.change(|terms| terms.unwilling.extend(banned));
         }
         self.ask(Key::Conversation(append.conversation), append).await
     }

@@ -49,7 +49,8 @@ pub(super) fn ban(scene: &mut Scene<'_, '_>, append: &Append, users: &[UserId]) 
 pub(super) fn unban(scene: &mut Scene<'_, '_>, append: &Append, users: &[UserId]) -> Result<NewEvent, Refusal> {
     scene.conversation.require(append, Role::Admin)?;
     let banned = scene.details.bans.entry(scene.id).or_default();
-    let lifted: Vec<UserId> = users.iter().copied().filter(|user| banned.remove(user)).collect();
+    let former_ids = append.terms.get().map_or(&[][..], |terms| &terms.former_ids);
+    let lifted: Vec<UserId> = users.iter().chain(former_ids).copied().filter(|user| banned.remove(user)).collect();
     if lifted.is_empty() {
         return Err(Refusal::NoChange("none of these users is banned".into()));
     }

@@ -18,8 +18,9 @@ use crate::rest::{
     params::{ConversationDirectoryParams, UserDirectoryParams},
 };
 
-/// The first letters of every cursor: its version.
-const CURSOR_PREFIX: &str = "d1";
+/// The first letters of a cursor: its list and its version.
+const USERS: &str = "u1";
+const CONVERSATIONS: &str = "c1";
 
 /// A page of all users.
 #[derive(Debug, Serialize, ToSchema)]
@@ -104,10 +105,10 @@ pub async fn list_all_users_as_app(
     app: AsApp,
     Query(params): Query<UserDirectoryParams>,
 ) -> Result<Json<UserDirectory>, Problem> {
-    let (from, limit) = (start(&app, params.cursor.as_deref())?, limit(params.limit)?);
+    let (from, limit) = (start(&app, USERS, params.cursor.as_deref())?, limit(params.limit)?);
     let page = app.ask().call(Key::Slot(from.slot), call::list::Users { from, limit }).await?;
     let users = page.items.into_iter().map(AppUser::from).collect();
-    Ok(Json(UserDirectory { users, next_cursor: page.next.map(cursor_of) }))
+    Ok(Json(UserDirectory { users, next_cursor: page.next.map(|next| cursor_of(USERS, next)) }))
 }
 
 /// List all conversations
@@ -120,13 +121,14 @@ pub async fn list_all_conversations_as_app(
     app: AsApp,
     Query(params): Query<ConversationDirectoryParams>,
 ) -> Result<Json<ConversationDirectory>, Problem> {
-    let (from, limit, of_type) = (start(&app, params.cursor.as_deref())?, limit(params.limit)?, params.r#type);
+    let (from, limit, of_type) =
+        (start(&app, CONVERSATIONS, params.cursor.as_deref())?, limit(params.limit)?, params.r#type);
     if of_type.as_ref().is_some_and(|it| !(1..=CONVERSATION_TYPE_BYTES).contains(&it.len())) {
         return Err(bad(format!("`type`: expected 1 to {CONVERSATION_TYPE_BYTES} bytes")));
     }
     let page = app.ask().call(Key::Slot(from.slot), call::list::Conversations { from, limit, of_type }).await?;
     let conversations = page.items.into_iter().map(ConversationSummary::from).collect();
-    Ok(Json(ConversationDirectory { conversations, next_cursor: page.next.map(cursor_of) }))
+    Ok(Json(ConversationDirectory { conversations, next_cursor: page.next.map(|next| cursor_of(CONVERSATIONS, next)) }))
 }
 
 fn limit(limit: Option<u32>) -> Result<u32, Problem> {
@@ -136,21 +138,21 @@ fn limit(limit: Option<u32>) -> Result<u32, Problem> {
     }
 }
 
-fn start(app: &AsApp, cursor: Option<&str>) -> Result<DirectoryPosition, Problem> {
+fn start(app: &AsApp, list: &str, cursor: Option<&str>) -> Result<DirectoryPosition, Problem> {
     let Some(cursor) = cursor else { return Ok(DirectoryPosition::START) };
     let map = app.ask().routes.map().ok_or_else(|| Problem::new(ErrorCode::Unavailable, "the router is starting"))?;
-    let position = position_of(cursor).filter(|it| map.get(it.slot).is_some());
-    position.ok_or_else(|| bad("invalid cursor: expected `next_cursor` from an earlier page".to_owned()))
+    let position = position_of(list, cursor).filter(|it| map.get(it.slot).is_some());
+    position.ok_or_else(|| bad("invalid cursor: expected `next_cursor` from an earlier page of this list".to_owned()))
 }
 
-fn cursor_of(DirectoryPosition { slot, id }: DirectoryPosition) -> String {
-    format!("{CURSOR_PREFIX}{:04x}{:032x}", slot.get(), u128::from_be_bytes(id))
+fn cursor_of(list: &str, DirectoryPosition { slot, id }: DirectoryPosition) -> String {
+    format!("{list}{:04x}{:032x}", slot.get(), u128::from_be_bytes(id))
 }
 
-fn position_of(cursor: &str) -> Option<DirectoryPosition> {
-    let (slot, id) = cursor.strip_prefix(CURSOR_PREFIX)?.split_at_checked(4)?;
+fn position_of(list: &str, cursor: &str) -> Option<DirectoryPosition> {
+    let (slot, id) = cursor.strip_prefix(list)?.split_at_checked(4)?;
     let (slot, id) = (u16::from_str_radix(slot, 16).ok()?, u128::from_str_radix(id, 16).ok()?);
-    Some(DirectoryPosition { slot: Slot::new(slot), id: id.to_be_bytes() }).filter(|it| cursor_of(*it) == cursor)
+    Some(DirectoryPosition { slot: Slot::new(slot), id: id.to_be_bytes() }).filter(|it| cursor_of(list, *it) == cursor)
 }
 
 fn bad(message: String) -> Problem {

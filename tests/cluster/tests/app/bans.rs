@@ -48,6 +48,18 @@ async fn a_banned_user_stays_out_also_after_a_restart_and_a_merge_until_the_ban_
     // A late retry bans nobody again.
     assert_eq!(ana.make(ban).await.id, removal.id);
     connect("bea").await.make(join(None)).await;
+
+    // Her messages still have the guest's id.
+    assert_eq!(ana.make(change("conversation:ban", guest.user())).await.kind, ClientEventKind::Left);
+    let (dan, eva) = tokio::join!(connect("dan"), connect("eva"));
+    ana.make(change("conversation:ban", dan.user())).await;
+    let merged = cluster.ctl(&["user", "merge", &dan.user().to_string(), "--into", &eva.user().to_string(), "--yes"]);
+    assert!(merged.status.success(), "{merged:?}");
+    for heir in [bea.user(), eva.user()] {
+        assert_eq!(ana.refused(change("conversation:add", heir)).await.code, ErrorCode::Forbidden);
+        ana.make(change("conversation:unban", heir)).await;
+        ana.make(change("conversation:add", heir)).await;
+    }
     assert!(cluster.ctl(&["verify"]).status.success());
     cluster.assert_no_errors();
 }

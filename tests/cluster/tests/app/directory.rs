@@ -84,7 +84,9 @@ async fn everything_is_listed_once_and_by_type_also_while_slots_move() {
     assert_eq!(names(cluster, "conversations", "&type=order", || {}).await, orders);
     assert_eq!(names(cluster, "conversations", "&type=match", || {}).await, ["retyped"]);
 
-    for query in ["cursor=x", &format!("cursor=d1ffff{:032}", 0), "limit=0", "type="] {
+    let users = granted(cluster, "GET", "directory/users?limit=1", None).await;
+    let of_users = format!("cursor={}", users["next_cursor"].as_str().unwrap());
+    for query in ["cursor=x", &format!("cursor=c1ffff{:032}", 0), &of_users, "limit=0", "type="] {
         assert_eq!(ask(cluster, "GET", &format!("directory/conversations?{query}"), None).await.0, 422, "{query}");
     }
     cluster.assert_no_errors();
