@@ -29,6 +29,13 @@ const FOR_BACK_ENDS = {
   Reactions: { ...resolve(reference("Reactions")), required: ["emoji", "count"] },
 };
 
+// Fields stay strings, but with this union the compiler can check that an app has a text for each known code.
+const ErrorCode = {
+  ...TEXT,
+  enum: resolve(reference("ErrorCode")).enum,
+  description: "The error codes of this release. A later server may send others.",
+};
+
 /** The hand-written source code below a folder. @param {string} folder */
 function sourceIn(folder) {
   const names = readdirSync(folder, { recursive: true, encoding: "utf8" });
@@ -37,7 +44,7 @@ function sourceIn(folder) {
 }
 
 const files = {
-  [`${CLIENT}/schemas.generated.ts`]: await typeScript(shapesFor(sourceIn(CLIENT), FOR_CLIENTS)),
+  [`${CLIENT}/schemas.generated.ts`]: await typeScript({ ...shapesFor(sourceIn(CLIENT), FOR_CLIENTS), ErrorCode }),
   [`${CLIENT}/fields.generated.js`]: fields(),
   [`${CLIENT}/push/content.generated.js`]: contentChecks(),
   [`${NODE}/schemas.generated.ts`]: await typeScript(shapesFor(sourceIn(NODE), FOR_BACK_ENDS)),

@@ -17,4 +17,7 @@ export const CONTENT_SHAPE = {
   mentions_all: checks.optional(checks.isFlag),
   forwarded_from: checks.optional(checks.shaped({sender_id: checks.isText, created_at_ms: checks.isCount})),
   custom: checks.optional(checks.shaped({})),
+  app_data: checks.optional(checks.shaped({})),
+  media: checks.optional(checks.listOf(checks.nullable(checks.shaped({waveform: checks.optional(checks.isText), thumbnail_of: checks.optional(checks.isCount)})))),
+  link: checks.optional(checks.shaped({url: checks.isText, title: checks.isText, description: checks.optional(checks.isText), picture: checks.optional(checks.isCount)})),
 };
