@@ -1,8 +1,9 @@
-// Suggests a group's members after an `@`, and finds whom a text mentions.
+// The people of a group for the text module's rules of mentions.
 
-import { APP_ID, type Client, type Content, type Conversation, mentionsIn } from "tertulia-client";
+import { APP_ID, type Client, type Content, type Conversation } from "tertulia-client";
+import { findMentions, suggestMentions } from "tertulia-client/text";
 
-import { matches } from "./words.ts";
+export { typedMention } from "tertulia-client/text";
 
 export interface Suggestion {
   /** `null` for everybody. */
@@ -11,20 +12,11 @@ export interface Suggestion {
   avatarUrl: string | undefined;
 }
 
-const SUGGESTIONS_MAX = 6;
-const MENTIONS_MAX = 50;
-
-/** What follows the `@` in the word before the cursor. */
-export const typedMention = (text: string, cursor: number) =>
-  /(?:^|\s)@([^\s@]{0,30})$/.exec(text.slice(0, cursor))?.[1];
-
 function mentionable(client: Client, group: Conversation, userIds: Iterable<string>): Suggestion[] {
-  const people = [...userIds]
-    .filter((userId) => userId !== client.userId)
-    .map((userId): Suggestion => {
-      const profile = client.profileOf(userId);
-      return { userId, name: profile?.name ?? userId, avatarUrl: profile?.avatar_url };
-    });
+  const people = [...userIds].map((userId): Suggestion => {
+    const profile = client.profileOf(userId);
+    return { userId, name: profile?.name ?? userId, avatarUrl: profile?.avatar_url };
+  });
   if (group.mayAs(group.settings.who_mentions_all)) people.push({ userId: null, name: "all", avatarUrl: undefined });
   return people;
 }
@@ -36,9 +28,8 @@ function membersOf({ isGroup, members, log }: Conversation): Iterable<string> {
 }
 
 export function suggestionsFor(client: Client, group: Conversation, typed: string): Suggestion[] {
-  return mentionable(client, group, membersOf(group))
-    .filter(({ name }) => matches(name, typed))
-    .slice(0, SUGGESTIONS_MAX);
+  const others = mentionable(client, group, membersOf(group)).filter(({ userId }) => userId !== client.userId);
+  return suggestMentions(others, typed);
 }
 
 /** "@Ana María" does not mention Ana. Of members with the same name, it means those that the user has picked. */
@@ -48,19 +39,7 @@ export function mentionsOf(
   text: string,
   picked: string[],
 ): Pick<Content, "mentions" | "mentions_all"> {
-  if (!text.includes("@")) return {};
+  if (!/[@＠]/.test(text)) return {};
   const people = mentionable(client, group, new Set([...picked, ...membersOf(group)]));
-  const names = [...new Set(people.map(({ name }) => name.toLowerCase()))].sort((a, b) => b.length - a.length);
-  const found: Suggestion[] = [];
-  // An e-mail address mentions nobody.
-  let rest = text.toLowerCase().replace(/\w@/g, " ");
-  for (const name of names) {
-    if (mentionsIn(rest, new Map([[name, null]]), () => name).length === 0) continue;
-    rest = rest.split(`@${name}`).join(" ");
-    const named = people.filter((it) => it.name.toLowerCase() === name);
-    const meant = named.filter(({ userId }) => userId && picked.includes(userId));
-    found.push(...(meant.length > 0 ? meant : named));
-  }
-  const mentions = found.flatMap(({ userId }) => userId ?? []).slice(0, MENTIONS_MAX);
-  return { ...(mentions.length > 0 && { mentions }), ...(found.some((it) => !it.userId) && { mentions_all: true }) };
+  return findMentions(text, people, { picked, sender: client.userId });
 }

@@ -1,8 +1,6 @@
 // Whom a text mentions: members whose name stands in it after an `@`. Pure.
 
-const MENTIONS_MAX = 50;
-/** What may not follow a name: then it is the beginning of another. */
-const WORD = /[\p{L}\p{N}_-]/u;
+import { findMentions } from "../text/mentions.js";
 
 /**
  * Ids of the users.
@@ -11,22 +9,8 @@ const WORD = /[\p{L}\p{N}_-]/u;
  * @param {(userId: string) => string} nameOf
  */
 export function mentionsIn(text, members, nameOf) {
-  if (!members || !text.includes("@")) return [];
-  const mentioned = [...members.keys()].filter((id) => mentions(text, nameOf(id)));
-  return mentioned.slice(0, MENTIONS_MAX);
-}
-
-/**
- * @param {string} text
- * @param {string} name
- */
-function mentions(text, name) {
-  const [lowered, wanted] = [text.toLowerCase(), `@${name.toLowerCase()}`];
-  for (let at = lowered.indexOf(wanted); at >= 0; at = lowered.indexOf(wanted, at + 1)) {
-    const next = lowered.slice(at + wanted.length);
-    if (!next || !WORD.test([...next][0])) return true;
-  }
-  return false;
+  const people = [...(members?.keys() ?? [])].map((userId) => ({ userId, name: nameOf(userId) }));
+  return findMentions(text, people).mentions ?? [];
 }
 
 /**
