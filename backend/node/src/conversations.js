@@ -4,7 +4,7 @@ import { randomUUID } from "node:crypto";
 import { acting, conversationPath, membersPath, messagePath, texts, userPath } from "./api.js";
 import { readFeed } from "./feed.js";
 import { segment, userSegment } from "./ids.js";
-import { StreamWriter } from "./streams.js";
+import { StreamWriter, tempIdOf } from "./streams.js";
 
 /** @import { ChangeOptions, Conversation, ConversationChange, Event, HistoryPage } from "./types.js" */
 /** @import { Ban, ConversationSummary, Member, NewMessage, Role, UserId } from "./types.js" */
@@ -58,24 +58,38 @@ export class ConversationCalls {
   }
 
   /**
-   * Shows `chunks` as they come, then sends them as one message. An error cancels the stream.
+   * Shows `chunks` as they come, then sends them as a message, which it returns. An error cancels the stream.
+   * Text beyond 16 KiB continues in further messages, which of the options have `as_user`, `thread`, `silent` and `custom`.
    * @param {string} conversationId
    * @param {import("./streams.js").Chunks} chunks
    * @param {Omit<NewMessage, "to" | "conversation_id" | "content">} [options]
    */
   async stream(conversationId, chunks, options = {}) {
-    const { as_user, temp_id = randomUUID(), thread, if_last_message_no } = options;
+    const { as_user, temp_id: firstId = randomUUID(), thread, silent, custom } = options;
     const [path, query] = [`${conversationPath(conversationId)}/streams`, acting(as_user)];
-    const head = { temp_id, thread, if_last_message_no };
-    const writer = new StreamWriter((offset, text) => this.#api.call("POST", path, query, { ...head, offset, text }));
+    const tempId = () => tempIdOf(firstId, writer.part);
+    /** @type {Event[]} */
+    const sent = [];
+    const send = async (/** @type {string} */ content) => {
+      const fields = writer.part ? { as_user, thread, silent, custom } : options;
+      sent.push(await this.send({ ...fields, conversation_id: conversationId, temp_id: tempId(), content }));
+    };
+    const cancel = async () => {
+      // URLs resolve dots in a path. Such a stream is left to expire.
+      if (!/[^.]/.test(tempId())) return;
+      await this.#api.call("DELETE", `${path}/${encodeURIComponent(tempId())}`, query).catch(() => {});
+    };
+    /** @type {StreamWriter} */
+    const writer = new StreamWriter((offset, text) => {
+      const if_last_message_no = writer.part ? undefined : options.if_last_message_no;
+      return this.#api.call("POST", path, query, { temp_id: tempId(), thread, if_last_message_no, offset, text });
+    }, send);
     try {
       const content = await writer.write(chunks);
-      return await this.send({ ...options, conversation_id: conversationId, temp_id, content });
+      await (writer.part && !content.trim() ? cancel() : send(content));
+      return sent[0];
     } catch (error) {
-      // URLs resolve dots in a path. Such a stream is left to expire.
-      if (/[^.]/.test(temp_id)) {
-        await this.#api.call("DELETE", `${path}/${encodeURIComponent(temp_id)}`, query).catch(() => {});
-      }
+      await cancel();
       throw error;
     }
   }
@@ -115,7 +129,7 @@ export class ConversationCalls {
   }
 
   /**
-   * Replaces the message's whole content.
+   * Replaces the message's whole content. Its `app_data` stays, unless you give another.
    * @param {string} conversationId
    * @param {string} messageId
    * @param {import("./types.js").Content & ChangeOptions & { mentions?: readonly UserId[] }} message
@@ -123,6 +137,28 @@ export class ConversationCalls {
   async editMessage(conversationId, messageId, { as_user, temp_id, mentions, ...content }) {
     const body = { ...content, mentions: mentions && texts(mentions) };
     return this.#api.change("PUT", messagePath(conversationId, messageId), body, { as_user, temp_id });
+  }
+
+  /**
+   * One message, as `history` returns it.
+   * @param {string} conversationId
+   * @param {string} messageId
+   * @returns {Promise<Event>}
+   */
+  async getMessage(conversationId, messageId) {
+    return this.#api.call("GET", messagePath(conversationId, messageId));
+  }
+
+  /**
+   * Replaces the message's `app_data`, which users cannot write, and leaves the rest. Returns the edit.
+   * @param {string} conversationId
+   * @param {string} messageId
+   * @param {import("./types.js").Custom} appData
+   * @param {Pick<ChangeOptions, "temp_id">} [options]
+   */
+  async setAppData(conversationId, messageId, appData, { temp_id } = {}) {
+    const path = `${messagePath(conversationId, messageId)}/app-data`;
+    return this.#api.change("PUT", path, { app_data: appData }, { temp_id });
   }
 
   /**

@@ -104,6 +104,9 @@ async function actForAPair(chat) {
   });
   const asked = await chat.send({ content: "Wen?", conversation_id: order, as_user: "buyer" });
   await chat.editMessage(order, asked.id, { content: "When?" });
+  await chat.setAppData(order, asked.id, { state: "open" });
+  const { content, app_data } = await chat.getMessage(order, asked.id);
+  assert.deepEqual([content, app_data], ["When?", { state: "open" }]);
   await chat.react(order, asked.id, "👍", { as_user: "seller" });
   await chat.typing(order);
   const note = await chat.send({ content: "Shipped", conversation_id: order, thread: asked.id, silent: true });

@@ -8,7 +8,7 @@ import { serve } from "./server.mjs";
 
 /** The server refuses the appends with these numbers, counted from 1. */
 async function scripted(t, refusals) {
-  const [appends, others] = [[], []];
+  const [appends, others, messages] = [[], [], []];
   const url = await serve(t, (request) => {
     const body = JSON.parse(String(request.body) || "{}");
     if ("offset" in body) {
@@ -16,12 +16,13 @@ async function scripted(t, refusals) {
       return code ? { status: 409, body: JSON.stringify({ code }) } : { status: 204 };
     }
     others.push(`${request.method} ${request.path.replace("/v1/app/conversations/C", "")}`);
+    if (body.content) messages.push(body);
     return body.content ? { status: 201, body: JSON.stringify({ message: body }) } : { status: 204 };
   });
   const appended = async (count) => {
     while (appends.length < count) await setImmediate(undefined, { signal: t.signal });
   };
-  return { chat: new Tertulia({ url, apiKey: "key" }), appends, others, appended };
+  return { chat: new Tertulia({ url, apiKey: "key" }), appends, others, messages, appended };
 }
 
 test("a stream is sent again after a gap, kept alive and committed", { timeout: 60_000 }, async (t) => {
@@ -55,8 +56,31 @@ test("a failed condition stops reading and cancels", { timeout: 60_000 }, async 
 test("bad chunks cancel, and too many streams do not", async (t) => {
   const { chat, others } = await scripted(t, { 1: "limit_reached" });
   assert.equal((await chat.stream("C", ["a", "b"])).content, "ab");
-  await assert.rejects(chat.stream("C", ["ñ".repeat(8193)], { temp_id: "t" }), RangeError);
   await assert.rejects(chat.stream("C", [{}], { temp_id: "u" }), TypeError);
   await assert.rejects(chat.stream("C", [{}], { temp_id: ".." }), TypeError);
-  assert.deepEqual(others, ["POST /messages", "DELETE /streams/t", "DELETE /streams/u"]);
+  assert.deepEqual(others, ["POST /messages", "DELETE /streams/u"]);
+});
+
+test("a long answer continues in a further message, which is streamed too", { timeout: 60_000 }, async (t) => {
+  const { chat, appends, messages, appended } = await scripted(t, {});
+  const [first, second] = ["я".repeat(8000), "ю".repeat(400)];
+  async function* chunks() {
+    yield `${first}\n\n${second}`;
+    await appended(2);
+  }
+  const message = await chat.stream("C", chunks(), { temp_id: "t", if_last_message_no: 4, custom: { a: 1 } });
+  assert.deepEqual(message, { content: first, temp_id: "t", if_last_message_no: 4, custom: { a: 1 } });
+  assert.deepEqual(messages[1], { content: second, temp_id: "e3b98a4da31a127d4bde6e43033f66ba:1", custom: { a: 1 } });
+  assert.deepEqual(appends[1], [0, second]);
+});
+
+test("a cut loses no character and keeps code in a block, and an endless answer ends", async (t) => {
+  const { chat, messages } = await scripted(t, {});
+  const contents = () => messages.splice(0).map((it) => it.content);
+  await chat.stream("C", ["a", "😀".repeat(4096)]);
+  assert.deepEqual(contents(), [`a${"😀".repeat(4094)}`, "😀😀"]);
+  await chat.stream("C", [`\`\`\`js\n${"x".repeat(16_000)}\n${"y".repeat(999)}\n\`\`\``]);
+  assert.deepEqual(contents(), [`\`\`\`js\n${"x".repeat(16_000)}\n\`\`\``, `\`\`\`js\n${"y".repeat(999)}\n\`\`\``]);
+  await assert.rejects(chat.stream("C", Array(200).fill("ñ".repeat(4000))), RangeError);
+  assert.equal(contents().length, 64);
 });

@@ -121,6 +121,9 @@ def act_for_a_pair(chat: Tertulia) -> None:
     order = chat.open_direct("buyer", "seller", key="17", settings={"type": "order"})["conversation_id"]
     asked = chat.send("Wen?", conversation_id=order, as_user="buyer")
     chat.edit_message(order, asked["id"], "When?")
+    chat.set_app_data(order, asked["id"], {"state": "open"})
+    current = chat.get_message(order, asked["id"])
+    assert (current["content"], current["app_data"]) == ("When?", {"state": "open"})
     chat.react(order, asked["id"], "👍", as_user="seller")
     chat.typing(order)
     note = chat.send("Shipped", conversation_id=order, thread=asked["id"], silent=True)

@@ -18,11 +18,13 @@ class Server:
         self.refusals, self.numbers = refusals, itertools.count(1)
         self.appends: Queue[tuple[int, str]] = Queue()
         self.others: list[str] = []
+        self.messages: list[dict[str, object]] = []
 
     def __call__(self, request: Request) -> Response:
         body = json.loads(request.body or "{}")
         if "offset" not in body:
             self.others.append(f"{request.method} {request.path.removeprefix('/v1/app/conversations/C')}")
+            self.messages += [body] if body else []
             return Response(201, json.dumps({"message": body}).encode()) if body else Response(204)
         code = self.refusals.get(next(self.numbers))
         self.appends.put((body["offset"], body["text"]))
@@ -71,10 +73,31 @@ def test_a_temp_id_of_dots_does_not_delete_the_conversation(serve: Serve) -> Non
     assert server.others == []
 
 
-def test_too_much_text_cancels_and_too_many_streams_do_not(serve: Serve) -> None:
+def test_too_many_streams_do_not_cancel(serve: Serve) -> None:
     server = Server({1: "limit_reached"})
+    assert Tertulia(serve(server), "key").stream("C", ["a", "b"])["content"] == "ab"
+    assert server.others == ["POST /messages"]
+
+
+def test_a_long_answer_continues_in_a_further_message_which_is_streamed_too(serve: Serve) -> None:
+    server, first, second = Server({}), "я" * 8000, "ю" * 400
+
+    def chunks() -> Iterator[str]:
+        yield f"{first}\n\n{second}"
+        server.expect((0, ""), (0, second))
+
+    message = Tertulia(serve(server), "key").stream("C", chunks(), temp_id="t", if_last_message_no=4, custom={"a": 1})
+    assert dict(message) == {"content": first, "temp_id": "t", "if_last_message_no": 4, "custom": {"a": 1}}
+    assert server.messages[1] == {"content": second, "temp_id": "e3b98a4da31a127d4bde6e43033f66ba:1", "custom": {"a": 1}}
+
+
+def test_a_cut_loses_no_character_and_keeps_code_in_a_block_and_an_endless_answer_ends(serve: Serve) -> None:
+    server, long, short = Server({}), "x" * 16_000, "y" * 999
     chat = Tertulia(serve(server), "key")
-    assert chat.stream("C", ["a", "b"])["content"] == "ab"
-    with pytest.raises(ValueError, match="16384 bytes"):
-        chat.stream("C", itertools.repeat("ñ" * 1000), temp_id="t")
-    assert server.others == ["POST /messages", "DELETE /streams/t"]
+    chat.stream("C", ["a", "😀" * 4096])
+    chat.stream("C", [f"```js\n{long}\n{short}\n```"])
+    parts = ["a" + "😀" * 4094, "😀😀", f"```js\n{long}\n```", f"```js\n{short}\n```"]
+    assert [it["content"] for it in server.messages] == parts
+    with pytest.raises(ValueError, match="64 messages"):
+        chat.stream("C", itertools.repeat("ñ" * 4000))
+    assert len(server.messages) == len(parts) + 64

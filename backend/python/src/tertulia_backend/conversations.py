@@ -11,7 +11,7 @@ from .api import Api, Fields, acting, conversation_path, members_path, message_p
 from .errors import TertuliaError
 from .feed import FeedRecord, read_feed
 from .ids import UserId, segment, user_segment
-from .streams import Stream, StreamWriter
+from .streams import Stream, StreamWriter, temp_id_of
 from .types import (
     Ban,
     Conversation,
@@ -57,9 +57,20 @@ class ConversationCalls(Api):
         mentions: Iterable[UserId] | None = None,
         **fields: Any,
     ) -> Event:
-        """Replaces the message's whole content."""
+        """Replaces the message's whole content. Its `app_data` stays, unless you give another."""
         body = {"content": content, "mentions": None if mentions is None else texts(mentions), **fields}
         return self._change("PUT", message_path(conversation_id, message_id), body, as_user, temp_id)
+
+    def get_message(self, conversation_id: str, message_id: str) -> Event:
+        """One message, as `history` returns it."""
+        return cast(Event, self._call("GET", message_path(conversation_id, message_id)))
+
+    def set_app_data(
+        self, conversation_id: str, message_id: str, app_data: dict[str, Any], *, temp_id: str | None = None
+    ) -> Event:
+        """Replaces the message's `app_data`, which users cannot write, and leaves the rest. Returns the edit."""
+        path = f"{message_path(conversation_id, message_id)}/app-data"
+        return self._change("PUT", path, {"app_data": app_data}, None, temp_id)
 
     def react(
         self,
@@ -120,20 +131,42 @@ class ConversationCalls(Api):
         temp_id: str | None = None,
         **fields: Any,
     ) -> Event:
-        """Shows `chunks` as they come, then sends them as one message with `fields`. An error cancels the stream."""
+        """Shows `chunks` as they come, then sends and returns a message with `fields`. An error cancels the stream.
+
+        Text beyond 16 KiB continues in further messages, which of the `fields` have `thread`, `silent` and `custom`.
+        """
         path, sender = f"{conversation_path(conversation_id)}/streams", acting(as_user)
-        temp_id = uuid.uuid4().hex if temp_id is None else temp_id
-        head = {"temp_id": temp_id} | {name: fields.get(name) for name in ("thread", "if_last_message_no")}
-        writer = StreamWriter(lambda at, text: self._call("POST", path, sender, {**head, "offset": at, "text": text}))
+        first_id = uuid.uuid4().hex if temp_id is None else temp_id
+        further = {name: value for name, value in fields.items() if name in ("thread", "silent", "custom")}
+        sent: list[Event] = []
+
+        def current() -> dict[str, Any]:
+            return {"temp_id": temp_id_of(first_id, writer.part), **(further if writer.part else fields)}
+
+        def append(offset: int, text: str) -> None:
+            head = {name: current().get(name) for name in ("temp_id", "thread", "if_last_message_no")}
+            self._call("POST", path, sender, {**head, "offset": offset, "text": text})
+
+        def send(content: str) -> None:
+            sent.append(self.send(content, conversation_id=conversation_id, as_user=as_user, **current()))
+
+        def cancel() -> None:
+            # HTTP libraries resolve dots in a path. Such a stream is left to expire.
+            if (current_id := temp_id_of(first_id, writer.part)).strip("."):
+                with suppress(TertuliaError):
+                    self._call("DELETE", f"{path}/{quote(current_id, safe='')}", sender)
+
+        writer = StreamWriter(append, send)
         try:
             content = writer.write(chunks)
-            return self.send(content, conversation_id=conversation_id, as_user=as_user, temp_id=temp_id, **fields)
+            if writer.part and not content.strip():
+                cancel()
+            else:
+                send(content)
         except Exception:
-            # HTTP libraries resolve dots in a path. Such a stream is left to expire.
-            if temp_id.strip("."):
-                with suppress(TertuliaError):
-                    self._call("DELETE", f"{path}/{quote(temp_id, safe='')}", sender)
+            cancel()
             raise
+        return sent[0]
 
     def streams(self, conversation_id: str) -> list[Stream]:
         """The text so far of each open stream."""

@@ -1,5 +1,7 @@
 """Shows a message while it is written."""
 
+import hashlib
+import re
 import threading
 import time
 from collections.abc import Callable, Iterable
@@ -8,6 +10,9 @@ from . import _generated as schemas
 from .errors import ConflictError, ForbiddenError, NotFoundError, TertuliaError, UnauthorizedError
 
 _CONTENT_BYTES = 16 * 1024
+# An iterator that never ends must not fill the conversation.
+_MESSAGES_MAX = 64
+_FENCE = "```"
 _INTERVAL_S = 0.2
 _KEEP_ALIVE_S = 5.0
 # The stream of an iterator that hangs is left to expire.
@@ -16,11 +21,31 @@ _LONGEST_PAUSE_S = 120.0
 Stream = schemas.StreamDelta
 
 
-class StreamWriter:
-    """Reads chunks on the caller's thread. Another thread calls `append(offset, text)` with what is new."""
+def temp_id_of(first: str, part: int) -> str:
+    """The `temp_id` of a stream's message with this index. It is the same when the call is repeated."""
+    return f"{hashlib.sha256(first.encode()).hexdigest()[:32]}:{part}" if part else first
 
-    def __init__(self, append: Callable[[int, str], object]) -> None:
-        self._append = append
+
+def _split(text: str) -> tuple[str, str]:
+    """Cuts a text that is too long, at a break near the limit if there is one. A block of code is opened again."""
+    start = text.encode()[: _CONTENT_BYTES - len(_FENCE) - 1].decode(errors="ignore")
+    gap = next((it for it in ("\n\n", "\n", " ") if start.rfind(it) > len(start) * 0.75), "")
+    end = start.rfind(gap)
+    head, rest = text[:end], text[end + len(gap) :]
+    fences = re.findall(r"^```[\w+#-]{0,32}$", head, re.MULTILINE)
+    return (f"{head}\n{_FENCE}", f"{fences[-1]}\n{rest}") if len(fences) % 2 else (head, rest)
+
+
+class StreamWriter:
+    """Reads chunks on the caller's thread. Another thread calls `append(offset, text)` with what is new.
+
+    `send(content)` sends a message that is full. The text then continues in the next, whose index is `part`.
+    """
+
+    def __init__(self, append: Callable[[int, str], object], send: Callable[[str], object] | None = None) -> None:
+        self._append, self._send = append, send
+        self.part = 0
+        self._sending = threading.Lock()
         self._text, self._sent = "", 0
         self._read_at = self._sent_at = time.monotonic()
         self._has_failed = False
@@ -28,7 +53,7 @@ class StreamWriter:
         self._refusal: TertuliaError | None = None
 
     def write(self, chunks: Iterable[str | None]) -> str:
-        """Returns the whole text. Raises early if its message would be refused."""
+        """Returns the text of the last message, which is not sent yet. Raises early if a message would be refused."""
         self._flush()
         sender = threading.Thread(target=self._keep_flushing, name="tertulia-stream", daemon=True)
         sender.start()
@@ -37,21 +62,35 @@ class StreamWriter:
                 if self._refusal is not None:
                     raise self._refusal
                 text = self._text + (chunk or "")
-                if len(text.encode()) > _CONTENT_BYTES:
-                    raise ValueError(f"a message can have at most {_CONTENT_BYTES} bytes")
+                while len(text.encode()) > _CONTENT_BYTES:
+                    text = self._send_full(text)
                 self._text, self._read_at = text, time.monotonic()
         finally:
             self._done.set()
             sender.join()
         return self._text
 
+    def _send_full(self, text: str) -> str:
+        """Sends the beginning of a text as a message, and returns the rest."""
+        if self._send is None:
+            raise ValueError(f"a message can have at most {_CONTENT_BYTES} bytes")
+        head, rest = _split(text)
+        with self._sending:
+            self._send(head)
+            self._text, self._sent, self._has_failed = "", 0, False
+            self.part += 1
+        if self.part == _MESSAGES_MAX:
+            raise ValueError(f"a stream can fill at most {_MESSAGES_MAX} messages")
+        return rest
+
     def _keep_flushing(self) -> None:
         try:
             while not self._done.wait(_INTERVAL_S):
-                now = time.monotonic()
-                is_due = now - self._sent_at >= _KEEP_ALIVE_S and now - self._read_at < _LONGEST_PAUSE_S
-                if is_due or (len(self._text) > self._sent and not self._has_failed):
-                    self._flush()
+                with self._sending:
+                    now = time.monotonic()
+                    is_due = now - self._sent_at >= _KEEP_ALIVE_S and now - self._read_at < _LONGEST_PAUSE_S
+                    if is_due or (len(self._text) > self._sent and not self._has_failed):
+                        self._flush()
         except TertuliaError as error:
             self._refusal = error
 
