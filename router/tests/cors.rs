@@ -25,11 +25,15 @@ async fn ask(cluster: &Cluster, origin: &str, method: &str, path: &str) -> Answe
 
 /// The statuses of a native handshake and of Socket.IO's.
 async fn sockets(cluster: &Cluster, origin: Option<&str>) -> Vec<u16> {
+    sockets_with(cluster, origin.map(|origin| ("origin", origin)).as_slice()).await
+}
+
+async fn sockets_with(cluster: &Cluster, headers: &[(&'static str, &str)]) -> Vec<u16> {
     let (address, mut statuses) = (cluster.router.address, Vec::new());
     for path in ["/v1/ws", "/socket.io/?EIO=4&transport=websocket"] {
         let mut request = format!("ws://{address}{path}").into_client_request().unwrap();
-        if let Some(origin) = origin {
-            request.headers_mut().insert("origin", origin.parse().unwrap());
+        for (name, value) in headers {
+            request.headers_mut().insert(*name, value.parse().unwrap());
         }
         if path == "/v1/ws" {
             request.headers_mut().insert("sec-websocket-protocol", "tertulia.v1.json".parse().unwrap());
@@ -99,6 +103,10 @@ async fn with_a_list_other_pages_get_no_session_but_the_own_page_and_apps_do() {
         assert_eq!(ask(&cluster, origin, "GET", ENGINE_IO).await.status, 403);
         assert_eq!(ask(&cluster, origin, "POST", "/v1/poll").await.status, 403);
     }
+    let of_a_phone = [("origin", "https://chat.example"), ("tertulia-native", "1")];
+    assert_eq!(sockets_with(&cluster, &of_a_phone).await, [101, 101]);
+    let of_a_page = ["origin: https://chat.example", "tertulia-native: 1"];
+    assert_eq!(raw(cluster.router.address, "POST", "/v1/poll", &of_a_page, "").await.status, 403);
     let behind_a_proxy = ["origin: https://chat.example", "x-forwarded-host: Chat.example:443"];
     assert_eq!(raw(cluster.router.address, "POST", "/v1/poll", &behind_a_proxy, "").await.status, 200);
     cluster.stop().await;

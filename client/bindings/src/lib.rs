@@ -4,6 +4,7 @@
 //! Every call may be made from any thread, and none from a UI's: each reads or writes the database.
 
 mod client;
+mod content;
 mod conversations;
 mod files;
 mod keys;
@@ -17,6 +18,7 @@ mod trust;
 mod types;
 
 pub use client::{Changes, TertuliaClient, TokenProvider};
+pub use content::{LinkCard, Media};
 pub use conversations::{Permissions, ReactionPage, UserReactions};
 pub use files::{MessageFile, NewFile, NewThumbnail, Upload};
 pub use keys::{KeyDevice, KeyDeviceState, Verification, forget_keys};

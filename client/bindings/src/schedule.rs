@@ -20,7 +20,7 @@ pub struct ScheduledMessage {
 
 impl From<tertulia_client::ScheduledMessage> for ScheduledMessage {
     fn from(it: tertulia_client::ScheduledMessage) -> Self {
-        let tertulia_client::ScheduledMessage { conversation_id, send_at_ms, failed, message } = it;
+        let tertulia_client::ScheduledMessage { conversation_id, send_at_ms, failed, message, media, link } = it;
         let draft = MessageDraft {
             text: message.content,
             reply_to: message.reply_to.map(|id| id.to_string()),
@@ -30,6 +30,8 @@ impl From<tertulia_client::ScheduledMessage> for ScheduledMessage {
             thread: message.thread.map(|id| id.to_string()),
             custom: message.custom.map(|custom| custom.as_json().to_owned()),
             if_last_message_no: message.if_last_message_no.map(|it| it.get()),
+            media: crate::Media::list(media),
+            link: link.map(|it| (*it).into()),
         };
         let failed = failed.map(|code| code.as_str().to_owned());
         Self { conversation_id: conversation_id.to_string(), temp_id: message.temp_id, send_at_ms, failed, draft }

@@ -7,7 +7,7 @@ use tertulia_client_engine::Order;
 use tertulia_client_store::keep_sealed;
 use tertulia_shard_map::{ConversationId, UserId};
 use tertulia_wire::{
-    client::{Command, EditMessage, SendMessage},
+    client::{Command, HasContent},
     franking::{Context, Disclosure, EncryptedFile},
     limits::CIPHERTEXT_BYTES,
 };
@@ -233,32 +233,22 @@ struct Sealed {
 }
 
 impl Sealed {
-    fn put_into(self, command: Command) -> Command {
-        let (ciphertext, nonce) = (Some(self.ciphertext), Some(self.nonce));
-        let (tag, key_version) = (Some(self.device), Some(self.session_id));
-        let (content, algorithm) = (None, Some(ALGORITHM.to_owned()));
-        match command {
-            Command::Send(it) => Command::Send(SendMessage {
-                content,
-                ciphertext,
-                nonce,
-                tag,
-                key_version,
-                algorithm,
-                placeholders: Vec::new(),
-                ..it
-            }),
-            Command::Edit(it) => Command::Edit(EditMessage {
-                content,
-                ciphertext,
-                nonce,
-                tag,
-                key_version,
-                algorithm,
-                placeholders: Vec::new(),
-                ..it
-            }),
-            other => other,
+    fn put_into(self, mut command: Command) -> Command {
+        match &mut command {
+            Command::Send(it) => self.replace_text(it),
+            Command::Edit(it) => self.replace_text(it),
+            _ => {}
         }
+        command
+    }
+
+    /// Also drops the fields that would show the server what the message is about.
+    fn replace_text(self, message: &mut impl HasContent) {
+        let mut it = message.take_content();
+        (it.ciphertext, it.nonce) = (Some(self.ciphertext), Some(self.nonce));
+        (it.tag, it.key_version) = (Some(self.device), Some(self.session_id));
+        (it.content, it.algorithm) = (None, Some(ALGORITHM.to_owned()));
+        (it.placeholders, it.media, it.link) = (Vec::new(), Vec::new(), None);
+        message.swap_content(&mut it);
     }
 }

@@ -58,9 +58,9 @@ pub use tertulia_wire::{
     client::{
         BlockChanged, ClientEventKind, Continuation, ConversationChange, ConversationKind, ConversationSettings,
         ErrorCode, ErrorReply, FileAttachment, ForwardedFrom, HasContent, HistoryAccess, Invitation, Kept, KeptChange,
-        MessageContent, Pin, PresenceState, Profile, ProfileChange, ReactionPage, Reactions, Replies, ReportReason,
-        ReportTarget, RoleName, ScheduledMessage, SendMessage, SendSignal, SettingsChange, Signal, ThreadMark,
-        ThreadSummary, Timer, TimerStart, UserReactions, WhoAddsMe,
+        Link, Media, MessageContent, Pin, PresenceState, Profile, ProfileChange, ReactionPage, Reactions, Replies,
+        ReportReason, ReportTarget, RoleName, ScheduledMessage, SendMessage, SendSignal, SettingsChange, Signal,
+        ThreadMark, ThreadSummary, Timer, TimerStart, UserReactions, WhoAddsMe,
     },
     cluster::{Platform as DevicePlatform, PushProvider},
 };

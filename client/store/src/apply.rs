@@ -93,7 +93,9 @@ impl Alteration {
                     if self.sealed.ciphertext.is_some() { DecryptState::Waiting } else { DecryptState::NotEncrypted };
                 (message.content, message.sealed, message.reply_to) = (self.content, self.sealed, self.reply_to);
                 let reactions = std::mem::take(&mut message.extra.reactions);
+                let app_data = message.extra.content.app_data.take();
                 message.extra = Extra { reactions, thread, replies, ..self.extra };
+                message.extra.content.app_data = message.extra.content.app_data.take().or(app_data);
                 message.edited_at_ms = Some(self.at_ms);
             }
             ClientEventKind::Delete => {

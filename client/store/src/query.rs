@@ -27,7 +27,7 @@ pub struct ConversationSummary {
     pub id: ConversationId,
     pub kind: ConversationKind,
     pub peer: Option<UserId>,
-    /// The group's name, or the other user's name in a direct conversation, if known.
+    /// The group's name. In a direct conversation, the `title` that the back end has set, or else the other user's name, if known.
     pub title: Option<String>,
     pub is_member: bool,
     pub encrypts: bool,
@@ -54,7 +54,8 @@ pub struct ConversationSummary {
     pub last_message_no: MessageNo,
 }
 
-pub(crate) const SUMMARY: &str = "SELECT c.conversation_id, c.kind, c.peer_id, coalesce(c.name, p.name) AS title, c.left_seq IS NULL AS is_member, \
+pub(crate) const SUMMARY: &str = "SELECT c.conversation_id, c.kind, c.peer_id, coalesce(c.name, nullif(c.settings ->> 'title', ''), p.name) AS title, \
+        c.left_seq IS NULL AS is_member, \
         c.encrypts, max(c.last_message_no - c.read_message_no, 0) AS unread, c.last_at_ms, c.last_seq, c.held_seq, c.first_seq, \
         max(c.joined_seq, c.begins_at_seq, c.cleared_seq + (c.cleared_seq > 0)) AS joined_seq, \
         c.last_message_no, c.seen_seq, c.settings, c.kept, c.own_draft, \
@@ -62,6 +63,7 @@ pub(crate) const SUMMARY: &str = "SELECT c.conversation_id, c.kind, c.peer_id, c
     FROM conversations c LEFT JOIN profiles p ON p.user_id = c.peer_id";
 
 const LISTED: &str = "WHERE c.listed = 1 AND (?1 IS NULL OR c.last_at_ms < ?1 OR (c.last_at_ms = ?1 AND c.conversation_id > ?2)) \
+    AND (c.last_message_no > 0 OR c.said_at_ms > 0 OR c.settings ->> 'hidden_until_message' IS NOT 1) \
     ORDER BY c.last_at_ms DESC, c.conversation_id LIMIT ?3";
 
 /// The user's own, unsent, newest last; then what is held, newest first.
@@ -97,7 +99,8 @@ impl Reads<'_> {
         self.user
     }
 
-    /// A page of conversations, newest first. Pass the last one of a page as `before` to continue.
+    /// A page of conversations, newest first. Pass the last one of a page as `before` to continue. One with
+    /// `hidden_until_message` is left out while it has no message.
     ///
     /// # Errors
     /// If the database fails.

@@ -2,17 +2,22 @@
 //!
 //! To add a field, add a line to `stored`, and follow "Add a field" in `CONTRIBUTING.md`.
 
+mod media;
 mod parts;
 
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{EventId, Level, UserId};
 
-pub use self::parts::{Attachment, Encrypted, FileAttachment, ForwardedFrom};
+pub(crate) use self::media::check_media;
+pub use self::{
+    media::{Link, Media},
+    parts::{Attachment, Encrypted, FileAttachment, ForwardedFrom},
+};
 use crate::{
     Custom,
     checks::{bad, check_custom},
     errors::ErrorReply,
-    level::{MOBILE, OPEN_FIELDS},
+    level::{APP_DATA, MEDIA, MOBILE, OPEN_FIELDS},
     limits::MENTIONS_MAX,
 };
 
@@ -57,6 +62,12 @@ macro_rules! content_fields {
                 forwarded_from: Option<crate::content::ForwardedFrom> = "f", since OPEN_FIELDS;
                 /// The app's own data, stored and delivered unchanged.
                 custom: Option<crate::Custom> = "x", since OPEN_FIELDS, checked by check_own_data;
+                /// Data that only the app's back end can write. An edit without it keeps it.
+                app_data: Option<crate::Custom> = "d", since APP_DATA, in "v0_4", checked by check_own_data;
+                /// For each attachment, what a player needs to know about it, or null. Not with `ciphertext`.
+                media: Vec<Option<crate::content::Media>> = "v", since MEDIA, in "v0_4";
+                /// A card for a link. The server never fetches the page. Not with `ciphertext`.
+                link: Option<Box<crate::content::Link>> = "u", since MEDIA, in "v0_4";
             }
         }
     };
@@ -225,5 +236,21 @@ content_fields!(content_and_body! {});
 impl MessageBody {
     pub fn has_placeholders(&self) -> bool {
         self.attachments.iter().any(|file| file.placeholder.is_some())
+    }
+
+    /// The attachments that are shown by themselves: neither a video's thumbnail nor the card's picture.
+    pub fn main_attachments(&self) -> impl Iterator<Item = &Attachment> {
+        let picture = self.link.as_ref().and_then(|link| link.picture).map(|index| index as usize);
+        let is_main = move |index| Some(index) != picture && !media::is_thumbnail(&self.media, index);
+        self.attachments.iter().enumerate().filter(move |(index, _)| is_main(*index)).map(|(_, file)| file)
+    }
+
+    /// Marks the files that this user has uploaded as checked, so that readers also get them from an event of another
+    /// sender. Routers replace the mark by a real receipt.
+    pub fn prove_files_of(&mut self, user: UserId) {
+        let folder = format!("attachments/{user}/");
+        for file in self.attachments.iter_mut().filter(|file| file.key.starts_with(&folder)) {
+            file.receipt.get_or_insert_with(|| "checked".to_owned());
+        }
     }
 }

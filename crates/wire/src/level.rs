@@ -17,7 +17,8 @@ use tertulia_shard_map::Level;
 /// - 11: [`TOPOLOGY`].
 /// - 12: [`PROBES`].
 /// - 13: [`IDLE_SESSIONS`], [`SCHEDULED_CONDITIONS`], [`BANS`] and [`DIRECTORY`].
-pub const LEVEL: Level = IDLE_SESSIONS;
+/// - 14: [`APP_DATA`] and [`MEDIA`].
+pub const LEVEL: Level = APP_DATA;
 
 /// The level of settings, kept state, threads, forwarding, mentions of all, scheduled messages, and `custom`.
 pub const OPEN_FIELDS: Level = Level::new(2);
@@ -66,3 +67,9 @@ pub const BANS: Level = Level::new(13);
 
 /// The level at which the back end can list all conversations and users.
 pub const DIRECTORY: Level = Level::new(13);
+
+/// The level of `app_data`, and of a conversation's `title`, `locked` and `hidden_until_message`.
+pub const APP_DATA: Level = Level::new(14);
+
+/// The level of a message's `media` and `link`.
+pub const MEDIA: Level = Level::new(14);

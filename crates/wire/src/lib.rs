@@ -20,6 +20,7 @@ mod invariant;
 mod jobs;
 mod level;
 pub mod limits;
+pub mod markup;
 pub mod msgpack;
 mod open;
 pub mod reports;
@@ -40,7 +41,7 @@ pub use encoding::BodyError;
 pub use event::{
     EventKind, EventRecord, GroupBody, GroupMember, LaterKind, ReactionBody, ReactionChange, ReactionCount, Since,
     Succession, Target, decode_group, decode_message, decode_reaction, encode_group, encode_message, encode_reaction,
-    without_placeholders,
+    without_hints,
 };
 pub use invariant::Invariant;
 pub use jobs::{

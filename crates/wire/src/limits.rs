@@ -63,6 +63,12 @@ client_limits! {
     ATTACHMENT_RECEIPT_BYTES: usize = 256;
     /// Longest placeholder of an attachment, in bytes.
     PLACEHOLDER_BYTES: usize = 64;
+    /// Most levels of a voice message's waveform, one byte each.
+    WAVEFORM_BYTES: usize = 64;
+    /// Longest `url`, `title` and `description` of a link card, in bytes.
+    LINK_URL_BYTES: usize = 2048;
+    LINK_TITLE_BYTES: usize = 256;
+    LINK_DESCRIPTION_BYTES: usize = 1024;
     /// Most users that one message mentions.
     MENTIONS_MAX: usize = 50;
     /// Most users that one command adds to a group or removes from it.

@@ -21,7 +21,7 @@ use crate::{
 
 fields! {
     /// A conversation's settings, shared by all members. A direct conversation uses only `pinned`, `custom`, its timer, its
-    /// retention, `type`, `closed` and `closed_reason`.
+    /// retention, `picture_url`, and those that only the back end sets.
     state ConversationSettings {
         /// The event that last changed the settings. Of two copies, the one with the higher `seq` is newer.
         seq: Seq,
@@ -43,7 +43,8 @@ fields! {
 
     /// The group's description: up to 2,048 bytes, which may have line breaks.
     description: String = String::new(), since OPEN_FIELDS, checked by check_description;
-    /// The group's picture: an http or https URL of up to 2,048 bytes; empty for none.
+    /// The picture: an http or https URL of up to 2,048 bytes; empty for none. In a direct conversation only the back
+    /// end sets it.
     picture_url: String = String::new(), since OPEN_FIELDS, checked by check_url;
     /// The lowest role that may send and edit. `admin` makes an announcement group; members can still react.
     who_writes: RoleName = RoleName::Member, since OPEN_FIELDS;
@@ -76,6 +77,14 @@ fields! {
     slow_mode_s: u32 = 0, since APP_RULES, checked by check_slow_mode;
     /// What those who join from now on can read: the events since they joined, or all.
     history: HistoryAccess = HistoryAccess::Joined, since APP_RULES;
+    /// What a direct conversation is about: one line of up to 128 bytes. Only the back end sets it.
+    title: String = String::new(), since crate::level::APP_DATA, in "v0_4", checked by check_title;
+    /// Data that only the app's back end can write.
+    app_data: Custom = Custom::default(), since crate::level::APP_DATA, in "v0_4", checked by check_custom;
+    /// Whether users can change no setting and no name. They can still pin. Only the back end sets it.
+    locked: bool = false, since crate::level::APP_DATA, in "v0_4";
+    /// Whether lists leave the conversation out while its `last_message_no` is 0. Only the back end sets it.
+    hidden_until_message: bool = false, since crate::level::APP_DATA, in "v0_4";
 }
 
 /// What a new member of a group can read.
@@ -121,6 +130,14 @@ impl SettingsChange {
             description: _,
             picture_url: _,
             custom: _,
+            #[cfg(feature = "v0_4")]
+                title: _,
+            #[cfg(feature = "v0_4")]
+                app_data: _,
+            #[cfg(feature = "v0_4")]
+                locked: _,
+            #[cfg(feature = "v0_4")]
+                hidden_until_message: _,
         } = self;
         who_writes.is_some()
             || who_adds.is_some()
@@ -135,8 +152,23 @@ impl SettingsChange {
 
     /// Whether only the app's back end may make the change.
     pub const fn needs_back_end(&self) -> bool {
+        #[cfg(feature = "v0_4")]
+        if self.has_app_data() {
+            return true;
+        }
         self.r#type.is_some() || self.closed.is_some() || self.closed_reason.is_some()
     }
+
+    /// Whether it sets `app_data`, `title`, `locked` or `hidden_until_message`, for which an API key needs a further scope.
+    #[cfg(feature = "v0_4")]
+    pub const fn has_app_data(&self) -> bool {
+        self.title.is_some() || self.app_data.is_some() || self.locked.is_some() || self.hidden_until_message.is_some()
+    }
+}
+
+#[cfg(feature = "v0_4")]
+fn check_title(field: &str, text: &str) -> Result<(), ErrorReply> {
+    if text.is_empty() { Ok(()) } else { check_name(field, text) }
 }
 
 fn check_type(field: &str, text: &str) -> Result<(), ErrorReply> {

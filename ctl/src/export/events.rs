@@ -240,6 +240,9 @@ fn message(event: Event<'_>, names: &mut Names) -> anyhow::Result<MessageLine> {
         mentions_all,
         forwarded_from,
         custom,
+        app_data,
+        media,
+        link,
     } = body.into();
     Ok(MessageLine {
         conversation: event.conversation,
@@ -262,6 +265,9 @@ fn message(event: Event<'_>, names: &mut Names) -> anyhow::Result<MessageLine> {
         forwarded_from: forwarded_from
             .map(|from| Forwarded { sender: names.user(from.sender_id), at: Time::of_ms(from.created_at_ms) }),
         custom,
+        app_data,
+        media: Some(media).filter(|it| !it.is_empty()),
+        link,
         erased,
         timer: None,
         silent: None,

@@ -82,8 +82,9 @@ pub fn difference(
     fields
         .retain(|field, value| is_wanted(field) && before[field] != *value && !NOT_SETTABLE.contains(&field.as_str()));
     let mut change: SettingsChange = serde_json::from_value(Value::Object(fields))?;
-    // As it was written, with its keys in their order.
+    // As they were written, with their keys in order.
     change.custom = change.custom.map(|_| after.custom.clone());
+    change.app_data = change.app_data.map(|_| after.app_data.clone());
     Ok(change)
 }
 

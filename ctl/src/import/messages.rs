@@ -116,6 +116,9 @@ impl Translator {
             mentions_all: line.mentions_all == Some(true),
             forwarded_from: None,
             custom: line.custom,
+            app_data: line.app_data,
+            media: line.media.unwrap_or_default(),
+            link: line.link,
             thread: None,
         };
         let mut body = send.validate().map_err(reason)?.body;

@@ -12,7 +12,7 @@ use serde_json::{Map, Value};
 use tertulia_shard_map::SanctionId;
 use tertulia_wire::{
     Custom, ReactionChange,
-    client::{FileAttachment, RoleName, SettingsChange, Timer, WhoAddsMe},
+    client::{FileAttachment, Link, Media, RoleName, SettingsChange, Timer, WhoAddsMe},
     sanctions::SanctionKind,
 };
 
@@ -77,6 +77,7 @@ line_structs! {
         id: Id, message: Id, content: String, ciphertext: String, nonce: String, tag: String, key_version: String, algorithm: String,
         reply_to: Id, thread: Id, attachments: Vec<FileAttachment>, placeholders: Vec<Option<String>>,
         mentions: Vec<Id>, mentions_all: bool, forwarded_from: Forwarded, custom: Custom,
+        app_data: Custom, media: Vec<Option<Media>>, link: Box<Link>,
         /// Its content is gone. A message is deleted even if no `delete` line follows.
         erased: bool,
         timer: Timer, on_behalf: bool, silent: bool,

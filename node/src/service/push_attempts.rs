@@ -9,10 +9,11 @@ use futures_util::future::join_all;
 use tertulia_runtime::rpc::Responder;
 use tertulia_shard_map::{ConversationId, Slot, UserId};
 use tertulia_wire::{
-    Trace,
+    Open, Trace,
     cluster::{
-        Answer, ConversationHeading, ConversationRead, ConversationView, GroupSize, InboxRead, InboxRow, ListCall,
-        NotifyAnswer, NotifyCall, PUSH_ATTEMPTS_KEPT, PushAttempt, PushExplanation, PushSubject, Reader, Refusal,
+        Answer, ConversationHeading, ConversationRead, ConversationSubject, ConversationView, GroupSize, InboxRead,
+        InboxRow, ListCall, NotifyAnswer, NotifyCall, PUSH_ATTEMPTS_KEPT, PushAttempt, PushExplanation, PushSubject,
+        Reader, Refusal,
     },
 };
 use tokio::time::timeout;
@@ -94,11 +95,14 @@ impl About {
         let read = ConversationRead { conversation, reader: Reader::Member(self.user) };
         let found = self.shared.store(self.serving)?.conversation(self.slot, self.serving.epoch, &read).await;
         let found = found.map_err(|error| self.shared.refusal(&error))?.ok_or(Refusal::NotFound)?;
-        let group = match found.view {
-            ConversationView::Group { name, .. } => Some(name),
-            ConversationView::Direct { .. } => None,
+        let settings = found.settings.value();
+        let (group, subject) = match found.view {
+            ConversationView::Group { name, .. } => (Some(name), ConversationSubject::default()),
+            ConversationView::Direct { .. } => {
+                (None, ConversationSubject { title: settings.title, picture_url: settings.picture_url })
+            }
         };
-        Ok(ConversationHeading { group, r#type: found.settings.value().r#type })
+        Ok(ConversationHeading { group, r#type: settings.r#type, subject: Open::new(subject) })
     }
 
     async fn devices(&self) -> Result<Vec<StoredDevice>, Refusal> {

@@ -3,6 +3,7 @@
 
 use std::collections::HashMap;
 
+use bytes::Bytes;
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, Slot, UserId};
 use tertulia_wire::{EventKind, Role, client::Timer, limits::REACTIONS_PER_MESSAGE_MAX};
 use tokio_postgres::Row;
@@ -45,6 +46,10 @@ const TARGETS: &str = concat!(
                        AND y.target_seq <= (SELECT c.removed_seq FROM conversation c WHERE c.slot = $1 AND c.id = want.conversation) \
                    LIMIT 1) e ON true"
 );
+/// Reads one slot, by the leaf's (id).
+const BODIES: &str = "SELECT want.ord, e.body FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (conversation, message, ord) \
+     JOIN LATERAL (SELECT x.body FROM event x WHERE x.slot = $1 AND x.id = want.message AND x.conversation_id = want.conversation \
+                   LIMIT 1) e ON true";
 /// Reads current members in one slot, by primary key.
 const MEMBERS_OF: &str = "SELECT want.ord, m.user_id, m.role, m.joined_seq, m.delivered_seq, m.read_seq, m.read_message_no, m.blocks_peer, \
             m.first_seq, m.cleared_seq \
@@ -151,6 +156,18 @@ impl Store {
             })
         };
         self.look_up(TARGETS, keys, |key| key.slot, columns, read).await
+    }
+
+    /// For each key, in order, the newest content of that message.
+    pub async fn load_bodies(&self, keys: &[TargetKey]) -> Result<Vec<Option<Bytes>>, StoreError> {
+        let columns = |keys: &[&TargetKey]| {
+            vec![
+                column_of(keys, |key| conversation_column(key.conversation)),
+                column_of(keys, |key| event_column(key.message)),
+            ]
+        };
+        let read = |row: &Row| Ok(Bytes::from(row.try_get::<_, Vec<u8>>(1)?));
+        self.look_up(BODIES, keys, |key| key.slot, columns, read).await
     }
 
     /// For each key, in order, the present member.

@@ -2,8 +2,9 @@
 
 use tertulia_shard_map::{Epoch, Slot, UserId};
 use tertulia_wire::{
+    Open,
     client::ConversationSettings,
-    cluster::{PreviewRecord, UnreadSpan},
+    cluster::{PreviewFields, PreviewRecord, UnreadSpan},
     decode_message,
 };
 use tokio_postgres::Row;
@@ -106,5 +107,9 @@ fn preview(row: &Row, user: UserId, span: &UnreadSpan) -> Result<PreviewRecord, 
         closed: settings.closed,
         unread_visible,
         unread_mentions: unread_mentions.min(unread_visible),
+        fields: Open::new(PreviewFields {
+            title: set(settings.title),
+            hidden_until_message: settings.hidden_until_message,
+        }),
     })
 }

@@ -7,8 +7,8 @@ use tertulia_wire::{
 };
 
 const UNKNOWN: &str = "application/octet-stream";
-/// What platforms announce when they do not know what a file holds.
-const VAGUE: [&str; 3] = [UNKNOWN, "binary/octet-stream", "application/ogg"];
+/// What platforms announce when they do not know what a file holds. Windows announces the last for a CSV file.
+const VAGUE: [&str; 4] = [UNKNOWN, "binary/octet-stream", "application/ogg", "application/vnd.ms-excel"];
 
 /// Common types, each with its extensions and its unofficial names. None of them can run scripts in a page.
 const KNOWN: &[(&str, &[&str])] = &[
@@ -20,7 +20,7 @@ const KNOWN: &[(&str, &[&str])] = &[
     ("image/heic", &["heic"]),
     ("image/heif", &["heif", "hif"]),
     ("image/jxl", &["jxl"]),
-    ("image/bmp", &["bmp"]),
+    ("image/bmp", &["bmp", "image/x-bmp", "image/x-ms-bmp"]),
     ("image/tiff", &["tif", "tiff"]),
     ("image/x-adobe-dng", &["dng"]),
     ("video/mp4", &["mp4", "m4v", "video/x-m4v"]),
@@ -40,6 +40,17 @@ const KNOWN: &[(&str, &[&str])] = &[
     ("application/pdf", &["pdf", "application/x-pdf"]),
     ("application/zip", &["zip", "application/x-zip-compressed"]),
     ("text/plain", &["txt", "log"]),
+    ("text/csv", &["csv", "application/csv", "text/comma-separated-values", "text/x-csv"]),
+    ("text/tab-separated-values", &["tsv"]),
+    ("text/markdown", &["md", "markdown", "text/x-markdown"]),
+    ("text/calendar", &["ics"]),
+    ("text/vcard", &["vcf", "text/x-vcard"]),
+    ("application/vnd.openxmlformats-officedocument.wordprocessingml.document", &["docx"]),
+    ("application/vnd.openxmlformats-officedocument.spreadsheetml.sheet", &["xlsx"]),
+    ("application/vnd.openxmlformats-officedocument.presentationml.presentation", &["pptx"]),
+    ("application/vnd.oasis.opendocument.text", &["odt"]),
+    ("application/vnd.oasis.opendocument.spreadsheet", &["ods"]),
+    ("application/vnd.oasis.opendocument.presentation", &["odp"]),
 ];
 
 pub struct Allowed {
@@ -71,6 +82,11 @@ impl MediaType {
     /// The usual name of this type, or for a vague one the type of the file's extension.
     fn usual(&self, filename: &str) -> Option<Self> {
         let name = if VAGUE.contains(&self.as_str()) { filename.rsplit_once('.')?.1 } else { self.as_str() };
+        Self::known_as(name)
+    }
+
+    /// The type that has this extension or unofficial name.
+    fn known_as(name: &str) -> Option<Self> {
         let (usual, _) = KNOWN.iter().find(|(_, names)| names.iter().any(|it| it.eq_ignore_ascii_case(name)))?;
         Self::read(usual)
     }
@@ -88,20 +104,28 @@ impl MediaType {
 }
 
 impl Allowed {
-    /// Returns the type that the file is stored with: the announced one whenever that is allowed.
+    /// Returns the type that the file is uploaded with: the announced one whenever that is allowed.
     pub fn check(&self, filename: &str, content_type: &str, size_bytes: u64) -> Result<MediaType, ErrorReply> {
         let Some(announced) = MediaType::announced(content_type) else {
             return Err(refused("`content_type`: expected a media type, such as image/jpeg"));
         };
         let usual = announced.usual(filename);
-        let is_allowed = |it: &MediaType| self.types.iter().any(|range| range.contains(it.as_str()));
-        let Some(media_type) = std::iter::once(announced).chain(usual).find(is_allowed) else {
+        let Some(media_type) = std::iter::once(announced).chain(usual).find(|it| self.contains(it)) else {
             return Err(refused("`content_type`: this file type is not allowed"));
         };
         if size_bytes == 0 || size_bytes > self.max_bytes {
             return Err(refused(format!("`size_bytes`: expected 1 to {}, got {size_bytes}", self.max_bytes)));
         }
         Ok(media_type)
+    }
+
+    /// The type that an upload is kept with: the usual name in place of an unofficial one, so that clients need only that.
+    pub fn stored_as(&self, uploaded: MediaType) -> MediaType {
+        MediaType::known_as(uploaded.as_str()).filter(|usual| self.contains(usual)).unwrap_or(uploaded)
+    }
+
+    fn contains(&self, media_type: &MediaType) -> bool {
+        self.types.iter().any(|range| range.contains(media_type.as_str()))
     }
 }
 
@@ -111,6 +135,8 @@ pub fn refused(message: impl Into<String>) -> ErrorReply {
 
 #[cfg(test)]
 mod tests {
+    use tertulia_runtime::config::AttachmentsConfig;
+
     use super::*;
 
     #[test]
@@ -146,7 +172,8 @@ mod tests {
             ("image/*", "a.b.heic", "", Some("image/heic")),
             ("audio/*", "voice.opus", "application/ogg", Some("audio/ogg")),
             ("image/jpeg", "a", "image/jpg", Some("image/jpeg")),
-            ("image/*", "a.jpg", "image/jpg", Some("image/jpg")),
+            ("image/*", "a.jpg", "image/jpg", Some("image/jpeg")),
+            ("image/jpg", "a.jpg", "image/jpg", Some("image/jpg")),
             ("application/*", "a.pdf", UNKNOWN, Some(UNKNOWN)),
             ("image/*", "a.png.exe", UNKNOWN, None),
             ("image/*", "a.svg", UNKNOWN, None),
@@ -154,8 +181,24 @@ mod tests {
             ("image/*", "png", UNKNOWN, None),
         ] {
             let allowed = Allowed { types: vec![MediaRange::try_from(range.to_owned()).unwrap()], max_bytes: 1 };
-            let checked = allowed.check(filename, announced, 1).ok();
+            let checked = allowed.check(filename, announced, 1).ok().map(|it| allowed.stored_as(it));
             assert_eq!(checked.as_ref().map(MediaType::as_str), stored, "{filename} as {announced}");
+        }
+    }
+
+    #[test]
+    fn documents_without_macros_are_allowed_by_default_as_downloads() {
+        let allowed = Allowed { types: AttachmentsConfig::default().content_types, max_bytes: 1 };
+        for extension in ["docx", "xlsx", "pptx", "odt", "ods", "odp", "csv", "tsv", "md", "ics", "vcf"] {
+            assert!(!allowed.check(&format!("a.{extension}"), "", 1).unwrap().is_shown(), "{extension}");
+        }
+        assert_eq!(allowed.check("a.csv", "application/vnd.ms-excel", 1).unwrap().as_str(), "text/csv");
+        for (filename, announced) in [
+            ("a.xls", "application/vnd.ms-excel"),
+            ("a.docm", "application/vnd.ms-word.document.macroEnabled.12"),
+            ("a.xlsm", ""),
+        ] {
+            assert!(allowed.check(filename, announced, 1).is_err(), "{filename}");
         }
     }
 

@@ -36,8 +36,8 @@ use tertulia_runtime::{
     reload,
     tasks::Supervisor,
 };
+use tertulia_wire::client::UploadRules;
 
-pub(crate) use self::path::uploader;
 use self::{copies::Copies, credentials::BucketKeys, media::Allowed, storage::Storage};
 pub use self::{
     personal::{FileContent, Folder},
@@ -121,6 +121,11 @@ impl Attachments {
         let urls = [Some(self.inner.storage.origin()), self.inner.cdn_base_url.clone()];
         let parsed = urls.into_iter().flatten().filter_map(|url| reqwest::Url::parse(&url).ok());
         parsed.map(|url| url.origin().ascii_serialization()).collect()
+    }
+
+    pub fn rules(&self) -> UploadRules {
+        let Allowed { types, max_bytes } = &self.inner.allowed;
+        UploadRules::new(*max_bytes, types.iter().map(|range| range.as_str().to_owned()).collect())
     }
 
     /// What messages have to show.

@@ -104,14 +104,15 @@ impl Attachments {
             return kept().await?.ok_or_else(nothing);
         };
         check(&object, &announced)?;
-        let content_type = announced.content_type.as_str().to_owned();
+        let stored_as = self.inner.allowed.stored_as(announced.content_type);
+        let content_type = stored_as.as_str().to_owned();
         let copy = Copy {
             from: upload,
             etag: object.etag.clone(),
             size_bytes: object.size_bytes,
             to: path.key(),
             content_type: content_type.clone(),
-            disposition: disposition(&announced.content_type, path.name),
+            disposition: disposition(&stored_as, path.name),
         };
         match self.inner.copies.run(path.key(), self.clone().move_upload(copy)).await.ok_or_else(unavailable)? {
             // As a later completion would read it.

@@ -4,7 +4,7 @@
 use tertulia_cluster_client::Key;
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, UserId, derived_group_id};
 use tertulia_wire::{
-    MessageBody, Open,
+    Custom, MessageBody, Open,
     client::{
         Ack, BlockQuery, ClientEventKind, ConversationChange, CreateConversation, DeleteMessage, EditMessage,
         ErrorCode, ErrorReply, Event, EventHead, JoinConversation, KeepConversation, KeptConversation,
@@ -158,6 +158,7 @@ pub(super) fn message(
     if silent && caller.authority != Authority::App {
         return Err(ErrorReply::new(ErrorCode::Forbidden, "only the app's back end sends `silent` messages"));
     }
+    allow_app_data(caller, command.app_data.as_ref())?;
     let valid = validate(caller, receipts, command)?;
     let mut terms = terms(&valid.body, valid.thread);
     if silent || if_last_message_no.is_some() {
@@ -175,6 +176,7 @@ pub(super) fn message(
 
 pub(super) fn edit(caller: &Caller, receipts: Option<&Receipts>, command: EditMessage) -> Result<Planned, ErrorReply> {
     let EditMessage { conversation_id, message_id: message, .. } = command;
+    allow_app_data(caller, command.app_data.as_ref())?;
     let ValidSend { body, temp_id, .. } = match (caller.authority, receipts) {
         // The message may be another sender's, so its files need their proof.
         (Authority::App, Some(receipts)) => validate_seen(receipts, command.into_message())?,
@@ -183,6 +185,13 @@ pub(super) fn edit(caller: &Caller, receipts: Option<&Receipts>, command: EditMe
     let action = Action::Edit { message, body: encode_message(&body) };
     let append = Append { terms: terms(&body, None), ..append(caller, conversation_id, temp_id, action) };
     Ok(Planned::Ordered(Ordered::Event { append, body: None }))
+}
+
+fn allow_app_data(caller: &Caller, app_data: Option<&Custom>) -> Result<(), ErrorReply> {
+    if app_data.is_some() && caller.authority != Authority::App {
+        return Err(ErrorReply::new(ErrorCode::Forbidden, "only the app's back end writes `app_data`"));
+    }
+    Ok(())
 }
 
 /// A message names files that its sender has uploaded. A forwarded one names any that its sender has seen, and keeps the proof.
@@ -226,10 +235,14 @@ pub(super) fn create(caller: &Caller, command: CreateConversation) -> Result<Pla
     command.validate()?;
     let conversation = command.conversation_id.unwrap_or_else(|| derived_group_id(caller.user, &command.temp_id));
     let action = Action::Create { name: command.name, users: command.user_ids };
-    let settings = Open::new(command.settings.unwrap_or_default());
+    let settings = command.settings.unwrap_or_default();
     let mut append = append(caller, conversation, command.temp_id, action);
     if !settings.is_empty() {
-        append.terms = Open::new(Terms { level: APP_RULES, settings, ..Terms::default() });
+        append.terms = Open::new(Terms {
+            level: settings.level().max(APP_RULES),
+            settings: Open::new(settings),
+            ..Terms::default()
+        });
     }
     Ok(Planned::Ordered(Ordered::Event { append, body: None }))
 }

@@ -16,8 +16,9 @@ use tertulia_wire::{
         SyncPage,
     },
     cluster::{
-        APP_RULES, Answer, ConversationRead, ConversationView, FramedReply, GroupSize, InboxRow, LIST_ITEMS_MAX,
-        MembersRead, PreviewRecord, ReactionsRead, Reader, Refusal, SyncRead, UnreadSpan,
+        APP_DATA, APP_RULES, Answer, ConversationRead, ConversationView, FramedReply, GroupSize, InboxRow,
+        LIST_ITEMS_MAX, MembersRead, PreviewFields, PreviewRecord, ReactionsRead, Reader, Refusal, SyncRead,
+        UnreadSpan,
         call::{self, Request},
     },
     limits::{HISTORY_PAGE_BYTES, MEMBERS_PAGE_MAX},
@@ -127,6 +128,18 @@ impl Steps<'_> {
         rows
     }
 
+    /// Those of the rows that are hidden until their first message, as far as that can be found out now.
+    pub async fn hidden(&self, user: UserId, rows: &[InboxRow]) -> Vec<ConversationId> {
+        let is_empty = |row: &&InboxRow| row.left_seq.is_none() && row.last_message_no.get() == 0;
+        let spans: Vec<_> = rows.iter().filter(is_empty).map(UnreadSpan::of).collect();
+        if spans.is_empty() || self.routes.level() < APP_DATA {
+            return Vec::new();
+        }
+        let found = self.previews(&spans, |spans| call::list::Previews { user, spans }).await;
+        let is_hidden = |it: &PreviewRecord| it.fields.get().is_some_and(|fields| fields.hidden_until_message);
+        found.into_values().filter(is_hidden).map(|it| it.conversation).collect()
+    }
+
     /// The badge, unless a page would have to wait for it.
     pub async fn badge_of_page(&self, user: UserId) -> Option<u64> {
         if self.routes.level() < APP_RULES {
@@ -212,12 +225,24 @@ fn preview(record: PreviewRecord, user: UserId) -> ConversationPreview {
         closed,
         unread_visible,
         unread_mentions,
+        fields,
     } = record;
+    let PreviewFields { title, hidden_until_message } = fields.value();
     let last_message = last_message.map(|mut message| {
         message.reveal(Reader::Member(user));
         shown(&message)
     });
-    ConversationPreview { last_message, r#type, picture_url, key, closed, unread_visible, unread_mentions }
+    ConversationPreview {
+        last_message,
+        r#type,
+        picture_url,
+        key,
+        closed,
+        unread_visible,
+        unread_mentions,
+        title,
+        hidden_until_message,
+    }
 }
 
 /// A preview's size in JSON, and the users in it whose texts this router lacks.

@@ -46,15 +46,16 @@ pub fn listed(sender_id: UserId, all: Vec<ScheduledAppend>) -> Schedule {
 /// One whose content cannot be read is shown without it, so that it can be cancelled.
 fn shown(ScheduledAppend { append, send_at_ms, failed }: ScheduledAppend) -> ScheduledMessage {
     let body = if let Action::Message { body } = &append.action { decode_message(body).ok() } else { None };
-    let message = SendMessage {
+    let mut message = SendMessage {
         conversation_id: append.direct_peer.is_none().then_some(append.conversation),
         to: append.direct_peer,
         thread: append.thread(),
         if_last_message_no: append.terms.get().and_then(|terms| terms.if_last_message_no),
         temp_id: append.temp_id,
-        // Released clients cannot decode a list that has them.
+        // Released clients cannot decode a message that has them, `media` or `link`.
         placeholders: Vec::new(),
         ..body.map(SendMessage::from).unwrap_or_default()
     };
-    ScheduledMessage { conversation_id: append.conversation, send_at_ms, failed, message }
+    let (media, link) = (std::mem::take(&mut message.media), message.link.take());
+    ScheduledMessage { conversation_id: append.conversation, send_at_ms, failed, message, media, link }
 }

@@ -22,7 +22,6 @@ use super::{
     strangers::strangers,
 };
 use crate::{
-    attachments::uploader,
     limits::{self, Deed},
     metrics::SCREENED,
     moderation::{Finding, HookVerdict, Masked, Question, Screen, Stop},
@@ -119,7 +118,9 @@ impl Screened {
         let stop = match verdict {
             HookVerdict::Allow => None,
             HookVerdict::Mask { content } => {
-                return (None, Some(Masked { rule, body: MessageBody { content: Some(content), ..body } }));
+                // The hook cannot mask a card, which may repeat what it has removed from the text.
+                let body = MessageBody { content: Some(content), link: None, ..body };
+                return (None, Some(Masked { rule, body }));
             }
             HookVerdict::Hold { reason } => Some(Stop::Hold { rule, reason }),
             HookVerdict::Refuse { reason } => {
@@ -239,9 +240,7 @@ async fn hold(steps: &Steps<'_>, append: Append, rule: &str) -> Result<Moderatio
 fn prove_own_files(append: &mut Append) {
     let Action::Edit { body, .. } = &append.action else { return };
     let Some(mut message) = decode_message(body).ok().filter(|it| !it.attachments.is_empty()) else { return };
-    for file in message.attachments.iter_mut().filter(|file| uploader(&file.key) == Some(append.sender)) {
-        file.receipt.get_or_insert_with(|| "checked".to_owned());
-    }
+    message.prove_files_of(append.sender);
     append.mask(encode_message(&message));
 }
 

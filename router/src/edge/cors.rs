@@ -1,4 +1,4 @@
-//! Which web pages may use the router (pure), and the CORS headers that tell their browsers.
+//! Which web pages may use the router, and the CORS headers that tell their browsers.
 //!
 //! | `router.allowed_origins` | sockets and polling | REST |
 //! |---|---|---|
@@ -7,16 +7,16 @@
 //!
 //! `router.dev_origins` are treated as listed, but leave sockets and polling open to any origin.
 //!
-//! A request without `Origin` is not from a page, and is left alone. Tokens are never cookies, so this is not what
+//! A request without `Origin` is not from a page, and is left alone; so is a native app's WebSocket. Tokens are never cookies, so this is not what
 //! protects a user's data.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Instant};
 
 use axum::{
     http::{HeaderMap, HeaderValue, Method, Request, StatusCode, header},
     response::{IntoResponse, Response},
 };
-use tertulia_runtime::config::OriginPattern;
+use tertulia_runtime::{config::OriginPattern, telemetry::Recurring};
 
 use crate::{metrics::ORIGINS_REFUSED, polling::is_session_path};
 
@@ -26,12 +26,15 @@ const EXPOSED: HeaderValue =
 /// The most that Chromium takes.
 const MAX_AGE_SECONDS: HeaderValue = HeaderValue::from_static("7200");
 const REFUSAL: &str = "this origin is not in router.allowed_origins";
+/// React Native adds `Origin` to a WebSocket, so the client marks the handshake. A page cannot add a header to one.
+const NATIVE: &str = "tertulia-native";
 
 /// Cheap to clone.
 #[derive(Clone, Default)]
 pub struct Cors {
     listed: Arc<[OriginPattern]>,
     restricts_sessions: bool,
+    refusals: Arc<Recurring>,
 }
 
 /// What is to be done about a request's origin.
@@ -53,7 +56,11 @@ pub(super) struct Grant {
 
 impl Cors {
     pub fn new(allowed: &[OriginPattern], dev: &[OriginPattern]) -> Self {
-        Self { listed: allowed.iter().chain(dev).cloned().collect(), restricts_sessions: !allowed.is_empty() }
+        Self {
+            listed: allowed.iter().chain(dev).cloned().collect(),
+            restricts_sessions: !allowed.is_empty(),
+            refusals: Arc::default(),
+        }
     }
 
     pub(super) fn rule<B>(&self, request: &Request<B>) -> Ruling {
@@ -74,10 +81,22 @@ impl Cors {
             Ruling::Preflight(grant, headers.get(header::ACCESS_CONTROL_REQUEST_HEADERS).cloned())
         } else if is_allowed {
             Ruling::Shared(grant)
-        } else if is_preflight || (is_session && !is_own(text, headers)) {
+        } else if is_preflight || (is_session && !is_own(text, headers) && !is_native(headers)) {
+            self.log_refusal(text);
             Ruling::Refused
         } else {
             Ruling::Unshared
+        }
+    }
+
+    /// Clients fall back to polling or retry without a word, so the log is where an operator learns of it.
+    fn log_refusal(&self, origin: &str) {
+        if let Some(trouble) = self.refusals.failed(Instant::now()) {
+            tracing::warn!(
+                origin = origin.get(..256).unwrap_or(origin),
+                refusals = trouble.failures,
+                "refused an origin that is not in router.allowed_origins; if it is the routers' public address, add it"
+            );
         }
     }
 }
@@ -119,6 +138,10 @@ impl Ruling {
             headers.insert(header::ACCESS_CONTROL_ALLOW_CREDENTIALS, HeaderValue::from_static("true"));
         }
     }
+}
+
+fn is_native(headers: &HeaderMap) -> bool {
+    headers.contains_key(NATIVE) && headers.contains_key(header::UPGRADE)
 }
 
 /// Whether the origin is the host that was asked for: the router's own page, or a library that names the URL that it

@@ -165,6 +165,7 @@ impl Screen<'_> {
                 | Action::SetRole { .. }
                 | Action::HandOver(_)
                 | Action::OpenDirect(_)
+                | Action::SetAppData { .. }
                 | Action::DeleteConversation,
                 _,
             ) => {}
@@ -182,12 +183,17 @@ impl Screen<'_> {
 }
 
 impl Finding {
-    /// Of a message, lists see the text and the names of its files.
+    /// Of a message, lists see the text, the names of its files, and its card. A card whose address is masked is removed.
     fn read(&mut self, rules: &Rules, mut body: MessageBody, new_until_ms: Option<i64>) {
-        let (mut worst, mut masked_by, mut has_link) = (None::<&NamedList>, None, false);
+        let (mut worst, mut masked_by, mut has_link) = (None::<&NamedList>, None, body.link.is_some());
         let looks_for_links = new_until_ms.is_some() && rules.new_users.links != NewUserRule::Allow;
         let (has_content, has_files) = (body.content.is_some(), !body.attachments.is_empty());
-        let texts = body.content.iter_mut().chain(body.attachments.iter_mut().map(|file| &mut file.name));
+        let url = body.link.as_ref().map(|link| link.url.clone());
+        let card = body
+            .link
+            .iter_mut()
+            .flat_map(|link| [&mut link.url, &mut link.title].into_iter().chain(&mut link.description));
+        let texts = body.content.iter_mut().chain(body.attachments.iter_mut().map(|file| &mut file.name)).chain(card);
         for (place, text) in texts.enumerate().filter(|_| looks_for_links || !rules.lists.is_empty()) {
             let (folded, mut found) = (Folded::new(text), Vec::new());
             has_link |= looks_for_links && has_content && place == 0 && LINK.is_match(&folded.text);
@@ -203,6 +209,7 @@ impl Finding {
                 *text = folded.masked(found);
             }
         }
+        body.link.take_if(|link| Some(&link.url) != url.as_ref());
         let NewUsersConfig { links, attachments, .. } = rules.new_users;
         let broken = [has_link.then_some(links), has_files.then_some(attachments)];
         let of_new_user = new_until_ms.and(broken.into_iter().flatten().max());

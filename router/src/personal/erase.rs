@@ -10,14 +10,14 @@ use futures_util::future::try_join_all;
 use tertulia_cluster_client::Key;
 use tertulia_shard_map::{ConversationId, Seq, UserId};
 use tertulia_wire::{
-    Custom, EventKind, EventRecord, Open, ReactionBody, ReactionChange,
+    Custom, EventKind, EventRecord, MessageBody, Open, ReactionBody, ReactionChange,
     audit::{Act, Actor, Outcome},
     client::KeptChange,
     cluster::{
         Action, Append, Authority, Block, BlockChange, ErasedRows, HistoryRange, HistoryRead, Involvement, Keep,
         ListedErasure, PersonalJobKind, Reader, Refusal, call, removed, server_temp_id,
     },
-    decode_reaction,
+    decode_message, decode_reaction,
 };
 use tokio::time::{Instant, sleep};
 
@@ -163,6 +163,9 @@ impl Attempt {
                 (server_temp_id(format_args!("erased:{user}:{joined_seq}")), Action::Remove { users: vec![user] });
             self.append(removed::MEMBERSHIPS, as_app(conversation, APP, temp_id, action)).await?;
         }
+        if joined_seq.is_some() && conversation.is_direct() {
+            self.erase_app_data(conversation).await?;
+        }
         if let Some(peer) = blocks {
             let unblock = Block { conversation, user, peer, origin: None, change: BlockChange::Unblock };
             self.means.calls.ask(key, unblock).await?;
@@ -181,10 +184,31 @@ impl Attempt {
         let (conversation, range) = (edit.conversation, HistoryRange::After(Seq::new(target.seq.get() - 1)));
         let read = HistoryRead { conversation, reader: Reader::App, range, limit: 1 };
         let page = self.means.calls.ask(Key::Conversation(conversation), read).await?;
-        if page.events.iter().any(|message| message.id == target.id && message.body == edit.body) {
+        let Some(message) = page.events.into_iter().find(|message| message.id == target.id) else { return Ok(()) };
+        if has_same_words(&message, edit) {
             let temp_id = server_temp_id(format_args!("erased:{}", edit.id));
             self.append(removed::MESSAGES, as_app(conversation, APP, temp_id, Action::Delete { message: target.id }))
                 .await?;
+        } else if decode_message(&message.body).is_ok_and(|body| body.app_data.is_some()) {
+            self.erase_repetitions(edit).await?;
+        }
+        Ok(())
+    }
+
+    /// The app's changes of `app_data` repeat the content that they find. Empties those that repeat a replaced edit.
+    async fn erase_repetitions(&self, edit: &EventRecord) -> anyhow::Result<()> {
+        let (calls, conversation, mut next) = (&self.means.calls, edit.conversation, Some(edit.seq));
+        while let Some(after) = next {
+            let (events, up_to, has_more) = calls.stretch(conversation, APP, after).await?;
+            for event in events {
+                let is_edit = event.kind.behind_shadow().unwrap_or(event.kind) == EventKind::Edit;
+                if is_edit && event.target == edit.target && has_same_words(&event, edit) {
+                    let rows =
+                        ErasedRows::Derived { conversation, after: Seq::new(event.seq.get() - 1), up_to: event.seq };
+                    calls.ask(Key::Conversation(conversation), call::personal::EraseRows { user: APP, rows }).await?;
+                }
+            }
+            next = has_more.then_some(up_to);
         }
         Ok(())
     }
@@ -246,6 +270,16 @@ impl Attempt {
         }
         Ok(())
     }
+}
+
+/// Whether two events have the same content, apart from what a change of `app_data` changes.
+fn has_same_words(one: &EventRecord, other: &EventRecord) -> bool {
+    let words = |event: &EventRecord| {
+        let mut body = decode_message(&event.body).ok()?;
+        body.attachments.iter_mut().for_each(|file| file.receipt = None);
+        Some(MessageBody { app_data: None, ..body })
+    };
+    words(one).is_some_and(|it| Some(it) == words(other))
 }
 
 /// Names every field, so that the compiler asks about a new one.

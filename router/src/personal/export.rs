@@ -280,7 +280,7 @@ impl Export<'_> {
 /// An update repeats the settings that it does not change, which others may have written.
 fn own_words(mut event: Event) -> Event {
     if let Some(settings) = &mut event.settings {
-        for setting in WrittenSetting::ALL.into_iter().filter(|it| !it.is_among(&event.changed)) {
+        for setting in WrittenSetting::ALL.iter().filter(|it| !it.is_among(&event.changed)) {
             setting.clearing().apply(settings);
         }
     }
@@ -293,13 +293,14 @@ fn own_part_of(report: &ReportRecord) -> Value {
         &report.summary;
     // The other messages of the evidence are what others wrote.
     let held = report.evidence.as_ref().and_then(|it| it.particulars.value().held).and_then(|held| match held.action {
-        Action::Message { body } | Action::Edit { body, .. } => decode_message(&body).ok()?.content,
+        Action::Message { body } | Action::Edit { body, .. } => decode_message(&body).ok(),
         _ => None,
     });
+    let (content, link) = held.map_or((None, None), |body| (body.content, body.link));
     json!({
         "report_id": report_id, "kind": kind.as_str(), "user_id": user_id, "conversation_id": conversation_id,
-        "message_id": message_id, "reason": reason, "comment": report.comment, "held_content": held,
-        "created_at_ms": created_at_ms,
+        "message_id": message_id, "reason": reason, "comment": report.comment, "held_content": content,
+        "held_link": link, "created_at_ms": created_at_ms,
     })
 }
 

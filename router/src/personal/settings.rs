@@ -8,7 +8,7 @@ use tertulia_shard_map::{ConversationId, EventId, Seq};
 use tertulia_wire::{
     EventKind, EventRecord, Open,
     client::ConversationChange,
-    cluster::{Action, ErasedRows, WrittenSetting, removed, server_temp_id},
+    cluster::{APP_DATA, Action, ErasedRows, WrittenSetting, removed, server_temp_id},
     decode_group,
 };
 
@@ -28,7 +28,7 @@ pub(super) struct OwnSetting {
 
 impl OwnSetting {
     pub fn set_by(event: &EventRecord) -> Vec<Self> {
-        let changed = WrittenSetting::ERASED.into_iter().filter(|setting| changes(event, *setting));
+        let changed = WrittenSetting::ERASED.iter().copied().filter(|setting| changes(event, *setting));
         changed
             .map(|setting| Self { conversation: event.conversation, update: event.id, seq: event.seq, setting })
             .collect()
@@ -50,6 +50,30 @@ impl Attempt {
             self.append(removed::SETTINGS, as_app(own.conversation, APP, temp_id, action)).await?;
             // For updates that came in between.
             self.erase_copies(own, end).await?;
+        }
+        Ok(())
+    }
+
+    /// The `app_data` of a direct conversation is about its two users, so it goes with either, whoever has set it.
+    pub(super) async fn erase_app_data(&self, conversation: ConversationId) -> anyhow::Result<()> {
+        if self.means.calls.map()?.level() < APP_DATA {
+            return Ok(());
+        }
+        let setting = WrittenSetting::AppData;
+        let temp_id = server_temp_id(format_args!("erased:{}:{}", self.started_at_ms, setting.name()));
+        let action = Action::Update(Open::new(ConversationChange::from(setting.clearing())));
+        self.append(removed::SETTINGS, as_app(conversation, APP, temp_id, action)).await?;
+        let has_data = |event: &EventRecord| {
+            decode_group(&event.body).is_ok_and(|body| body.settings.get().is_some_and(|it| !it.app_data.is_empty()))
+        };
+        let mut next = Some(Seq::ZERO);
+        while let Some(after) = next {
+            let (events, up_to, has_more) = self.means.calls.updates(conversation, after).await?;
+            for seq in events.into_iter().filter(has_data).map(|event| event.seq).collect::<Vec<_>>() {
+                self.erase_rows(Key::Conversation(conversation), ErasedRows::Setting { conversation, seq, setting })
+                    .await?;
+            }
+            next = has_more.then_some(up_to);
         }
         Ok(())
     }

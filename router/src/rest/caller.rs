@@ -49,6 +49,7 @@ pub struct AsUser {
 pub struct AsApp {
     staff: Option<StaffRole>,
     reads_messages: bool,
+    writes_app_data: bool,
     presented: Presented,
     api: Api,
     trace: Option<Trace>,
@@ -93,6 +94,16 @@ impl AsApp {
         self.reads_messages
     }
 
+    /// For fields that need the scope `app-data:write`, beside that of their route.
+    pub fn require_app_data(&self) -> Result<(), Problem> {
+        if self.writes_app_data {
+            return Ok(());
+        }
+        let detail = "`app_data`, `title`, `locked`, `hidden_until_message` and a direct conversation's `picture_url` \
+                      need an API key with the scope `app-data:write`";
+        Err(Problem::new(ErrorCode::Forbidden, detail))
+    }
+
     /// The caller's role at the desk. `None` for an API key.
     pub const fn staff(&self) -> Option<StaffRole> {
         self.staff
@@ -100,6 +111,9 @@ impl AsApp {
 
     /// Runs a command with the app's rights, as a user or as the app itself.
     pub async fn command<T: ReplyData>(&self, sender: Option<UserId>, command: Command) -> Result<T, Problem> {
+        if scopes::writes_app_data(&command) {
+            self.require_app_data()?;
+        }
         if let Some(user) = sender {
             self.presented.on_behalf_of(user);
         }
@@ -161,9 +175,12 @@ impl AsApp {
     async fn authenticate(parts: &mut Parts, api: &Api) -> Result<Self, Problem> {
         let admitted = api.admission.admit()?;
         let shown = bearer(&parts.headers)?;
-        let (key, scope) = (api.keys.find(shown), Scope { resource: Resource::Messages, access: Access::Read });
+        let key = api.keys.find(shown);
         let from = key.as_ref().zip(parts.extensions.get::<ClientAddress>());
-        let reads_messages = from.is_some_and(|(key, address)| key.permits(scope, address.0, unix_ms()).is_ok());
+        let [reads_messages, writes_app_data] =
+            [(Resource::Messages, Access::Read), (Resource::AppData, Access::Write)]
+                .map(|(resource, access)| Scope { resource, access })
+                .map(|scope| from.is_some_and(|(key, address)| key.permits(scope, address.0, unix_ms()).is_ok()));
         let (presented, account, staff) = if let Some(key) = key {
             (authorise(&key, parts).await?, Account::ApiKey(key.hash()), None)
         } else if let Some(staff) = api.desk.verify(shown, unix_ms()).transpose()? {
@@ -174,7 +191,7 @@ impl AsApp {
         };
         placed(parts)?.put(api.admission.place(admitted, account)?);
         let (trace, left) = (parts.extensions.get::<Trace>().copied(), parts.extensions.get::<Left>().cloned());
-        Ok(Self { staff, reads_messages, presented, api: api.clone(), trace, left })
+        Ok(Self { staff, reads_messages, writes_app_data, presented, api: api.clone(), trace, left })
     }
 }
 

@@ -173,6 +173,8 @@ pub fn routes() -> (axum::Router<Api>, openapi::OpenApi) {
         .routes(routes!(super::app::lists::list_online_as_app))
         .routes(routes!(super::app::messages::get_thread_as_app))
         .routes(routes!(super::app::messages::edit_message_as_app))
+        .routes(routes!(super::app::app_data::get_message_as_app))
+        .routes(routes!(super::app::app_data::set_app_data_as_app))
         .routes(routes!(super::app::messages::react_as_app))
         .routes(routes!(super::app::members::set_typing_as_app))
         .routes(routes!(super::app::members::mark_delivered_as_app))

@@ -3,12 +3,16 @@
 //! A route without a scope refuses every key, and fails a test of the document.
 
 use tertulia_runtime::config::{Access, Resource, Scope};
+use tertulia_shard_map::ConversationId;
+use tertulia_wire::client::{Command, SettingsChange};
 
 /// `route` is a template, as `/v1/app/users/{user_id}`.
 pub fn required(route: &str, access: Access) -> Option<Scope> {
     let steps: Vec<&str> = route.strip_prefix("/v1/app/")?.split('/').collect();
     let resource = match steps[..] {
         ["attachments", ..] | ["conversations", _, "messages", _, "attachments", ..] => Resource::Attachments,
+        ["conversations", _, "messages", _, "app-data"] => Resource::AppData,
+        ["conversations", _, "messages", _] if access == Access::Read => Resource::AppData,
         ["conversations" | "users", _, "messages", ..] => Resource::Messages,
         ["users", _, "conversations" | "badge"] | ["conversations", _, "online"] => Resource::Conversations,
         ["conversations"] | ["conversations", _] | ["conversations", _, "members" | "settings", ..] => {
@@ -27,4 +31,21 @@ pub fn required(route: &str, access: Access) -> Option<Scope> {
         _ => return None,
     };
     Some(Scope { resource, access })
+}
+
+/// Whether a command has fields that need `app-data:write`, beside the scope of its route.
+pub fn writes_app_data(command: &Command) -> bool {
+    match command {
+        Command::Send(it) => it.app_data.is_some(),
+        Command::Edit(it) => it.app_data.is_some(),
+        Command::Create(it) => it.settings.as_ref().is_some_and(SettingsChange::has_app_data),
+        Command::Update(it) => {
+            it.change.settings.as_ref().is_some_and(|change| sets_app_data(it.conversation_id, change))
+        }
+        _ => false,
+    }
+}
+
+pub fn sets_app_data(conversation: ConversationId, change: &SettingsChange) -> bool {
+    change.has_app_data() || conversation.is_direct() && change.picture_url.is_some()
 }

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use tertulia_shard_map::EXTERNAL_ID_BYTES;
 use tertulia_wire::{audit::PAGE_MAX as AUDIT_PAGE_MAX, limits::*, sanctions::REASON_BYTES};
 
-use self::Fill::{Copies, Custom, DaysAhead, Nested, Number, Prefixed, Shortest, Text, Users};
+use self::Fill::{Copies, Custom, DaysAhead, Nested, Number, Prefixed, Shortest, Text, Users, Zeros};
 use crate::{
     Request, Scene,
     request::NESTED,
@@ -42,6 +42,8 @@ enum Fill {
     Shortest,
     /// Text that has to begin like this.
     Prefixed(&'static str),
+    /// So many zero bytes, in base64.
+    Zeros,
     Number,
     DaysAhead,
     Users,
@@ -75,6 +77,7 @@ impl Case {
         *field = match self.fill {
             Text | Shortest => text(size).into(),
             Prefixed(prefix) => (prefix.to_owned() + &text(size - prefix.len())).into(),
+            Zeros => "A".repeat((size * 4).div_ceil(3)).into(),
             Number => size.into(),
             DaysAhead => days_ahead_ms(size).into(),
             Users => users(size),
@@ -114,6 +117,10 @@ pub const CASES: &[Case] = cases! {
         "attachments.0.content_type": CONTENT_TYPE_BYTES, Prefixed("image/");
         "attachments.0.receipt": ATTACHMENT_RECEIPT_BYTES, Text;
         "placeholders.0": PLACEHOLDER_BYTES, Text;
+        "media.0.waveform": WAVEFORM_BYTES, Zeros;
+        "link.url": LINK_URL_BYTES, Prefixed("https://example.org/");
+        "link.title": LINK_TITLE_BYTES, Text;
+        "link.description": LINK_DESCRIPTION_BYTES, Text;
         "mentions": MENTIONS_MAX, Users;
         "custom": CUSTOM_BYTES, Custom;
         "custom": CUSTOM_DEPTH_MAX, Nested;

@@ -141,6 +141,8 @@ impl Scene {
                 request.with("attachments", json!([file]))
             }
             ["placeholders", ..] => request.with("placeholders", json!([null])),
+            ["media", ..] => self.request_with(kind, "attachments").with("media", json!([{}])),
+            ["link", ..] => request.with("link", json!({ "url": "https://example.org", "title": "A page" })),
             ["change", "invite", ..] => {
                 request.with("change.invite", json!({ "code": text(32), "expires_at_ms": days_ahead_ms(1) }))
             }

@@ -11,6 +11,7 @@ pub enum Query {
     Members(Chat),
     Threads(Chat),
     Thread(No),
+    Message(No),
     /// Downloads the file of a message.
     File(No),
     Inbox(User),
@@ -149,6 +150,8 @@ pub struct Body {
     pub mention: Option<User>,
     pub forwarded_from: Option<User>,
     pub has_custom: bool,
+    pub has_link: bool,
+    pub app_data: Option<No>,
     pub is_encrypted: bool,
     pub is_masked: bool,
 }

@@ -118,6 +118,10 @@ const FEATURES: &[Row] = &[
     }),
     (2.0, ANYBODY, |p| update(p, |p, _| p.any([true, false]).map(Change::SlowMode))),
     (5.0, ANYBODY, |p| update(p, |p, _| p.any([true, true, false]).map(Change::SharesHistory))),
+    (6.0, APP, |p| p.message().map(SetAppData)),
+    (5.0, MOSTLY_BACKEND, |p| send(p, |_, _| Some(Extra::AppData))),
+    (1.0, MOSTLY_BACKEND, |p| p.own_message().map(|no| Edit(no, vec![Extra::AppData]))),
+    (3.0, ANYBODY, |p| send(p, |_, _| Some(Extra::Link))),
 ];
 
 fn send(p: &mut Pools<'_>, extra: fn(&mut Pools<'_>, Chat) -> Option<Extra>) -> Option<Action> {

@@ -45,7 +45,7 @@ const SEEDS_PER_STAGE: usize = 25;
 /// One works while the other starts, or waits for its last seed.
 const STAGES_AT_ONCE: usize = 2;
 /// Played beside the seeds, in which these seldom succeed: a user's removal of exactly one member over REST, the lifting of a ban,
-/// and scheduled messages that slow mode holds back.
+/// scheduled messages that slow mode holds back, and the erasure of an edit that a change of `app_data` has repeated.
 const RARE_STEPS: &str = r#"
     {"no":1,"by":"Ana","via":"Socket","do":{"Create":["Bea","Cai"]}}
     {"no":2,"by":"Ana","via":"Rest","do":{"Remove":[1,["Bea"]]}}
@@ -62,7 +62,13 @@ const RARE_STEPS: &str = r#"
     {"no":13,"by":"App","via":"Backend","do":{"Due":12}}
     {"no":14,"by":"App","via":"Backend","do":"Wait"}
     {"no":15,"by":"Bea","via":"Socket","do":{"Send":[1,[]]}}
-    {"no":16,"by":"App","via":"Backend","do":"Check"}"#;
+    {"no":16,"by":"App","via":"Backend","do":{"SetAppData":15}}
+    {"no":17,"by":"Bea","via":"Socket","do":{"Edit":[15,[]]}}
+    {"no":18,"by":"Cai","via":"Backend","do":{"Edit":[15,[]]}}
+    {"no":19,"by":"App","via":"Backend","do":{"SetAppData":15}}
+    {"no":20,"by":"Bea","via":"Socket","do":{"Edit":[15,[]]}}
+    {"no":21,"by":"App","via":"Backend","do":{"Erase":"Cai"}}
+    {"no":22,"by":"App","via":"Backend","do":"Check"}"#;
 
 /// Plays the seeds, and panics if any fails. Returns the operations that never succeeded.
 pub async fn run(seeds: Range<u64>) -> Vec<String> {

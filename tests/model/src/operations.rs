@@ -20,6 +20,8 @@ const USED: &[(&str, &[Via], &str)] = &[
     ("dm:send to", ALL, "POST /users/{user_id}/messages"),
     ("dm:edit", ALL, "PUT /conversations/{conversation_id}/messages/{message_id}"),
     ("dm:delete", ALL, "DELETE /conversations/{conversation_id}/messages/{message_id}"),
+    ("message", &[Backend], "GET /conversations/{conversation_id}/messages/{message_id}"),
+    ("set app data", &[Backend], "PUT /conversations/{conversation_id}/messages/{message_id}/app-data"),
     ("dm:react", ALL, "POST /conversations/{conversation_id}/messages/{message_id}/reactions"),
     ("dm:read", USER, "PUT /conversations/{conversation_id}/read"),
     ("dm:delivered", USER, "PUT /conversations/{conversation_id}/delivered"),

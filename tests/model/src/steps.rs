@@ -85,6 +85,7 @@ impl Chat {
 pub enum Action {
     Send(Chat, Vec<Extra>),
     Edit(No, Vec<Extra>),
+    SetAppData(No),
     Delete(No),
     React(No),
     /// A message, and a reaction to it.
@@ -163,7 +164,10 @@ impl Action {
         matches!(
             self,
             Edit(..) | Delete(_) | React(_) | Unreact(..) | Create(_) | CreateWith(..) | Rename(_) | Update(..)
-        ) || matches!(self, Add(..) | Remove(..) | Ban(..) | Unban(..) | SetRole(..) | Join(..) | Leave(_))
+        ) || matches!(
+            self,
+            Add(..) | Remove(..) | Ban(..) | Unban(..) | SetRole(..) | Join(..) | Leave(_) | SetAppData(_)
+        )
     }
 }
 
@@ -177,6 +181,9 @@ pub enum Extra {
     Quote(No),
     Mention(User),
     Custom,
+    AppData,
+    /// A link card.
+    Link,
     Encrypted,
     /// A word from one of moderation's lists.
     Word(List),

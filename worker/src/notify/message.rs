@@ -56,7 +56,8 @@ impl Notifier {
 
         let (name, avatar) =
             profile(&self.routes, trace, sender).await?.map(|it| (it.name, it.avatar_url)).unwrap_or_default();
-        let image = avatar.filter(|url| previews && is_shown(url, &self.picture_hosts));
+        let mut pictures = heading.subject.get().map(|it| it.picture_url.clone()).into_iter().chain(avatar);
+        let image = pictures.find(|url| previews && is_shown(url, &self.picture_hosts));
         let content = Content { sender: name.as_deref(), heading: &heading, body: previews.then_some(&body) };
         let (user, mut sends) = (self.user_text(user).await?, Vec::new());
         // The mailbox withdraws a notification only for a deletion that comes after its answer above.

@@ -7,17 +7,20 @@ use tertulia_wire::{
     MessageBody,
     client::is_blank,
     cluster::{ConversationHeading, DeviceOptions},
+    markup::plain_text,
 };
 
 use super::languages::Languages;
 use crate::push::body::preview;
 
 /// Each key in English and in Spanish.
-const BUILT_IN: [(&str, &str, &str); 13] = [
+const BUILT_IN: [(&str, &str, &str); 15] = [
     ("title", "{sender}", "{sender}"),
     ("body", "{text}", "{text}"),
     ("group_title", "{group}", "{group}"),
     ("group_body", "{sender}: {text}", "{sender}: {text}"),
+    ("subject_title", "{sender} · {title}", "{sender} · {title}"),
+    ("subject_body", "{text}", "{text}"),
     ("hidden_title", "New message", "Mensaje nuevo"),
     ("hidden_body", "Open the app to read it", "Abre la app para leerlo"),
     ("message", "New message", "Mensaje nuevo"),
@@ -34,6 +37,7 @@ pub struct Texts {
     /// Those of the templates, and the built-in ones.
     languages: Languages,
     default_language: Option<Language>,
+    removes_markup: bool,
 }
 
 /// What the texts are made of.
@@ -54,7 +58,12 @@ pub(super) struct Wording {
 impl Texts {
     pub fn new(config: &PushConfig) -> Self {
         let languages = Languages::new(config.templates.keys().map(Borrow::borrow).chain(["en", "es"]));
-        Self { templates: config.templates.clone(), languages, default_language: config.default_language.clone() }
+        Self {
+            templates: config.templates.clone(),
+            languages,
+            default_language: config.default_language.clone(),
+            removes_markup: config.plain_text,
+        }
     }
 
     /// If not, the device gets what apps without these options were written for: the sender's name and the text.
@@ -66,28 +75,45 @@ impl Texts {
         let template = |key: &str| self.template(device, &content.heading.r#type, key);
         let is_plain = !self.apply_to(device);
         let group = content.heading.group.as_deref().filter(|_| !is_plain);
-        let text = match content.body {
-            Some(MessageBody { content: Some(text), .. }) if !is_blank(text) => preview(text),
-            Some(MessageBody { encrypted: None, attachments: files, .. }) if !files.is_empty() => {
+        let subject =
+            content.heading.subject.get().map(|it| it.title.as_str()).filter(|it| !is_plain && !it.is_empty());
+        let files = Vec::from_iter(content.body.into_iter().flat_map(MessageBody::main_attachments));
+        let text = match (content.body, content.body.and_then(|body| self.text_of(body))) {
+            (_, Some(text)) => text,
+            (Some(MessageBody { encrypted: None, .. }), None) if !files.is_empty() => {
                 let key = if is_plain { "file" } else { kind_of_file(&files[0].content_type, files.len()) };
                 fill_template(template(key), &[("file", &files[0].name), ("count", &files.len().to_string())])
             }
             _ => template("message").to_owned(),
         };
-        let (title, body) = match (content.body, group) {
-            (None, _) => ("hidden_title", "hidden_body"),
-            (Some(_), Some(_)) => ("group_title", "group_body"),
-            (Some(_), None) => ("title", "body"),
+        let (title, body) = match (content.body, group, subject) {
+            (None, ..) => ("hidden_title", "hidden_body"),
+            (Some(_), Some(_), _) => ("group_title", "group_body"),
+            (Some(_), None, Some(_)) => ("subject_title", "subject_body"),
+            (Some(_), None, None) => ("title", "body"),
         };
         let sender = content.sender.filter(|name| !is_blank(name));
-        let values = [("sender", sender.unwrap_or("")), ("group", group.unwrap_or("")), ("text", text.as_str())];
+        let values = [
+            ("sender", sender.unwrap_or("")),
+            ("group", group.unwrap_or("")),
+            ("title", subject.unwrap_or("")),
+            ("text", text.as_str()),
+        ];
         // A template that needs a name which there is not would leave a hole.
         let filled = |key: &str, instead: &str| {
             let template = template(key);
             let lacks = |&(name, value): &(&str, &str)| value.is_empty() && template.contains(&format!("{{{name}}}"));
             if values.iter().any(lacks) { preview(instead) } else { preview(&fill_template(template, &values)) }
         };
-        Wording { title: filled(title, template("message")), body: filled(body, &text) }
+        let other_title = subject.filter(|_| content.body.is_some()).unwrap_or_else(|| template("message"));
+        Wording { title: filled(title, other_title), body: filled(body, &text) }
+    }
+
+    /// The message's text as it is read, or else the title of its card.
+    fn text_of(&self, body: &MessageBody) -> Option<String> {
+        let text = body.content.as_deref().map(|it| if self.removes_markup { plain_text(it) } else { it.to_owned() });
+        let text = text.filter(|it| !is_blank(it));
+        text.as_deref().or_else(|| body.link.as_ref().map(|link| link.title.as_str())).map(preview)
     }
 
     pub(super) fn of_test(&self, device: &DeviceOptions) -> Wording {

@@ -3,7 +3,10 @@
 use tertulia_client::{ClientEventKind, Content, DecryptState, FileAttachment, MessageNo, ReactionChange, SendMessage};
 
 use super::{MemberRole, Replies};
-use crate::client::{Fallible, custom, id, ids};
+use crate::{
+    client::{Fallible, custom, id, ids},
+    content::{LinkCard, Media},
+};
 
 /// The kind of an event. Edits, deletions and reactions are already applied to their messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, uniffi::Enum)]
@@ -133,6 +136,11 @@ pub struct MessageDraft {
     /// Send only if this is still the newest `message_no`. Otherwise the message fails with `conflict`.
     #[uniffi(default = None)]
     pub if_last_message_no: Option<u64>,
+    /// By the index of the attachments, and then of the files. Dropped from an encrypted message, like `link`.
+    #[uniffi(default = [])]
+    pub media: Vec<Media>,
+    #[uniffi(default = None)]
+    pub link: Option<LinkCard>,
 }
 
 impl MessageDraft {
@@ -146,6 +154,8 @@ impl MessageDraft {
             thread: self.thread.as_deref().map(id).transpose()?,
             custom: custom(self.custom)?,
             if_last_message_no: self.if_last_message_no.map(MessageNo::new),
+            media: self.media.into_iter().map(|it| Some(it.into())).collect(),
+            link: self.link.map(|it| Box::new(it.into())),
             ..SendMessage::default()
         })
     }

@@ -60,6 +60,18 @@ pub struct ConversationSettings {
     /// The setting `history` is `all`: those who join can read the past.
     #[uniffi(default = false)]
     pub history_all: bool,
+    /// What a direct conversation is about, if the back end has set it.
+    #[uniffi(default = "")]
+    pub title: String,
+    /// A JSON object, as text, that only the back end can write.
+    #[uniffi(default = "{}")]
+    pub app_data: String,
+    /// Users can change no setting and no name.
+    #[uniffi(default = false)]
+    pub locked: bool,
+    /// The list leaves the conversation out while it has no message.
+    #[uniffi(default = false)]
+    pub hidden_until_message: bool,
 }
 
 /// A message pinned for all members.
@@ -103,6 +115,10 @@ impl From<tertulia_client::ConversationSettings> for ConversationSettings {
             disappear_from,
             retention_days,
             retention_messages,
+            title,
+            app_data,
+            locked,
+            hidden_until_message,
         } = it;
         let pinned =
             pinned.iter().map(|it| PinnedMessage { event_id: it.message_id.to_string(), seq: it.message_seq.get() });
@@ -134,6 +150,10 @@ impl From<tertulia_client::ConversationSettings> for ConversationSettings {
             closed_reason,
             slow_mode_s,
             history_all: history == HistoryAccess::All,
+            title,
+            app_data: app_data.as_json().to_owned(),
+            locked,
+            hidden_until_message,
         }
     }
 }
@@ -205,6 +225,10 @@ impl ConversationChange {
             r#type: None,
             closed: None,
             closed_reason: None,
+            title: None,
+            app_data: None,
+            locked: None,
+            hidden_until_message: None,
         };
         Ok(tertulia_client::ConversationChange {
             name: self.name,

@@ -19,6 +19,8 @@ pub fn welcome(user: UserId, rev: u64) -> Reply {
         ping_interval_ms: PING_MS,
         token_expires_in_ms: None,
         level: None,
+        #[cfg(feature = "v0_4")]
+        uploads: None,
         users_open_direct: None,
         users_create_groups: None,
         slots: Some(SlotCount::DEFAULT),

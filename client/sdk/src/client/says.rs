@@ -6,7 +6,7 @@ use std::{
 };
 
 use tertulia_client_engine::Order;
-use tertulia_client_store::{Content, DecryptState, Draft, MessageId, NewFile};
+use tertulia_client_store::{DecryptState, Draft, MessageId, NewFile};
 use tertulia_shard_map::{ConversationId, DirectPair, EventId, Seq, UserId};
 use tertulia_wire::{
     ReactionChange,
@@ -108,7 +108,7 @@ impl Client {
         Ok((message.conversation, event))
     }
 
-    /// Returns all fields of a message's content, including those that [`Content`] lacks. The text is decrypted.
+    /// Returns all fields of a message's content, including those that [`Content`](crate::Content) lacks. The text is decrypted.
     ///
     /// # Errors
     /// If the database cannot be read.
@@ -123,13 +123,14 @@ impl Client {
     pub fn edit(&self, id: MessageId, text: &str) -> Result<(), ClientError> {
         let (conversation, message_id) = self.sent(id)?;
         let mut content = self.content(id)?;
-        content.content = Some(text.to_owned());
+        // The server keeps `app_data`, and refuses it from a user.
+        (content.content, content.app_data) = (Some(text.to_owned()), None);
         let edit = EditMessage::to(conversation, message_id, SendMessage::default().with_content(content));
         self.say(conversation, Command::Edit(edit)).map(|_| ())
     }
 
-    /// Forwards a message's text, files and `custom` to a conversation, naming the original sender. Files are not
-    /// uploaded again. The text is encrypted if the target conversation is.
+    /// Forwards a message's text, files, link card and `custom` to a conversation, naming the original sender, and
+    /// never its `app_data`. Files are not uploaded again. The text is encrypted if the target conversation is.
     ///
     /// # Errors
     /// If the message is not on this device or cannot be read here, if it has an encrypted file and the target is not
@@ -140,14 +141,13 @@ impl Client {
         if !matches!(message.decrypt_state, DecryptState::NotEncrypted | DecryptState::Decrypted) {
             return Err(ClientError::NotHere("the message cannot be read on this device"));
         }
-        let (attachments, placeholders) = (self.forwarded_files(id, to)?, self.placeholders(id)?);
-        let Content { text: content, custom, forwarded_from, .. } = message.content;
+        let (original, mut copy) = (self.content(id)?, MessageContent::default());
         let first = ForwardedFrom { sender_id: message.sender, created_at_ms: message.created_at_ms };
-        let forwarded_from = forwarded_from.or(Some(first));
-        self.send_message(
-            to,
-            SendMessage { content, attachments, placeholders, custom, forwarded_from, ..SendMessage::default() },
-        )
+        (copy.content, copy.custom) = (message.content.text, message.content.custom);
+        (copy.attachments, copy.placeholders) = (self.forwarded_files(id, to)?, original.placeholders);
+        (copy.media, copy.link) = (original.media, original.link);
+        copy.forwarded_from = message.content.forwarded_from.or(Some(first));
+        self.send_message(to, SendMessage::default().with_content(copy))
     }
 
     /// Deletes a message permanently, for everyone.

@@ -149,6 +149,8 @@ fn welcome() -> Welcome {
         ping_interval_ms: 25_000,
         token_expires_in_ms: None,
         level: None,
+        #[cfg(feature = "v0_4")]
+        uploads: None,
         users_open_direct: None,
         users_create_groups: None,
         slots: None,

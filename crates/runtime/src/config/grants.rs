@@ -18,6 +18,7 @@ pub enum Resource {
     Feed,
     Bans,
     Directory,
+    AppData,
 }
 
 /// Writing does not include reading.
@@ -42,7 +43,7 @@ pub struct InvalidScope(String);
 impl Scope {
     pub fn all() -> impl Iterator<Item = Self> {
         use Resource::*;
-        [Conversations, Messages, Attachments, Users, Moderation, PersonalData, Audit, Feed, Bans, Directory]
+        [Conversations, Messages, Attachments, Users, Moderation, PersonalData, Audit, Feed, Bans, Directory, AppData]
             .into_iter()
             .flat_map(|resource| [Access::Read, Access::Write].map(|access| Self { resource, access }))
             .filter(|scope| !matches!((scope.resource, scope.access), (Audit | Feed | Directory, Access::Write)))
@@ -62,6 +63,7 @@ impl fmt::Display for Scope {
             Resource::Feed => "feed",
             Resource::Bans => "bans",
             Resource::Directory => "directory",
+            Resource::AppData => "app-data",
         };
         let access = match self.access {
             Access::Read => "read",

@@ -9,13 +9,16 @@ use tertulia_wire::cluster::language_tag;
 pub type PushTemplates = BTreeMap<Language, BTreeMap<String, TemplateSet>>;
 
 const OF_MESSAGE: &[&str] = &["sender", "group", "text"];
-const WITHOUT_CONTENT: &[&str] = &["sender", "group"];
+const WITH_TITLE: &[&str] = &["sender", "title", "text"];
+const WITHOUT_CONTENT: &[&str] = &["sender", "group", "title"];
 /// Each key, with the placeholders that it may use.
-const KEYS: [(&str, &[&str]); 13] = [
+const KEYS: [(&str, &[&str]); 15] = [
     ("title", &["sender", "text"]),
     ("body", &["sender", "text"]),
     ("group_title", OF_MESSAGE),
     ("group_body", OF_MESSAGE),
+    ("subject_title", WITH_TITLE),
+    ("subject_body", WITH_TITLE),
     ("hidden_title", WITHOUT_CONTENT),
     ("hidden_body", WITHOUT_CONTENT),
     ("message", &[]),

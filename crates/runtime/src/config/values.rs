@@ -127,6 +127,10 @@ impl MediaRange {
         Self(text.to_owned())
     }
 
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+
     /// Whether a media type, without parameters, is one of these.
     pub fn contains(&self, media_type: &str) -> bool {
         let Some(kind) = self.0.strip_suffix('*') else { return self.0.eq_ignore_ascii_case(media_type) };

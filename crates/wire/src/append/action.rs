@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{EventId, Level, Seq, UserId};
 
 use crate::{
-    EventKind, Open, ReactionChange, Role,
-    level::{APP_RULES, BANS, MERGES, OPEN_FIELDS},
+    Custom, EventKind, Open, ReactionChange, Role,
+    level::{APP_DATA, APP_RULES, BANS, MERGES, OPEN_FIELDS},
     settings::ConversationChange,
 };
 
@@ -64,6 +64,11 @@ pub enum Action {
     Unban {
         users: Vec<UserId>,
     },
+    /// An edit that repeats the message's content, with other `app_data`. Only for the app.
+    SetAppData {
+        message: EventId,
+        app_data: Custom,
+    },
 }
 
 impl Action {
@@ -87,6 +92,7 @@ impl Action {
             Self::OpenDirect(_) => ("direct:open", EventKind::Updated, APP_RULES),
             Self::Ban { .. } => ("conversation:ban", EventKind::Left, BANS),
             Self::Unban { .. } => ("conversation:unban", EventKind::Updated, BANS),
+            Self::SetAppData { .. } => ("app_data:set", EventKind::Edit, APP_DATA),
         }
     }
 
@@ -99,8 +105,11 @@ impl Action {
     }
 
     pub fn level(&self) -> Level {
-        let settings =
-            if let Self::Update(change) = self { change.get().and_then(|it| it.settings.as_ref()) } else { None };
+        let settings = match self {
+            Self::Update(change) => change.get().and_then(|it| it.settings.as_ref()),
+            Self::OpenDirect(it) => it.settings.get(),
+            _ => None,
+        };
         settings.map_or(Level::ZERO, |it| it.level()).max(self.description().2)
     }
 
@@ -120,7 +129,10 @@ impl Action {
     /// The message that has to be looked up before it is decided.
     pub fn message(&self) -> Option<EventId> {
         match self {
-            Self::Edit { message, .. } | Self::Delete { message } | Self::React { message, .. } => Some(*message),
+            Self::Edit { message, .. }
+            | Self::Delete { message }
+            | Self::React { message, .. }
+            | Self::SetAppData { message, .. } => Some(*message),
             Self::Update(change) => change.get()?.pin,
             _ => None,
         }
@@ -151,6 +163,7 @@ impl Action {
             Self::HandOver(it) => take(&[it.from.to_bytes(), it.into.to_bytes()].concat()),
             Self::OpenDirect(it) => take(it.settings.bytes().unwrap_or_default()),
             Self::Ban { .. } | Self::Unban { .. } => take(self.command().as_bytes()),
+            Self::SetAppData { app_data, .. } => take(app_data.as_json().as_bytes()),
             Self::Delete { .. } | Self::Add { .. } | Self::Remove { .. } | Self::Leave | Self::DeleteConversation => {}
         }
     }
@@ -194,6 +207,7 @@ mod tests {
             (Action::Ban { users: vec![user] }, format!("{u}conversation:ban")),
             (Action::Unban { users: vec![user] }, format!("{u}conversation:unban")),
             (Action::Join { code: Some("c".into()) }, "c".to_owned()),
+            (Action::SetAppData { message, app_data: Custom::default() }, format!("{m}{{}}")),
         ] {
             let mut payload = Vec::new();
             action.payload(|piece| payload.extend_from_slice(piece));

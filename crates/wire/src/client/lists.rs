@@ -29,6 +29,14 @@ pub struct ConversationPreview {
     pub unread_visible: u64,
     /// How many of `unread_visible` mention the user, or all members.
     pub unread_mentions: u64,
+    /// From the conversation's settings.
+    #[cfg(feature = "v0_4")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub title: Option<String>,
+    /// From the conversation's settings.
+    #[cfg(feature = "v0_4")]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub hidden_until_message: bool,
 }
 
 /// `badge:get`: returns the number for the app's icon.

@@ -55,13 +55,14 @@ pub use session::*;
 pub use sign_ins::*;
 pub use threads::*;
 pub use validate::{
-    HistoryPosition, Page, SendTarget, ValidHistory, ValidSend, ValidSync, check_sanction_texts, check_told_reason,
+    HistoryPosition, Page, SendTarget, ValidHistory, ValidSend, ValidSync, check_app_data, check_sanction_texts,
+    check_told_reason,
 };
 pub use version::{ClientVersion, InvalidVersion};
 
 pub use crate::{
     checks::is_blank,
-    content::{FileAttachment, ForwardedFrom, HasContent, MessageContent},
+    content::{FileAttachment, ForwardedFrom, HasContent, Link, Media, MessageContent},
     errors::*,
     event::Replies,
     role::RoleName,

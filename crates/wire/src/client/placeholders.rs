@@ -9,7 +9,8 @@ use super::{Command, ErrorReply};
 use crate::{
     MessageBody,
     checks::{bad, check_bytes},
-    level::MOBILE,
+    content::HasContent,
+    level::{MEDIA, MOBILE},
     limits::{ATTACHMENTS_MAX, PLACEHOLDER_BYTES},
 };
 
@@ -43,11 +44,11 @@ impl Command {
     /// Drops what a cluster of this level lacks and the command can do without.
     #[must_use]
     pub fn lowered_to(mut self, level: Level) -> Self {
-        if level < MOBILE {
+        if level < MEDIA {
             match &mut self {
-                Self::Send(it) => it.placeholders.clear(),
-                Self::Edit(it) => it.placeholders.clear(),
-                Self::SetSchedule(it) => it.message.placeholders.clear(),
+                Self::Send(it) => lower(it, level),
+                Self::Edit(it) => lower(it, level),
+                Self::SetSchedule(it) => lower(&mut it.message, level),
                 _ => {}
             }
         }
@@ -55,12 +56,21 @@ impl Command {
     }
 }
 
+fn lower(message: &mut impl HasContent, level: Level) {
+    let mut content = message.take_content();
+    (content.media, content.link) = (Vec::new(), None);
+    if level < MOBILE {
+        content.placeholders.clear();
+    }
+    message.swap_content(&mut content);
+}
+
 #[cfg(test)]
 mod tests {
     use serde_json::{Value, json};
 
     use super::*;
-    use crate::{client::SendMessage, encode_message, level::APP_RULES, without_placeholders};
+    use crate::{client::SendMessage, encode_message, level::APP_RULES, without_hints};
 
     fn message(placeholders: Value) -> SendMessage {
         let file = json!({ "key": "k", "name": "¡p", "content_type": "t/t", "size_bytes": 9 });
@@ -77,8 +87,8 @@ mod tests {
         assert_eq!((listed(&with), listed(&bare)), (vec![None, Some("a+/=".to_owned())], vec![]));
         let (with, bare) = (encode_message(&with), encode_message(&bare));
         assert!(with.ends_with(b"\xa1b\x09\xa1p\xa4a+/="));
-        assert_eq!(without_placeholders(&bare), None, "though the name has the bytes of the key");
-        assert_eq!(without_placeholders(&with), Some(bare));
+        assert_eq!(without_hints(&bare), None, "though the name has the bytes of the key");
+        assert_eq!(without_hints(&with), Some(bare));
     }
 
     #[test]

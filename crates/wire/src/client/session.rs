@@ -62,6 +62,27 @@ pub struct Welcome {
     /// those of level 8 only from 8 on. Servers up to 0.2.0 omit it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub level: Option<Level>,
+    /// What the server accepts as attachments. Absent if it stores none, and up to 0.3.0.
+    #[cfg(feature = "v0_4")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub uploads: Option<UploadRules>,
+}
+
+/// What the server accepts as attachments.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
+#[non_exhaustive]
+pub struct UploadRules {
+    /// The largest file.
+    pub max_bytes: u64,
+    /// Media types, and patterns such as `image/*`.
+    pub content_types: Vec<String>,
+}
+
+impl UploadRules {
+    pub const fn new(max_bytes: u64, content_types: Vec<String>) -> Self {
+        Self { max_bytes, content_types }
+    }
 }
 
 /// Replaces the session's token with another of the same user.

@@ -10,9 +10,11 @@ use super::{
     ReactToMessage, RenameConversation, RoleChange, SendMessage, SyncQuery, placeholders,
 };
 use crate::{
-    Attachment, Encrypted, MessageBody,
-    checks::{bad, check_bytes, check_limit, check_name, check_shown, check_temp_id, check_text, check_url},
-    content::{HasContent, MessageContent},
+    Attachment, Custom, Encrypted, MessageBody,
+    checks::{
+        bad, check_bytes, check_custom, check_limit, check_name, check_shown, check_temp_id, check_text, check_url,
+    },
+    content::{HasContent, MessageContent, check_media},
     limits::{
         ATTACHMENT_KEY_BYTES, ATTACHMENT_NAME_BYTES, ATTACHMENT_RECEIPT_BYTES, ATTACHMENTS_MAX, BLOCKS_PAGE_DEFAULT,
         BLOCKS_PAGE_MAX, CIPHERTEXT_BYTES, CLIENT_INFO_BYTES, CONTENT_BYTES, CONTENT_TYPE_BYTES, CRYPTO_FIELD_BYTES,
@@ -215,6 +217,7 @@ fn message_body(mut given: MessageContent) -> Result<MessageBody, ErrorReply> {
     let attachments = attachments.into_iter().map(Attachment::from).collect();
     let mut body = MessageBody { content, encrypted, reply_to, attachments, ..stored };
     placeholders::assign(&mut body, placeholders)?;
+    check_media(&mut body)?;
     Ok(body)
 }
 
@@ -336,4 +339,9 @@ pub fn check_told_reason(reason: &str) -> Result<(), ErrorReply> {
 pub fn check_sanction_texts(temp_id: &str, reason: &str) -> Result<(), ErrorReply> {
     check_temp_id(temp_id)?;
     check_told_reason(reason)
+}
+
+pub fn check_app_data(temp_id: &str, app_data: &Custom) -> Result<(), ErrorReply> {
+    check_temp_id(temp_id)?;
+    check_custom("app_data", app_data)
 }

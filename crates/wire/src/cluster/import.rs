@@ -12,10 +12,10 @@ use super::{Action, Append, SetProfile};
 use crate::{
     EventKind, EventRecord, Open, ReactionChange,
     client::{ConversationChange, ProfileFields, Timer},
-    level::{APP_RULES, APP_USERS, MOBILE, ON_BEHALF},
+    decode_message,
+    level::{APP_RULES, APP_USERS, ON_BEHALF},
     limits::TEMP_ID_BYTES,
     sanctions::{Sanction, SanctionStep},
-    without_placeholders,
 };
 
 /// The most entries of one call. They are one commit, which live senders of the lane wait for.
@@ -181,26 +181,24 @@ impl ImportEntry {
 
     /// The lowest level that takes it.
     pub fn level(&self) -> Level {
-        match &self.what {
-            Imported::Event { action: ImportAction::Group(it @ Action::OpenDirect(_)), .. } => it.level(),
-            Imported::Event {
-                action: ImportAction::Message { content, .. } | ImportAction::Edit { content, .. },
-                ..
-            } if without_placeholders(&content.body).is_some() => MOBILE,
-            _ if self.fields.get().is_some_and(|it| it.clears) => APP_RULES,
-            _ if self.fields.get().is_some_and(|it| it.silent) => APP_RULES,
-            Imported::Event { action: ImportAction::Update { change, .. }, .. }
-                if Action::Update(change.clone()).level() == APP_RULES =>
-            {
-                APP_RULES
-            }
-            _ if !self.fields.is_empty() || self.is_of_start() => ON_BEHALF,
-            Imported::Event { action: ImportAction::Group(Action::HandOver(_)), .. } => ON_BEHALF,
-            Imported::Event { action: ImportAction::Update { change, .. }, .. } => {
-                change.get().and_then(|it| it.settings.as_ref()).map_or(APP_USERS, |settings| settings.level())
-            }
-            _ => APP_USERS,
-        }
+        let of_action = match &self.what {
+            Imported::Event { action, .. } => match action {
+                ImportAction::Message { content, .. } | ImportAction::Edit { content, .. } => {
+                    decode_message(&content.body).map_or(APP_USERS, |body| body.level())
+                }
+                ImportAction::Update { change, .. } => Action::Update(change.clone()).level(),
+                ImportAction::Group(it @ Action::OpenDirect(_)) => it.level(),
+                ImportAction::Group(Action::HandOver(_)) => ON_BEHALF,
+                ImportAction::Group(_) | ImportAction::Delete { .. } | ImportAction::React { .. } => APP_USERS,
+            },
+            Imported::Mark { .. } | Imported::Block { .. } => APP_USERS,
+        };
+        let of_fields = match self.fields.get() {
+            Some(it) if it.clears || it.silent => APP_RULES,
+            None if !self.is_of_start() => APP_USERS,
+            _ => ON_BEHALF,
+        };
+        of_action.max(of_fields)
     }
 
     /// Whether it is an event with the [`START_ID_PREFIX`], or a mark of one.

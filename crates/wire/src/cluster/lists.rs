@@ -5,7 +5,7 @@ use tertulia_shard_map::{ConversationId, EventId, Seq, Slot, UserId};
 
 use super::{ConversationRecord, InboxRow, ProfileRecord, Reader};
 use crate::{
-    EventRecord,
+    EventRecord, Open,
     client::{BanPage, ReactionPage},
 };
 
@@ -60,6 +60,16 @@ pub struct PreviewRecord {
     pub closed: bool,
     pub unread_visible: u64,
     pub unread_mentions: u64,
+    #[serde(default, skip_serializing_if = "Open::is_empty")]
+    pub fields: Open<PreviewFields>,
+}
+
+/// Since level 14.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct PreviewFields {
+    pub title: Option<String>,
+    pub hidden_until_message: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

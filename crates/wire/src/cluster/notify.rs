@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, DeviceId, Seq};
 
 use super::{DeviceRecord, NotificationDevice};
+use crate::Open;
 
 /// How many attempts are kept for a user. A test of all devices fits.
 pub const PUSH_ATTEMPTS_KEPT: usize = 30;
@@ -30,6 +31,16 @@ pub struct ConversationHeading {
     /// `None` for a direct conversation.
     pub group: Option<String>,
     pub r#type: String,
+    #[serde(default, skip_serializing_if = "Open::is_empty")]
+    pub subject: Open<ConversationSubject>,
+}
+
+/// What the back end has given a direct conversation; each may be empty. Since level 14.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ConversationSubject {
+    pub title: String,
+    pub picture_url: String,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -94,7 +105,6 @@ impl PushAttempt {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Open;
 
     #[test]
     fn an_attempt_is_bounded_and_keeps_its_stored_bytes() {

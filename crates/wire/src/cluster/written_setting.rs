@@ -9,18 +9,34 @@ pub enum WrittenSetting {
     Description,
     PictureUrl,
     Custom,
+    /// Since level 14.
+    #[cfg(feature = "v0_4")]
+    AppData,
 }
 
 impl WrittenSetting {
-    pub const ALL: [Self; 3] = [Self::Description, Self::PictureUrl, Self::Custom];
+    pub const ALL: &[Self] = &[
+        Self::Description,
+        Self::PictureUrl,
+        Self::Custom,
+        #[cfg(feature = "v0_4")]
+        Self::AppData,
+    ];
     /// Those that go with the user who set them. A group keeps its description, like its name.
-    pub const ERASED: [Self; 2] = [Self::PictureUrl, Self::Custom];
+    pub const ERASED: &[Self] = &[
+        Self::PictureUrl,
+        Self::Custom,
+        #[cfg(feature = "v0_4")]
+        Self::AppData,
+    ];
 
     pub const fn name(self) -> &'static str {
         match self {
             Self::Description => "description",
             Self::PictureUrl => "picture_url",
             Self::Custom => "custom",
+            #[cfg(feature = "v0_4")]
+            Self::AppData => "app_data",
         }
     }
 
@@ -36,6 +52,8 @@ impl WrittenSetting {
             Self::Description => SettingsChange { description: Some(String::new()), ..none },
             Self::PictureUrl => SettingsChange { picture_url: Some(String::new()), ..none },
             Self::Custom => SettingsChange { custom: Some(Custom::default()), ..none },
+            #[cfg(feature = "v0_4")]
+            Self::AppData => SettingsChange { app_data: Some(Custom::default()), ..none },
         }
     }
 }

@@ -87,14 +87,16 @@ pub fn decode_message(bytes: &[u8]) -> Result<MessageBody, BodyError> {
     decode(bytes)
 }
 
-/// The encoded message without its placeholders, or `None` if it has none.
-pub fn without_placeholders(bytes: &[u8]) -> Option<Bytes> {
-    // Few bodies have the bytes of the field's key, and only those are decoded.
-    if !bytes.windows(2).any(|pair| pair == b"\xa1p") {
+/// The encoded message without what an older cluster drops: `placeholders`, `media` and `link`. `None` if it has none.
+pub fn without_hints(bytes: &[u8]) -> Option<Bytes> {
+    // Few bodies have the bytes of these fields' keys, and only those are decoded.
+    if !bytes.windows(2).any(|pair| matches!(pair, [0xa1, b'p' | b'v' | b'u'])) {
         return None;
     }
-    let mut body = decode_message(bytes).ok().filter(MessageBody::has_placeholders)?;
+    let has_hints = |it: &MessageBody| it.has_placeholders() || !it.media.is_empty() || it.link.is_some();
+    let mut body = decode_message(bytes).ok().filter(has_hints)?;
     body.attachments.iter_mut().for_each(|file| file.placeholder = None);
+    (body.media, body.link) = (Vec::new(), None);
     Some(encode_message(&body))
 }
 

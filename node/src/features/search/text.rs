@@ -22,11 +22,12 @@ const EXCERPT_CHARACTERS_BEFORE: usize = 40;
 const NAME_WORDS: usize = 8;
 const NAME_CHARACTERS: usize = 64;
 
-/// A message's text and the names of its files. `None` of one that is deleted or encrypted.
+/// A message's text, the names of its files and the texts of its card. `None` of one that is deleted or encrypted.
 pub fn of_body(body: &[u8]) -> Option<String> {
     let body = decode_message(body).ok().filter(|body| body.encrypted.is_none())?;
-    let lines: Vec<String> =
-        body.content.into_iter().chain(body.attachments.into_iter().map(|file| file.name)).collect();
+    let names = body.attachments.into_iter().map(|file| file.name);
+    let card = body.link.into_iter().flat_map(|link| std::iter::once(link.title).chain(link.description));
+    let lines: Vec<String> = body.content.into_iter().chain(names).chain(card).collect();
     Some(lines.join("\n"))
 }
 

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
+use bytes::Bytes;
 use tertulia_shard_map::{ConversationId, EventId, MessageNo, Seq, UserId};
 use tertulia_wire::{EventKind, client::Timer};
 
@@ -13,6 +14,8 @@ use crate::store::{MemberKey, PositionKey, Senior, StoredTarget, TargetKey};
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Wanted {
     pub targets: Vec<TargetKey>,
+    /// Those of the targets that are edited.
+    pub bodies: Vec<TargetKey>,
     pub members: Vec<MemberKey>,
     pub positions: Vec<PositionKey>,
 }
@@ -29,6 +32,7 @@ impl Wanted {
             keys.retain(|key| seen.insert(*key));
         }
         once(&mut self.targets);
+        once(&mut self.bodies);
         once(&mut self.members);
         once(&mut self.positions);
     }
@@ -62,6 +66,7 @@ pub struct Details {
     /// Who is banned from the groups that somebody enters, or whose bans change.
     pub(super) bans: HashMap<ConversationId, BTreeSet<UserId>>,
     targets: HashMap<(ConversationId, EventId), TargetMessage>,
+    bodies: HashMap<(ConversationId, EventId), Bytes>,
     positions: HashMap<(ConversationId, Seq), MessageNo>,
     seniority: HashMap<ConversationId, Vec<Senior>>,
     everybody: HashMap<ConversationId, Vec<UserId>>,
@@ -108,6 +113,15 @@ impl Details {
 
     pub fn target(&mut self, conversation: ConversationId, message: EventId) -> Option<&mut TargetMessage> {
         self.targets.get_mut(&(conversation, message))
+    }
+
+    /// The content of a message that the batch edits, as it is at this point of the batch. Empty if it has none.
+    pub fn body(&self, conversation: ConversationId, message: EventId) -> &[u8] {
+        self.bodies.get(&(conversation, message)).map_or(&[][..], |body| &body[..])
+    }
+
+    pub fn set_body(&mut self, conversation: ConversationId, message: EventId, body: Bytes) {
+        self.bodies.insert((conversation, message), body);
     }
 
     pub fn position(&self, conversation: ConversationId, seq: Seq) -> Option<MessageNo> {

@@ -12,6 +12,7 @@ use tertulia_wire::{
 };
 
 use super::{
+    app_data,
     commit::{Audience, NewEvent, commit},
     deletion,
     details::TargetMessage,
@@ -48,7 +49,17 @@ pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
             }
             NewEvent { kind: EventKind::Message, body: body.clone(), target, changing: Vec::new(), audience }
         }
-        Action::Edit { message, body } => edit(scene, append, *message, body)?,
+        // An imported edit says what it said then.
+        Action::Edit { message, body } if append.is_imported() => edit(scene, append, *message, body.clone())?,
+        Action::Edit { message, body } => {
+            let body = app_data::kept(scene.details.body(scene.id, *message), body);
+            edit(scene, append, *message, body)?
+        }
+        Action::SetAppData { message, app_data } => {
+            let sender = target(scene, append, *message)?.sender;
+            let body = app_data::replaced(scene.details.body(scene.id, *message), sender, app_data)?;
+            edit(scene, append, *message, body)?
+        }
         Action::Delete { message } => {
             let is_admin = role(scene, append.sender) >= Role::Admin && !append.is(Treatment::Shadowed);
             let may_delete_others = append.authority == Authority::App || is_admin;
@@ -81,10 +92,19 @@ pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
     if scene.conversation.last_messages.is_some() && starts_wait {
         scene.conversation.note_message(append.sender, scene.at_ms);
     }
+    if let Action::Edit { message, .. } | Action::SetAppData { message, .. } = append.action {
+        let at_ms = scene.at_ms;
+        let edited = target(scene, append, message)?;
+        if !is_shadowed {
+            edited.edited_at_ms = Some(at_ms);
+        }
+        // As in the store, a shadowed edit changes only a shadowed message.
+        if !is_shadowed || edited.kind != EventKind::Message {
+            scene.details.set_body(scene.id, message, new.body.clone());
+        }
+    }
     if is_shadowed {
         new.kind = new.kind.shadowed();
-    } else if let Action::Edit { message, .. } = append.action {
-        target(scene, append, message)?.edited_at_ms = Some(scene.at_ms);
     }
     deletion::reopen(scene, append.sender);
     Ok(commit(scene, append, payload_hash, new))
@@ -129,7 +149,7 @@ fn wait_ms(scene: &Scene<'_, '_>, append: &Append) -> Option<u64> {
 }
 
 /// An edit that was held keeps the time at which it was written, and does not replace one that was written later.
-fn edit(scene: &mut Scene<'_, '_>, append: &Append, message: EventId, body: &Bytes) -> Result<NewEvent, Refusal> {
+fn edit(scene: &mut Scene<'_, '_>, append: &Append, message: EventId, body: Bytes) -> Result<NewEvent, Refusal> {
     allow_writing(scene, append)?;
     let held_at_ms = append.terms.get().and_then(|terms| terms.held_at_ms);
     scene.at_ms = held_at_ms.unwrap_or(scene.at_ms);
@@ -140,7 +160,7 @@ fn edit(scene: &mut Scene<'_, '_>, append: &Append, message: EventId, body: &Byt
     if held_at_ms.is_some() && target.edited_at_ms >= held_at_ms {
         return Err(Refusal::Conflict);
     }
-    Ok(about(EventKind::Edit, body.clone(), message, target))
+    Ok(about(EventKind::Edit, body, message, target))
 }
 
 /// A thread goes on without its first message, which may be deleted, expired, or from before the sender joined.

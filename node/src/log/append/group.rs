@@ -88,6 +88,7 @@ fn create(scene: &mut Scene<'_, '_>, append: &Append, name: &str, users: &[UserI
 }
 
 fn rename(scene: &mut Scene<'_, '_>, append: &Append, new_name: &str) -> Result<NewEvent, Refusal> {
+    scene.conversation.require_unlocked(append)?;
     scene.conversation.allow(append, Right::Change)?;
     let Kind::Group { name, .. } = &mut scene.conversation.kind else { return Err(Refusal::Internal) };
     if name == new_name && !append.is_imported() {

@@ -5,18 +5,18 @@ use tertulia_wire::{
     EventKind,
     cluster::{Action, Append, Authority, Refusal},
     limits::{GROUP_CHANGE_USERS_MAX, TEMP_ID_BYTES},
-    without_placeholders,
+    without_hints,
 };
 use xxhash_rust::xxh3::Xxh3;
 
 /// Stored with the event, for ever: a retry under the same `temp_id` is one only with the same payload.
 pub fn payload_hash(append: &Append) -> i64 {
     let mut hash = Xxh3::new();
-    // Placeholders do not count: they are dropped below their level, which can rise between two attempts. A message
-    // that has them names that level in its terms, so one without terms is not searched.
+    // Placeholders, media and link cards do not count: they are dropped below their level, which can rise between two
+    // attempts. A message that has them names that level in its terms, so one without terms is not searched.
     let bare = match &append.action {
         Action::Message { body } | Action::Edit { body, .. } if append.terms.get().is_some() => {
-            without_placeholders(append.written().unwrap_or(body))
+            without_hints(append.written().unwrap_or(body))
         }
         _ => None,
     };
@@ -76,6 +76,7 @@ pub fn check(append: &Append) -> Result<(), Refusal> {
         Action::HandOver(it) if it.from == it.into || append.authority != Authority::App => {
             invalid("only the app can merge users, and the two users must differ")
         }
+        Action::SetAppData { .. } if append.authority != Authority::App => invalid("only the app can set `app_data`"),
         Action::OpenDirect(it)
             if append.authority != Authority::App || !it.pair.owns(append.conversation, it.key.as_deref()) =>
         {

@@ -5,6 +5,7 @@
 //! collects the writes in a [`draft`]. The [`driver`] reads and writes the store, answers, and passes the batch to
 //! fan-out. Fan-out's progress ([`cursors`]) is written with later batches.
 
+mod app_data;
 mod backlog;
 mod bans;
 mod commit;

@@ -46,6 +46,14 @@ impl Conversation {
         }
     }
 
+    /// For a change of the name or the settings.
+    pub fn require_unlocked(&self, append: &Append) -> Result<(), Refusal> {
+        if append.authority == Authority::Member && self.settings.get().is_some_and(|settings| settings.locked) {
+            return Err(Refusal::NotAllowed("the app has locked the conversation's name and settings".into()));
+        }
+        Ok(())
+    }
+
     /// The sender's role; refused where it is below.
     pub fn require(&self, append: &Append, lowest: Role) -> Result<Role, Refusal> {
         if append.authority == Authority::App {

@@ -25,6 +25,9 @@ pub(super) fn decide(
     payload_hash: i64,
 ) -> Result<Decision, Refusal> {
     change.settings.iter().try_for_each(|settings| allow_settings(append, settings))?;
+    if change.name.is_some() || change.settings.is_some() {
+        scene.conversation.require_unlocked(append)?;
+    }
     match scene.conversation.kind {
         Kind::Direct(_) => allow_in_direct(scene.conversation, append, change)?,
         Kind::Group { .. } => allow_in_group(scene.conversation, append, change)?,
@@ -71,7 +74,14 @@ pub(super) fn decide(
 
 fn allow_settings(append: &Append, change: &SettingsChange) -> Result<(), Refusal> {
     if append.authority == Authority::Member && change.needs_back_end() {
-        return Err(Refusal::NotAllowed("only the app's back end sets `type`, `closed` and `closed_reason`".into()));
+        return Err(Refusal::NotAllowed(
+            "only the app's back end sets `type`, `closed`, `closed_reason`, `title`, `app_data`, `locked` and \
+             `hidden_until_message`"
+                .into(),
+        ));
+    }
+    if !append.conversation.is_direct() && change.title.as_ref().is_some_and(|title| !title.is_empty()) {
+        return Err(Refusal::Invalid("`title` is for direct conversations; give a group a `name`".into()));
     }
     Ok(())
 }
@@ -84,6 +94,8 @@ fn allow_in_direct(conversation: &Conversation, append: &Append, change: &Conver
     if append.authority == Authority::App {
         (others.retention_days, others.retention_messages) = (None, None);
         (others.r#type, others.closed, others.closed_reason) = (None, None, None);
+        (others.title, others.picture_url, others.app_data) = (None, None, None);
+        (others.locked, others.hidden_until_message) = (None, None);
     }
     if name.is_some() || invite.is_some() || withdraw.is_some() || !others.is_empty() {
         return Err(Refusal::NotAllowed(

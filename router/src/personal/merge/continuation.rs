@@ -21,7 +21,17 @@ impl Merge<'_> {
     pub(super) async fn open_continuation(&self, old: &ConversationRecord, peer: UserId) -> anyhow::Result<()> {
         let (means, was) = (&self.attempt.means, old.settings.value());
         let is_opened_by_app = was.key.is_some() || old.created_by == APP && peer != APP;
-        let is_the_apps = is_opened_by_app || was.closed || !was.r#type.is_empty() || !means.users_open_direct;
+        // Only those that are set, because an older cluster has none of them.
+        let given = SettingsChange {
+            title: Some(was.title).filter(|it| !it.is_empty()),
+            picture_url: Some(was.picture_url).filter(|it| !it.is_empty()),
+            app_data: Some(was.app_data).filter(|it| !it.is_empty()),
+            locked: was.locked.then_some(true),
+            hidden_until_message: was.hidden_until_message.then_some(true),
+            ..SettingsChange::default()
+        };
+        let has_apps_settings = was.closed || !was.r#type.is_empty() || !given.is_empty();
+        let is_the_apps = is_opened_by_app || has_apps_settings || !means.users_open_direct;
         if !is_the_apps || was.continued_in.is_some() {
             return Ok(());
         }
@@ -33,7 +43,7 @@ impl Merge<'_> {
             disappear_from: Some(was.disappear_from),
             retention_days: Some(was.retention_days),
             retention_messages: Some(was.retention_messages),
-            ..SettingsChange::default()
+            ..given
         };
         // Either may be merged meanwhile, by a job that has already passed this slot.
         let mut users = [self.into, peer];

@@ -13,7 +13,7 @@ use crate::rest::{
     Json, Problem,
     caller::{APP, AsApp},
     extract::{Body, Path},
-    schemas,
+    schemas, scopes,
 };
 
 #[derive(Deserialize, IntoParams)]
@@ -52,6 +52,9 @@ pub async fn open_direct_as_app(
         error.message = error.message.replace("`data.change.", "`data.");
         error
     })?;
+    if opening.settings.get().is_some_and(|change| scopes::sets_app_data(opening.conversation(), change)) {
+        app.require_app_data()?;
+    }
     let (ask, append) = (app.ask(), opening.into_append(rand::random()));
     let conversation_id = append.conversation;
     app.concerns(conversation_id);

@@ -50,7 +50,8 @@ pub struct Pagination {
 /// List conversations
 ///
 /// Returns the user's conversations, ordered by their newest event, newest first. A conversation that gets a new event
-/// while you page moves to a page that you have already read. Use `sync` to follow changes.
+/// while you page moves to a page that you have already read. Use `sync` to follow changes. A conversation
+/// with `hidden_until_message` is left out while it has no message, so a page can be shorter than `limit`.
 #[utoipa::path(get, path = "/v1/conversations", tag = "Conversations", params(ListParams),
     responses((status = 200, description = "A page of results", body = ConversationList)))]
 pub async fn list_conversations(
@@ -59,7 +60,11 @@ pub async fn list_conversations(
 ) -> Result<Json<ConversationList>, Problem> {
     let (ask, read) = (user.ask(), read_of(user.id(), &params)?);
     let page = ask.inbox(read.user, read.before, read.limit).await?;
-    Ok(Json(list_of(&ask, &read, &params, page).await))
+    let steps = Steps { routes: ask.routes, deadline: ask.deadline, trace: ask.trace };
+    let hidden = steps.hidden(read.user, &page.rows).await;
+    let mut list = list_of(&ask, &read, &params, page).await;
+    list.conversations.retain(|row| !hidden.contains(&row.conversation_id));
+    Ok(Json(list))
 }
 
 /// Shared with the app's view of a user, as is [`list_of`].

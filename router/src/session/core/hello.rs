@@ -157,6 +157,7 @@ impl Core {
             ping_interval_ms: policy.ping_interval.as_millis() as u64,
             level: Some(self.shared.routes.level()),
             slots: Some(policy.slots),
+            uploads: self.shared.attachments.as_ref().map(crate::attachments::Attachments::rules),
             users_open_direct: (!conversations.users_open_direct).then_some(false),
             users_create_groups: (!conversations.users_create_groups).then_some(false),
             token_expires_in_ms: Some(identity.expires_in_ms(now.unix_ms)),

@@ -1,5 +1,6 @@
 //! Who may talk to whom: `docs/build/direct.md`.
 
+mod app_data;
 mod keyed;
 mod strangers;
 

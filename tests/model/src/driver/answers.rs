@@ -29,6 +29,7 @@ impl Driver<'_> {
                 .map(|it| Some(Fact::Thread { first: step(&it["message"]["id"])?, unread: it["unread"].as_u64()? }))
                 .collect(),
             Query::Thread(_) => each("messages").filter(|it| has_content(it)).map(|it| self.message_fact(it)).collect(),
+            Query::Message(_) => Some([self.message_fact(answer)?].into()),
             Query::File(_) | Query::Evidence(_) => Some([self.file(answer)].into()),
             Query::Inbox(_) => Some(
                 each("conversations")
@@ -125,6 +126,8 @@ impl Driver<'_> {
             mention: self.user(&event["mentions"][0]),
             forwarded_from: self.user(&event["forwarded_from"]["sender_id"]),
             has_custom: event["custom"]["text"].is_string(),
+            has_link: event["link"]["title"].is_string(),
+            app_data: written(&event["app_data"]["text"]),
             is_encrypted: event["ciphertext"].is_string(),
             is_masked: text(&event["content"]).ends_with('*'),
         })

@@ -149,9 +149,11 @@ impl<'a> Driver<'a> {
     /// What must have caught up before a step, so that its outcome does not depend on timing.
     fn prerequisites(&mut self, step: &Step, objections: &Objections) -> Vec<(User, Query)> {
         let meets_expiry = match step.action {
-            Action::Edit(no, _) | Action::Delete(no) | Action::React(no) | Action::Unreact(no, _) => {
-                self.expiring.contains(&no)
-            }
+            Action::Edit(no, _)
+            | Action::SetAppData(no)
+            | Action::Delete(no)
+            | Action::React(no)
+            | Action::Unreact(no, _) => self.expiring.contains(&no),
             Action::Update(_, change) | Action::OpenDirect(_, Some(change)) => {
                 matches!(change, Change::KeepMessages(_))
             }

@@ -68,6 +68,7 @@ impl Driver<'_> {
             Query::Bans(chat) => one("conversation:bans", self.in_chat(chat, none())),
             Query::Threads(chat) => one("thread:list", self.in_chat(chat, none())),
             Query::Thread(first) => one("thread:get", self.at_message(first, none())),
+            Query::Message(no) => one("message", self.at_message(no, none())),
             Query::File(no) => one(
                 "download",
                 self.in_chat(self.model.messages[&no].chat, json!({ "seq": self.names.seqs[&no], "index": 0 })),

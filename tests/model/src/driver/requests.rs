@@ -37,6 +37,9 @@ impl Driver<'_> {
                 Request(if message["to"].is_null() { "dm:send" } else { "dm:send to" }, message)
             }
             Action::Edit(no, ref extras) => Request("dm:edit", self.at_message(no, self.content(step.no, extras))),
+            Action::SetAppData(no) => {
+                once("set app data", self.at_message(no, json!({ "app_data": { "text": canary } })))
+            }
             Action::Delete(no) => once("dm:delete", self.at_message(no, json!({}))),
             Action::React(no) => once("dm:react", self.at_message(no, json!({ "emoji": canary }))),
             Action::Unreact(no, reaction) => {
@@ -169,6 +172,8 @@ impl Driver<'_> {
             Extra::Quote(quoted) => json!({ "reply_to": names.ids[&quoted] }),
             Extra::Mention(user) => json!({ "mentions": [self.id(user)] }),
             Extra::Custom => json!({ "custom": { "text": canary } }),
+            Extra::AppData => json!({ "app_data": { "text": canary } }),
+            Extra::Link => json!({ "link": { "url": "https://example.org", "title": canary } }),
             Extra::Encrypted => {
                 json!({ "ciphertext": canary, "nonce": "n", "tag": "t", "key_version": "1", "algorithm": "a" })
             }

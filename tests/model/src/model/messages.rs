@@ -40,6 +40,11 @@ impl Model {
                 Extra::Quote(no) => defined(self.messages.contains_key(&no))?,
                 Extra::Mention(user) => it.body.mention = Some(user),
                 Extra::Custom => it.body.has_custom = true,
+                Extra::AppData => it.body.app_data = Some(self.now),
+                Extra::Link => {
+                    defined(!extras.contains(&Extra::Encrypted))?;
+                    it.body.has_link = true;
+                }
                 Extra::Encrypted => it.body.is_encrypted = true,
                 Extra::Silent => it.is_silent = true,
                 Extra::IfLastMessageNo(number) => {
@@ -138,8 +143,9 @@ impl Model {
     }
 
     fn edit(&mut self, writing: &Writing, no: No) -> Option<()> {
-        let (actor, body) = (writing.actor, writing.body.clone());
+        let (actor, mut body) = (writing.actor, writing.body.clone());
         let before = self.target(actor, no)?;
+        body.app_data = body.app_data.or(before.body.app_data);
         let is_shadowed = self.mind_sanctions(actor, before.chat) || before.is_shadowed;
         let is_allowed = actor.is_backend || self.is_own(actor.user, &before);
         defined(!actor.is_backend || !self.chats[&before.chat].is_continued)?;
@@ -148,13 +154,26 @@ impl Model {
             !actor.is_backend || !before.is_shadowed || actor.user == User::App || self.is_own(actor.user, &before),
         )?;
         self.refuse_if(!is_allowed, "forbidden");
-        self.refuse_if(before.body.text > body.text, "conflict");
+        self.refuse_if(before.body.text > body.text || before.body.app_data > Some(body.text), "conflict");
         let message = self.messages.get_mut(&no)?;
         message.edits.push(Edit { by: actor.user, body: body.clone(), is_shadowed });
         if is_shadowed == before.is_shadowed {
             message.body = body;
             self.release_files(&before, before.body.file);
         }
+        Some(())
+    }
+
+    /// An edit by the app that repeats the content.
+    pub(super) fn set_app_data(&mut self, actor: Actor, no: No) -> Option<()> {
+        let before = self.target(actor, no)?;
+        self.append(actor, before.chat)?;
+        defined(!self.chats[&before.chat].is_continued)?;
+        self.refuse_if(before.is_live() && before.body.is_encrypted, "forbidden");
+        let message = self.messages.get_mut(&no)?;
+        message.body.app_data = Some(self.now);
+        message.edits.push(Edit { by: User::App, body: message.body.clone(), is_shadowed: before.is_shadowed });
+        self.release_files(&before, before.body.file);
         Some(())
     }
 

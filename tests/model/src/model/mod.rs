@@ -119,9 +119,11 @@ impl Model {
         match *action {
             Action::Send(..) | Action::Edit(..) => {
                 let writing = self.compose(actor, action)?;
+                self.refuse_if(writing.body.app_data.is_some() && !actor.is_backend, "forbidden");
                 self.screen(&writing);
                 self.commit(&writing)
             }
+            Action::SetAppData(no) => self.set_app_data(actor, no),
             Action::Delete(no) => self.delete(actor, no),
             Action::React(no) => self.react(actor, no),
             Action::Unreact(no, reaction) => self.unreact(actor, no, reaction),

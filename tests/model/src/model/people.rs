@@ -81,7 +81,9 @@ impl Model {
         }
         for message in self.messages.values_mut() {
             message.reactions.retain(|_, reaction| reaction.by != user);
-            message.edits.retain(|edit| edit.by != user);
+            // Also the changes of `app_data` that repeat them.
+            let texts = Vec::from_iter(message.edits.iter().filter(|edit| edit.by == user).map(|edit| edit.body.text));
+            message.edits.retain(|edit| !texts.contains(&edit.body.text));
         }
         self.files.values_mut().filter(|it| it.uploader == user).for_each(|it| it.fate = Fate::Gone);
         self.evidence.retain(|(_, author)| *author != user);

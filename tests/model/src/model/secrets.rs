@@ -12,7 +12,7 @@ use crate::{
 
 impl Body {
     pub(super) fn canaries(&self) -> impl Iterator<Item = Canary> + use<> {
-        self.file.map(Canary::File).into_iter().chain([Canary::Text(self.text)])
+        self.file.map(Canary::File).into_iter().chain(self.app_data.map(Canary::Text)).chain([Canary::Text(self.text)])
     }
 }
 

@@ -63,6 +63,9 @@ impl Model {
                     all.extend(barred.into_iter().chain([any(&readers)]).map(|it| (it, Query::File(no))));
                 }
                 all.extend((message.is_live() && !message.reactions.is_empty()).then_some((one, Query::Reactors(no))));
+                all.extend(
+                    (message.is_live() && message.body.app_data.is_some()).then_some((User::App, Query::Message(no))),
+                );
                 let Some(first) = message.thread else { continue };
                 all.extend((one == User::App && message.is_live()).then_some((one, Query::Thread(first))));
                 for &user in users.iter().filter(|it| self.shows(**it, message)) {
@@ -115,6 +118,7 @@ impl Model {
                 .filter(|(no, it)| *no == first || it.thread == Some(first))
                 .map(|(no, it)| it.fact(no))
                 .collect(),
+            Query::Message(no) => [self.messages[&no].fact(no)].into(),
             Query::File(no) | Query::Reactors(no) if !self.shows(reader, &self.messages[&no]) => not_found(),
             Query::File(no) => self.messages[&no].body.file.map(Fact::File).into_iter().collect(),
             Query::Inbox(user) => self.inbox(reader, user),

@@ -93,6 +93,7 @@ fn welcome(user: UserId, rev: Rev, slots: SlotCount) -> Welcome {
     };
     Welcome {
         level: None,
+        uploads: None,
         user: Profile::bare(user),
         session_id: SessionId::from_u128(1),
         rev,

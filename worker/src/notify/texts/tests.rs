@@ -2,7 +2,7 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, from_value, json};
 use tertulia_runtime::config::TemplateSet;
-use tertulia_wire::{Attachment, Encrypted};
+use tertulia_wire::{Attachment, Encrypted, Open, cluster::ConversationSubject};
 
 use super::*;
 
@@ -28,7 +28,8 @@ fn files(content_types: &[&str]) -> MessageBody {
 /// Title and body of a message in the group "Café", whose type is `order`.
 fn shown(config: &Value, language: Option<&str>, sender: Option<&str>, body: Option<&MessageBody>) -> String {
     let device = DeviceOptions { language: language.map(str::to_owned), ..DeviceOptions::default() };
-    let heading = ConversationHeading { group: Some("Café".to_owned()), r#type: "order".to_owned() };
+    let heading =
+        ConversationHeading { group: Some("Café".to_owned()), r#type: "order".to_owned(), subject: Open::default() };
     let texts = Texts::new(&from_value(config.clone()).unwrap());
     let Wording { title, body } = texts.of_message(&device, Content { sender, heading: &heading, body });
     format!("{title} | {body}")
@@ -70,6 +71,35 @@ fn each_key_comes_from_the_nearest_language_and_there_from_the_type() {
     assert_eq!(of(Some("pt-pt")), "Pedido Café | Ana: Fotografia");
     assert_eq!(of(Some("en-gb")), "Café | Ana: 📷 Photo");
     assert_eq!([of(Some("ja")), of(None)], ["Café | Ana: 📷 Foto"; 2]);
+}
+
+#[test]
+fn a_direct_conversation_shows_its_title_unless_previews_are_hidden() {
+    let device = DeviceOptions { language: Some("en".to_owned()), ..DeviceOptions::default() };
+    let subject = Open::new(ConversationSubject { title: "Lamp".to_owned(), ..ConversationSubject::default() });
+    let (heading, hello) = (ConversationHeading { subject, ..ConversationHeading::default() }, text("hello"));
+    let title = |config: Value, sender: Option<&str>, body: Option<&MessageBody>| {
+        Texts::new(&from_value(config).unwrap()).of_message(&device, Content { sender, heading: &heading, body }).title
+    };
+    assert_eq!(title(json!({}), Some("Ana"), Some(&hello)), "Ana · Lamp");
+    assert_eq!(title(json!({}), None, Some(&hello)), "Lamp");
+    assert_eq!(title(json!({}), Some("Ana"), None), "New message");
+    let config = json!({ "templates": { "en": { "default": { "subject_title": "About {title}" } } } });
+    assert_eq!(title(config, Some("Ana"), Some(&hello)), "About Lamp");
+}
+
+#[test]
+fn markup_is_removed_before_the_text_is_cut_unless_that_is_turned_off() {
+    let receipt = text(&format!("[Your receipt](https://example.org/{}) is **ready**", "x".repeat(200)));
+    assert_eq!(shown(&json!({}), None, Some("Ana"), Some(&receipt)), "Ana | Your receipt is ready");
+    assert_eq!(shown(&json!({ "plain_text": false }), None, Some("Ana"), Some(&text("**a**"))), "Ana | **a**");
+}
+
+#[test]
+fn a_thumbnail_is_no_further_file() {
+    let media = from_value(json!([null, { "thumbnail_of": 0 }])).unwrap();
+    let video = MessageBody { media, ..files(&["video/mp4", "image/jpeg"]) };
+    assert_eq!(shown(&json!({}), Some("en"), Some("Ana"), Some(&video)), "Café | Ana: 🎬 Video");
 }
 
 #[test]

@@ -119,6 +119,17 @@ impl Default for AttachmentsConfig {
                 "audio/*",
                 "application/pdf",
                 "text/plain",
+                "text/csv",
+                "text/tab-separated-values",
+                "text/markdown",
+                "text/calendar",
+                "text/vcard",
+                "application/vnd.openxmlformats-officedocument.wordprocessingml.document",
+                "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet",
+                "application/vnd.openxmlformats-officedocument.presentationml.presentation",
+                "application/vnd.oasis.opendocument.text",
+                "application/vnd.oasis.opendocument.spreadsheet",
+                "application/vnd.oasis.opendocument.presentation",
                 "application/vnd.tertulia.encrypted",
             ]
             .map(MediaRange::known)
@@ -229,6 +240,8 @@ pub struct PushConfig {
     /// For devices that name no language, or one without templates.
     pub default_language: Option<Language>,
     pub templates: PushTemplates,
+    /// Whether a message's markup is removed from its notification.
+    pub plain_text: bool,
     /// The hosts of browsers' push services. A subscription with any other host is treated as expired.
     pub browser_services: Vec<Domain>,
     /// The timeout of one request to a push service.
@@ -260,6 +273,7 @@ impl Default for PushConfig {
             picture_hosts: Vec::new(),
             default_language: None,
             templates: PushTemplates::new(),
+            plain_text: true,
             browser_services: [
                 "fcm.googleapis.com",
                 "jmt17.google.com",

@@ -87,6 +87,8 @@ fn a_reply() -> impl Strategy<Value = Reply> {
         };
         Reply::Welcome(Welcome {
             level: None,
+            #[cfg(feature = "v0_4")]
+            uploads: None,
             user,
             session_id: SessionId::from_u128(session),
             rev: Rev::new(rev),

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use futures_util::future::try_join3;
+use futures_util::future::try_join4;
 use tertulia_shard_map::MessageNo;
 
 use super::Committer;
@@ -42,9 +42,12 @@ impl Committer {
         let wanted = self.log.wanted(pairs.iter().copied());
         let store = self.lane.store();
         if !wanted.is_empty() {
-            let targets = store.load_targets(&wanted.targets);
+            let (targets, bodies) = (store.load_targets(&wanted.targets), store.load_bodies(&wanted.bodies));
             let (members, positions) = (store.load_members(&wanted.members), store.load_positions(&wanted.positions));
-            let (targets, members, positions) = try_join3(targets, members, positions).await?;
+            let (targets, bodies, members, positions) = try_join4(targets, bodies, members, positions).await?;
+            for (key, body) in wanted.bodies.iter().zip(bodies) {
+                details.set_body(key.conversation, key.message, body.unwrap_or_default());
+            }
             self.note(wanted, targets, members, positions, &mut details);
         }
         let with_bans = Log::wanted_bans(pairs.iter().copied());

@@ -51,6 +51,9 @@ impl Log {
                     for message in pinned.chain(append.action.message().or(append.thread())) {
                         wanted.targets.push(TargetKey { slot, conversation: id, message, user: append.sender });
                     }
+                    if let Action::Edit { message, .. } | Action::SetAppData { message, .. } = append.action {
+                        wanted.bodies.push(TargetKey { slot, conversation: id, message, user: append.sender });
+                    }
                 }
                 Request::Mark(mark) => position(mark.read),
                 Request::Live(live) => live.action.users().iter().copied().for_each(member),

@@ -3,8 +3,10 @@
 use bytes::Bytes;
 use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, MessageNo, Seq, UserId};
 use tertulia_wire::{
-    EventKind, ReactionChange,
-    cluster::{Action, Answer, Append, Refusal},
+    Custom, EventKind, MessageBody, Open, ReactionChange,
+    client::Link,
+    cluster::{Action, Answer, Append, MEDIA, Refusal, Terms},
+    decode_message, encode_message,
 };
 
 use super::*;
@@ -168,6 +170,39 @@ fn an_edit_is_the_senders_and_takes_a_seq_but_no_message_no() {
     assert!(matches!(lane.refusal(edit("e", BEA)), Refusal::NotAllowed(_)));
     let elsewhere = Action::Edit { message: EventId::from_u128(9), body: Bytes::new() };
     assert_eq!(lane.refusal(append(direct(), ANA, "x", elsewhere)), Refusal::NotFound);
+}
+
+fn text(content: &str) -> MessageBody {
+    MessageBody { content: Some(content.to_owned()), ..MessageBody::default() }
+}
+
+#[test]
+fn edits_and_changes_of_app_data_in_one_batch_build_on_each_other() {
+    let mut lane = chatting();
+    lane.details.set_body(direct(), EVENT, encode_message(&text("95?")));
+    let data = |state: u8| format!(r#"{{"state":{state}}}"#).parse::<Custom>().unwrap();
+    let set = |temp_id, state| Append {
+        authority: Authority::App,
+        ..append(direct(), UserId::from_u128(0), temp_id, Action::SetAppData { message: EVENT, app_data: data(state) })
+    };
+    let edit = append(direct(), ANA, "e", Action::Edit { message: EVENT, body: encode_message(&text("90?")) });
+    let (_, draft) = lane.commit(requests(&[set("s1", 1), edit, set("s2", 2)]));
+    let bodies = Vec::from_iter(draft.batch.events.iter().map(|it| decode_message(&it.record.body).unwrap()));
+    let expected = [("95?", 1), ("90?", 1), ("90?", 2)];
+    assert_eq!(bodies, expected.map(|(content, state)| MessageBody { app_data: Some(data(state)), ..text(content) }));
+    let of_user = Append { sender: ANA, authority: Authority::Member, ..set("s3", 3) };
+    assert!(matches!(lane.refusal(of_user), Refusal::Invalid(_)));
+}
+
+#[test]
+fn a_retry_that_has_gained_its_card_with_the_level_is_still_one() {
+    let mut lane = Lane::new();
+    let first = Append { action: Action::Message { body: encode_message(&text("see")) }, ..send(ANA, BEA, "1", "") };
+    lane.made(first.clone());
+    let body = MessageBody { link: Some(Box::new(Link::new("https://a.test".into(), "A page".into()))), ..text("see") };
+    let terms = Open::new(Terms { level: MEDIA, ..Terms::default() });
+    let retry = Append { action: Action::Message { body: encode_message(&body) }, terms, ..first };
+    assert!(matches!(lane.append(retry).0, Decision::Known(_)));
 }
 
 #[test]

@@ -14,17 +14,18 @@ use tertulia_wire::client::{Command, ErrorCode, ModerationKind, Reply};
 use super::{Stage, file_beside_ciphertext, told};
 use crate::fixtures::commands::{once, send};
 
-/// The content, or else a file's name, says what to answer.
+/// A card's title, the content, or else a file's name says what to answer.
 fn decide(request: &Value) -> (Duration, Value) {
     let data = &request["data"];
-    let verdict = match data["content"].as_str().or(data["attachments"][0]["name"].as_str()) {
-        Some("slow") => return (Duration::from_millis(200), json!({ "action": "allow" })),
-        Some("refuse") => json!({ "action": "refuse", "reason": "Not here." }),
-        Some("hold") => json!({ "action": "hold" }),
-        Some("mask") => json!({ "action": "mask", "content": "m**k" }),
-        Some("nonsense") => json!({ "action": "dance" }),
-        _ => json!({ "action": "allow" }),
-    };
+    let verdict =
+        match data["link"]["title"].as_str().or(data["content"].as_str()).or(data["attachments"][0]["name"].as_str()) {
+            Some("slow") => return (Duration::from_millis(200), json!({ "action": "allow" })),
+            Some("refuse") => json!({ "action": "refuse", "reason": "Not here." }),
+            Some("hold") => json!({ "action": "hold" }),
+            Some("mask") => json!({ "action": "mask", "content": "m**k" }),
+            Some("nonsense") => json!({ "action": "dance" }),
+            _ => json!({ "action": "allow" }),
+        };
     (Duration::ZERO, verdict)
 }
 
@@ -54,6 +55,8 @@ pub async fn play(stage: &Stage) {
     let edit = once("dm:edit", direct, json!({ "message_id": first.id, "content": "refuse" }));
     told(stage.actor("id:ana@example.org", Transport::Rest).await.refused(edit).await, ModerationKind::Refused);
     told(ana.refused(send(direct, file_beside_ciphertext("refuse"))).await, ModerationKind::Refused);
+    let card = json!({ "content": "see", "link": { "url": "https://a.test", "title": "refuse" } });
+    told(ana.refused(send(direct, card)).await, ModerationKind::Refused);
     told(ana.refused(say("hold")).await, ModerationKind::Held);
     assert_eq!(ana.refused(say("nonsense")).await.code, ErrorCode::Unavailable);
     stage.webhook("message.refused", json!({ "user_id": "ana@example.org", "rule": "hook" })).await;

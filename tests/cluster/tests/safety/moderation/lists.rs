@@ -50,8 +50,13 @@ pub async fn play(stage: &Stage) {
     let clean = ana.send_in(group, "clean", "darning").await;
     let edit = |content| once("dm:edit", group, json!({ "message_id": clean.id, "content": content }));
     assert_eq!(ana.make(edit("oh darn")).await.content.as_deref(), Some("oh ****"));
+    let card = |url: &str, title: &str| json!({ "content": "see", "link": { "url": url, "title": title } });
+    let masked = ana.make(send(group, card("https://a.test", "darn it"))).await;
+    assert_eq!(masked.link.map(|it| it.title).as_deref(), Some("**** it"));
+    assert_eq!(ana.make(send(group, card("https://a.test/darn", "A page"))).await.link, None);
     for refused in [
         edit("free money"),
+        send(group, card("https://a.test", "free money")),
         send(group, file_beside_ciphertext("free money.png")),
         once("conversation:rename", group, json!({ "name": "darn" })),
         schedule(message_in(group, "s1", "crypto"), now_ms()),
@@ -96,7 +101,10 @@ pub async fn play(stage: &Stage) {
     assert!(until_ms > Some(now_ms()));
     let create = command("conversation:create", &json!({ "temp_id": "g", "name": "g", "user_ids": [bea.user()] }));
     told(dora.refused(create).await, ModerationKind::NewUser);
-    for temp_id in ["2", "3", "4"] {
+    let mut with_card = card("https://a.test", "A page");
+    (with_card["to"], with_card["temp_id"]) = (json!(bea.user()), json!("card"));
+    told(dora.refused(command("dm:send", &with_card)).await, ModerationKind::NewUser);
+    for temp_id in ["3", "4"] {
         dora.make(to_bea(temp_id, "darn")).await;
     }
     assert_eq!(dora.refused(to_bea("5", "hello")).await.code, ErrorCode::RateLimited);

@@ -1,0 +1,27 @@
+//! Combines a message's content with its `app_data`, because every edit replaces the whole stored body.
+
+use bytes::Bytes;
+use tertulia_shard_map::UserId;
+use tertulia_wire::{Custom, MessageBody, cluster::Refusal, decode_message, encode_message};
+
+/// The body of an edit: what it says, and the message's `app_data` unless it has its own.
+pub(super) fn kept(current: &[u8], edit: &Bytes) -> Bytes {
+    let Some(app_data) = decode_message(current).ok().and_then(|it| it.app_data) else { return edit.clone() };
+    match decode_message(edit) {
+        Ok(body) if body.app_data.is_none() => encode_message(&MessageBody { app_data: Some(app_data), ..body }),
+        _ => edit.clone(),
+    }
+}
+
+/// The body of an edit by the app that changes only `app_data` in a message of `sender`.
+pub(super) fn replaced(current: &[u8], sender: UserId, app_data: &Custom) -> Result<Bytes, Refusal> {
+    // It is empty if it has expired since its other look-up.
+    let mut body = decode_message(current).map_err(|_| Refusal::NotFound)?;
+    // Recipients would take a ciphertext in another event for a forgery.
+    if body.encrypted.is_some() {
+        return Err(Refusal::NotAllowed("the `app_data` of an encrypted message cannot be changed".into()));
+    }
+    body.app_data = Some(app_data.clone());
+    body.prove_files_of(sender);
+    Ok(encode_message(&body))
+}
