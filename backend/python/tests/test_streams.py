@@ -88,7 +88,11 @@ def test_a_long_answer_continues_in_a_further_message_which_is_streamed_too(serv
 
     message = Tertulia(serve(server), "key").stream("C", chunks(), temp_id="t", if_last_message_no=4, custom={"a": 1})
     assert dict(message) == {"content": first, "temp_id": "t", "if_last_message_no": 4, "custom": {"a": 1}}
-    assert server.messages[1] == {"content": second, "temp_id": "e3b98a4da31a127d4bde6e43033f66ba:1", "custom": {"a": 1}}
+    assert server.messages[1] == {
+        "content": second,
+        "temp_id": "e3b98a4da31a127d4bde6e43033f66ba:1",
+        "custom": {"a": 1},
+    }
 
 
 def test_a_cut_loses_no_character_and_keeps_code_in_a_block_and_an_endless_answer_ends(serve: Serve) -> None:
