@@ -3,11 +3,14 @@
 
 import { asError } from "../errors.js";
 import { directConversationId, isDirectId, userKey } from "../model/ids.js";
+import { isText } from "./checks.js";
 import { messageOf } from "./payload.js";
 
 /** @typedef {import("../protocol.js").Event} Event */
 
 const CARRIED_MAX = 50;
+/** The cluster cuts a title at 100 characters as people see them. */
+const TITLE_LENGTH_MAX = 1024;
 
 export class Carried {
   #core;
@@ -18,6 +21,8 @@ export class Carried {
   #unconfirmed = new Set();
   /** @type {string[]} deleted messages, whose notifications may still come */
   #withdrawn = [];
+  /** @type {Map<string, string>} by conversation, the oldest first */
+  #titles = new Map();
 
   constructor(/** @type {import("../client/core.js").Core} */ core) {
     this.#core = core;
@@ -32,28 +37,51 @@ export class Carried {
 
   async load() {
     try {
-      /** @type {unknown[]} */
+      /** @type {any[]} */
       const stored = JSON.parse((await this.#core.cacheStore?.get(this.#key)) ?? "[]");
       const events = stored.flatMap((it) => messageOf(it) ?? []);
       for (const event of events) this.#meet(event.conversation_id, event);
+      for (const it of stored) this.#name(it?.conversation_id, it?.notification_title);
       if (stored.length > 0) this.#set(events.filter((it) => this.#isNeeded(it)));
     } catch {
       this.clear();
     }
   }
 
-  take(/** @type {import("./payload.js").PushData} */ { type, conversationId: id, userId, eventId, seq = 0, event }) {
+  /**
+   * @param {import("./payload.js").PushData} data
+   * @param {string} [title]
+   */
+  take({ type, conversationId: id, userId, eventId, seq = 0, event }, title) {
     if (type === "withdraw") return this.#withdraw(eventId);
     const { conversations } = this.#core;
     if (Math.max(seq, 1) <= conversations.deletedSeqOf(id)) return;
     this.#meet(id, event);
+    const isRenamed = this.#name(id, title);
     const isNew = event && userId && !this.#events.some((it) => it.id === event.id) && this.#isNeeded(event);
     if (isNew) this.#set([...this.#events, event].slice(-CARRIED_MAX));
+    else if (isRenamed) this.#set(this.#events);
     if (isNew || this.#unconfirmed.has(id)) this.#verify(id, event);
   }
 
+  /** Only until the server has answered. */
+  titleOf(/** @type {string} */ id) {
+    const isAwaited = this.#unconfirmed.has(id) || this.#events.some((it) => it.conversation_id === id);
+    return isAwaited ? this.#titles.get(id) : undefined;
+  }
+
   clear() {
+    this.#titles.clear();
     this.#set([]);
+  }
+
+  /** Returns whether the title is new. */
+  #name(/** @type {string} */ id, /** @type {unknown} */ title) {
+    if (!isText(title) || !title.trim() || title.length > TITLE_LENGTH_MAX || title === this.#titles.get(id))
+      return false;
+    const [oldest] = this.#titles.set(id, title).keys();
+    if (this.#titles.size > CARRIED_MAX) this.#titles.delete(oldest);
+    return true;
   }
 
   #withdraw(/** @type {string | undefined} */ eventId) {
@@ -122,7 +150,8 @@ export class Carried {
       if (conversation) conversation.notified = own.sort((a, b) => a.seq - b.seq);
     }
     this.#events = events;
-    void (events.length > 0 ? cacheStore?.set(this.#key, JSON.stringify(events)) : cacheStore?.remove(this.#key));
+    const stored = events.map((it) => ({ ...it, notification_title: this.titleOf(it.conversation_id) }));
+    void (events.length > 0 ? cacheStore?.set(this.#key, JSON.stringify(stored)) : cacheStore?.remove(this.#key));
     this.#core.changed();
   }
 }

@@ -100,13 +100,19 @@ export class Push {
    * Takes in a notification, so that its conversation opens with its message, even offline. Returns `null` if the
    * notification is not Tertulia's, or is another user's.
    * @param {unknown} payload as for `parseNotification`
+   * @param {{ title?: string }} [shown] its title, which names the conversation until the client knows better
    */
-  take(payload) {
+  take(payload, { title } = {}) {
     const data = parseNotification(payload);
     const { userId } = this.#core;
     if (!data || this.#isWiped || (data.userId ?? userId) !== userId) return null;
-    this.#carried.take(data);
+    this.#carried.take(data, title);
     return data;
+  }
+
+  /** The title of a conversation's latest notification. Views show it while they have no other. */
+  titleOf(/** @type {string} */ conversationId) {
+    return this.#carried.titleOf(conversationId);
   }
 
   /** Called by `client.wipe`. */
