@@ -9,7 +9,7 @@ const babel = {
   configFile: false,
   presets: [require.resolve("babel-preset-expo")],
 };
-const MODULE_ONLY = "tertulia-|marked|thumbhash|fast-png|iobuffer|@shopify/flash-list|";
+const MODULE_ONLY = "tertulia-|thumbhash|intl-messageformat|@formatjs|make-plural|@shopify/flash-list|";
 
 module.exports = {
   ...preset,
@@ -29,6 +29,7 @@ module.exports = {
     "^tertulia-react$": "<rootDir>/../hooks/src",
     "^tertulia-react-native$": "<rootDir>/src/provider",
     "^tertulia-react-native/screens$": "<rootDir>/src/screens",
+    "^tertulia-react-native/(routes|expo-router)$": "<rootDir>/src/screens/navigation/$1",
     "^(\\.{1,2}/.*)\\.js$": ["$1.js", "$1"],
   },
   // The client is linked from outside the workspace, and needs Babel's helpers.
