@@ -1,4 +1,4 @@
-import "tertulia-react-native"; // handles silent pushes while the app is closed
+import "tertulia-react-native"; // defines the tasks that run while the app is closed
 import { registerRootComponent } from "expo";
 
 import App from "./App";

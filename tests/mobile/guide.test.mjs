@@ -81,14 +81,25 @@ stage("install", "the commands make the app that the guide shows, in at most 40 
   }
 });
 
-stage("types", "the examples fit the packages' declarations, and app.json asks for silent pushes", async () => {
-  const folder = emptied(join(APP, "examples"));
-  const examples = [GUIDE, "docs/build/react-native.md", "README.md"].flatMap((page) => blocks(page, "tsx"));
-  examples.push(read(ROOT, "examples/matching/phone/App.tsx"));
-  examples.forEach((code, index) => writeFileSync(join(folder, `${index}.tsx`), code));
-  await run("npx tsc --noEmit; npx expo config --type introspect --json >examples/config.json", APP);
-  assert.ok(JSON.parse(read(folder, "config.json")).ios.infoPlist.UIBackgroundModes.includes("remote-notification"));
-});
+stage(
+  "types",
+  "the examples fit the packages' declarations, and Expo finds the plugin and the native module",
+  async () => {
+    const folder = emptied(join(APP, "examples"));
+    const examples = [GUIDE, "docs/build/react-native.md", "README.md"].flatMap((page) => blocks(page, "tsx"));
+    examples.push(read(ROOT, "examples/matching/phone/App.tsx"));
+    examples.forEach((code, index) => writeFileSync(join(folder, `${index}.tsx`), code));
+    await run("npx tsc --noEmit; npx expo config --type introspect --json >examples/config.json", APP);
+    const { infoPlist } = JSON.parse(read(folder, "config.json")).ios;
+    assert.deepEqual(infoPlist.UIBackgroundModes.sort(), ["fetch", "processing", "remote-notification"]);
+    assert.match(infoPlist.NSPhotoLibraryAddUsageDescription, /chat/);
+    await run("npx expo-modules-autolinking resolve --platform apple --json >examples/modules.json", APP);
+    const own = JSON.parse(read(folder, "modules.json")).modules.find(
+      (it) => it.packageName === "tertulia-react-native",
+    );
+    assert.match(read(own.pods[0].podspecDir, "TertuliaModule.swift"), /beginBackgroundTask/);
+  },
+);
 
 stage("export", "it compiles to Hermes bytecode for Android and iOS", async () => {
   // Metro's cache would keep the address of an earlier run's cluster.
@@ -102,6 +113,7 @@ stage("export", "it compiles to Hermes bytecode for Android and iOS", async () =
       TERTULIA_URL,
       "tertulia.v1.json",
       "tertulia-notifications",
+      "tertulia-outbox",
       "ExpoSQLite",
       "ExpoPushTokenManager",
     ]) {

@@ -11,6 +11,7 @@ const ENTRIES = [
   "client/files",
   "client/push",
   "client/sqlite",
+  "client/text",
   "client/views",
   "react",
   "react-native",

@@ -6,7 +6,9 @@ import { parseNotification, type PushData } from "tertulia-client/push";
 import type { NotificationTap } from "./context";
 import type { Notifications, Unsubscribe } from "./modules";
 import type { PushOptions } from "./props";
+import { isTertulias, takeKeptTap } from "./taps";
 import { dismissWhere, handleBackgroundPush } from "./tray";
+import { parseUnsent } from "./unsent";
 
 export class Alerts {
   readonly #client;
@@ -33,10 +35,12 @@ export class Alerts {
   }
 
   listen(tokenChanged: () => void): Unsubscribe[] {
+    const kept = takeKeptTap();
+    if (kept) this.#tapped(kept.data, kept.title);
     return [
       this.#notifications.listen({
         received: (data) => this.#received(data),
-        tapped: (data) => this.#tapped(data),
+        tapped: (data, title) => this.#tapped(data, title),
         tokenChanged,
       }),
       this.#client.on("change", () => this.#changed()),
@@ -46,7 +50,8 @@ export class Alerts {
 
   /** Takes the events of waiting notifications, for a user who opens the app by its icon. */
   async foreground() {
-    for (const { data } of (await this.#notifications.presented?.()) ?? []) this.#client.push?.take(data);
+    for (const { data, title } of (await this.#notifications.presented?.()) ?? [])
+      this.#client.push?.take(data, { title });
     this.#tidy();
   }
 
@@ -76,21 +81,28 @@ export class Alerts {
 
   #received(data: unknown) {
     const parsed = parseNotification(data);
-    if (!parsed) return this.#options().shouldShow?.(data) ?? true;
+    if (!parsed) return !parseUnsent(data) && (this.#options().shouldShow?.(data) ?? true);
     if (!this.#client.push?.take(data)) return false;
     if (parsed.type === "message") return !this.#isObsolete(parsed) && (this.#options().shouldShow?.(data) ?? true);
     handleBackgroundPush({ ...this.#notifications, setBadge: undefined }, data).catch(this.#report);
     return false;
   }
 
-  #tapped(data: unknown) {
-    const taken = this.#client.push?.take(data);
-    if (taken?.type === "message" && this.#client.conversation(taken.conversationId)) {
-      const tap = { conversationId: taken.conversationId, eventId: taken.eventId, threadId: taken.event?.thread };
+  #tapped(data: unknown, title?: string) {
+    const tap = this.#tapOf(data, title);
+    if (tap && this.#client.conversation(tap.conversationId)) {
       if (this.#tapListeners.size === 0) this.#waitingTap = tap;
       for (const listener of [...this.#tapListeners]) listener(tap);
     }
-    return parseNotification(data) !== null;
+    return isTertulias(data);
+  }
+
+  #tapOf(data: unknown, title?: string): NotificationTap | null {
+    const unsent = parseUnsent(data);
+    if (unsent) return unsent.userId === this.#client.userId ? { conversationId: unsent.conversationId } : null;
+    const taken = this.#client.push?.take(data, { title });
+    if (taken?.type !== "message") return null;
+    return { conversationId: taken.conversationId, eventId: taken.eventId, threadId: taken.event?.thread };
   }
 
   /** An offline start leaves the badge alone: the last notification knew better than the stored count. */

@@ -14,16 +14,42 @@ export interface PickedFile {
   width?: number;
   height?: number;
   placeholder?: string;
+  duration_ms?: number;
+  /** Of a voice message: base64 of up to 64 levels. */
+  waveform?: string;
+  /** Of a video: its first frame. */
+  thumbnail?: PickedFile;
+}
+
+/** A file on the device, with the name and the type that its sender gave it. */
+export interface LocalFile {
+  uri: string;
+  name?: string;
+  content_type?: string;
 }
 
 /** A function is absent without its native module. A picker that the user cancels resolves with no files. */
 export interface Native {
   locale: string;
+  /** The phone's setting, if it is known. */
+  uses24HourClock?: boolean;
+  timeZone?: string;
   pickPhotos?: (options?: { limit?: number }) => Promise<PickedFile[]>;
   takePhoto?: () => Promise<PickedFile[]>;
   pickFiles?: () => Promise<PickedFile[]>;
-  openFile?: (file: { uri: string; name?: string; content_type?: string }) => Promise<void>;
+  /** Photos and videos. */
+  pickMedia?: (options?: { limit?: number }) => Promise<PickedFile[]>;
+  recordVideo?: () => Promise<PickedFile[]>;
+  /** Moves a recording into the temporary folder, where it is removed with its message. Resolves with its new URI. */
+  adoptFile?: (uri: string) => Promise<string>;
+  /** Opens a viewer, or the share sheet if there is none. */
+  openFile?: (file: LocalFile) => Promise<void>;
+  shareFile?: (file: LocalFile) => Promise<void>;
   copyText?: (text: string) => Promise<void>;
+  /** A short vibration. */
+  vibrate?: () => void;
+  /** Runs a picker or a permission prompt. Android pauses the app for it, which would otherwise disconnect the client. */
+  keepConnected?: <T>(work: () => Promise<T>) => Promise<T>;
 }
 
 export class NativeError extends Error {
@@ -50,6 +76,13 @@ export interface NotificationTap {
   threadId?: string;
 }
 
+export interface ChatStatus {
+  state: "signed_out" | "opening" | "ready" | "failed";
+  /** Why the storage could not be opened or wiped. */
+  error?: Error;
+  retry?: () => void;
+}
+
 export interface SessionActions {
   signOut: () => Promise<void>;
   onTap: (listener: (tap: NotificationTap) => void) => () => void;
@@ -62,9 +95,12 @@ export const systemLocale = () => new Intl.DateTimeFormat().resolvedOptions().lo
 
 export const NativeContext = createContext<Native>({ locale: systemLocale() });
 export const PushContext = createContext(NO_PUSH);
+export const StatusContext = createContext<ChatStatus>({ state: "ready" });
 export const SessionContext = createContext<SessionActions | null>(null);
 
 export const useNative = () => useContext(NativeContext);
+/** Always `ready`, unless the provider is `embedded`. */
+export const useChatStatus = () => useContext(StatusContext);
 export const usePush = () => useContext(PushContext);
 
 /** Returns a function that signs out and removes the user's messages, files and notifications from the phone, offline too. */

@@ -6,6 +6,7 @@ import { memoryStorage, type KeyValueStorage } from "tertulia-client";
 
 import { defaultModules } from "./expo";
 import { Notice, useNoticeColors } from "./notice";
+import type { BackgroundAccount } from "./props";
 import { asError } from "./registration";
 import { withStorage } from "./storage";
 
@@ -32,7 +33,7 @@ export function DevSignIn({ url, children }: { url: string; children: (account: 
   const fail = (error: unknown) => setDetail(asError(error).message);
 
   useEffect(() => {
-    stored(async (storage) => JSON.parse((await storage.get("user")) ?? "null")).then(setUser, () => setUser(null));
+    storedUser().then(setUser, () => setUser(null));
   }, []);
 
   async function become(user: User | null) {
@@ -41,12 +42,7 @@ export function DevSignIn({ url, children }: { url: string; children: (account: 
   }
 
   if (user === undefined) return null;
-  if (user)
-    return children({
-      userId: user.user_id,
-      token: async () => (await logIn(url, user.name)).token,
-      signOut: () => void become(null),
-    });
+  if (user) return children({ ...credentialsOf(url, user), signOut: () => void become(null) });
 
   const submit = () => void logIn(url, name).then((answer) => become(answer.user), fail);
   return (
@@ -66,6 +62,19 @@ export function DevSignIn({ url, children }: { url: string; children: (account: 
     </Notice>
   );
 }
+
+/** The user whom `DevSignIn` remembers, for `defineBackgroundAccount`. */
+export async function storedDevAccount(url: string): Promise<BackgroundAccount | null> {
+  const user = await storedUser();
+  return user && { url, ...credentialsOf(url, user) };
+}
+
+const credentialsOf = (url: string, user: User) => ({
+  userId: user.user_id,
+  token: async () => (await logIn(url, user.name)).token,
+});
+
+const storedUser = () => stored<User | null>(async (storage) => JSON.parse((await storage.get("user")) ?? "null"));
 
 function stored<T>(work: (storage: KeyValueStorage) => Promise<T>) {
   const { openDatabase } = defaultModules(STORAGE_NAME);

@@ -1,19 +1,22 @@
-// Defines the background task, even where Metro defers other imports to their first use.
+// These define the background tasks, even where Metro defers other imports to their first use.
 import "./expo";
+import "./outbox-task";
 
 export {
   NativeContext,
   NativeError,
+  useChatStatus,
   useNative,
   useNotificationTap,
   usePush,
   useSignOut,
   useVisibleChat,
 } from "./context";
-export type { Native, NotificationTap, PickedFile, PushState } from "./context";
-export { DevSignIn, type DevAccount } from "./dev-sign-in";
+export type { ChatStatus, LocalFile, Native, NotificationTap, PickedFile, PushState } from "./context";
+export { DevSignIn, storedDevAccount, type DevAccount } from "./dev-sign-in";
 export type {
   Database,
+  LocalNotification,
   ModuleOverrides,
   NativeModules,
   NotificationListeners,
@@ -21,6 +24,14 @@ export type {
   PhotoOptions,
   PresentedNotification,
 } from "./modules";
-export type { PushOptions, StorageOptions, TertuliaProviderProps } from "./props";
+export { defineBackgroundAccount, sendOutbox } from "./outbox-task";
+export type {
+  BackgroundAccount,
+  EmbeddedProviderProps,
+  PushOptions,
+  StorageOptions,
+  TertuliaProviderProps,
+} from "./props";
 export { TertuliaProvider } from "./provider";
+export type { ProviderTexts } from "./texts";
 export { handleBackgroundPush } from "./tray";

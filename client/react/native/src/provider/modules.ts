@@ -7,6 +7,9 @@ import type { Native } from "./context";
 
 export type Unsubscribe = () => void;
 
+/** The id of the Android channel, which the cluster names in its notifications. */
+export const CHANNEL = "messages";
+
 export interface Database {
   driver: SqliteDriver;
   /** Closes the database and deletes its file. Called if it is corrupt. */
@@ -19,15 +22,25 @@ export type PushProvider = "apns" | "fcm" | "expo" | "webhook";
 export interface PresentedNotification {
   id: string;
   data: unknown;
+  title?: string;
   /** Android reveals no data of a notification that the system drew, only this: the conversation's id. */
   tag?: string;
+}
+
+export interface LocalNotification {
+  /** A notification with the same id is replaced. */
+  id: string;
+  title: string;
+  body: string;
+  data: Record<string, string>;
+  afterMs: number;
 }
 
 export interface NotificationListeners {
   /** A notification has arrived while the app is in front. Returns whether to show it. */
   received: (data: unknown) => boolean;
   /** Also called for the tap that started the app. Returns whether the notification was Tertulia's. */
-  tapped: (data: unknown) => boolean;
+  tapped: (data: unknown, title?: string) => boolean;
   tokenChanged: () => void;
 }
 
@@ -40,17 +53,26 @@ export interface Notifications {
   createChannel?: (id: string, name: string) => Promise<unknown>;
   presented?: () => Promise<PresentedNotification[]>;
   dismiss?: (id: string) => Promise<unknown>;
+  /** Has the system show it later, also if the app has ended by then. */
+  schedule?: (notification: LocalNotification) => Promise<unknown>;
+  /** Removes a local notification, whether it is still scheduled or shown. */
+  cancel?: (id: string) => Promise<unknown>;
   setBadge?: (count: number) => Promise<unknown>;
   /** Makes silent pushes reach `handleBackgroundPush`. Resolves with whether they will. */
   listenInBackground?: () => Promise<boolean>;
 }
 
-export interface NativeModules extends Omit<Native, "locale"> {
+export interface NativeModules extends Omit<Native, "locale" | "uses24HourClock" | "timeZone" | "keepConnected"> {
   openDatabase?: (fileName: string) => Promise<Database>;
   fileStore?: FileStore;
   watchNetwork?: (listener: (isConnected: boolean) => void) => Unsubscribe;
   notifications?: Notifications;
   locale?: () => string | undefined;
+  clock?: () => Pick<Native, "uses24HourClock" | "timeZone">;
+  /** Asks the system not to suspend the app until the returned function is called, which may happen twice. */
+  keepAwake?: () => Unsubscribe;
+  /** Starts or ends a recurring background task that calls `sendOutbox`. */
+  scheduleOutboxTask?: (isNeeded: boolean) => Promise<unknown>;
   random?: (bytes: Uint8Array) => unknown;
   appVersion?: string;
   /** Removes temporary copies and cached images at a sign-out. */
@@ -69,5 +91,12 @@ export interface PhotoOptions {
 
 export function overridden(modules: NativeModules, overrides: ModuleOverrides = {}): NativeModules {
   const given = Object.entries(overrides).filter(([, value]) => value !== undefined);
-  return { ...modules, ...Object.fromEntries(given.map(([name, value]) => [name, value ?? undefined])) };
+  return {
+    ...modules,
+    // An app that replaces or turns off one of these must not get the default back under another name.
+    ...(overrides.pickPhotos !== undefined && { pickMedia: undefined }),
+    ...(overrides.takePhoto !== undefined && { recordVideo: undefined }),
+    ...(overrides.openFile !== undefined && { shareFile: overrides.openFile ?? undefined }),
+    ...Object.fromEntries(given.map(([name, value]) => [name, value ?? undefined])),
+  };
 }

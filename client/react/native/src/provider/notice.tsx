@@ -3,8 +3,6 @@
 import type { ReactNode } from "react";
 import { Pressable, StyleSheet, Text, useColorScheme, View } from "react-native";
 
-import { systemLocale } from "./context";
-
 const LIGHT = { page: "#ffffff", text: "#1c1b1a", muted: "#66625c" };
 const DARK = { page: "#171615", text: "#f1efec", muted: "#a8a39b" };
 
@@ -36,21 +34,6 @@ export function Notice({ title, detail, action, onPress, children }: NoticeProps
       </View>
     </View>
   );
-}
-
-export function StorageFailure({
-  error,
-  retry,
-  locale = systemLocale(),
-}: {
-  error: Error;
-  retry: () => void;
-  locale?: string;
-}) {
-  const texts = /^es\b/i.test(locale)
-    ? { title: "El chat no está disponible", action: "Reintentar" }
-    : { title: "Chat is unavailable", action: "Try again" };
-  return <Notice {...texts} detail={error.message} onPress={retry} />;
 }
 
 const styles = StyleSheet.create({

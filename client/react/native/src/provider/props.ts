@@ -3,6 +3,7 @@ import type { ClientOptions } from "tertulia-client";
 import type { SqliteOptions } from "tertulia-client/sqlite";
 
 import type { ModuleOverrides, PhotoOptions, PushProvider } from "./modules";
+import type { ProviderTexts } from "./texts";
 
 export interface PushOptions {
   /** By default `apns` on iOS, `fcm` on Android, and `expo` in Expo Go. */
@@ -17,7 +18,9 @@ export interface PushOptions {
   events?: boolean;
   /** With `false`, the device gets no silent pushes. */
   withdraw?: boolean;
-  /** The name of the Android channel in the system's settings. */
+  /** With `false`, no notification reports a message that stays unsent. */
+  unsent?: boolean;
+  /** The same as `texts.channelName`. */
   channelName?: string;
   /** Decides about notifications that arrive while the app is in front, the app's own too. */
   shouldShow?: (data: unknown) => boolean;
@@ -30,6 +33,8 @@ export interface StorageOptions extends SqliteOptions {
 }
 
 export interface TertuliaProviderProps {
+  /** Always renders the children, and never remounts them. `useChatStatus` says whether the chat is ready. */
+  embedded?: boolean;
   url: string;
   userId: string | number;
   /** A function is called again when its token expires or is refused. */
@@ -39,15 +44,31 @@ export interface TertuliaProviderProps {
   storage?: StorageOptions;
   /** A BCP 47 tag for screens and notifications; the phone's by default. */
   locale?: string;
+  texts?: Partial<ProviderTexts>;
   modules?: ModuleOverrides;
   /** Passed to `Client.open`, over what the provider chooses. */
   options?: Partial<Omit<ClientOptions, "url" | "userId" | "token">>;
-  /** Shown while the storage opens, and after a sign-out. */
+  /** Shown while the storage opens, and after a sign-out, unless the provider is `embedded`. */
   fallback?: ReactNode;
-  /** Shown if the storage cannot be opened or wiped. */
+  /** Shown if the storage cannot be opened or wiped, unless the provider is `embedded`. */
   renderError?: (error: Error, retry: () => void) => ReactNode;
   /** Gets failures of the storage and of notifications; `console.warn` by default. */
   onError?: (error: Error) => void;
   onSignedOut?: () => void;
   children?: ReactNode;
 }
+
+export interface EmbeddedProviderProps extends Omit<TertuliaProviderProps, "userId" | "token"> {
+  embedded: true;
+  /** `null` for a guest. */
+  userId: TertuliaProviderProps["userId"] | null | undefined;
+  token: TertuliaProviderProps["token"] | null | undefined;
+}
+
+export type AnyProviderProps = TertuliaProviderProps | EmbeddedProviderProps;
+
+/** The provider's props that a client needs to send without it. */
+export type BackgroundAccount = Pick<
+  TertuliaProviderProps,
+  "url" | "userId" | "token" | "push" | "storage" | "modules" | "options" | "onError"
+>;

@@ -1,112 +1,74 @@
-import { useCallback, useEffect, useLayoutEffect, useMemo, useRef, useState, useSyncExternalStore } from "react";
+import { useEffect, useLayoutEffect, useMemo, useState, useSyncExternalStore, type ReactNode } from "react";
 import { ClientProvider } from "tertulia-react";
 
-import { NativeContext, PushContext, SessionContext, type SessionActions } from "./context";
-import { StorageFailure } from "./notice";
-import type { TertuliaProviderProps } from "./props";
-import { asError } from "./registration";
-import { reporter, Session } from "./session";
+import { Account, identityOf } from "./account";
+import { NativeContext, NO_PUSH, PushContext, SessionContext, StatusContext, type SessionActions } from "./context";
+import { Notice } from "./notice";
+import type { AnyProviderProps } from "./props";
+import { useSettings } from "./settings";
+import { textsFor } from "./texts";
 
-/** Sessions open and close in turn, so that a new client reads all that the former one wrote. */
-let turn: Promise<unknown> = Promise.resolve();
+const noop = () => {};
+const subscribeToNothing = () => noop;
+const noPush = () => NO_PUSH;
 
 /** Opens the user's client, and wires it to the phone's storage, app state, network and notifications. */
-export function TertuliaProvider(props: TertuliaProviderProps) {
-  const identity = JSON.stringify([props.url, String(props.userId), props.storage?.name, props.push === false]);
-  return <UserProvider key={identity} {...props} />;
-}
-
-type Stage = { session: Session } | { error: Error; retry: () => void } | null;
-
-function UserProvider(props: TertuliaProviderProps) {
-  const [stage, setStage] = useState<Stage>(null);
-  const [attempt, setAttempt] = useState(0);
-  const latest = useRef(props);
-  useLayoutEffect(() => {
-    latest.current = props;
-  });
-
-  useEffect(() => {
-    const report = reporter(() => latest.current);
-    let session: Session | undefined;
-    let isMounted = true;
-    const open = async () => {
-      if (isMounted) session = await Session.open(() => latest.current);
-      if (!isMounted || !session) return;
-      session.start();
-      setStage({ session });
-    };
-    const close = () => session?.close().catch(report);
-    turn = turn.then(open, open).catch((error) => {
-      setStage({ error: asError(error), retry: () => setAttempt(attempt + 1) });
-      report(error);
-    });
-    return () => {
-      isMounted = false;
-      setStage(null);
-      turn = turn.then(close, close);
-    };
-  }, [attempt]);
-
-  const signOut = useCallback(async function signOut(session: Session) {
-    setStage(null);
-    try {
-      await session.signOut();
-    } catch (error) {
-      setStage({ error: asError(error), retry: () => void signOut(session).catch(reporter(() => latest.current)) });
-      throw error;
-    }
-  }, []);
-
-  if (!stage) return props.fallback;
-  if ("session" in stage) return <Contexts {...props} session={stage.session} signOut={signOut} />;
-  return props.renderError ? (
-    props.renderError(stage.error, stage.retry)
-  ) : (
-    <StorageFailure {...stage} locale={props.locale} />
+export function TertuliaProvider(props: AnyProviderProps): ReactNode {
+  const account = useAccount(props);
+  const { status, session } = useSyncExternalStore(account.subscribe, account.snapshot, account.snapshot);
+  const pushState = useSyncExternalStore(
+    session?.subscribe ?? subscribeToNothing,
+    session?.pushState ?? noPush,
+    noPush,
   );
-}
+  const settings = useSettings(props.modules);
+  const locale = props.locale ?? settings.locale;
 
-interface ContextsProps extends TertuliaProviderProps {
-  session: Session;
-  signOut: (session: Session) => Promise<void>;
-}
+  const pushOptions = JSON.stringify([props.push, props.texts?.channelName]);
+  useEffect(() => session?.refreshPush(), [session, locale, pushOptions]);
 
-function Contexts({ session, signOut, token, children, ...props }: ContextsProps) {
-  const { client } = session;
-  const pushState = useSyncExternalStore(session.subscribe, session.pushState);
-  const phoneLocale = useSyncExternalStore(session.subscribe, session.phoneLocale);
-  const locale = props.locale ?? phoneLocale;
-
-  const pushOptions = JSON.stringify(props.push);
-  useEffect(() => session.refreshPush(), [session, locale, pushOptions]);
-
-  const fixedToken = typeof token === "string" ? token : null;
+  const fixedToken = typeof props.token === "string" ? props.token : null;
   useEffect(() => {
-    if (fixedToken && client.stoppedBy) session.connect();
-  }, [session, client, fixedToken]);
+    if (fixedToken && session?.client.stoppedBy) session.connect();
+  }, [session, fixedToken]);
 
-  const native = useMemo(() => {
-    const { pickPhotos, takePhoto, pickFiles, openFile, copyText } = session.modules;
-    return { locale, openFile, copyText, ...(session.client.files && { pickPhotos, takePhoto, pickFiles }) };
-  }, [session, locale]);
+  const native = useMemo(() => ({ ...session?.native, ...settings, locale }), [session, settings, locale]);
 
   const actions = useMemo<SessionActions>(
     () => ({
-      signOut: () => signOut(session),
-      onTap: (listener) => session.alerts?.onTap(listener) ?? (() => {}),
-      showChat: (conversationId) => session.alerts?.showChat(conversationId) ?? (() => {}),
+      signOut: account.signOut,
+      onTap: (listener) => session?.alerts?.onTap(listener) ?? noop,
+      showChat: (conversationId) => session?.alerts?.showChat(conversationId) ?? noop,
     }),
-    [session, signOut],
+    [account, session],
   );
 
+  if (!props.embedded && !session) {
+    const { error, retry } = status;
+    if (!error || !retry) return props.fallback;
+    if (props.renderError) return props.renderError(error, retry);
+    const texts = textsFor(locale, props.texts);
+    return <Notice title={texts.unavailable} detail={error.message} action={texts.retry} onPress={retry} />;
+  }
+
   return (
-    <ClientProvider client={client}>
-      <SessionContext.Provider value={actions}>
-        <NativeContext.Provider value={native}>
-          <PushContext.Provider value={pushState}>{children}</PushContext.Provider>
-        </NativeContext.Provider>
-      </SessionContext.Provider>
+    <ClientProvider client={session?.client ?? null} embedded={props.embedded}>
+      <StatusContext.Provider value={status}>
+        <SessionContext.Provider value={actions}>
+          <NativeContext.Provider value={native}>
+            <PushContext.Provider value={pushState}>{props.children}</PushContext.Provider>
+          </NativeContext.Provider>
+        </SessionContext.Provider>
+      </StatusContext.Provider>
     </ClientProvider>
   );
+}
+
+/** The account changes during the render, so that no child sees one user's client with the next user's props. */
+function useAccount(props: AnyProviderProps) {
+  const [account, setAccount] = useState(() => new Account(props));
+  if (account.identity !== identityOf(props)) setAccount(new Account(props));
+  useLayoutEffect(() => account.setProps(props));
+  useEffect(() => account.mount(), [account]);
+  return account;
 }

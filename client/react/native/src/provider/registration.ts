@@ -4,12 +4,15 @@ import { Linking } from "react-native";
 import type { Client } from "tertulia-client";
 
 import type { PushState } from "./context";
-import type { Notifications, Permission } from "./modules";
+import { CHANNEL, type Notifications, type Permission } from "./modules";
 import type { PushOptions } from "./props";
+import type { ProviderTexts } from "./texts";
 
 interface Host {
   options: () => PushOptions;
   locale: () => string;
+  texts: () => ProviderTexts;
+  keepConnected: <T>(work: () => Promise<T>) => Promise<T>;
   changed: () => void;
   report: (error: unknown) => void;
 }
@@ -52,10 +55,10 @@ export class Registration {
     const isStale = () => this.#isStopped || attempt !== this.#attempt;
     try {
       // Android 13 shows no prompt before the app has a channel.
-      const channelName =
-        this.#host.options().channelName ?? (/^es\b/i.test(this.#host.locale()) ? "Mensajes" : "Messages");
-      await this.#notifications.createChannel?.("messages", channelName);
-      const permission = await this.#notifications.permission({ ask });
+      const channelName = this.#host.options().channelName ?? this.#host.texts().channelName;
+      await this.#notifications.createChannel?.(CHANNEL, channelName);
+      const read = () => this.#notifications.permission({ ask });
+      const permission = await (ask ? this.#host.keepConnected(read) : read());
       // The user's answer is newer than whatever was read while the prompt was open.
       if (ask) attempt = ++this.#attempt;
       if (isStale()) return;

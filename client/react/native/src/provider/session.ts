@@ -1,86 +1,130 @@
 // One user's client, wired to the phone. No React.
 
-import { AppState, Platform } from "react-native";
+import { Platform } from "react-native";
 import { Client, type ClientOptions } from "tertulia-client";
 import { files } from "tertulia-client/files";
 import { push } from "tertulia-client/push";
 
 import { Alerts } from "./alerts";
-import { NO_PUSH, systemLocale } from "./context";
+import { Background } from "./background";
+import { NO_PUSH, type Native } from "./context";
 import { defaultModules } from "./expo";
 import { overridden, type NativeModules, type Unsubscribe } from "./modules";
-import type { TertuliaProviderProps } from "./props";
+import type { AnyProviderProps, TertuliaProviderProps } from "./props";
 import { asError, Registration } from "./registration";
+import { readSettings } from "./settings";
 import { DEFAULT_NAME, destroyStorage, isCorrupt, markDamaged, withStorage } from "./storage";
+import { textsFor } from "./texts";
+import { Unsent } from "./unsent";
 
-/** iOS suspends an app about five seconds after it leaves the screen. */
-const BACKGROUND_TIMEOUT_MS = 4000;
+/** A background task gets a few minutes on iOS, and ten on Android. */
+const FLUSH_TIMEOUT_MS = 120_000;
 
 type Props = () => TertuliaProviderProps;
 
-export const reporter = (props: Props) => (error: unknown) => (props().onError ?? console.warn)(asError(error));
+export const reporter = (props: () => AnyProviderProps) => (error: unknown) =>
+  (props().onError ?? console.warn)(asError(error));
+
+export function modulesOf({ modules, photos, storage }: AnyProviderProps) {
+  const name = storage?.name ?? DEFAULT_NAME;
+  if (!/^\w[\w.-]{0,39}$/.test(name))
+    throw new TypeError(`storage.name must be 1 to 40 letters, digits, dots or dashes: ${name}`);
+  return overridden(defaultModules(name, photos), modules);
+}
 
 /** Ends the attempts to invalidate the push token of a user who signed out offline. */
 let stopInvalidating: Unsubscribe | undefined;
 
+async function openClient(props: Props, modules: NativeModules) {
+  const { url, userId, options, storage: storageOptions = {} } = props();
+  const open = (storage?: ClientOptions["storage"]) =>
+    Client.open({
+      platform: Platform.OS,
+      version: /\d+(\.\d+){0,2}/.exec(modules.appVersion ?? "")?.[0] ?? "1.0.0",
+      previews: true,
+      random: modules.random,
+      files: modules.fileStore && files({ store: modules.fileStore, maxBytes: storageOptions.maxFileBytes }),
+      push: push(),
+      ...options,
+      storage,
+      url,
+      userId,
+      token(refused) {
+        const { token } = props();
+        return typeof token === "function" ? token(refused) : token;
+      },
+    });
+  const report = reporter(props);
+  if (modules.openDatabase && !options?.storage) return withStorage(modules.openDatabase, storageOptions, report, open);
+  if (!options?.storage)
+    report("Unsent messages will be lost when the app ends: install expo-sqlite, or pass modules.openDatabase");
+  return open(options?.storage);
+}
+
+/** The functions that `useNative` has once there is a client. */
+function nativeOf(client: Client, modules: NativeModules, { keepConnected }: Background): Omit<Native, "locale"> {
+  const dialog = <Args extends unknown[], T>(open?: (...args: Args) => Promise<T>) =>
+    open && ((...args: Args) => keepConnected(() => open(...args)));
+  const { adoptFile, copyText, openFile, vibrate } = modules;
+  return {
+    ...{ copyText, keepConnected, openFile, vibrate },
+    shareFile: dialog(modules.shareFile),
+    ...(client.files && {
+      adoptFile,
+      pickPhotos: dialog(modules.pickPhotos),
+      takePhoto: dialog(modules.takePhoto),
+      pickMedia: dialog(modules.pickMedia),
+      recordVideo: dialog(modules.recordVideo),
+      pickFiles: dialog(modules.pickFiles),
+    }),
+  };
+}
+
 export class Session {
   readonly client;
   readonly modules;
+  readonly native;
   readonly alerts?: Alerts;
   readonly #registration?: Registration;
+  readonly #background;
+  readonly #unsent;
   readonly #props;
   readonly #report;
   readonly #listeners = new Set<() => void>();
   readonly #subscriptions: (Unsubscribe | undefined)[] = [];
-  #phoneLocale;
   #signingOut: Promise<void> | undefined;
 
   static async open(props: Props) {
-    const { url, userId, options, photos, storage: storageOptions = {} } = props();
-    const name = storageOptions.name ?? DEFAULT_NAME;
-    if (!/^\w[\w.-]{0,39}$/.test(name))
-      throw new TypeError(`storage.name must be 1 to 40 letters, digits, dots or dashes: ${name}`);
-    const modules = overridden(defaultModules(name, photos), props().modules);
-    const open = (storage?: ClientOptions["storage"]) =>
-      Client.open({
-        platform: Platform.OS,
-        version: /\d+(\.\d+){0,2}/.exec(modules.appVersion ?? "")?.[0] ?? "1.0.0",
-        previews: true,
-        random: modules.random,
-        files: modules.fileStore && files({ store: modules.fileStore, maxBytes: storageOptions.maxFileBytes }),
-        push: push(),
-        ...options,
-        storage,
-        url,
-        userId,
-        token(refused) {
-          const { token } = props();
-          return typeof token === "function" ? token(refused) : token;
-        },
-      });
-    const report = reporter(props);
-    if (modules.openDatabase && !options?.storage) {
-      return new Session(await withStorage(modules.openDatabase, storageOptions, report, open), modules, props);
-    }
-    if (!options?.storage)
-      report("Unsent messages will be lost when the app ends: install expo-sqlite, or pass modules.openDatabase");
-    return new Session(await open(options?.storage), modules, props);
+    const modules = modulesOf(props());
+    // iOS starts the app for a silent push, and may suspend it as soon as that is handled.
+    const release = modules.keepAwake?.();
+    return new Session(await openClient(props, modules).finally(release), modules, props);
   }
 
   private constructor(client: Client, modules: NativeModules, props: Props) {
     this.client = client;
     this.modules = modules;
     this.#props = props;
-    this.#phoneLocale = modules.locale?.() ?? systemLocale();
     const report = (this.#report = reporter(props));
+    const locale = () => props().locale ?? readSettings(props().modules).locale;
+    const texts = () => textsFor(locale(), props().texts);
+    this.#unsent = new Unsent(client, modules, { push: () => props().push ?? {}, texts, report });
+    this.#background = new Background(client, {
+      keepAwake: modules.keepAwake,
+      unsent: this.#unsent,
+      inFront: () => this.#inFront(),
+      report,
+    });
+    this.native = nativeOf(client, modules, this.#background);
     if (!modules.notifications || props().push === false) return;
     const options = () => props().push || {};
     this.alerts = new Alerts(client, modules.notifications, options, report);
-    const locale = () => props().locale ?? this.#phoneLocale;
     this.#registration = new Registration(client, modules.notifications, {
       options,
       report,
       locale,
+      texts,
+      keepConnected: this.#background.keepConnected,
       changed: () => this.#changed(),
     });
   }
@@ -89,25 +133,20 @@ export class Session {
     this.#listeners.add(listener);
     return () => void this.#listeners.delete(listener);
   };
-  phoneLocale = () => this.#phoneLocale;
   pushState = () => this.#registration?.state ?? NO_PUSH;
 
   start() {
     const { client } = this;
     stopInvalidating?.();
-    const appState = AppState.addEventListener("change", (state) => {
-      // Not "inactive", which iOS also reports under a prompt or the notification centre.
-      if (state === "background") this.#background();
-      if (state === "active") this.#foreground();
-    });
-    this.#subscriptions.push(() => appState?.remove());
     this.#subscriptions.push(
+      ...this.#background.listen(),
       this.modules.watchNetwork?.((isConnected) => client.network(isConnected)),
       client.on("storage", (error) => {
         if (isCorrupt(error)) markDamaged(this.#props().storage?.name).catch(this.#report);
         this.#report(error);
       }),
       client.on("change", () => this.#registration?.publish()),
+      client.on("change", () => void this.#unsent.update()),
       client.on("connection", (state) => state === "online" && this.#registration?.retry()),
       ...(this.alerts?.listen(() => this.refreshPush()) ?? []),
     );
@@ -116,9 +155,15 @@ export class Session {
 
   connect() {
     this.client.start();
-    // iOS renders the app when it starts it for a silent push.
-    if (AppState.currentState === "background") this.#background();
-    else this.#foreground();
+    this.#background.apply();
+  }
+
+  /** Sends the outbox from a background task. The session need not be started. */
+  async flush() {
+    // This notes what waits, so that its notification is removed once it is sent.
+    await this.#unsent.update();
+    await this.client.flush({ timeoutMs: FLUSH_TIMEOUT_MS });
+    await this.#unsent.update();
   }
 
   refreshPush() {
@@ -144,7 +189,11 @@ export class Session {
       return { serverKnows: false };
     });
     if (!serverKnows && this.alerts) this.#invalidateToken();
-    await Promise.all([this.alerts?.clear().catch(this.#report), this.modules.clearCaches?.().catch(this.#report)]);
+    await Promise.all([
+      this.#unsent.clear(),
+      this.alerts?.clear().catch(this.#report),
+      this.modules.clearCaches?.().catch(this.#report),
+    ]);
     this.#props().onSignedOut?.();
   }
 
@@ -161,14 +210,7 @@ export class Session {
     attempt();
   }
 
-  #background() {
-    this.client.background({ timeoutMs: BACKGROUND_TIMEOUT_MS }).catch(this.#report);
-  }
-
-  #foreground() {
-    this.client.foreground();
-    this.#phoneLocale = this.modules.locale?.() ?? systemLocale();
-    this.#changed();
+  #inFront() {
     this.refreshPush();
     this.alerts?.foreground().catch(this.#report);
   }

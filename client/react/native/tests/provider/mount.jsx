@@ -1,9 +1,10 @@
 import { expect } from "@jest/globals";
 import { render, waitFor } from "@testing-library/react-native";
-import { StrictMode, useEffect } from "react";
+import { StrictMode, useEffect, useState } from "react";
 import { useClient } from "tertulia-react";
 import {
   TertuliaProvider,
+  useChatStatus,
   useNative,
   useNotificationTap,
   usePush,
@@ -16,7 +17,8 @@ export async function mount(props) {
   const app = { taps: [], errors: [] };
   function Probe({ visible = null }) {
     const values = { client: useClient(), native: useNative(), push: usePush(), signOut: useSignOut() };
-    useEffect(() => void Object.assign(app, values));
+    const [[instance], status] = [useState({}), useChatStatus()];
+    useEffect(() => void Object.assign(app, values, { instance, status }));
     useNotificationTap((tap) => app.taps.push(tap));
     useVisibleChat(visible);
     return null;

@@ -1,51 +1,18 @@
-import { phone, PLACEHOLDER } from "./phone";
+import { phone } from "./phone";
 
 import { beforeEach, expect, jest, test } from "@jest/globals";
 import { act, fireEvent, render, screen } from "@testing-library/react-native";
 import fs from "node:fs";
 import { Linking, Platform, Text } from "react-native";
 import { expoSqlite } from "tertulia-client/sqlite";
+import { listView } from "tertulia-client/views";
 import { TertuliaProvider } from "tertulia-react-native";
 
 import { becomes, mount, textsOf } from "./mount";
-
-const [CHAT, OTHER] = ["01JAAAAAAAAAAAAAAAAAAAAAAA", "01JBBBBBBBBBBBBBBBBBBBBBBB"];
-const idOf = (seq) => `01JCCCCCCCCCCCCCCCCCCCCCC${seq}`;
-const tray = () => phone.tray.map((it) => it.request.identifier);
-const drawnByAndroid = (tag) => `expo-notifications://foreign_notifications?tag=${tag}&id=0`;
-
-function message(seq, conversation_id = CHAT, user_id = "ana") {
-  const event = {
-    kind: "message",
-    id: idOf(seq),
-    conversation_id,
-    seq,
-    message_no: seq,
-    sender_id: "bruno",
-    created_at_ms: Date.now(),
-    content: `text ${seq}`,
-  };
-  return {
-    type: "message",
-    user_id,
-    conversation_id,
-    event_id: event.id,
-    seq: String(seq),
-    event: JSON.stringify(event),
-  };
-}
+import { CHAT, drawnByAndroid, idOf, message, offlineAna, OTHER, tray } from "./offline";
 
 let ana;
-let count = 0;
-beforeEach(() => {
-  phone.isOnline = false;
-  ana = {
-    url: "http://chat.invalid",
-    userId: "ana",
-    token: () => "a token",
-    storage: { name: `test${count++}` },
-  };
-});
+beforeEach(() => void (ana = offlineAna()));
 
 test("each user has an outbox of their own, and other changes keep the client", async () => {
   const app = await mount(ana);
@@ -82,7 +49,7 @@ async function mountDamaged() {
   );
   const bytes = fs.readFileSync(`${phone.root}/${name}`);
   for (const { rootpage } of pages) bytes.fill("damage", (rootpage - 1) * 4096, rootpage * 4096);
-  ana.storage = { name: `test${count++}` };
+  ana = offlineAna();
   fs.writeFileSync(`${phone.root}/${ana.storage.name}.db`, bytes);
   return mount(ana);
 }
@@ -125,12 +92,40 @@ test("modules can be turned off", async () => {
   expect(app.errors[0].message).toContain("install expo-sqlite");
 });
 
+test("a function that the app has replaced or turned off does not return under another name", async () => {
+  const openFile = jest.fn(async () => {});
+  const { native } = await mount({ ...ana, modules: { pickPhotos: async () => [], takePhoto: null, openFile } });
+  await native.shareFile({ uri: "file:///a" });
+  expect([native.pickMedia, native.recordVideo, openFile.mock.calls.length]).toEqual([undefined, undefined, 1]);
+});
+
+test("the clock and the time zone are read again in front", async () => {
+  const app = await mount(ana);
+  expect(app.native).toMatchObject({ uses24HourClock: false, timeZone: "Europe/Madrid" });
+  phone.calendar = { uses24hourClock: true, timeZone: "America/New_York" };
+  await act(async () => phone.setAppState("active"));
+  expect(app.native).toMatchObject({ uses24HourClock: true, timeZone: "America/New_York" });
+});
+
+test("a chat that is known only from a notification has its title, after a restart too", async () => {
+  phone.tap(await phone.notify(message(1), "first", "Desk lamp"));
+  const titles = (client) =>
+    listView(client)
+      .getSnapshot()
+      .items.map((it) => it.title);
+  const first = await mount(ana);
+  expect(titles(first.client)).toEqual(["Desk lamp"]);
+  first.unmount();
+  expect(titles((await mount(ana)).client)).toEqual(["Desk lamp"]);
+});
+
 test("the prompt can wait, and after a denial the settings open", async () => {
   Platform.OS = "android";
   Object.assign(phone, { answer: "denied", language: "es-MX" });
   const app = await mount({ ...ana, push: { ask: false } });
   await becomes(() => app.push.status, "undetermined");
-  expect([phone.prompts, phone.channels.messages.name]).toEqual([0, "Mensajes"]);
+  expect(phone.prompts).toBe(0);
+  expect(phone.channels.messages).toMatchObject({ name: "Mensajes", enableVibrate: true });
   await act(app.push.enable);
   await act(app.push.enable);
   expect([app.push.status, phone.prompts, Linking.openSettings.mock.calls.length]).toEqual(["denied", 1, 1]);
@@ -140,7 +135,7 @@ test("a start in the background shows no prompt until the app is in front", asyn
   phone.setAppState("background");
   const app = await mount(ana);
   await becomes(() => app.push.status, "undetermined");
-  phone.setAppState("active");
+  act(() => phone.setAppState("active"));
   await becomes(() => app.client.push.state, "pending");
   expect([phone.prompts, phone.badge]).toEqual([1, null]);
 });
@@ -184,40 +179,6 @@ test("withdrawals work while nothing is rendered", async () => {
   await phone.notifySilently({ ...withdrawal, event_id: idOf(4), badge: "2" });
   await phone.notifySilently({ ...withdrawal, conversation_id: 7, badge: "9" });
   expect([tray(), phone.badge]).toEqual([["3", drawnByAndroid(OTHER)], 2]);
-});
-
-test("photos are scaled down, and no copy with the location stays", async () => {
-  const { native } = await mount(ana);
-  phone.photos = [
-    { fileName: "IMG.1.HEIC", mimeType: "image/heic", width: 3024, height: 4032, pixels: "a", gps: "40.4N" },
-    { fileName: null, mimeType: "image/png", width: 9000, height: 1, pixels: "b" },
-    { fileName: "small", width: 30, height: 20, pixels: "c", gps: "40.4N" },
-    { fileName: "cat.gif", mimeType: "image/gif", width: 3000, height: 20 },
-  ];
-  expect(await native.pickPhotos()).toMatchObject([
-    { name: "IMG.1.jpg", content_type: "image/jpeg", width: 1536, height: 2048, placeholder: PLACEHOLDER },
-    { name: "photo.png", content_type: "image/png", width: 2048, height: 1 },
-    { name: "small.jpg", width: 30, height: 20 },
-    { name: "cat.gif", content_type: "image/gif", width: 3000 },
-  ]);
-  phone.photos = [{ gps: "40.4N" }];
-  await expect(native.pickPhotos()).rejects.toMatchObject({ code: "unreadable_photo" });
-  expect(phone.filesWith("40.4N")).toEqual([]);
-  phone.photos = null;
-  expect(await native.pickPhotos()).toEqual([]);
-  await expect(native.takePhoto()).rejects.toMatchObject({ code: "permission_denied" });
-});
-
-test.each([
-  ["Año 2026 (1).pdf", "Año 2026 (1).pdf"],
-  ["../../a%2Fb#.db", "_.._a_2Fb_.db"],
-  ["..", "file"],
-  [`${"字".repeat(200)}.txt`, `${"字".repeat(56)}.txt`],
-])("a file is shared under a name that stays in its folder (%#)", async (name, shared) => {
-  const { native } = await mount(ana);
-  fs.writeFileSync(`${phone.root}/received`, "bytes");
-  await native.openFile({ uri: `file://${phone.root}/received`, name });
-  expect(phone.shared).toBe(`cache/tertulia-temporary/shared/${shared}`);
 });
 
 test("a sign-out without a network wipes the phone, and ends the token when the network is back", async () => {

@@ -2,6 +2,8 @@ import { phone } from "./phone";
 
 import { expect, test } from "@jest/globals";
 import { act } from "@testing-library/react-native";
+import { Platform } from "react-native";
+import { defineBackgroundAccount } from "tertulia-react-native";
 
 import { account, connect, pushed } from "./cluster";
 import { becomes, mount, textsOf } from "./mount";
@@ -118,4 +120,57 @@ test("a device that is registered with Expo's token needs no network to return t
   phone.language = "es";
   phone.setAppState("active");
   await becomes(() => [app.client.push.state, app.errors], ["pending", []]);
+});
+
+test("an upload outlasts the background time, and its message follows", async () => {
+  const [ana, bruno] = [await account("ana"), await connect(await account("bruno"))];
+  const { client, native } = await mount({ ...ana, push: false, modules: { keepAwake: null } });
+  phone.photos = [{ width: 1, height: 1, pixels: "slow" }];
+  let finish;
+  phone.beforeUpload = () => new Promise((resolve) => (finish = resolve));
+  await client.send(client.direct(bruno.userId), { content: "a photo", files: await native.pickPhotos() });
+  await becomes(() => Boolean(finish), true);
+  phone.setAppState("background");
+  await becomes(() => client.state, "offline");
+  finish();
+  await becomes(() => textsOf(bruno, bruno.direct(ana.userId)), ["a photo"]);
+  await becomes(() => [client.state, phone.tasks.size], ["offline", 0]);
+});
+
+test.each([
+  ["the mounted provider", "ios"],
+  ["the app's stored sign-in", "android"],
+])("the background task sends with %s, and removes the notification", async (_, os) => {
+  Platform.OS = os;
+  const [ana, bruno] = [await account("ana"), await connect(await account("bruno"))];
+  const app = await mount({ ...ana, modules: { keepAwake: null } });
+  await becomes(() => [app.client.isCaughtUp, phone.permission], [true, "granted"]);
+  phone.setOnline(false);
+  await app.client.send(app.client.direct(bruno.userId), "from the tunnel");
+  phone.setAppState("background");
+  await becomes(() => [phone.scheduled.size, phone.tasks.size], [1, 1]);
+  await phone.showScheduled();
+  if (os === "android") app.unmount();
+  await becomes(() => [app.client.state, app.client.retryInMs], ["offline", null]);
+  defineBackgroundAccount(async () => (os === "android" ? ana : null));
+  phone.isOnline = true;
+  await phone.runTasks();
+  expect([phone.tray, phone.filesWith(ana.token)]).toEqual([[], []]);
+  await becomes(() => [textsOf(bruno, bruno.direct(ana.userId)), phone.tasks.size], [["from the tunnel"], 0]);
+});
+
+test("under Android's picker the client stays connected, until a message comes for the open chat", async () => {
+  Platform.OS = "android";
+  const [ana, bruno] = [await account("ana"), await connect(await account("bruno"))];
+  const { client, native } = await mount({ ...ana, push: false });
+  await becomes(() => client.isCaughtUp, true);
+  client.show(client.direct(bruno.userId));
+  phone.whilePicking = async () => {
+    phone.setAppState("background");
+    await client.request("ping");
+    await bruno.send(bruno.direct(ana.userId), "are you there?");
+    await becomes(() => client.state, "offline");
+  };
+  await native.pickPhotos();
+  expect(client.shown.unreadVisible).toBe(1);
 });

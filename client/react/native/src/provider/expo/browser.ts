@@ -2,6 +2,10 @@
 
 import { rgbaToThumbHash } from "thumbhash";
 
+import { metadataPatches, type ReadBytes } from "./video-metadata";
+
+const DECODE_TIMEOUT_MS = 10_000;
+
 export async function thumbHashInBrowser(uri: string, { width, height }: { width: number; height: number }) {
   const image = Object.assign(document.createElement("img"), { src: uri });
   await image.decode();
@@ -20,4 +24,47 @@ export async function saveInBrowser({ uri, name = "" }: { uri: string; name?: st
     target: "_blank",
     rel: "noreferrer",
   }).click();
+}
+
+export const readInBrowser =
+  (blob: Blob): ReadBytes =>
+  async (offset, length) =>
+    new Uint8Array(await blob.slice(offset, offset + length).arrayBuffer());
+
+export async function withoutMetadataInBrowser(video: Blob) {
+  const parts: BlobPart[] = [];
+  let end = 0;
+  for (const { offset, bytes } of await metadataPatches(readInBrowser(video), video.size)) {
+    parts.push(video.slice(end, offset), bytes);
+    end = offset + bytes.length;
+  }
+  return new Blob([...parts, video.slice(end)], { type: video.type });
+}
+
+export async function firstFrameInBrowser(uri: string) {
+  const video = Object.assign(document.createElement("video"), { muted: true, playsInline: true, preload: "auto" });
+  const after = (event: string, changes: Partial<HTMLVideoElement>) =>
+    new Promise((resolve, reject) => {
+      const fail = () => reject(new Error("the video cannot be decoded"));
+      const timer = setTimeout(fail, DECODE_TIMEOUT_MS);
+      video.onerror = fail;
+      video.addEventListener(event, () => resolve(clearTimeout(timer)), { once: true });
+      Object.assign(video, changes);
+    });
+  try {
+    await after("loadedmetadata", { src: uri });
+    // A browser's own recording states no duration. Seeking past its end finds it.
+    if (video.duration === Infinity) await after("seeked", { currentTime: Number.MAX_SAFE_INTEGER });
+    // Safari decodes no frame before a seek.
+    await after("seeked", { currentTime: 0.001 });
+    const canvas = Object.assign(document.createElement("canvas"), {
+      width: video.videoWidth,
+      height: video.videoHeight,
+    });
+    canvas.getContext("2d")?.drawImage(video, 0, 0);
+    return { uri: canvas.toDataURL("image/jpeg"), durationMs: video.duration * 1000 };
+  } finally {
+    video.removeAttribute("src");
+    video.load();
+  }
 }

@@ -1,9 +1,14 @@
 // The client's file store on expo-file-system. No file's bytes pass through JavaScript.
 
+import { AppState } from "react-native";
 import type { FileStore } from "tertulia-client/files";
 
 import type { Libraries } from "./installed";
+import { keepAwake } from "./native-module";
 import type { TemporaryFiles } from "./temporary";
+
+/** iOS wakes the app only briefly for a finished upload, whose message has yet to be sent. */
+const AFTER_UPLOAD_MS = 15_000;
 
 export function expoFiles(fs: Libraries["fileSystem"], folderName: string, temporary?: TemporaryFiles): FileStore {
   // Not the cache, which the system may purge while a file waits in the outbox.
@@ -44,6 +49,7 @@ export function expoFiles(fs: Libraries["fileSystem"], folderName: string, tempo
         signal: signal as AbortSignal,
         onProgress: ({ bytesSent }) => progress(bytesSent),
       });
+      if (keepAwake && AppState.currentState === "background") setTimeout(keepAwake(), AFTER_UPLOAD_MS);
       return status;
     },
 

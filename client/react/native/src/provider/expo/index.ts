@@ -1,29 +1,46 @@
 // The default native modules, made from the libraries that are installed.
 
-import { Linking, Platform } from "react-native";
+import { PermissionsAndroid, Platform, Vibration } from "react-native";
 import { browserFiles } from "tertulia-client/files";
 import { expoSqlite } from "tertulia-client/sqlite";
 
 import type { NativeModules, PhotoOptions } from "../modules";
-import { saveInBrowser } from "./browser";
 import { expoFiles } from "./files";
 import { installed } from "./installed";
+import { keepAwake } from "./native-module";
 import { defineBackgroundTask, expoNotifications } from "./notifications";
+import { expoOutboxTask } from "./outbox-task";
 import { pickers } from "./pickers";
 import { TemporaryFiles } from "./temporary";
+import { viewers } from "./viewers";
+
+const VIBRATION_MS = 40;
 
 // The system can start the app for a silent push without rendering anything.
 defineBackgroundTask(installed);
 
+export const outboxTask =
+  installed.backgroundTask && installed.taskManager && expoOutboxTask(installed.backgroundTask, installed.taskManager);
+
+export const defaultSettings: NativeModules = {
+  locale: () => installed.localization?.getLocales()[0]?.languageTag,
+  clock() {
+    const calendar = installed.localization?.getCalendars()[0];
+    return { uses24HourClock: calendar?.uses24hourClock ?? undefined, timeZone: calendar?.timeZone ?? undefined };
+  },
+};
+
 let temporary: TemporaryFiles | undefined;
 
 export function defaultModules(storageName: string, photos?: PhotoOptions): NativeModules {
-  const { application, clipboard, constants, crypto, fileSystem, image, localization, notifications, sqlite } =
-    installed;
+  const { application, clipboard, constants, crypto, fileSystem, image, notifications, sqlite } = installed;
   temporary ??= fileSystem && new TemporaryFiles(fileSystem);
   const isWeb = Platform.OS === "web";
   return {
+    ...defaultSettings,
     ...pickers(installed, temporary, photos),
+    ...viewers(installed, temporary),
+    adoptFile: async (uri) => (await temporary?.adopt(uri)) ?? uri,
     openDatabase:
       sqlite &&
       (async (fileName) => {
@@ -36,9 +53,10 @@ export function defaultModules(storageName: string, photos?: PhotoOptions): Nati
       : fileSystem && expoFiles(fileSystem, `${storageName}-files`, temporary),
     notifications: notifications && expoNotifications(notifications, installed),
     watchNetwork,
-    openFile: isWeb ? saveInBrowser : fileOpener(temporary),
+    keepAwake,
+    scheduleOutboxTask: outboxTask?.schedule,
+    vibrate: isWeb ? undefined : () => void vibrate().catch(console.warn),
     copyText: clipboard && (async (text) => void (await clipboard.setStringAsync(text))),
-    locale: () => localization?.getLocales()[0]?.languageTag,
     random: crypto && ((bytes) => crypto.getRandomValues(bytes)),
     appVersion: constants?.default.expoConfig?.version ?? application?.nativeApplicationVersion ?? undefined,
     async clearCaches() {
@@ -63,11 +81,8 @@ function watchNetwork(listener: (isConnected: boolean) => void) {
   return () => subscription?.remove();
 }
 
-function fileOpener(temporary?: TemporaryFiles): NativeModules["openFile"] {
-  const { sharing } = installed;
-  if (!sharing || !temporary) return undefined;
-  return async ({ uri, name, content_type }) => {
-    if (/^https?:/i.test(uri)) return Linking.openURL(uri);
-    await sharing.shareAsync(name ? await temporary.copyAs(uri, name) : uri, { mimeType: content_type });
-  };
+async function vibrate() {
+  // Android crashes an app that vibrates without having declared it.
+  if (Platform.OS === "android" && !(await PermissionsAndroid.check("android.permission.VIBRATE" as never))) return;
+  Vibration.vibrate(VIBRATION_MS);
 }

@@ -8,6 +8,8 @@ import { Platform } from "react-native";
 export interface Libraries {
   expo: typeof import("expo");
   application: typeof import("expo-application");
+  audio: typeof import("expo-audio");
+  backgroundTask: typeof import("expo-background-task");
   clipboard: typeof import("expo-clipboard");
   constants: typeof import("expo-constants");
   crypto: typeof import("expo-crypto");
@@ -16,6 +18,7 @@ export interface Libraries {
   image: typeof import("expo-image");
   imageManipulator: typeof import("expo-image-manipulator");
   imagePicker: typeof import("expo-image-picker");
+  intentLauncher: typeof import("expo-intent-launcher");
   localization: typeof import("expo-localization");
   network: typeof import("expo-network");
   netInfo: typeof import("@react-native-community/netinfo");
@@ -23,6 +26,7 @@ export interface Libraries {
   sharing: typeof import("expo-sharing");
   sqlite: typeof import("expo-sqlite");
   taskManager: typeof import("expo-task-manager");
+  video: typeof import("expo-video");
 }
 
 export const installed: Partial<Libraries> = {};
@@ -43,6 +47,9 @@ try {
 } catch {}
 try {
   installed.application = require("expo-application");
+} catch {}
+try {
+  installed.audio = require("expo-audio");
 } catch {}
 try {
   installed.clipboard = require("expo-clipboard");
@@ -69,6 +76,9 @@ try {
   installed.imagePicker = require("expo-image-picker");
 } catch {}
 try {
+  if (Platform.OS === "android") installed.intentLauncher = require("expo-intent-launcher");
+} catch {}
+try {
   installed.localization = require("expo-localization");
 } catch {}
 try {
@@ -87,5 +97,11 @@ try {
   installed.sqlite = require("expo-sqlite");
 } catch {}
 try {
-  if (installed.notifications) installed.taskManager = require("expo-task-manager");
+  if (isPhone && !installed.expo?.isRunningInExpoGo()) installed.taskManager = require("expo-task-manager");
+} catch {}
+try {
+  if (installed.taskManager) installed.backgroundTask = require("expo-background-task");
+} catch {}
+try {
+  installed.video = require("expo-video");
 } catch {}

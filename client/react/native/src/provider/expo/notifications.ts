@@ -3,17 +3,21 @@
 import type { DevicePushToken, Notification, NotificationResponse, NotificationTaskPayload } from "expo-notifications";
 import { Platform } from "react-native";
 
-import type { Notifications } from "../modules";
+import { CHANNEL, type Notifications } from "../modules";
 import { handleBackgroundPush } from "../tray";
 import type { Libraries } from "./installed";
 
 const TASK = "tertulia-notifications";
 const SYSTEM_DRAWN = /^expo-notifications:\/\/foreign_notifications\?tag=([^&]+)/;
 
+let lastTap: string | undefined;
+
 /** On iOS, `content.data` is only the payload's `body`, which FCM does not send. */
 function dataOf({ request }: Notification): unknown {
   return request.content.data ?? (request.trigger as { payload?: unknown } | null)?.payload;
 }
+
+const titleOf = ({ request }: Notification) => request.content.title ?? undefined;
 
 export function expoNotifications(
   library: Libraries["notifications"],
@@ -60,13 +64,12 @@ export function expoNotifications(
           return { shouldShowBanner: show, shouldShowList: show, shouldPlaySound: show, shouldSetBadge: false };
         },
       });
-      let lastTap: string | undefined;
       const responded = (response: NotificationResponse | null) => {
         if (response?.actionIdentifier !== library.DEFAULT_ACTION_IDENTIFIER) return;
         // A cold start can report its tap in both ways.
         const tap = `${response.notification.request.identifier} ${response.notification.date}`;
         if (tap === lastTap) return library.clearLastNotificationResponse();
-        if (!tapped(dataOf(response.notification))) return;
+        if (!tapped(dataOf(response.notification), titleOf(response.notification))) return;
         lastTap = tap;
         library.clearLastNotificationResponse();
       };
@@ -88,8 +91,24 @@ export function expoNotifications(
     async presented() {
       return (await library.getPresentedNotificationsAsync()).map((notification) => {
         const id = notification.request.identifier;
-        return { id, data: dataOf(notification), tag: SYSTEM_DRAWN.exec(id)?.[1] };
+        return { id, data: dataOf(notification), title: titleOf(notification), tag: SYSTEM_DRAWN.exec(id)?.[1] };
       });
+    },
+
+    schedule: ({ id, title, body, data, afterMs }) =>
+      library.scheduleNotificationAsync({
+        identifier: id,
+        content: { title, body, data, sound: true },
+        trigger: {
+          type: library.SchedulableTriggerInputTypes.TIME_INTERVAL,
+          seconds: Math.ceil(afterMs / 1000),
+          channelId: CHANNEL,
+        },
+      }),
+
+    async cancel(id) {
+      await library.cancelScheduledNotificationAsync(id);
+      await library.dismissNotificationAsync(id);
     },
 
     dismiss: (id) => library.dismissNotificationAsync(id),
@@ -101,6 +120,7 @@ export function expoNotifications(
             name,
             importance: library.AndroidImportance.HIGH,
             showBadge: true,
+            enableVibrate: true,
           }),
     // Android's launchers count notifications. Setting 0 there would dismiss all of the app's, not only those of chats.
     setBadge: isIos ? (count) => library.setBadgeCountAsync(count) : undefined,

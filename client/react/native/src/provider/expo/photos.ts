@@ -4,47 +4,71 @@ import { Platform } from "react-native";
 
 import { NativeError, type PickedFile } from "../context";
 import type { PhotoOptions } from "../modules";
-import { thumbHashInBrowser } from "./browser";
+import { readInBrowser, thumbHashInBrowser } from "./browser";
+import { formatOf, HEAD_BYTES, type ImageFormat } from "./image-format";
 import type { Libraries } from "./installed";
 import type { TemporaryFiles } from "./temporary";
 
-const PLACEHOLDER_SIDE = 64;
+const BROWSER_PLACEHOLDER_SIDE = 64;
+/** expo-image keeps on disk whatever it loads, so it gets little more than the placeholder shows. */
+const PLACEHOLDER_SIDE = 16;
 
 interface Size {
   width: number;
   height: number;
 }
 
+interface Details extends ImageFormat {
+  fileName?: string | null;
+}
+
 export interface Photo extends Size {
   uri: string;
   fileName?: string | null;
+  fileSize?: number;
   mimeType?: string;
 }
 
-interface Tools extends PhotoOptions {
+export interface PhotoTools extends PhotoOptions {
   imageManipulator: Libraries["imageManipulator"];
   image?: Libraries["image"];
   temporary?: TemporaryFiles;
 }
 
-export async function preparePhoto(photo: Photo, tools: Tools): Promise<PickedFile> {
-  // A GIF would lose its animation, and cameras make none. A PNG would lose its transparency as a JPEG.
-  const format = photo.mimeType === "image/gif" ? "gif" : photo.mimeType === "image/png" ? "png" : "jpeg";
+type Source = Parameters<Libraries["imageManipulator"]["ImageManipulator"]["manipulate"]>[0];
+
+export async function preparePhoto(photo: Photo, tools: PhotoTools): Promise<PickedFile> {
+  const head = await headOf(photo.uri, tools).catch(() => undefined);
+  const details = { ...formatOf(photo.mimeType, head ?? new Uint8Array()), fileName: photo.fileName };
+  // Cameras make no animations, so these have no location to lose.
+  if (details.isAnimated) return { ...(await described(photo, details, tools)), size: photo.fileSize };
   try {
-    const { uri, width, height } = format === "gif" ? photo : await encode(photo.uri, format, tools);
-    return {
-      source: uri,
-      uri,
-      name: `${photo.fileName?.replace(/\.[^.]*$/, "") || "photo"}.${format === "jpeg" ? "jpg" : format}`,
-      content_type: `image/${format}`,
-      ...(width > 0 && height > 0 && { width, height }),
-      placeholder: await placeholderOf(uri, { width, height }, tools).catch(() => undefined),
-    };
+    return await encodePhoto(photo.uri, details, tools);
   } catch (cause) {
     throw new NativeError("unreadable_photo", "the photo could not be read or scaled", { cause });
   } finally {
-    if (format !== "gif") tools.temporary?.remove(photo.uri);
+    tools.temporary?.remove(photo.uri);
   }
+}
+
+export async function encodePhoto(source: Source, details: Details, tools: PhotoTools) {
+  return described(await encode(source, details.format, tools), details, tools);
+}
+
+async function headOf(uri: string, { temporary }: PhotoTools) {
+  if (Platform.OS === "web") return readInBrowser(await (await fetch(uri)).blob())(0, HEAD_BYTES);
+  return temporary?.edit(uri, async (bytes) => bytes.read(0, HEAD_BYTES));
+}
+
+async function described({ uri, width, height }: Photo, { format, fileName }: Details, tools: PhotoTools) {
+  return {
+    source: uri,
+    uri,
+    name: `${fileName?.replace(/\.[^.]*$/, "") || "photo"}.${format === "jpeg" ? "jpg" : format}`,
+    content_type: `image/${format}`,
+    ...(width > 0 && height > 0 && { width, height }),
+    placeholder: await placeholderOf(uri, { width, height }, tools).catch(() => undefined),
+  };
 }
 
 function fitted({ width, height }: Size, maxSide: number): Size {
@@ -53,12 +77,12 @@ function fitted({ width, height }: Size, maxSide: number): Size {
 }
 
 async function encode(
-  uri: string,
-  format: "png" | "jpeg",
-  { imageManipulator, temporary, maxSide = 2048, quality = 0.8 }: Tools,
+  source: Source,
+  format: ImageFormat["format"],
+  { imageManipulator, temporary, maxSide = 2048, quality = 0.8 }: PhotoTools,
 ) {
   const { ImageManipulator, SaveFormat } = imageManipulator;
-  const context = ImageManipulator.manipulate(uri);
+  const context = ImageManipulator.manipulate(source);
   const held: { release(): void; uri?: string }[] = [context];
   try {
     // The decoded size, because a picker's may be that before rotation.
@@ -81,10 +105,16 @@ async function encode(
   }
 }
 
-async function placeholderOf(uri: string, size: Size, { image }: Tools) {
-  if (Platform.OS === "web") return thumbHashInBrowser(uri, fitted(size, PLACEHOLDER_SIDE));
-  if (!image) return undefined;
-  // Given the URI of an image that it cannot read, generateThumbhashAsync never settles on iOS.
-  const small = await image.Image.loadAsync({ uri }, { maxWidth: PLACEHOLDER_SIDE, maxHeight: PLACEHOLDER_SIDE });
-  return image.Image.generateThumbhashAsync(small).finally(() => small.release());
+async function placeholderOf(uri: string, size: Size, tools: PhotoTools) {
+  if (Platform.OS === "web") return thumbHashInBrowser(uri, fitted(size, BROWSER_PLACEHOLDER_SIDE));
+  if (!tools.image) return undefined;
+  const { Image } = tools.image;
+  const small = await encode(uri, "png", { ...tools, maxSide: PLACEHOLDER_SIDE });
+  try {
+    // Given the URI of an image that it cannot read, generateThumbhashAsync never settles on iOS.
+    const loaded = await Image.loadAsync({ uri: small.uri });
+    return await Image.generateThumbhashAsync(loaded).finally(() => loaded.release());
+  } finally {
+    tools.temporary?.remove(small.uri);
+  }
 }

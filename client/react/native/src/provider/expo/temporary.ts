@@ -5,6 +5,12 @@ import type { Libraries } from "./installed";
 /** At four bytes each, these fit the 255 bytes of a file name. */
 const NAME_CHARACTERS_MAX = 60;
 
+interface OpenFile {
+  size: number;
+  read: (offset: number, length: number) => Uint8Array;
+  write: (offset: number, bytes: Uint8Array) => void;
+}
+
 export class TemporaryFiles {
   readonly #fs;
   readonly #folder;
@@ -29,18 +35,53 @@ export class TemporaryFiles {
 
   /** Moves a picker's copy into the folder. The user's own file stays, and is copied if Android only lends it. */
   async adopt(uri: string) {
-    const isLent = uri.startsWith("content://");
-    if (!isLent && !uri.startsWith(this.#fs.Paths.cache.uri)) return uri;
+    return uri.startsWith("content://") || this.#isCached(uri) ? this.own(uri) : uri;
+  }
+
+  /** The same, but the user's own file is always copied. */
+  async own(uri: string) {
     this.#folder.create({ intermediates: true, idempotent: true });
     const file = new this.#fs.File(uri);
     const target = new this.#fs.File(this.#folder, Math.random().toString(36).slice(2) + safeName(file.name));
-    await (isLent ? file.copy(target) : file.move(target));
+    await (this.#isCached(uri) ? file.move(target) : file.copy(target));
     return target.uri;
+  }
+
+  #isCached(uri: string) {
+    return uri.startsWith(this.#fs.Paths.cache.uri);
   }
 
   remove(uri: string) {
     const file = this.has(uri) ? new this.#fs.File(uri) : null;
     if (file?.exists) file.delete();
+  }
+
+  /** Opens a copy in the folder. Any other file is the user's own, and is left alone. */
+  async edit<T>(uri: string, work: (file: OpenFile) => Promise<T>) {
+    if (!this.has(uri)) return undefined;
+    const handle = new this.#fs.File(uri).open(this.#fs.FileMode.ReadWrite);
+    const at = (offset: number) => Object.assign(handle, { offset });
+    try {
+      return await work({
+        size: handle.size ?? 0,
+        read: (offset, length) => at(offset).readBytes(length),
+        write: (offset, bytes) => at(offset).writeBytes(bytes),
+      });
+    } finally {
+      handle.close();
+    }
+  }
+
+  /** Runs the image picker, and removes what it leaves behind: on iOS, the original of each video that it converts. */
+  async withoutLeftovers<T>(pick: () => Promise<T>) {
+    const folder = new this.#fs.Directory(this.#fs.Paths.cache, "ImagePicker");
+    const list = () => (folder.exists ? folder.list() : []);
+    const before = new Set(list().map((it) => it.uri));
+    try {
+      return await pick();
+    } finally {
+      for (const file of list()) if (!before.has(file.uri)) file.delete();
+    }
   }
 
   /** A copy under the name that its sender chose. It stays until the next one, because another app may be reading it. */

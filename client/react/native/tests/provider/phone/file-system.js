@@ -4,7 +4,7 @@ import fs from "node:fs";
 import path from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 
-export function fileSystem(root) {
+export function fileSystem(root, phone) {
   class Entry {
     constructor(first, ...names) {
       this.path = path.join(first.path ?? fileURLToPath(first.replace("content://documents", "file://")), ...names);
@@ -34,13 +34,33 @@ export function fileSystem(root) {
     get size() {
       return fs.statSync(this.path).size;
     }
+    get contentUri() {
+      return `content://app${this.path}`;
+    }
+    open(mode) {
+      const descriptor = fs.openSync(this.path, { rw: "r+" }[mode]);
+      return {
+        offset: 0,
+        size: this.size,
+        readBytes(length) {
+          const bytes = new Uint8Array(length);
+          return bytes.slice(0, fs.readSync(descriptor, bytes, 0, length, this.offset));
+        },
+        writeBytes(bytes) {
+          fs.writeSync(descriptor, bytes, 0, bytes.length, this.offset);
+        },
+        close: () => fs.closeSync(descriptor),
+      };
+    }
     async copy(target, { overwrite } = {}) {
       fs.copyFileSync(this.path, target.path, overwrite ? 0 : fs.constants.COPYFILE_EXCL);
     }
     async move(target) {
       fs.renameSync(this.path, target.path);
     }
-    async upload(url, { httpMethod = "POST", headers, onProgress }) {
+    async upload(url, { httpMethod = "POST", headers, signal, onProgress }) {
+      await phone.beforeUpload?.();
+      if (signal.aborted) throw new Error("the upload was cancelled");
       const { status } = await fetch(url, { method: httpMethod, headers, body: fs.readFileSync(this.path) });
       onProgress({ bytesSent: this.size });
       return { status };
@@ -55,5 +75,5 @@ export function fileSystem(root) {
 
   const [cache, document] = ["cache", "document"].map((name) => new Directory({ path: root }, name));
   for (const folder of [cache, document]) folder.create({ idempotent: true, intermediates: true });
-  return { File, Directory, Paths: { cache, document } };
+  return { File, Directory, FileMode: { ReadWrite: "rw" }, Paths: { cache, document } };
 }

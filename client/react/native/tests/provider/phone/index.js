@@ -6,18 +6,21 @@ import { randomBytes, randomFillSync } from "node:crypto";
 import fs from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { fileURLToPath } from "node:url";
 import { AppState, Platform } from "react-native";
 
 import Database from "../../../../../../tests/sqlite/index.cjs";
 import { fileSystem } from "./file-system";
+import { media } from "./media";
 import { notifications, subscribe } from "./notifications";
+import { system } from "./system";
 
 configure({ asyncUtilTimeout: 30_000 });
 
 const root = fs.mkdtempSync(path.join(tmpdir(), "tertulia-phone-"));
 const [appStates, networks, sockets] = [new Set(), new Set(), new Set()];
-export const PLACEHOLDER = "1QcSHQRnh493V4dIh4eXh1h4kJUI";
+
+export { PLACEHOLDER } from "./media";
 
 export const phone = {
   root,
@@ -42,6 +45,9 @@ beforeEach(() => {
   Object.assign(phone, { isOnline: true, isExpoGo: false, language: "en-US", photos: [], shared: null });
   Object.assign(phone, { permission: "undetermined", answer: "granted", prompts: 0, channels: {} });
   Object.assign(phone, { token: randomBytes(32).toString("hex"), tray: [], badge: null, lastResponse: null });
+  Object.assign(phone, { scheduled: new Map(), awake: new Set(), tasks: new Set(), viewed: null, hasViewer: true });
+  Object.assign(phone, { calendar: { uses24hourClock: false, timeZone: "Europe/Madrid" }, mayUseCamera: false });
+  Object.assign(phone, { imageCache: [], whilePicking: null, beforeUpload: null });
   AppState.currentState = "active";
   Platform.OS = "ios";
 });
@@ -65,34 +71,6 @@ globalThis.WebSocket = function (url, protocols) {
   return socket;
 };
 
-/** Here a photo is JSON: `width`, `height`, `pixels`, and any metadata. */
-function cached(photo) {
-  const file = path.join(root, "cache", randomBytes(8).toString("hex"));
-  fs.writeFileSync(file, JSON.stringify(photo));
-  return pathToFileURL(file).href;
-}
-
-function manipulate(uri) {
-  const { pixels, ...photo } = JSON.parse(fs.readFileSync(fileURLToPath(uri)));
-  let { width, height } = photo;
-  return {
-    release() {},
-    resize(size) {
-      ({ width, height } = size);
-      return this;
-    },
-    async renderAsync() {
-      if (!pixels) throw new Error("Could not load the image");
-      return {
-        width,
-        height,
-        release() {},
-        saveAsync: async () => ({ width, height, uri: cached({ width, height, pixels }) }),
-      };
-    },
-  };
-}
-
 async function openDatabaseAsync(name) {
   const database = new Database(path.join(root, name));
   const run = async (sql, values = []) => {
@@ -102,11 +80,13 @@ async function openDatabaseAsync(name) {
   return { getAllAsync: run, runAsync: run, closeAsync: async () => database.close() };
 }
 
-const push = notifications(phone);
-Object.assign(phone, push.controls);
+const tasks = new Map();
+const [push, os] = [notifications(phone, tasks), system(phone, tasks)];
+Object.assign(phone, push.controls, os.controls);
 
 const libraries = {
-  expo: { isRunningInExpoGo: () => phone.isExpoGo },
+  ...media(phone),
+  ...os.libraries,
   "expo-application": { getIosPushNotificationServiceEnvironmentAsync: async () => "production" },
   "expo-constants": { default: { expoConfig: { version: "4.2.0-beta", extra: { eas: { projectId: "project" } } } } },
   "expo-crypto": { getRandomValues: randomFillSync },
@@ -117,25 +97,11 @@ const libraries = {
       return { assets: [{ uri, name: phone.document }] };
     },
   },
-  "expo-file-system": fileSystem(root),
-  "expo-image": {
-    Image: Object.assign(() => null, {
-      loadAsync: async () => ({ release() {} }),
-      generateThumbhashAsync: async () => PLACEHOLDER,
-      clearDiskCache: async () => true,
-      clearMemoryCache: async () => true,
-    }),
-  },
-  "expo-image-manipulator": { ImageManipulator: { manipulate }, SaveFormat: { JPEG: "jpeg", PNG: "png" } },
-  "expo-image-picker": {
-    launchImageLibraryAsync: async () => ({ assets: phone.photos?.map((it) => ({ ...it, uri: cached(it) })) ?? null }),
-    requestCameraPermissionsAsync: async () => ({ granted: false }),
-  },
-  "expo-localization": { getLocales: () => [{ languageTag: phone.language }] },
+  "expo-file-system": fileSystem(root, phone),
+  "expo-localization": { getLocales: () => [{ languageTag: phone.language }], getCalendars: () => [phone.calendar] },
   "expo-network": { addNetworkStateListener: (listener) => subscribe(networks, listener) },
   "expo-notifications": push.library,
   "expo-sharing": { shareAsync: async (uri) => (phone.shared = path.relative(root, fileURLToPath(uri))) },
   "expo-sqlite": { openDatabaseAsync, deleteDatabaseAsync: async (name) => fs.rmSync(path.join(root, name)) },
-  "expo-task-manager": push.taskManager,
 };
 for (const [name, library] of Object.entries(libraries)) jest.doMock(name, () => library);

@@ -1,5 +1,6 @@
 // expo-notifications as its Swift and Kotlin sources behave.
 
+import { randomBytes } from "node:crypto";
 import { AppState, Platform } from "react-native";
 
 const DEFAULT_ACTION_IDENTIFIER = "expo.modules.notifications.actions.DEFAULT";
@@ -9,8 +10,8 @@ export function subscribe(listeners, listener) {
   return { remove: () => listeners.delete(listener) };
 }
 
-export function notifications(phone) {
-  const [taps, tokens, tasks] = [new Set(), new Set(), new Map()];
+export function notifications(phone, tasks) {
+  const [taps, tokens] = [new Set(), new Set()];
   let handler, task;
   let count = 0;
   const permissions = async () => ({
@@ -21,6 +22,7 @@ export function notifications(phone) {
   const library = {
     DEFAULT_ACTION_IDENTIFIER,
     AndroidImportance: { HIGH: 6 },
+    SchedulableTriggerInputTypes: { TIME_INTERVAL: "timeInterval" },
     IosAuthorizationStatus: { PROVISIONAL: 3 },
     BackgroundNotificationTaskResult: { NewData: 0, NoData: 1 },
     getPermissionsAsync: permissions,
@@ -30,7 +32,7 @@ export function notifications(phone) {
       return permissions();
     },
     async getDevicePushTokenAsync() {
-      controls.changeToken(phone.token);
+      controls.changeToken(phone.token ?? randomBytes(32).toString("hex"));
       return { data: phone.token };
     },
     async getExpoPushTokenAsync({ devicePushToken }) {
@@ -49,6 +51,8 @@ export function notifications(phone) {
     setNotificationChannelAsync: async (id, channel) => (phone.channels[id] = channel),
     getPresentedNotificationsAsync: async () => phone.tray,
     dismissNotificationAsync: async (id) => (phone.tray = phone.tray.filter((it) => it.request.identifier !== id)),
+    scheduleNotificationAsync: async (request) => phone.scheduled.set(request.identifier, request),
+    cancelScheduledNotificationAsync: async (id) => phone.scheduled.delete(id),
     async setBadgeCountAsync(badge) {
       phone.badge = badge;
       if (Platform.OS === "android" && badge === 0) phone.tray = [];
@@ -61,12 +65,21 @@ export function notifications(phone) {
       phone.token = data;
       for (const listener of tokens) listener({ data });
     },
-    async notify(data, identifier = `notification-${count}`) {
-      const notification = { date: count++, request: { identifier, content: { data }, trigger: { type: "push" } } };
+    async notify(data, identifier = `notification-${count}`, title = null) {
+      const notification = {
+        date: count++,
+        request: { identifier, content: { data, title }, trigger: { type: "push" } },
+      };
       const asks = handler && AppState.currentState === "active";
       if (!asks || (await handler.handleNotification(notification)).shouldShowBanner)
         phone.tray = [...phone.tray, notification];
       return notification;
+    },
+    /** Lets the time of the scheduled notifications come. */
+    async showScheduled() {
+      const due = [...phone.scheduled.values()];
+      phone.scheduled.clear();
+      for (const { identifier, content } of due) await controls.notify(content.data, identifier, content.title);
     },
     notifySilently: (data) => task({ data: { notification: null, data: { dataString: JSON.stringify(data) } } }),
     tap(notification) {
@@ -76,5 +89,5 @@ export function notifications(phone) {
     },
   };
 
-  return { library, controls, taskManager: { defineTask: (name, run) => tasks.set(name, run) } };
+  return { library, controls };
 }

@@ -1,0 +1,107 @@
+// Moves the client to the background and back as the app's state changes.
+
+import { AppState, Platform, type AppStateStatus } from "react-native";
+import type { Client } from "tertulia-client";
+
+import type { NativeModules, Unsubscribe } from "./modules";
+import type { Unsent } from "./unsent";
+
+/** iOS gives an app that asks about 30 seconds. Without asking, no time is promised. */
+const SEND_AWAKE_MS = 25_000;
+const SEND_MS = 4000;
+/** Android does not report that the user has left a picker for the home screen. */
+const PAUSE_MAX_MS = 60_000;
+
+interface Host {
+  keepAwake: NativeModules["keepAwake"];
+  unsent: Unsent;
+  inFront: () => void;
+  report: (error: unknown) => void;
+}
+
+export class Background {
+  readonly #client;
+  readonly #host;
+  #releaseEarly: Unsubscribe | undefined;
+  /** Pickers, share sheets and prompts of the app that are open. */
+  #dialogs = 0;
+  /** Since when one of them has paused the app. */
+  #pausedAtMs: number | undefined;
+
+  constructor(client: Client, host: Host) {
+    this.#client = client;
+    this.#host = host;
+  }
+
+  listen(): Unsubscribe[] {
+    const appState = AppState.addEventListener("change", (state) => this.#changed(state));
+    return [
+      () => appState?.remove(),
+      () => this.#releaseEarly?.(),
+      // Android runs no timers in a paused app, so the next change ends a long pause.
+      this.#client.on("change", () => {
+        if (Date.now() - (this.#pausedAtMs ?? Infinity) > PAUSE_MAX_MS) this.#enter();
+      }),
+      // The chat under the dialog would mark the message as read.
+      this.#client.on("message", (_, conversation) => {
+        if (this.#pausedAtMs !== undefined && conversation === this.#client.shown) this.#enter();
+      }),
+    ];
+  }
+
+  /** Applies the current state. iOS also renders an app that it starts in the background. */
+  apply() {
+    if (AppState.currentState === "background") this.#enter();
+    else this.#leave();
+  }
+
+  /** Android reports "background" for every dialog that is another activity. */
+  keepConnected = async <T>(work: () => Promise<T>) => {
+    this.#dialogs++;
+    try {
+      return await work();
+    } finally {
+      this.#dialogs--;
+    }
+  };
+
+  #changed(state: AppStateStatus) {
+    const release = this.#releaseEarly;
+    // iOS passes through "inactive", also under a prompt. After "background" it may be too late to ask for time.
+    this.#releaseEarly = state === "inactive" ? this.#host.keepAwake?.() : undefined;
+    if (state === "active") this.#leave();
+    if (state === "background" && Platform.OS === "android" && this.#dialogs > 0) this.#pause();
+    else if (state === "background") this.#enter();
+    release?.();
+  }
+
+  #pause() {
+    this.#pausedAtMs = Date.now();
+    this.#client.setIdle(true);
+    void this.#host.unsent.update();
+  }
+
+  #endPause() {
+    if (this.#pausedAtMs !== undefined) this.#client.setIdle(false);
+    this.#pausedAtMs = undefined;
+  }
+
+  #enter() {
+    const { keepAwake, unsent, report } = this.#host;
+    const release = keepAwake?.();
+    void this.#client
+      .background({ timeoutMs: keepAwake ? SEND_AWAKE_MS : SEND_MS, keepsUploads: true })
+      .catch(report)
+      .then(() => unsent.update())
+      .then(release);
+    this.#endPause();
+    void unsent.update();
+  }
+
+  #leave() {
+    this.#endPause();
+    this.#client.foreground();
+    void this.#host.unsent.update();
+    this.#host.inFront();
+  }
+}
