@@ -2,10 +2,7 @@
 
 use tertulia_cluster_client::Key;
 use tertulia_shard_map::{ConversationId, UserId};
-use tertulia_wire::{
-    cluster::{Action, Append, Appended, FORMER_IDS_MAX, MembersRead, Reader, Refusal, call},
-    level::BANS,
-};
+use tertulia_wire::cluster::{Action, Append, Appended, BANS, FORMER_IDS_MAX, MembersRead, Reader, Refusal, call};
 
 use super::{Failure, steps::Steps};
 

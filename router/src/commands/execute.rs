@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use futures_util::{StreamExt, TryStreamExt, stream};
+use futures_util::{StreamExt, stream};
 use tertulia_cluster_client::{HoldReason, Key, Routes};
 use tertulia_shard_map::UserId;
 use tertulia_wire::{
     Trace,
     client::{Command, Reply},
-    cluster::{Answer, Approach, Call, HistoryBatchRead, HistoryFrom, Reader, StrangersRead, call},
+    cluster::{Answer, Approach, Call, HistoryBatchRead, HistoryFrom, Reader, StrangersRead},
     limits::HISTORY_PAGE_BYTES,
 };
 use tokio::time::Instant;

@@ -14,10 +14,15 @@ pub struct Clock {
     /// Worlds that have begun, and neither wait nor have ended.
     running: Cell<usize>,
     waiting: Cell<usize>,
-    advanced: watch::Sender<()>,
+    /// How many hours have passed.
+    advanced: watch::Sender<u32>,
 }
 
 impl Clock {
+    pub fn hours(&self) -> u32 {
+        *self.advanced.borrow()
+    }
+
     pub async fn begin_world(&self) {
         if self.running.get() == 0 && self.waiting.get() > 0 {
             self.advanced.subscribe().changed().await.expect("the sender is here");
@@ -30,7 +35,7 @@ impl Clock {
         if self.running.get() == 0 && self.waiting.get() > 0 {
             tokio::join!(stage.cluster.advance_clock(WAIT), stage.copy.advance_clock(WAIT));
             self.running.set(self.waiting.take());
-            self.advanced.send_replace(());
+            self.advanced.send_modify(|hours| *hours += 1);
         }
     }
 

@@ -117,7 +117,9 @@ impl Stage {
         let mut drivers: Vec<Driver<'_>> = stream::iter(plays).buffer_unordered(WORLDS_AT_ONCE).collect().await;
         drivers.sort_by_key(|it| it.names.world);
         if depth == Depth::RoundTrip {
-            round_trip::check(self, drivers.iter_mut().filter(|it| it.failures.is_empty()).collect()).await;
+            // A model does not know of an hour that passed after its last step.
+            let is_current = |it: &&mut Driver<'_>| it.failures.is_empty() && it.ended_at == self.clock.hours();
+            round_trip::check(self, drivers.iter_mut().filter(is_current).collect()).await;
         }
         drivers.into_iter().map(|it| it.failures).collect()
     }

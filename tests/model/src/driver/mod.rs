@@ -36,6 +36,8 @@ pub struct Driver<'a> {
     pub names: Names,
     /// One of each kind.
     pub failures: Vec<Failure>,
+    /// The clock's hours at the last step.
+    pub ended_at: u32,
     stage: &'a Stage,
     transport: Transport<'a>,
     taken: Vec<Step>,
@@ -55,6 +57,7 @@ impl<'a> Driver<'a> {
             model: Model::new(),
             names: Names::new(world),
             failures: Vec::new(),
+            ended_at: 0,
             stage,
             transport: Transport::new(stage, &stage.cluster),
             taken: Vec::new(),
@@ -92,6 +95,7 @@ impl<'a> Driver<'a> {
                 driver.take(step, next, &objections).await;
             }
         }
+        driver.ended_at = stage.clock.hours();
         stage.clock.end_world(stage).await;
         // Closes the sockets.
         driver.transport = Transport::new(stage, &stage.cluster);

@@ -14,6 +14,13 @@ impl Model {
         // The counts of a row include messages that are left out.
         let recounted = self.messages.values().filter(|it| self.may_have_expired(it)).map(|it| it.chat);
         self.recounted = recounted.collect();
+        // A placeholder begins a direct conversation if the app wrote the first message that is exported.
+        let is_begun_by_app = |chat: &Chat| {
+            let first = self.messages_in(*chat).map(|(_, it)| it).filter(|it| !it.is_shadowed).min_by_key(|it| it.at);
+            chat.is_direct() && !self.chats[chat].is_opened && first.is_some_and(|it| it.actor.user == User::App)
+        };
+        let begun_by_app: Vec<Chat> = self.chats.keys().copied().filter(is_begun_by_app).collect();
+        self.recounted.extend(begun_by_app);
         self.messages.retain(|_, it| !it.is_shadowed);
         // A cleared history is written as the last exported message that it covers.
         let exported = self.messages.values().filter(|it| !self.may_have_expired(it));

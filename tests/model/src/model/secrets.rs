@@ -7,7 +7,7 @@ use crate::{
     canary::Canary,
     facts::Body,
     scan::Place,
-    steps::{PEOPLE, User},
+    steps::{Chat, PEOPLE, User},
 };
 
 impl Body {
@@ -52,7 +52,10 @@ impl Model {
 
     fn outside_messages(&self) -> BTreeSet<Canary> {
         let ids = PEOPLE.into_iter().filter(|user| !self.accounts[user].is_erased).map(Canary::Id);
-        self.lasting.keys().copied().map(Canary::Text).chain(ids).collect()
+        // A group's first name outlasts a first setting that has the same canary.
+        let groups = self.chats.keys().filter(|chat| self.exists(**chat));
+        let names = groups.filter_map(|chat| if let Chat::Group(no) = chat { Some(no) } else { None });
+        self.lasting.keys().chain(names).copied().map(Canary::Text).chain(ids).collect()
     }
 
     /// What a user's export may have: no message of anybody else.

@@ -6,14 +6,15 @@ use tertulia_shard_map::UserId;
 
 use super::{Cluster, Login};
 
-const TOKEN_LIFE_S: u64 = 3600;
+/// It outlasts the hour by which a test may advance the clock.
+pub(super) const TOKEN_LIFE_S: i64 = 7200;
 
 impl Cluster {
     /// A token whose `sub` is `id`, as the app's back end would sign it.
     pub(super) fn login_with_id(&self, id: &str) -> Login {
         let pem = std::fs::read(self.folder.join("pki/jwt.key.pem")).expect("the cluster has a signing key");
         let key = EncodingKey::from_ec_pem(&pem).expect("it is one");
-        let (now, name) = (jsonwebtoken::get_current_timestamp(), id.chars().take(20).collect::<String>());
+        let (now, name) = (self.now_ms() / 1000, id.chars().take(20).collect::<String>());
         let claims = json!({
             "sub": id, "name": name, "iss": "tertulia-test", "aud": "tertulia", "iat": now, "exp": now + TOKEN_LIFE_S,
         });
