@@ -1,64 +1,91 @@
 import { useMemo, type ReactNode } from "react";
-import { I18nManager, Platform, View, useColorScheme } from "react-native";
+import { I18nManager, View, useColorScheme } from "react-native";
 import { GestureHandlerRootView } from "react-native-gesture-handler";
 import { KeyboardProvider } from "react-native-keyboard-controller";
 import { SafeAreaProvider } from "react-native-safe-area-context";
 
-import { useNative } from "../provider/context";
+import { useNative, useNotificationTap } from "../provider/context";
 import { BehaviorContext, type Behavior } from "./behavior";
+import type { ContentRules } from "./message/types";
+import { Banners, type OpenChat } from "./navigation/MessageBanner";
 import { PartsContext, type Parts } from "./parts";
 import { ThemeContext, layout, themeOf, type Scheme, type ThemeOptions } from "./style/theme";
 import { OfflineProvider } from "./ui/connection";
 import { OverlayHost } from "./ui/overlay";
 import { ErrorState, Loading } from "./ui/states";
 import { WordsContext, wordsOf } from "./words/context";
-import type { Texts } from "./words/english";
+import type { Translation } from "./words/texts";
 
-/** Define `theme`, `texts` and `parts` outside of a component: a new object renders every row again. */
-export interface AppearanceOptions {
+/** Define `theme`, `texts`, `parts` and `messageTypes` outside of a component: a new object renders every row again. */
+export interface AppearanceOptions extends ContentRules {
+  /** Colours for `light` and `dark`, fonts, `bubbleRadius` and `textScale`. */
   theme?: ThemeOptions;
-  /** The system's by default, as are `locale` and `direction`. */
+  /** The system's by default. */
   scheme?: Scheme;
+  /** Formats times, and chooses English or Spanish. The provider's by default. */
   locale?: string;
+  /** Of the chat's screens only. The app's by default. */
   direction?: "ltr" | "rtl";
-  texts?: Partial<Texts>;
+  /** Replaces some or all texts. */
+  texts?: Translation;
+  /** Replaces components. */
   parts?: Parts;
 }
 
 export interface ScreensOptions extends AppearanceOptions, Behavior {
   /** Set it if the app renders a `KeyboardProvider`: there may be only one. */
   hasKeyboardProvider?: boolean;
+  /** With `false`, a message in another chat shows no banner. */
+  banners?: boolean;
 }
 
-function Appearance({ children, ...options }: AppearanceOptions & { children: ReactNode }) {
-  const [native, system] = [useNative(), useColorScheme()];
-  const { scheme = system === "dark" ? "dark" : "light", locale = native.locale } = options;
+export interface ScreensProviderProps extends ScreensOptions {
+  /** Navigates to a chat, after a tap on a notification or a banner. Without it there are no banners. */
+  onOpenChat?: OpenChat;
+  children: ReactNode;
+}
+
+function Appearance({ children, markup, messageTypes, ...options }: AppearanceOptions & { children: ReactNode }) {
+  const [{ uses24HourClock, timeZone, ...native }, system] = [useNative(), useColorScheme()];
+  const { scheme = system === "dark" ? "dark" : "light", locale = native.locale, texts } = options;
   const direction = options.direction ?? (I18nManager.isRTL ? "rtl" : "ltr");
   const theme = useMemo(() => themeOf(scheme, direction === "rtl", options.theme), [scheme, direction, options.theme]);
-  const words = useMemo(() => wordsOf(locale, options.texts), [locale, options.texts]);
-  const style = { flex: 1, overflow: "hidden", backgroundColor: theme.colors.panel } as const;
+  const words = useMemo(
+    () => wordsOf(locale, texts, { uses24HourClock, timeZone }, { markup, messageTypes }),
+    [locale, texts, uses24HourClock, timeZone, markup, messageTypes],
+  );
   return (
     <ThemeContext value={theme}>
       <WordsContext value={words}>
         <PartsContext value={options.parts}>
-          <View {...(Platform.OS === "web" ? { style, dir: direction } : { style: { ...style, direction } })}>
-            {children}
-          </View>
+          <View style={{ flex: 1, overflow: "hidden", backgroundColor: theme.colors.panel }}>{children}</View>
         </PartsContext>
       </WordsContext>
     </ThemeContext>
   );
 }
 
-/** What the screens need around them. It fills its parent, and draws menus and the photo viewer over its children. */
-export function ScreensProvider({ children, ...options }: ScreensOptions & { children: ReactNode }) {
-  const { menu, findPeople, openLink, reactions } = options;
-  const behavior = useMemo(() => ({ menu, findPeople, openLink, reactions }), [menu, findPeople, openLink, reactions]);
+function NotificationTaps({ onOpen }: { onOpen: OpenChat }) {
+  useNotificationTap(({ conversationId, threadId }) => onOpen(conversationId, threadId));
+  return null;
+}
+
+/** What the screens need around them. It fills its parent, and draws menus, banners and the photo viewer over its children. */
+export function ScreensProvider({ children, onOpenChat, ...options }: ScreensProviderProps) {
+  const { menu, findPeople, openLink, linkPreview, reactions, onSignIn } = options;
+  const behavior = useMemo(
+    () => ({ menu, findPeople, openLink, linkPreview, reactions, onSignIn }),
+    [menu, findPeople, openLink, linkPreview, reactions, onSignIn],
+  );
   const content = (
     <SafeAreaProvider>
       <BehaviorContext value={behavior}>
         <OfflineProvider>
-          <OverlayHost>{children}</OverlayHost>
+          <OverlayHost>
+            {children}
+            {onOpenChat && <NotificationTaps onOpen={onOpenChat} />}
+            {onOpenChat && options.banners !== false && <Banners onOpen={onOpenChat} />}
+          </OverlayHost>
         </OfflineProvider>
       </BehaviorContext>
     </SafeAreaProvider>

@@ -1,5 +1,5 @@
 import { createContext, useContext } from "react";
-import type { Conversation, MessageItem, Profile } from "tertulia-client";
+import type { Conversation, MessageItem, NewFile, Profile } from "tertulia-client";
 
 import type { IconName } from "./ui/Icon";
 
@@ -20,6 +20,14 @@ export type MenuSubject =
   | { type: "conversation" | "details" | "attach"; conversation: Conversation }
   | { type: "settings" };
 
+/** What a link's card shows. */
+export interface LinkPreview {
+  title: string;
+  description?: string;
+  /** It is sent as an attachment, so that recipients fetch nothing from the site. */
+  picture?: NewFile;
+}
+
 export interface Behavior {
   /** Adds, removes or reorders the entries of a menu. */
   menu?: (entries: MenuEntry[], subject: MenuSubject) => MenuEntry[];
@@ -27,8 +35,12 @@ export interface Behavior {
   findPeople?: (text: string) => Promise<Profile[]>;
   /** In place of `Linking.openURL`. */
   openLink?: (url: string) => unknown;
-  /** The first six are offered at once. */
+  /** Describes the first link of a draft, usually by asking your back end. Without it, users send no cards. */
+  linkPreview?: (url: string) => Promise<LinkPreview | null | undefined>;
+  /** The only emoji that are offered as reactions; the first six at once. By default all can be chosen. */
   reactions?: string[];
+  /** Leads to the app's sign-in. With it, guests get a button, and the settings offer to sign out. */
+  onSignIn?: () => void;
 }
 
 export const BehaviorContext = createContext<Behavior>({});

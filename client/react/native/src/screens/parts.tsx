@@ -8,8 +8,10 @@ export interface PartProps {
   Badge: import("./ui/Text").BadgeProps;
   Bubble: import("./message/context").MessageProps;
   Button: import("./ui/buttons").ButtonProps;
+  ChatCard: import("./chat/Chat").ChatCardProps;
   ChatHeader: import("./chat/ChatHeader").ChatHeaderProps;
   Composer: import("./chat/Composer").ComposerProps;
+  ComposerButtons: import("./chat/Composer").ComposerProps;
   ConnectionBanner: object;
   ConversationItem: import("./list/ConversationItem").ConversationItemProps;
   EmptyState: import("./ui/states").EmptyStateProps;
@@ -19,9 +21,11 @@ export interface PartProps {
   Icon: import("./ui/Icon").IconProps;
   IconButton: import("./ui/buttons").IconButtonProps;
   Line: import("./message/Line").LineProps;
+  LinkCard: import("./message/LinkCard").LinkCardProps;
   ListItem: import("./ui/ListItem").ListItemProps;
   Loading: object;
   Message: import("./message/context").MessageProps;
+  MessageBanner: import("./navigation/MessageBanner").MessageBannerProps;
   MessageText: import("./message/MessageText").MessageTextProps;
   Photo: import("./message/Photo").PhotoProps;
   PhotoViewer: import("./message/PhotoViewer").PhotoViewerProps;
@@ -35,6 +39,8 @@ export interface PartProps {
   Text: import("./ui/Text").TextProps;
   Ticks: import("./message/Ticks").TicksProps;
   Toast: { text: string };
+  Video: import("./message/Video").VideoProps;
+  Voice: import("./message/Voice").VoiceProps;
 }
 
 /** A replacement gets the built-in part as `Default`, to wrap it or to fall back on it. */

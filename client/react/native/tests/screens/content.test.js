@@ -1,52 +1,24 @@
-import { expect, test } from "@jest/globals";
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
 
-import { safePlaceholder } from "../../src/screens/message/files";
-import { isLoneEmoji, linksOf, markupOf, plainText } from "../../src/screens/message/markup";
+import { expect, jest, test } from "@jest/globals";
+
+import { filesOf, safePlaceholder } from "../../src/screens/message/files";
+import { chatPath, placeOfLink } from "../../src/screens/navigation/places";
 import * as design from "../../src/screens/style/design";
+import { themeOf } from "../../src/screens/style/theme";
+import { decodeWaveform, encodeWaveform } from "../../src/screens/voice/waveform";
 import { wordsOf } from "../../src/screens/words/context";
-import { errorText, eventText } from "../../src/screens/words/sentences";
+import en from "../../src/screens/words/en.json";
+import es from "../../src/screens/words/es.json";
+import { errorText, eventText, summaryOf } from "../../src/screens/words/sentences";
 import page from "./design.cjs";
 
-const outline = (nodes) =>
-  nodes.map((it) => (typeof it === "string" ? it : `${it.tag}(${outline(it.children)})`)).join("");
+const read = (path) => readFileSync(require.resolve(path), "utf8");
 
-test("colours, sizes and icons are the chat page's: if not, run design.cjs", () => {
+test("colours, sizes, icons and emoji are the chat page's: if not, run design.cjs", () => {
   expect({ ...design }).toEqual(page);
-});
-
-test("Markdown is read as on the chat page, and everything else stays as it was typed", () => {
-  expect(outline(markupOf("**a** *b* ~~c~~ `<d>`\n- e\n\n> f\n\n```js\n*g*\n```"))).toBe(
-    "p(strong(a) em(b) del(c) code(<d>))li(p(e))blockquote(p(f))pre(*g*)",
-  );
-  for (const text of [
-    "<b>a</b> &lt;",
-    "# 1 of 3",
-    "¯\\_(ツ)_/¯",
-    "__init__",
-    "![x](https://example.org/a.png)",
-    "-",
-    ">",
-    "1.",
-    "- [x] done",
-  ])
-    expect(plainText(text)).toBe(text);
-});
-
-test("text that would be costly to parse or to draw is one plain paragraph", () => {
-  for (const text of ["*a ".repeat(5000), `${">".repeat(5000)} a`, "- a\n".repeat(4000), "a\n\n".repeat(5000)])
-    expect(outline(markupOf(text))).toBe(`p(${text})`);
-});
-
-test("a link shows where it leads, and opens no other app", () => {
-  expect(plainText("[bank.example](https://other.example/@bank.example)")).toBe("bank.example (other.example)");
-  const text =
-    "[a](javascript:x) [b](intent://x) [c](file:///x) [d](https://bank.example@other.example) www.example.org";
-  expect(linksOf(markupOf(text))).toEqual(["http://www.example.org"]);
-});
-
-test("up to three emoji stand alone", () => {
-  const lone = ["👍🏽", "👨‍👩‍👧‍👦 ❤️", "🇪🇸🇲🇽🇦🇷", "1️⃣"];
-  expect([...lone, "", "12", "©", "ok 👍", "👍👍👍👍"].filter(isLoneEmoji)).toEqual(lone);
+  expect(read("../../src/screens/vendor/emoji.ts")).toBe(read("../../../../../web/chat/vendor/emoji.js"));
 });
 
 test("a placeholder reaches the native decoder at full length and with a size, or not at all", () => {
@@ -71,4 +43,104 @@ test("unknown errors, endless sanctions and malformed locales have a text", () =
   expect(errorText(t, { moderation: { kind: "later", until_ms: 2 ** 63 } })).toMatch(
     /^That is not allowed here. This ends on/,
   );
+});
+
+test("every built-in text with arguments can be formatted", () => {
+  const warned = jest.spyOn(console, "warn");
+  for (const [locale, source] of Object.entries({ en, es })) {
+    for (const [key, text] of Object.entries(source).filter(([, it]) => /\{/.test(it)))
+      expect([key, wordsOf(locale)[key]("1", "2", "3")]).toEqual([key, expect.not.stringContaining(text)]);
+  }
+  expect(warned).not.toHaveBeenCalled();
+  expect([wordsOf("es").lastSeenToday("1:05"), wordsOf("en").timerOn(null, "1 day", "reading")]).toEqual([
+    "última vez a la 1:05",
+    "You set messages to disappear 1 day after reading",
+  ]);
+});
+
+test("a translation is JSON with its language's plurals, and a faulty text falls back", () => {
+  const warned = jest.spyOn(console, "warn").mockImplementation(() => {});
+  const t = wordsOf("pl-PL", {
+    replies: "{count, plural, one {# odpowiedź} few {# odpowiedzi} other {# innych}}",
+    members: "{cont} członków",
+    others: (count) => `jeszcze ${count}`,
+    errors: { invalid_request: "Odrzucono" },
+  });
+  expect([1, 22, 25].map((it) => t.replies(it))).toEqual(["1 odpowiedź", "22 odpowiedzi", "25 innych"]);
+  expect([t.members(2), t.others(2), t.errors.bad_request, t.errors.full]).toEqual([
+    "2 members",
+    "jeszcze 2",
+    "Odrzucono",
+    en.errors.full,
+  ]);
+  expect(warned).toHaveBeenCalledTimes(1);
+  warned.mockRestore();
+});
+
+test("times follow the phone's clock, and sizes and old dates have their units", () => {
+  const noon = new Date(2020, 11, 24, 16, 36).getTime();
+  const { format } = wordsOf("en-US", {}, { uses24HourClock: true });
+  expect([format.clock(noon), format.size(999_960), format.size(999_900)]).toEqual(["16:36", "1 MB", "999.9 kB"]);
+  expect(format.lastSeen(noon, noon / 86_400_000 + 730)).toBe("last seen on Dec 24, 2020");
+});
+
+test("only the back end's data makes a typed message, unless the type is open to users", () => {
+  const preview = (data) => data.text.toUpperCase();
+  const t = wordsOf("en", {}, {}, { messageTypes: { offer: { preview }, poll: { preview, fromUsers: true } } });
+  const summaries = [
+    { appData: { type: "offer", text: "real" } },
+    { custom: { type: "offer", text: "forged" } },
+    { custom: { type: "poll", text: "lunch" } },
+    { custom: { type: "poll" } },
+    { custom: { type: "constructor" } },
+  ].map((it) => summaryOf(t, { text: "**text**", ...it }));
+  expect(summaries).toEqual(["REAL", "text", "LUNCH", "text", "text"]);
+  expect(summaryOf(wordsOf("en", {}, {}, { markup: false }), { text: "**text**" })).toBe("**text**");
+});
+
+test("a picture is hidden only as the thumbnail of a video or as a card's", () => {
+  const file = (content_type, more) => ({ name: "a", content_type, ...more });
+  const attachments = [
+    file("video/mp4"),
+    file("image/jpeg", { thumbnail_of: 0 }),
+    file("image/png", { thumbnail_of: 2 }),
+    file("application/pdf", { thumbnail_of: 0 }),
+    file("image/heif"),
+  ];
+  const shown = filesOf({ attachments, link: { picture: 4 } });
+  expect(shown.map((it) => [it.index, it.thumbnail?.index])).toEqual([
+    [0, 1],
+    [2, undefined],
+    [3, undefined],
+  ]);
+});
+
+test("a waveform keeps its peaks, and a malformed one is silence", () => {
+  const levels = Array.from({ length: 1000 }, (_, at) => Number(at === 999));
+  expect(decodeWaveform(encodeWaveform(levels)).slice(-2)).toEqual([0, 1]);
+  expect(decodeWaveform("not base64!")).toEqual([]);
+});
+
+test("an app's accent replaces the built-in tints", () => {
+  const { colors } = themeOf("light", false, { light: { accent: "#0b66a8", mine: "#dcecf9" } });
+  expect([colors.selected, colors.accentStrong]).toEqual(["#dcecf9", "#0b66a8"]);
+});
+
+test("a link leads to a chat or a thread, and any other to nothing", () => {
+  const id = "01JDDDDDDDDDDDDDDDDDDDDDDD";
+  const links = [
+    `tertulia://chat/${id}`,
+    `https://shop.example/chat/${id}/thread/${id}?a`,
+    `shop://item?next=/chat/${id}`,
+  ];
+  expect(links.map(placeOfLink).map((it) => it && chatPath(it))).toEqual([
+    `/chat/${id}`,
+    `/chat/${id}/thread/${id}`,
+    null,
+  ]);
+});
+
+test("the reference of props is current: if not, run reference.cjs", () => {
+  const text = execFileSync("node", ["-p", "require(process.argv[1]).text", require.resolve("./reference.cjs")]);
+  expect(String(text)).toBe(`${read("../../../../../docs/reference/components.md")}\n`);
 });

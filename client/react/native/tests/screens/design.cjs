@@ -1,4 +1,5 @@
-// Reads the chat page's colours, sizes and icons. Run it to write src/screens/style/design.ts, then `scripts/lint --fix`.
+// Reads the chat page's colours, sizes and icons. Run it to write src/screens/style/design.ts and to copy the page's emoji, then
+// `scripts/lint --fix`.
 
 const { readFileSync, writeFileSync } = require("node:fs");
 const { runInNewContext } = require("node:vm");
@@ -78,4 +79,5 @@ if (require.main === module) {
   );
   const head = "// Generated from the chat page's tokens and icons by tests/screens/design.cjs.\n";
   writeFileSync(`${__dirname}/../../src/screens/style/design.ts`, [head, ...constants].join("\n"));
+  writeFileSync(`${__dirname}/../../src/screens/vendor/emoji.ts`, read("vendor/emoji.js"));
 }

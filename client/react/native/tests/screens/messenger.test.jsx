@@ -294,13 +294,39 @@ function examplesOf(page) {
 }
 
 test("the examples of docs/build/screens.md work", async () => {
-  const { Inbox, ShopChat } = examplesOf("build/screens.md");
-  server.write("omar", "ana", "Your order").custom = { order: 17 };
-  await show(<Inbox />);
+  const { App, ShopChat } = examplesOf("build/screens.md");
+  const order = server.write("omar", "ana", "Your order");
+  order.app_data = { type: "order", number: 17 };
+  await show(<App />);
   await press(/^Omar/);
   await labelled(/^Omar: Your order/);
+  const { conversation_id: conversationId } = server.write("mei", "ana", "Hello");
+  await screen.findByRole("button", { name: /Hello/ });
+  act(() => session.tap({ conversationId }));
+  await labelled(/^Mei: Hello/);
+  expect(client.shown.id).toBe(conversationId);
+  await press("Back");
+  await waitFor(() => expect(client.shown?.id).toBe(order.conversation_id));
+
   screen.rerender(<ShopChat />);
   await screen.findByText("Inbox");
-  await press(/^Omar/);
+  await press(/^Omar, Order 17/);
   await screen.findByText("Order 17");
+  perform(await labelled(/^Omar: Order 17, \d/), "activate");
+  await screen.findByText("Report");
+  expect(screen.queryByText("Forward")).toBeNull();
+});
+
+test("a user's own kind of message has its data while it is unsent, and bad data leaves its text", async () => {
+  server.write("omar", "ana", "A broken poll").custom = { type: "poll" };
+  const logged = jest.spyOn(console, "error").mockImplementation(() => {});
+  const Body = ({ data }) => <Text>{data.options.join(" or ")}</Text>;
+  await show(<Messenger messageTypes={{ poll: { Body, preview: () => "A poll", fromUsers: true } }} />);
+  await press(/^Omar/);
+  await screen.findByText("A broken poll");
+  await client.stop();
+  await client.send(client.direct("omar"), { content: "Tea?", custom: { type: "poll", options: ["Tea", "coffee"] } });
+  await screen.findByText("Tea or coffee");
+  await labelled(/^You: A poll, .*Waiting to be sent$/);
+  logged.mockRestore();
 });

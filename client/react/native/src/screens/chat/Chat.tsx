@@ -2,6 +2,7 @@ import { useEffect, useRef, useState } from "react";
 import { useConversation, useMessages, useMessagesAround, useUnread, type ConversationInfo } from "tertulia-react";
 
 import { useVisibleChat } from "../../provider/context";
+import { part } from "../parts";
 import { Button, IconButton } from "../ui/buttons";
 import { useOverlay } from "../ui/overlay";
 import { Screen } from "../ui/Screen";
@@ -33,12 +34,20 @@ export interface ChatProps {
   focused?: boolean;
   onBack?: () => void;
   onDetails?: () => void;
+  /** Without it, replies in threads are ordinary rows. */
   onThread?: (messageId: string) => void;
 }
 
+export interface ChatCardProps {
+  chat: ConversationInfo;
+}
+
+/** An app's own card above the messages, such as the item that the chat is about. */
+const ChatCard = part("ChatCard", () => null);
+
 export function Chat(props: ChatProps) {
   const chat = useConversation(props.conversationId);
-  return chat ? <OpenChat key={chat.id} chat={chat} {...props} /> : <Missing onBack={props.onBack} />;
+  return chat ? <OpenChat key={chat.id} chat={chat} {...props} /> : <Missing {...props} />;
 }
 
 /** Where the list opens. Each `turn` mounts it anew, which is exact where scrolling over unmeasured rows is not. */
@@ -67,8 +76,8 @@ function OpenChat({ chat, at, focused = true, onBack, onDetails, onThread }: Cha
     setStart(({ turn }) => ({ ...to, turn: turn + 1 }));
   };
   const reveal = useStable(async (messageId: string, knownSeq?: number) => {
-    const key = await messages.reach(messageId).catch(() => null);
-    const seq = knownSeq ?? chat.conversation.log.find(messageId)?.seq;
+    const seq = knownSeq ?? (await messages.locate(messageId).catch(() => null)) ?? undefined;
+    const key = await messages.reach(messageId, seq).catch(() => null);
     if (key || seq) return jump(key ? { key } : { seq });
     overlay.toast(t.notReached);
     if (at && start.turn === 0) jump({});
@@ -107,6 +116,7 @@ function OpenChat({ chat, at, focused = true, onBack, onDetails, onThread }: Cha
       surface="ground"
       header={<ChatHeader chat={chat} actions={actions} onBack={onBack} onDetails={onDetails} />}
     >
+      <ChatCard chat={chat} />
       {isSeeking || (at && start.turn === 0) ? (
         <Loading />
       ) : start.seq ? (

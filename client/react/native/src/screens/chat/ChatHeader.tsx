@@ -10,10 +10,11 @@ import { Header } from "../ui/Screen";
 import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
 import { useToday } from "../words/formats";
-import { joined, titleOf, typingText } from "../words/sentences";
+import { joined, subtitleOf, titleOf, typingText } from "../words/sentences";
 
 export interface ChatHeaderProps {
   chat: ConversationInfo;
+  /** The buttons at its end. */
   actions?: ReactNode;
   onBack?: () => void;
   onDetails?: () => void;
@@ -27,7 +28,8 @@ export function useStatus({ isGroup, isMember, isNotes, memberCount, peerId }: C
 }
 
 export const ChatHeader = part("ChatHeader", function ChatHeader({ chat, onDetails, ...props }) {
-  const [t, status, typists] = [useTexts(), useStatus(chat), useTyping(chat.id)];
+  const [t, typists] = [useTexts(), useTyping(chat.id)];
+  const status = joined([subtitleOf(chat), useStatus(chat)], " · ");
   const typing = useClientValue((client) => typingText(client, t, chat, typists));
   const title = titleOf(t, chat);
   return (

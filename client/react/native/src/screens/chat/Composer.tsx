@@ -1,26 +1,35 @@
-import { Image } from "expo-image";
 import { useEffect, useRef, useState } from "react";
 import { Platform, ScrollView, TextInput, View, type TextStyle } from "react-native";
-import { useComposer, type Composer as Draft, type ConversationInfo, type MessageItem } from "tertulia-react";
+import type { NewFile } from "tertulia-client";
+import {
+  useClient,
+  useComposer,
+  type Composer as Draft,
+  type ConversationInfo,
+  type MessageItem,
+} from "tertulia-react";
 
 import { useNative, type PickedFile } from "../../provider/context";
-import { isPhoto } from "../message/files";
+import { installed } from "../../provider/expo/installed";
+import { webHostOf } from "../message/LinkCard";
 import { Quote } from "../message/Quote";
 import { part } from "../parts";
 import { MEASURES } from "../style/design";
 import { layout, themed } from "../style/theme";
 import { UserAvatar } from "../ui/Avatar";
-import { IconButton, Touch } from "../ui/buttons";
+import { IconButton } from "../ui/buttons";
 import { useDialogs } from "../ui/dialogs";
 import { useInputProps } from "../ui/Field";
-import { Icon } from "../ui/Icon";
 import { IconDisc, ListItem } from "../ui/ListItem";
 import { Loading } from "../ui/states";
 import { Text } from "../ui/Text";
+import { Recorder } from "../voice/Recorder";
 import { useTexts } from "../words/context";
 import { isolated } from "../words/direction";
-import { errorText, summaryOf, useSender } from "../words/sentences";
+import { errorText, joined, summaryOf, useSender } from "../words/sentences";
 import { CannotEncrypt } from "./CannotEncrypt";
+import { useLinkDraft } from "./link-draft";
+import { Tray } from "./Tray";
 
 const FILES_MAX = 10;
 /** On phones the field grows by itself. */
@@ -28,6 +37,7 @@ const GROWING = Platform.OS === "web" && ({ fieldSizing: "content" } as TextStyl
 
 export interface ComposerProps {
   chat: ConversationInfo;
+  /** The id of the thread's first message. */
   thread?: string;
   /** Scrolls to the end. */
   onSend: () => void;
@@ -38,11 +48,16 @@ export const Composer = part("Composer", function Composer(props) {
   return props.chat.needsEncryption ? <CannotEncrypt {...props} /> : <PlainComposer {...props} />;
 });
 
+/** An app's own buttons, at the end of the field. */
+const ComposerButtons = part("ComposerButtons", () => null);
+
 function PlainComposer({ chat, thread, onSend }: ComposerProps) {
-  const [t, styles, { pickPhotos, takePhoto, pickFiles }] = [useTexts(), useStyles(), useNative()];
+  const [t, styles, client] = [useTexts(), useStyles(), useClient()];
+  const { pickPhotos, pickMedia = pickPhotos, takePhoto, recordVideo, pickFiles } = useNative();
   const { entry, offered, choose } = useDialogs();
   const draft = useComposer(chat.id, { thread });
   const [input, inputProps] = [useRef<TextInput>(null), useInputProps(t.message)];
+  const { link, removeLink } = useLinkDraft(draft.editing ? "" : draft.text);
   const subject = draft.editing ?? draft.replyTo;
   const subjectKey = subject?.key;
   useEffect(() => {
@@ -60,26 +75,34 @@ function PlainComposer({ chat, thread, onSend }: ComposerProps) {
     }
   };
   const sources = offered({ type: "attach", conversation: chat.conversation }, [
-    pickPhotos &&
+    pickMedia &&
       entry(
         "photos",
         "photo",
-        adding(() => pickPhotos({ limit: Math.max(1, FILES_MAX - draft.files.length) })),
+        adding(() => pickMedia({ limit: Math.max(1, FILES_MAX - draft.files.length) })),
       ),
     takePhoto && entry("camera", "camera", adding(takePhoto)),
+    recordVideo && entry("recordVideo", "video", adding(recordVideo)),
     pickFiles && entry("file", "file", adding(pickFiles)),
   ]);
   const attaches = sources.length > 0 && !draft.editing;
   const send = () => {
     if (!draft.editing) onSend();
-    void draft.send();
+    void draft.send({ link });
   };
+  const sendRecording = (file: NewFile) => {
+    onSend();
+    return draft.sendApart({ files: [file] });
+  };
+  // A draft that arrives meanwhile does not end a recording.
+  const [isRecording, setRecording] = useState(false);
+  const isEmpty = !draft.text && draft.files.length === 0 && !draft.editing && !isPicking;
   return (
     <View style={styles.composer}>
       {draft.suggestions.length > 0 && <Suggestions draft={draft} onChosen={() => input.current?.focus()} />}
       {draft.error && (
         <Text role="alert" size="small" tone="bad" style={layout.centerText}>
-          {errorText(t, draft.error)}
+          {joined([draft.error.fileName && isolated(draft.error.fileName), errorText(t, draft.error)], ": ")}
         </Text>
       )}
       {chat.slowModeS > 0 && (
@@ -90,6 +113,14 @@ function PlainComposer({ chat, thread, onSend }: ComposerProps) {
       <View style={[styles.line, styles.apart]}>
         <View style={[layout.fill, styles.card]}>
           {subject && <Subject draft={draft} message={subject} />}
+          {link && (
+            <View style={styles.subject}>
+              <View style={layout.fill}>
+                <Quote title={webHostOf(link.url)} text={link.title} />
+              </View>
+              <IconButton icon="close" label={t.remove(t.link)} onPress={removeLink} />
+            </View>
+          )}
           {draft.files.length > 0 && !draft.editing && <Tray draft={draft} />}
           <View style={[styles.line, styles.field, !attaches && styles.indented]}>
             {attaches &&
@@ -109,16 +140,21 @@ function PlainComposer({ chat, thread, onSend }: ComposerProps) {
               onSelectionChange={({ nativeEvent }) => draft.setCursor(nativeEvent.selection.end)}
               style={[inputProps.style, styles.input, GROWING]}
             />
+            {!draft.editing && <ComposerButtons chat={chat} thread={thread} onSend={onSend} />}
           </View>
         </View>
-        <IconButton
-          isFilled
-          icon={draft.editing ? "check" : "send"}
-          label={draft.editing ? t.save : t.send}
-          disabled={!draft.canSend || isPicking}
-          onPress={send}
-          style={styles.send}
-        />
+        {(isEmpty || isRecording) && installed.audio && client.files ? (
+          <Recorder audio={installed.audio} onActive={setRecording} onRecorded={sendRecording} />
+        ) : (
+          <IconButton
+            isFilled
+            icon={draft.editing ? "check" : "send"}
+            label={draft.editing ? t.save : t.send}
+            disabled={!draft.canSend || isPicking}
+            onPress={send}
+            style={styles.send}
+          />
+        )}
       </View>
     </View>
   );
@@ -158,31 +194,6 @@ function Suggestions({ draft, onChosen }: { draft: Draft; onChosen: () => void }
   );
 }
 
-function Tray({ draft }: { draft: Draft }) {
-  const [t, styles] = [useTexts(), useStyles()];
-  return (
-    <ScrollView horizontal keyboardShouldPersistTaps="always" contentContainerStyle={styles.tray}>
-      {draft.files.map((file, index) => (
-        <Touch key={index} aria-label={t.remove(file.name)} onPress={() => draft.removeFile(file)} style={styles.tile}>
-          {file.uri && isPhoto(file) ? (
-            <Image source={{ uri: file.uri }} cachePolicy="none" accessibilityLabel="" style={layout.cover} />
-          ) : (
-            <>
-              <Icon name="file" tone="accent" />
-              <Text size="tiny" numberOfLines={1} maxFontSizeMultiplier={1.2}>
-                {file.name}
-              </Text>
-            </>
-          )}
-          <View style={styles.remove}>
-            <Icon name="close" size={14} tone="text" />
-          </View>
-        </Touch>
-      ))}
-    </ScrollView>
-  );
-}
-
 const useStyles = themed(({ colors }) => ({
   composer: { padding: 8, gap: 6 },
   line: { flexDirection: "row", alignItems: "flex-end" },
@@ -194,23 +205,11 @@ const useStyles = themed(({ colors }) => ({
     overflow: "hidden",
     backgroundColor: colors.raised,
   },
-  field: { minHeight: MEASURES.control, paddingEnd: 12 },
+  field: { minHeight: MEASURES.control },
   picking: { width: MEASURES.control, height: MEASURES.control },
   indented: { paddingStart: 16 },
-  input: { alignSelf: "center" },
+  input: { alignSelf: "center", marginEnd: 12 },
   send: { marginBottom: 1 },
   subject: { flexDirection: "row", alignItems: "center", paddingStart: 10, paddingTop: 10 },
   suggestions: { maxHeight: 194, flexGrow: 0 },
-  tray: { gap: 6, paddingHorizontal: 10, paddingTop: 10 },
-  tile: {
-    width: 76,
-    height: 76,
-    padding: 6,
-    gap: 2,
-    justifyContent: "flex-end",
-    borderRadius: 13,
-    overflow: "hidden",
-    backgroundColor: colors.hover,
-  },
-  remove: { position: "absolute", top: 4, end: 4, padding: 4, borderRadius: 99, backgroundColor: colors.raised },
 }));

@@ -4,18 +4,19 @@ import { useClient, useComposerActions, type ConversationInfo, type MessageRow, 
 
 import { useBehavior } from "../behavior";
 import { MessageActionsContext, type MessageActions } from "../message/context";
-import { PhotoViewer } from "../message/PhotoViewer";
+import { mediaOf, PhotoViewer } from "../message/PhotoViewer";
 import { hasReacted } from "../message/Reactions";
 import { PartsContext } from "../parts";
 import { useOverlay } from "../ui/overlay";
 import { useStable } from "../ui/stable";
+import { playingMessageKey, stopPlayback } from "../voice/playback";
 import { MessageMenu } from "./MessageMenu";
 
 interface Props {
   chat: ConversationInfo;
   rows: Row[];
   thread?: string;
-  onReveal: (messageId: string) => void;
+  onReveal?: (messageId: string) => void;
   onThread?: (messageId: string) => void;
   children: ReactNode;
 }
@@ -23,24 +24,46 @@ interface Props {
 export function MessageActionsProvider({ chat, rows, thread, onReveal, onThread, children }: Props) {
   const [client, overlay, behavior] = [useClient(), useOverlay(), useBehavior()];
   const composer = useComposerActions(chat.id, { thread });
-  const subject = useRef("none");
-  // A menu or a photo does not outlive its message, or its screen.
+  /** What is open: its subject, and the keys of the messages that it shows. */
+  const shown = useRef({ subject: "none", keys: [] as string[] });
+  const show = useStable((content: ReactNode, subject: string, keys: string[] = [subject]) => {
+    shown.current = { subject, keys };
+    overlay.open(content, subject);
+  });
+  // A menu, a photo or a voice message does not outlive its message, or its screen.
+  const keys = useRef(new Set<string>());
   useEffect(() => {
-    if (!rows.some((row) => row.key === subject.current && row.type === "message" && !row.isDeleted))
-      overlay.close(subject.current);
+    const playing = playingMessageKey() ?? "";
+    const wasHere = keys.current.has(playing);
+    keys.current = new Set(rows.flatMap((row) => (row.type === "message" && !row.isDeleted ? [row.key] : [])));
+    if (!shown.current.keys.every((key) => keys.current.has(key))) overlay.close(shown.current.subject);
+    if (wasHere && !keys.current.has(playing)) stopPlayback();
   }, [rows, overlay]);
-  useEffect(() => () => overlay.close(subject.current), [overlay]);
+  useEffect(
+    () => () => {
+      overlay.close(shown.current.subject);
+      if (keys.current.has(playingMessageKey() ?? "")) stopPlayback();
+    },
+    [overlay],
+  );
 
-  const reveal = useStable(onReveal);
+  const reveal = useStable((id: string) => onReveal?.(id));
   const openThread = useStable((id: string) => onThread?.(id));
   const openLink = useStable((url: string) =>
     overlay.attempt(() => (behavior.openLink ? behavior.openLink(url) : Linking.openURL(url))),
   );
   const openMenu = useStable((message: MessageRow, actions: MessageActions) => {
     if (message.isDeleted || message.isStreaming) return;
-    overlay.open(
-      <MessageMenu chat={chat} message={message} actions={actions} onEdit={() => composer.edit(message)} />,
-      (subject.current = message.key),
+    const edit = () => composer.edit(message);
+    show(<MessageMenu chat={chat} message={message} actions={actions} onEdit={edit} />, message.key);
+  });
+  const openPhoto = useStable((message: MessageRow, index: number) => {
+    const items = rows.flatMap((row) => (row.type === "message" ? mediaOf(row) : []));
+    const viewer = <PhotoViewer message={message} index={index} items={items} onClose={() => overlay.close()} />;
+    show(
+      viewer,
+      message.key,
+      items.map((it) => it.message.key),
     );
   });
   const { conversation, isGroup, readOnly } = chat;
@@ -56,15 +79,12 @@ export function MessageActionsProvider({ chat, rows, thread, onReveal, onThread,
           client.react(conversation, message.event, emoji, hasReacted(message, emoji) ? "remove" : "add"),
       );
     const actions: MessageActions = {
+      conversation,
       isGroup,
       reveal,
       openLink,
       openMenu: (message) => openMenu(message, actions),
-      openPhoto: (message, index) =>
-        overlay.open(
-          <PhotoViewer message={message} index={index} onClose={() => overlay.close()} />,
-          (subject.current = message.key),
-        ),
+      openPhoto,
       openThread: hasThreads ? openThread : undefined,
       reply: canWrite ? composer.reply : undefined,
       toggleReaction: readOnly && readOnly !== "role" ? undefined : toggleReaction,
@@ -82,6 +102,7 @@ export function MessageActionsProvider({ chat, rows, thread, onReveal, onThread,
     reveal,
     openLink,
     openMenu,
+    openPhoto,
     openThread,
   ]);
   return <MessageActionsContext value={value}>{children}</MessageActionsContext>;

@@ -9,6 +9,7 @@ import { useChatsNamed } from "../list/matching";
 import type { MessageActions, MessageProps } from "../message/context";
 import { Quote } from "../message/Quote";
 import { ReactionPicker } from "../message/Reactions";
+import { typeOf } from "../message/types";
 import { layout } from "../style/theme";
 import { ChatAvatar, UserAvatar } from "../ui/Avatar";
 import { Entries, useDialogs } from "../ui/dialogs";
@@ -17,7 +18,7 @@ import { Divider, ListItem } from "../ui/ListItem";
 import { Sheet } from "../ui/Sheet";
 import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
-import { namesOf, summaryOf, titleOf, useSender } from "../words/sentences";
+import { namesOf, subtitleOf, summaryOf, titleOf, useSender } from "../words/sentences";
 
 interface Props extends MessageProps {
   chat: ConversationInfo;
@@ -28,7 +29,10 @@ interface Props extends MessageProps {
 export function MessageMenu({ chat: { conversation, may, isMember }, message, actions, onEdit }: Props) {
   const [t, client, { copyText }, safety] = [useTexts(), useClient(), useNative(), useSafety()];
   const { entry, danger, offered, open, close, toast } = useDialogs();
-  const { event, mine, text, isPinned, key } = message;
+  const { event, mine, isPinned, key } = message;
+  // An app's own kind of message does not show its text, and its data means nothing in another chat.
+  const isTyped = !!typeOf(t.content, message);
+  const text = isTyped ? undefined : message.text;
   const { reply, openThread, toggleReaction } = actions;
   const readers = useClientValue(() =>
     mine && event && conversation.members
@@ -50,14 +54,17 @@ export function MessageMenu({ chat: { conversation, may, isMember }, message, ac
     event && reply && entry("reply", "reply", () => reply(message)),
     event && reply && openThread && entry("replyInThread", "bubble", () => openThread(event.thread ?? event.id)),
     !!text && copyText && entry("copy", "copy", () => copyText(text).then(() => toast(t.copied))),
-    event && !message.isEncrypted && entry("forward", "forward", () => open(<Forward event={event} />, key)),
+    event &&
+      !message.isEncrypted &&
+      !isTyped &&
+      entry("forward", "forward", () => open(<Forward event={event} />, key)),
     event &&
       isMember &&
       client.features.hasAppRules &&
       message.reactions.length > 0 &&
       entry("whoReacted", "smile", () => showReactors(event)),
     event &&
-      may.change &&
+      (may.pin ?? may.change) &&
       entry(isPinned ? "unpin" : "pin", "pin", () =>
         client.update(conversation, isPinned ? { unpin: event.id } : { pin: event.id }),
       ),
@@ -121,6 +128,7 @@ function Forward({ event }: { event: Event }) {
         <ListItem
           key={chat.id}
           label={titleOf(t, chat)}
+          detail={subtitleOf(chat)}
           picture={<ChatAvatar chat={chat} />}
           onPress={() => forward(chat.conversation)}
         />

@@ -34,7 +34,7 @@ export function Thread({ conversationId, messageId, focused = true, onBack }: Th
   const [start, setStart] = useState({ turn: 0, key: "" });
   useVisibleChat(focused ? conversationId : null);
   useAnnouncements(focused ? conversationId : null, messageId);
-  if (!chat) return <Missing onBack={onBack} />;
+  if (!chat) return <Missing conversationId={conversationId} onBack={onBack} />;
   const reveal = (id: string) => {
     const key = messages.items.find((row) => eventOf(row)?.id === id)?.key;
     if (key) setStart({ turn: start.turn + 1, key });

@@ -3,7 +3,7 @@ import { AccessibilityInfo } from "react-native";
 import { useClient, useClientEvent, type Row } from "tertulia-react";
 
 import { useTexts } from "../words/context";
-import { nameOf, summaryOf } from "../words/sentences";
+import { nameOf, summaryOfEvent } from "../words/sentences";
 
 /** A shorter list is at its end, and is held there. */
 const SCREENFUL = 15;
@@ -51,11 +51,9 @@ export function looksTheSame(one: Row, other: Row) {
 /** Has a screen reader say the messages that arrive on this screen. */
 export function useAnnouncements(conversationId: string | null, thread?: string) {
   const [t, client] = [useTexts(), useClient()];
-  useClientEvent("message", ({ sender_id: sender, content: text, attachments, ...event }) => {
-    if (event.conversation_id !== conversationId || event.thread !== thread || event.silent || sender === client.userId)
-      return;
-    AccessibilityInfo.announceForAccessibility(
-      `${nameOf(client, t, sender)}: ${summaryOf(t, { text, attachments, isEncrypted: !!event.ciphertext })}`,
-    );
+  useClientEvent("message", (event) => {
+    const { conversation_id: id, sender_id: sender } = event;
+    if (id !== conversationId || event.thread !== thread || event.silent || sender === client.userId) return;
+    AccessibilityInfo.announceForAccessibility(`${nameOf(client, t, sender)}: ${summaryOfEvent(t, event)}`);
   });
 }

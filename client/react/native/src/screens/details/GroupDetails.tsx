@@ -20,7 +20,8 @@ import { Header, Screen } from "../ui/Screen";
 import { Loading } from "../ui/states";
 import { SectionTitle, Text, useHasLargeText } from "../ui/Text";
 import { useTexts } from "../words/context";
-import { errorText, titleOf } from "../words/sentences";
+import { errorText, joined, subtitleOf, titleOf } from "../words/sentences";
+import { useBansEntry } from "./bans";
 import { useKeeping } from "./keeping";
 import { Member } from "./Member";
 import { Portrait } from "./Portrait";
@@ -38,6 +39,8 @@ export interface GroupDetailsProps {
   conversationId: string;
   onBack?: () => void;
   onSearch?: () => void;
+  /** For the screen `Media`. */
+  onMedia?: () => void;
   /** For the chat with a member. */
   onOpen?: (conversationId: string) => void;
 }
@@ -45,12 +48,13 @@ export interface GroupDetailsProps {
 /** The details of a group, or of a chat with one person. */
 export function GroupDetails(props: GroupDetailsProps) {
   const chat = useConversation(props.conversationId);
-  return chat ? <Details chat={chat} {...props} /> : <Missing onBack={props.onBack} />;
+  return chat ? <Details chat={chat} {...props} /> : <Missing {...props} />;
 }
 
-function useEntries(chat: ConversationInfo, onSearch?: () => void) {
+function useEntries(chat: ConversationInfo, { onSearch, onMedia }: GroupDetailsProps) {
   const [t, client, safety, keeping] = [useTexts(), useClient(), useSafety(), useKeeping()(chat)];
   const { ask, choose, danger, entry, offered } = useDialogs();
+  const bans = useBansEntry(chat);
   const { conversation, exists, isGroup, may, settings } = chat;
   const peerId = chat.isNotes ? null : chat.peerId;
   const timerText = (seconds: number) => (seconds ? t.format.duration(seconds) : t.off);
@@ -78,6 +82,7 @@ function useEntries(chat: ConversationInfo, onSearch?: () => void) {
     });
   return offered({ type: "details", conversation }, [
     ...(exists ? [onSearch && entry("search", "search", onSearch), keeping.mute, keeping.pin, keeping.archive] : []),
+    exists && onMedia && entry("mediaAndFiles", "photo", onMedia),
     isGroup && may.change && entry("rename", "pencil", rename),
     isGroup && may.change && entry("describe", "info", describe),
     exists &&
@@ -85,6 +90,7 @@ function useEntries(chat: ConversationInfo, onSearch?: () => void) {
         ...entry("timer", "timer", () => choose(t.timer, timers, t.timerHint)),
         detail: timerText(settings.disappear_after_s),
       },
+    bans,
     exists &&
       client.features.hasAppRules &&
       danger("clear", "trash", t.clearTitle, t.clearHint, () => client.clear(conversation)),
@@ -111,9 +117,10 @@ function Shortcuts({ entries }: { entries: MenuEntry[] }) {
   );
 }
 
-function Details({ chat, onBack, onSearch, onOpen }: GroupDetailsProps & { chat: ConversationInfo }) {
+function Details({ chat, ...props }: GroupDetailsProps & { chat: ConversationInfo }) {
+  const { onBack, onOpen } = props;
   const [t, client, overlay, isOffline] = [useTexts(), useClient(), useOverlay(), useIsOffline()];
-  const [entries, members, status] = [useEntries(chat, onSearch), useMembers(chat.id), useStatus(chat)];
+  const [entries, members, status] = [useEntries(chat, props), useMembers(chat.id), useStatus(chat)];
   const [limit, setLimit] = useState(MEMBERS_AT_FIRST);
   useClientEvent(
     "failed",
@@ -141,7 +148,7 @@ function Details({ chat, onBack, onSearch, onOpen }: GroupDetailsProps & { chat:
       <Portrait
         picture={<ChatAvatar chat={chat} size={88} />}
         title={titleOf(t, chat)}
-        status={chat.isGroup ? "" : status}
+        status={chat.isGroup ? "" : joined([subtitleOf(chat), status], " · ")}
         text={chat.settings.description}
       />
       <Shortcuts entries={entries.filter(({ id }) => SHORTCUT.test(id))} />

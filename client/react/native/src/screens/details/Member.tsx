@@ -35,6 +35,8 @@ export function Member({ chat: { conversation }, member: { userId, role, isMe },
       ...ROLES.map(([to, id]) => to !== role && conversation.mayAs("owner") && entry(id, "shield", () => setRole(to))),
       conversation.mayAs(role === "member" ? "admin" : "owner") &&
         danger("removeMember", "trash", name, undefined, () => client.groups.remove(conversation, [userId])),
+      conversation.mayAs(role === "member" ? "admin" : "owner") &&
+        danger("ban", "block", name, t.banHint, () => client.groups.ban(conversation, [userId])),
       safety.block(userId),
       safety.report({ user_id: userId }),
     ]);

@@ -1,8 +1,9 @@
 import { Pressable, Text as Span, View } from "react-native";
 import type { Client } from "tertulia-client";
+import { truncate } from "tertulia-client/text";
 import { useClientValue, type ConversationRow } from "tertulia-react";
 
-import { filesOf, isPhoto } from "../message/files";
+import { filesOf, iconOf } from "../message/files";
 import { Ticks } from "../message/Ticks";
 import { part } from "../parts";
 import { layout, themed } from "../style/theme";
@@ -12,7 +13,7 @@ import { Icon } from "../ui/Icon";
 import { Badge, Text, useHasLargeText } from "../ui/Text";
 import { useTexts, type Words } from "../words/context";
 import { isolated } from "../words/direction";
-import { eventText, joined, nameOf, summaryOf, titleOf, typingText } from "../words/sentences";
+import { eventText, joined, nameOf, subtitleOf, summaryOf, titleOf, typingText } from "../words/sentences";
 
 export interface ConversationItemProps {
   chat: ConversationRow;
@@ -36,13 +37,14 @@ export const ConversationItem = part("ConversationItem", function ConversationIt
     typing: typingText(client, t, chat, chat.typing),
     lead: leadOf(client, t, chat),
   }));
-  const draft = typing || unread > 0 ? "" : chat.draft.slice(0, 200).replace(/\s+/g, " ").trim();
+  const draft = typing || unread > 0 ? "" : truncate(chat.draft, 200).replace(/\s+/g, " ").trim();
   const message = !typing && !draft && chat.preview?.type === "message" ? chat.preview : null;
   const text = typing || draft || lead + (message ? summaryOf(t, message) : "");
   const [file] = filesOf(message ?? {});
   const [title, progress] = [titleOf(t, chat), !message?.isDeleted && message?.progress];
   const states = [
     unread > 0 && t.unread(unread),
+    chat.hasFailures && progress !== "failed" && t.failed,
     mentions > 0 && t.mentioned,
     isMarkedUnread && t.markedUnread,
     isMuted && t.muted,
@@ -52,7 +54,7 @@ export const ConversationItem = part("ConversationItem", function ConversationIt
   return (
     <Pressable
       role="button"
-      aria-label={joined([title, ...states, draft && t.draft, text, time, progress && t[progress]])}
+      aria-label={joined([title, subtitleOf(chat), ...states, draft && t.draft, text, time, progress && t[progress]])}
       accessibilityActions={[{ name: "longpress", label: t.options }]}
       onAccessibilityAction={() => onMenu(chat)}
       delayLongPress={LONG_PRESS_MS}
@@ -70,13 +72,19 @@ export const ConversationItem = part("ConversationItem", function ConversationIt
             {time}
           </Text>
         </View>
+        {!!chat.subtitle && (
+          <Text size="small" numberOfLines={1}>
+            {subtitleOf(chat)}
+          </Text>
+        )}
         <View style={[layout.row, styles.second]}>
           {progress && <Ticks progress={progress} />}
-          {file && <Icon name={isPhoto(file) ? "photo" : "file"} size={16} />}
+          {file && <Icon name={iconOf(file)} size={16} />}
           <Text tone={typing ? "accent" : "quiet"} numberOfLines={isLarge ? 2 : 1} style={styles.preview}>
             {!!draft && <Span style={styles.draft}>{t.draft}: </Span>}
             {text}
           </Text>
+          {chat.hasFailures && progress !== "failed" && <Icon name="warning" size={16} tone="bad" />}
           {isMuted && <Icon name="bellOff" size={16} />}
           {isPinned && <Icon name="pin" size={16} />}
           {mentions > 0 && <Badge value="@" />}

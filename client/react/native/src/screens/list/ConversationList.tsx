@@ -22,6 +22,7 @@ import { ConversationItem } from "./ConversationItem";
 
 /** A button is left out where its callback is. */
 export interface ConversationListProps {
+  /** Shows the archive. */
   archived?: boolean;
   /** Only conversations of this `type`. */
   type?: string;
@@ -45,7 +46,7 @@ export function ConversationList({
 }: ConversationListProps) {
   const [t, client, styles, { field }, today] = [useTexts(), useClient(), useStyles(), useFieldStyles(), useToday()];
   const [keeping, { choose, entry, offered }] = [useKeeping(), useDialogs()];
-  const { items, archivedCount, isLoading } = useConversations({ archived, type });
+  const { items, archivedCount, archivedUnread = 0, isLoading } = useConversations({ archived, type });
   const start = useClientValue(({ features }) => features.opensDirect || features.createsGroups) ? onNew : undefined;
   const open = useStable((chat: ConversationRow) => onOpen(chat.id));
   const openMenu = useStable((chat: ConversationRow) => {
@@ -81,7 +82,7 @@ export function ConversationList({
       {hasArchive && (
         <ListItem
           label={t.archived}
-          note={String(archivedCount)}
+          note={archivedUnread > 0 ? t.unread(archivedUnread) : String(archivedCount)}
           picture={
             <View style={styles.archive}>
               <Icon name="archive" />

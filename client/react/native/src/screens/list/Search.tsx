@@ -1,6 +1,7 @@
 import { FlashList } from "@shopify/flash-list";
 import { useState } from "react";
 import { Text as Span, View } from "react-native";
+import { withoutControls } from "tertulia-client/text";
 import { useConversation, useSearch, type FoundMessage } from "tertulia-react";
 
 import type { MessagePlace } from "../chat/Chat";
@@ -13,9 +14,9 @@ import { Header, Screen } from "../ui/Screen";
 import { EmptyState, ErrorState, Loading } from "../ui/states";
 import { SectionTitle, boldStyle } from "../ui/Text";
 import { useTexts } from "../words/context";
-import { isolated, withoutControls } from "../words/direction";
+import { isolated } from "../words/direction";
 import { useToday } from "../words/formats";
-import { titleOf, useSender } from "../words/sentences";
+import { subtitleOf, titleOf, useSender } from "../words/sentences";
 import { useChatsNamed } from "./matching";
 
 export interface SearchProps {
@@ -30,9 +31,7 @@ function Hit({ hit, onOpen }: Pick<SearchProps, "onOpen"> & { hit: FoundMessage 
   const [chat, sender] = [useConversation(hit.conversation_id), useSender(hit.sender_id)];
   const excerpt = hit.excerpt.map(({ text, found }, index) => (
     <Span key={index} style={found && styles.found}>
-      {withoutControls(text)
-        .replace(/\*\*|`/g, "")
-        .replace(/\s+/g, " ")}
+      {withoutControls(text).replace(/\s+/g, " ")}
     </Span>
   ));
   return (
@@ -64,6 +63,7 @@ export function Search({ conversationId, onOpen, onBack }: SearchProps) {
         <ListItem
           key={chat.id}
           label={titleOf(t, chat)}
+          detail={subtitleOf(chat)}
           picture={<ChatAvatar chat={chat} />}
           onPress={() => onOpen(chat.id)}
         />

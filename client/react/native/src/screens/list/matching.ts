@@ -1,3 +1,4 @@
+import { fold } from "tertulia-client/text";
 import { useConversations } from "tertulia-react";
 
 import { useTexts } from "../words/context";
@@ -5,16 +6,11 @@ import { titleOf } from "../words/sentences";
 
 const CHATS_MAX = 20;
 
-const folded = (text: string) =>
-  text
-    .normalize("NFD")
-    .replace(/[\u0300-\u036f]/g, "")
-    .toLowerCase();
-
-/** The chats whose title has each of these words, without regard to case and accents. */
+/** The chats whose title or person has each of these words, without regard to case and accents. */
 export function useChatsNamed(text: string) {
   const t = useTexts();
   const all = [...useConversations().items, ...useConversations({ archived: true }).items];
-  const words = folded(text).match(/\S+/g) ?? [];
-  return all.filter((chat) => words.every((word) => folded(titleOf(t, chat)).includes(word))).slice(0, CHATS_MAX);
+  const words = fold(text).match(/\S+/g) ?? [];
+  const fits = (name: string) => words.every((word) => name.includes(word));
+  return all.filter((chat) => fits(fold(`${titleOf(t, chat)} ${chat.subtitle ?? ""}`))).slice(0, CHATS_MAX);
 }

@@ -1,5 +1,6 @@
 import { useEffect, useState, type ReactNode } from "react";
 import { ScrollView, View } from "react-native";
+import { withoutControls } from "tertulia-client/text";
 import { useClient, usePeopleSearch, type Profile } from "tertulia-react";
 
 import { useBehavior } from "../behavior";
@@ -14,7 +15,6 @@ import { useStable } from "../ui/stable";
 import { EmptyState, ErrorState, Loading } from "../ui/states";
 import { Text } from "../ui/Text";
 import { useTexts, type Words } from "../words/context";
-import { withoutControls } from "../words/direction";
 import { unnamed } from "../words/sentences";
 
 const PEOPLE_MAX = 50;

@@ -1,43 +1,37 @@
-import { useState } from "react";
-import { Linking, View } from "react-native";
-import { useClient, useFile } from "tertulia-react";
+import { View } from "react-native";
+import { useFile } from "tertulia-react";
 
-import { useNative } from "../../provider/context";
+import { installed } from "../../provider/expo/installed";
 import { part } from "../parts";
 import { MEASURES } from "../style/design";
 import { layout, themed } from "../style/theme";
 import { Touch } from "../ui/buttons";
 import { Icon } from "../ui/Icon";
-import { useOverlay } from "../ui/overlay";
 import { Loading } from "../ui/states";
 import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
 import { useMessageActions, type MessageProps } from "./context";
-import type { ShownFile } from "./files";
+import { kindOf, type ShownFile } from "./files";
+import { useOpening } from "./opening";
 import { UploadProgress } from "./UploadProgress";
+import { Voice } from "./Voice";
 
 export interface AttachmentProps extends MessageProps {
+  /** Any file but a photo or a video. */
   file: ShownFile;
 }
 
-/** A file that is no photo. It is downloaded when it is pressed. */
-export const Attachment = part("Attachment", function Attachment({ message, file }) {
+export const Attachment = part("Attachment", function Attachment(props) {
+  const isPlayable = installed.audio && ["voice", "audio"].includes(kindOf(props.file));
+  return isPlayable ? <Voice {...props} /> : <FileRow {...props} />;
+});
+
+/** It is downloaded when it is pressed. */
+function FileRow({ message, file }: AttachmentProps) {
   const [t, styles, actions] = [useTexts(), useStyles(), useMessageActions()];
-  const [{ files }, { openFile }, { attempt }] = [useClient(), useNative(), useOverlay()];
   const { progress } = useFile(message, file.index, { enabled: false });
-  const [isOpening, setOpening] = useState(false);
+  const { open, isOpening } = useOpening(message, file);
   const size = t.format.size(file.size_bytes);
-  const open = async () => {
-    const { event } = message;
-    if (!event || !files || isOpening) return;
-    setOpening(true);
-    await attempt(async () =>
-      openFile
-        ? openFile({ ...file, uri: await files.uri(event, file.index) })
-        : Linking.openURL(await files.link(event, file.index)),
-    );
-    setOpening(false);
-  };
   return (
     <View style={[layout.row, styles.file]}>
       <Touch
@@ -60,7 +54,7 @@ export const Attachment = part("Attachment", function Attachment({ message, file
       {progress !== null && message.state === "pending" && <UploadProgress message={message} progress={progress} />}
     </View>
   );
-});
+}
 
 const useStyles = themed(({ colors, bubbleRadius }) => ({
   file: { padding: 6, borderRadius: Math.max(0, bubbleRadius - 3), backgroundColor: colors.hover },

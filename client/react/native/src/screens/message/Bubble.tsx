@@ -1,4 +1,5 @@
 import { Pressable, View, type ViewProps } from "react-native";
+import { hostOf, isLoneEmoji, linksOf, parse, plainText } from "tertulia-client/text";
 import { useClientValue } from "tertulia-react";
 
 import { part } from "../parts";
@@ -6,31 +7,33 @@ import { MEASURES } from "../style/design";
 import { layout, themed } from "../style/theme";
 import { LONG_PRESS_MS, Touch } from "../ui/buttons";
 import { Icon } from "../ui/Icon";
+import { Boundary } from "../ui/states";
 import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
 import { joined, placeholderOf, senderOf, summaryOf, useSender } from "../words/sentences";
 import { Attachment } from "./Attachment";
 import { useMessageActions, type MessageProps } from "./context";
-import { filesOf, isPhoto } from "./files";
-import { hostOf, isLoneEmoji, linksOf, markupOf, plainText } from "./markup";
+import { filesOf, isVisual } from "./files";
+import { LinkCard } from "./LinkCard";
 import { MessageText } from "./MessageText";
 import { PHOTO_GAP, Photos, usePhotosWidth } from "./Photo";
 import { Quote } from "./Quote";
 import { Ticks } from "./Ticks";
+import { typeOf, typedPreview } from "./types";
 
 const SPOKEN_LINKS_MAX = 10;
 
 /** A screen reader reads a message as one sentence, and offers as actions what others do by gestures. */
 function useSpoken({ message }: MessageProps, time: string): ViewProps {
   const [t, actions] = [useTexts(), useMessageActions()];
-  const text = placeholderOf(t, message) || message.text || summaryOf(t, message);
-  const links = [...new Set(linksOf(markupOf(text)))].slice(0, SPOKEN_LINKS_MAX);
+  const text = placeholderOf(t, message) || typedPreview(t.content, message) || message.text || summaryOf(t, message);
+  const links = [...new Set(linksOf(parse(text, t.content)))].slice(0, SPOKEN_LINKS_MAX);
   return {
     accessible: true,
     role: "group",
     "aria-busy": message.isStreaming,
     "aria-label": joined([
-      `${useSender(message.sender)}: ${plainText(text)}`,
+      `${useSender(message.sender)}: ${plainText(text, t.content)}`,
       time,
       message.isPinned && t.pinned,
       message.event?.timer && t.timer,
@@ -66,16 +69,18 @@ export const Bubble = part("Bubble", function Bubble({ message }) {
   const { event, mine, quote, isDeleted, isPinned, text = "" } = message;
   const width = usePhotosWidth() + 2 * PHOTO_GAP;
   const files = filesOf(message);
-  const photos = files.filter(isPhoto);
+  const photos = files.filter(isVisual);
+  const typed = typeOf(t.content, message);
+  const link = isDeleted ? undefined : message.link;
   const placeholder = placeholderOf(t, message);
   const isForwarded = !isDeleted && !!event?.forwarded_from;
-  const isEmoji = !placeholder && !quote && !isForwarded && files.length === 0 && isLoneEmoji(text);
-  const isOnPhoto = !text && photos.length > 0 && photos.length === files.length;
+  const isEmoji = !placeholder && !quote && !isForwarded && !typed && !link && files.length === 0 && isLoneEmoji(text);
+  const isOnPhoto = !text && !typed && !link && photos.length > 0 && photos.length === files.length;
   const progress = isDeleted ? null : message.progress;
   const time = joined(
     [
       message.decryptState === "not_encrypted" && t.notEncrypted,
-      message.isEdited && !isDeleted && t.edited,
+      message.isEdited && !isDeleted && !typed && t.edited,
       message.isStreaming ? t.writing : t.format.clock(message.atMs),
     ],
     " ",
@@ -98,6 +103,7 @@ export const Bubble = part("Bubble", function Bubble({ message }) {
     message.startsGroup &&
       !message.fromApp &&
       !quote &&
+      !link &&
       files.length === 0 &&
       (mine ? styles.firstMine : styles.firstTheirs),
   ];
@@ -107,7 +113,7 @@ export const Bubble = part("Bubble", function Bubble({ message }) {
       tabIndex={-1}
       delayLongPress={LONG_PRESS_MS}
       onLongPress={() => actions.openMenu(message)}
-      style={[styles.bubble, !isEmoji && surface, photos.length > 0 && { width }]}
+      style={[styles.bubble, !isEmoji && surface, (photos.length > 0 || link) && { width }]}
     >
       {isForwarded && (
         <View style={[layout.row, styles.forwarded]}>
@@ -120,10 +126,20 @@ export const Bubble = part("Bubble", function Bubble({ message }) {
       {quote && <Quoted message={message} id={quote.id} />}
       {photos.length > 0 && <Photos message={message} files={photos} />}
       {files.map(
-        (file) => !isPhoto(file) && <Attachment key={`${message.key}-${file.index}`} message={message} file={file} />,
+        (file) => !isVisual(file) && <Attachment key={`${message.key}-${file.index}`} message={message} file={file} />,
+      )}
+      {link && <LinkCard message={message} link={link} />}
+      {typed && (
+        <View style={styles.text}>
+          <Boundary key={message.key} fallback={<Text>{text}</Text>}>
+            <typed.type.Body message={message} data={typed.data} />
+          </Boundary>
+        </View>
       )}
       <View {...useSpoken({ message }, time)} style={isOnPhoto ? styles.onPhoto : !isEmoji && styles.text}>
-        {placeholder || isEmoji ? (
+        {typed ? (
+          meta
+        ) : placeholder || isEmoji ? (
           <View style={styles.beside}>
             {isEmoji ? (
               <Text size="loneEmoji" maxFontSizeMultiplier={1.2}>

@@ -1,14 +1,15 @@
 import { useMemo, type ReactNode } from "react";
 import { Text as Span, View } from "react-native";
+import { parse, textOf, type Markup } from "tertulia-client/text";
 import { useClientValue } from "tertulia-react";
 
 import { part } from "../parts";
 import { MEASURES, SIZES } from "../style/design";
 import { layout, themed, useTheme } from "../style/theme";
 import { Text, alignment, boldStyle } from "../ui/Text";
+import { useTexts } from "../words/context";
 import { hasRightToLeft, startsRightToLeft } from "../words/direction";
 import { useMessageActions, type MessageProps } from "./context";
-import { markupOf, textOf, type Markup } from "./markup";
 
 export interface MessageTextProps extends MessageProps {
   /** The time and the ticks. */
@@ -17,37 +18,24 @@ export interface MessageTextProps extends MessageProps {
   metaSpace: string;
 }
 
-function useMentionPattern({ event }: MessageProps["message"]) {
-  const names = useClientValue((client) => (event?.mentions ?? []).map((id) => client.nameOf(id) || id));
-  const escaped = [...names, ...(event?.mentions_all ? ["all"] : [])]
-    .sort((a, b) => b.length - a.length)
-    .map((name) => name.replace(/[\\^$.*+?()[\]{}|/]/g, "\\$&"));
-  return escaped.length > 0 ? new RegExp(`(@(?:${escaped.join("|")}))(?![\\w-])`, "i") : null;
+function useMentioned({ event }: MessageProps["message"]) {
+  return useClientValue((client) => [
+    ...(event?.mentions ?? []).map((id) => client.nameOf(id) || id),
+    ...(event?.mentions_all ? ["all"] : []),
+  ]);
 }
 
 export const MessageText = part("MessageText", function MessageText({ message, meta, metaSpace }) {
   const [theme, styles, actions] = [useTheme(), useStyles(), useMessageActions()];
   const { text = "" } = message;
-  const blocks = useMemo(() => markupOf(text), [text]);
-  const mention = useMentionPattern(message);
+  const [{ markup }, mentions] = [useTexts().content, useMentioned(message)];
+  const blocks = useMemo(() => parse(text, { markup, mentions }), [text, markup, mentions]);
   const last = blocks[blocks.length - 1];
   const endsWithLayout = theme.isRtl ? startsRightToLeft(text) && !/[a-z\n]/i.test(text) : !hasRightToLeft(text);
   const isTucked = typeof last === "object" && last.tag === "p" && endsWithLayout;
 
   const inline = (node: Markup, key: number): ReactNode => {
-    if (typeof node === "string") {
-      return mention
-        ? node.split(mention).map((it, at) =>
-            at % 2 ? (
-              <Span key={at} style={styles.mention}>
-                {it}
-              </Span>
-            ) : (
-              it
-            ),
-          )
-        : node;
-    }
+    if (typeof node === "string") return node;
     const link = node.tag === "a" && {
       role: "link" as const,
       onPress: () => actions.openLink(node.value ?? ""),

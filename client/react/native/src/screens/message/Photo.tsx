@@ -11,12 +11,14 @@ import { Icon } from "../ui/Icon";
 import { IconDisc } from "../ui/ListItem";
 import { useTexts } from "../words/context";
 import { useMessageActions, type MessageProps } from "./context";
-import { ratioOf, safePlaceholder, type ShownFile } from "./files";
+import { kindOf, ratioOf, safePlaceholder, type ShownFile } from "./files";
 import { UploadProgress } from "./UploadProgress";
+import { Video } from "./Video";
 
 export const PHOTO_GAP = 3;
 
 export interface PhotoProps extends MessageProps {
+  /** The photo. */
   file: ShownFile;
   width: number;
   height: number;
@@ -56,6 +58,9 @@ export const Photo = part("Photo", function Photo({ message, file, width, height
   );
 });
 
+export const Visual = (props: PhotoProps) =>
+  kindOf(props.file) === "video" ? <Video {...props} /> : <Photo {...props} />;
+
 /** Two in a row; of an odd number the first is wide. Sizes are known before anything loads. */
 export function Photos({ message, files }: MessageProps & { files: ShownFile[] }) {
   const full = usePhotosWidth();
@@ -65,7 +70,7 @@ export function Photos({ message, files }: MessageProps & { files: ShownFile[] }
       {files.map((file, at) => {
         const height = files.length === 1 ? Math.round(full / Math.min(2.5, Math.max(0.75, ratioOf(file)))) : half;
         return (
-          <Photo
+          <Visual
             key={file.index}
             message={message}
             file={file}

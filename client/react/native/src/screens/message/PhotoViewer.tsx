@@ -1,5 +1,5 @@
 import { Image } from "expo-image";
-import { useCallback, useMemo, useRef, useState } from "react";
+import { useMemo, useRef, useState } from "react";
 import { Animated, StatusBar, StyleSheet, View, useWindowDimensions } from "react-native";
 import { useSafeAreaInsets } from "react-native-safe-area-context";
 import { Gallery, fitContainer, type GalleryRefType } from "react-native-zoom-toolkit";
@@ -17,15 +17,36 @@ import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
 import { errorText, summaryOf, useSender } from "../words/sentences";
 import type { MessageProps } from "./context";
-import { filesOf, isPhoto, ratioOf, safePlaceholder, type ShownFile } from "./files";
+import { filesOf, isVisual, kindOf, ratioOf, safePlaceholder, type ShownFile } from "./files";
+import { Thumbnail } from "./Video";
+import { VideoPlayer } from "./VideoPlayer";
+
+export interface MediaItem extends MessageProps {
+  file: ShownFile;
+}
 
 export interface PhotoViewerProps extends MessageProps {
-  /** Among the message's files. */
+  /** The photo or video to open at, by its place among the message's files. */
   index: number;
+  /** All that the user can swipe through; by default those of the message. */
+  items?: MediaItem[];
   onClose: () => void;
 }
 
-function Page({ message, file }: MessageProps & { file: ShownFile }) {
+export const mediaOf = (message: MessageProps["message"]): MediaItem[] =>
+  filesOf(message).flatMap((file) => (isVisual(file) ? [{ message, file }] : []));
+
+function VideoPage(item: MediaItem) {
+  return (
+    <View style={fitContainer(ratioOf(item.file), useWindowDimensions())}>
+      <Thumbnail {...item} />
+    </View>
+  );
+}
+
+const renderPage = (item: MediaItem) => (kindOf(item.file) === "video" ? <VideoPage {...item} /> : <Page {...item} />);
+
+function Page({ message, file }: MediaItem) {
   const { uri, isLoading } = useFile(message, file.index);
   const [ratio, setRatio] = useState(ratioOf(file));
   return (
@@ -46,8 +67,8 @@ function Page({ message, file }: MessageProps & { file: ShownFile }) {
   );
 }
 
-export const PhotoViewer = part("PhotoViewer", function PhotoViewer({ message, index, onClose }) {
-  const [t, theme, insets, { attempt }, { openFile }] = [
+export const PhotoViewer = part("PhotoViewer", function PhotoViewer({ message: opened, index, items, onClose }) {
+  const [t, theme, insets, { attempt }, { openFile, shareFile = openFile }] = [
     useTexts(),
     useTheme(),
     useSafeAreaInsets(),
@@ -55,22 +76,26 @@ export const PhotoViewer = part("PhotoViewer", function PhotoViewer({ message, i
     useNative(),
   ];
   const dark = useMemo(() => ({ ...theme, colors: COLORS.dark }), [theme]);
-  const photos = useMemo(() => filesOf(message).filter(isPhoto), [message]);
-  const first = photos.findIndex((it) => it.index === index);
+  const photos = useMemo(() => items ?? mediaOf(opened), [items, opened]);
+  const first = photos.findIndex((it) => it.message.key === opened.key && it.file.index === index);
   const [at, setAt] = useState(first);
-  const { uri, error } = useFile(message, photos[at]?.index ?? index);
+  const { message, file } = photos[at];
+  const isVideo = kindOf(file) === "video";
+  // Only the video that the user has opened starts by itself.
+  const [playsAt, setPlaysAt] = useState(first);
+  const isPlaying = isVideo && playsAt === at;
+  const { uri, error } = useFile(message, file.index, { enabled: !isVideo });
   const gallery = useRef<GalleryRefType>(null);
-  const page = useCallback((file: ShownFile) => <Page message={message} file={file} />, [message]);
   const paddingHorizontal = Math.max(insets.left, insets.right, 4);
   return (
     <ThemeContext value={dark}>
-      <Animated.View role="dialog" aria-label={t.photo} style={[styles.viewer, useEntrance()]}>
+      <Animated.View role="dialog" aria-label={isVideo ? t.video : t.photo} style={[styles.viewer, useEntrance()]}>
         <StatusBar barStyle="light-content" />
         <View style={layout.cover} collapsable={false}>
           <Gallery
             ref={gallery}
             data={photos}
-            renderItem={page}
+            renderItem={renderPage}
             initialIndex={first}
             windowSize={3}
             rtl={theme.isRtl}
@@ -88,15 +113,24 @@ export const PhotoViewer = part("PhotoViewer", function PhotoViewer({ message, i
               {t.format.exact(message.atMs)}
             </Text>
           </View>
-          {openFile && uri !== null && (
+          {shareFile && uri !== null && (
             <IconButton
               icon="share"
               tone="text"
               label={t.share}
-              onPress={() => attempt(() => openFile({ ...photos[at], uri }))}
+              onPress={() => attempt(() => shareFile({ ...file, uri }))}
             />
           )}
         </View>
+        {isPlaying ? (
+          <View style={styles.player}>
+            <VideoPlayer message={message} file={file} />
+          </View>
+        ) : (
+          isVideo && (
+            <IconButton isFilled icon="play" label={t.play} onPress={() => setPlaysAt(at)} style={styles.play} />
+          )
+        )}
         <View style={[styles.bar, { paddingBottom: insets.bottom + 8, paddingHorizontal }]}>
           {!!(error || message.text) && (
             <Text numberOfLines={3} style={[layout.form, layout.centerText]}>
@@ -132,5 +166,7 @@ export const PhotoViewer = part("PhotoViewer", function PhotoViewer({ message, i
 
 const styles = StyleSheet.create({
   viewer: { flex: 1, justifyContent: "space-between", backgroundColor: "#000" },
+  player: { flex: 1, backgroundColor: "#000" },
+  play: { alignSelf: "center", width: 64, height: 64 },
   bar: { paddingVertical: 8, backgroundColor: "#000a" },
 });

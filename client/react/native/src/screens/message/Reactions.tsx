@@ -9,6 +9,7 @@ import { IconButton, Touch } from "../ui/buttons";
 import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
 import { useMessageActions, type MessageProps } from "./context";
+import { EmojiPicker } from "./EmojiPicker";
 
 const QUICK = 6;
 const EMOJI =
@@ -50,11 +51,12 @@ export interface ReactionPickerProps extends MessageProps {
 }
 
 export const ReactionPicker = part("ReactionPicker", function ReactionPicker({ message, onPick }) {
-  const [t, styles, { reactions = EMOJI }] = [useTexts(), useStyles(), useBehavior()];
-  const [shown, setShown] = useState(QUICK);
-  return (
+  const [t, styles, { reactions }] = [useTexts(), useStyles(), useBehavior()];
+  const [isOpen, setOpen] = useState(false);
+  const offered = reactions ?? EMOJI;
+  const grid = (all: string[]) => (
     <View style={styles.picker}>
-      {reactions.slice(0, shown).map((emoji) => (
+      {all.map((emoji) => (
         <View key={emoji} style={styles.cell}>
           <Touch
             role="checkbox"
@@ -68,13 +70,15 @@ export const ReactionPicker = part("ReactionPicker", function ReactionPicker({ m
           </Touch>
         </View>
       ))}
-      {shown < reactions.length && (
+      {!isOpen && offered.length > QUICK && (
         <View style={styles.cell}>
-          <IconButton icon="plus" label={t.moreReactions} onPress={() => setShown(Infinity)} style={styles.more} />
+          <IconButton icon="plus" label={t.moreReactions} onPress={() => setOpen(true)} style={styles.more} />
         </View>
       )}
     </View>
   );
+  if (!isOpen) return grid(offered.slice(0, QUICK));
+  return reactions ? grid(reactions) : <EmojiPicker frequent={EMOJI} render={grid} />;
 });
 
 const useStyles = themed(({ colors }) => ({

@@ -9,6 +9,9 @@ import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
 import { errorText } from "../words/sentences";
 
+/** Sending the same again would fail in the same way. */
+const PERMANENT = ["encrypted", "bad_request", "file_type", "too_large", "empty_file", "file_missing"];
+
 export interface SendFailureProps {
   /** It has failed, or slow mode or a moderator holds it back. */
   outgoing: Outgoing;
@@ -27,7 +30,7 @@ export const SendFailure = part("SendFailure", function SendFailure({ outgoing }
         {hasFailed ? `${type === "dm:send" ? t.failed : t.changeFailed}. ${why}` : why}
       </Text>
       <View style={styles.buttons}>
-        {hasFailed && reason?.code !== "encrypted" && (
+        {hasFailed && !PERMANENT.includes(reason?.code ?? "") && (
           <Button kind="link" label={t.retry} onPress={() => attempt(() => client.retry(outgoing))} />
         )}
         <Button kind="link" label={isHeld ? t.close : t.discard} onPress={() => client.discard(outgoing)} />

@@ -1,14 +1,17 @@
 import { createContext, useContext } from "react";
-import type { MessageRow } from "tertulia-react";
+import type { Conversation, MessageRow } from "tertulia-react";
 
 export interface MessageProps {
+  /** The message, sent or not. */
   message: MessageRow;
 }
 
 /** What rows can do. It keeps its identity while messages come and go. */
 export interface MessageActions {
+  conversation?: Conversation;
   isGroup: boolean;
   openMenu: (message: MessageRow) => void;
+  /** Opens a photo or a video, by its place among the message's files. */
   openPhoto: (message: MessageRow, index: number) => void;
   openLink: (url: string) => void;
   /** Scrolls to a message. */

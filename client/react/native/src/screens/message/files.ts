@@ -1,22 +1,52 @@
 import type { Attachment, MessageItem } from "tertulia-client";
+import { withoutControls } from "tertulia-client/text";
 
-import { withoutControls } from "../words/direction";
+import type { IconName } from "../ui/Icon";
 
-/** An attachment, or a file that is being uploaded. */
-export type ShownFile = Omit<Attachment, "key"> & { index: number };
+/** An attachment, or a file that is being uploaded. `index` is its place among the message's. */
+export type ShownFile = Omit<Attachment, "key"> & { index: number; thumbnail?: ShownFile };
 
 /** A larger picture is a file: it is downloaded only when the user asks. */
 const PHOTO_BYTES_MAX = 20_000_000;
 
-export const isPhoto = ({ content_type = "", size_bytes = 0 }: Partial<ShownFile>) =>
-  /^image\/(avif|gif|heic|jpeg|png|webp)$/i.test(content_type) && size_bytes <= PHOTO_BYTES_MAX;
+export const isPhoto = ({ content_type = "", size_bytes = 0 }: Partial<Attachment>) =>
+  /^image\/(avif|gif|hei[cf]|jpeg|png|webp)$/i.test(content_type) && size_bytes <= PHOTO_BYTES_MAX;
 
-export function filesOf({ attachments = [], uploads, isEncrypted }: Partial<MessageItem>): ShownFile[] {
+export function kindOf(file: Partial<Attachment>) {
+  const [family] = (file.content_type ?? "").toLowerCase().split("/");
+  if (isPhoto(file)) return "photo";
+  if (family === "audio") return file.waveform ? "voice" : "audio";
+  return family === "video" ? "video" : "file";
+}
+
+export const isVisual = (file: ShownFile) => ["photo", "video"].includes(kindOf(file));
+
+const ICONS = { photo: "photo", video: "video", voice: "microphone", audio: "file", file: "file" } as const;
+export const iconOf = (file: Partial<Attachment>): IconName => ICONS[kindOf(file)];
+
+function allFilesOf({ attachments = [], uploads, isEncrypted }: Partial<MessageItem>): ShownFile[] {
   if (isEncrypted) return [];
   return (uploads ?? attachments).map((file, index) => ({ ...file, index, name: withoutControls(file.name) }));
 }
 
-export const ratioOf = ({ width, height }: ShownFile) => (width && height ? width / height : 4 / 3);
+/** The picture of the message's link card. */
+export function cardPictureOf(message: Partial<MessageItem>) {
+  return allFilesOf(message).find((file) => file.index === message.link?.picture && isPhoto(file));
+}
+
+/** The files that have a place of their own: not a video's thumbnail, or a card's picture. */
+export function filesOf(message: Partial<MessageItem>): ShownFile[] {
+  const all = allFilesOf(message).map((file, _, files) => {
+    const thumbnail = kindOf(file) === "video" && files.find((it) => it.thumbnail_of === file.index && isPhoto(it));
+    return thumbnail ? { ...file, thumbnail } : file;
+  });
+  const parts = [cardPictureOf(message)?.index, ...all.map((file) => file.thumbnail?.index)];
+  return all.filter((file) => !parts.includes(file.index));
+}
+
+export function ratioOf({ width, height, thumbnail }: ShownFile): number {
+  return thumbnail ? ratioOf(thumbnail) : width && height ? width / height : 4 / 3;
+}
 
 /** The sender chooses the hash, and expo-image's iOS decoder checks neither its length nor that it has a size. */
 export function safePlaceholder(hash = "") {

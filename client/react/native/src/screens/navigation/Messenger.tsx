@@ -1,82 +1,92 @@
-import { useImperativeHandle, useState, type ReactNode, type Ref } from "react";
-import { Animated, Keyboard, Platform, StatusBar, View } from "react-native";
-import { useClientEvent, useClientValue } from "tertulia-react";
+import { useEffect, useImperativeHandle, useState, type ReactNode, type Ref } from "react";
+import { Animated, Keyboard, Linking, Platform, StatusBar, View } from "react-native";
+import { useClient, useClientEvent, useClientValue } from "tertulia-react";
 
 import { useNotificationTap } from "../../provider/context";
-import { Chat, type MessagePlace } from "../chat/Chat";
-import { Thread } from "../chat/Thread";
-import { GroupDetails } from "../details/GroupDetails";
-import { Settings } from "../details/Settings";
-import { ConversationList } from "../list/ConversationList";
-import { NewConversation } from "../list/NewConversation";
-import { Search } from "../list/Search";
 import { ScreensProvider, type ScreensOptions } from "../ScreensProvider";
 import { layout, useTheme } from "../style/theme";
 import { Swipe, useEntrance } from "../ui/motion";
 import { covered, useBackButton, useOverlay } from "../ui/overlay";
+import { useStable } from "../ui/stable";
 import { Boundary } from "../ui/states";
+import { ChatScreen } from "./ChatScreen";
+import { Banners, type OpenChat } from "./MessageBanner";
+import { chatPath, chatPlace, placeOfLink, type ChatPlace } from "./places";
 import { Stopped, type StoppedProps } from "./Stopped";
 
-type Route =
-  | { name: "list" | "archive" | "new" | "settings" }
-  | { name: "search"; id?: string }
-  | { name: "chat"; id: string; at?: MessagePlace }
-  | { name: "thread"; id: string; messageId: string }
-  | { name: "details"; id: string };
-
-const LIST: Route = { name: "list" };
+const LIST: ChatPlace = {};
 
 export interface MessengerHandle {
   open: (conversationId: string, threadId?: string) => void;
 }
 
 export interface MessengerProps extends ScreensOptions {
+  /** `ref.current.open(conversationId, threadId?)` opens a chat. */
   ref?: Ref<MessengerHandle>;
-  /** Pass `false` while it is out of sight, as in another tab. */
+  /** Pass `false` while it is out of sight, as in another tab. It then marks nothing as read, and ignores the back button. */
   focused?: boolean;
-  /** Leads to the app's sign-in. With it, the settings offer to sign out. */
-  onSignIn?: () => void;
 }
 
 /** All screens, with a stack between them. */
-export function Messenger({ ref, focused, onSignIn, ...options }: MessengerProps) {
+export function Messenger({ ref, focused, ...options }: MessengerProps) {
   return (
     <ScreensProvider {...options}>
-      <Stack ref={ref} focused={focused} onSignIn={onSignIn} />
+      <Stack ref={ref} focused={focused} onSignIn={options.onSignIn} banners={options.banners} />
     </ScreensProvider>
   );
 }
 
-function Stack({ ref, focused = true, onSignIn }: MessengerProps) {
-  const [{ scheme }, overlay] = [useTheme(), useOverlay()];
-  const [routes, setRoutes] = useState<Route[]>([LIST]);
-  const stoppedBy = useClientValue((client) => client.stoppedBy);
+let hasReadFirstLink = false;
+
+function useLinks(open: OpenChat) {
+  const follow = useStable((url: string | null) => {
+    const place = placeOfLink(url ?? "");
+    if (place?.id) open(place.id, place.messageId);
+  });
+  useEffect(() => {
+    if (!hasReadFirstLink) Promise.resolve(Linking.getInitialURL()).then(follow, console.warn);
+    hasReadFirstLink = true;
+    // On the web this event reports the links that the app itself opens.
+    const subscription = Platform.OS === "web" ? null : Linking.addEventListener("url", ({ url }) => follow(url));
+    return () => subscription?.remove();
+  }, [follow]);
+}
+
+function Stack({ ref, focused = true, onSignIn, banners = true }: MessengerProps) {
+  const [{ scheme }, overlay, client] = [useTheme(), useOverlay(), useClient()];
+  const [routes, setRoutes] = useState([LIST]);
+  // A link outlasts a sign-in, but the next user does not begin where the last one left.
+  const [owner, setOwner] = useState(client);
+  if (owner !== client) {
+    setOwner(client);
+    if (!owner.isPlaceholder) setRoutes([LIST]);
+  }
+  const stoppedBy = useClientValue((it) => (it.isPlaceholder ? null : it.stoppedBy));
   const [ban, setBan] = useState<StoppedProps["ban"]>();
   useClientEvent("stopped", (_, sanction) => setBan(sanction));
-  const go = (to: Route[]) => {
+  const go = (to: ChatPlace[]) => {
     Keyboard.dismiss();
     overlay.close();
     setRoutes(to);
   };
-  const open = (id: string, messageId?: string) =>
-    go([LIST, { name: "chat", id }, ...(messageId ? [{ name: "thread" as const, id, messageId }] : [])]);
+  const open: OpenChat = (id, threadId) => go([LIST, { id }, ...(threadId ? [chatPlace(id, threadId)] : [])]);
   useImperativeHandle(ref, () => ({ open }));
   useNotificationTap(({ conversationId, threadId }) => open(conversationId, threadId));
+  useLinks(open);
   useBackButton(focused && !stoppedBy && routes.length > 1, () => go(routes.slice(0, -1)));
 
-  const layers = routes.map((route, index) => {
+  const layers = routes.map((place, index) => {
     const isTop = index === routes.length - 1;
-    const onBack = () => go(routes.slice(0, index));
-    const push = (next: Route) => go([...routes.slice(0, index + 1), next]);
+    const onBack = index > 0 ? () => go(routes.slice(0, index)) : undefined;
     return (
-      <Layer key={JSON.stringify(route)} isTop={isTop} onBack={index > 0 ? onBack : undefined}>
-        <RouteScreen
-          route={route}
+      <Layer key={chatPath(place)} isTop={isTop} onBack={onBack}>
+        <ChatScreen
+          place={place}
           focused={focused && isTop}
-          onSignIn={onSignIn}
           onBack={onBack}
-          push={push}
-          reset={(next) => go([LIST, next])}
+          onPush={(next) => go([...routes.slice(0, index + 1), next])}
+          // Only the list stays below it, which bounds the stack.
+          onReplace={(next) => go([LIST, next])}
         />
       </Layer>
     );
@@ -85,6 +95,7 @@ function Stack({ ref, focused = true, onSignIn }: MessengerProps) {
     <>
       {focused && <StatusBar barStyle={scheme === "dark" ? "light-content" : "dark-content"} />}
       {stoppedBy ? <Stopped code={stoppedBy} ban={ban} onSignIn={onSignIn} /> : layers}
+      {banners && routes.length > 1 && <Banners onOpen={open} />}
     </>
   );
 }
@@ -102,61 +113,4 @@ function Layer({ isTop, onBack, children }: { isTop: boolean; onBack?: () => voi
       </Swipe>
     </Animated.View>
   );
-}
-
-interface RouteProps {
-  route: Route;
-  focused: boolean;
-  onSignIn?: () => void;
-  onBack: () => void;
-  push: (route: Route) => void;
-  /** Leaves only the list under the new screen, which bounds the stack. */
-  reset: (route: Route) => void;
-}
-
-function RouteScreen({ route, focused, onSignIn, onBack, push, reset }: RouteProps) {
-  const pushChat = (id: string, at?: MessagePlace) => push({ name: "chat", id, at });
-  const resetToChat = (id: string, at?: MessagePlace) => reset({ name: "chat", id, at });
-  switch (route.name) {
-    case "list":
-      return (
-        <ConversationList
-          onOpen={pushChat}
-          onSearch={() => push({ name: "search" })}
-          onNew={() => push({ name: "new" })}
-          onArchive={() => push({ name: "archive" })}
-          onSettings={() => push({ name: "settings" })}
-        />
-      );
-    case "archive":
-      return <ConversationList archived onOpen={pushChat} onBack={onBack} />;
-    case "new":
-      return <NewConversation onOpen={resetToChat} onBack={onBack} />;
-    case "settings":
-      return <Settings onSignedOut={onSignIn} onBack={onBack} />;
-    case "search":
-      return <Search conversationId={route.id} onOpen={route.id ? resetToChat : pushChat} onBack={onBack} />;
-    case "chat":
-      return (
-        <Chat
-          conversationId={route.id}
-          at={route.at}
-          focused={focused}
-          onBack={onBack}
-          onDetails={() => push({ name: "details", id: route.id })}
-          onThread={(messageId) => push({ name: "thread", id: route.id, messageId })}
-        />
-      );
-    case "thread":
-      return <Thread conversationId={route.id} messageId={route.messageId} focused={focused} onBack={onBack} />;
-    case "details":
-      return (
-        <GroupDetails
-          conversationId={route.id}
-          onBack={onBack}
-          onSearch={() => push({ name: "search", id: route.id })}
-          onOpen={resetToChat}
-        />
-      );
-  }
 }

@@ -1,5 +1,5 @@
 import { createContext, useContext } from "react";
-import { Platform, StyleSheet } from "react-native";
+import { Platform, StyleSheet, type ViewStyle } from "react-native";
 
 import { COLORS, MEASURES } from "./design";
 
@@ -25,12 +25,21 @@ export type ThemeOptions = Partial<Omit<Theme, "scheme" | "isRtl" | "colors"> & 
 export function themeOf(scheme: Scheme, isRtl: boolean, options: ThemeOptions = {}): Theme {
   const { font, boldFont, textScale = 1, bubbleRadius = MEASURES.radiusLarge } = options;
   const codeFont = options.codeFont ?? (Platform.OS === "ios" ? "Menlo" : "monospace");
-  const colors = { ...COLORS[scheme], ...options[scheme] };
+  const { accent, mine } = options[scheme] ?? {};
+  const tint = mine ?? (accent && (/^#[\da-f]{6}$/i.test(accent) ? `${accent}1f` : COLORS[scheme].hover));
+  const derived = { ...(accent && { accentStrong: accent }), ...(tint && { selected: tint, mine: tint }) };
+  const colors = { ...COLORS[scheme], ...derived, ...options[scheme] };
   return { scheme, isRtl, colors, font, boldFont, codeFont, textScale, bubbleRadius };
 }
 
 export const ThemeContext = createContext(themeOf("light", false));
 export const useTheme = () => useContext(ThemeContext);
+
+/** The props of a view that is laid out in the screens' direction, which may differ from the app's. */
+export function useDirected(style: ViewStyle) {
+  const direction = useTheme().isRtl ? "rtl" : "ltr";
+  return Platform.OS === "web" ? { style, dir: direction } : { style: { ...style, direction } as const };
+}
 
 /** Returns a hook for a style sheet that is made once for each theme. */
 export function themed<Styles extends StyleSheet.NamedStyles<Styles>>(make: (theme: Theme) => Styles) {

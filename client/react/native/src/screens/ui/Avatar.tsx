@@ -9,16 +9,19 @@ import { nameOf, titleOf, type Titled } from "../words/sentences";
 import { Text } from "./Text";
 
 export interface AvatarProps {
+  /** Chooses the colour. */
   id: string;
+  /** Its initials are shown without a picture. */
   name: string;
   url?: string;
   size?: number;
+  /** A rounded square, not a disc. */
   isGroup?: boolean;
   isOnline?: boolean;
 }
 
 function initials(name: string) {
-  const words = name.match(/[\p{L}\p{N}][\p{L}\p{N}\p{M}]*/gu) ?? ["?"];
+  const words = name.match(/[\p{L}\p{N}][\p{L}\p{N}\p{M}]*/gu) ?? [name === "…" ? " " : "?"];
   // The separator keeps Arabic letters from joining.
   return [words[0], ...words.slice(1).slice(-1)]
     .map((word) => [...word][0])
@@ -52,10 +55,10 @@ export function UserAvatar({ id, size }: { id: string; size?: number }) {
 export function ChatAvatar({ chat, ...props }: { chat: Titled; size?: number; isOnline?: boolean }) {
   return (
     <Avatar
-      id={chat.peerId ?? chat.id}
+      id={chat.subtitle ? chat.id : (chat.peerId ?? chat.id)}
       name={titleOf(useTexts(), chat)}
       url={chat.avatarUrl}
-      isGroup={chat.isGroup}
+      isGroup={chat.isGroup || !!chat.subtitle}
       {...props}
     />
   );

@@ -9,9 +9,12 @@ import { Text } from "./Text";
 
 export interface ListItemProps {
   label: string;
+  /** Below the label. */
   detail?: ReactNode;
+  /** At the end of the row. */
   note?: string;
   icon?: IconName;
+  /** In place of the icon. */
   picture?: ReactNode;
   tone?: Tone;
   /** Makes it a checkbox. */

@@ -3,13 +3,15 @@ import { View } from "react-native";
 import { KeyboardAvoidingView } from "react-native-keyboard-controller";
 import { SafeAreaProvider, useSafeAreaInsets } from "react-native-safe-area-context";
 
+import { useChatStatus } from "../../provider/context";
+import { useBehavior } from "../behavior";
 import { part } from "../parts";
 import { MEASURES } from "../style/design";
-import { layout, themed, useTheme } from "../style/theme";
+import { layout, themed, useDirected, useTheme } from "../style/theme";
 import { useTexts } from "../words/context";
 import { IconButton } from "./buttons";
 import { ConnectionBanner, useIsOffline } from "./connection";
-import { Boundary } from "./states";
+import { Boundary, EmptyState, ErrorState, Loading } from "./states";
 import { Text } from "./Text";
 
 export interface HeaderProps {
@@ -17,6 +19,7 @@ export interface HeaderProps {
   subtitle?: string;
   isLarge?: boolean;
   onBack?: () => void;
+  /** The buttons at its end. */
   actions?: ReactNode;
   /** In place of the title. */
   children?: ReactNode;
@@ -54,9 +57,20 @@ interface ScreenProps {
 export function Screen(props: ScreenProps) {
   return (
     <SafeAreaProvider>
-      <Frame {...props} />
+      <View {...useDirected(layout.fill)}>
+        <Frame {...props} />
+      </View>
     </SafeAreaProvider>
   );
+}
+
+/** With an `embedded` provider, screens are also rendered while there is no user's client. */
+function WhenReady({ children }: { children: ReactNode }) {
+  const [t, { onSignIn }, { state, error, retry }] = [useTexts(), useBehavior(), useChatStatus()];
+  if (state === "ready") return children;
+  if (state === "opening") return <Loading />;
+  if (state === "failed") return <ErrorState error={error} onRetry={retry} />;
+  return <EmptyState icon="bubble" title={t.signInTitle} action={onSignIn && { label: t.signIn, onPress: onSignIn }} />;
 }
 
 function Frame({ header, surface = "panel", children }: ScreenProps) {
@@ -73,7 +87,9 @@ function Frame({ header, surface = "panel", children }: ScreenProps) {
       <View style={{ paddingTop: top, paddingHorizontal, backgroundColor: colors.panel }}>{header}</View>
       {useIsOffline() && <ConnectionBanner />}
       <View style={{ flex: 1, marginBottom: bottom, marginHorizontal: paddingHorizontal }}>
-        <Boundary>{children}</Boundary>
+        <Boundary>
+          <WhenReady>{children}</WhenReady>
+        </Boundary>
       </View>
     </KeyboardAvoidingView>
   );

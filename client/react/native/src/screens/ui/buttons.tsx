@@ -47,6 +47,7 @@ export const Button = part("Button", function Button({ label, onPress, kind = "p
 
 export interface IconButtonProps {
   icon: IconName;
+  /** For screen readers. */
   label: string;
   onPress: () => void;
   tone?: Tone;

@@ -16,7 +16,9 @@ const OfflineContext = createContext(false);
 export const useIsOffline = () => useContext(OfflineContext);
 
 export function OfflineProvider({ children }: { children: ReactNode }) {
-  const isDown = useClientValue((client) => client.state !== "online" && !client.isInBackground);
+  const isDown = useClientValue(
+    (client) => client.state !== "online" && !client.isInBackground && !client.isPlaceholder,
+  );
   const [isLate, setLate] = useState(false);
   useEffect(() => {
     if (!isDown) return setLate(false);

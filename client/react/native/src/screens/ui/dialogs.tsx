@@ -6,7 +6,7 @@ import { View } from "react-native";
 import { useBehavior, type MenuEntry, type MenuSubject } from "../behavior";
 import { layout } from "../style/theme";
 import { useTexts } from "../words/context";
-import type { Label } from "../words/english";
+import type { Label } from "../words/texts";
 import { errorText } from "../words/sentences";
 import { Button } from "./buttons";
 import { Field } from "./Field";
@@ -32,7 +32,7 @@ interface Question {
   hint?: string;
   action: string;
   /** Without one, it only asks for confirmation. */
-  field?: { label: string; value?: string; maxLength: number; isOptional?: boolean };
+  field?: { label: string; value?: string; maxLength: number; isOptional?: boolean; isNumber?: boolean };
   run: (text: string) => unknown;
 }
 
@@ -63,6 +63,7 @@ function Ask({ title, hint, action, field, run }: Question) {
             label={field.label}
             maxLength={field.maxLength}
             multiline={field.isOptional}
+            inputMode={field.isNumber ? "decimal" : undefined}
             value={text}
             onChangeText={setText}
             onSubmitEditing={submit}
@@ -80,6 +81,7 @@ function Ask({ title, hint, action, field, run }: Question) {
   );
 }
 
+/** The overlay, with `ask` for a confirmation or one field, and `choose` for a menu. */
 export function useDialogs() {
   const [t, overlay, { menu }] = [useTexts(), useOverlay(), useBehavior()];
   const ask = (question: Question) => overlay.open(<Ask {...question} />, question.title);

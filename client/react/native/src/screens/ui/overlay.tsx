@@ -3,11 +3,11 @@
 import { createContext, useContext, useEffect, useMemo, useState, type ReactNode } from "react";
 import { AccessibilityInfo, Animated, BackHandler, Keyboard, Platform, View } from "react-native";
 import { useSafeAreaInsets } from "react-native-safe-area-context";
-import { useClientEvent } from "tertulia-react";
+import { useClient, useClientEvent } from "tertulia-react";
 
 import { part } from "../parts";
 import { MEASURES } from "../style/design";
-import { layout, themed } from "../style/theme";
+import { layout, themed, useDirected } from "../style/theme";
 import { useTexts } from "../words/context";
 import { errorText } from "../words/sentences";
 import { useEntrance } from "./motion";
@@ -87,18 +87,17 @@ export function OverlayHost({ children }: { children: ReactNode }) {
   }, [toast]);
   useBackButton(shown !== null, overlay.close);
   useClientEvent("stopped", () => overlay.close());
+  // Nothing of one user stays open for the next.
+  const client = useClient();
+  useEffect(() => () => setShown(null), [client]);
+  const directed = useDirected(layout.cover);
   return (
     <OverlayContext value={overlay}>
       <View style={layout.fill} {...covered(shown !== null)}>
         {children}
       </View>
       {shown && (
-        <View
-          key={shown.key}
-          style={layout.cover}
-          accessibilityViewIsModal
-          onAccessibilityEscape={() => overlay.close()}
-        >
+        <View key={shown.key} {...directed} accessibilityViewIsModal onAccessibilityEscape={() => overlay.close()}>
           <Boundary>{shown.content}</Boundary>
         </View>
       )}

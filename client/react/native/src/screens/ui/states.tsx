@@ -57,14 +57,15 @@ export function ErrorState({ error, onRetry }: { error: unknown; onRetry?: () =>
 }
 
 /** Keeps a screen that fails to render from ending the app. React reports the error. */
-export class Boundary extends Component<{ children: ReactNode }, { error: unknown }> {
+export class Boundary extends Component<{ children: ReactNode; fallback?: ReactNode }, { error: unknown }> {
   override state = { error: null };
 
   static getDerivedStateFromError = (error: unknown) => ({ error });
 
   override render() {
     const { error } = this.state;
-    return error ? <ErrorState error={error} onRetry={() => this.setState({ error: null })} /> : this.props.children;
+    if (!error) return this.props.children;
+    return this.props.fallback ?? <ErrorState error={error} onRetry={() => this.setState({ error: null })} />;
   }
 }
 

@@ -1,12 +1,13 @@
 import { createContext, useContext } from "react";
 
-import { english, optional, type Texts } from "./english";
-import { formatsOf } from "./formats";
-import { spanish } from "./spanish";
+import type { ContentRules } from "../message/types";
+import { formatsOf, validLocale, type Clock } from "./formats";
+import { BUILT_IN, translated, type Translation } from "./texts";
 
-export function wordsOf(locale: string, replaced?: Partial<Texts>) {
-  const texts = { ...optional, ...(/^es($|[-_])/i.test(locale) ? spanish : english), ...replaced };
-  return { ...texts, format: formatsOf(locale, texts) };
+export function wordsOf(wanted: string, translation: Translation = {}, clock: Clock = {}, content: ContentRules = {}) {
+  const locale = validLocale(wanted) ?? "en";
+  const texts = translated(/^es($|-)/.test(locale) ? BUILT_IN.es : BUILT_IN.en, translation, locale);
+  return { ...texts, format: formatsOf(locale, texts, clock), content };
 }
 
 export type Words = ReturnType<typeof wordsOf>;

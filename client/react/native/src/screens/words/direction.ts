@@ -1,8 +1,8 @@
 // Keeps users' text from turning the direction of what is around it.
 
-const RIGHT_TO_LEFT = /[\u0590-\u08ff\u200f\ufb1d-\ufdff\ufe70-\ufefc]/;
+import { withoutControls } from "tertulia-client/text";
 
-export const withoutControls = (text: string) => text.replace(/[\u202a-\u202e\u2066-\u2069]/g, "");
+const RIGHT_TO_LEFT = /[\u0590-\u08ff\u200f\ufb1d-\ufdff\ufe70-\ufefc]/;
 
 export const hasRightToLeft = (text: string) => RIGHT_TO_LEFT.test(text);
 

@@ -1,15 +1,18 @@
 // People, messages, events and errors in one line each.
 
 import { APP_ID, type Client, type CommandError, type Event, type MessageItem } from "tertulia-client";
+import { plainText, truncate, withoutControls } from "tertulia-client/text";
 import { useClientValue, type ConversationRow } from "tertulia-react";
 
-import { filesOf, isPhoto } from "../message/files";
-import { plainText } from "../message/markup";
+import { filesOf, kindOf, type ShownFile } from "../message/files";
+import { typedPreview } from "../message/types";
 import { useTexts, type Words } from "./context";
-import { isolated, withoutControls } from "./direction";
+import { isolated } from "./direction";
 
 const NAMES_MAX = 4;
 const SUMMARY_CHARACTERS_MAX = 300;
+/** Stands for a name that is on its way. */
+const LOADING = "…";
 
 /** Joins what is not empty or `false`. */
 export const joined = (parts: unknown[], separator = ", ") => parts.filter(Boolean).join(separator);
@@ -19,7 +22,9 @@ export const unnamed = (t: Words, id: string) =>
   /^[\dA-Z-]{26,}$|^\d+$/i.test(id) ? t.unnamed(id.slice(-4).toLowerCase()) : id;
 
 export function nameOf(client: Client, t: Words, id: string) {
-  return id === APP_ID ? t.appName : withoutControls(client.nameOf(id) || unnamed(t, id));
+  return id === APP_ID
+    ? t.appName
+    : withoutControls(client.nameOf(id) || (client.isNameLoading(id) ? LOADING : unnamed(t, id)));
 }
 
 export const senderOf = (client: Client, t: Words, id: string) =>
@@ -37,11 +42,19 @@ export function namesOf(client: Client, t: Words, ids: readonly string[]) {
   return names.length > 0 ? t.and(names.join(", "), last) : last;
 }
 
-export type Titled = Pick<ConversationRow, "id" | "title" | "isNotes" | "isGroup" | "peerId" | "avatarUrl">;
+export type Titled = Pick<
+  ConversationRow,
+  "id" | "title" | "subtitle" | "isTitleLoading" | "isNotes" | "isGroup" | "peerId" | "avatarUrl"
+>;
 
-export function titleOf(t: Words, { title, isNotes, isGroup, peerId }: Titled) {
-  return isNotes ? t.notes : withoutControls(title || (peerId ? unnamed(t, peerId) : isGroup ? t.group : t.newChat));
+export function titleOf(t: Words, { title, isTitleLoading, isNotes, isGroup, peerId }: Titled) {
+  if (isNotes) return t.notes;
+  if (title) return withoutControls(title);
+  return isTitleLoading ? LOADING : peerId ? unnamed(t, peerId) : isGroup ? t.group : t.newChat;
 }
+
+/** The other person, if the back end has given the chat a title. */
+export const subtitleOf = ({ subtitle }: Titled) => subtitle && withoutControls(subtitle);
 
 export function typingText(client: Client, t: Words, { isGroup }: Titled, ids: readonly string[]) {
   if (ids.length === 0) return "";
@@ -54,10 +67,35 @@ export function placeholderOf(t: Words, message: Partial<MessageItem>) {
   return message.isEncrypted && !message.text ? t.encrypted : "";
 }
 
+/** A text without its markup, in one line. */
+export const lineOf = (t: Words, text = "") => truncate(plainText(text, t.content), SUMMARY_CHARACTERS_MAX);
+
+export function labelOf(t: Words, file: ShownFile) {
+  const kind = kindOf(file);
+  if (kind === "photo") return t.photo;
+  if (kind !== "video" && kind !== "voice") return file.name;
+  return joined([kind === "video" ? t.video : t.voiceMessage, file.duration_ms && t.format.length(file.duration_ms)]);
+}
+
 export function summaryOf(t: Words, message: Partial<MessageItem>) {
   const [file] = filesOf(message);
-  const text = plainText(message.text?.slice(0, SUMMARY_CHARACTERS_MAX) ?? "");
-  return placeholderOf(t, message) || text || (!file ? t.message : isPhoto(file) ? t.photo : file.name);
+  return (
+    placeholderOf(t, message) ||
+    typedPreview(t.content, message) ||
+    lineOf(t, message.text) ||
+    (file ? labelOf(t, file) : t.message)
+  );
+}
+
+/** The same for an event that has just arrived. */
+export function summaryOfEvent(t: Words, { content, attachments, media, custom, app_data, ciphertext }: Event) {
+  return summaryOf(t, {
+    text: content,
+    attachments: attachments?.map((file, index) => ({ ...file, ...media?.[index] })),
+    custom,
+    appData: app_data,
+    isEncrypted: !!ciphertext,
+  });
 }
 
 export function eventText(client: Client, t: Words, event: Event) {

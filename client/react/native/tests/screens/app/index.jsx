@@ -1,4 +1,4 @@
-// The app that tests/browser/screens drives. The test sets `account`, and calls `setOptions`.
+// The app that tests/browser/screens drives. The test sets `account`, may set `linkPreview`, and calls `setOptions`.
 
 import { registerRootComponent } from "expo";
 import { useState } from "react";
@@ -6,6 +6,7 @@ import { TertuliaProvider } from "tertulia-react-native";
 import { Failure, Messenger, Starting } from "tertulia-react-native/screens";
 
 const onSignIn = () => (document.title = "Sign in");
+const linkPreview = async (url) => globalThis.linkPreview?.(url);
 
 function App() {
   const [{ error, ...options }, setOptions] = useState(globalThis.options);
@@ -13,7 +14,7 @@ function App() {
   if (error) return <Failure {...options} error={error} onRetry={() => setOptions(options)} />;
   return (
     <TertuliaProvider url={location.origin} {...globalThis.account} fallback={<Starting />}>
-      <Messenger {...options} onSignIn={onSignIn} />
+      <Messenger banners={false} {...options} linkPreview={linkPreview} onSignIn={onSignIn} />
     </TertuliaProvider>
   );
 }

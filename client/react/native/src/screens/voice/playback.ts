@@ -1,0 +1,119 @@
+// The one audio player. It lives outside the rows, so a message goes on playing when its row scrolls away.
+
+import type { AudioPlayer, AudioStatus } from "expo-audio";
+import { useSyncExternalStore } from "react";
+
+import { installed } from "../../provider/expo/installed";
+
+const RATES = [1, 1.5, 2];
+const UPDATE_MS = 100;
+
+export interface Playback {
+  state: "loading" | "playing" | "paused";
+  positionMs: number;
+  /** 0 while it is unknown. */
+  durationMs: number;
+  rate: number;
+}
+
+export interface Track {
+  messageKey: string;
+  index: number;
+  /** Resolves with the file's address on the device. */
+  load: () => Promise<string>;
+  failed: (error: unknown) => void;
+}
+
+interface Loaded {
+  track: Track;
+  playback: Playback;
+  player?: AudioPlayer;
+}
+
+let current: Loaded | null = null;
+let rate = RATES[0];
+const listeners = new Set<() => void>();
+
+function subscribe(listener: () => void) {
+  listeners.add(listener);
+  return () => void listeners.delete(listener);
+}
+
+function update(change: Partial<Playback>) {
+  if (current) current.playback = { ...current.playback, ...change };
+  listeners.forEach((listener) => listener());
+}
+
+const isCurrent = ({ messageKey, index }: Track) =>
+  current?.track.messageKey === messageKey && current.track.index === index;
+
+/** `null` unless this track is in the player. */
+export function usePlayback(track: Track) {
+  const read = () => (isCurrent(track) ? (current?.playback ?? null) : null);
+  return useSyncExternalStore(subscribe, read, read);
+}
+
+export const playingMessageKey = () => current?.track.messageKey;
+
+export function stopPlayback() {
+  const player = current?.player;
+  current = null;
+  player?.pause();
+  player?.remove();
+  player?.release();
+  update({});
+}
+
+async function start(track: Track, positionMs: number) {
+  stopPlayback();
+  const started: Loaded = { track, playback: { state: "loading", positionMs, durationMs: 0, rate } };
+  current = started;
+  update({});
+  const fail = (error: unknown) => {
+    if (current !== started) return;
+    stopPlayback();
+    track.failed(error);
+  };
+  try {
+    const [uri] = await Promise.all([track.load(), installed.audio?.setAudioModeAsync({ playsInSilentMode: true })]);
+    const player = current === started && installed.audio?.createAudioPlayer({ uri }, { updateInterval: UPDATE_MS });
+    if (!player) return;
+    started.player = player;
+    player.addListener("playbackStatusUpdate", (status: AudioStatus) => {
+      if (current !== started) return;
+      if (status.error) return fail({ code: "cannot_play" });
+      if (status.didJustFinish) return stopPlayback();
+      if (!status.isLoaded) return;
+      if (started.playback.state !== "loading") {
+        const [positionMs, durationMs] = [status.currentTime * 1000, status.duration * 1000 || 0];
+        return update({ state: status.playing ? "playing" : "paused", positionMs, durationMs });
+      }
+      update({ state: "playing" });
+      player.setPlaybackRate(rate, "high");
+      player.seekTo(started.playback.positionMs / 1000).then(() => current === started && player.play(), fail);
+    });
+  } catch (error) {
+    fail(error);
+  }
+}
+
+export function togglePlayback(track: Track) {
+  if (!isCurrent(track)) return void start(track, 0);
+  if (current?.playback.state === "loading") return stopPlayback();
+  const isPlaying = current?.playback.state === "playing";
+  current?.player?.[isPlaying ? "pause" : "play"]();
+  update({ state: isPlaying ? "paused" : "playing" });
+}
+
+export function seek(track: Track, positionMs: number) {
+  if (!isCurrent(track)) return void start(track, positionMs);
+  if (current?.playback.state !== "loading") current?.player?.seekTo(positionMs / 1000).catch(track.failed);
+  update({ positionMs });
+}
+
+/** The speed stays for the next messages. */
+export function nextRate() {
+  rate = RATES[(RATES.indexOf(rate) + 1) % RATES.length];
+  current?.player?.setPlaybackRate(rate, "high");
+  update({ rate });
+}

@@ -1,0 +1,111 @@
+// Records one voice message at a time, with expo-audio.
+
+import type { AudioRecorder, RecordingOptions } from "expo-audio";
+import { useEffect, useRef, useState } from "react";
+import { Platform } from "react-native";
+import type { NewFile } from "tertulia-client";
+
+import { NativeError, useNative } from "../../provider/context";
+import type { Libraries } from "../../provider/expo/installed";
+import { useStable } from "../ui/stable";
+import { stopPlayback } from "./playback";
+import { encodeWaveform, levelOf } from "./waveform";
+
+const SAMPLE_MS = 100;
+/** At 48 kbit/s, half an hour is 11 MB. The recorder then pauses until the user sends or discards. */
+const LENGTH_MAX_MS = 30 * 60_000;
+
+export interface Progress {
+  durationMs: number;
+  levels: number[];
+}
+
+interface Run {
+  began: Promise<void>;
+  progress: Progress;
+  timer?: ReturnType<typeof setInterval>;
+}
+
+function optionsOf({ RecordingPresets }: Libraries["audio"]): RecordingOptions {
+  // AAC plays everywhere. A browser that cannot record it chooses its own format.
+  const web = { mimeType: "audio/mp4;codecs=mp4a.40.2", bitsPerSecond: 48_000 };
+  return { ...RecordingPresets.HIGH_QUALITY, numberOfChannels: 1, bitRate: 48_000, isMeteringEnabled: true, web };
+}
+
+async function begin(audio: Libraries["audio"], recorder: AudioRecorder, permission: Promise<{ granted: boolean }>) {
+  if (!(await permission).granted) throw new NativeError("permission_denied", "the app may not use the microphone");
+  stopPlayback();
+  try {
+    await audio.setAudioModeAsync({ allowsRecording: true, playsInSilentMode: true });
+    await recorder.prepareToRecordAsync();
+    recorder.record();
+  } catch (cause) {
+    throw Object.assign(new Error("the recorder did not start", { cause }), { code: "cannot_record" });
+  }
+}
+
+async function end(audio: Libraries["audio"], recorder: AudioRecorder) {
+  try {
+    await recorder.stop();
+    return recorder.uri;
+  } finally {
+    // Or iOS plays everything through the earpiece.
+    await audio.setAudioModeAsync({ allowsRecording: false, playsInSilentMode: true });
+  }
+}
+
+export function useRecording(audio: Libraries["audio"]) {
+  const { adoptFile, keepConnected = (work) => work() } = useNative();
+  const recorder = audio.useAudioRecorder(optionsOf(audio));
+  /** `null` unless it records. */
+  const [progress, setProgress] = useState<Progress | null>(null);
+  const running = useRef<Run>(null);
+
+  async function start() {
+    if (running.current) return;
+    const permission = keepConnected(() => audio.requestRecordingPermissionsAsync());
+    const run: Run = { began: begin(audio, recorder, permission), progress: { durationMs: 0, levels: [] } };
+    running.current = run;
+    setProgress(run.progress);
+    try {
+      await run.began;
+    } catch (error) {
+      running.current = null;
+      setProgress(null);
+      throw error;
+    }
+    if (running.current !== run) return;
+    run.timer = setInterval(() => {
+      // A call or leaving the app pauses it.
+      const { isRecording, durationMillis, metering } = recorder.getStatus();
+      if (!isRecording) return;
+      if (durationMillis >= LENGTH_MAX_MS) recorder.pause();
+      setProgress((run.progress = { durationMs: durationMillis, levels: [...run.progress.levels, levelOf(metering)] }));
+    }, SAMPLE_MS);
+  }
+
+  /** Resolves with the recording, unless there is none. Its file goes with the other temporary ones. */
+  const stop = useStable(async (): Promise<NewFile | null> => {
+    const run = running.current;
+    if (!run) return null;
+    running.current = null;
+    clearInterval(run.timer);
+    setProgress(null);
+    const uri = await run.began.then(
+      () => end(audio, recorder),
+      () => null,
+    );
+    if (!uri) return null;
+    const details = { duration_ms: Math.round(run.progress.durationMs), waveform: encodeWaveform(run.progress.levels) };
+    if (Platform.OS !== "web")
+      return { ...details, source: (await adoptFile?.(uri)) ?? uri, name: "voice.m4a", content_type: "audio/mp4" };
+    const source = await (await fetch(uri)).blob();
+    URL.revokeObjectURL(uri);
+    const [content_type] = source.type.split(";");
+    return { ...details, source, content_type, name: `voice.${content_type.slice(6).replace("mp4", "m4a")}` };
+  });
+
+  // On phones the library has released the recorder by then.
+  useEffect(() => () => void stop().catch(() => {}), [stop]);
+  return { progress, start, stop };
+}

@@ -1,0 +1,134 @@
+// The screens' texts. Each language is a JSON file; a text with arguments is in ICU MessageFormat.
+
+import { IntlMessageFormat, type Formatters } from "intl-messageformat";
+import * as cardinals from "make-plural/cardinals";
+import type { ErrorCode, ReportReason, Role } from "tertulia-client";
+
+import en from "./en.json";
+import es from "./es.json";
+
+/** A name, or `null` for the user. */
+type Person = string | null;
+export type Unit = "week" | "day" | "hour" | "minute" | "second";
+
+const count = (count: number) => ({ count });
+const time = (time: string) => ({ time, hour: parseInt(time) || 0 });
+const actor = (who: Person) => ({ who: who ?? "", whoIsMe: String(who === null) });
+const named = (who: Person, name: string) => ({ ...actor(who), name });
+const pair = (who: Person, whom: Person) => ({ ...actor(who), whom: whom ?? "", whomIsMe: String(whom === null) });
+
+/** For each text with arguments, the values that its message can use. */
+const VALUES = {
+  unnamed: (id: string) => ({ id }),
+  and: (first: string, last: string) => ({ first, last, lastSound: /^h?[ií](?![aeo])/i.test(last) ? "i" : "other" }),
+  others: count,
+  duration: (count: number, unit: Unit) => ({ count, unit }),
+  unread: count,
+  lastSeenToday: time,
+  lastSeenOn: (date: string) => ({ date }),
+  typingInGroup: (names: string, count: number) => ({ names, count }),
+  members: count,
+  replies: count,
+  inThread: count,
+  delayed: time,
+  position: (number: number, count: number) => ({ number, count }),
+  reaction: (emoji: string, count: number) => ({ emoji, count }),
+  readBy: (names: string) => ({ names }),
+  replyingTo: actor,
+  remove: (name: string) => ({ name }),
+  slowMode: (duration: string) => ({ duration }),
+  created: named,
+  renamed: named,
+  joined: actor,
+  left: actor,
+  added: pair,
+  removed: pair,
+  hasRole: (who: Person, role: Role) => ({ ...actor(who), role }),
+  timerOn: (who: Person, duration: string, from: "sending" | "reading") => ({ ...actor(who), duration, from }),
+  timerOff: actor,
+  merged: actor,
+  blockTitle: (name: string) => ({ name }),
+  until: (time: string) => ({ time }),
+};
+
+// The copy puts the keys into the declarations, so that apps need no `resolveJsonModule`.
+const SOURCE = { ...en } satisfies { errors: Record<ErrorCode, string>; reasons: Record<ReportReason, string> };
+
+type Source = typeof SOURCE;
+type Values = typeof VALUES;
+export type AllTexts = {
+  [Key in keyof Source]: Key extends keyof Values ? (...values: Parameters<Values[Key]>) => string : Source[Key];
+};
+
+/** A complete translation for 0.3.0 lacks these. */
+type Later =
+  | ("cannotEncrypt" | "signInTitle" | "video" | "voiceMessage" | "link" | "recordVideo" | "record" | "recording")
+  | ("slideToCancel" | "play" | "pause" | "playbackPosition" | "playbackSpeed" | "media" | "files" | "mediaAndFiles")
+  | ("noMedia" | "noRecentMedia" | "searchEmoji" | "emojiGroups" | "ban" | "banHint" | "bans" | "noBans" | "unban");
+type LaterError =
+  | Exclude<ErrorCode, "blocked" | "forbidden" | "not_found" | "limit_reached" | "no_change" | "rate_limited">
+  | ("signed_out" | "file_type" | "cannot_play" | "cannot_record");
+type Lacking<All, Keys extends keyof All> = Omit<All, Keys> & Partial<Pick<All, Keys>>;
+
+/** All texts, those with arguments as functions. `errors.invalid_request` is the former name of `errors.bad_request`. */
+export type Texts = Lacking<Omit<AllTexts, "errors">, Later> & {
+  errors: Lacking<Source["errors"], LaterError> & { invalid_request: string };
+};
+
+/** Any of the texts, as in the JSON files. One with arguments can also be a function. */
+export type Translation = {
+  [Key in keyof Texts]?: Key extends keyof Values ? Texts[Key] | string : Partial<Texts[Key]>;
+};
+
+/** The keys of the texts that take no arguments. */
+export type Label = { [Key in keyof AllTexts]: AllTexts[Key] extends string ? Key : never }[keyof AllTexts];
+
+/** Hermes has no `Intl.PluralRules`. */
+function formattersOf(locale: string): Formatters {
+  const rules: Partial<Record<string, (count: number) => string>> = cardinals;
+  const select = rules[locale.replace("-", "_")] ?? rules[locale.split("-")[0]] ?? cardinals.en;
+  let numbers: Intl.NumberFormat | undefined;
+  return {
+    getNumberFormat: () => (numbers ??= new Intl.NumberFormat(locale)),
+    getDateTimeFormat: (_, options) => new Intl.DateTimeFormat(locale, options),
+    getPluralRules: () => ({ select }) as Intl.PluralRules,
+  };
+}
+
+type Sentence = (...values: unknown[]) => string;
+
+/** A message that does not parse, or names an unknown value, is reported and replaced by `fallback`. */
+function compile(key: keyof Values, message: string, locale: string, fallback?: Sentence): Sentence {
+  const valuesOf = VALUES[key] as (...values: unknown[]) => Record<string, string | number>;
+  let format: IntlMessageFormat | undefined;
+  return (...values) => {
+    try {
+      format ??= new IntlMessageFormat(message, locale, {}, { formatters: formattersOf(locale), ignoreTag: true });
+      return String(format.format(valuesOf(...values)));
+    } catch (error) {
+      console.warn(`the text "${key}" is invalid: ${String(error)}`);
+      return fallback?.(...values) ?? message;
+    }
+  };
+}
+
+/** `base` with the texts of the translation, which is in the language of `locale`. */
+export function translated<Base extends Partial<AllTexts>>(base: Base, translation: Translation, locale: string) {
+  const all: Record<string, unknown> = { ...base };
+  for (const [key, text] of Object.entries(translation)) {
+    if (typeof text === "object") all[key] = { ...(all[key] as object), ...text };
+    else if (typeof text === "string" && key in VALUES)
+      all[key] = compile(key as keyof Values, text, locale, all[key] as Sentence);
+    else all[key] = text ?? all[key];
+  }
+  const texts = all as AllTexts & Texts;
+  const { bad_request, invalid_request } = translation.errors ?? {};
+  const refused = bad_request ?? invalid_request;
+  if (refused) texts.errors = { ...texts.errors, bad_request: refused, invalid_request: refused };
+  return texts;
+}
+
+export const BUILT_IN = { en: translated({}, SOURCE, "en"), es: translated({}, es satisfies Source, "es") };
+
+export const english: Texts = BUILT_IN.en;
+export const spanish: Required<Texts> = BUILT_IN.es;
