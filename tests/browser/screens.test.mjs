@@ -5,23 +5,24 @@ import { after, test } from "node:test";
 
 import * as chatting from "./screens/chatting.mjs";
 import * as managing from "./screens/managing.mjs";
-import { samplePeople, samplePhotos } from "./screens/people.mjs";
-import { Phone, ROOT, exportApp } from "./screens/phone.mjs";
+import * as media from "./screens/media.mjs";
+import { samplePeople, samplePhotos, sampleVideo } from "./screens/people.mjs";
+import { MICROPHONE, Phone, ROOT, exportApp } from "./screens/phone.mjs";
 import { launch } from "./support/chromium.mjs";
 
 await exportApp();
-const browser = await launch();
+const browser = await launch(MICROPHONE);
 after(() => browser.close());
-const photos = await samplePhotos(browser);
+const [photos, video] = await Promise.all([samplePhotos(browser), sampleVideo(browser)]);
 
-for (const [name, scene] of Object.entries({ ...chatting.scenes, ...managing.scenes })) {
+for (const [name, scene] of Object.entries({ ...chatting.scenes, ...managing.scenes, ...media.scenes })) {
   test(name, { timeout: 240_000 }, async (t) => {
     const people = await samplePeople();
     let phone;
     t.after(() => Promise.all([people.stop(), phone?.page.context().close()]));
     const start = async (options) => (phone = await Phone.open(browser, people.ana, options));
     try {
-      await scene({ ...people, people, photos, start, t });
+      await scene({ ...people, people, photos, video, start, t });
     } catch (error) {
       await phone?.picture("light", `${ROOT}target/test-logs/screens-${name.replace(/\W+/g, "-")}.png`);
       phone?.problems.forEach((problem) => t.diagnostic(problem));

@@ -39,6 +39,11 @@ export const scenes = {
     await phone.tap("Close");
     await phone.menu(phone.message("Mei: 🥾"), "More reactions");
     await phone.see("reactions");
+    await phone.role("tab", "Food and drink").click();
+    await phone.role("checkbox", "🍋").waitFor();
+    await phone.type("fire", "Search emoji");
+    await phone.role("checkbox", "🚒").waitFor();
+    await phone.see("emoji-search");
     await phone.role("checkbox", "🔥").click();
     await lucia.event(weekend, (it) => it.emoji === "🔥");
 
@@ -170,7 +175,7 @@ export const scenes = {
     await phone.page.setViewportSize({ width: 390, height: 480 });
     await phone.frames();
     await phone.inSight(phone.message("News 1"));
-    await phone.tap("An earlier message");
+    await phone.tap(/^Omar\s*The preface/);
     await phone.inSight(phone.message("The preface"));
   },
 

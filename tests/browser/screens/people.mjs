@@ -115,3 +115,24 @@ export async function sampleChats({ ana, lucia, omar, mei, group }, photos) {
   await keep(weekend, { pinned: true });
   return { weekend, plan, view };
 }
+
+/** Four seconds of a rising sun, as Playwright's file chooser takes it. */
+export async function sampleVideo(browser) {
+  const page = await browser.newPage();
+  const bytes = await page.evaluate(async () => {
+    const canvas = Object.assign(document.createElement("canvas"), { width: 480, height: 320 });
+    const [paint, recorder] = [canvas.getContext("2d"), new MediaRecorder(canvas.captureStream(15))];
+    const recorded = new Promise((resolve) => (recorder.ondataavailable = resolve));
+    recorder.start();
+    for (let frame = 0; frame < 60; frame++) {
+      Object.assign(paint, { fillStyle: "#8ec5e8" }).fillRect(0, 0, 480, 320);
+      Object.assign(paint, { fillStyle: "#ffd45e" }).fill(new Path2D(`M300 ${190 - 2 * frame}a40 40 0 1 0 1 0`));
+      Object.assign(paint, { fillStyle: "#3d6b4f" }).fill(new Path2D("M0 320V230L120 140l130 110 230-30v100"));
+      await new Promise((resolve) => setTimeout(resolve, 67));
+    }
+    recorder.stop();
+    return new Uint8Array(await (await recorded).data.arrayBuffer());
+  });
+  await page.close();
+  return { name: "sunrise.webm", mimeType: "video/webm", buffer: Buffer.from(bytes) };
+}

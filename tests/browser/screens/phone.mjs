@@ -36,13 +36,27 @@ export async function exportApp() {
   });
 }
 
+/** For Chromium: a microphone that beeps. */
+export const MICROPHONE = ["--use-fake-device-for-media-stream"];
+
+/** Runs in the page. Audio elements are not in the document. */
+function watchPlayers() {
+  const { play } = HTMLMediaElement.prototype;
+  globalThis.players = new Set();
+  HTMLMediaElement.prototype.play = function () {
+    globalThis.players.add(this);
+    return play.call(this);
+  };
+}
+
 export class Phone {
   problems = [];
   #isOffline = false;
   #sockets = [];
   #held = null;
 
-  static async open(browser, user, { hold, ...options } = {}) {
+  /** The screens for a user, or the app at another `url`. */
+  static async open(browser, user, { hold, url = `${URL_OF_ROUTER}/phone/index.html`, ...options } = {}) {
     const phone = new Phone();
     const context = await browser.newContext({
       viewport: SIZE,
@@ -53,14 +67,15 @@ export class Phone {
       ...options,
     });
     // A page that Playwright serves does not count as local, although the cluster is.
-    await context.grantPermissions(["clipboard-read", "clipboard-write", "local-network-access"], {
-      origin: URL_OF_ROUTER,
+    await context.grantPermissions(["clipboard-read", "clipboard-write", "local-network-access", "microphone"], {
+      origin: new URL(url).origin,
     });
     context.setDefaultTimeout(DEADLINE_MS);
     await context.route("**", (route) => phone.#request(route));
     await context.routeWebSocket(/./, (socket) => phone.#connect(socket));
-    const globals = { account: { userId: user.id, token: user.account.token }, options: { theme: THEME } };
+    const globals = { account: user && { userId: user.id, token: user.account.token }, options: { theme: THEME } };
     await context.addInitScript((it) => Object.assign(globalThis, it), globals);
+    await context.addInitScript(watchPlayers);
     const page = (phone.page = await context.newPage());
     page.on("pageerror", (error) => phone.problems.push(error.stack));
     page.on(
@@ -71,7 +86,7 @@ export class Phone {
     phone.devtools = await context.newCDPSession(page);
     await phone.devtools.send("Emulation.setSafeAreaInsetsOverride", { insets: { top: 24, bottom: 16 } });
     if (hold) phone.hold(hold);
-    await page.goto(`${URL_OF_ROUTER}/phone/index.html`);
+    await page.goto(url);
     return phone;
   }
 
@@ -159,6 +174,25 @@ export class Phone {
     await this.button(/^Remove/)
       .nth(files.length - 1)
       .waitFor();
+  }
+
+  /** Holds the microphone until the recording is so long. */
+  async holdToRecord(length) {
+    await this.button("Record a voice message").hover();
+    await this.page.mouse.down();
+    await this.page.getByRole("timer").getByText(length).waitFor();
+  }
+
+  /** Waits until exactly one element of this kind plays, and has decoded some of its file. */
+  plays(tag, fromS = 0.2) {
+    return this.page.waitForFunction(
+      ([name, time]) => {
+        const [one, other] = [...globalThis.players].filter((it) => !it.paused && it.currentSrc);
+        const decoded = name === "video" ? one?.webkitVideoDecodedByteCount : one?.webkitAudioDecodedByteCount;
+        return !other && one?.localName === name && one.currentTime > time && decoded > 0;
+      },
+      [tag, fromS],
+    );
   }
 
   /** Waits until the middle of an element is on screen with nothing over it. */

@@ -1,0 +1,1 @@
+export { ChatListRoute as default } from "tertulia-react-native/expo-router";

@@ -1,0 +1,1 @@
+export { ChatRoute as default } from "tertulia-react-native/expo-router";
