@@ -24,7 +24,7 @@
 /** @typedef {(bytes: Uint8Array) => unknown} FillRandom fills the array with random bytes */
 
 const globals = /** @type {{ WebSocket?: WebSocketClass, crypto?: { getRandomValues?: FillRandom },
- *   performance?: { now?: () => number }, fetch?: Fetch,
+ *   performance?: { now?: () => number }, fetch?: Fetch, navigator?: { product?: string },
  *   AbortController?: new () => { signal: unknown, abort(): void } }} */ (globalThis);
 
 /** @returns {WebSocketClass | undefined} */
@@ -36,6 +36,8 @@ export function globalWebSocket() {
 export function globalFetch() {
   return globals.fetch ?? null;
 }
+
+export const isReactNative = () => globals.navigator?.product === "ReactNative";
 
 export function abortController() {
   return globals.AbortController && new globals.AbortController();
@@ -82,4 +84,14 @@ export function utf8Bytes(/** @type {string} */ text) {
     bytes += unit < 0x800 || (unit >= 0xd800 && unit < 0xe000) ? 1 : 2;
   }
   return bytes;
+}
+
+/** The longest beginning of a text that has at most so many bytes in UTF-8. */
+export function cutToBytes(/** @type {string} */ text, /** @type {number} */ bytes) {
+  let end = 0;
+  for (const point of text) {
+    if ((bytes -= utf8Bytes(point)) < 0) break;
+    end += point.length;
+  }
+  return text.slice(0, end);
 }

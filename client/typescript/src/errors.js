@@ -18,7 +18,12 @@ export class CommandError extends Error {
 
 /** The outcome is unknown. */
 export function lost() {
-  return new CommandError({ code: "lost", message: "the connection closed before the response arrived", retryable: true });
+  return failure("lost", "the connection closed before the response arrived", true);
+}
+
+/** An error of the client's own. */
+export function failure(/** @type {string} */ code, /** @type {string} */ message, retryable = false) {
+  return new CommandError({ code, message, retryable });
 }
 
 /** There is no room in the outbox: nothing was written. */

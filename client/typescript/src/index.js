@@ -21,6 +21,7 @@ export { asyncStorage, memoryStorage, webStorage } from "./storage/storage.js";
 /** @typedef {import("./environment.js").WebSocketLike} WebSocketLike */
 /** @typedef {import("./files/types.js").NewFile} NewFile */
 /** @typedef {import("./files/types.js").Upload} Upload */
+/** @typedef {import("./model/fields.js").DraftDetails} DraftDetails */
 /** @typedef {import("./model/ids.js").UserId} UserId */
 /** @typedef {import("./model/timeline.js").DecryptState} DecryptState */
 /** @typedef {import("./model/timeline.js").MessageFile} MessageFile */
@@ -30,10 +31,14 @@ export { asyncStorage, memoryStorage, webStorage } from "./storage/storage.js";
 /** @typedef {import("./protocol.js").Content} Content */
 /** @typedef {import("./protocol.js").ConversationChange} ConversationChange */
 /** @typedef {import("./protocol.js").Custom} Custom */
+/** @typedef {import("./protocol.js").ErrorCode} ErrorCode */
 /** @typedef {import("./protocol.js").Event} Event */
 /** @typedef {import("./protocol.js").Kept} Kept */
 /** @typedef {import("./protocol.js").KeptChange} KeptChange */
+/** @typedef {import("./protocol.js").Link} Link */
 /** @typedef {import("./protocol.js").Member} Member */
+/** @typedef {import("./protocol.js").NewLink} NewLink */
+/** @typedef {import("./protocol.js").NewMessage} NewMessage */
 /** @typedef {import("./protocol.js").PresenceState} PresenceState */
 /** @typedef {import("./protocol.js").Profile} Profile */
 /** @typedef {import("./protocol.js").Reaction} Reaction */

@@ -3,8 +3,10 @@
 /** @import * as schemas from "./schemas.generated.js" */
 
 /** @typedef {schemas.Custom} Custom */
+/** @typedef {schemas.ErrorCode} ErrorCode */
 /** @typedef {schemas.Kept} Kept */
 /** @typedef {schemas.KeptChange} KeptChange */
+/** @typedef {schemas.Link} Link */
 /** @typedef {schemas.Member} Member */
 /** @typedef {schemas.Moderation} Moderation */
 /** @typedef {schemas.PresenceState} PresenceState */
@@ -19,17 +21,23 @@
 /** @typedef {schemas.Signal} Signal */
 /** @typedef {schemas.StreamDelta} StreamDelta */
 /** @typedef {schemas.ThreadMark} ThreadMark */
+/** @typedef {schemas.UploadRules} UploadRules */
 /** @typedef {schemas.Welcome} Welcome */
 
 /**
- * A file of a message. `placeholder` is a ThumbHash in base64: timeline items have it here, and events in `placeholders`.
- * @typedef {schemas.FileAttachment & { placeholder?: string }} Attachment
+ * A file of a message. `placeholder` is a ThumbHash in base64. Timeline items have it, `waveform` and `thumbnail_of` here;
+ * events have them in `placeholders` and `media`.
+ * @typedef {schemas.FileAttachment & schemas.Media & { placeholder?: string }} Attachment
  */
 
 /**
  * What a message says: `content`, or the five fields of an encrypted one, or attachments alone.
  * @typedef {Omit<schemas.MessageContent, "attachments"> & Pick<schemas.Event, "thread"> & { attachments?: Attachment[] }} Content
  */
+
+/** @typedef {import("./files/types.js").NewFile} NewFile */
+/** @typedef {Omit<Link, "picture"> & { picture?: NewFile | number }} NewLink its picture is a file to send, or an attachment's index */
+/** @typedef {Omit<Content, "link"> & { files?: NewFile[], link?: NewLink }} NewMessage */
 
 /**
  * What this client adds to the event of a disappearing message.
@@ -44,9 +52,10 @@
 /** @typedef {Omit<schemas.ConversationRow, "preview"> & { preview?: RowPreview }} Row */
 
 /**
- * The settings `type`, `closed` and `closed_reason` are only for the app's back end.
+ * Without the settings that are only for the app's back end.
  * @typedef {Omit<schemas.ConversationChange, "settings">
- *   & { settings?: Omit<schemas.SettingsChange, "type" | "closed" | "closed_reason"> }} ConversationChange
+ *   & { settings?: Omit<schemas.SettingsChange, "type" | "closed" | "closed_reason" | "title" | "app_data" | "locked"
+ *   | "hidden_until_message"> }} ConversationChange
  */
 
 /**

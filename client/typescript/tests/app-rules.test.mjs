@@ -57,7 +57,10 @@ test("a list with previews needs no second request, and is there offline", async
   const [it] = client.list();
   assert.deepEqual([client.preview(it).text, it.settings.type, it.isActive], ["text 5", "match", false]);
   assert.deepEqual([it.unread, it.unreadMentions, client.badge], [5, 2, 4]);
-  assert.deepEqual({ ...client.features }, { hasAppRules: true, opensDirect: false, createsGroups: true });
+  assert.deepEqual(
+    { ...client.features },
+    { hasAppRules: true, opensDirect: false, createsGroups: true, uploads: undefined },
+  );
   await client.keep(it, { muted_until_ms: Date.now() + 60_000 });
   assert.equal(client.badge, 0);
 });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 
+import { withinTime } from "../src/storage/store.js";
 import { DIRECT, ok, stage } from "./support/app.mjs";
 import { ANA, ME } from "./support/events.mjs";
 import { isOnline, until } from "./support/server.mjs";
@@ -117,4 +118,53 @@ test("an idle client says so on each connection, and confirms a held delivery wh
   client.setIdle(false);
   await until("the next", () => heard("dm:delivered").length > before);
   assert.equal(heard("session:idle").at(-1), false);
+});
+
+test("a flush connects a client that was only opened, confirms no delivery, and leaves it stopped", async (t) => {
+  const { server, open, answers } = await stage(t);
+  server.write(ANA, ME, "unseen");
+  const client = await open();
+  assert.deepEqual([await client.flush(), server.handshakes], [[], []]);
+  // Longer than the pause before a delivery is confirmed.
+  answers["dm:send"] = () => (delete answers["dm:send"], { error: { code: "overloaded", retry_after_ms: 600 } });
+  await client.send(client.direct(ANA), "queued");
+  assert.deepEqual(await client.flush(PATIENT), []);
+  client.foreground();
+  assert.deepEqual([committed(server), client.state, client.retryInMs], [["unseen", "queued"], "offline", null]);
+  assert.deepEqual(server.heardOf("dm:delivered"), []);
+});
+
+test("a flush returns to the background, and leaves a client that is in front, or was started meanwhile, connected", async (t) => {
+  const { server, open, answers } = await stage(t);
+  const client = await open();
+  const flushed = async (text, meanwhile) => {
+    await client.send(client.direct(ANA), text);
+    const unsent = client.flush(PATIENT);
+    meanwhile?.();
+    return [(await unsent).length, client.state, client.isInBackground];
+  };
+  assert.deepEqual(await flushed("one", () => client.start()), [0, "online", false]);
+  assert.deepEqual(await flushed("two"), [0, "online", false]);
+  await client.background();
+  assert.deepEqual(await flushed("three"), [0, "offline", true]);
+  assert.deepEqual(await flushed("four", () => client.foreground()), [0, "online", false]);
+  assert.equal(committed(server).length, 4);
+
+  answers["dm:send"] = () => null;
+  const item = await client.send(client.direct(ANA), "stuck");
+  assert.deepEqual([await client.flush({ timeoutMs: 1 }), client.unsent, client.state], [[item], [item], "online"]);
+});
+
+test("a storage call survives a suspension that is longer than its timeout, and still times out awake", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  let finish;
+  const slow = withinTime(() => new Promise((resolve) => (finish = resolve)));
+  await null;
+  t.mock.timers.tick(3_600_000);
+  finish("read");
+  assert.equal(await slow, "read");
+
+  const hanging = withinTime(() => new Promise(() => {}));
+  for (let seconds = 0; seconds < 10; seconds++) t.mock.timers.tick(1_000);
+  await assert.rejects(hanging, /timed out/);
 });

@@ -24,11 +24,15 @@ function sampleOf(schema) {
 
 const without = (object, names) => Object.fromEntries(Object.entries(object).filter(([name]) => !names.includes(name)));
 const ALL = sampleOf(schemas.MessageContent);
-const PLAIN = without(ALL, [...ENCRYPTED, "placeholders"]);
-const contentOf = (event) => Object.fromEntries(Object.entries(event).filter(([name]) => name in ALL));
+const PLAIN = {
+  ...without(ALL, [...ENCRYPTED, "placeholders", "app_data"]),
+  link: { ...ALL.link, url: "https://example.com/", title: "Example" },
+  media: [{ waveform: "AAEC" }],
+};
+const contentOf = (event) => Object.fromEntries(Object.entries(event).filter(([name]) => name in { ...ALL, ...PLAIN }));
 
 test("content is sent, stored, kept by an edit of the text, and replaced by an edit that lacks it", async (t) => {
-  const { server, open, connect, showing } = await stage(t);
+  const { server, open, connect, showing } = await stage(t, { level: 14 });
   const { client, conversation } = await showing("hello");
   const newest = (client) => client.conversation(DIRECT).log.events.findLast((it) => it.kind === "message");
 
@@ -63,4 +67,40 @@ test("a notification carries each field, unless one has the wrong type", () => {
   for (const [name, value] of Object.entries(ALL)) {
     assert.equal(carried({ ...ALL, [name]: typeof value === "string" ? 7 : "text" }), undefined, name);
   }
+});
+
+test("the back end's data stays through a user's edit, and no edit or forward sends it", async (t) => {
+  const { server, showing } = await stage(t, { level: 14 });
+  const { client, conversation } = await showing("hello");
+  const commit = (fields) => (server.commit(server.conversation(DIRECT), ME, fields), client.request("ping"));
+  const offer = () => client.timeline(conversation).find((item) => item.seq === 2);
+  await commit({ content: "95 €", custom: { type: "offer" }, app_data: { state: "open" } });
+
+  await client.edit(conversation, offer().event, { content: "96 €", app_data: { state: "accepted" } });
+  assert.deepEqual([offer().text, offer().appData], ["96 €", { state: "open" }]);
+  await client.forward(conversation, offer().event, { ...offer().event.custom, content: "x", app_data: {} });
+  await until("both are sent", () => client.unsent.length === 0);
+  assert.doesNotMatch(JSON.stringify(server.heard), /app_data/);
+  assert.deepEqual([offer().text, offer().custom, offer().appData], ["96 €", { type: "offer" }, { state: "open" }]);
+
+  const about = { message_id: offer().event.id, message_seq: 2 };
+  await commit({ ...about, kind: "edit", content: "96 €", app_data: { state: "accepted" } });
+  assert.deepEqual(offer().appData, { state: "accepted" });
+  await commit({ ...about, kind: "delete" });
+  assert.doesNotMatch(JSON.stringify(conversation.log.events), /accepted/);
+});
+
+test("an unsent message has its data and its card, which is cut to fit and is a plain link below level 14", async (t) => {
+  const { server, open, connect } = await stage(t, { level: 13 });
+  const client = await open();
+  const conversation = client.direct(ANA);
+  const link = { url: "https://example.com/lamp", title: " A\nlamp ", description: "ñ".repeat(600) };
+  await assert.rejects(client.send(conversation, { link: { ...link, url: "javascript:1" } }), /link\.url/);
+  await client.send(conversation, { link, custom: { type: "offer" } });
+  const { text, custom, link: card } = client.preview(conversation);
+  assert.deepEqual([text, custom, card.title, card.description.length], [link.url, { type: "offer" }, "A lamp", 512]);
+  await connect(client);
+  await until("it is sent", () => client.unsent.length === 0);
+  const [{ data }] = server.heardOf("dm:send");
+  assert.deepEqual([data.content, data.link], [link.url, undefined]);
 });

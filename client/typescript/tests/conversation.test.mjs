@@ -122,3 +122,11 @@ test("members follow the events, roles too, and an owner who leaves has an heir"
   assert.deepEqual([...it.members.keys()], [ME, BRUNO]);
   assert.equal(it.memberCount, 2);
 });
+
+test("who leaves and is added again at once keeps nothing from before, like a new device", () => {
+  const it = new Conversation(CONVERSATION, ME);
+  const members = [{ user_id: ME, role: "member" }];
+  for (const event of [message(1), group(2, "left", { members }), group(3, "joined", { members })]) it.log.add(event);
+  it.applyRow(row({ joined_seq: 3, last_seq: 3 }));
+  assert.deepEqual([it.log.firstSeq, it.log.lastSeq, it.hasOlder], [3, 3, false]);
+});

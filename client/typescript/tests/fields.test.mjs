@@ -42,7 +42,7 @@ test("a draft for somebody new survives a reload, waits for the conversation, an
   for (const change of [{ draft: "h", pinned: true }, { draft: "hola", pinned: undefined }]) {
     await first.keep(first.direct(BRUNO), change);
   }
-  await assert.rejects(first.keep(first.direct(BRUNO), { draft: "ñ".repeat(2049) }), { code: "too_large" });
+  await assert.rejects(first.keep(first.direct(BRUNO), { draft: "ñ".repeat(131_073) }), { code: "too_large" });
 
   const second = await server.client(t, ANA, { storage });
   const [conversation] = second.list();

@@ -75,7 +75,7 @@ test("a writer sends whole characters, starts again after a take-over, and commi
   assert.deepEqual([conversation.log.last.content, conversation.log.last.temp_id], ["👋a😀!", "answer"]);
 });
 
-test("a writer cancels when its condition, its size or its commit fails", async (t) => {
+test("a writer cancels when its condition, a chunk or its commit fails", async (t) => {
   const { server, showing, answers } = await stage(t);
   const { client, conversation } = await showing("hello");
   answers["stream:append"] = answers["dm:send"] = () => refusal("conflict");
@@ -85,11 +85,36 @@ test("a writer cancels when its condition, its size or its commit fails", async 
   }
   const write = (tempId, source) => client.streams.write(conversation, source, { tempId, ifLastMessageNo: 0 });
   await assert.rejects(write("late", chunks("a", true)), { code: "conflict" });
-  await assert.rejects(write("long", chunks("a".repeat(16_385))), { code: "too_large" });
+  await assert.rejects(write("bytes", chunks(new Uint8Array([72, 105]))), TypeError);
   await write("refused", chunks("a"));
   await until("the cancels", () => server.heardOf("stream:cancel").length === 3);
   assert.deepEqual(
     server.heardOf("dm:send").map(({ data }) => data.temp_id),
     ["refused"],
   );
+});
+
+test("a writer skips empty chunks, and goes on in a second message beyond 16 KiB", async (t) => {
+  const { server, showing, answers } = await stage(t);
+  const { client, conversation } = await showing("hello");
+  answers["stream:append"] = answers["stream:cancel"] = () => ok();
+  const written = async (chunks) => {
+    server.heard = [];
+    await client.streams.write(conversation, chunks);
+    await until("the commits", () => client.unsent.length === 0);
+    return server.heardOf("dm:send").map(({ data }) => data.content);
+  };
+  assert.deepEqual(await written([null, "Hello", " there", undefined]), ["Hello there"]);
+
+  const words = Array(1_500).fill("привет ");
+  const parts = await written(words);
+  assert.deepEqual([parts.length, parts.join(" ")], [2, words.join("")]);
+  assert.deepEqual(
+    (await written(["```js\n", "a();\n".repeat(4_000), "```"])).map((it) => [it.slice(0, 7), it.slice(-5)]),
+    Array(2).fill(["```js\na", ";\n```"]),
+  );
+
+  answers["dm:send"] = () => refusal("conflict");
+  await assert.rejects(written(words), { code: "conflict" });
+  assert.equal(server.heardOf("dm:send").length, 1);
 });

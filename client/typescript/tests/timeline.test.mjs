@@ -127,3 +127,31 @@ test("an excerpt has the replies of its thread that are not sent yet, and nothin
   assert.deepEqual(texts(first.id), ["edited", "in the thread"]);
   assert.deepEqual(texts(undefined), ["edited"]);
 });
+
+test("a failed message stays where it failed, and a pending one follows the newest, with the days in order", () => {
+  const it = holding(message(1), message(2, { created_at_ms: DAY_MS }));
+  const shown = (item) => timeline(it, [item], options).map((row) => row.text ?? row.type);
+  for (const failedAfterSeq of [1, undefined]) {
+    const failed = outgoing("dm:send", { content: "refused" }, { state: "failed", failedAfterSeq });
+    assert.deepEqual(shown(failed), ["day", "text 1", "refused", "day", "text 2"]);
+    assert.equal(newestItem(it, [failed], ME).text, "text 2");
+  }
+  const pending = outgoing("dm:send", { content: "waiting" });
+  assert.deepEqual(shown(pending), ["day", "text 1", "day", "text 2", "waiting"]);
+  assert.equal(newestItem(it, [pending], ME).atMs, DAY_MS);
+  assert.equal(newestItem(it, [{ ...pending, state: "failed", failedAfterSeq: 2 }], ME).state, "failed");
+});
+
+test("the list shows an edit and a deletion that wait", () => {
+  const it = holding(message(1, { sender_id: ME, custom: { at: 6 } }));
+  const waiting = [outgoing("dm:edit", { message_id: "E1", content: "at 7", custom: { at: 7 } })];
+  const shown = () => ["text", "custom", "isDeleted"].map((name) => newestItem(it, waiting, ME)[name]);
+  assert.deepEqual(shown(), ["at 7", { at: 7 }, false]);
+  waiting.push(outgoing("dm:delete", { message_id: "E1" }));
+  assert.deepEqual(shown(), [undefined, undefined, true]);
+});
+
+test("a deleted message is not marked as edited, although history keeps the time of its edit", () => {
+  const it = holding(message(1, { content: undefined, edited_at_ms: 2, deleted_at_ms: 3 }));
+  assert.equal(newestItem(it, [], ME).isEdited, false);
+});

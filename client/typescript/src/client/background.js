@@ -1,16 +1,22 @@
 // While the app is out of sight, the client sends what is waiting and then disconnects, so that notifications take over.
 // Android stops timers in the background, so only the deadline depends on one.
 
-/** A longer delay overflows, and fires at once. */
-const DELAY_MAX_MS = 2 ** 31 - 1;
+import { deadline } from "./timers.js";
+
+/** Enough to connect and send one message on a slow network. */
+const AFTER_UPLOAD_MS = 10_000;
 
 export class Background {
   #core;
   isActive = false;
   /** Whether the background, and not the app or the server, has ended the connection. */
   #isSuspended = false;
-  /** @type {Set<() => void>} ends each call that is still sending */
-  #waits = new Set();
+  /** Whether `flush` has connected a client that the app has not started. */
+  isBorrowed = false;
+  #keepsUploads = false;
+  #timeoutMs = 0;
+  /** @type {Map<() => void, boolean>} ends each call that is still sending; with whether it is a `flush` */
+  #waits = new Map();
 
   /** @param {import("./core.js").Core} core */
   constructor(core) {
@@ -21,67 +27,98 @@ export class Background {
     return this.#core.outbox.items.filter((item) => item.state === "pending");
   }
 
+  /** Whether running uploads go on although the connection is stopped. */
+  get allowsUploads() {
+    return this.#isSuspended && this.#keepsUploads;
+  }
+
   /** Resolves with what is still unsent. */
-  async enter(/** @type {number} */ timeoutMs) {
+  async enter(/** @type {number} */ timeoutMs, /** @type {boolean} */ keepsUploads) {
     const core = this.#core;
     this.isActive = true;
+    this.#keepsUploads = keepsUploads;
+    this.#timeoutMs = timeoutMs;
     if (core.shown) core.typing.tell(core.shown, false);
     core.marker.setAway(true);
     core.changed();
     // The system may end the app before the deadline, so storing does not wait for sending.
-    await Promise.all([this.#send(Math.min(timeoutMs, DELAY_MAX_MS)), core.keep()]);
+    await Promise.all([this.#send(timeoutMs, false), core.keep()]);
     if (this.isActive) await core.keep();
     return this.#unsent;
   }
 
+  /** Sends in any state, and returns to that state. Resolves with what is still unsent. */
+  async flush(/** @type {number} */ timeoutMs) {
+    const core = this.#core;
+    await this.#send(timeoutMs, true);
+    if (core.connection.isStopped) await core.keep();
+    return this.#unsent;
+  }
+
+  /** An upload has ended. If it has outlasted the connection, its message needs another. */
+  uploaded() {
+    if (this.allowsUploads) void this.flush(Math.max(this.#timeoutMs, AFTER_UPLOAD_MS));
+  }
+
   /** Returns whether the client was started, and has not been stopped since. */
   leave() {
-    const isStarted = this.#isSuspended || !this.#core.connection.isStopped;
+    const isStarted = this.#isSuspended || !(this.#core.connection.isStopped || this.isBorrowed);
     if (this.isActive) this.#core.changed();
     this.isActive = this.#isSuspended = false;
-    this.#core.marker.setAway(false);
-    for (const end of this.#waits) end();
+    this.#core.marker.setAway(this.isBorrowed);
+    for (const [end, isFlush] of this.#waits) if (!isFlush) end();
     return isStarted;
   }
 
-  /** @returns {Promise<void> | void} */
-  #send(/** @type {number} */ timeoutMs) {
-    const { connection, emitter } = this.#core;
+  /**
+   * @param {number} timeoutMs
+   * @param {boolean} isFlush
+   * @returns {Promise<void> | void}
+   */
+  #send(timeoutMs, isFlush) {
+    const { connection, emitter, isWiped, marker, stoppedBy } = this.#core;
     const deadlineMs = Date.now() + timeoutMs;
-    if (!(timeoutMs > 0 && this.#hasWork(deadlineMs))) return this.#suspend();
-    if (this.#isSuspended) connection.start();
+    if (!(timeoutMs > 0 && this.#hasWork(deadlineMs))) return isFlush ? undefined : this.#disconnect();
+    if (isFlush && connection.isStopped && !(this.#isSuspended || stoppedBy || isWiped)) this.isBorrowed = true;
+    if (this.isBorrowed) marker.setAway(true);
+    if (this.#isSuspended || this.isBorrowed) connection.start();
     this.#isSuspended = false;
+    if (connection.isStopped) return;
     connection.reconnectNow();
     return new Promise((resolve) => {
       const end = () => {
-        clearTimeout(timer);
+        cancel();
         unsubscribe();
         this.#waits.delete(end);
-        if (this.isActive && this.#waits.size === 0) this.#suspend();
+        if (this.#waits.size === 0) this.#disconnect();
         resolve();
       };
-      const timer = setTimeout(end, timeoutMs);
+      const cancel = deadline(timeoutMs, end);
       const unsubscribe = emitter.on("change", () => {
         if (connection.isStopped || !this.#hasWork(deadlineMs)) end();
       });
-      this.#waits.add(end);
+      this.#waits.set(end, isFlush);
     });
   }
 
   /** Read marks and drafts use an open connection, and are not worth a new one. */
   #hasWork(/** @type {number} */ deadlineMs) {
     const { connection, conversations, marker, outbox } = this.#core;
+    const isLeaving = connection.isOnline && (this.isActive || this.isBorrowed);
     return (
       this.#core.files?.outgoing.isCopying ||
       this.#unsent.some((it) => outbox.next(it.conversationId) || (it.delayedUntilMs ?? Infinity) < deadlineMs) ||
-      (connection.isOnline && (marker.hasReads || conversations.all.some((it) => it.exists && it.keeping)))
+      (isLeaving && ((this.isActive && marker.hasReads) || conversations.all.some((it) => it.exists && it.keeping)))
     );
   }
 
-  #suspend() {
+  /** Unless the app is in front and has started the client. */
+  #disconnect() {
     const { connection } = this.#core;
-    if (connection.isStopped) return;
-    this.#isSuspended = true;
+    const { isActive, isBorrowed } = this;
+    this.isBorrowed = false;
+    if (connection.isStopped || !(isActive || isBorrowed)) return;
+    this.#isSuspended = !isBorrowed;
     connection.stop();
   }
 }

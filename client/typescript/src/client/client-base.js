@@ -6,8 +6,8 @@ import { signOutAndWipe, wipe } from "./wipe.js";
 /** @typedef {import("./options.js").ClientEvents} ClientEvents */
 /** @typedef {import("./outbox.js").Outgoing} Outgoing */
 
-/** iOS suspends an app about five seconds after it has left the screen. */
 const BACKGROUND_MS = 3_000;
+const FLUSH_MS = 20_000;
 const SIGN_OUT_MS = 5_000;
 
 export class ClientBase {
@@ -57,6 +57,11 @@ export class ClientBase {
     return this.state === "online" && this.isSynced && !this.#core.inbox.isSyncing;
   }
 
+  /** The outbox of all conversations, the oldest first: what is pending or has failed. */
+  get unsent() {
+    return this.#core.outbox.items.filter((item) => item.state !== "sent");
+  }
+
   /** Grows with every change: a snapshot for React's `useSyncExternalStore`. */
   get version() {
     return this.#core.version;
@@ -76,6 +81,7 @@ export class ClientBase {
   /** Connects, and stays connected until `stop`. */
   start() {
     if (this.#core.isWiped) return;
+    this.#core.background.isBorrowed = false;
     this.#core.background.leave();
     this.#core.stoppedBy = null;
     this.#core.disappearing.resume();
@@ -111,9 +117,10 @@ export class ClientBase {
 
   /**
    * The app goes out of sight. Stores everything, sends what is waiting for up to `timeoutMs`, and disconnects until
-   * `foreground`. Resolves with what is still unsent.
+   * `foreground`. Resolves with what is still unsent. With `keepsUploads`, running uploads go on after that, and the client
+   * connects again for their messages.
    * @overload
-   * @param {{ timeoutMs?: number }} options
+   * @param {{ timeoutMs?: number, keepsUploads?: boolean }} options
    * @returns {Promise<Outgoing[]>}
    */
   /**
@@ -122,11 +129,20 @@ export class ClientBase {
    * @returns {Promise<void>}
    */
   /**
-   * @param {{ timeoutMs?: number }} [options]
+   * @param {{ timeoutMs?: number, keepsUploads?: boolean }} [options]
    * @returns {Promise<Outgoing[] | void>}
    */
   background(options) {
-    return this.#core.background.enter(options?.timeoutMs ?? BACKGROUND_MS);
+    return this.#core.background.enter(options?.timeoutMs ?? BACKGROUND_MS, options?.keepsUploads === true);
+  }
+
+  /**
+   * Sends the outbox for up to `timeoutMs`, as from a background task. A client that is stopped or in the background
+   * connects for that, and disconnects again. Resolves with what is still pending.
+   * @param {{ timeoutMs?: number }} [options]
+   */
+  flush({ timeoutMs = FLUSH_MS } = {}) {
+    return this.#core.background.flush(timeoutMs);
   }
 
   /** The app is in front again. A client that was stopped stays so. */

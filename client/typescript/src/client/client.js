@@ -1,13 +1,15 @@
 // What an app asks of the client. No DOM.
 
-import { checkedUser, directConversationId, isDirectBetween, userText, newUlid } from "../model/ids.js";
+import { APP_ID, checkedUser, directConversationId, isDirectBetween, userText, newUlid } from "../model/ids.js";
 import { excerpt, newestItem, timeline } from "../model/timeline.js";
 import { attachmentsOf } from "../model/placeholders.js";
 import { keptByEdit } from "../model/revise.js";
 import { timed } from "../model/disappear.js";
 import { ClientBase } from "./client-base.js";
 import { Core } from "./core.js";
+import { lookUp } from "./look-up.js";
 import { patiently } from "./patience.js";
+import { signedOut } from "./rest.js";
 import { Schedule } from "./schedule.js";
 import { Search } from "./search.js";
 import { Signals } from "./signals.js";
@@ -27,6 +29,18 @@ const utcDayOf = (/** @type {number} */ ms) => Math.floor(ms / 86_400_000);
 
 export class Client extends ClientBase {
   #core;
+  /** Whether it is `Client.placeholder()`. */
+  isPlaceholder = false;
+
+  /** An empty client that never connects, for the time without a user. Its writes reject with `signed_out`. */
+  static placeholder() {
+    const WebSocket = /** @type {any} */ (Object);
+    const core = new Core({ url: "ws://none", userId: APP_ID, token: () => null, platform: "", version: "", cache: null, WebSocket });
+    core.isWiped = core.rest.isClosed = core.names.isUnreachable = true;
+    core.stoppedBy = "signed_out";
+    core.send = core.keeper.add = core.connection.request = () => Promise.reject(signedOut());
+    return Object.assign(new Client(core), { isPlaceholder: true });
+  }
 
   /**
    * A client with what its storage has; not connected yet. Rejects with a `StorageError` where the outbox cannot be read.
@@ -120,6 +134,16 @@ export class Client extends ClientBase {
     return this.#core.conversations.get(id);
   }
 
+  /**
+   * The same, but asks the server for an unknown one. `null` if it was deleted or the user has no access. Rejects with `lost`
+   * if the server cannot be asked.
+   * @param {string} id
+   * @returns {Promise<Conversation | null>}
+   */
+  lookUp(id) {
+    return lookUp(this.#core, id);
+  }
+
   /** The direct conversation with a user, which need not exist yet. */
   direct(/** @type {string | number} */ userId) {
     const peerId = checkedUser(userId);
@@ -172,7 +196,8 @@ export class Client extends ClientBase {
 
   /** The newest message or line, sent or not, as an item of the timeline. */
   preview(/** @type {Conversation} */ conversation) {
-    return this.#revealed(conversation, [newestItem(conversation, this.outgoing(conversation), this.userId)])[0];
+    const item = newestItem(conversation, this.outgoing(conversation), this.userId, this.user.former_ids);
+    return this.#revealed(conversation, [item])[0];
   }
 
   /**
@@ -199,6 +224,11 @@ export class Client extends ClientBase {
   nameOf(/** @type {string | number} */ userId) {
     const id = userText(userId);
     return id === this.userId && this.#core.user.name ? this.#core.user.name : this.#core.names.of(id)?.name;
+  }
+
+  /** Whether a user's name is unknown and on its way. False once the server has answered, and while it is unreachable. */
+  isNameLoading(/** @type {string | number} */ userId) {
+    return this.#core.names.isLoading(userText(userId));
   }
 
   /** A user's name and avatar, also offline. It is the same object until they change. */
@@ -295,7 +325,7 @@ export class Client extends ClientBase {
 
   /**
    * @param {Conversation} conversation
-   * @param {string | (Content & { files?: import("../files/types.js").NewFile[] })} content a text, or all fields of a message
+   * @param {string | import("../protocol.js").NewMessage} content a text, or all fields of a message
    * @param {{ tempId?: string, ifLastMessageNo?: number }} [options] `tempId` where it must be known before: see `newTempId`.
    *   With `ifLastMessageNo` it fails with `conflict` if somebody has written since that message
    */
@@ -305,17 +335,18 @@ export class Client extends ClientBase {
 
   /**
    * Replaces the text and the mentions of one's own message. Its other content, such as `reply_to`, `attachments` and
-   * `custom`, stays where it is not given.
+   * `custom`, stays where it is not given. `app_data` always stays.
    * @param {Conversation} conversation
    * @param {Event} message
    * @param {string | Content} content
    */
   edit(conversation, message, content) {
-    return this.#core.about(conversation, message, "dm:edit", { ...keptByEdit(message), ...contentOf(content) });
+    const waiting = this.outgoing(conversation).findLast((it) => it.type === "dm:edit" && it.state !== "failed" && it.data.message_id === message.id);
+    return this.#core.about(conversation, message, "dm:edit", { ...keptByEdit(waiting?.data ?? message), ...contentOf(content), app_data: undefined });
   }
 
   /**
-   * Sends a message of another conversation here, with its files, which are not uploaded again.
+   * Sends a message of another conversation here, with its files, which are not uploaded again. `app_data` is not copied.
    * @param {Conversation} conversation
    * @param {Event} message
    * @param {string | Content} [content] in place of its text: needed where either conversation is encrypted
@@ -325,9 +356,9 @@ export class Client extends ClientBase {
     if (message.ciphertext !== undefined && content === undefined) {
       throw new TypeError("forwarding an encrypted message requires new content");
     }
-    const { custom, sender_id, created_at_ms, forwarded_from = { sender_id, created_at_ms } } = message;
+    const { custom, link, sender_id, created_at_ms, forwarded_from = { sender_id, created_at_ms } } = message;
     const text = contentOf(content ?? { content: message.content });
-    return this.send(conversation, { attachments: attachmentsOf(message), custom, forwarded_from, ...text }, options);
+    return this.send(conversation, { attachments: attachmentsOf(message), custom, link, forwarded_from, ...text, app_data: undefined }, options);
   }
 
   /**
@@ -366,6 +397,17 @@ export class Client extends ClientBase {
   async keep(conversation, change) {
     this.#core.encryption?.writing(conversation, "conversation:keep", change);
     return this.#core.keeper.add(conversation, { change });
+  }
+
+  /**
+   * Stores what only this device has of a draft, in `conversation.draftDetails`. Without `details` it is removed.
+   * @param {Conversation} conversation
+   * @param {string} thread the id of its first message, or "" for the conversation itself
+   * @param {import("../model/fields.js").DraftDetails} [details]
+   */
+  async keepDraftDetails(conversation, thread, details) {
+    this.#core.encryption?.writing(conversation, "conversation:keep", { draft: details?.text });
+    return this.#core.keeper.setDetails(conversation, thread, details);
   }
 
   /** Removes the history so far from all of this user's devices, for good. The other members keep it. */
@@ -451,8 +493,8 @@ export class Client extends ClientBase {
 
 /**
  * Absent fields are absent.
- * @param {string | Content} content
- * @returns {Content}
+ * @template {object} Fields
+ * @param {string | Fields} content
  */
 function contentOf(content) {
   return typeof content === "string" ? { content } : { ...content };

@@ -1,8 +1,8 @@
 // One session with a router: opens the WebSocket (or polls, if that fails), says hello, matches replies to commands,
 // notices a dead link and comes back by itself. Knows nothing of conversations.
 
-import { CommandError, lost } from "../errors.js";
-import { globalFetch, monotonicMs, utf8Bytes } from "../environment.js";
+import { CommandError, failure, lost } from "../errors.js";
+import { globalFetch, isReactNative, monotonicMs, utf8Bytes } from "../environment.js";
 import { fullJitterMs, report } from "./patience.js";
 import { PollingSocket } from "./polling.js";
 import { keepRenewed } from "./renewal.js";
@@ -152,7 +152,7 @@ export class Connection {
   request(type, data, heard) {
     if (this.#state !== "online") return Promise.reject(lost());
     if (this.#queue.length >= COMMANDS_WAITING_MAX) {
-      return Promise.reject(refusal("overloaded", "too many commands at once"));
+      return Promise.reject(failure("overloaded", "too many commands at once", true));
     }
     return new Promise((resolve, reject) => {
       const answered = (/** @type {unknown} */ reply) => {
@@ -179,7 +179,7 @@ export class Connection {
     // The server would close the session, each time that it is tried again.
     if (frame.length * 3 > this.#frameBytesMax && utf8Bytes(frame) > this.#frameBytesMax) {
       const message = `the command has more than ${this.#frameBytesMax} bytes`;
-      return request.reject(new CommandError({ code: "too_large", message, retryable: false }));
+      return request.reject(failure("too_large", message));
     }
     const timer = setTimeout(() => this.#lost(), REPLY_TIMEOUT_MS);
     this.#waiting.set(id, { ...request, timer });
@@ -223,7 +223,9 @@ export class Connection {
     const poll = () => this.#poll(token);
     let socket;
     try {
-      socket = new WebSocket(url, [SUBPROTOCOL]);
+      // React Native always sends an `Origin`. With this header, which no web page can set, routers ignore it.
+      const native = /** @type {[]} */ (isReactNative() ? [{ headers: { "Tertulia-Native": "1" } }] : []);
+      socket = new WebSocket(url, [SUBPROTOCOL], ...native);
     } catch (error) {
       report("connect", error);
       return poll();
@@ -453,11 +455,3 @@ export class Connection {
 
 /** @type {Refusal} */
 const UNREADABLE = { code: "internal", message: "the server gave no reason", retryable: true };
-
-/**
- * @param {string} code
- * @param {string} message
- */
-function refusal(code, message) {
-  return new CommandError({ code, message, retryable: true });
-}

@@ -2,9 +2,10 @@
 // What an app asks of them is in `client.js`.
 
 import { endpointOf, fillRandom } from "../environment.js";
-import { CommandError } from "../errors.js";
+import { failure } from "../errors.js";
 import { Emitter } from "../events.js";
 import { checkedUser, isDirectId, userKey } from "../model/ids.js";
+import { withCheckedLink } from "../model/link.js";
 import { dropOutdatedPreview } from "../model/summary.js";
 import { newestItem } from "../model/timeline.js";
 import { Cache } from "../storage/cache.js";
@@ -51,6 +52,8 @@ export class Core {
   inbox;
   /** @type {Intake} */
   intake;
+  /** @type {Keeper} */
+  keeper;
   /** @type {Cache | import("../sqlite/cache.js").SqliteCache | null} */
   cache = null;
   /** @type {import("../sqlite/archive.js").Archive | undefined} stored events that are not in memory */
@@ -104,6 +107,7 @@ export class Core {
       push: (type, data) => applyPush(this, type, data),
       state: (state) => {
         if (state !== "online") this.sender.release();
+        if (state !== "connecting") this.names.isUnreachable = state === "offline";
         this.emitter.emit("connection", state);
         this.changed();
       },
@@ -143,7 +147,18 @@ export class Core {
         changed();
       },
     });
-    this.keeper = new Keeper(key, { connection, conversations, plaintext: this.plaintext, store, updated });
+    this.inbox = new Inbox({
+      connection,
+      row: (row) => this.intake.row(row),
+      wantsPreviews: () => options.previews === true && this.features.hasAppRules,
+      reset: () => this.#reset(),
+      page: (rev) => {
+        this.cache?.synced(rev);
+        this.changed();
+      },
+      done: () => this.#synced(),
+    });
+    this.keeper = new Keeper(key, { connection, conversations, inbox: this.inbox, plaintext: this.plaintext, store, updated });
     this.settings = new SettingsLoader({ connection, conversations, updated });
     this.threads = new Threads({ connection, keeper: this.keeper, archive: this.archive });
     this.names = new Names(key, { connection, conversations, store, changed });
@@ -176,6 +191,7 @@ export class Core {
       },
       check: (item, data) => this.plaintext.checkSend(conversations.ensure(item.conversationId), item.type, data),
       level: () => this.level,
+      newestSeq: (id) => conversations.get(id)?.log.knownSeq,
       mayBeSlow: (id) => {
         const it = conversations.get(id);
         return !isDirectId(id) && this.features.hasAppRules && (!it?.exists || it.hasStaleSettings || it.slowModeS > 0);
@@ -194,17 +210,6 @@ export class Core {
       arrived: (conversation, events) => arrived(this, conversation, events),
       changed,
       isShown: (conversation) => conversation === this.shown,
-    });
-    this.inbox = new Inbox({
-      connection,
-      row: (row) => this.intake.row(row),
-      wantsPreviews: () => options.previews === true && this.features.hasAppRules,
-      reset: () => this.#reset(),
-      page: (rev) => {
-        this.cache?.synced(rev);
-        this.changed();
-      },
-      done: () => this.#synced(),
     });
     this.intake = new Intake({
       me,
@@ -276,6 +281,7 @@ export class Core {
   /** Its events or marks have changed. */
   touched(/** @type {Conversation} */ conversation) {
     this.plaintext.observe(conversation);
+    this.keeper.review(conversation);
     const isEmptied = conversation.dropCleared();
     dropOutdatedPreview(conversation);
     if (isEmptied && conversation === this.shown) this.intake.look(conversation);
@@ -328,22 +334,23 @@ export class Core {
 
   /**
    * @param {Conversation} conversation
-   * @param {import("../protocol.js").Content & { files?: import("../files/types.js").NewFile[] }} message
+   * @param {import("../protocol.js").NewMessage} message
    * @param {{ tempId?: string, ifLastMessageNo?: number }} options
    */
   async send(conversation, message, { tempId, ifLastMessageNo }) {
     // A direct conversation comes into being with its first message.
     const target = conversation.to ? { to: conversation.to } : { conversation_id: conversation.id };
     const condition = ifLastMessageNo !== undefined && { if_last_message_no: ifLastMessageNo };
-    const { files, ...content } = message;
+    const checked = withCheckedLink(message);
+    const { files = [], ...content } = checked;
+    const add = (/** @type {object} */ fields, /** @type {import("../files/types.js").Upload[] | undefined} */ uploads = undefined) =>
+      this.add(conversation, "dm:send", { ...target, ...fields, ...condition }, tempId, undefined, uploads);
     // An encryption describes the files that it has uploaded in the same field.
-    const isSealed = files?.some((it) => "attachment_key" in it);
-    const data = { ...target, ...(isSealed ? message : content), ...condition };
-    const add = (/** @type {import("../files/types.js").Upload[] | undefined} */ uploads = undefined) =>
-      this.add(conversation, "dm:send", data, tempId, undefined, uploads);
-    const fresh = files && !isSealed ? [...files] : [];
-    if (fresh.length > 0 && !this.files) throw new TypeError("files need the option `files`");
-    return this.files?.outgoing.queue(conversation.id, content, fresh, add) ?? add();
+    const isSealed = files.some((it) => "attachment_key" in it);
+    const [fields, fresh] = isSealed ? [checked, []] : [content, [...files]];
+    if (this.files) return this.files.outgoing.queue(conversation.id, fields, fresh, add);
+    if (fresh.length > 0 || typeof content.link?.picture === "object") throw new TypeError("files need the option `files`");
+    return add(fields);
   }
 
   /**
@@ -366,8 +373,8 @@ export class Core {
    * @param {import("../files/types.js").Upload[]} [uploads]
    */
   async add(conversation, type, data, tempId, message, uploads) {
-    if (this.isWiped) throw new CommandError({ code: "signed_out", message: "the client was wiped", retryable: false });
-    if (conversation.isDeleted) throw new CommandError({ code: "not_found", message: "the conversation was deleted", retryable: false });
+    if (this.isWiped) throw failure("signed_out", "the client was wiped");
+    if (conversation.isDeleted) throw failure("not_found", "the conversation was deleted");
     if (message) this.plaintext.observe(conversation, message);
     this.plaintext.checkWrite(conversation, type, data);
     data = this.encryption?.writing(conversation, type, data, message) ?? data;

@@ -1,6 +1,6 @@
 // What the cluster offers its users, as the last `welcome` said. It is cached for a start without a network.
 
-import { CommandError } from "../errors.js";
+import { failure } from "../errors.js";
 
 const APP_RULES_LEVEL = 8;
 
@@ -12,6 +12,8 @@ export class Features {
   /** Whether users may start direct conversations. */
   opensDirect = true;
   createsGroups = true;
+  /** @type {import("../protocol.js").UploadRules | undefined} which files it takes, if it says so */
+  uploads;
 
   /**
    * @param {string} userKey
@@ -35,13 +37,13 @@ export class Features {
     this.hasAppRules = (welcome.level ?? 0) >= APP_RULES_LEVEL;
     this.opensDirect = welcome.users_open_direct !== false;
     this.createsGroups = welcome.users_create_groups !== false;
+    this.uploads = welcome.uploads;
     if (JSON.stringify(this) !== before) void this.#store?.set(this.#key, JSON.stringify(this));
   }
 
   /** Throws unless `hasAppRules`. */
   require(/** @type {string} */ what) {
     if (this.hasAppRules) return;
-    const message = `${what} needs a cluster at level ${APP_RULES_LEVEL}`;
-    throw new CommandError({ code: "unknown_type", message, retryable: false });
+    throw failure("unknown_type", `${what} needs a cluster at level ${APP_RULES_LEVEL}`);
   }
 }

@@ -35,9 +35,11 @@ const HALVINGS_MAX = 5;
 /** A hole as small as this is filled without anybody looking: what is held stays whole. Else it begins anew. */
 const IDLE_HOLE_MAX = 200;
 
-/** Whether its row has all that a list shows. A group without messages shows its last change. */
-function isPreviewed(/** @type {Conversation} */ { summary, isGroup, log }) {
-  return summary?.lastSeq === log.knownSeq && (summary.message ? isShown(summary.message) : !isGroup);
+/** Whether its row has all that a list shows. After its last message may come a line: a group's change, or a new timer. */
+function isPreviewed(/** @type {Conversation} */ { summary, isGroup, log, settingsSeq }) {
+  if (summary?.lastSeq !== log.knownSeq) return false;
+  const { message } = summary;
+  return message ? isShown(message) && message.seq >= (isGroup ? log.knownSeq : settingsSeq) : !isGroup;
 }
 
 export class History {

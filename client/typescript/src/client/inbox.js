@@ -25,6 +25,7 @@ export class Inbox {
   #parts;
   #rev = 0;
   #syncing = false;
+  #running = Promise.resolve();
   #again = false;
   /** @type {Promise<unknown> | null} */
   #catchingUp = null;
@@ -82,9 +83,19 @@ export class Inbox {
     }
   }
 
-  async sync() {
+  /** Resolves once the rows are here, or could not be fetched. */
+  sync() {
     this.#again = this.#syncing;
-    if (this.#syncing) return;
+    if (!this.#syncing) this.#running = this.#sync();
+    return this.#running;
+  }
+
+  /** Resolves once no `sync` is under way. */
+  async settled() {
+    while (this.#syncing) await this.#running;
+  }
+
+  async #sync() {
     this.#syncing = true;
     try {
       do {

@@ -52,6 +52,8 @@ export class Intake {
     if (row.peer_id && !conversation.peerId) names.heardFrom(row.peer_id);
     conversation.applyRow(row);
     const newest = row.preview?.last_message;
+    names.prefetch(row.peer_id);
+    names.prefetch(newest?.sender_id);
     if (newest && newest.sender_id !== me && newest.seq > conversation.readSeq) marker.delivered(conversation, newest.seq);
     touched(conversation);
     // Nobody looks at others: their newest events are fetched for the list, the rest once they are shown.
@@ -96,7 +98,7 @@ export class Intake {
    * @param {Event[]} events
    */
   absorb(conversation, events) {
-    const { history, marker, me, members, outbox, presence, sender, shown, streams, touched, typing } = this.#parts;
+    const { history, marker, me, members, names, outbox, presence, sender, shown, streams, touched, typing } = this.#parts;
     const isNew = !conversation.exists && events.length > 0;
     let [arrivedSeq, answeredSeq] = [0, 0];
     for (const event of events) {
@@ -106,12 +108,18 @@ export class Intake {
       if (event.kind === "updated" || event.kind === "role_changed" || event.kind === "left") sender.release(conversation.id);
       if (event.changed?.includes("closed") && conversation.peerId) presence.refresh(conversation.peerId);
       if (event.kind !== "message") continue;
+      names.prefetch(event.sender_id);
       streams.end(event);
       typing.ended(conversation.id, event.sender_id);
       if (!mine) arrivedSeq = event.seq;
       else if (!event.on_behalf && conversation.answers(event)) answeredSeq = event.seq;
     }
     outbox.dropSettled(conversation.id, conversation.log.lastSeq);
+    // A message that a moderator has released may be in an older page.
+    for (const { state, data } of outbox.of(conversation.id)) {
+      const isIt = (/** @type {Event} */ it) => it.temp_id === data.temp_id && it.sender_id === me;
+      if (state === "failed" && conversation.log.events.some(isIt)) outbox.remove(data.temp_id);
+    }
     if (arrivedSeq > conversation.readSeq) marker.delivered(conversation, arrivedSeq);
     // Its row counts all before it as read, and nobody is told by that.
     if (answeredSeq > conversation.told.readSeq) marker.read(conversation, answeredSeq);

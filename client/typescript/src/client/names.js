@@ -1,4 +1,5 @@
-// Profiles of users: kept by this device, and asked for once on each connection, for people change them.
+// Profiles of users: stored on this device. The server does not push changes, so those in use are fetched again on each
+// connection, and every few minutes.
 
 import { APP_ID } from "../model/ids.js";
 import { patiently, report } from "./patience.js";
@@ -11,6 +12,7 @@ const KEPT_MAX = 1_000;
 /** All profiles are one value, and Android cannot read one of more than 2 MB from AsyncStorage. */
 const KEPT_URL_MAX = 1_024;
 const KEEP_DELAY_MS = 1_000;
+const REFRESH_MS = 300_000;
 
 export class Names {
   #connection;
@@ -22,8 +24,12 @@ export class Names {
   #known = new Map();
   /** @type {Set<string>} */
   #wanted = new Set();
-  /** @type {Set<string>} asked on this connection, answered or not: who is unknown now is not asked for again and again */
-  #asked = new Set();
+  /** @type {Map<string, number>} when each was asked for on this connection, answered or not */
+  #asked = new Map();
+  /** @type {Set<string>} users of whom the server has no name */
+  #nameless = new Set();
+  /** Whether the last attempt to connect has failed. */
+  isUnreachable = false;
   /** @type {Set<string>} users whose name came from the server */
   #confirmed = new Set();
   #keeping = false;
@@ -60,6 +66,20 @@ export class Names {
     return this.#known.get(userId);
   }
 
+  #isUnknown(/** @type {string} */ userId) {
+    return userId !== APP_ID && !this.#known.get(userId)?.name && !this.#nameless.has(userId);
+  }
+
+  /** Fetches an unknown name before it is shown, which may be offline. */
+  prefetch(/** @type {string | null | undefined} */ userId) {
+    if (userId && this.#isUnknown(userId)) this.#want(userId);
+  }
+
+  isLoading(/** @type {string} */ userId) {
+    this.prefetch(userId);
+    return this.#isUnknown(userId) && !this.isUnreachable;
+  }
+
   /** What the app knows of a user, for as long as the server has no name. */
   suggest(/** @type {Profile} */ profile) {
     const known = this.#known.get(profile.user_id);
@@ -81,7 +101,7 @@ export class Names {
   }
 
   welcomed() {
-    for (const id of this.#asked) this.#wanted.add(id);
+    for (const id of this.#asked.keys()) this.#wanted.add(id);
     this.#asked.clear();
     this.#ask();
   }
@@ -105,7 +125,7 @@ export class Names {
   learn(/** @type {Profile} */ profile) {
     const { user_id: id, name } = profile;
     const isReplaced = this.#confirmed.delete(id) || name;
-    if (name) this.#confirmed.add(id);
+    (name ? this.#confirmed : this.#nameless).add(id);
     this.#set(isReplaced ? profile : { ...this.#known.get(id), ...profile });
   }
 
@@ -127,7 +147,7 @@ export class Names {
   }
 
   #want(/** @type {string} */ userId) {
-    if (userId === APP_ID || this.#wanted.has(userId) || this.#asked.has(userId)) return;
+    if (userId === APP_ID || this.#wanted.has(userId) || Date.now() - (this.#asked.get(userId) ?? -Infinity) < REFRESH_MS) return;
     this.#wanted.add(userId);
     queueMicrotask(() => this.#ask());
   }
@@ -137,13 +157,14 @@ export class Names {
     if (ids.length === 0 || !this.#connection.isOnline) return;
     for (const id of ids) {
       this.#wanted.delete(id);
-      this.#asked.add(id);
+      this.#asked.set(id, Date.now());
     }
     try {
       const { users } = await patiently(() => this.#connection.request("profile:get", { user_ids: ids }));
       for (const id of ids) this.learn(users.find((/** @type {Profile} */ it) => it.user_id === id) ?? { user_id: id });
     } catch (error) {
       report("profile:get", error);
+      if (this.#connection.isOnline) for (const id of ids) this.#nameless.add(id);
     }
     this.#changed();
     this.#ask();

@@ -28,6 +28,7 @@ import { newUlid, retryId } from "../model/ids.js";
  * @property {{ code: string, message: string, moderation?: import("../protocol.js").Moderation }} [reason] why it failed
  * @property {number} [seq] once it is acknowledged
  * @property {number} [afterSeq] the conversation's newest event when it was written
+ * @property {number} [failedAfterSeq] the same when it failed
  * @property {number} [delayedUntilMs] while slow mode holds it back
  * @property {import("../files/types.js").Upload[]} [uploads] files that become attachments before it is sent
  * @property {string} key in the storage
@@ -162,9 +163,11 @@ export class Outbox {
    * Refused for good: kept to be shown.
    * @param {Outgoing} item
    * @param {NonNullable<Outgoing["reason"]>} reason
+   * @param {number} [newestSeq] of its conversation
    */
-  fail(item, { code, message, moderation }) {
+  fail(item, { code, message, moderation }, newestSeq) {
     item.state = "failed";
+    item.failedAfterSeq = newestSeq;
     item.reason = { code, message, ...(moderation && { moderation }) };
     this.#save(item);
   }

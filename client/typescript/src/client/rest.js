@@ -1,11 +1,12 @@
 // Calls the REST API with the user's token, and renews the token if it is refused.
 
 import { abortController, endpointOf, globalFetch } from "../environment.js";
-import { CommandError, lost } from "../errors.js";
+import { CommandError, failure, lost } from "../errors.js";
+import { deadline } from "./timers.js";
 
 const TIMEOUT_MS = 30_000;
 
-const signedOut = () => new CommandError({ code: "signed_out", message: "this user has no token", retryable: false });
+export const signedOut = () => failure("signed_out", "this user has no token");
 
 /** The platform's `AbortSignal`.
  * @typedef {typeof globalThis extends { AbortSignal: { prototype: infer S } } ? S : { aborted: boolean,
@@ -44,7 +45,7 @@ export class Rest {
       const controller = abortController();
       const init = { method, body: body && JSON.stringify(body), signal: controller?.signal };
       const end = () => {
-        clearTimeout(timer);
+        cancel();
         signal?.removeEventListener("abort", abort);
       };
       const abort = () => {
@@ -53,7 +54,7 @@ export class Rest {
         this.#current = null;
         reject(lost());
       };
-      const timer = setTimeout(abort, TIMEOUT_MS);
+      const cancel = deadline(TIMEOUT_MS, abort);
       signal?.addEventListener("abort", abort);
       this.#call(path, init)
         .finally(end)
@@ -105,5 +106,5 @@ function errorOf(/** @type {number} */ status, /** @type {string} */ text) {
     // A proxy has answered.
   }
   const retryable = status >= 500 || status === 429;
-  return new CommandError({ code: retryable ? "unavailable" : "failed", message: `HTTP ${status}`, retryable });
+  return failure(retryable ? "unavailable" : "failed", `HTTP ${status}`, retryable);
 }

@@ -43,7 +43,10 @@ export class Schedule {
    */
   async list(conversation) {
     const query = { conversation_id: conversation?.id };
-    return (await patiently(() => this.#core.connection.request("schedule:list", query))).messages;
+    /** @type {{ messages: (ScheduledMessage & Pick<Content, "media" | "link">)[] }} */
+    const { messages } = await patiently(() => this.#core.connection.request("schedule:list", query));
+    // The server has these two beside the message, for older clients.
+    return messages.map(({ media, link, ...it }) => ({ ...it, message: { ...it.message, ...(media && { media }), ...(link && { link }) } }));
   }
 
   /**

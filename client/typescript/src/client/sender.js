@@ -1,7 +1,7 @@
 // Sends what is in the outbox: of each conversation one command at a time, the oldest first, so that a retry cannot
 // overtake what was written later; and none that the storage has not been given first.
 
-import { CommandError, asError } from "../errors.js";
+import { asError, failure } from "../errors.js";
 import { forWire } from "../model/placeholders.js";
 import { patiently, report } from "./patience.js";
 import { Timers } from "./timers.js";
@@ -18,6 +18,7 @@ import { Timers } from "./timers.js";
  * @property {(item: Outgoing) => void} failed refused for good
  * @property {() => Promise<void>} reload brings the outbox up to date with its storage
  * @property {() => void} changed
+ * @property {(conversationId: string) => number | undefined} [newestSeq]
  * @property {() => number} [level] the cluster's
  * @property {(conversationId: string) => boolean} [mayBeSlow] whether it may be in slow mode
  */
@@ -111,10 +112,8 @@ export class Sender {
       const data = await patiently(async () => prepare?.(item) ?? item.data);
       // Discarded, or seen in the log, while it was waited for.
       if (!outbox.items.includes(item)) return;
-      if (data.encrypts) throw new CommandError({ code: "failed", message: "no encryption", retryable: false });
-      if (item.uploads && data === item.data) {
-        throw new CommandError({ code: "failed", message: "files need the option `files`", retryable: false });
-      }
+      if (data.encrypts) throw failure("failed", "no encryption");
+      if (item.uploads && data === item.data) throw failure("failed", "files need the option `files`");
       const ack = await patiently(() => this.#request(item, data));
       if (!ack) return changed();
       outbox.settle(item, ack.message.seq);
@@ -127,7 +126,8 @@ export class Sender {
       // It is so already: all that was wanted.
       if (error.code === "no_change") outbox.remove(item.data.temp_id);
       else if (outbox.items.includes(item)) {
-        outbox.fail(item, { code: error.code ?? "failed", message: error.message, moderation: error.moderation });
+        const reason = { code: error.code ?? "failed", message: error.message, moderation: error.moderation };
+        outbox.fail(item, reason, this.#parts.newestSeq?.(item.conversationId));
         failed(item);
       }
     }

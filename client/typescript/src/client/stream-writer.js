@@ -1,12 +1,13 @@
 // Writes a streamed message. Its deltas are best effort; the message itself goes through the outbox.
 
-import { monotonicMs, utf8Bytes } from "../environment.js";
-import { CommandError, asError } from "../errors.js";
+import { cutToBytes, monotonicMs, utf8Bytes } from "../environment.js";
+import { asError, failure } from "../errors.js";
 import { newUlid } from "../model/ids.js";
 import { sleep } from "./patience.js";
 
 /** @typedef {import("./core.js").Core} Core */
 /** @typedef {{ thread?: string, tempId?: string, ifLastMessageNo?: number }} StreamOptions */
+/** @typedef {Iterable<string | null | undefined> | AsyncIterable<string | null | undefined>} Chunks */
 /** @typedef {{ text: string, isOver: boolean, refusal?: Error }} Writing */
 
 const INTERVAL_MS = 100;
@@ -16,55 +17,93 @@ const KEEP_ALIVE_MS = 5_000;
 /** A source that is silent for so long may hang, so its text is left to expire. */
 const SILENCE_MAX_MS = 120_000;
 const TEXT_BYTES_MAX = 16_384;
+/** Stops a source that never ends. */
+const MESSAGES_MAX = 64;
+const FENCE = "```";
 
 /**
  * @param {Core} core
  * @param {import("../model/conversation.js").Conversation} conversation
- * @param {AsyncIterable<string>} chunks
+ * @param {Chunks} chunks
  * @param {StreamOptions} options
  */
 export async function writeStream(core, conversation, chunks, options) {
-  const { thread, ifLastMessageNo, tempId = newUlid(Date.now(), core.random) } = options;
-  const name = { conversation_id: conversation.id, temp_id: tempId };
   core.plaintext.checkWrite(conversation, "stream:append", {});
-  const mayShow = () =>
-    core.features.hasAppRules && conversation.exists && !core.plaintext.isEncrypted(conversation.id);
-  const cancel = () => core.features.hasAppRules && core.connection.request("stream:cancel", name).catch(() => {});
-  /** @type {Writing} */
-  const writing = { text: "", isOver: false };
-  const showing = sendDeltas(
-    core,
-    conversation,
-    { ...name, thread, if_last_message_no: ifLastMessageNo },
-    writing,
-    mayShow,
-  );
+  let part = openPart(core, conversation, options);
+  const items = [];
   try {
     for await (const chunk of chunks) {
-      if (writing.refusal) throw writing.refusal;
-      writing.text += chunk;
-      if (utf8Bytes(writing.text) <= TEXT_BYTES_MAX) continue;
-      throw new CommandError({
-        code: "too_large",
-        message: `the text has more than ${TEXT_BYTES_MAX} bytes`,
-        retryable: false,
-      });
+      if (part.writing.refusal) throw part.writing.refusal;
+      if (typeof (chunk ?? "") !== "string") throw new TypeError(`a chunk must be a string, not ${typeof chunk}`);
+      let text = part.writing.text + (chunk ?? "");
+      while (utf8Bytes(text) > TEXT_BYTES_MAX) {
+        const [head, rest] = split(text);
+        const last = await part.commit(head);
+        // The rest must not follow a beginning that was refused.
+        while (last.state === "pending" && core.connection.isOnline && core.outbox.items.includes(last))
+          await sleep(INTERVAL_MS);
+        if (last.reason) throw failure(last.reason.code, last.reason.message);
+        if (items.push(last) === MESSAGES_MAX)
+          throw failure("too_large", `the text needs more than ${MESSAGES_MAX} messages`);
+        text = rest;
+        part = openPart(core, conversation, { thread: options.thread });
+      }
+      part.writing.text = text;
     }
-    writing.isOver = true;
-    await showing;
-    const item = await core.send(conversation, { content: writing.text, thread }, { tempId, ifLastMessageNo });
-    const end = core.emitter.on("change", () => {
-      if (item.state === "pending" && core.outbox.items.includes(item)) return;
-      end();
-      if (item.state === "failed") cancel();
-    });
-    return item;
+    if (items.length === 0 || part.writing.text.trim()) items.push(await part.commit(part.writing.text));
+    else await part.cancel();
+    return items[0];
   } catch (error) {
-    writing.isOver = true;
-    await showing;
-    cancel();
+    await part.cancel();
     throw error;
   }
+}
+
+/** Cuts a text that is too long, at a break near the limit if there is one. A block of code is closed and opened again. */
+function split(/** @type {string} */ text) {
+  const start = cutToBytes(text, TEXT_BYTES_MAX - FENCE.length - 1);
+  const gap = ["\n\n", "\n", " "].find((it) => start.lastIndexOf(it) > start.length * 0.75) ?? "";
+  const end = start.lastIndexOf(gap);
+  const [head, rest] = [text.slice(0, end), text.slice(end + gap.length)];
+  const fences = head.match(/^```[\w+#-]{0,32}$/gm) ?? [];
+  return fences.length % 2 ? [`${head}\n${FENCE}`, `${fences.at(-1)}\n${rest}`] : [head, rest];
+}
+
+/**
+ * Begins to show one message.
+ * @param {Core} core
+ * @param {import("../model/conversation.js").Conversation} conversation
+ * @param {StreamOptions} options
+ */
+function openPart(core, conversation, { thread, ifLastMessageNo, tempId = newUlid(Date.now(), core.random) }) {
+  const name = { conversation_id: conversation.id, temp_id: tempId };
+  const mayShow = () =>
+    core.features.hasAppRules && conversation.exists && !core.plaintext.isEncrypted(conversation.id);
+  /** @type {Writing} */
+  const writing = { text: "", isOver: false };
+  const fields = { ...name, thread, if_last_message_no: ifLastMessageNo };
+  const showing = sendDeltas(core, conversation, fields, writing, mayShow);
+  const end = () => ((writing.isOver = true), showing);
+  let isCancelled = false;
+
+  async function cancel() {
+    await end();
+    if (core.features.hasAppRules && !isCancelled) core.connection.request("stream:cancel", name).catch(() => {});
+    isCancelled = true;
+  }
+
+  async function commit(/** @type {string} */ content) {
+    await end();
+    const item = await core.send(conversation, { content, thread }, { tempId, ifLastMessageNo });
+    const unsubscribe = core.emitter.on("change", () => {
+      if (item.state === "pending" && core.outbox.items.includes(item)) return;
+      unsubscribe();
+      if (item.state === "failed") void cancel();
+    });
+    return item;
+  }
+
+  return { writing, cancel, commit };
 }
 
 /**

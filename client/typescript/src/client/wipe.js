@@ -3,6 +3,7 @@
 import { abortController } from "../environment.js";
 import { StorageError } from "../errors.js";
 import { userKey } from "../model/ids.js";
+import { deadline } from "./timers.js";
 
 /** @typedef {import("./core.js").Core} Core */
 
@@ -81,11 +82,11 @@ export async function signOutAndWipe(/** @type {Core} */ core, /** @type {number
     await core.rest.request("POST", "/v1/session/sign_out", { scope: "this" }, signal);
     return removed.every(Boolean);
   };
-  let timer;
+  let cancel = () => {};
   /** @type {Promise<boolean>} */
-  const late = new Promise((resolve) => (timer = setTimeout(() => resolve(false), timeoutMs)));
+  const late = new Promise((resolve) => (cancel = deadline(timeoutMs, () => resolve(false))));
   const serverKnows = await Promise.race([signOut().catch(() => false), late]);
-  clearTimeout(timer);
+  cancel();
   abort?.abort();
   await wipe(core);
   return { serverKnows };

@@ -3,23 +3,27 @@
 import { utf8Bytes } from "../environment.js";
 import { newUlid, userKey } from "../model/ids.js";
 import { isThumbHash } from "../model/placeholders.js";
+import { announcedType } from "./media-types.js";
 
 /** @typedef {import("../client/core.js").Core} Core */
 
 const NAME_BYTES_MAX = 255;
+/** Base64 of 1 to 64 bytes. */
+const WAVEFORM = /^(?=.)(?:[A-Za-z\d+/]{4}){0,20}(?:[A-Za-z\d+/]{3}=|(?:[A-Za-z\d+/]{4})?(?:[A-Za-z\d+/]{2}==)?)$/;
 
 const extensionOf = (/** @type {string} */ name) => /\.[A-Za-z0-9]{1,8}$/.exec(name)?.[0] ?? "";
 
 /** Details that the server would refuse are left out: the file matters more. */
 export function describe(/** @type {import("./types.js").NewFile} */ file) {
-  const { placeholder } = file;
+  const { placeholder, waveform } = file;
   return {
     name: displayName(file.name ?? ""),
-    content_type: file.content_type?.split(";")[0].trim().toLowerCase() || "application/octet-stream",
+    content_type: announcedType(file.content_type),
     width: whole(file.width),
     height: whole(file.height),
     duration_ms: whole(file.duration_ms),
     placeholder: isThumbHash(placeholder) ? placeholder : undefined,
+    waveform: WAVEFORM.test(waveform ?? "") ? waveform : undefined,
   };
 }
 

@@ -1,10 +1,10 @@
 // Gets signed links, and downloads files into the cache.
 
 import { fullJitterMs } from "../client/patience.js";
-import { CommandError, asError } from "../errors.js";
+import { CommandError, asError, failure } from "../errors.js";
 import { idOf } from "./cache.js";
 import { storeName } from "./describe.js";
-import { Semaphore, cancelled, failure, newController, pause, unlessAborted, watched } from "./transfer.js";
+import { Semaphore, cancelled, newController, pause, unlessAborted, watched } from "./transfer.js";
 
 /** @typedef {import("../protocol.js").Event} Event */
 /** @typedef {import("./cache.js").Entry} Entry */

@@ -4,6 +4,7 @@ import { StorageError } from "../errors.js";
 import { FileCache } from "./cache.js";
 import { ageMsOf, prefixOf } from "./describe.js";
 import { Downloads } from "./downloads.js";
+import { checkFile } from "./media-types.js";
 import { COPY_TIMEOUT_MS, OutgoingFiles } from "./outgoing.js";
 import { watched } from "./transfer.js";
 import { Uploader } from "./uploader.js";
@@ -11,7 +12,7 @@ import { Uploader } from "./uploader.js";
 /** @typedef {import("../client/core.js").Core} Core */
 /** @typedef {import("../protocol.js").Event} Event */
 /** @typedef {Required<import("./types.js").FilesOptions>} Options */
-/** @typedef {Pick<Files, "uri" | "peek" | "link" | "usedBytes" | "clearCache">} ClientFiles what an app may use */
+/** @typedef {Pick<Files, "check" | "uri" | "peek" | "link" | "usedBytes" | "clearCache">} ClientFiles what an app may use */
 
 const STORE_TIMEOUT_MS = 10_000;
 
@@ -41,6 +42,15 @@ export class Files {
       this.#followOutbox();
       this.#cache.review();
     });
+  }
+
+  /**
+   * Throws a `CommandError` with `file_type` or `too_large` if the server would refuse the file. The rules are those of the last
+   * connection; a cluster below level 14 has none.
+   * @param {{ name: string, content_type?: string, size?: number }} file
+   */
+  check(file) {
+    checkFile(this.#core.features.uploads, file);
   }
 
   /**

@@ -2,10 +2,11 @@
 // the copy moves to the cache if the message was sent, and is removed otherwise.
 
 import { encrypted } from "../client/plaintext.js";
-import { OutboxFull, asError } from "../errors.js";
+import { OutboxFull, asError, failure } from "../errors.js";
 import { userKey } from "../model/ids.js";
 import { describe, storeName } from "./describe.js";
-import { cancelled, failure, watched } from "./transfer.js";
+import { checkFile } from "./media-types.js";
+import { cancelled, watched } from "./transfer.js";
 
 /** @typedef {import("../client/outbox.js").Outgoing} Outgoing */
 /** @typedef {import("./types.js").NewFile} NewFile */
@@ -46,15 +47,18 @@ export class OutgoingFiles {
   /**
    * Calls `add` once the files are copied. A text waits for earlier copies, so that it cannot overtake them.
    * @param {string} id of the conversation
-   * @param {import("../protocol.js").Content} content
+   * @param {import("../protocol.js").NewMessage} content
    * @param {NewFile[]} files
-   * @param {(uploads?: Upload[]) => Promise<Outgoing>} add
+   * @param {(content: object, uploads?: Upload[]) => Promise<Outgoing>} add
    * @returns {Promise<Outgoing>}
    */
   queue(id, content, files, add) {
     const earlier = this.#copying.get(id);
-    if (!earlier && files.length === 0) return add();
-    const queued = Promise.resolve(earlier).then(() => (files.length ? this.#addWith(id, content, files, add) : add()));
+    const hasFiles = files.length > 0 || typeof content.link?.picture === "object";
+    if (!earlier && !hasFiles) return add(content);
+    const queued = Promise.resolve(earlier).then(() =>
+      hasFiles ? this.#addWith(id, content, files, add) : add(content),
+    );
     const done = () => {
       if (this.#copying.get(id) === last) this.#copying.delete(id);
       this.#core.changed();
@@ -66,19 +70,36 @@ export class OutgoingFiles {
 
   /** @type {OutgoingFiles["queue"]} */
   async #addWith(id, content, files, add) {
-    const count = files.length + (content.attachments?.length ?? 0);
+    const first = content.attachments?.length ?? 0;
+    const count = first + files.length;
     if (count > FILES_MAX) throw failure("bad_request", `a message can have ${FILES_MAX} files, not ${count}`);
     const check = () => {
       if (content.ciphertext !== undefined || this.#core.plaintext.isEncrypted(id)) throw encrypted();
       if (this.#core.outbox.isFull) throw new OutboxFull();
       if (this.#cache.isWiped) throw cancelled();
     };
-    check();
+    if (files.length > 0) check();
+    for (const file of files) checkFile(this.#core.features.uploads, file);
+    /** @type {Upload[]} */
     const uploads = [];
+    /** A picture that only decorates is left out if it cannot be sent. Resolves with its index. */
+    const decorate = async (/** @type {NewFile} */ picture, /** @type {Partial<Upload>} */ fields = {}) => {
+      const isPlain = content.ciphertext === undefined && !this.#core.plaintext.isEncrypted(id);
+      const upload = isPlain && first + uploads.length < FILES_MAX && (await this.#copy(picture).catch(() => null));
+      return upload ? first + uploads.push({ ...upload, ...fields }) - 1 : undefined;
+    };
     try {
       for (const file of files) uploads.push(await this.#copy(file));
+      for (const [index, { thumbnail }] of files.entries()) {
+        if (thumbnail) await decorate(thumbnail, { thumbnail_of: first + index });
+      }
+      const { link } = content;
+      if (link?.picture && typeof link.picture === "object") {
+        content = { ...content, link: { ...link, picture: await decorate(link.picture) } };
+      }
+      if (uploads.length === 0) return await add(content);
       check();
-      return await add(uploads);
+      return await add(content, uploads);
     } catch (error) {
       await Promise.all(uploads.map((it) => this.#cache.removeFile(it.id)));
       throw error;
@@ -88,17 +109,21 @@ export class OutgoingFiles {
   /** @returns {Promise<Upload>} */
   async #copy(/** @type {NewFile} */ file) {
     const details = describe(file);
+    const rules = this.#core.features.uploads;
+    checkFile(rules, file);
     const id = storeName(this.#core, details.name);
+    const unreadable = (/** @type {unknown} */ error) =>
+      Promise.reject(failure("file_unreadable", `${details.name} could not be copied: ${asError(error).message}`));
     try {
-      const keep = () => this.#store.keep(id, file.source, details.content_type);
-      const size_bytes = await watched({ stallMs: COPY_TIMEOUT_MS }, keep);
-      if (size_bytes > 0) return { ...details, id, size_bytes, uri: await this.#store.uri(id), progress: 0 };
+      const keep = async () => this.#store.keep(id, file.source, details.content_type);
+      const size = await watched({ stallMs: COPY_TIMEOUT_MS }, keep).catch(unreadable);
+      if (!(size > 0)) throw failure("empty_file", `${details.name} is empty`);
+      checkFile(rules, { ...details, size });
+      return { ...details, id, size_bytes: size, uri: await this.#store.uri(id).catch(unreadable), progress: 0 };
     } catch (error) {
       await this.#cache.removeFile(id);
-      throw failure("file_unreadable", `${details.name} could not be copied: ${asError(error).message}`);
+      throw error;
     }
-    await this.#cache.removeFile(id);
-    throw failure("empty_file", `${details.name} is empty`);
   }
 
   /** Follows the outbox, which other windows change too. */

@@ -1,16 +1,13 @@
 // What uploads and downloads share: cancellation, stall detection and a limit on how many run at once.
 
+import { deadline } from "../client/timers.js";
 import { abortController } from "../environment.js";
-import { CommandError } from "../errors.js";
+import { failure } from "../errors.js";
 
 /** @typedef {import("../client/rest.js").Cancellation} Cancellation */
 /** @typedef {{ signal: Cancellation, abort(): void }} Controller */
 
 export const newController = () => /** @type {Controller} */ (abortController());
-
-export function failure(/** @type {string} */ code, /** @type {string} */ message, retryable = false) {
-  return new CommandError({ code, message, retryable });
-}
 
 export const cancelled = () => failure("cancelled", "the transfer was cancelled", true);
 
@@ -49,13 +46,13 @@ export async function watched({ stallMs, signal, progress }, start) {
   if (signal?.aborted) throw cancelled();
   const controller = newController();
   const abort = () => controller.abort();
-  let timer = setTimeout(abort, stallMs);
+  let cancel = deadline(stallMs, abort);
   let reached = 0;
   const moved = (/** @type {number} */ bytes) => {
     if (!(bytes > reached)) return;
     reached = bytes;
-    clearTimeout(timer);
-    timer = setTimeout(abort, stallMs);
+    cancel();
+    cancel = deadline(stallMs, abort);
     progress?.(bytes);
   };
   signal?.addEventListener("abort", abort);
@@ -65,7 +62,7 @@ export async function watched({ stallMs, signal, progress }, start) {
     throw controller.signal.aborted && !signal?.aborted ? new Error(`no progress for ${stallMs} ms`) : error;
   } finally {
     reached = Infinity;
-    clearTimeout(timer);
+    cancel();
     signal?.removeEventListener("abort", abort);
   }
 }

@@ -7,10 +7,18 @@
  * @property {number} [height]
  * @property {number} [duration_ms]
  * @property {string} [placeholder] a ThumbHash in base64, of at most 64 characters
+ * @property {string} [waveform] base64 of up to 64 levels from 0 to 255. It makes the file a voice message
  */
 
-/** A file to send. `source` is whatever the file store takes: a URI, a path, a `Blob` or bytes.
- * @typedef {FileDetails & { source: unknown, content_type?: string }} NewFile
+/**
+ * @typedef {object} FileSource
+ * @property {unknown} source whatever the file store takes: a URI, a path, a `Blob` or bytes
+ * @property {string} [content_type]
+ * @property {number} [size] in bytes, if known: a file that is too large is then not copied
+ */
+
+/** A file to send. A video's `thumbnail` is sent as a further attachment.
+ * @typedef {FileDetails & FileSource & { thumbnail?: FileDetails & FileSource }} NewFile
  */
 
 /**
@@ -19,6 +27,7 @@
  * @property {string} content_type
  * @property {number} size_bytes
  * @property {string | null} uri of the copy
+ * @property {number} [thumbnail_of] the index of the video that this picture stands for
  * @property {number} progress from 0 to 1
  * @property {{ attachment_id: string, ticket: string }} [announced]
  * @property {import("../protocol.js").Attachment} [attachment] once it is uploaded

@@ -3,8 +3,10 @@
 
 import { fullJitterMs } from "../client/patience.js";
 import { encrypted } from "../client/plaintext.js";
-import { CommandError, asError, lost } from "../errors.js";
-import { Semaphore, failure, newController, pause, watched } from "./transfer.js";
+import { CommandError, asError, failure, lost } from "../errors.js";
+import { checkFile } from "./media-types.js";
+import { setAside } from "./refused.js";
+import { Semaphore, newController, pause, watched } from "./transfer.js";
 
 /** @typedef {import("../client/core.js").Core} Core */
 /** @typedef {import("../client/outbox.js").Outgoing} Outgoing */
@@ -42,9 +44,9 @@ export class Uploader {
 
   /** Aborts the uploads that must not go on. */
   review() {
-    const { connection, outbox, plaintext } = this.#core;
+    const { background, connection, outbox, plaintext } = this.#core;
     for (const [item, controller] of this.#running) {
-      const isWanted = !connection.isStopped && outbox.items.includes(item);
+      const isWanted = (!connection.isStopped || background.allowsUploads) && outbox.items.includes(item);
       if (!isWanted || plaintext.isEncrypted(item.conversationId)) controller.abort();
     }
   }
@@ -53,15 +55,16 @@ export class Uploader {
   async upload(/** @type {Outgoing} */ item) {
     const controller = newController();
     const { signal } = controller;
-    const attachments = [...(item.data.attachments ?? [])];
     this.#running.set(item, controller);
     this.review();
     try {
       await this.#core.plaintext.check(this.#core.conversations.ensure(item.conversationId), item.afterSeq);
-      for (const upload of item.uploads ?? []) {
-        const { width, height, duration_ms, placeholder } = upload;
-        const attachment = upload.attachment ?? (await this.#persist({ item, upload, signal, failures: 0 }));
-        attachments.push({ ...attachment, width, height, duration_ms, placeholder });
+      for (let upload; (upload = item.uploads?.find((it) => !it.attachment));) {
+        try {
+          await this.#persist({ item, upload, signal, failures: 0 });
+        } catch (error) {
+          if (!(await setAside(this.#core, item, upload.id, asError(error)))) throw error;
+        }
       }
     } catch (error) {
       if (!signal.aborted) throw error;
@@ -70,7 +73,13 @@ export class Uploader {
     }
     if (this.#core.plaintext.isEncrypted(item.conversationId)) throw encrypted();
     if (signal.aborted && this.#core.outbox.items.includes(item)) throw lost();
-    return { ...item.data, attachments };
+    this.#core.background.uploaded();
+    const uploaded = (item.uploads ?? []).flatMap(({ attachment, width, height, duration_ms, ...more }) => {
+      const { placeholder, waveform, thumbnail_of } = more;
+      return attachment ? { ...attachment, width, height, duration_ms, placeholder, waveform, thumbnail_of } : [];
+    });
+    const attachments = [...(item.data.attachments ?? []), ...uploaded];
+    return { ...item.data, attachments: attachments.length > 0 ? attachments : undefined };
   }
 
   async #persist(/** @type {Job} */ job) {
@@ -103,7 +112,6 @@ export class Uploader {
     if (!attachment) throw new Error("the server did not accept the uploaded file");
     this.#change(job, { attachment, progress: 1 });
     await this.#save(job);
-    return attachment;
   }
 
   /** @returns {Promise<import("../protocol.js").Attachment | null>} `null` if the bytes are missing or the ticket has expired */
@@ -138,7 +146,14 @@ export class Uploader {
   async #announce(/** @type {Job} */ job) {
     const { name: filename, content_type, size_bytes } = job.upload;
     const file = { filename, content_type, size_bytes };
-    const offer = await this.#core.rest.request("POST", "/v1/attachments", file, job.signal);
+    checkFile(this.#core.features.uploads, { name: filename, content_type, size: size_bytes });
+    const offer = await this.#core.rest.request("POST", "/v1/attachments", file, job.signal).catch((error) => {
+      // The server has one code for both, and names the field.
+      const field = error.code === "bad_request" && /`(content_type|size_bytes)`/.exec(error.message)?.[1];
+      throw field
+        ? failure(field === "size_bytes" ? "too_large" : "file_type", `${filename}: ${error.message}`)
+        : error;
+    });
     this.#change(job, { announced: { attachment_id: offer.attachment_id, ticket: offer.ticket } });
     await this.#save(job);
     // Browsers and phones set it themselves.

@@ -3,7 +3,7 @@
 // A row and the events come by different ways and in any order. What both tell (name, membership) is taken from
 // whichever speaks of the higher `seq`; what only grows (watermarks) is merged by the maximum.
 
-import { defaultKept, defaultSettings, keptAfter } from "./fields.js";
+import { defaultKept, defaultSettings, joinDrafts, keptAfter } from "./fields.js";
 import { APP_ID, directConversationId, isDirectId } from "./ids.js";
 import { Log } from "./log.js";
 import { progressOf } from "./progress.js";
@@ -102,8 +102,10 @@ export class Conversation {
     this.keptByServer = defaultKept();
     /** @type {import("./fields.js").Keeping | null} what the server does not have of `kept` yet */
     this.keeping = null;
-    /** A draft that only this device has, because the conversation is encrypted. `kept` includes it. */
+    /** Text of the draft that only this device has: it is secret, too long, or met another device's. `kept` includes it. */
     this.localDraft = "";
+    /** @type {Record<string, import("./fields.js").DraftDetails | undefined>} by thread; that of the conversation is at "" */
+    this.draftDetails = {};
     this.loadingOlder = false;
     this.repairing = false;
     /** @type {Event[]} messages from notifications, shown until the log has them */
@@ -182,13 +184,24 @@ export class Conversation {
 
   /** How this user keeps it, with changes that are still on their way. */
   get kept() {
-    const kept = this.localDraft ? { ...this.keptByServer, draft: this.localDraft } : this.keptByServer;
+    const { keptByServer: stored, localDraft } = this;
+    const kept = localDraft ? { ...stored, draft: joinDrafts(stored.draft, localDraft) } : stored;
     return this.keeping ? keptAfter(kept, this.keeping) : kept;
   }
 
-  /** Whether the user hid it, and nothing has come since. */
+  /** Whether the user hid it and nothing has come since, or the back end hides it and the user has no draft in it. */
   get isHidden() {
-    return this.kept.hidden_seq >= Math.max(1, this.log.knownSeq);
+    const { hidden_seq, draft } = this.kept;
+    return hidden_seq >= Math.max(1, this.log.knownSeq) || (this.awaitsFirstMessage && !draft);
+  }
+
+  /** Whether it has `hidden_until_message` and no message. Until its settings are known, an empty one counts too. */
+  get awaitsFirstMessage() {
+    const { settings, summary, log } = this;
+    if (!settings.hidden_until_message && (summary || !this.hasStaleSettings || this.isGroup)) return false;
+    // `message_no` goes on after a deletion.
+    const isEmptyAgain = this.deletedSeq > 0 && !summary?.message && !log.events.some((it) => it.kind === "message");
+    return this.notified.length === 0 && (this.newestNo === 0 || isEmptyAgain);
   }
 
   /** Whether there are events before the window that this user may read. */
@@ -279,6 +292,8 @@ export class Conversation {
     // Of who has left, what is held stays as it is.
     if (this.isMember && row.joined_seq > this.log.lastSeq + 1) this.beginAt(row.joined_seq);
     this.joinedSeq = Math.max(this.joinedSeq, row.joined_seq);
+    // After leaving and joining again, the server sends no changes of what came before.
+    if (this.isMember) this.log.trim(this.log.lastSeq + 1 - this.joinedSeq);
     this.lastAtMs = Math.max(this.lastAtMs, row.last_at_ms);
     this.log.heardOf(row.last_seq);
     this.newestNo = Math.max(this.newestNo, row.last_message_no);
@@ -329,6 +344,8 @@ export class Conversation {
       else if (!wasCounted) this.#readCount++;
       return;
     }
+    // The server counts any event of the user's own as reading.
+    if (event.sender_id === this.#me && !event.on_behalf) this.readUpTo(event);
     this.applySettings(event.settings);
     if (!isGroupEvent(event) && event.name === undefined) return;
     this.kind ??= isDirectId(this.id) ? "direct" : "group";

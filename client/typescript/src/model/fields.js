@@ -4,7 +4,22 @@ export { defaultKept, defaultSettings } from "../fields.generated.js";
 
 /** @typedef {import("../protocol.js").Kept} Kept */
 /** @typedef {import("../protocol.js").ThreadMark} ThreadMark */
-/** @typedef {{ change: import("../protocol.js").KeptChange, threads_read: ThreadMark[] }} Keeping */
+/**
+ * A change that waits to be sent.
+ * @typedef {object} Keeping
+ * @property {import("../protocol.js").KeptChange} change
+ * @property {ThreadMark[]} threads_read
+ * @property {Record<string, unknown[]>} [base] for each field, the values on the server that it may replace: the one that
+ *   the user saw, and one that this device has sent without an answer
+ * @property {number} [version] of the server's state when the change was made
+ */
+/**
+ * What only this device has of a draft.
+ * @typedef {object} DraftDetails
+ * @property {string} [text] of a thread's draft
+ * @property {string} [replyTo] the id of the message that it answers
+ * @property {string[]} [mentions] the users that were picked from the suggestions
+ */
 
 const THREADS_MAX = 50;
 
@@ -18,6 +33,11 @@ export function keptAfter(kept, { change, threads_read }) {
   return { ...kept, ...change, cleared_seq, threads_read: highest([...kept.threads_read, ...threads_read]) };
 }
 
+/** Two drafts that were written apart, as one text that loses neither. */
+export function joinDrafts(/** @type {string} */ first, /** @type {string} */ second) {
+  return second.includes(first) ? second : first.includes(second) ? first : `${first}\n${second}`;
+}
+
 /**
  * One change that does what both do.
  * @param {Keeping | null} earlier
@@ -27,6 +47,7 @@ export function keptAfter(kept, { change, threads_read }) {
 export function combined(earlier, { change = {}, threads_read = [] }) {
   const given = Object.entries(change).filter(([, value]) => value !== undefined && value !== null);
   return {
+    ...earlier,
     change: { ...earlier?.change, ...Object.fromEntries(given) },
     threads_read: highest([...(earlier?.threads_read ?? []), ...threads_read]),
   };

@@ -1,9 +1,12 @@
-// An app sees a placeholder in its attachment. The protocol has them in a list beside the attachments.
+// An app sees a placeholder, a waveform and `thumbnail_of` in their attachment. The protocol has them in lists beside the
+// attachments.
 
 /** @typedef {import("../protocol.js").Content} Content */
 
 /** The cluster level that has placeholders, push providers and time zones. */
 export const MOBILE_LEVEL = 9;
+/** The level that has `media` and `link`. */
+const MEDIA_LEVEL = 14;
 
 const DIGITS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 /** A ThumbHash's length by the size in its header, which is 1 to 7. */
@@ -25,30 +28,43 @@ export function isThumbHash(hash) {
 }
 
 /**
- * A message's attachments, each with its placeholder if that is well-formed.
+ * A message's attachments, each with its `media`, and its placeholder if that is well-formed.
  * @returns {Content["attachments"]}
  */
-export function attachmentsOf(/** @type {Content} */ { attachments, placeholders }) {
-  if (!placeholders && !attachments?.some((it) => it.placeholder)) return attachments;
+export function attachmentsOf(/** @type {Content} */ { attachments, placeholders, media }) {
+  if (!placeholders && !media && !attachments?.some((it) => it.placeholder)) return attachments;
   return attachments?.map(({ placeholder: own, ...file }, index) => {
     const placeholder = placeholders?.[index] ?? own;
-    return isThumbHash(placeholder) ? { ...file, placeholder } : file;
+    return { ...file, ...mediaOf(media?.[index] ?? {}), ...(isThumbHash(placeholder) && { placeholder }) };
   });
 }
 
+function mediaOf(/** @type {import("../schemas.generated.js").Media} */ { waveform, thumbnail_of }) {
+  return thumbnail_of === undefined ? waveform && { waveform } : { thumbnail_of };
+}
+
 /**
- * A command's data as a cluster of this level takes it. A placeholder would reveal an encrypted picture.
+ * A command's data as a cluster of this level takes it. Beside ciphertext, these details would reveal what it hides.
  * @template {Content} Data
  * @param {Data} data
  * @param {number} level
  * @returns {Data}
  */
 export function forWire(data, level) {
-  if (!data.attachments?.some((it) => it?.placeholder)) return data;
-  const isSent = level >= MOBILE_LEVEL && !data.ciphertext;
+  const { attachments, ciphertext, link } = data;
+  const listOf = (/** @type {(file: import("../protocol.js").Attachment) => unknown} */ valueOf) =>
+    attachments?.some((it) => it && valueOf(it)) ? attachments.map((it) => valueOf(it) || null) : undefined;
+  const hasMedia = level >= MEDIA_LEVEL && !ciphertext;
   return {
     ...data,
-    attachments: data.attachments.map((it) => ({ ...it, placeholder: undefined })),
-    placeholders: isSent ? data.attachments.map((it) => it.placeholder || null) : undefined,
+    attachments: attachments?.map((it) => ({
+      ...it,
+      placeholder: undefined,
+      waveform: undefined,
+      thumbnail_of: undefined,
+    })),
+    placeholders: (level >= MOBILE_LEVEL && !ciphertext && listOf((it) => it.placeholder)) || data.placeholders,
+    media: hasMedia ? (listOf(mediaOf) ?? data.media) : undefined,
+    link: hasMedia ? link : undefined,
   };
 }

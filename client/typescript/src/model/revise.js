@@ -53,11 +53,11 @@ export function withoutContent(event) {
 
 /**
  * The content that stays when an edit replaces a message's text.
- * @param {Event} message
+ * @param {import("../protocol.js").Content} message
  * @returns {import("../protocol.js").Content}
  */
 export function keptByEdit(message) {
-  return { ...omit(pick(message, CONTENT), [...TEXT, "placeholders"]), attachments: attachmentsOf(message) };
+  return { ...omit(pick(message, CONTENT), [...TEXT, "placeholders", "media"]), attachments: attachmentsOf(message) };
 }
 
 export const hasContent = (/** @type {Event} */ event) => CONTENT.some((name) => name in event);
@@ -87,7 +87,7 @@ function edited(message, event) {
   // An edit without content was emptied by the server, or the user may not read it.
   const content = pick(event, CONTENT);
   if (message.deleted_at_ms || Object.keys(content).length === 0) return message;
-  return { ...omit(message, CONTENT), ...content, edited_at_ms: event.created_at_ms };
+  return { ...omit(message, CONTENT), ...pick(message, ["app_data"]), ...content, edited_at_ms: event.created_at_ms };
 }
 
 /**
@@ -111,7 +111,7 @@ function reacted(message, event, isMine) {
 }
 
 /**
- * @param {Event} event
+ * @param {object} event
  * @param {string[]} names
  */
 function pick(event, names) {

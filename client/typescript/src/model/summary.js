@@ -25,17 +25,11 @@ export function applyPreview(conversation, row) {
   const { preview, read_seq: readSeq, last_seq: lastSeq } = row;
   conversation.summary = null;
   if (!preview) return;
-  const {
-    last_message: message,
-    unread_mentions: mentions,
-    type = "",
-    picture_url = "",
-    closed = false,
-    key,
-  } = preview;
+  const { last_message: message, unread_mentions: mentions, key } = preview;
   conversation.summary = { readSeq, lastSeq, gone: row.unread - preview.unread_visible, mentions, message };
-  if (conversation.hasStaleSettings)
-    conversation.settings = { ...conversation.settings, type, picture_url, closed, key };
+  if (!conversation.hasStaleSettings) return;
+  const { type = "", title = "", picture_url = "", closed = false, hidden_until_message = false } = preview;
+  conversation.settings = { ...conversation.settings, type, title, picture_url, closed, hidden_until_message, key };
 }
 
 /** Drops the copy of the newest message once it is cleared, or the window knows better. */

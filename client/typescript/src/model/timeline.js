@@ -42,7 +42,11 @@ import { changeReactions } from "./revise.js";
  * @property {MessageFile[]} [files]
  * @property {import("../protocol.js").Content["attachments"] & {}} attachments
  * @property {import("../protocol.js").Reaction[]} reactions
- * @property {{ id: string, event: Event | null } | null} quote what it answers; without an event where that is not held
+ * @property {import("../protocol.js").Custom} [custom] as its sender wrote it
+ * @property {import("../protocol.js").Custom} [appData] only the back end can write it
+ * @property {import("../protocol.js").Link} [link]
+ * @property {{ id: string, event: Event | null, seq?: number } | null} quote what it answers; without an event where that is
+ *   not held
  * @property {string | undefined} thread id of the message under which it is a reply
  * @property {Outgoing[]} failures what failed about it, to be tried again or discarded
  * @property {boolean} startsGroup messages of one sender that are close together form a group
@@ -106,11 +110,27 @@ function entriesOf(events, conversation, outgoing, me, formerIds) {
   const later = outgoing.filter(changesMessage);
   /** @type {(LineItem | ChangeItem | MessageItem)[]} */
   const entries = [];
+  let unsent = outgoing.filter((item) => !changesMessage(item));
+  // An item's time is kept between those of its neighbours, so that the days stay in order.
+  const place = (/** @type {Outgoing[]} */ items, latestMs = Infinity) => {
+    for (const item of items) {
+      const atMs = Math.min(Math.max(item.createdAtMs, entries.at(-1)?.atMs ?? 0), latestMs);
+      entries.push({ ...outgoingItem(item, conversation, me), atMs });
+    }
+  };
   for (const event of events.filter(isShown)) {
+    place(unsent.filter((item) => precedes(item, event)), event.created_at_ms);
+    unsent = unsent.filter((item) => !precedes(item, event));
     entries.push(event.kind === "message" ? messageItem(event, conversation, later, me, formerIds) : lineItem(event));
   }
-  for (const item of outgoing) if (!changesMessage(item)) entries.push(outgoingItem(item, conversation, me));
+  place(unsent);
   return entries;
+}
+
+/** A pending item follows all events. A failed one stays where it failed, or, from an older version, where it was written. */
+function precedes(/** @type {Outgoing} */ { state, seq, failedAfterSeq, createdAtMs }, /** @type {Event} */ event) {
+  const afterSeq = seq ?? failedAfterSeq;
+  return state !== "pending" && (afterSeq === undefined ? event.created_at_ms > createdAtMs : event.seq > afterSeq);
 }
 
 /**
@@ -118,15 +138,14 @@ function entriesOf(events, conversation, outgoing, me, formerIds) {
  * @param {Conversation} conversation
  * @param {Outgoing[]} outgoing
  * @param {string} me
+ * @param {string[]} [formerIds]
  * @returns {LineItem | ChangeItem | MessageItem | null}
  */
-export function newestItem(conversation, outgoing, me) {
-  const waiting = outgoing.filter((item) => item.type === "dm:send" || item.type === "conversation:create").at(-1);
-  if (waiting) return outgoingItem(waiting, conversation, me);
+export function newestItem(conversation, outgoing, me, formerIds) {
+  const listed = outgoing.filter(({ type }) => type.startsWith("dm:") || type === "conversation:create");
   const [held, previewed] = [shownEvents(conversation).findLast(isShown), conversation.summary?.message];
   const event = previewed && isShown(previewed) && previewed.seq > (held?.seq ?? 0) ? previewed : held;
-  if (!event) return null;
-  return event.kind === "message" ? messageItem(event, conversation, [], me) : lineItem(event);
+  return entriesOf(event ? [event] : [], conversation, listed, me, formerIds).at(-1) ?? null;
 }
 
 /** Whether an event has a place of its own; others show by what they change. */
@@ -182,15 +201,14 @@ function messageItem(event, conversation, later, me, formerIds = []) {
     mine,
     fromApp: event.sender_id === APP_ID,
     isSilent: event.silent === true,
-    text: event.content,
+    ...contentOf(event),
+    appData: event.app_data,
     atMs: event.created_at_ms,
     seq: event.seq,
     state: "sent",
     progress: mine ? conversation.progress(event.seq) : null,
     isDeleted: event.deleted_at_ms !== undefined,
-    isEdited: event.edited_at_ms !== undefined,
-    isEncrypted: event.ciphertext !== undefined,
-    attachments: attachmentsOf(event) ?? [],
+    isEdited: event.edited_at_ms !== undefined && event.deleted_at_ms === undefined,
     reactions: event.reactions ?? [],
     quote: quoteOf(event.reply_to, conversation.log),
     thread: event.thread,
@@ -200,6 +218,12 @@ function messageItem(event, conversation, later, me, formerIds = []) {
   };
   for (const change of later) if (change.data.message_id === event.id) foresee(item, change);
   return item;
+}
+
+/** What an edit replaces. */
+function contentOf(/** @type {import("../protocol.js").Content} */ content) {
+  const { content: text, ciphertext, custom, link } = content;
+  return { text, custom, link, isEncrypted: ciphertext !== undefined, attachments: attachmentsOf(content) ?? [] };
 }
 
 /**
@@ -213,6 +237,7 @@ function foresee(item, change) {
     item.failures.push(change);
     return;
   }
+  if (item.isDeleted) return;
   if (change.type === "dm:react") {
     const there = item.reactions.some((reaction) => reaction.emoji === data.emoji && reaction.mine);
     if (there === (data.change === "remove"))
@@ -220,8 +245,8 @@ function foresee(item, change) {
     return;
   }
   if (change.type === "dm:delete")
-    Object.assign(item, { isDeleted: true, reactions: [], quote: null, attachments: [] });
-  else Object.assign(item, { text: data.content, isEncrypted: data.ciphertext !== undefined, isEdited: true });
+    Object.assign(item, contentOf({}), { isDeleted: true, isEdited: false, reactions: [], quote: null, appData: undefined });
+  else Object.assign(item, contentOf(data), { isEdited: true });
   if (change.state === "pending") item.progress = "pending";
 }
 
@@ -260,15 +285,13 @@ export function unsentItem(data, sender, atMs) {
     sender,
     mine: true,
     fromApp: sender === APP_ID,
-    text: data.content,
+    ...contentOf(data),
     atMs,
     seq: undefined,
     state: "pending",
     progress: null,
     isDeleted: false,
     isEdited: false,
-    isEncrypted: data.ciphertext !== undefined,
-    attachments: data.attachments ?? [],
     reactions: [],
     quote: null,
     thread: data.thread,
@@ -285,7 +308,8 @@ export function unsentItem(data, sender, atMs) {
  */
 function quoteOf(id, log) {
   if (id === undefined) return null;
-  return { id, event: log.find(id) };
+  const event = log.find(id);
+  return { id, event, seq: event?.seq };
 }
 
 /**

@@ -1,6 +1,7 @@
 // The storage as this client uses it: one operation after the other, in the order of the calls, for an older value must
 // not overtake a newer one; none waits for ever; and a failure is told, not thrown at somebody who cannot help it.
 
+import { deadline } from "../client/timers.js";
 import { StorageError } from "../errors.js";
 
 /** Longer than a slow phone takes. */
@@ -111,10 +112,10 @@ export class Store {
  */
 export function withinTime(operation) {
   return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new Error("the storage timed out")), OPERATION_TIMEOUT_MS);
+    const cancel = deadline(OPERATION_TIMEOUT_MS, () => reject(new Error("the storage timed out")));
     Promise.resolve()
       .then(operation)
       .then(resolve, reject)
-      .finally(() => clearTimeout(timer));
+      .finally(cancel);
   });
 }

@@ -1,5 +1,6 @@
 // The list of conversations, the header of one, and the badge.
 
+import { withUsualTypes } from "./rows.js";
 import { select } from "./view.js";
 
 /** @typedef {import("../client/client.js").Client} Client */
@@ -7,7 +8,13 @@ import { select } from "./view.js";
 /** @typedef {import("./view.js").ExpireAt} ExpireAt */
 /** @typedef {ReturnType<typeof rowOf>} ConversationRow */
 /** @typedef {ReturnType<typeof infoOf>} ConversationInfo */
-/** @typedef {{ items: ConversationRow[], archivedCount: number, isLoading: boolean }} ConversationList */
+/**
+ * @typedef {object} ConversationList
+ * @property {ConversationRow[]} items
+ * @property {number} archivedCount
+ * @property {number} [archivedUnread] what the archived conversations add to the badge
+ * @property {boolean} isLoading
+ */
 
 /**
  * Pinned conversations first, then the most recent. Hidden ones are left out.
@@ -16,16 +23,22 @@ import { select } from "./view.js";
  * @returns {import("./view.js").View<ConversationList>}
  */
 export function listView(client, { archived = false, type } = {}) {
-  const isBegun = (/** @type {Conversation} */ it) =>
-    it.exists || it.notified.length > 0 || it.kept.draft || client.outgoing(it).length > 0;
+  const isListed = (/** @type {Conversation} */ it) => {
+    const outgoing = client.outgoing(it);
+    if (!it.isHidden) return it.exists || it.notified.length > 0 || it.kept.draft || outgoing.length > 0;
+    // What the user has written since it was hidden brings it back.
+    return outgoing.some(({ type, afterSeq = Infinity, state }) => {
+      return type === "dm:send" && (state !== "failed" || it.awaitsFirstMessage) && afterSeq >= it.kept.hidden_seq;
+    });
+  };
   return select(client, (expireAt) => {
-    const all = client
-      .list()
-      .filter((it) => isBegun(it) && !it.isHidden && (type === undefined || it.settings.type === type));
+    const all = client.list().filter((it) => isListed(it) && (type === undefined || it.settings.type === type));
+    const inArchive = all.filter((it) => it.kept.archived);
     const rows = all.filter((it) => it.kept.archived === archived).map((it) => rowOf(client, it, expireAt));
     return {
       items: [...rows.filter((it) => it.isPinned), ...rows.filter((it) => !it.isPinned)],
-      archivedCount: all.filter((it) => it.kept.archived).length,
+      archivedCount: inArchive.length,
+      archivedUnread: badgeOf(inArchive, expireAt),
       isLoading: rows.length === 0 && !client.isSynced && !client.stoppedBy,
     };
   });
@@ -59,14 +72,34 @@ export function conversationView(client, id) {
 export function unreadView(client, id) {
   return select(client, (expireAt) => {
     if (id !== undefined) return client.conversation(id)?.unreadVisible ?? 0;
-    return client.list().reduce((sum, it) => sum + (isMuted(it, expireAt) ? 0 : it.unreadVisible), 0);
+    return badgeOf(client.list(), expireAt);
   });
+}
+
+function badgeOf(/** @type {Conversation[]} */ conversations, /** @type {ExpireAt} */ expireAt) {
+  return conversations.reduce((sum, it) => sum + (isMuted(it, expireAt) ? 0 : it.unreadVisible), 0);
 }
 
 function isMuted(/** @type {Conversation} */ { kept }, /** @type {ExpireAt} */ expireAt) {
   if (kept.muted_until_ms <= Date.now()) return false;
   expireAt(kept.muted_until_ms);
   return true;
+}
+
+/**
+ * @param {Client} client
+ * @param {Conversation} conversation
+ * @returns {{ title: string | undefined, subtitle?: string, isTitleLoading?: boolean }}
+ */
+function titlesOf(client, conversation) {
+  const { id, isGroup, isMember, name, peerId, settings } = conversation;
+  const peerName = peerId === null ? undefined : client.profileOf(peerId)?.name;
+  const subject = (!isGroup && settings.title) || undefined;
+  const title = name ?? subject ?? peerName ?? client.push?.titleOf(id);
+  // Until its row comes, a conversation that is known from one event has neither a peer nor a name.
+  const isOnItsWay =
+    peerId === null ? isMember && client.state !== "offline" && !client.isCaughtUp : client.isNameLoading(peerId);
+  return { title, subtitle: subject && peerName, isTitleLoading: title === undefined && isOnItsWay };
 }
 
 /**
@@ -79,7 +112,7 @@ function headOf(client, conversation, expireAt) {
   const peer = peerId === null ? undefined : client.profileOf(peerId);
   return {
     ...{ id, conversation, kind, isGroup, isNotes, peerId },
-    title: conversation.name ?? peer?.name,
+    ...titlesOf(client, conversation),
     avatarUrl: settings.picture_url || peer?.avatar_url,
     type: settings.type,
     isMuted: isMuted(conversation, expireAt),
@@ -96,9 +129,12 @@ function headOf(client, conversation, expireAt) {
 function rowOf(client, conversation, expireAt) {
   const { id, kept, peerId } = conversation;
   const preview = client.preview(conversation);
+  /** @type {{ hasFailures?: boolean }} whether something in it was refused, and waits for `retry` or `discard` */
+  const failures = { hasFailures: client.outgoing(conversation).some((it) => it.state === "failed") };
   return {
     ...headOf(client, conversation, expireAt),
-    preview,
+    ...failures,
+    preview: preview?.type === "message" ? withUsualTypes(preview) : preview,
     atMs: preview?.atMs ?? conversation.lastAtMs,
     unread: conversation.unreadVisible,
     mentions: conversation.unreadMentions,
@@ -118,18 +154,22 @@ function infoOf(client, conversation, expireAt) {
   const { exists, isMember, role, memberCount, settings, slowModeS, peerId } = conversation;
   const readOnly = whyReadOnly(client, conversation);
   // Apart from `readOnly`, because an app that passes `ciphertext` can still write. Optional for apps that build this type themselves.
-  /** @type {{ needsEncryption?: boolean }} */
-  const encryption = { needsEncryption: client.needsEncryption(conversation) };
+  /** @type {{ needsEncryption?: boolean, appData?: import("../protocol.js").Custom }} */
+  const optional = { needsEncryption: client.needsEncryption(conversation), appData: settings.app_data };
+  const mayEdit = conversation.isGroup ? conversation.mayAs(settings.who_changes) : conversation.isActive;
+  /** @type {{ pin?: boolean }} */
+  const pinning = { pin: mayEdit };
   return {
     ...headOf(client, conversation, expireAt),
     ...{ exists, isMember, role, memberCount, settings, slowModeS },
     isBlocked: peerId !== null && client.blocks.has(peerId),
     readOnly,
-    ...encryption,
+    ...optional,
     may: {
       write: readOnly === null,
       add: conversation.mayAs(settings.who_adds),
-      change: conversation.isGroup ? conversation.mayAs(settings.who_changes) : conversation.isActive,
+      change: mayEdit && !settings.locked,
+      ...pinning,
       mentionAll: conversation.mayAs(settings.who_mentions_all),
       moderate: conversation.mayAs("admin"),
     },

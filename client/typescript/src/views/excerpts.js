@@ -3,6 +3,7 @@
 import { asError } from "../errors.js";
 import { revise } from "../model/revise.js";
 import { NO_MESSAGES } from "./messages.js";
+import { loadQuotes } from "./quotes.js";
 import { localDayOf, rowsOf } from "./rows.js";
 import { select } from "./view.js";
 
@@ -121,7 +122,7 @@ function excerptView(client, id, { thread, belongs, isInWindow, fetch }) {
     const timeline = client.excerpt(conversation, fetched.events(belongs), { thread, dayOf: localDayOf });
     if (thread) timeline.push(...client.streams.in(conversation, thread));
     for (const it of timeline) if (it.type === "message") expireAt(it.event?.disappears_at_ms ?? Infinity);
-    const items = rowsOf(timeline, conversation, client.userId);
+    const items = rowsOf(timeline, client, conversation, expireAt);
     if (isInWindow(conversation)) return { ...NO_MESSAGES, items };
     const { page, loading, error } = fetched;
     return {
@@ -137,7 +138,9 @@ function excerptView(client, id, { thread, belongs, isInWindow, fetch }) {
     const conversation = current();
     const isOnline = client.state === "online";
     fetched.isLive &&= isOnline;
-    if (!isWatched || !conversation || isInWindow(conversation)) return;
+    if (!isWatched || !conversation) return;
+    loadQuotes(client, conversation, view.getSnapshot().items, view.refresh);
+    if (isInWindow(conversation)) return;
     if ((isOnline && !fetched.isLive) || (!fetched.error && fetched.isOutdated)) void load("all");
   });
 

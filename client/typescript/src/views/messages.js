@@ -2,6 +2,7 @@
 
 import { IDLE_EVENTS_MAX } from "../client/client.js";
 import { CommandError } from "../errors.js";
+import { loadQuotes, quotesOf } from "./quotes.js";
 import { foldThreads, localDayOf, rowsOf } from "./rows.js";
 import { select } from "./view.js";
 
@@ -21,6 +22,8 @@ export const NO_MESSAGES = { items: [], isLoading: false, hasOlder: false, isLoa
 
 /** A page may hold only reactions or folded replies. `loadOlder` reads up to this many for a new row. */
 const PAGES_MAX = 10;
+/** `reach` loads at most this many events: two requests. */
+const NEAR_EVENTS = 400;
 
 /**
  * The client fetches the messages while the conversation is shown: see `showing`.
@@ -41,14 +44,14 @@ export function messagesView(client, id, { threads = "folded", dayOf = localDayO
   let wasOnline = false;
 
   /** @returns {Messages} */
-  function compute() {
+  function compute(/** @type {import("./view.js").ExpireAt} */ expireAt) {
     const conversation = client.conversation(id);
     if (!conversation) return { ...NO_MESSAGES, isLoading: !client.isSynced && !client.stoppedBy };
     const { unread, isMember, log, loadingOlder } = conversation;
     if (!isLineFixed && unread > 0) unreadFromNo = conversation.readNo;
     isLineFixed = !client.isInBackground && (isLineFixed || unread > 0 || client.isCaughtUp);
     const items = [...client.timeline(conversation, dayOf, unreadFromNo), ...client.streams.in(conversation)];
-    const rows = rowsOf(items, conversation, client.userId);
+    const rows = rowsOf(items, client, conversation, expireAt);
     const isMissing = isMember && !log.last && log.knownSeq > conversation.goneSeq;
     const isLoading = isMissing && (loadingOlder || client.state !== "offline");
     const hasFailed = failedAtSeq === log.firstSeq && conversation.hasOlder && !loadingOlder;
@@ -70,6 +73,7 @@ export function messagesView(client, id, { threads = "folded", dayOf = localDayO
     const isBack = !wasOnline && client.state === "online";
     wasOnline = client.state === "online";
     if (isBack && failedAtSeq === conversation?.log.firstSeq) void loadOlder();
+    if (conversation) loadQuotes(client, conversation, view.getSnapshot().items, view.refresh);
   });
 
   async function loadOlder() {
@@ -84,12 +88,27 @@ export function messagesView(client, id, { threads = "folded", dayOf = localDayO
     }
   }
 
-  /** Loads back to a message. Resolves with the key of its row, or `null` if it is too far back or has no row. */
-  async function reach(/** @type {string} */ messageId) {
+  /** A message's `seq`, for `contextView`; `null` if the user cannot read it, or it is not on the device while offline. */
+  async function locate(/** @type {string} */ messageId) {
     const conversation = client.conversation(id);
-    if (conversation) await client.loadUntil(conversation, { id: messageId });
+    return (conversation && (await quotesOf(client, conversation).load(messageId))?.seq) ?? null;
+  }
+
+  /**
+   * Loads back to a message that is near. Resolves with the key of its row, or `null` if it is too far back or has no row.
+   * @param {string} messageId
+   * @param {number} [knownSeq] saves a request
+   */
+  async function reach(messageId, knownSeq) {
+    const seq = knownSeq ?? (await locate(messageId));
+    const conversation = client.conversation(id);
+    if (!conversation) return null;
+    const { firstSeq, knownSeq: newestSeq } = conversation.log;
+    if (seq && (firstSeq || newestSeq) - seq <= NEAR_EVENTS) await client.loadUntil(conversation, { seq });
+    // The oldest clusters cannot find a message by its id.
+    else if (!seq && !client.features.hasAppRules) await client.loadUntil(conversation, { id: messageId });
     return view.getSnapshot().items.find((row) => row.type === "message" && row.event?.id === messageId)?.key ?? null;
   }
 
-  return { ...view, loadOlder, reach };
+  return { ...view, loadOlder, locate, reach };
 }

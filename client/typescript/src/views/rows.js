@@ -1,10 +1,12 @@
 // Timeline items with all that it takes to draw each one alone.
 
+import { usualType } from "../files/media-types.js";
 import { mentionsUser } from "../model/mentions.js";
+import { messageOf, quotesOf } from "./quotes.js";
 
 /** @typedef {import("../model/timeline.js").MessageItem} MessageItem */
 /** @typedef {import("../model/timeline.js").TimelineItem} TimelineItem */
-/** @typedef {Pick<MessageItem, "sender" | "text" | "isDeleted" | "attachments">} Quoted */
+/** @typedef {Pick<MessageItem, "sender" | "text" | "isDeleted" | "attachments" | "custom" | "appData" | "link">} Quoted */
 /** @typedef {MessageItem & { quoted: Quoted | null, replyCount: number, isPinned: boolean, mentionsMe: boolean }} MessageRow */
 /**
  * Consecutive replies in a thread whose first message is not right above them.
@@ -17,42 +19,56 @@ export const localDayOf = (/** @type {number} */ ms) =>
 
 /**
  * @param {TimelineItem[]} items
+ * @param {import("../client/client.js").Client} client
  * @param {import("../model/conversation.js").Conversation} conversation
- * @param {string} me
+ * @param {import("./view.js").ExpireAt} expireAt
  * @returns {Row[]}
  */
-export function rowsOf(items, { settings }, me) {
+export function rowsOf(items, client, conversation, expireAt) {
   /** @type {Map<string, MessageItem>} */
   const above = new Map();
-  const pinned = new Set(settings.pinned.map((pin) => pin.message_id));
+  const pinned = new Set(conversation.settings.pinned.map((pin) => pin.message_id));
+  const quotes = quotesOf(client, conversation);
+
+  function quoting(/** @type {string} */ id) {
+    const event = above.get(id)?.event ?? quotes.find(id);
+    if (!event) return { quoted: null };
+    if (!above.has(id)) expireAt(event.disappears_at_ms ?? Infinity);
+    const item = above.get(id) ?? messageOf(client, conversation, id);
+    return { quote: { id, event, seq: event.seq }, quoted: quotedOf(item, event) };
+  }
+
   return items.map((item) => {
     if (item.type !== "message") return item;
     const { event, quote } = item;
     if (event) above.set(event.id, item);
     return {
-      ...item,
-      quoted: quote && quotedOf(above.get(quote.id), quote.event),
+      ...withUsualTypes(item),
+      ...(quote ? quoting(quote.id) : { quoted: null }),
       replyCount: event?.replies?.count ?? 0,
       isPinned: event !== null && pinned.has(event.id),
-      mentionsMe: event !== null && mentionsUser(event, me),
+      mentionsMe: event !== null && mentionsUser(event, client.userId),
     };
   });
 }
 
+/** Each file's type under its usual name, so that a JPEG is a photo however its sender announced it. */
+export function withUsualTypes(/** @type {MessageItem} */ item) {
+  if (item.attachments.length === 0 && !item.uploads) return item;
+  const attachments = item.attachments.map((file) => ({ ...file, content_type: usualType(file) }));
+  const uploads = item.uploads?.map((file) => ({ ...file, content_type: usualType(file) }));
+  return { ...item, attachments, ...(uploads && { uploads }) };
+}
+
 /**
- * The item is preferred, because it is decrypted and has unsent changes.
- * @param {MessageItem | undefined} item
- * @param {import("../protocol.js").Event | null} event
- * @returns {Quoted | null}
+ * @param {MessageItem | null} item `null` for a message that has disappeared
+ * @param {import("../protocol.js").Event} event
+ * @returns {Quoted}
  */
 function quotedOf(item, event) {
-  if (item) {
-    const { sender, text, isDeleted, attachments } = item;
-    return { sender, text: isDeleted ? undefined : text, isDeleted, attachments };
-  }
-  if (!event) return null;
-  const { sender_id: sender, content: text, attachments = [] } = event;
-  return { sender, text, isDeleted: event.deleted_at_ms !== undefined, attachments };
+  if (!item) return { sender: event.sender_id, text: undefined, isDeleted: true, attachments: [] };
+  const { sender, text, isDeleted, attachments, custom, appData, link } = withUsualTypes(item);
+  return { sender, text: isDeleted ? undefined : text, isDeleted, attachments, custom, appData, link };
 }
 
 /** Takes replies in threads out of the main column. A failed one stays, because it needs the user. */

@@ -44,7 +44,7 @@ test("a photo is sent after a restart, is shown offline, and goes with its messa
   const options = await signIn();
   const [before, bruno] = [await open(options), await open(await signIn())];
   const chatOf = (client) => client.direct(client === bruno ? options.userId : bruno.userId);
-  const itemsOf = (client) => client.timeline(chatOf(client)).filter((it) => it.type === "message");
+  const itemsOf = (client) => client.timeline(chatOf(client)).filter((it) => it.type === "message" && it.event);
   await run("client-files.md", 1, { client: before, conversation: chatOf(before) });
   await before.send(chatOf(before), {
     files: [photo("MZ", { name: "a.exe", content_type: "application/x-msdownload" })],
@@ -62,7 +62,7 @@ test("a photo is sent after a restart, is shown offline, and goes with its messa
   await soon("three messages", () => itemsOf(bruno).length === 3);
   const [item, odd, text] = itemsOf(bruno);
   assert.deepEqual([item.text, odd.attachments[0].content_type, text.text], ["We are here", "image/heic", "after"]);
-  assert.match(ana.outgoing(chatOf(ana))[0].reason.message, /content_type/);
+  assert.equal(ana.outgoing(chatOf(ana))[0].reason.code, "file_type");
   const uri = await run("client-files.md", 2, { client: bruno, item }, "uri");
   assert.ok(bytes.equals(readFileSync(new URL(uri))));
 

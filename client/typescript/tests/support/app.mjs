@@ -33,6 +33,23 @@ export async function stage(t, welcome = { level: 8 }) {
       const rev = ++server.mailbox(ME).rev;
       answers.sync = () => ok({ conversations, rev, has_more: false, unread_total: 0 });
     },
+    /** Answers `conversation:keep` for Ana's conversation, with pushes and rows. `change` is another device's. */
+    keepsState() {
+      const state = { kept: { version: 0 } };
+      const rowOf = () => {
+        const { seq, id } = server.conversations.get(DIRECT).events.at(-1);
+        return directRow({ last_seq: seq, last_event_id: id, kept: state.kept });
+      };
+      state.change = (change) => {
+        state.kept = { ...state.kept, ...change, version: state.kept.version + 1 };
+        server.mailbox(ME).rev++;
+        server.push(ME, "conversation:kept", { conversation_id: DIRECT, kept: state.kept });
+        return ok({ kept: state.kept });
+      };
+      answers["conversation:keep"] = ({ change }) => state.change(change);
+      answers.sync = () => ok({ conversations: [rowOf()], rev: server.mailbox(ME).rev, has_more: false });
+      return state;
+    },
     /** Resolves once the client has it. */
     push(client, type, data) {
       server.push(ME, type, data);

@@ -1,0 +1,43 @@
+// Whether a conversation exists for the user. One that the client has not heard of is not gone until the server says so.
+
+import { asError } from "../errors.js";
+import { select } from "./view.js";
+
+/** @typedef {"known" | "loading" | "gone"} LookUpState */
+
+/**
+ * Fetches the conversation if it is unknown, and again on each connection.
+ * @param {import("../client/client.js").Client} client
+ * @param {string} id
+ * @returns {import("./view.js").View<LookUpState>}
+ */
+export function lookUpView(client, id) {
+  let last = client.conversation(id);
+  let [isGone, isAsking] = [false, false];
+  /** @type {"offline" | "online" | null} the state in which it was last looked up */
+  let asked = null;
+
+  async function ask() {
+    isAsking = true;
+    asked = client.state === "online" ? "online" : "offline";
+    try {
+      isGone = (await client.lookUp(id))?.id !== id;
+    } catch (error) {
+      if (asError(error).code === "lost") asked = "offline";
+    }
+    isAsking = false;
+    view.refresh();
+  }
+
+  /** @returns {LookUpState} */
+  const compute = () => (client.conversation(id) ? "known" : isGone || last?.isDeleted ? "gone" : "loading");
+
+  const view = select(client, compute, (isWatched) => {
+    const conversation = client.conversation(id);
+    const isOnline = client.state === "online";
+    if (conversation) [last, isGone, asked] = [conversation, false, null];
+    else if (!isOnline && asked) asked = "offline";
+    else if (isWatched && !isAsking && asked !== "online") void ask();
+  });
+  return view;
+}
