@@ -1,5 +1,5 @@
-import { Fragment, type ReactNode, createContext, createElement, useContext, useEffect, useRef } from "react";
-import type { Client, ClientEvents } from "tertulia-client";
+import { Fragment, type ReactNode, createContext, createElement, useContext, useEffect, useMemo, useRef } from "react";
+import { Client, type ClientEvents } from "tertulia-client";
 
 const Context = createContext<Client | null>(null);
 const keys = new WeakMap<Client, number>();
@@ -9,14 +9,23 @@ export interface ClientProviderProps {
   client: Client | null;
   /** Shown while there is no client: on the server, and until the storage is open. */
   fallback?: ReactNode;
+  /** Always renders the children, and never remounts them. Without a client the hooks have idle values. */
+  embedded?: boolean;
   children?: ReactNode;
 }
 
-/** Another client remounts the children, so that no state of one user reaches the next. */
-export function ClientProvider({ client, fallback, children }: ClientProviderProps): ReactNode {
+/** Unless it is `embedded`, another client remounts the children, so that no state of one user reaches the next. */
+export function ClientProvider({ client, fallback, embedded, children }: ClientProviderProps): ReactNode {
+  if (embedded) return createElement(Embedded, { client }, children);
   if (!client) return createElement(Fragment, null, fallback);
   if (!keys.has(client)) keys.set(client, ++clients);
   return createElement(Context.Provider, { value: client, key: keys.get(client) }, children);
+}
+
+function Embedded({ client, children }: ClientProviderProps): ReactNode {
+  // A new one after each sign-out, so that a guest finds nothing of an earlier one.
+  const value = useMemo(() => client ?? Client.placeholder(), [client]);
+  return createElement(Context.Provider, { value }, children);
 }
 
 export function useClient(): Client {

@@ -1,53 +1,18 @@
 // What the user is writing in one conversation or thread. It lives outside React, so a key press renders only the field.
 
-import type { Client, Conversation, MessageItem, NewFile } from "tertulia-client";
-import { type View, select } from "tertulia-client/views";
+import type { Client, Content, Conversation, MessageItem, NewMessage } from "tertulia-client";
+import { type View, messageOf, select } from "tertulia-client/views";
 
-import { type Suggestion, mentionsOf, suggestionsFor, typedMention } from "./mentions.ts";
+import type { ComposerActions, ComposerError, ComposerExtras, ComposerFile, ComposerState } from "./composer-types.ts";
+import { isDeleted } from "./deleted.ts";
+import { Draft, type Input, emptyInput, joined, targetIdOf } from "./draft.ts";
+import { mentionsOf, suggestionsFor, typedMention } from "./mentions.ts";
 import { utf8Bytes } from "./words.ts";
 
-export type ComposerFile = NewFile & { uri?: string; size?: number };
-
-export interface ComposerState {
-  text: string;
-  replyTo: MessageItem | null;
-  editing: MessageItem | null;
-  files: ComposerFile[];
-  suggestions: Suggestion[];
-  canSend: boolean;
-  /** `code` is `too_long`, `too_many_files`, `outbox_full`, or that of a `CommandError`. */
-  error: { code: string; message: string } | null;
-}
-
-export interface ComposerActions {
-  setText(text: string): void;
-  /** For mentions. Without it, the cursor is taken to be at the end. */
-  setCursor(index: number): void;
-  reply(message: MessageItem): void;
-  edit(message: MessageItem): void;
-  /** Ends an edit, which brings the draft back, or else a reply. */
-  cancel(): void;
-  addFiles(files: ComposerFile[]): void;
-  removeFile(file: ComposerFile): void;
-  mention(suggestion: Suggestion): void;
-  /** Resolves with whether the outbox has it. If not, the text and the files are back, with an `error`. */
-  send(): Promise<boolean>;
-}
-
-interface Input {
-  text: string;
-  /** The message that it replies to, or that is being edited. */
-  target: MessageItem | null;
-  files: ComposerFile[];
-  picked: string[];
-}
-
 const CONTENT_BYTES_MAX = 16_384;
-const DRAFT_BYTES_MAX = 4_096;
 const FILES_MAX = 10;
 const SAVE_MS = 800;
-
-const emptyInput = (): Input => ({ text: "", target: null, files: [], picked: [] });
+const TOO_MANY_FILES = { code: "too_many_files", message: `a message has at most ${FILES_MAX} files` };
 
 export class ComposerModel {
   readonly view: View<ComposerState>;
@@ -55,18 +20,17 @@ export class ComposerModel {
   #client;
   #id;
   #thread;
-  #draft = emptyInput();
+  #draft;
   #edit: Input | null = null;
   #cursor = Infinity;
-  #error: ComposerState["error"] = null;
-  /** The client's draft as last seen. While the field still has it, another device's draft may replace it. */
-  #saved = "";
+  #error: ComposerError | null = null;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(client: Client, id: string, thread?: string) {
     this.#client = client;
     this.#id = id;
     this.#thread = thread;
+    this.#draft = new Draft(client, thread);
     this.view = select(
       client,
       (expireAt) => this.#state(expireAt),
@@ -84,8 +48,7 @@ export class ComposerModel {
       if (this.#cursor >= this.#input.text.length) this.#cursor = Infinity;
       this.#input.text = text;
       this.#tellTyping(!this.#edit && text.trim() !== "");
-      this.#timer ??= setTimeout(() => this.#save(), SAVE_MS);
-      this.#show();
+      this.#changed();
     },
     setCursor: (index) => {
       this.#cursor = index;
@@ -93,8 +56,7 @@ export class ComposerModel {
     },
     reply: (message) => {
       this.#edit = null;
-      this.#draft.target = message;
-      this.#show();
+      this.#setReply(message);
     },
     edit: (message) => {
       this.#edit = { text: message.text ?? "", target: message, files: [], picked: message.event?.mentions ?? [] };
@@ -102,23 +64,24 @@ export class ComposerModel {
       this.#show();
     },
     cancel: () => {
-      if (this.#edit) this.#edit = null;
-      else this.#draft.target = null;
+      if (!this.#edit) return this.#setReply(null);
+      this.#edit = null;
       this.#show();
     },
     addFiles: (files) => {
-      const all = [...this.#draft.files, ...files];
-      this.#draft.files = all.slice(0, FILES_MAX);
-      this.#show(
-        all.length > FILES_MAX ? { code: "too_many_files", message: `a message has at most ${FILES_MAX} files` } : null,
-      );
+      const { input } = this.#draft;
+      const refusals = files.map((file) => this.#refusalOf(file));
+      const all = [...input.files, ...files.filter((_, index) => !refusals[index])];
+      input.files = all.slice(0, FILES_MAX);
+      this.#show(refusals.find(Boolean) ?? (all.length > FILES_MAX ? TOO_MANY_FILES : null));
     },
     removeFile: (file) => {
       const shown = this.view.getSnapshot().files;
+      const { input } = this.#draft;
       const index = shown.includes(file)
         ? shown.indexOf(file)
-        : this.#draft.files.findIndex((it) => it.source === file.source);
-      this.#draft.files = this.#draft.files.filter((_, at) => at !== index);
+        : input.files.findIndex((it) => it.source === file.source);
+      input.files = input.files.filter((_, at) => at !== index);
       this.#show();
     },
     mention: ({ userId, name }) => {
@@ -130,28 +93,49 @@ export class ComposerModel {
       this.actions.setText(start + text.slice(this.#cursor).replace(/^ /, ""));
       this.actions.setCursor(start.length);
     },
-    send: () => this.#send(),
+    // As a button's listener it is given an event, so only these two fields are read.
+    send: (extras?: ComposerExtras) => this.#send({ link: extras?.link, custom: extras?.custom }),
+    sendApart: (content) => this.#sendApart(content),
   };
 
   /** The conversation was deleted. */
   clear(conversationId: string): void {
     if (conversationId !== this.#id) return;
-    this.#draft = emptyInput();
+    this.#draft = new Draft(this.#client, this.#thread);
     this.#edit = null;
     this.#show();
   }
 
   get #input() {
-    return this.#edit ?? this.#draft;
+    return this.#edit ?? this.#draft.input;
   }
 
   get #conversation() {
     return this.#client.conversation(this.#id);
   }
 
-  #show(error: ComposerState["error"] = null) {
+  #show(error: ComposerError | null = null) {
     this.#error = error;
     this.view.refresh();
+  }
+
+  #changed() {
+    this.#timer ??= setTimeout(() => this.#save(), SAVE_MS);
+    this.#show();
+  }
+
+  #setReply(target: MessageItem | null) {
+    Object.assign(this.#draft.input, { target, storedTarget: undefined });
+    this.#changed();
+  }
+
+  #refusalOf(file: ComposerFile): ComposerError | null {
+    try {
+      this.#client.files?.check(file);
+      return null;
+    } catch (thrown) {
+      return { ...errorOf(thrown), fileName: file.name };
+    }
   }
 
   #tellTyping(isTyping: boolean) {
@@ -160,14 +144,16 @@ export class ComposerModel {
 
   #state(expireAt: (atMs: number) => void): ComposerState {
     const conversation = this.#conversation;
-    const kept = (!this.#thread && conversation?.kept.draft) || "";
-    if (this.#draft.text === this.#saved) this.#draft.text = kept;
-    this.#saved = kept;
-    if (goesAtMs(conversation, this.#draft.target) <= Date.now()) this.#draft.target = null;
-    if (goesAtMs(conversation, this.#edit?.target) <= Date.now()) this.#edit = null;
+    if (conversation) this.#draft.load(conversation);
+    const draft = this.#draft.input;
+    const restored = conversation && draft.storedTarget;
+    const found = restored && messageOf(this.#client, conversation, restored, () => this.view.refresh());
+    if (found) Object.assign(draft, { target: found, storedTarget: undefined });
+    if (this.#goesAtMs(draft.target) <= Date.now()) draft.target = null;
+    if (this.#goesAtMs(this.#edit?.target) <= Date.now()) this.#edit = null;
 
     const { text, target, files } = this.#input;
-    expireAt(goesAtMs(conversation, target));
+    expireAt(this.#goesAtMs(target));
     const editing = this.#edit && target;
     const typed = typedMention(text, this.#cursor);
     return {
@@ -181,51 +167,78 @@ export class ComposerModel {
     };
   }
 
+  /** From when a message cannot be quoted or edited: it is unsent, deleted, cleared or has disappeared. */
+  #goesAtMs(message: MessageItem | null | undefined): number {
+    const conversation = this.#conversation;
+    if (!message) return Infinity;
+    if (!conversation || !message.event) return 0;
+    const event = conversation.log.find(message.event.id) ?? message.event;
+    const isGone = event.deleted_at_ms !== undefined || isDeleted(this.#client, conversation, event);
+    return isGone ? 0 : (event.disappears_at_ms ?? Infinity);
+  }
+
   #save() {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    const conversation = this.#conversation;
-    if (!conversation || this.#thread) return;
-    // Other devices must not offer the beginning of a long draft as if it were all.
-    const draft = utf8Bytes(this.#draft.text) <= DRAFT_BYTES_MAX ? this.#draft.text : "";
-    // The client keeps an encrypted conversation's draft on the device. The option `encryption` refuses it: it stays in memory.
-    if (draft !== conversation.kept.draft) this.#client.keep(conversation, { draft }).catch(() => {});
-    this.#saved = conversation.kept.draft;
+    if (this.#conversation) this.#draft.save(this.#conversation);
   }
 
-  async #send() {
+  async #send({ link, custom }: ComposerExtras) {
     const conversation = this.#conversation;
-    if (!conversation || !this.view.getSnapshot().canSend) return false;
-    const [input, edited] = [this.#input, this.#edit?.target];
+    const { canSend, editing: edited } = this.view.getSnapshot();
+    if (!conversation || !(canSend || (link && !edited && conversation.isActive))) return false;
+    const input = this.#input;
     const text = input.text.trim();
-    if (utf8Bytes(text) > CONTENT_BYTES_MAX) {
-      this.#show({ code: "too_long", message: `a message has at most ${CONTENT_BYTES_MAX} bytes` });
+    const tooLong = { code: "too_long", message: `a message has at most ${CONTENT_BYTES_MAX} bytes` };
+    const error =
+      utf8Bytes(text) > CONTENT_BYTES_MAX ? tooLong : input.files.map((it) => this.#refusalOf(it)).find(Boolean);
+    if (error) {
+      this.#show(error);
       return false;
     }
     // Emptied first, so that a second tap sends nothing and the user can go on typing.
     if (edited) this.#edit = null;
-    else this.#draft = emptyInput();
-    this.#show();
-    try {
-      const content = { content: text || undefined, ...mentionsOf(this.#client, conversation, text, input.picked) };
+    else this.#draft.input = emptyInput();
+    const write = async () => {
+      const mentions = mentionsOf(this.#client, conversation, text, input.picked);
+      const content = { content: text || undefined, ...mentions, ...(custom && { custom }) };
       if (!edited?.event) {
         const files = input.files.length > 0 && { files: input.files };
-        await this.#client.send(conversation, {
-          ...content,
-          ...files,
-          reply_to: input.target?.event?.id,
-          thread: this.#thread,
-        });
-      } else if (text !== (edited.text ?? "")) {
-        await this.#client.edit(conversation, edited.event, content);
+        const place = { reply_to: targetIdOf(input), thread: this.#thread };
+        await this.#client.send(conversation, { ...content, ...files, ...(link && { link }), ...place });
+      } else if (custom || text !== (edited.text ?? "")) {
+        await this.#client.edit(conversation, edited.event, { ...withoutRemovedLink(edited, text), ...content });
       }
+    };
+    return this.#attempt(conversation, write, () => {
+      if (edited) this.#edit = input;
+      else this.#draft.input = joined(input, this.#draft.input);
+    });
+  }
+
+  async #sendApart(content: NewMessage) {
+    const conversation = this.#conversation;
+    if (!conversation?.isActive) return false;
+    this.view.getSnapshot();
+    const { target, storedTarget } = this.#draft.input;
+    const place = { reply_to: targetIdOf(this.#draft.input), thread: this.#thread };
+    Object.assign(this.#draft.input, { target: null, storedTarget: undefined });
+    const write = () => this.#client.send(conversation, { ...place, ...content });
+    return this.#attempt(conversation, write, () => {
+      if (!this.#draft.input.target) Object.assign(this.#draft.input, { target, storedTarget });
+    });
+  }
+
+  /** Resolves with whether the outbox has taken it. */
+  async #attempt(conversation: Conversation, write: () => Promise<unknown>, undo: () => void) {
+    this.#show();
+    try {
+      await write();
       return true;
     } catch (thrown) {
       if (conversation.isDeleted) return false;
-      if (edited) this.#edit = input;
-      else this.#draft = joined(input, this.#draft);
-      const { name, code = "failed", message } = thrown as Error & { code?: string };
-      this.#show({ code: name === "OutboxFull" ? "outbox_full" : code, message });
+      undo();
+      this.#show(errorOf(thrown));
       return false;
     } finally {
       this.#save();
@@ -233,21 +246,15 @@ export class ComposerModel {
   }
 }
 
-function joined(failed: Input, since: Input): Input {
-  return {
-    text: [failed.text, since.text].filter(Boolean).join("\n"),
-    target: failed.target ?? since.target,
-    files: [...failed.files, ...since.files],
-    picked: [...failed.picked, ...since.picked],
-  };
+function errorOf(thrown: unknown): ComposerError {
+  const { name, code = "failed", message } = thrown as Error & { code?: string };
+  return { code: name === "OutboxFull" ? "outbox_full" : code, message };
 }
 
-/** From when a message cannot be quoted or edited: it is unsent, deleted, cleared or has disappeared. */
-function goesAtMs(conversation: Conversation | null, message: MessageItem | null | undefined): number {
-  if (!message) return Infinity;
-  if (!conversation || !message.event) return 0;
-  const { id, seq, deleted_at_ms, disappears_at_ms } = conversation.log.find(message.event.id) ?? message.event;
-  const isDeleted =
-    deleted_at_ms !== undefined || conversation.log.events.some((it) => it.kind === "delete" && it.message_id === id);
-  return isDeleted || seq <= conversation.goneSeq ? 0 : (disappears_at_ms ?? Infinity);
+/** An edit that takes an address out of the text removes its card too, and the card's picture, which is the last file. */
+function withoutRemovedLink({ link, text: before = "", attachments }: MessageItem, text: string): Content {
+  const address = link?.url.replace(/^https?:\/\/(www\.)?|\/$/gi, "");
+  if (!address || !before.includes(address) || text.includes(address)) return {};
+  const files = link?.picture === attachments.length - 1 ? attachments.slice(0, -1) : attachments;
+  return { link: undefined, attachments: files.length > 0 ? files : undefined };
 }

@@ -2,8 +2,10 @@ import { useMemo } from "react";
 import {
   type ConversationInfo,
   type ConversationList,
+  type LookUpState,
   conversationView,
   listView,
+  lookUpView,
   unreadView,
 } from "tertulia-client/views";
 
@@ -20,6 +22,12 @@ export function useConversations({ archived, type }: { archived?: boolean; type?
 export function useConversation(id: string): ConversationInfo | null {
   const client = useClient();
   return useView(useMemo(() => conversationView(client, id), [client, id]));
+}
+
+/** Fetches a conversation that the client has not heard of. It is `gone` only if it was deleted, or the server says so. */
+export function useLookUp(id: string): LookUpState {
+  const client = useClient();
+  return useView(useMemo(() => lookUpView(client, id), [client, id]));
 }
 
 /** The unread messages of one conversation, or of all that are not muted. */

@@ -1,5 +1,5 @@
 import { useCallback, useEffect, useMemo, useState } from "react";
-import type { MessageItem } from "tertulia-client";
+import type { Client, MessageItem } from "tertulia-client";
 
 import { useClient, useClientEvent, useLatest } from "./client.ts";
 import { useClientValue } from "./values.ts";
@@ -27,8 +27,8 @@ export function useFile(
   const [attempt, setAttempt] = useState(0);
   // Lists recycle their rows, so a result says which file it is of.
   const key = event && attachment ? `${event.id} ${attachment.key} ${attempt}` : null;
-  const [last, setLast] = useState<{ key: string; uri?: string; error?: Error } | null>(null);
-  const result = last?.key === key ? last : null;
+  const [last, setLast] = useState<{ client: Client; key: string; uri?: string; error?: Error } | null>(null);
+  const result = last?.key === key && last.client === client ? last : null;
   const isLoading = enabled && key !== null && !local && !result;
   const latest = useLatest(event);
 
@@ -39,8 +39,8 @@ export function useFile(
       client.files?.uri(latest.current, index, { signal: abort.signal }) ??
       Promise.reject(new TypeError("useFile needs the client's option `files`"));
     fetched.then(
-      (uri) => abort.signal.aborted || setLast({ key, uri }),
-      (error: Error) => abort.signal.aborted || setLast({ key, error }),
+      (uri) => abort.signal.aborted || setLast({ client, key, uri }),
+      (error: Error) => abort.signal.aborted || setLast({ client, key, error }),
     );
     return () => abort.abort();
   }, [client, isLoading, key, index, latest]);

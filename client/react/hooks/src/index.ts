@@ -1,8 +1,8 @@
 "use client";
 
 export { ClientProvider, type ClientProviderProps, useClient, useClientEvent } from "./client.ts";
-export type { ComposerActions, ComposerFile, ComposerState } from "./composer.ts";
-export { useConversation, useConversations, useTyping, useUnread } from "./conversations.ts";
+export type { ComposerActions, ComposerError, ComposerExtras, ComposerFile, ComposerState } from "./composer-types.ts";
+export { useConversation, useConversations, useLookUp, useTyping, useUnread } from "./conversations.ts";
 export { type FileState, useFile } from "./files.ts";
 export type { Suggestion } from "./mentions.ts";
 export { useMessages, useMessagesAround, useThread } from "./messages.ts";
@@ -18,7 +18,9 @@ export type {
   ConversationInfo,
   ConversationList,
   ConversationRow,
+  LookUpState,
   MessageRow,
+  Quoted,
   RepliesRow,
   Row,
 } from "tertulia-client/views";

@@ -1,5 +1,5 @@
 import { useCallback, useEffect, useMemo } from "react";
-import type { Event } from "tertulia-client";
+import type { Conversation, Event } from "tertulia-client";
 import { type Messages, contextView, messagesView, showing, threadView } from "tertulia-client/views";
 
 import { useClient } from "./client.ts";
@@ -20,8 +20,10 @@ export interface PagedMessages extends Messages {
 export interface ConversationMessages extends PagedMessages {
   /** Up to this message, or all. It does nothing unless the user can see the screen. */
   markRead(message?: Event): void;
-  /** Loads back to a message. Resolves with the key of its row, or `null` if it is too far back or has no row. */
-  reach(messageId: string): Promise<string | null>;
+  /** Loads back to a message that is near. Resolves with the key of its row, or `null` if it is too far back or has no row. */
+  reach(messageId: string, seq?: number): Promise<string | null>;
+  /** A message's `seq`, for `useMessagesAround`; `null` if it cannot be found. */
+  locate(messageId: string): Promise<number | null>;
 }
 
 /** Shows the conversation while the screen is active. The result returns it while the user can see it. */
@@ -58,7 +60,7 @@ export function useMessages(
   }, [client, view, messages, marksAll, markRead]);
 
   return useMemo(
-    () => ({ ...messages, loadOlder: view.loadOlder, reach: view.reach, markRead }),
+    () => ({ ...messages, loadOlder: view.loadOlder, reach: view.reach, locate: view.locate, markRead }),
     [messages, view, markRead],
   );
 }
@@ -94,7 +96,36 @@ export function useThread(
     return unsubscribe;
   }, [client, markRead, newest, visible]);
 
+  useEffect(() => {
+    if (!markRead) return;
+    const shown = new Set(messages.items.flatMap((row) => (row.type === "message" && row.event ? row.event.id : [])));
+    const mark = () => {
+      const conversation = visible();
+      const last = conversation && lastSeen(conversation, client.userId, shown);
+      if (last) client.markRead(last);
+    };
+    mark();
+    return client.on("change", mark);
+  }, [client, markRead, messages, visible]);
+
   return useMemo(() => ({ ...messages, loadOlder: view.loadOlder }), [messages, view]);
+}
+
+/** A conversation has one read mark. It can pass the messages that were seen in threads, up to the first that was not. */
+function lastSeen({ log, kept, readNo, unread }: Conversation, me: string, shown: Set<string>): Event | undefined {
+  if (unread === 0) return undefined;
+  let last: Event | undefined;
+  for (const event of log.events) {
+    if (event.kind !== "message" || event.silent || event.message_no <= readNo) continue;
+    const isSeen =
+      shown.has(event.id) ||
+      event.sender_id === me ||
+      event.deleted_at_ms !== undefined ||
+      kept.threads_read.some((it) => it.thread_seq === event.thread_seq && it.read_seq >= event.seq);
+    if (!isSeen || event.message_no !== (last?.message_no ?? readNo) + 1) break;
+    last = event;
+  }
+  return last;
 }
 
 /** The messages around one that is too far back for `reach`, such as a search hit. */

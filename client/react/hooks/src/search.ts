@@ -3,6 +3,7 @@ import type { Client, FoundMessage, Profile } from "tertulia-client";
 import { select } from "tertulia-client/views";
 
 import { useClient } from "./client.ts";
+import { isDeleted } from "./deleted.ts";
 import { useClientValue, useView } from "./values.ts";
 import { matches } from "./words.ts";
 
@@ -83,12 +84,7 @@ function searching(client: Client, text: string, id?: string) {
 function isGone(client: Client, { conversation_id, message_id: id, seq }: FoundMessage): boolean {
   const conversation = client.conversation(conversation_id);
   if (!conversation) return client.isSynced;
-  const { log, goneSeq } = conversation;
-  return (
-    seq <= goneSeq ||
-    log.find(id)?.deleted_at_ms !== undefined ||
-    log.events.some((it) => it.kind === "delete" && it.message_id === id)
-  );
+  return isDeleted(client, conversation, { id, seq });
 }
 
 /** The users whom this user chats with, and then those that the server finds, if it offers that. */
@@ -98,13 +94,14 @@ export function usePeopleSearch(
 ): { people: Profile[]; isLoading: boolean } {
   const client = useClient();
   const query = text.trim();
-  const [found, setFound] = useState<{ query: string; people: Profile[] } | null>(null);
+  const [last, setLast] = useState<{ client: Client; query: string; people: Profile[] } | null>(null);
+  const found = last?.client === client && last.query === query ? last.people : null;
   useEffect(() => {
     if (!query) return;
     let isWanted = true;
     const timer = setTimeout(async () => {
       const people = await client.search.people(query).catch(() => []);
-      if (isWanted) setFound({ query, people });
+      if (isWanted) setLast({ client, query, people });
     }, delayMs);
     return () => {
       isWanted = false;
@@ -115,17 +112,15 @@ export function usePeopleSearch(
   return useClientValue(() => {
     const peers = client
       .list()
-      .flatMap(({ peerId, exists }) => (peerId && exists ? (client.profileOf(peerId) ?? { user_id: peerId }) : []));
-    const all = [
-      ...peers.filter((it) => matches(it.name ?? it.user_id, query)),
-      ...(found?.query === query ? found.people : []),
-    ];
+      .filter((it) => it.exists && !it.awaitsFirstMessage)
+      .flatMap(({ peerId }) => (peerId ? (client.profileOf(peerId) ?? { user_id: peerId }) : []));
+    const all = [...peers.filter((it) => matches(it.name ?? it.user_id, query)), ...(found ?? [])];
     const others = all.filter(
       (it) => it.user_id !== client.userId && !it.merged_into && !client.blocks.has(it.user_id),
     );
     return {
       people: [...new Map(others.map((it) => [it.user_id, it])).values()].slice(0, PEOPLE_MAX),
-      isLoading: query !== "" && found?.query !== query,
+      isLoading: query !== "" && !found,
     };
   });
 }

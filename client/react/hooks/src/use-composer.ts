@@ -2,7 +2,8 @@ import { useEffect, useMemo } from "react";
 import type { Client } from "tertulia-client";
 
 import { useClient } from "./client.ts";
-import { type ComposerActions, ComposerModel, type ComposerState } from "./composer.ts";
+import type { ComposerActions, ComposerState } from "./composer-types.ts";
+import { ComposerModel } from "./composer.ts";
 import { useView } from "./values.ts";
 
 export type Composer = ComposerState & ComposerActions;

@@ -1,4 +1,4 @@
-import { useMemo, useState, useSyncExternalStore } from "react";
+import { useCallback, useMemo, useSyncExternalStore } from "react";
 import type { Client, ConnectionState } from "tertulia-client";
 import { type View, share } from "tertulia-client/views";
 
@@ -11,7 +11,7 @@ export function useView<T>({ subscribe, getSnapshot }: Pick<View<T>, "subscribe"
 /** Any value of the client. It renders again only if the value differs; plain objects and arrays are compared deeply. */
 export function useClientValue<T>(read: (client: Client) => T): T {
   const client = useClient();
-  const [cache] = useState(() => new ValueCache<T>(client));
+  const cache = useMemo(() => new ValueCache<T>(client), [client]);
   return useView({ subscribe: cache.subscribe, getSnapshot: () => cache.get(read) });
 }
 
@@ -45,6 +45,6 @@ export interface Connection {
 export function useConnection(): Connection {
   const client = useClient();
   const status = useClientValue(({ state, stoppedBy }) => ({ state, stoppedBy }));
-  const [reconnect] = useState(() => () => (client.stoppedBy ? client.start() : client.network(true)));
+  const reconnect = useCallback(() => (client.stoppedBy ? client.start() : client.network(true)), [client]);
   return useMemo(() => ({ ...status, reconnect }), [status, reconnect]);
 }

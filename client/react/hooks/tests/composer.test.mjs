@@ -39,7 +39,7 @@ test("a reply is sent once however often it is tapped, and an edit gives the dra
   );
 });
 
-test("another device's draft replaces only an untouched field, and leaving stores the draft", async (t) => {
+test("another device's draft replaces an untouched field and joins a changed one, and leaving stores the draft", async (t) => {
   const { client, conversation, field, push, open } = await writing(t);
   const elsewhere = (version, draft) =>
     push(client, "conversation:kept", { conversation_id: DIRECT, kept: { version, draft } });
@@ -47,13 +47,77 @@ test("another device's draft replaces only an untouched field, and leaving store
   assert.equal(field.now.text, "laptop");
   field.now.setText("phone");
   await elsewhere(2, "laptop again");
-  assert.equal(field.now.text, "phone");
+  assert.equal(field.now.text, "laptop again\nphone");
   await client.background();
-  assert.equal((await open()).conversation(DIRECT).kept.draft, "phone");
+  assert.equal((await open()).conversation(DIRECT).kept.draft, "laptop again\nphone");
   field.now.setText("ñ".repeat(2049));
   field.unmount();
-  field.give();
-  assert.deepEqual([conversation.kept.draft, field.now.text.length], ["", 2049]);
+  assert.equal(conversation.kept.draft.length, 2049);
+});
+
+test("a reply, and a thread's draft, survive a restart", async (t) => {
+  const { client, conversation, field, open, stored } = await writing(t);
+  const question = client.preview(conversation);
+  const useThreadComposer = () => useComposer(DIRECT, { thread: question.event.id });
+  field.now.reply(question);
+  field.now.setText("yes");
+  hook(t, client, useThreadComposer).now.setText("in the thread");
+  await client.background();
+
+  const later = await open();
+  const again = hook(t, later, () => useComposer(DIRECT));
+  assert.deepEqual([again.now.text, again.now.replyTo.text], ["yes", "question"]);
+  assert.equal(hook(t, later, useThreadComposer).now.text, "in the thread");
+  await again.now.send();
+  await later.stop();
+  assert.equal(later.unsent[0].data.reply_to, question.event.id);
+  assert.doesNotMatch(stored(), /replyTo/);
+});
+
+test("a card and custom data go with the text, and other content leaves the text in the field", async (t) => {
+  const { client, conversation, field } = await writing(t, { files: files({ store: memoryFiles() }) });
+  await client.stop();
+  const question = client.preview(conversation);
+  field.now.reply(question);
+  field.now.setText("see example.com");
+  const voice = (bytes) => ({ files: [{ source: new Uint8Array(bytes), name: "voice.m4a", waveform: "AAEC" }] });
+  assert.deepEqual([await field.now.sendApart(voice(0)), field.now.error.code], [false, "empty_file"]);
+  assert.deepEqual(
+    [await field.now.sendApart(voice(9)), field.now.text, field.now.replyTo],
+    [true, "see example.com", null],
+  );
+  await field.now.send({ link: { url: "https://example.com/", title: "Example" }, custom: { n: 1 }, content: "no" });
+  const [first, second] = client.unsent;
+  assert.deepEqual([first.data.reply_to, first.uploads[0].waveform], [question.event.id, "AAEC"]);
+  assert.deepEqual(
+    [second.data.content, second.data.link.title, second.data.custom],
+    ["see example.com", "Example", { n: 1 }],
+  );
+});
+
+test("an edit keeps a card while the text has its address", async (t) => {
+  const { server, client, conversation, field } = await writing(t);
+  const link = { url: "https://www.example.com/", title: "Example", picture: 0 };
+  server.commit(server.conversation(DIRECT), ME, { content: "see example.com", link, attachments: [{ key: "k" }] });
+  await client.request("ping");
+  await client.stop();
+  const edited = async (text) => {
+    field.now.edit(client.preview(conversation));
+    field.now.setText(text);
+    await field.now.send();
+    return [client.preview(conversation).link, client.preview(conversation).attachments.length];
+  };
+  assert.deepEqual(await edited("look at example.com"), [link, 1]);
+  assert.deepEqual(await edited("never mind"), [undefined, 0]);
+  assert.deepEqual(await edited("never mind that"), [undefined, 0]);
+});
+
+test("of several files, only the one that the server would refuse is left out", async (t) => {
+  const { client, field } = await writing(t, { files: files({ store: memoryFiles() }) });
+  client.features.uploads = { max_bytes: 9, content_types: ["image/*"] };
+  field.now.addFiles(["a.csv", "b.png"].map((name) => ({ name, source: new Uint8Array(1) })));
+  const { files: added, error } = field.now;
+  assert.deepEqual([added.map((it) => it.name), error.code, error.fileName], [["b.png"], "file_type", "a.csv"]);
 });
 
 test("a draft that an encryption refuses is not stored", async (t) => {
@@ -133,6 +197,6 @@ test("a mention means the longest name, and of namesakes the one that was picked
   const [{ data }] = client.outgoing(client.conversation(CONVERSATION));
   assert.deepEqual(
     [data.content, data.mentions, data.thread],
-    ["@José and @Ana María, write to me@ana.example", ["am", "j2"], "T"],
+    ["@José and @Ana María, write to me@ana.example", ["j2", "am"], "T"],
   );
 });

@@ -15,8 +15,10 @@ import {
   useConnection,
   useConversation,
   useConversations,
+  useLookUp,
   useMessages,
   useOpenClient,
+  usePeopleSearch,
   useProfile,
   useThread,
   useTyping,
@@ -129,6 +131,59 @@ test("a thread is marked as read", async (t) => {
     thread.now.items.flatMap((row) => row.text ?? []),
     ["root", "reply"],
   );
+});
+
+test("reading a thread clears the badge, up to the first message that was not seen", async (t) => {
+  const { server, showing, answers } = await stage(t);
+  answers["conversation:keep"] = () => ok();
+  const { client, conversation } = await showing("root");
+  const [root] = conversation.log.events;
+  const it = hook(t, client, () => ({ ...useThread(DIRECT, root.id), unread: useUnread() }));
+  const reply = () =>
+    server.commit(server.conversation(DIRECT), ANA, { content: "reply", thread: root.id, thread_seq: 1 });
+  reply();
+  await until("it is read", () => conversation.readSeq === 2);
+  assert.equal(it.now.unread, 0);
+  server.write(ANA, ME, "beside");
+  reply();
+  await until("it is shown", () => it.now.items.at(-1).seq === 4);
+  await client.request("ping");
+  assert.equal(conversation.readSeq, 2);
+});
+
+test("an embedded provider keeps its children, with idle values for a guest and nothing of the last user", async (t) => {
+  const { server, open, connect, answers } = await stage(t);
+  answers["conversation:keep"] = () => null;
+  answers["search:people"] = () => ok({ users: [{ user_id: BRUNO }] });
+  server.write(ANA, ME, "mine");
+  const { render } = screen(t);
+  let now;
+  function Probe() {
+    now = {
+      mount: useState(() => ({}))[0],
+      composer: useComposer(DIRECT),
+      connection: useConnection(),
+      values: [
+        ...[useConversations().items.length, useMessages(DIRECT, { markRead: false }).items.length, useUnread()],
+        ...[useLookUp(DIRECT), usePeopleSearch("b", { delayMs: 0 }).people.length, useClient().isPlaceholder],
+      ].join(),
+    };
+  }
+  const give = (client) => render(h(StrictMode, null, h(ClientProvider, { client, embedded: true }, h(Probe))));
+  give(null);
+  const { mount, values: idle } = now;
+  assert.equal(idle, "0,0,0,loading,0,true");
+
+  const client = await connect(await open());
+  give(client);
+  await until("the user's values", () => now.values === "1,3,1,known,1,false" && now.connection.state === "online");
+  const hints = t.mock.method(client, "network");
+  now.connection.reconnect();
+  now.composer.setText("private");
+  give(null);
+  assert.deepEqual([now.values, now.composer.text, now.connection.state], [idle, "", "offline"]);
+  assert.deepEqual([client.conversation(DIRECT).kept.draft, hints.mock.callCount()], ["private", 1]);
+  assert.equal(now.mount, mount);
 });
 
 test("StrictMode opens one connection, and the next user sees nothing of the last", async (t) => {

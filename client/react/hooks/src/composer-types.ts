@@ -1,0 +1,48 @@
+import type { Custom, MessageItem, NewFile, NewLink, NewMessage } from "tertulia-client";
+
+import type { Suggestion } from "./mentions.ts";
+
+export type ComposerFile = NewFile & { uri?: string; size?: number };
+
+export interface ComposerError {
+  /** `too_long`, `too_many_files`, `outbox_full`, or that of a `CommandError`, such as `file_type` and `too_large`. */
+  code: string;
+  message: string;
+  /** The name of the file that was refused. */
+  fileName?: string;
+}
+
+export interface ComposerState {
+  text: string;
+  replyTo: MessageItem | null;
+  editing: MessageItem | null;
+  files: ComposerFile[];
+  suggestions: Suggestion[];
+  canSend: boolean;
+  error: ComposerError | null;
+}
+
+export interface ComposerExtras {
+  link?: NewLink;
+  custom?: Custom;
+}
+
+export interface ComposerActions {
+  setText(text: string): void;
+  /** For mentions. Without it, the cursor is taken to be at the end. */
+  setCursor(index: number): void;
+  reply(message: MessageItem): void;
+  edit(message: MessageItem): void;
+  /** Ends an edit, which brings the draft back, or else a reply. */
+  cancel(): void;
+  /** Adds those that the server would take. `error` names the first that it would not. */
+  addFiles(files: ComposerFile[]): void;
+  removeFile(file: ComposerFile): void;
+  mention(suggestion: Suggestion): void;
+  /** The same, with a link card or the app's own data. An edit takes only `custom`. */
+  send(extras: ComposerExtras | undefined): Promise<boolean>;
+  /** Resolves with whether the outbox has it. If not, the text and the files are back, with an `error`. */
+  send(): Promise<boolean>;
+  /** Sends other content, such as a voice message, with the draft's reply and thread. The text and the files stay. */
+  sendApart(content: NewMessage): Promise<boolean>;
+}
