@@ -12,3 +12,4 @@ pub mod push_registration;
 pub mod terminal;
 pub mod typescript;
 pub mod typescript_files;
+pub mod typescript_random;

@@ -1,0 +1,120 @@
+// A device as an app uses it: a client, the list, and one open chat with its composer. Its network can be cut.
+
+import { rmSync } from "node:fs";
+import { setImmediate } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
+
+import { buildSync } from "esbuild";
+import { Client, memoryStorage } from "tertulia-client";
+import { nodeSqlite, sqliteStorage } from "tertulia-client/sqlite";
+import { listView, messagesView, showing } from "tertulia-client/views";
+import { WebSocket } from "ws";
+
+import Database from "../../../../../tests/sqlite/index.cjs";
+
+// From the source, because other tests remove and rebuild `dist` meanwhile.
+const outfile = fileURLToPath(new URL(`../../../node_modules/.cache/composer-${process.pid}.mjs`, import.meta.url));
+const entryPoints = [fileURLToPath(new URL("../../src/composer.ts", import.meta.url))];
+buildSync({ entryPoints, outfile, bundle: true, packages: "external", format: "esm" });
+const { ComposerModel } = await import(outfile);
+rmSync(outfile);
+
+const watch = (view) => view.subscribe(() => {});
+
+export class Device {
+  isOffline = false;
+  /** `{ id, messages, composer, close }` */
+  chat = null;
+  #options;
+  #database;
+  #entries = new Map();
+  #sockets = new Set();
+  #composers = new Map();
+  #unwatch = [];
+
+  constructor(name, account, { sqlite = false, previews = true } = {}) {
+    this.name = name;
+    this.#database = sqlite ? new Database(":memory:") : null;
+    const device = this;
+    class Cuttable extends WebSocket {
+      constructor(...values) {
+        super(...values);
+        device.#sockets.add(this);
+        this.on("close", () => device.#sockets.delete(this));
+        if (device.isOffline) queueMicrotask(() => this.terminate());
+      }
+    }
+    this.#options = { ...account, previews, platform: "web", version: "1.0", fetch: null, WebSocket: Cuttable };
+  }
+
+  async start() {
+    const storage = this.#database ? sqliteStorage(nodeSqlite(this.#database)) : memoryStorage(this.#entries);
+    this.client = await Client.open({ ...this.#options, storage });
+    this.lists = [listView(this.client), listView(this.client, { archived: true })];
+    this.#unwatch = this.lists.map(watch);
+    this.#composers.clear();
+    this.client.start();
+    return this;
+  }
+
+  async stop() {
+    this.close();
+    for (const unwatch of this.#unwatch) unwatch();
+    await this.client.stop();
+  }
+
+  /** A key-value storage keeps only what was written before the end, which leaves its cache behind. */
+  async restart() {
+    const id = this.chat?.id;
+    this.close();
+    await setImmediate();
+    const written = new Map(this.#entries);
+    await this.stop();
+    this.#entries = written;
+    await this.start();
+    if (id) this.open(id);
+  }
+
+  setOffline(isOffline) {
+    this.isOffline = isOffline;
+    if (isOffline) for (const socket of this.#sockets) socket.terminate();
+    else this.client.network(true);
+  }
+
+  composerOf(id, thread) {
+    const key = `${id} ${thread}`;
+    if (!this.#composers.has(key)) this.#composers.set(key, new ComposerModel(this.client, id, thread));
+    return this.#composers.get(key);
+  }
+
+  open(id) {
+    this.close();
+    const [messages, composer] = [messagesView(this.client, id, { threads: "inline" }), this.composerOf(id)];
+    const ends = [showing(this.client, id), watch(messages), watch(composer.view)];
+    return (this.chat = { id, messages, composer, close: () => ends.forEach((end) => end()) });
+  }
+
+  close() {
+    this.chat?.close();
+    this.chat = null;
+  }
+
+  get conversation() {
+    return this.client.conversation(this.chat.id);
+  }
+
+  get rows() {
+    return this.chat.messages.getSnapshot().items.filter((row) => row.type === "message" || row.type === "line");
+  }
+
+  get list() {
+    return this.lists.flatMap((view) => view.getSnapshot().items);
+  }
+
+  /** Whether it is caught up, and the server has all that it will get from here. */
+  get isAtRest() {
+    const { client } = this;
+    const isWaiting = client.list().some((it) => it.exists && it.keeping);
+    return client.isCaughtUp && !isWaiting && client.unsent.every((it) => it.state === "failed");
+  }
+}
