@@ -6,6 +6,7 @@ import { Client } from "tertulia-client";
 import { files } from "tertulia-client/files";
 import { push } from "tertulia-client/push";
 import { expoSqlite, sqliteStorage } from "tertulia-client/sqlite";
+import { linksOf, parse, plainText, truncate } from "tertulia-client/text";
 import { listView, messagesView, select } from "tertulia-client/views";
 
 const lent = (object, methods) =>
@@ -67,6 +68,7 @@ const steps = {
   file: (index) => client.files.uri(messages()[index].event, 0),
   search: async (text) =>
     (await client.search.local(text)).hits.map((hit) => hit.excerpt.map((part) => part.text).join("")),
+  read: (text) => [plainText(text), linksOf(parse(text)), truncate(text, 1)],
   quietHours: (hours) => client.push.setQuietHours(hours),
   background: async () => (await client.background({ timeoutMs: 30_000 })).length,
   notified: (data) => client.push.take(data)?.seq,

@@ -64,6 +64,11 @@ await app.step("send", { content: TEXTS[0], files: [{ source, ...described }] })
 await app.step("send", TEXTS[1]);
 await app.step("register", { token: unique(), language: "es", events: true });
 rmSync(source);
+assert.deepEqual(await app.step("read", "🇪🇸 **2*3** 请看www.example.org，谢谢"), [
+  "🇪🇸 2*3 请看www.example.org，谢谢",
+  ["http://www.example.org"],
+  "🇪🇸",
+]);
 
 // Online: all of it arrives, in order.
 await restart({ hasNetwork: true });

@@ -59,7 +59,7 @@ class BlockParser {
     let paragraph = null;
     // After a fence that is never closed none is looked for, which keeps the time linear.
     let hasFences = true;
-    for (let at = 0; at < lines.length; ) {
+    for (let at = 0; at < lines.length;) {
       /** @type {Found} */
       let found;
       if (this.#markup) {
@@ -153,5 +153,8 @@ function codeBlock(lines, start, [, indent, fence, info]) {
   const hasLanguage = LANGUAGE.test(info.trim()) && !code.every(isSpace);
   if (!hasLanguage && !isSpace(info)) code.unshift(info);
   if (code.every(isSpace)) return;
-  return { block: { tag: "pre", children: [code.join("\n")], ...(hasLanguage && { value: info.trim() }) }, end: last + 1 };
+  return {
+    block: { tag: "pre", children: [code.join("\n")], ...(hasLanguage && { value: info.trim() }) },
+    end: last + 1,
+  };
 }

@@ -3,7 +3,7 @@
 import { isOneOf, isSpace, isSpacedWord, isWord } from "./characters.js";
 import { clusterAt, emphasize } from "./emphasis.js";
 import { asciiHostOf } from "./hosts.js";
-import { textOf } from "./tree.js";
+import { hostNoteOf } from "./tree.js";
 
 /** @typedef {import("./tree.js").Markup} Markup */
 
@@ -45,13 +45,11 @@ export function parseLine(/** @type {string} */ text) {
     } else if (character === "]") {
       const [start, closing] = [bracket, bracket < 0 ? -1 : closingParenthesis(line, end)];
       const url = closing < 0 ? "" : slice(end + 1, closing);
-      const host = asciiHostOf(url);
       bracket = -1;
-      if (host && tokens.slice(start + 1).some((token) => typeof token !== "string" || !isSpace(token))) {
-        const link = { tag: /** @type {const} */ ("a"), value: url, children: emphasize(tokens.splice(start).slice(1)) };
-        tokens.push(link);
-        // A label can claim anything, so the host is shown too.
-        if (![url, host].includes(textOf(link))) tokens.push(` (${host})`);
+      if (asciiHostOf(url) && tokens.slice(start + 1).some((token) => typeof token !== "string" || !isSpace(token))) {
+        /** @type {Markup} */
+        const link = { tag: "a", value: url, children: emphasize(tokens.splice(start).slice(1)) };
+        tokens.push(link, hostNoteOf(link));
         end = closing + 1;
         continue;
       }

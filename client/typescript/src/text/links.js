@@ -68,14 +68,14 @@ function addresses(/** @type {string} */ text) {
   /** @type {{ schema: string, index: number, raw: string, url: string }[]} */
   const found = library().match(/[^\0-~]/.test(text) ? masked(text) : text) ?? [];
   return found.flatMap(({ schema, index, raw, url }) => {
-    let excess = 0;
-    while (isOneOf(":*", raw[raw.length - 1 - excess])) excess++;
-    const link = { start: index, end: index + raw.length - excess, url: url.slice(0, url.length - excess) };
+    let end = index + raw.length;
+    while (isOneOf(":*", text[end - 1])) end--;
+    const address = url.slice(0, -raw.length) + text.slice(index, end);
     // `react@19.1` is a version.
     const isName = schema === "mailto:" ? /\.\d+$/.test(raw) : schema === "" && FILE_NAME.test(raw);
+    if (isName || !hostOf(address)) return [];
     // Android opens a scheme only in lower case.
-    link.url = link.url.replace(/^\w+:/, (scheme) => scheme.toLowerCase());
-    return isName || !hostOf(link.url) ? [] : link;
+    return { start: index, end, url: address.replace(/^\w+:/, (scheme) => scheme.toLowerCase()) };
   });
 }
 
@@ -85,16 +85,16 @@ function addresses(/** @type {string} */ text) {
  */
 function masked(/** @type {string} */ text) {
   const characters = Array.from(text);
-  /** @type {"prose" | "domain" | "host" | "path"} */
-  let part = "prose";
+  let part = /** @type {"prose" | "domain" | "host" | "path"} */ ("prose");
   const kept = characters.map((character, at) => {
     const [before = "", after] = [characters[at - 1], characters[at + 1]];
+    if (part === "path" && isOneOf(JOINERS, character) && isWord(after)) return "-";
     let isKept = character > " ";
     if (isUnspaced(character)) {
       const isInside = part === "path" ? !isOneOf(",;!", before) : part === "host" && !/\w/.test(before);
       isKept = isInside && !/^https?:/i.test(characters.slice(at + 1, at + 7).join(""));
     } else if (character > "~") {
-      isKept = isWord(character) || (part === "path" && isOneOf(JOINERS, character) && isWord(after));
+      isKept = isWord(character);
     }
     if (!isKept) part = "prose";
     else if (part === "prose" && character === ".") part = "domain";

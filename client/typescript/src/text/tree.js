@@ -1,5 +1,7 @@
 // The tree that a message's text is parsed into.
 
+import { asciiHostOf } from "./hosts.js";
+
 /**
  * @typedef {object} MarkupNode
  * @property {"p" | "blockquote" | "li" | "pre" | "strong" | "em" | "del" | "code" | "a" | "mention"} tag
@@ -22,6 +24,13 @@ export function textOf(node) {
   return node.tag === "li" ? `${node.value} ${text}` : text;
 }
 
+/** What follows a labelled link: a label can claim anything, so the host is shown too. Empty for other nodes. */
+export function hostNoteOf(/** @type {Markup | undefined} */ node) {
+  if (typeof node !== "object" || node.tag !== "a") return "";
+  const host = asciiHostOf(node.value ?? "");
+  return [node.value, host].includes(textOf(node)) ? "" : ` (${host})`;
+}
+
 /** Joins adjacent strings, and drops empty ones. */
 export function joined(/** @type {Markup[]} */ nodes) {
   /** @type {Markup[]} */
@@ -35,14 +44,17 @@ export function joined(/** @type {Markup[]} */ nodes) {
 }
 
 /**
- * Replaces each string that is prose: not code, and not part of a link or a mention.
+ * Replaces each string that is prose: not code, a link, the host after one, or a mention.
  * @param {Markup[]} nodes
  * @param {(text: string) => Markup[]} replace
  * @returns {Markup[]}
  */
 export function mapProse(nodes, replace) {
-  return nodes.flatMap((node) => {
-    if (typeof node === "string") return replace(node);
+  return nodes.flatMap((node, index) => {
+    if (typeof node === "string") {
+      const note = hostNoteOf(nodes[index - 1]);
+      return joined([note, ...replace(node.slice(note.length))]);
+    }
     return /^(pre|code|a|mention)$/.test(node.tag) ? node : { ...node, children: mapProse(node.children, replace) };
   });
 }
