@@ -1,9 +1,16 @@
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { WebSocket } from "ws";
 
 import { memoryStorage } from "../src/index.js";
-import { BRUNO } from "./support/events.mjs";
-import { connect, found, numbered, phone } from "./support/sqlite.mjs";
+import { nodeSqlite } from "../src/sqlite/index.js";
+import { wordsOf } from "../src/sqlite/words.js";
+import { BRUNO, ME } from "./support/events.mjs";
+import { connect, found, numbered, phone, scroll } from "./support/sqlite.mjs";
 
 /** A text, what is typed, and the excerpt. */
 const CASES = [
@@ -18,6 +25,10 @@ const CASES = [
   ["안녕하세요", "안녕", "[안녕하세요]"],
   ["مَرْحَبًا، שָׁלוֹם", "مرحبا שלום", "[مَرْحَبًا]، [שָׁלוֹם]"],
   ["नमस्ते दुनिया।", "दुनि", "नमस्ते [दुनिया]।"],
+  ["قال علي في ٢٠٢٤", "علی 2024", "قال [علي] في [٢٠٢٤]"],
+  ["𝐇𝐞𝐥𝐥𝐨 Þórður", "hello thord", "[𝐇𝐞𝐥𝐥𝐨] [Þórður]"],
+  ["Zusammen\u2060arbeit, maʼam", "zusammenarbeit ma'am", "[Zusammen\u2060arbeit], [ma]ʼ[am]"],
+  ["新しいiPhoneです", "iphone", "新しい[iPhone]です"],
   ["party🎉tonight", "🎉", "party[🎉]tonight"],
   ["don’t", "don't", "[don]’[t]"],
   ["<b>'); DROP TABLE x; --", "'); drop table", "<b>'); [DROP] [TABLE] x; --"],
@@ -28,6 +39,10 @@ test("search ignores case and accents in any script, and takes what is typed as 
   const app = await phone(t);
   const chat = app.chat().say(...CASES.map(([text]) => text));
   const file = chat.commit({ attachments: [{ name: "tax_report.pdf" }] });
+  const card = chat.commit({
+    content: "look",
+    link: { url: "https://a.example", title: "Tandem", description: "Blue" },
+  });
   chat.commit({ ciphertext: "sealed", attachments: [{ name: "sealed" }] });
   await app.fetchAll([chat]);
   const client = await app.open();
@@ -37,6 +52,7 @@ test("search ignores case and accents in any script, and takes what is typed as 
     assert.deepEqual(shown, [excerpt]);
   }
   assert.deepEqual(await found(client, "report"), [file.seq]);
+  assert.deepEqual(await found(client, "tandem blue"), [card.seq]);
   const hostile = [
     "",
     " ",
@@ -71,4 +87,48 @@ test("search pages, keeps to a conversation, and sees what has just arrived", as
   const plain = await app.open({ storage: memoryStorage() });
   assert.deepEqual([client.search.hasLocal, plain.search.hasLocal], [true, false]);
   await assert.rejects(plain.search.local("text"), /needs sqliteStorage/);
+});
+
+test("spellings that the server's search takes for one have the same words", () => {
+  const vectors = JSON.parse(readFileSync(new URL("../../vectors/folding.json", import.meta.url), "utf8"));
+  for (const [plain, ways] of Object.entries(vectors)) {
+    for (const way of ways) assert.equal(wordsOf(way), wordsOf(plain), way);
+  }
+});
+
+test("messages that 0.3.0 stored are folded again, also after an interruption, and 0.3.0 still opens them", async (t) => {
+  const app = await phone(t);
+  const archive = new URL("../../../tests/releases/0.3.0/tertulia-client-0.3.0.tgz", import.meta.url);
+  execFileSync("tar", ["-xzf", fileURLToPath(archive), "-C", dirname(app.path)]);
+  const modules = ["index.js", "sqlite/index.js"].map((name) => import(join(dirname(app.path), "package/src", name)));
+  const [{ Client }, sqlite] = await Promise.all(modules);
+  async function withReleased(work) {
+    const options = { url: app.server.url, userId: ME, token: () => ME, platform: "bot", version: "1.0", WebSocket };
+    const client = await Client.open({ ...options, storage: sqlite.sqliteStorage(sqlite.nodeSqlite(app.db)) });
+    await work(client).finally(() => client.stop());
+  }
+  const chat = app.chat().say("𝐇𝐞𝐥𝐥𝐨 ٢٠٢٤", ...numbered(1, 600), "𝐇𝐞𝐥𝐥𝐨 علي", "Mañana");
+  await withReleased(async (client) => {
+    await scroll(await connect(client, chat), chat);
+    assert.deepEqual([await found(client, "hello"), await found(client, "manana")], [[], [603]]);
+  });
+
+  const driver = nodeSqlite(app.db);
+  let batchesLeft = 1;
+  const run = async (sql, values) => {
+    if (sql.includes("SET refold_after") && batchesLeft-- <= 0) throw new Error("database or disk is full");
+    return driver.run(sql, values);
+  };
+  const interrupted = await app.open({ driver: { ...driver, run } });
+  assert.deepEqual([await found(interrupted, "hello"), await found(interrupted, "manana")], [[1], [603]]);
+  await interrupted.stop();
+
+  const client = await app.open();
+  assert.deepEqual(await found(client, "hello"), [602, 1]);
+  assert.deepEqual([await found(client, "2024"), await found(client, "علی")], [[1], [602]]);
+  assert.deepEqual(await found(client, "text 600"), [601]);
+  const overheads = "SELECT DISTINCT bytes - length(CAST(body || words AS BLOB)) FROM tertulia_event";
+  assert.equal(app.db.prepare(overheads).all().length, 1, "each row's size counts its new words");
+  await client.stop();
+  await withReleased(async (released) => assert.deepEqual(await found(released, "manana"), [603]));
 });

@@ -3,8 +3,9 @@
 const VERSION = 1;
 
 const TABLES = [
-  "CREATE TABLE tertulia_format (version INTEGER NOT NULL, vacuumed_ms INTEGER NOT NULL)",
-  `INSERT INTO tertulia_format VALUES (${VERSION}, 0)`,
+  // refold.js explains the last column, and adds it to a database of 0.3.0.
+  "CREATE TABLE tertulia_format (version INTEGER NOT NULL, vacuumed_ms INTEGER NOT NULL, refold_after TEXT)",
+  `INSERT INTO tertulia_format VALUES (${VERSION}, 0, NULL)`,
   // The key-value storage: the outbox, drafts, names. Never evicted.
   "CREATE TABLE tertulia_value (key TEXT PRIMARY KEY, value TEXT NOT NULL)",
   // Keys that were copied from the previous storage, and may still be there.

@@ -1,6 +1,7 @@
 // Searches the stored messages, the newest first. It scans their folded words, because FTS5 is missing from
 // expo-sqlite on the web and from op-sqlite's default build.
 
+import { refold } from "./refold.js";
 import { excerptOf, searchedText, termsOf } from "./words.js";
 
 /** @typedef {{ conversation?: { id: string }, limit?: number, cursor?: string }} SearchOptions */
@@ -31,6 +32,7 @@ export async function search(database, user, text, { conversation, limit = HITS,
   if (from.length !== 3 || !from.every(Number.isFinite)) {
     throw new TypeError("invalid cursor: pass the `next` of an earlier local search");
   }
+  await refold(database);
   const matching = `SELECT at_ms, seq, log, body ${BEFORE} AND (at_ms, seq, log) >= (?, ?, ?)
     ${conversation ? "AND log = (SELECT l.log FROM tertulia_log l WHERE l.user = ? AND l.id = ?)" : ""}
     ${"AND instr(words, ?) ".repeat(terms.length)} AND (due_ms IS NULL OR due_ms > ?) ${ORDER} LIMIT ?`;

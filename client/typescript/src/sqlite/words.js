@@ -1,24 +1,15 @@
-// Words as a search compares them: without case and accents. Pure. It uses ranges, because older Hermes lacks `\p{…}`.
-// Stored rows hold the result, so a change here is a change of the format.
+// Words as a search compares them, folded as by the server. Pure.
+// Stored rows hold the result: see refold.js before changing it.
 
-/** Accents, Hebrew and Arabic vowels, the soft hyphen and joiners. */
-const MARKS = "\\u0300-\\u036f\\u0591-\\u05bd\\u05bf-\\u05c7\\u064b-\\u065f\\u0670\\u0640\\u00ad\\u200c-\\u200d";
-/** Scripts without spaces (Thai, Lao, Burmese, Khmer, Japanese, Chinese) and symbols: each character is a word. */
+import { searchKey } from "../text/folding.js";
+
+/** Scripts without spaces: Thai, Lao, Burmese, Khmer, Japanese and Chinese. Each character but a digit is a word. */
 const SINGLE =
-  "\\u0e00-\\u0eff\\u1000-\\u109f\\u1780-\\u17ff\\u2600-\\u2bff\\u3005\\u3041-\\u30ff\\u3400-\\u9fff\\uf900-\\ufaff\\uff66-\\uff9d";
-/** Controls, spaces, punctuation, surrogates and variation selectors. */
-const BETWEEN =
-  "\\x00-/:-@\\[-`{-\\xac\\xae-\\xbf\\xd7\\xf7\\u0589\\u05be\\u060c\\u061b\\u061c\\u061f\\u06d4\\u0964\\u0965\\u1361-\\u1368" +
-  "\\u2000-\\u200b\\u200e-\\u206f\\u20a0-\\u20ff\\u2190-\\u25ff\\u3000-\\u303f\\ud800-\\udfff\\ufe00-\\ufe6f\\ufeff-\\uff0f\\uff1a-\\uff20\\uff5b-\\uff65";
-const VOICED = "[\\u3099-\\u309a\\uff9e-\\uff9f]?";
-const WORD = new RegExp(
-  // eslint-disable-next-line no-misleading-character-class -- marks are matched on their own
-  `[\\ud800-\\udbff][\\udc00-\\udfff]|[${SINGLE}]${VOICED}|(?![${MARKS}])[^${BETWEEN}${SINGLE}]+`,
-  "g",
-);
-const MARK = new RegExp(`[${MARKS}]`, "g");
-/** @type {Record<string, string>} letters that Unicode does not decompose */
-const PLAIN = { ß: "ss", æ: "ae", œ: "oe", ø: "o", ł: "l", đ: "d", ı: "i", ς: "σ" };
+  /(?!\p{Nd})[\u0e00-\u0eff\u1000-\u109f\u1780-\u17ff\u3005\u3041-\u30ff\u3400-\u9fff\uf900-\ufaff\uff66-\uff9d\u{20000}-\u{3ffff}]/u;
+/** A run of letters and digits with the marks and invisible characters in it, or one symbol. Two letters are apostrophes. */
+const RUN =
+  /(?:(?![\u02bb\u02bc\u200b])[\p{Alphabetic}\p{N}\p{M}\p{Cf}])+|[\p{Extended_Pictographic}\p{Regional_Indicator}\u2600-\u2bff]/gu;
+const VOICED = /[\u3099-\u309a]|[\uff9e-\uff9f]/;
 
 const QUERY_LENGTH_MAX = 1_000;
 const TERMS_MAX = 16;
@@ -26,18 +17,36 @@ const TERMS_MAX = 16;
 const EXCERPT_BEFORE = 24;
 const EXCERPT_AFTER = 100;
 
-/** A message's text and the names of its files. */
+/** A message's text, the names of its files, and the text of its link card. */
 export function searchedText(/** @type {import("../protocol.js").Event} */ event) {
   if (event.kind !== "message" || event.ciphertext !== undefined) return "";
-  return [event.content, ...(event.attachments ?? []).map(({ name }) => name)].filter(Boolean).join(" ");
+  const names = (event.attachments ?? []).map(({ name }) => name);
+  return [event.content, ...names, event.link?.title, event.link?.description].filter(Boolean).join(" ");
+}
+
+/** Where the words of a text are. */
+function rangesOf(/** @type {string} */ text) {
+  /** @type {{ start: number, end: number }[]} */
+  const ranges = [];
+  for (const { 0: run, index } of text.matchAll(RUN)) {
+    let [at, wasSingle] = [index, true];
+    for (const part of SINGLE.test(run) ? run : [run]) {
+      const isSingle = SINGLE.test(part);
+      const continues = at > index && (VOICED.test(part) || !(isSingle || wasSingle));
+      if (continues) ranges[ranges.length - 1].end += part.length;
+      else ranges.push({ start: at, end: at + part.length });
+      [at, wasSingle] = [at + part.length, continues ? wasSingle : isSingle];
+    }
+  }
+  return ranges;
 }
 
 /** Each word follows a space, so a substring that begins with a space matches the beginning of a word. */
 export function wordsOf(/** @type {string} */ text) {
-  const words = ["", ...(text.match(WORD) ?? [])].join(" ");
-  if (/^[ -~]*$/.test(words)) return words.toLowerCase();
-  const unmarked = words.normalize("NFKD").toLowerCase().replace(MARK, "");
-  return unmarked.replace(/[ßæœøłđıς]/g, (letter) => PLAIN[letter]);
+  if (!/[^\0-~]/.test(text)) return ["", ...(text.toLowerCase().match(/[a-z\d]+/g) ?? [])].join(" ");
+  const words = rangesOf(text).map(({ start, end }) => text.slice(start, end));
+  // A word of marks or invisible characters folds to nothing.
+  return searchKey(["", ...words].join(" ")).replace(/ (?= |$)/g, "");
 }
 
 /** What a message's words must contain. A term such as `e-mail` or `東京` is several adjacent words. */
@@ -49,10 +58,10 @@ export function termsOf(/** @type {string} */ text) {
 /** The text around the first match, in parts. */
 export function excerptOf(/** @type {string} */ text, /** @type {string[]} */ terms) {
   let folded = "";
-  const words = Array.from(text.matchAll(WORD), ({ 0: word, index }) => {
+  const words = rangesOf(text).flatMap(({ start, end }) => {
     const at = folded.length;
-    folded += wordsOf(word);
-    return { at, start: index, end: index + word.length };
+    folded += wordsOf(text.slice(start, end));
+    return folded.length > at ? { at, start, end } : [];
   });
   let matchEnd = 0;
   const isFound = words.map(({ at }) => {
