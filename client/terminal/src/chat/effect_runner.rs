@@ -242,7 +242,9 @@ impl Clerk {
         let members = messages.iter().flat_map(|message| message.members.iter().map(|member| member.user_id));
         let streams = self.client.streams(conversation)?;
         let senders = messages.iter().map(|message| message.sender).chain(streams.iter().map(|it| it.sender));
-        let names = self.names(senders.chain(members).chain(summary.iter().filter_map(|summary| summary.peer)));
+        let mentioned = messages.iter().flat_map(|message| message.content.mentions.iter().copied());
+        let peer = summary.iter().filter_map(|summary| summary.peer);
+        let names = self.names(senders.chain(members).chain(mentioned).chain(peer));
         self.name_files(&mut messages)?;
         let encrypts = summary.as_ref().is_some_and(|it| it.encrypts);
         let confirmed = if encrypts { self.confirmations(&messages)? } else { Vec::new() };

@@ -6,7 +6,7 @@ use ratatui::{Frame, layout::Rect, style::Style, text::Line};
 use tertulia_client::{ClientEventKind, Message, MessageId};
 
 use super::{
-    ACCENT, BAD, DIM, Panes, head, message,
+    ACCENT, BAD, DIM, Panes, head, markup, message,
     message::{Block, Follows, centred},
     name_style, put, refused, text, time,
 };
@@ -110,8 +110,9 @@ fn rows(app: &App, thread: &Thread, cells: usize) -> Vec<Row> {
     for stream in &thread.streams {
         let name = format!(" {}", text::one_line(&app.people.name(stream.sender)));
         let head = [Line::default(), Line::styled(text::cut(&name, cells), name_style(stream.sender))];
-        let words = text::wrap(&format!("{} …", text::clean(&stream.text)), cells.saturating_sub(4).max(1));
-        let lines = head.into_iter().chain(words.into_iter().map(|row| Line::raw(format!("   {row}"))));
+        let words = markup::rows(&format!("{} …", stream.text), &[], cells.saturating_sub(4));
+        let lines =
+            head.into_iter().chain(words.into_iter().map(|row| Line::from([vec![Span::raw("   ")], row].concat())));
         rows.extend(lines.map(|line| Row { line, message }));
     }
     rows

@@ -6,7 +6,7 @@ use ratatui::{
 };
 use tertulia_client::{ClientEventKind, DecryptState, Message, MessageStatus, UserId};
 
-use super::{ACCENT, BAD, DIM, GOOD, WARNING, name_style, text, time};
+use super::{ACCENT, BAD, DIM, GOOD, WARNING, markup, name_style, text, time};
 use crate::app::{App, Thread};
 
 /// Left of a message's text.
@@ -52,7 +52,7 @@ pub fn in_a_line(message: &Message) -> String {
     let files =
         || message.content.attachments.iter().map(|file| text::one_line(&file.name)).collect::<Vec<_>>().join(", ");
     match (&message.content.text, instead(message)) {
-        (Some(words), _) => text::one_line(words),
+        (Some(words), _) => markup::one_line(words),
         (None, Some(words)) => words.to_owned(),
         (None, None) => files(),
     }
@@ -160,37 +160,39 @@ impl Block<'_> {
 
     fn said(&self) -> Vec<Line<'static>> {
         let message = self.message;
-        let plain = Style::new();
-        let mut said: Vec<(String, Style)> = Vec::new();
+        let mut said: Vec<Vec<Span<'static>>> = Vec::new();
         match (instead(message), &message.content.text) {
             (Some(words), _) => {
                 let style = DIM.add_modifier(Modifier::ITALIC);
-                said.extend(text::wrap(words, self.text_cells()).into_iter().map(|row| (row, style)));
+                said.extend(text::wrap(words, self.text_cells()).into_iter().map(|row| vec![Span::styled(row, style)]));
             }
             (None, Some(words)) => {
-                let words = text::clean(words);
-                said.extend(text::wrap(&words, self.text_cells()).into_iter().map(|row| (row, plain)));
+                let names = message.content.mentions.iter().map(|user| self.app.people.name(*user));
+                let mentioned: Vec<String> =
+                    names.chain(message.content.mentions_all.then(|| "all".to_owned())).collect();
+                said.extend(markup::rows(words, &mentioned, self.text_cells()));
             }
             (None, None) => {}
         }
         if message.deleted_at_ms.is_none() {
             for file in &message.content.attachments {
                 let words = format!("▤ {} · {}", text::one_line(&file.name), size(file.size_bytes));
-                said.push((text::cut(&words, self.text_cells()), plain));
+                said.push(vec![Span::raw(text::cut(&words, self.text_cells()))]);
             }
         }
         if said.is_empty() {
-            said.push((String::new(), plain));
+            said.push(Vec::new());
         }
         let after = self.after();
         let after_cells: usize = after.iter().map(|(word, _)| text::width(word) + 1).sum();
-        let last_cells = said.last().map_or(0, |(row, _)| text::width(row));
+        let last_cells = said.last().map_or(0, |row| cells_of(row));
         let fits = last_cells + after_cells < self.text_cells();
         let mut rows: Vec<Line<'static>> = Vec::with_capacity(said.len());
-        for (place, (row, style)) in said.iter().enumerate() {
+        for (place, row) in said.iter().enumerate() {
             let is_last = place + 1 == said.len();
-            let mut spans = vec![Span::raw(" ".repeat(INDENT)), Span::styled(row.clone(), *style)];
-            let mut used = text::width(row);
+            let mut spans = vec![Span::raw(" ".repeat(INDENT))];
+            spans.extend(row.iter().cloned());
+            let mut used = cells_of(row);
             if is_last && fits {
                 spans.extend(after.iter().map(|(word, style)| Span::styled(format!(" {word}"), *style)));
                 used += after_cells;
@@ -274,6 +276,10 @@ impl Block<'_> {
 pub fn centred(words: &str, cells: usize, style: Style) -> Line<'static> {
     let left = cells.saturating_sub(text::width(words)) / 2;
     Line::styled(format!("{}{words}", " ".repeat(left)), style)
+}
+
+fn cells_of(spans: &[Span<'_>]) -> usize {
+    spans.iter().map(|span| text::width(&span.content)).sum()
 }
 
 /// With a bar at its left.

@@ -9,6 +9,7 @@ mod group_event;
 mod head;
 pub mod history;
 mod list;
+mod markup;
 mod message;
 mod overlay;
 mod refused;
