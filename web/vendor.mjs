@@ -1,4 +1,5 @@
-// Writes chat/vendor from the packages of package-lock.json, so that building the router needs no npm: `npm run vendor`.
+// Copies libraries from the packages of package-lock.json into the chat page and the client: `npm run vendor`.
+// So building the router needs no npm, and the client has no dependencies.
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
@@ -16,15 +17,24 @@ function emoji() {
   return `/*! unicode-emoji-json, from Unicode's emoji data.\n${read("unicode-emoji-json/LICENSE")}*/\nexport default {\n${groups.join("")}};\n`;
 }
 
-function marked() {
-  const licence = /## Marked\n+([^]*?)\n+## /.exec(read("marked/LICENSE"))[1];
-  return `/*! ${licence} */\n${read("marked/lib/marked.esm.js").replace(/^\/\/# sourceMappingURL=.*\n?/m, "")}`;
+/** A module with its licence, and without its documentation. */
+function library(name, edit) {
+  const code = edit(read(`${name}/build/index.mjs`))
+    .replace(/^\s*\/\*\*[^]*?\*\/\n/gm, "")
+    .replace(/^\/\/#.*\n?/gm, "");
+  return `/*! ${name}\n${read(`${name}/${name === "uc.micro" ? "LICENSE.txt" : "LICENSE"}`)}*/\n// @ts-nocheck\n${code}`;
 }
 
-/** File name → content. */
-export const vendored = () => ({ "emoji.js": emoji(), "marked.js": marked() });
+const TEXT = "tertulia-client/text/vendor";
+
+/** Path in `chat` → content. */
+export const vendored = () => ({
+  "vendor/emoji.js": emoji(),
+  [`${TEXT}/linkify-it.js`]: library("linkify-it", (code) => code.replace('from "uc.micro"', 'from "./uc.micro.js"')),
+  // linkify-it does not use these two classes.
+  [`${TEXT}/uc.micro.js`]: library("uc.micro", (code) => code.replace(/^const (Cf|S) = .*\n| (Cf|S),(?=.* };$)/gm, "")),
+});
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {
-  for (const [name, text] of Object.entries(vendored()))
-    writeFileSync(new URL(`chat/vendor/${name}`, import.meta.url), text);
+  for (const [name, text] of Object.entries(vendored())) writeFileSync(new URL(`chat/${name}`, import.meta.url), text);
 }

@@ -18,7 +18,11 @@ LICENCE_FILE = re.compile(r"(licen[cs]e|copying|copyright|notice|unlicense)([-_.
 SOURCE_ENDINGS = {".rs", ".c", ".h", ".go", ".py", ".sh", ".toml"}
 NOT_LINKED = {"tests", "test", "benches", "examples", "docs", "doc"}
 # Compiled into the router. Each begins with its licence, in a comment.
-VENDORED = {"marked": "web/chat/vendor/marked.js", "unicode-emoji-json": "web/chat/vendor/emoji.js"}
+VENDORED = {
+    "linkify-it": "client/typescript/src/text/vendor/linkify-it.js",
+    "uc.micro": "client/typescript/src/text/vendor/uc.micro.js",
+    "unicode-emoji-json": "web/chat/vendor/emoji.js",
+}
 RULE = "=" * 79
 
 MIT = """\

@@ -132,6 +132,25 @@ for (const [screen, options] of Object.entries({ laptop: {}, phone: { ...PHONE, 
       await page.getByText("This is where the conversation begins.").waitFor();
     });
 
+    test("a conversation about an item has its title and picture from its first message on, and is locked", async (context) => {
+      const { ana, bruno, page, see } = await begin(context, screen, options);
+      const item = await match(ana, bruno, { key: "item-7", settings: { hidden_until_message: true } });
+      await set(item, { title: "Red bicycle", picture_url: `${URL_OF_ROUTER}/favicon.svg`, locked: true });
+      await match(ana, bruno);
+      await rowOf(page, "Bruno").waitFor();
+      assert.equal(await page.getByTestId("conversation").count(), 1);
+
+      const link = { url: "https://shop.example/7", title: "The offer" };
+      await post(`${item}/messages`, { content: "Is it still there?", link }, bruno);
+      await rowOf(page, "Red bicycle · Bruno").locator(".avatar img").waitFor();
+      await openConversation(page, "Red bicycle · Bruno");
+      await shows(page, "card", "shop.example");
+      await see("item");
+      await page.getByTestId("conversation-menu").click();
+      await page.getByTestId("menu-clear").waitFor();
+      assert.equal(await page.getByTestId("menu-timer").count(), 0);
+    });
+
     test("a newcomer reads the past of a slow group, and sees who reacted and who is online", async (context) => {
       const { ana, bruno, page, see } = await begin(context, screen, options);
       // His first request counts as being online for some seconds.

@@ -141,11 +141,19 @@ describe("the chat page", { concurrency: 2, timeout: 540_000 }, () => {
     const { ana, bruno, page } = await ofAnaAndBruno(context);
     const hostile = '<img src=x onerror="alert(1)"> [press](javascript:alert(1)) &amp;';
     await bruno.write(ana, `${hostile}\n\n- see https://example.org/a_b\n\n> **so**\n\n\`\`\`\n// <b>\n\`\`\``);
+    await bruno.write(ana, "It is 2*3*1.5 m\n- 50 €\n+ [**postage**](https://example.org/p)");
     await bruno.write(ana, "🎉");
     const text = messageWith(page, "onerror").getByTestId("message-text");
     assert.equal(await text.locator("> p").textContent(), hostile);
     assert.equal(await text.locator("a").getAttribute("href"), "https://example.org/a_b");
     assert.deepEqual(await text.locator("blockquote strong, pre").allTextContents(), ["so", "// <b>"]);
+    const sum = messageWith(page, "postage").getByTestId("message-text");
+    await sum.locator("a strong").getByText("postage").waitFor();
+    assert.deepEqual(await sum.locator("> *").allTextContents(), [
+      "It is 2*3*1.5 m",
+      "- 50 €",
+      "+ postage (example.org)",
+    ]);
     await page.locator(".lone-emoji").getByText("🎉").waitFor();
     // Screen readers hear who wrote it, in a direct conversation too.
     await page.getByRole("article", { name: /^Bruno: Hello/ }).waitFor();

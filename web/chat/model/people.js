@@ -1,26 +1,11 @@
 // Suggests people. Only users who exist are suggested, so a typing error never becomes a person.
 
+import { fold, matches } from "../tertulia-client/text/index.js";
 import { loginOf } from "./accounts.js";
-import { fold } from "./folding.js";
 
 const SUGGESTIONS_MAX = 8;
 
-// Decomposed, so that a Korean syllable matches while it is being typed.
-const wordsOf = (/** @type {string} */ text) =>
-  fold(text)
-    .normalize("NFD")
-    .match(/[\p{L}\p{M}\p{N}]+/gu) ?? [];
-
-/**
- * Whether each typed word begins a word of the name. Case, accents and punctuation are ignored.
- * @param {string} name
- * @param {string} typed
- */
-export function matches(name, typed) {
-  const [words, wanted] = [wordsOf(name), wordsOf(typed)];
-  if (wanted.length === 0) return name.includes(typed.trim());
-  return wanted.every((beginning) => words.some((word) => word.startsWith(beginning)));
-}
+const wordsOf = (/** @type {string} */ text) => fold(text).match(/[\p{L}\p{M}\p{N}]+/gu) ?? [];
 
 /**
  * Whether the whole name was typed.

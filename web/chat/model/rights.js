@@ -4,12 +4,14 @@ import { directConversationId } from "../tertulia-client/index.js";
 
 /**
  * @param {Conversation} conversation
- * @param {"who_writes" | "who_adds" | "who_changes" | "who_mentions_all"} right
+ * @param {"who_writes" | "who_adds" | "who_changes" | "who_mentions_all" | "pin"} right
  */
 export function may(conversation, right) {
+  if (right === "who_changes" && conversation.settings.locked) return false;
+  const setting = right === "pin" ? "who_changes" : right;
   return conversation.isGroup
-    ? conversation.mayAs(conversation.settings[right])
-    : conversation.isActive && (right === "who_writes" || right === "who_changes");
+    ? conversation.mayAs(conversation.settings[setting])
+    : conversation.isActive && (setting === "who_writes" || setting === "who_changes");
 }
 
 /**

@@ -33,8 +33,8 @@ test("a name that turns the direction of writing turns nothing but itself", () =
 
 test("a preview ends between characters", () => {
   const family = "👨‍👩‍👧‍👦";
-  const text = messageText({ text: family.repeat(60) });
-  assert.equal(text, `${family.repeat(Math.floor(160 / family.length))}…`);
+  const text = messageText({ text: family.repeat(200) });
+  assert.equal(text, `${family.repeat(160)}…`);
 });
 
 test("many names become a number", () => {

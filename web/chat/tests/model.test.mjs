@@ -5,10 +5,12 @@ import { test } from "node:test";
 import { loginOf } from "../model/accounts.js";
 import { Drafts } from "../model/drafts.js";
 import { Excerpt, threadSource } from "../model/excerpts.js";
-import { matches } from "../model/people.js";
+import { isNamed } from "../model/people.js";
+import { may } from "../model/rights.js";
 import { hashOf, routeOf } from "../model/route.js";
 import { foldThreads } from "../model/rows.js";
 import { FILES_MAX, Tray, Uploads } from "../model/uploads.js";
+import { fullTitleOf, pictureOf } from "../words/names.js";
 import { vendored } from "../../vendor.mjs";
 
 const ID = "01ARZ3NDEKTSV4RRFFQ69G5FAV";
@@ -26,12 +28,25 @@ test("a name as people write it gives a login that the server takes", () => {
   for (const login of logins) assert.match(login, /^[a-z0-9_-]{1,32}$/);
 });
 
-test("a name is found by the beginnings of its words", () => {
-  const typed = ["", "ana", "PEREZ an", "maría", "aria", "ana x"];
+test("a whole name is recognised without case, accents and punctuation, but a vowel sign makes another", () => {
   assert.deepEqual(
-    typed.map((it) => matches("Ana María Pérez", it)),
-    [true, true, true, true, false, false],
+    [
+      isNamed({ name: "Ana-María" }, "ana maria"),
+      isNamed({ name: "Ana María" }, "ana"),
+      isNamed({ name: "रमा" }, "राम"),
+    ],
+    [true, false, false],
   );
+});
+
+test("a direct conversation has the back end's title and picture, and a lock leaves only pins", () => {
+  const client = { nameOf: () => "Bruno" };
+  const settings = { key: "item-7", title: "Red bicycle", picture_url: "https://shop.example/7.jpg", locked: true };
+  const chat = { peerId: "bruno", isActive: true, settings };
+  assert.equal(fullTitleOf(client, chat), "Red bicycle · Bruno");
+  assert.equal(fullTitleOf(client, { ...chat, settings: { key: "item-7", title: "" } }), "Bruno · item-7");
+  assert.deepEqual([pictureOf(chat), pictureOf({ isGroup: true, settings })], [settings.picture_url, ""]);
+  assert.deepEqual([may(chat, "who_changes"), may(chat, "pin"), may(chat, "who_writes")], [false, true, true]);
 });
 
 test("every place has an address, and a wrong address is none", () => {
@@ -155,11 +170,8 @@ test("an excerpt is fetched again when a message outside the window has changed,
   assert.deepEqual(await after(), ["version 2"]);
 });
 
-test("chat/vendor is what the locked packages give", () => {
+test("the vendored files are what the locked packages give", () => {
   for (const [name, text] of Object.entries(vendored())) {
-    assert.ok(
-      readFileSync(new URL(`../vendor/${name}`, import.meta.url), "utf8") === text,
-      `${name}: run npm run vendor`,
-    );
+    assert.ok(readFileSync(new URL(`../${name}`, import.meta.url), "utf8") === text, `${name}: run npm run vendor`);
   }
 });

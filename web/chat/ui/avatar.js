@@ -1,6 +1,6 @@
 // A circle with initials, in a colour that is always the same for an id.
 
-import { h, setText } from "./dom.js";
+import { h, redraw } from "./dom.js";
 
 const HUES = 8;
 
@@ -21,12 +21,17 @@ export function avatar(id = "", name = "") {
  * @param {HTMLElement} element
  * @param {string} id
  * @param {string} name
- * @param {{ isOnline?: boolean, isGroup?: boolean }} [marks]
+ * @param {{ isOnline?: boolean, isGroup?: boolean, pictureUrl?: string }} [marks]
  */
-export function setAvatar(element, id, name, { isOnline, isGroup } = {}) {
+export function setAvatar(element, id, name, { isOnline, isGroup, pictureUrl } = {}) {
   element.className = `avatar ${hueOf(id)}${isOnline ? " online" : ""}${isGroup ? " group" : ""}`;
   const words = name.match(/[\p{L}\p{N}]+/gu) ?? ["?"];
   const letters = [words[0], ...words.slice(1).slice(-1)].map((word) => [...word][0]);
   // Arabic letters would join.
-  setText(element, letters.join(/\p{Script=Arabic}/u.test(name) ? "\u200c" : "").toUpperCase());
+  const initials = letters.join(/\p{Script=Arabic}/u.test(name) ? "\u200c" : "").toUpperCase();
+  const onerror = (/** @type {Event} */ event) => /** @type {Element} */ (event.target).remove();
+  redraw(element, [initials, pictureUrl], () => [
+    initials,
+    pictureUrl && h("img", { alt: "", referrerpolicy: "no-referrer", loading: "lazy", src: pictureUrl, onerror }),
+  ]);
 }

@@ -1,5 +1,6 @@
-// The files of a message: pictures in place, players for video and sound, and a button for anything else.
+// The files of a message: pictures in place, players for video and sound, and a button for anything else. And its link card.
 
+import { hostOf } from "../tertulia-client/text/index.js";
 import { attempt } from "../ui/announce.js";
 import { openDialog } from "../ui/dialog.js";
 import { button, h } from "../ui/dom.js";
@@ -14,16 +15,27 @@ const [RATIO_MIN, RATIO_MAX] = [0.6, 2.5];
 /** @typedef {(() => Promise<string>) | null} Link `null` until the message is sent */
 
 /**
+ * A video's thumbnail and a card's picture are attachments too, and are left out.
  * @param {App} app
- * @param {ChatEvent | null} message
- * @param {Attachment[]} attachments
+ * @param {MessageItem} item
  */
-export function attachmentsView({ files }, message, attachments) {
-  return attachments.map((given, index) => {
+export function attachmentsView({ files }, { event: message, attachments, link: card }) {
+  const views = attachments.flatMap((given, index) => {
+    if (given.thumbnail_of !== undefined || index === card?.picture) return [];
     const attachment = { ...given, name: withoutControls(given.name) };
     const link = message && (() => files.link(message, index));
     return PICTURE.test(attachment.content_type) ? picture(attachment, link) : file(attachment, link);
   });
+  return [...views, card && linkCard(card)];
+}
+
+/** The sender chose the title, so the real host is shown with it. */
+function linkCard(/** @type {{ url: string, title: string }} */ { url, title }) {
+  const host = /^https?:/i.test(url) && hostOf(url);
+  const words = host && h("span", { class: "titles" }, h("strong", {}, withoutControls(title)), h("small", {}, host));
+  return (
+    words && h("a", { class: "file", testid: "card", href: url, target: "_blank", rel: "noopener noreferrer" }, words)
+  );
 }
 
 /**

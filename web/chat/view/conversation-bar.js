@@ -3,7 +3,7 @@
 import { avatar, setAvatar } from "../ui/avatar.js";
 import { h, iconButton, setText } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
-import { fullTitleOf, isolated, titleOf } from "../words/names.js";
+import { fullTitleOf, isolated, pictureOf, titleOf } from "../words/names.js";
 import { counted, typingText } from "../words/summaries.js";
 import { lastSeen } from "../words/time.js";
 import { openConversationMenu } from "./conversation-menu.js";
@@ -57,7 +57,8 @@ export class ConversationBar {
     const title = titleOf(this.#client, this.#conversation);
     const presence = peerId && !isNotes ? this.#client.presence.of(peerId) : null;
     const typing = typingText(this.#client, this.#conversation);
-    setAvatar(this.#avatar, peerId ?? id, title, { isGroup, isOnline: presence?.online });
+    const pictureUrl = pictureOf(this.#conversation);
+    setAvatar(this.#avatar, peerId ?? id, title, { isGroup, isOnline: presence?.online, pictureUrl });
     setText(this.#title, fullTitleOf(this.#client, this.#conversation));
     setText(this.#status, typing || this.#statusText(presence));
     this.#status.classList.toggle("accent", typing !== "");

@@ -6,7 +6,7 @@ import { KeyedList, button, h, iconButton, redraw, setText, spoken } from "../ui
 import { moveFocus } from "../ui/focus.js";
 import * as icons from "../ui/icons.js";
 import { onLongPress } from "../ui/long-press.js";
-import { fullTitleOf, titleOf } from "../words/names.js";
+import { fullTitleOf, pictureOf, titleOf } from "../words/names.js";
 import { messageText, previewText, typingText } from "../words/summaries.js";
 import { shortTime } from "../words/time.js";
 import { openKeepMenu } from "./conversation-menu.js";
@@ -91,6 +91,7 @@ function row(app, conversation) {
     open.ariaCurrent = String(isOpen);
     setAvatar(picture, peerId ?? id, title, {
       isGroup,
+      pictureUrl: pictureOf(conversation),
       isOnline: Boolean(peerId && !isNotes && client.presence.of(peerId)?.online),
     });
     setText(name, element.dataset.name);

@@ -1,6 +1,6 @@
 // Chooses an emoji by group or by name.
 
-import { matches } from "../model/people.js";
+import { matches } from "../tertulia-client/text/index.js";
 import { button, composes, fill, h } from "../ui/dom.js";
 import { moveFocus } from "../ui/focus.js";
 import { choosing, openPopup } from "../ui/menu.js";

@@ -1,20 +1,19 @@
 // Suggests a group's members after an `@`, and finds whom a text mentions.
 
-import { isNamed, matches } from "../model/people.js";
 import { may } from "../model/rights.js";
-import { mentionsIn } from "../tertulia-client/index.js";
+import { findMentions, suggestMentions, typedMention } from "../tertulia-client/text/index.js";
 import { avatar } from "../ui/avatar.js";
 import { h } from "../ui/dom.js";
 import { Listbox } from "../ui/listbox.js";
 import { nameOf } from "../words/names.js";
-
-const SUGGESTIONS_MAX = 6;
 
 export class Mentions {
   #client;
   #conversation;
   #field;
   #list;
+  /** @type {Set<string>} of members with the same name, these are meant */
+  #picked = new Set();
 
   /**
    * @param {Client} client
@@ -47,31 +46,35 @@ export class Mentions {
 
   /** The fields of a message that say whom it mentions. */
   in(/** @type {string} */ text) {
-    const mentions = mentionsIn(text, this.#conversation.members, (id) => nameOf(this.#client, id));
-    const all = may(this.#conversation, "who_mentions_all") && /(^|\s)@all(?![\p{L}\p{N}_-])/u.test(text);
-    return { mentions: mentions.length > 0 ? mentions : undefined, mentions_all: all || undefined };
+    const options = { picked: [...this.#picked], sender: this.#client.userId };
+    return { mentions: undefined, mentions_all: undefined, ...findMentions(text, this.#people(), options) };
+  }
+
+  /** @returns {import("../tertulia-client/text/index.js").Mentionable[]} */
+  #people() {
+    const ids = [...(this.#conversation.members?.keys() ?? [])];
+    const all = may(this.#conversation, "who_mentions_all") ? [{ userId: null, name: "all" }] : [];
+    return [...ids.map((userId) => ({ userId, name: nameOf(this.#client, userId) })), ...all];
   }
 
   #suggest() {
     const { value, selectionStart } = this.#field.element;
-    const typed = /(?:^|\s)@([\p{L}\p{M}\p{N}_-]{0,30})$/u.exec(value.slice(0, selectionStart))?.[1];
+    if (value.length <= 1) this.#picked.clear();
+    const typed = typedMention(value, selectionStart);
     if (typed === undefined) return this.close();
-    const others = [...(this.#conversation.members?.keys() ?? [])].filter((id) => id !== this.#client.userId);
-    const people = others.map((id) => ({ id, name: nameOf(this.#client, id) }));
-    if (may(this.#conversation, "who_mentions_all")) people.push({ id: "", name: "all" });
-    const options = people
-      .filter(({ name }) => matches(name, typed))
-      .sort((a, b) => Number(isNamed(b, typed)) - Number(isNamed(a, typed)))
-      .slice(0, SUGGESTIONS_MAX)
-      .map(({ id, name }) => ({
-        key: id,
-        content: [
-          avatar(id, name),
-          h("span", { class: "titles" }, h("span", {}, name)),
-          !id && h("small", {}, "Notifies everybody"),
-        ],
-        choose: () => this.#field.insert(`${name} `, typed.length),
-      }));
+    const others = this.#people().filter(({ userId }) => userId !== this.#client.userId);
+    const options = suggestMentions(others, typed).map(({ userId, name }) => ({
+      key: userId ?? "",
+      content: [
+        avatar(userId ?? "", name),
+        h("span", { class: "titles" }, h("span", {}, name)),
+        !userId && h("small", {}, "Notifies everybody"),
+      ],
+      choose: () => {
+        if (userId) this.#picked.add(userId);
+        this.#field.insert(`${name} `, typed.length);
+      },
+    }));
     this.#list.show(options);
   }
 }

@@ -48,7 +48,7 @@ export function openMessageMenu(surroundings, item, anchor) {
       item.reactions.length > 0 &&
       menuItem("Who reacted", icons.smile, () => attempt(showReactors())),
     !item.isEncrypted && menuItem("Forward", icons.forward, forward),
-    may(conversation, "who_changes") && menuItem(pinned ? "Unpin" : "Pin", icons.pin, pin),
+    may(conversation, "pin") && menuItem(pinned ? "Unpin" : "Pin", icons.pin, pin),
     composer &&
       isEditable(event, client.userId, client.user.former_ids) &&
       menuItem("Edit", icons.pencil, () => composer.edit(event), { testid: "menu-edit" }),

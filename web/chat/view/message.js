@@ -1,8 +1,8 @@
 // One message: who wrote it, its bubble, its reactions, its thread, and what went wrong with it.
 
-import { isLoneEmoji, markupOf } from "../model/markup.js";
 import { isPinned } from "../model/rights.js";
 import { mentionsUser } from "../tertulia-client/index.js";
+import { isLoneEmoji, parse } from "../tertulia-client/text/index.js";
 import { avatar, hueOf } from "../ui/avatar.js";
 import { button, h, iconButton, redraw, spoken } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
@@ -13,6 +13,7 @@ import { counted, messageText } from "../words/summaries.js";
 import { clockTime, exactTime, shortTime } from "../words/time.js";
 import { attachmentsView } from "./attachments.js";
 import { delayLine, failureLine } from "./lines.js";
+import { markupView } from "./markup.js";
 import { openMessageMenu, openReactionMenu, toggleReaction } from "./message-menu.js";
 import { tick } from "./tick.js";
 
@@ -154,10 +155,10 @@ export class MessageView {
       ...(event?.mentions_all ? ["all"] : []),
     ];
     redraw(this.#text, [placeholder, text, mentioned], () =>
-      placeholder ? [h("i", {}, placeholder)] : markupOf(text ?? "", mentioned).map(nodeOf),
+      placeholder ? [h("i", {}, placeholder)] : markupView(parse(text ?? "", { mentions: mentioned })),
     );
-    redraw(this.#files, [event?.id, attachments.map(({ key }) => key)], () => attachmentsView(app, event, attachments));
-    const isAlone = !placeholder && attachments.length === 0 && this.#origin.hidden;
+    redraw(this.#files, [event?.id, attachments.map(({ key }) => key), item.link], () => attachmentsView(app, item));
+    const isAlone = !placeholder && this.#files.hidden && this.#origin.hidden;
     this.#bubble.classList.toggle("lone-emoji", Boolean(isAlone && text && isLoneEmoji(text)));
     const endsInProse = this.#text.lastChild?.nodeName === "P" && !hasRightToLeft(text ?? "");
     this.#bubble.classList.toggle("tucked", endsInProse && !this.#bubble.matches(".lone-emoji"));
@@ -229,12 +230,4 @@ export class MessageView {
       ];
     });
   }
-}
-
-/** @returns {Node | string} */
-function nodeOf(/** @type {import("../model/markup.js").Markup} */ markup) {
-  if (typeof markup === "string") return markup;
-  // Each block reads in the direction of its own text.
-  const dir = /^(p|ul|ol|blockquote)$/.test(markup.tag) ? "auto" : undefined;
-  return h(/** @type {"span"} */ (markup.tag), { dir, ...markup.attributes }, ...markup.children.map(nodeOf));
 }

@@ -1,12 +1,13 @@
 // One field for conversations, people and messages (Ctrl+K). It also chooses where a message is forwarded to.
 
-import { isNamed, matches } from "../model/people.js";
+import { isNamed } from "../model/people.js";
+import { matches } from "../tertulia-client/text/index.js";
 import { avatar, setAvatar } from "../ui/avatar.js";
 import { openModal } from "../ui/dialog.js";
 import { composes, h, iconButton, setText } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
 import { Listbox } from "../ui/listbox.js";
-import { fullTitleOf, isolated, nameOf, titleOf } from "../words/names.js";
+import { fullTitleOf, isolated, nameOf, pictureOf, titleOf } from "../words/names.js";
 import { refusalText } from "../words/refusals.js";
 import { counted } from "../words/summaries.js";
 import { shortTime } from "../words/time.js";
@@ -193,6 +194,7 @@ class Palette {
   #conversations() {
     const { client } = this.#app;
     const isOffered = (/** @type {Conversation} */ it) =>
+      !it.awaitsFirstMessage &&
       ((it.isActive && !client.needsEncryption(it)) || !this.#mode.choose) &&
       matches(fullTitleOf(client, it), this.#input.value);
     return this.#mode.within ? [] : client.list().filter(isOffered).slice(0, CONVERSATIONS_MAX);
@@ -202,7 +204,10 @@ class Palette {
     const { people, messages, more, waiting, note } = this.#found;
     const conversations = this.#conversations().map((conversation) => {
       const [title, picture] = [titleOf(this.#app.client, conversation), avatar()];
-      setAvatar(picture, conversation.peerId ?? conversation.id, title, conversation);
+      setAvatar(picture, conversation.peerId ?? conversation.id, title, {
+        isGroup: conversation.isGroup,
+        pictureUrl: pictureOf(conversation),
+      });
       const content = [
         picture,
         h("span", { class: "titles" }, h("span", {}, fullTitleOf(this.#app.client, conversation))),

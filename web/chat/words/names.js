@@ -1,6 +1,9 @@
 // What people and conversations are called here, even before their names are known.
 
 import { APP_ID, isDirectId } from "../tertulia-client/model/ids.js";
+import { withoutControls } from "../tertulia-client/text/characters.js";
+
+export { withoutControls };
 
 /** The sender of the app's own messages and changes. */
 export const APP_NAME = "Tertulia";
@@ -25,9 +28,6 @@ const TURNS = /[\u0590-\u08ff\u200e\u200f\u202a-\u202e\u2066-\u2069\ufb1d-\ufdff
 
 export const hasRightToLeft = (/** @type {string} */ text) => TURNS.test(text);
 
-/** Without the characters that override the direction of writing, or end an isolation. */
-export const withoutControls = (/** @type {string} */ text) => text.replace(/[\u202a-\u202e\u2066-\u2069]/g, "");
-
 /** A name for the middle of a sentence: it cannot turn the direction of the rest. */
 export function isolated(/** @type {string} */ name) {
   return hasRightToLeft(name) ? `\u2068${withoutControls(name)}\u2069` : name;
@@ -38,6 +38,7 @@ export function isolated(/** @type {string} */ name) {
  * @param {Conversation} conversation
  */
 export function titleOf(client, conversation) {
+  if (!conversation.isGroup && conversation.settings.title) return conversation.settings.title;
   if (conversation.isNotes) return "Notes to myself";
   if (conversation.peerId) return nameOf(client, conversation.peerId);
   if (isDirectId(conversation.id)) return "New conversation";
@@ -45,11 +46,15 @@ export function titleOf(client, conversation) {
 }
 
 /**
- * The title, with the key that tells a pair's conversations apart.
+ * The title, with what tells it from others: the peer's name after the back end's title, or else the key.
  * @param {Client} client
  * @param {Conversation} conversation
  */
 export function fullTitleOf(client, conversation) {
-  const [title, { key }] = [titleOf(client, conversation), conversation.settings];
-  return key ? `${isolated(title)} · ${isolated(key)}` : title;
+  const [title, { peerId, settings }] = [titleOf(client, conversation), conversation];
+  const detail = settings.title ? peerId && nameOf(client, peerId) : settings.key;
+  return detail ? `${isolated(title)} · ${isolated(detail)}` : title;
 }
+
+/** Only the back end's picture: a member could set a group's to an address that tracks who looks. */
+export const pictureOf = (/** @type {Conversation} */ { isGroup, settings }) => (isGroup ? "" : settings.picture_url);

@@ -1,16 +1,14 @@
 // Things in one line: for the list, a quote, a notification, a screen reader.
 
-import { plainText } from "../model/markup.js";
+import { plainText, truncate } from "../tertulia-client/text/index.js";
 import { groupText, names } from "./group-text.js";
 import { isolated, nameOf } from "./names.js";
 
 const PREVIEW_CHARACTERS_MAX = 160;
-const characters = new Intl.Segmenter();
 
-/** Cuts between characters as people see them: the emoji of a family is one. */
 function cut(/** @type {string} */ text) {
-  if (text.length <= PREVIEW_CHARACTERS_MAX) return text;
-  return `${text.slice(0, characters.segment(text).containing(PREVIEW_CHARACTERS_MAX)?.index)}…`;
+  const start = truncate(text, PREVIEW_CHARACTERS_MAX);
+  return start === text ? text : `${start}…`;
 }
 
 /** `1 reply`, `2 replies`. */
@@ -27,7 +25,8 @@ export function messageText(/** @type {Partial<ChatEvent> & Partial<MessageItem>
     return (message.event ?? message).timer ? "Message disappeared" : "Message deleted";
   if (message.isEncrypted || message.ciphertext) return "Encrypted message";
   const text = message.text ?? message.content;
-  if (text) return cut(plainText(text.slice(0, 4 * PREVIEW_CHARACTERS_MAX)));
+  if (text) return cut(plainText(text));
+  if (message.link) return cut(message.link.title);
   const [attachment] = message.attachments ?? [];
   if (!attachment) return "";
   return `${attachment.content_type.startsWith("image/") ? "Picture" : "File"}: ${attachment.name}`;

@@ -57,6 +57,12 @@ function messageRow(/** @type {Desk} */ desk, /** @type {ChatEvent} */ event, /*
   const body = [
     content ? h("p", { class: "text" }, content) : !attachments.length && h("p", { class: "absent" }, absent),
     ...attachments.map((file, index) => fileRow(file, fileUrl && (() => fileUrl(index)))),
+    event.link &&
+      h(
+        "p",
+        { class: "text" },
+        ["Link card:", event.link.title, event.link.description, event.link.url].filter(Boolean).join("\n"),
+      ),
     event.custom && h("p", { class: "text quiet" }, h("code", {}, JSON.stringify(event.custom))),
   ];
   const onclick = () => removeOne(desk, event, reason, () => remove.replaceWith(h("span", {}, tag("Removed"))));
