@@ -82,6 +82,16 @@ test("the notification stays over a restart, and goes with its message", async (
   await becomes(() => [tray(), planned()], [[], [0, 0]]);
 });
 
+test("a message that is refused in the background is notified until the user is back", async () => {
+  const { client } = await lockedWithUnsent();
+  await becomes(planned, [1, 1]);
+  jest.spyOn(client, "unsent", "get").mockReturnValue([{ ...client.unsent[0], state: "failed" }]);
+  await goes("background");
+  expect(planned()).toEqual([1, 0]);
+  await goes("active");
+  expect(planned()).toEqual([0, 0]);
+});
+
 test.each([
   ["push: false", { push: false }, "granted"],
   ["push.unsent: false", { push: { unsent: false } }, "granted"],
