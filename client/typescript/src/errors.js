@@ -13,6 +13,8 @@ export class CommandError extends Error {
     this.retryAfterMs = retryAfterMs;
     /** With `forbidden`, if moderation stopped the command. */
     this.moderation = moderation;
+    /** @type {"file_type" | "too_large" | undefined} With `bad_request`, if the cluster does not allow a file. */
+    this.detail = undefined;
   }
 }
 

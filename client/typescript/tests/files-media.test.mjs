@@ -29,7 +29,7 @@ test("a file that the server would refuse is not copied, also offline", async (t
   server.welcome.uploads = { max_bytes: 20, content_types: ["image/*", "Text/CSV"] };
   await (await online()).stop();
   const client = await open({ store: { keep: () => assert.fail("copied") } });
-  const refusal = (it) => send(client, { files: [photo("fine"), it] }).catch((error) => error.code);
+  const refusal = (it) => send(client, { files: [photo("fine"), it] }).catch((error) => error.detail);
   assert.equal(await refusal(file("a.exe", "")), "file_type");
   assert.equal(await refusal(file("a.xls", "application/vnd.ms-excel")), "file_type");
   assert.equal(await refusal(photo("x".repeat(21))), "too_large");
@@ -38,7 +38,7 @@ test("a file that the server would refuse is not copied, also offline", async (t
   client.files.check({ name: "IMG.HEIC" });
 
   const unmeasured = await open({ store: { keep: async () => 21 } });
-  await assert.rejects(send(unmeasured, { files: [photo("", { source: "large.jpg" })] }), { code: "too_large" });
+  await assert.rejects(send(unmeasured, { files: [photo("", { source: "large.jpg" })] }), { code: "bad_request", detail: "too_large" });
   assert.deepEqual([names(), unmeasured.unsent], [[], []]);
 });
 
@@ -55,10 +55,10 @@ test("a file that is refused later fails alone, and the rest is sent with the ri
   assert.deepEqual(sent(), [["c.mp4", "still of c.mp4", "card"]]);
   assert.deepEqual([content, media, link.picture], ["all", [null, { thumbnail_of: 0 }, null], 2]);
   assert.deepEqual(
-    client.unsent.map(({ uploads, reason }) => [uploads.map((it) => it.name).join(), reason.code]),
+    client.unsent.map(({ uploads, reason }) => [uploads.map((it) => it.name).join(), reason.code, reason.detail]),
     [
-      ["a.mp4", "too_large"],
-      ["b.csv", "file_type"],
+      ["a.mp4", "bad_request", "too_large"],
+      ["b.csv", "bad_request", "file_type"],
     ],
   );
 });

@@ -5,8 +5,10 @@ import type { Suggestion } from "./mentions.ts";
 export type ComposerFile = NewFile & { uri?: string; size?: number };
 
 export interface ComposerError {
-  /** `too_long`, `too_many_files`, `outbox_full`, or that of a `CommandError`, such as `file_type` and `too_large`. */
+  /** `too_long`, `too_many_files`, `outbox_full`, or that of a `CommandError`. */
   code: string;
+  /** With `bad_request`: `file_type` or `too_large`, if the cluster does not allow a file. */
+  detail?: string;
   message: string;
   /** The name of the file that was refused. */
   fileName?: string;

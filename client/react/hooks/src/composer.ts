@@ -247,8 +247,8 @@ export class ComposerModel {
 }
 
 function errorOf(thrown: unknown): ComposerError {
-  const { name, code = "failed", message } = thrown as Error & { code?: string };
-  return { code: name === "OutboxFull" ? "outbox_full" : code, message };
+  const { name, code = "failed", message, detail } = thrown as Error & { code?: string; detail?: string };
+  return { code: name === "OutboxFull" ? "outbox_full" : code, message, ...(detail && { detail }) };
 }
 
 /** An edit that takes an address out of the text removes its card too, and the card's picture, which is the last file. */

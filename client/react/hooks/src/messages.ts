@@ -20,8 +20,8 @@ export interface PagedMessages extends Messages {
 export interface ConversationMessages extends PagedMessages {
   /** Up to this message, or all. It does nothing unless the user can see the screen. */
   markRead(message?: Event): void;
-  /** Loads back to a message that is near. Resolves with the key of its row, or `null` if it is too far back or has no row. */
-  reach(messageId: string, seq?: number): Promise<string | null>;
+  /** Loads back to a message. Resolves with the key of its row, or `null` if it is too far back or has no row. */
+  reach(messageId: string, seq?: number, eventsMax?: number): Promise<string | null>;
   /** A message's `seq`, for `useMessagesAround`; `null` if it cannot be found. */
   locate(messageId: string): Promise<number | null>;
 }

@@ -117,7 +117,7 @@ test("of several files, only the one that the server would refuse is left out", 
   client.features.uploads = { max_bytes: 9, content_types: ["image/*"] };
   field.now.addFiles(["a.csv", "b.png"].map((name) => ({ name, source: new Uint8Array(1) })));
   const { files: added, error } = field.now;
-  assert.deepEqual([added.map((it) => it.name), error.code, error.fileName], [["b.png"], "file_type", "a.csv"]);
+  assert.deepEqual([added.map((it) => it.name), error.detail, error.fileName], [["b.png"], "file_type", "a.csv"]);
 });
 
 test("a draft that an encryption refuses is not stored", async (t) => {

@@ -25,7 +25,7 @@ import { newUlid, retryId } from "../model/ids.js";
  * @property {string} type of the command: `dm:send`, `dm:edit`, …
  * @property {OutgoingData} data
  * @property {"pending" | "sent" | "failed"} state `sent`: acknowledged, and shown here until the log shows it
- * @property {{ code: string, message: string, moderation?: import("../protocol.js").Moderation }} [reason] why it failed
+ * @property {{ code: string, message: string, detail?: string, moderation?: import("../protocol.js").Moderation }} [reason] why it failed
  * @property {number} [seq] once it is acknowledged
  * @property {number} [afterSeq] the conversation's newest event when it was written
  * @property {number} [failedAfterSeq] the same when it failed
@@ -165,10 +165,10 @@ export class Outbox {
    * @param {NonNullable<Outgoing["reason"]>} reason
    * @param {number} [newestSeq] of its conversation
    */
-  fail(item, { code, message, moderation }, newestSeq) {
+  fail(item, { code, message, detail, moderation }, newestSeq) {
     item.state = "failed";
     item.failedAfterSeq = newestSeq;
-    item.reason = { code, message, ...(moderation && { moderation }) };
+    item.reason = { code, message, ...(detail && { detail }), ...(moderation && { moderation }) };
     this.#save(item);
   }
 

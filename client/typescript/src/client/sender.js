@@ -126,8 +126,8 @@ export class Sender {
       // It is so already: all that was wanted.
       if (error.code === "no_change") outbox.remove(item.data.temp_id);
       else if (outbox.items.includes(item)) {
-        const reason = { code: error.code ?? "failed", message: error.message, moderation: error.moderation };
-        outbox.fail(item, reason, this.#parts.newestSeq?.(item.conversationId));
+        const { code = "failed", message, detail, moderation } = error;
+        outbox.fail(item, { code, message, detail, moderation }, this.#parts.newestSeq?.(item.conversationId));
         failed(item);
       }
     }

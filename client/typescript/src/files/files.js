@@ -45,7 +45,7 @@ export class Files {
   }
 
   /**
-   * Throws a `CommandError` with `file_type` or `too_large` if the server would refuse the file. The rules are those of the last
+   * Throws a `CommandError` with a `detail` if the server would refuse the file. The rules are those of the last
    * connection; a cluster below level 14 has none.
    * @param {{ name: string, content_type?: string, size?: number }} file
    */

@@ -66,8 +66,11 @@ export function usualType(/** @type {{ name?: string, content_type?: string }} *
   return (VAGUE_TYPES.includes(type) && USUAL.get(/\.(\w+)$/.exec(name)?.[1].toLowerCase() ?? "")) || type;
 }
 
+export const refusedFile = (/** @type {"file_type" | "too_large"} */ detail, /** @type {string} */ message) =>
+  Object.assign(failure("bad_request", message), { detail });
+
 /**
- * Throws `file_type` or `too_large` if the server would refuse the file.
+ * Throws if the server would refuse the file.
  * @param {import("../protocol.js").UploadRules | undefined} rules
  * @param {{ name?: string, content_type?: string, size?: number, source?: unknown }} file
  */
@@ -80,9 +83,9 @@ export function checkFile(rules, file) {
   const allows = (/** @type {string} */ range) =>
     types.some((type) => (range.endsWith("*") ? type.startsWith(range.slice(0, -1)) : type === range));
   if (!rules.content_types.some((range) => allows(range.toLowerCase()))) {
-    throw failure("file_type", `${name}: the type ${types[1]} is not allowed`);
+    throw refusedFile("file_type", `${name}: the type ${types[1]} is not allowed`);
   }
   const size = file.size ?? source?.size ?? source?.byteLength ?? 0;
   if (size > rules.max_bytes)
-    throw failure("too_large", `${name} has ${size} bytes, and the limit is ${rules.max_bytes}`);
+    throw refusedFile("too_large", `${name} has ${size} bytes, and the limit is ${rules.max_bytes}`);
 }

@@ -3,18 +3,15 @@
 /** @typedef {import("../client/outbox.js").Outgoing} Outgoing */
 /** @typedef {import("./types.js").Upload} Upload */
 
-/** The codes that are about one file. */
-const CODES = ["file_type", "too_large", "file_missing"];
-
 /**
  * The file becomes a failed message of its own. A thumbnail or a link's picture is dropped. Resolves with whether the message
  * can go on: not if this was its only file.
  * @param {import("../client/core.js").Core} core
  * @param {Outgoing} item
  * @param {string} id of the upload
- * @param {{ code?: string, message: string }} error
+ * @param {{ code?: string, message: string, detail?: string }} error
  */
-export async function setAside(core, item, id, { code = "", message }) {
+export async function setAside(core, item, id, { code = "", message, detail }) {
   const { conversationId, data, uploads = [] } = item;
   const first = data.attachments?.length ?? 0;
   const indexIn = (/** @type {Upload[]} */ list, /** @type {string | undefined} */ wanted) => {
@@ -25,7 +22,8 @@ export async function setAside(core, item, id, { code = "", message }) {
   const isDecoration = (/** @type {Upload} */ it) =>
     it.thumbnail_of !== undefined || it.id === idAt(data.link?.picture);
   const refused = uploads.find((it) => it.id === id);
-  if (!refused || !CODES.includes(code) || !core.outbox.items.includes(item)) return false;
+  const isAboutFile = detail !== undefined || code === "file_missing";
+  if (!refused || !isAboutFile || !core.outbox.items.includes(item)) return false;
 
   const rest = uploads.filter((it) => it !== refused && idAt(it.thumbnail_of) !== id);
   if (!isDecoration(refused)) {
@@ -39,7 +37,7 @@ export async function setAside(core, item, id, { code = "", message }) {
       item.afterSeq,
       [refused],
     );
-    core.outbox.fail(failed, { code, message }, core.conversations.get(conversationId)?.log.knownSeq);
+    core.outbox.fail(failed, { code, message, detail }, core.conversations.get(conversationId)?.log.knownSeq);
     core.emitter.emit("failed", failed);
   }
   item.uploads = rest.map((it) => ({ ...it, thumbnail_of: indexIn(rest, idAt(it.thumbnail_of)) }));

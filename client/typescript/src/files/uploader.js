@@ -4,7 +4,7 @@
 import { fullJitterMs } from "../client/patience.js";
 import { encrypted } from "../client/plaintext.js";
 import { CommandError, asError, failure, lost } from "../errors.js";
-import { checkFile } from "./media-types.js";
+import { checkFile, refusedFile } from "./media-types.js";
 import { setAside } from "./refused.js";
 import { Semaphore, newController, pause, watched } from "./transfer.js";
 
@@ -151,7 +151,7 @@ export class Uploader {
       // The server has one code for both, and names the field.
       const field = error.code === "bad_request" && /`(content_type|size_bytes)`/.exec(error.message)?.[1];
       throw field
-        ? failure(field === "size_bytes" ? "too_large" : "file_type", `${filename}: ${error.message}`)
+        ? refusedFile(field === "size_bytes" ? "too_large" : "file_type", `${filename}: ${error.message}`)
         : error;
     });
     this.#change(job, { announced: { attachment_id: offer.attachment_id, ticket: offer.ticket } });

@@ -22,9 +22,6 @@ export const NO_MESSAGES = { items: [], isLoading: false, hasOlder: false, isLoa
 
 /** A page may hold only reactions or folded replies. `loadOlder` reads up to this many for a new row. */
 const PAGES_MAX = 10;
-/** `reach` loads at most this many events: two requests. */
-const NEAR_EVENTS = 400;
-
 /**
  * The client fetches the messages while the conversation is shown: see `showing`.
  * @param {import("../client/client.js").Client} client
@@ -95,16 +92,17 @@ export function messagesView(client, id, { threads = "folded", dayOf = localDayO
   }
 
   /**
-   * Loads back to a message that is near. Resolves with the key of its row, or `null` if it is too far back or has no row.
+   * Loads back to a message. Resolves with the key of its row, or `null` if it is too far back or has no row.
    * @param {string} messageId
    * @param {number} [knownSeq] saves a request
+   * @param {number} [eventsMax] a limit below that of `client.loadUntil`
    */
-  async function reach(messageId, knownSeq) {
+  async function reach(messageId, knownSeq, eventsMax = Infinity) {
     const seq = knownSeq ?? (await locate(messageId));
     const conversation = client.conversation(id);
     if (!conversation) return null;
     const { firstSeq, knownSeq: newestSeq } = conversation.log;
-    if (seq && (firstSeq || newestSeq) - seq <= NEAR_EVENTS) await client.loadUntil(conversation, { seq });
+    if (seq && (firstSeq || newestSeq) - seq <= eventsMax) await client.loadUntil(conversation, { seq });
     // The oldest clusters cannot find a message by its id.
     else if (!seq && !client.features.hasAppRules) await client.loadUntil(conversation, { id: messageId });
     return view.getSnapshot().items.find((row) => row.type === "message" && row.event?.id === messageId)?.key ?? null;

@@ -62,7 +62,8 @@ test("a photo is sent after a restart, is shown offline, and goes with its messa
   await soon("three messages", () => itemsOf(bruno).length === 3);
   const [item, odd, text] = itemsOf(bruno);
   assert.deepEqual([item.text, odd.attachments[0].content_type, text.text], ["We are here", "image/heic", "after"]);
-  assert.equal(ana.outgoing(chatOf(ana))[0].reason.code, "file_type");
+  const { code, detail } = ana.outgoing(chatOf(ana))[0].reason;
+  assert.deepEqual([code, detail], ["bad_request", "file_type"]);
   const uri = await run("client-files.md", 2, { client: bruno, item }, "uri");
   assert.ok(bytes.equals(readFileSync(new URL(uri))));
 

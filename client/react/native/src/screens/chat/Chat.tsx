@@ -26,6 +26,9 @@ export interface MessagePlace {
   seq?: number;
 }
 
+/** A message that is farther back opens as an excerpt, which is quicker than paging to it. */
+const NEAR_EVENTS = 400;
+
 export interface ChatProps {
   conversationId: string;
   /** The message to open at, in place of the first unread one. */
@@ -77,7 +80,7 @@ function OpenChat({ chat, at, focused = true, onBack, onDetails, onThread }: Cha
   };
   const reveal = useStable(async (messageId: string, knownSeq?: number) => {
     const seq = knownSeq ?? (await messages.locate(messageId).catch(() => null)) ?? undefined;
-    const key = await messages.reach(messageId, seq).catch(() => null);
+    const key = await messages.reach(messageId, seq, NEAR_EVENTS).catch(() => null);
     if (key || seq) return jump(key ? { key } : { seq });
     overlay.toast(t.notReached);
     if (at && start.turn === 0) jump({});

@@ -10,7 +10,7 @@ import { useTexts } from "../words/context";
 import { errorText } from "../words/sentences";
 
 /** Sending the same again would fail in the same way. */
-const PERMANENT = ["encrypted", "bad_request", "file_type", "too_large", "empty_file", "file_missing"];
+const PERMANENT = ["encrypted", "bad_request", "too_large", "empty_file", "file_missing"];
 
 export interface SendFailureProps {
   /** It has failed, or slow mode or a moderator holds it back. */

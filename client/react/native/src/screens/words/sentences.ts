@@ -130,9 +130,9 @@ export function eventText(client: Client, t: Words, event: Event) {
 
 /** An error's own message is for developers, and never shown. */
 export function errorText(t: Words, error: unknown) {
-  const { code, name, moderation } = (error ?? {}) as Partial<CommandError>;
+  const { code, detail, name, moderation } = (error ?? {}) as Partial<CommandError>;
   const known = new Map<unknown, string>(Object.entries(t.errors));
-  if (!moderation) return known.get(name === "OutboxFull" ? "outbox_full" : code) ?? t.errorHint;
+  if (!moderation) return known.get(name === "OutboxFull" ? "outbox_full" : (detail ?? code)) ?? t.errorHint;
   const { kind, until_ms: untilMs, reason = "" } = moderation;
   return joined(
     [known.get(kind) ?? t.errors.refused, untilMs && t.until(t.format.exact(untilMs)), isolated(reason)],
