@@ -24,7 +24,7 @@ NEEDS=(
     'sqlite' ' releases::old_data::.*client_databases'
     'socketio_clients' '::docs (run|readme|bucket)::| (scenarios|edge|clients::five_clients|encryption::keys|messaging::user_ids|safety::moderation|operations::packages)::'
     'browser' ' (web|clients::five_clients|edge::polling|encryption::web)::|::harness .*(click|browser)'
-    'react' ' (web::(mobile|screens)|clients::hermes)::'
+    'react' ' (web::(mobile|screens)|clients::(hermes|typescript_random))::'
     'web_encryption' ' encryption::web::'
     'backend' ' clients::backend::| web::mobile::the_provider| app::feed::the_sql_copy| releases::old_clients::'
     'bindings' ' (clients::(bindings|client_guide|five_clients)|operations::packages)::| releases::.*python'

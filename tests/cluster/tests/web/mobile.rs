@@ -38,3 +38,8 @@ async fn the_guide_makes_an_app_that_chats_offline_and_is_notified() {
 async fn the_provider_and_the_matching_phone_app_work_against_a_cluster() {
     run("provider.test.mjs").await;
 }
+
+#[tokio::test]
+async fn the_marketplace_has_guests_offers_voice_and_video() {
+    run("marketplace.test.mjs").await;
+}
