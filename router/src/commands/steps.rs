@@ -12,6 +12,7 @@ use tertulia_wire::{
         WhoAdds, WhoAddsRead,
         call::{self, Request},
     },
+    limits::PROFILES_MAX,
     sanctions::Writing,
 };
 use tokio::time::Instant;
@@ -79,8 +80,12 @@ impl Steps<'_> {
     pub async fn profiles(&self, users: &[UserId]) -> Result<Vec<ProfileRecord>, Failure> {
         self.routes.wait_for_map(self.deadline).await;
         let by_slot = self.routes.users_by_slot(users).ok_or(Failure::Hold(HoldReason::NoMap))?;
-        let of_slot = |(slot, users)| self.ask(Key::Slot(slot), call::Profiles { slot, users });
-        stream::iter(by_slot).map(of_slot).buffer_unordered(OWNERS_AT_ONCE).try_concat().await
+        let mut reads = Vec::new();
+        for (slot, users) in by_slot {
+            reads.extend(users.chunks(PROFILES_MAX).map(|users| call::Profiles { slot, users: users.to_vec() }));
+        }
+        let ask = |read: call::Profiles| self.ask(Key::Slot(read.slot), read);
+        stream::iter(reads).map(ask).buffer_unordered(OWNERS_AT_ONCE).try_concat().await
     }
 
     async fn add(&self, append: &Append) -> Result<Appended, Failure> {
