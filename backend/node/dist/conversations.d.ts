@@ -28,7 +28,8 @@ export class ConversationCalls {
         as_user?: UserId;
     }): Promise<void>;
     /**
-     * Shows `chunks` as they come, then sends them as one message. An error cancels the stream.
+     * Shows `chunks` as they come, then sends them as a message, which it returns. An error cancels the stream.
+     * Text beyond 16 KiB continues in further messages, which of the options have `as_user`, `thread`, `silent` and `custom`.
      * @param {string} conversationId
      * @param {import("./streams.js").Chunks} chunks
      * @param {Omit<NewMessage, "to" | "conversation_id" | "content">} [options]
@@ -62,7 +63,7 @@ export class ConversationCalls {
         page_size?: number;
     }): AsyncGenerator<Event, void>;
     /**
-     * Replaces the message's whole content.
+     * Replaces the message's whole content. Its `app_data` stays, unless you give another.
      * @param {string} conversationId
      * @param {string} messageId
      * @param {import("./types.js").Content & ChangeOptions & { mentions?: readonly UserId[] }} message
@@ -70,6 +71,21 @@ export class ConversationCalls {
     editMessage(conversationId: string, messageId: string, { as_user, temp_id, mentions, ...content }: import("./types.js").Content & ChangeOptions & {
         mentions?: readonly UserId[];
     }): Promise<import("./schemas.generated.js").Event>;
+    /**
+     * One message, as `history` returns it.
+     * @param {string} conversationId
+     * @param {string} messageId
+     * @returns {Promise<Event>}
+     */
+    getMessage(conversationId: string, messageId: string): Promise<Event>;
+    /**
+     * Replaces the message's `app_data`, which users cannot write, and leaves the rest. Returns the edit.
+     * @param {string} conversationId
+     * @param {string} messageId
+     * @param {import("./types.js").Custom} appData
+     * @param {Pick<ChangeOptions, "temp_id">} [options]
+     */
+    setAppData(conversationId: string, messageId: string, appData: import("./types.js").Custom, { temp_id }?: Pick<ChangeOptions, "temp_id">): Promise<import("./schemas.generated.js").Event>;
     /**
      * @param {string} conversationId
      * @param {string} messageId
@@ -234,7 +250,7 @@ export class ConversationCalls {
      * @param {{ type?: string, page_size?: number }} [options]
      * @returns {AsyncGenerator<ConversationSummary, void>}
      */
-    allConversations({ type, page_size }?: {
+    allConversations(options?: {
         type?: string;
         page_size?: number;
     }): AsyncGenerator<ConversationSummary, void>;

@@ -15,6 +15,9 @@ export function monotonicMs(): number;
 export function endpointOf(url: string): string;
 /** Bytes of a text in UTF-8, without encoding it. */
 export function utf8Bytes(text: string): number;
+/** The longest beginning of a text that has at most so many bytes in UTF-8. */
+export function cutToBytes(text: string, bytes: number): string;
+export function isReactNative(): boolean;
 /**
  * What of a WebSocket is used: the standard one of browsers, React Native and Node ≥ 22, or the package `ws`.
  */

@@ -1,5 +1,7 @@
 /** The outcome is unknown. */
 export function lost(): CommandError;
+/** An error of the client's own. */
+export function failure(code: string, message: string, retryable?: boolean): CommandError;
 /** What went wrong inside, of whatever type. */
 export function asError(thrown: unknown): Error & Partial<CommandError>;
 /** What the server answered a command with, or a code of this client's own. */
@@ -13,6 +15,8 @@ export class CommandError extends Error {
     retryAfterMs: number | undefined;
     /** With `forbidden`, if moderation stopped the command. */
     moderation: import("./schemas.generated.js").Moderation | undefined;
+    /** @type {"file_type" | "too_large" | undefined} With `bad_request`, if the cluster does not allow a file. */
+    detail: "file_type" | "too_large" | undefined;
 }
 /** There is no room in the outbox: nothing was written. */
 export class OutboxFull extends Error {

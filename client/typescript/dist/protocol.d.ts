@@ -1,6 +1,8 @@
 export type Custom = schemas.Custom;
+export type ErrorCode = schemas.ErrorCode;
 export type Kept = schemas.Kept;
 export type KeptChange = schemas.KeptChange;
+export type Link = schemas.Link;
 export type Member = schemas.Member;
 export type Moderation = schemas.Moderation;
 export type PresenceState = schemas.PresenceState;
@@ -15,11 +17,13 @@ export type Settings = schemas.ConversationSettings;
 export type Signal = schemas.Signal;
 export type StreamDelta = schemas.StreamDelta;
 export type ThreadMark = schemas.ThreadMark;
+export type UploadRules = schemas.UploadRules;
 export type Welcome = schemas.Welcome;
 /**
- * A file of a message. `placeholder` is a ThumbHash in base64: timeline items have it here, and events in `placeholders`.
+ * A file of a message. `placeholder` is a ThumbHash in base64. Timeline items have it, `waveform` and `thumbnail_of` here;
+ * events have them in `placeholders` and `media`.
  */
-export type Attachment = schemas.FileAttachment & {
+export type Attachment = schemas.FileAttachment & schemas.Media & {
     placeholder?: string;
 };
 /**
@@ -27,6 +31,17 @@ export type Attachment = schemas.FileAttachment & {
  */
 export type Content = Omit<schemas.MessageContent, "attachments"> & Pick<schemas.Event, "thread"> & {
     attachments?: Attachment[];
+};
+export type NewFile = import("./files/types.js").NewFile;
+/**
+ * its picture is a file to send, or an attachment's index
+ */
+export type NewLink = Omit<Link, "picture"> & {
+    picture?: NewFile | number;
+};
+export type NewMessage = Omit<Content, "link"> & {
+    files?: NewFile[];
+    link?: NewLink;
 };
 /**
  * What this client adds to the event of a disappearing message.
@@ -50,10 +65,10 @@ export type Row = Omit<schemas.ConversationRow, "preview"> & {
     preview?: RowPreview;
 };
 /**
- * The settings `type`, `closed` and `closed_reason` are only for the app's back end.
+ * Without the settings that are only for the app's back end.
  */
 export type ConversationChange = Omit<schemas.ConversationChange, "settings"> & {
-    settings?: Omit<schemas.SettingsChange, "type" | "closed" | "closed_reason">;
+    settings?: Omit<schemas.SettingsChange, "type" | "closed" | "closed_reason" | "title" | "app_data" | "locked" | "hidden_until_message">;
 };
 /**
  * A page from the server or from storage.

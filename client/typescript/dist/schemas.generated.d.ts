@@ -37,6 +37,10 @@ export type ConversationPreview = {
     unread_visible: number;
     /** How many of `unread_visible` mention the user, or all members. */
     unread_mentions: number;
+    /** From the conversation's settings. */
+    title?: string;
+    /** From the conversation's settings. */
+    hidden_until_message?: boolean;
 };
 /** One row of the conversation list. */
 export type ConversationRow = {
@@ -123,6 +127,14 @@ export type ConversationSettings = {
     slow_mode_s: number;
     /** What those who join from now on can read: the events since they joined, or all. */
     history: HistoryAccess;
+    /** What a direct conversation is about. Only the back end sets it. */
+    title?: string;
+    /** Data that only the app's back end can write. */
+    app_data?: Custom;
+    /** Whether users can change no setting and no name. They can still pin. Only the back end sets it. */
+    locked?: boolean;
+    /** Whether lists leave the conversation out while it has no message. Only the back end sets it. */
+    hidden_until_message?: boolean;
 };
 /** The app's own JSON object: up to 4,096 bytes, nested up to 8 deep. */
 export type Custom = {
@@ -181,6 +193,12 @@ export type Event = {
     forwarded_from?: ForwardedFrom;
     /** The app's own data, stored and delivered unchanged. */
     custom?: Custom;
+    /** Data that only the app's back end can write. An edit without it keeps it. */
+    app_data?: Custom;
+    /** For each attachment, what a player needs to know about it, or null. */
+    media?: (Media | null)[];
+    /** A card for a link. The server never fetches the page. */
+    link?: Link;
     /** In `history`: when the message was last edited. It has its newest content. */
     edited_at_ms?: number;
     /** In `history`: when the message was deleted, disappeared or expired. It has no content. */
@@ -374,6 +392,12 @@ export type MessageContent = {
     forwarded_from?: ForwardedFrom;
     /** The app's own data, stored and delivered unchanged. */
     custom?: Custom;
+    /** Data that only the app's back end can write. An edit without it keeps it. */
+    app_data?: Custom;
+    /** For each attachment, what a player needs to know about it, or null. */
+    media?: (Media | null)[];
+    /** A card for a link. The server never fetches the page. */
+    link?: Link;
 };
 /** Why moderation stopped a command. */
 export type Moderation = {
@@ -493,6 +517,12 @@ export type SendMessage = {
     forwarded_from?: ForwardedFrom;
     /** The app's own data, stored and delivered unchanged. */
     custom?: Custom;
+    /** Data that only the app's back end can write. An edit without it keeps it. */
+    app_data?: Custom;
+    /** For each attachment, what a player needs to know about it, or null. */
+    media?: (Media | null)[];
+    /** A card for a link. The server never fetches the page. */
+    link?: Link;
     /** The first message of the thread that this message replies in. Ignored in an edit. */
     thread?: string;
     /** Send only if this is still the newest `message_no`, 0 if there is no message; otherwise `conflict`. The retry of a send that succeeded still succeeds. Not for an edit. */
@@ -546,6 +576,14 @@ export type SettingsChange = {
     slow_mode_s?: number;
     /** What those who join from now on can read: the events since they joined, or all. */
     history?: HistoryAccess;
+    /** What a direct conversation is about. Only the back end sets it. */
+    title?: string;
+    /** Data that only the app's back end can write. */
+    app_data?: Custom;
+    /** Whether users can change no setting and no name. They can still pin. Only the back end sets it. */
+    locked?: boolean;
+    /** Whether lists leave the conversation out while it has no message. Only the back end sets it. */
+    hidden_until_message?: boolean;
 };
 export type SignOutScope = "this" | "others" | "everywhere";
 export type Signal = {
@@ -609,8 +647,32 @@ export type Welcome = {
     users_create_groups?: boolean;
     /** The cluster's level when the session began. A server refuses fields and commands that it does not know, so use those of level 8 only from 8 on. Servers up to 0.2.0 omit it. */
     level?: number;
+    /** What the server accepts as attachments. Absent if it stores none, or is older. */
+    uploads?: UploadRules;
 };
 /**
  * Who may add a user to groups. Blocked users never may, and the app's back end always may.
  */
 export type WhoAddsMe = "everybody" | "contacts" | "nobody";
+/** A card for a link. */
+export type Link = {
+    url: string;
+    title: string;
+    description?: string;
+    /** The index of the attachment that is the card's picture. */
+    picture?: number;
+};
+/** What a player needs to know about an attachment. */
+export type Media = {
+    /** Base64 of up to 64 levels from 0 to 255. It makes the file a voice message. */
+    waveform?: string;
+    /** The index of the video that this picture stands for. */
+    thumbnail_of?: number;
+};
+/** What the server accepts as attachments. */
+export type UploadRules = {
+    max_bytes: number;
+    content_types: string[];
+};
+/** The error codes of this release. A later server may send others. */
+export type ErrorCode = "bad_frame" | "bad_request" | "unknown_type" | "not_expected" | "unauthorized" | "token_expired" | "client_outdated" | "not_found" | "conflict" | "blocked" | "forbidden" | "no_change" | "limit_reached" | "rate_limited" | "overloaded" | "unavailable" | "internal";

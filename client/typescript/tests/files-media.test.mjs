@@ -38,7 +38,10 @@ test("a file that the server would refuse is not copied, also offline", async (t
   client.files.check({ name: "IMG.HEIC" });
 
   const unmeasured = await open({ store: { keep: async () => 21 } });
-  await assert.rejects(send(unmeasured, { files: [photo("", { source: "large.jpg" })] }), { code: "bad_request", detail: "too_large" });
+  await assert.rejects(send(unmeasured, { files: [photo("", { source: "large.jpg" })] }), {
+    code: "bad_request",
+    detail: "too_large",
+  });
   assert.deepEqual([names(), unmeasured.unsent], [[], []]);
 });
 

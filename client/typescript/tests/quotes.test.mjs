@@ -64,7 +64,10 @@ test("a fetched quote disappears on time, and goes when the history is cleared",
 test("a far message is located without paging, and a near one is reached", async (t) => {
   const { view, question, server } = await answered(t, 600);
   server.heard = [];
-  assert.deepEqual([await view.reach(question.id, undefined, 400), await view.reach(question.id, 1, 400)], [null, null]);
+  assert.deepEqual(
+    [await view.reach(question.id, undefined, 400), await view.reach(question.id, 1, 400)],
+    [null, null],
+  );
   assert.deepEqual(
     [await view.locate(question.id), await view.locate("unknown"), await view.reach("unknown")],
     [1, null, null],

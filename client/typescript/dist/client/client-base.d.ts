@@ -14,6 +14,8 @@ export class ClientBase {
     get isSynced(): boolean;
     /** Whether it is online, and has fetched the rows that changed while it was away. */
     get isCaughtUp(): boolean;
+    /** The outbox of all conversations, the oldest first: what is pending or has failed. */
+    get unsent(): import("./outbox.js").Outgoing[];
     /** Grows with every change: a snapshot for React's `useSyncExternalStore`. */
     get version(): number;
     /**
@@ -36,13 +38,15 @@ export class ClientBase {
     offline(): void;
     /**
      * The app goes out of sight. Stores everything, sends what is waiting for up to `timeoutMs`, and disconnects until
-     * `foreground`. Resolves with what is still unsent.
+     * `foreground`. Resolves with what is still unsent. With `keepsUploads`, running uploads go on after that, and the client
+     * connects again for their messages.
      * @overload
-     * @param {{ timeoutMs?: number }} options
+     * @param {{ timeoutMs?: number, keepsUploads?: boolean }} options
      * @returns {Promise<Outgoing[]>}
      */
     background(options: {
         timeoutMs?: number;
+        keepsUploads?: boolean;
     }): Promise<Outgoing[]>;
     /**
      * The same, for up to three seconds.
@@ -50,6 +54,14 @@ export class ClientBase {
      * @returns {Promise<void>}
      */
     background(): Promise<void>;
+    /**
+     * Sends the outbox for up to `timeoutMs`, as from a background task. A client that is stopped or in the background
+     * connects for that, and disconnects again. Resolves with what is still pending.
+     * @param {{ timeoutMs?: number }} [options]
+     */
+    flush({ timeoutMs }?: {
+        timeoutMs?: number;
+    }): Promise<import("./outbox.js").Outgoing[]>;
     /** The app is in front again. A client that was stopped stays so. */
     foreground(): void;
     /**

@@ -7,12 +7,18 @@
 /** Events that stay in memory of a conversation that nobody looks at. */
 export const IDLE_EVENTS_MAX: 200;
 export class Client extends ClientBase {
+    /** An empty client that never connects, for the time without a user. Its writes reject with `signed_out`. */
+    static placeholder(): Client & {
+        isPlaceholder: boolean;
+    };
     /**
      * A client with what its storage has; not connected yet. Rejects with a `StorageError` where the outbox cannot be read.
      * @param {ClientOptions} options
      * @returns {Promise<Client>}
      */
     static open(options: ClientOptions): Promise<Client>;
+    /** Whether it is `Client.placeholder()`. */
+    isPlaceholder: boolean;
     /** Who is online: `presence.of(userId)`. */
     presence: import("./presence.js").Presence;
     /** Whom this user has blocked: `blocks.has(userId)`. */
@@ -61,6 +67,13 @@ export class Client extends ClientBase {
     list(): import("../model/conversation.js").Conversation[];
     /** `null` where it is not known. */
     conversation(id: string): import("../model/conversation.js").Conversation | null;
+    /**
+     * The same, but asks the server for an unknown one. `null` if it was deleted or the user has no access. Rejects with `lost`
+     * if the server cannot be asked.
+     * @param {string} id
+     * @returns {Promise<Conversation | null>}
+     */
+    lookUp(id: string): Promise<Conversation | null>;
     /** The direct conversation with a user, which need not exist yet. */
     direct(userId: string | number): import("../model/conversation.js").Conversation;
     /** The direct conversation that the back end has opened with this user and key; `null` until it is known. */
@@ -87,13 +100,15 @@ export class Client extends ClientBase {
         dayOf?: (ms: number) => number;
     }): import("../model/timeline.js").TimelineItem[];
     /** The newest message or line, sent or not, as an item of the timeline. */
-    preview(conversation: Conversation): import("../model/timeline.js").MessageItem | import("../model/timeline.js").LineItem | import("../model/timeline.js").ChangeItem | null;
+    preview(conversation: Conversation): import("../model/timeline.js").LineItem | import("../model/timeline.js").ChangeItem | import("../model/timeline.js").MessageItem | null;
     /** The server's sum until all rows are here; from then on it is kept here. */
     get unreadTotal(): number;
     /** Unread messages without muted conversations, and without those that were deleted or have expired. */
     get badge(): number;
     /** The name of a user; `undefined` while it is not known: `change` tells when it is. */
     nameOf(userId: string | number): string | undefined;
+    /** Whether a user's name is unknown and on its way. False once the server has answered, and while it is unreachable. */
+    isNameLoading(userId: string | number): boolean;
     /** A user's name and avatar, also offline. It is the same object until they change. */
     profileOf(userId: string | number): import("../schemas.generated.js").Profile | undefined;
     /** A user's name that was come by in another way. */
@@ -135,26 +150,24 @@ export class Client extends ClientBase {
     needsEncryption(conversation: Conversation): boolean;
     /**
      * @param {Conversation} conversation
-     * @param {string | (Content & { files?: import("../files/types.js").NewFile[] })} content a text, or all fields of a message
+     * @param {string | import("../protocol.js").NewMessage} content a text, or all fields of a message
      * @param {{ tempId?: string, ifLastMessageNo?: number }} [options] `tempId` where it must be known before: see `newTempId`.
      *   With `ifLastMessageNo` it fails with `conflict` if somebody has written since that message
      */
-    send(conversation: Conversation, content: string | (Content & {
-        files?: import("../files/types.js").NewFile[];
-    }), options?: {
+    send(conversation: Conversation, content: string | import("../protocol.js").NewMessage, options?: {
         tempId?: string;
         ifLastMessageNo?: number;
     }): Promise<import("./outbox.js").Outgoing>;
     /**
      * Replaces the text and the mentions of one's own message. Its other content, such as `reply_to`, `attachments` and
-     * `custom`, stays where it is not given.
+     * `custom`, stays where it is not given. `app_data` always stays.
      * @param {Conversation} conversation
      * @param {Event} message
      * @param {string | Content} content
      */
     edit(conversation: Conversation, message: Event, content: string | Content): Promise<import("./outbox.js").Outgoing>;
     /**
-     * Sends a message of another conversation here, with its files, which are not uploaded again.
+     * Sends a message of another conversation here, with its files, which are not uploaded again. `app_data` is not copied.
      * @param {Conversation} conversation
      * @param {Event} message
      * @param {string | Content} [content] in place of its text: needed where either conversation is encrypted
@@ -188,6 +201,13 @@ export class Client extends ClientBase {
      * @param {import("../protocol.js").KeptChange} change
      */
     keep(conversation: Conversation, change: import("../protocol.js").KeptChange): Promise<void>;
+    /**
+     * Stores what only this device has of a draft, in `conversation.draftDetails`. Without `details` it is removed.
+     * @param {Conversation} conversation
+     * @param {string} thread the id of its first message, or "" for the conversation itself
+     * @param {import("../model/fields.js").DraftDetails} [details]
+     */
+    keepDraftDetails(conversation: Conversation, thread: string, details?: import("../model/fields.js").DraftDetails): Promise<void>;
     /** Removes the history so far from all of this user's devices, for good. The other members keep it. */
     clear(conversation: Conversation): Promise<void>;
     /** What has failed is tried again, as something new. */

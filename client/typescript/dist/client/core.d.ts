@@ -13,6 +13,8 @@ export class Core {
     inbox: Inbox;
     /** @type {Intake} */
     intake: Intake;
+    /** @type {Keeper} */
+    keeper: Keeper;
     /** @type {Cache | import("../sqlite/cache.js").SqliteCache | null} */
     cache: Cache | import("../sqlite/cache.js").SqliteCache | null;
     /** @type {import("../sqlite/archive.js").Archive | undefined} stored events that are not in memory */
@@ -49,7 +51,6 @@ export class Core {
     /** @type {Rest} */
     rest: Rest;
     disappearing: Disappearing;
-    keeper: Keeper;
     settings: SettingsLoader;
     threads: Threads;
     names: Names;
@@ -78,12 +79,10 @@ export class Core {
     list(): import("../model/conversation.js").Conversation[];
     /**
      * @param {Conversation} conversation
-     * @param {import("../protocol.js").Content & { files?: import("../files/types.js").NewFile[] }} message
+     * @param {import("../protocol.js").NewMessage} message
      * @param {{ tempId?: string, ifLastMessageNo?: number }} options
      */
-    send(conversation: Conversation, message: import("../protocol.js").Content & {
-        files?: import("../files/types.js").NewFile[];
-    }, { tempId, ifLastMessageNo }: {
+    send(conversation: Conversation, message: import("../protocol.js").NewMessage, { tempId, ifLastMessageNo }: {
         tempId?: string;
         ifLastMessageNo?: number;
     }): Promise<import("./outbox.js").Outgoing>;
@@ -117,6 +116,7 @@ export type ClientOptions = import("./options.js").ClientOptions;
 import { Emitter } from "../events.js";
 import { Inbox } from "./inbox.js";
 import { Intake } from "./intake.js";
+import { Keeper } from "./keeper.js";
 import { Cache } from "../storage/cache.js";
 import { Streams } from "./streams.js";
 import { Background } from "./background.js";
@@ -128,7 +128,6 @@ import { Outbox } from "./outbox.js";
 import { PlaintextGuard } from "./plaintext.js";
 import { Rest } from "./rest.js";
 import { Disappearing } from "./disappearing.js";
-import { Keeper } from "./keeper.js";
 import { SettingsLoader } from "./settings.js";
 import { Threads } from "./threads.js";
 import { Names } from "./names.js";

@@ -9,6 +9,8 @@ export class Features {
     /** Whether users may start direct conversations. */
     opensDirect: boolean;
     createsGroups: boolean;
+    /** @type {import("../protocol.js").UploadRules | undefined} which files it takes, if it says so */
+    uploads: import("../protocol.js").UploadRules | undefined;
     load(): Promise<void>;
     welcomed(welcome: import("../protocol.js").Welcome): void;
     /** Throws unless `hasAppRules`. */

@@ -20,7 +20,10 @@ export class Inbox {
     resync(reason: string): Promise<void>;
     /** A push can arrive before its row is committed, so one `sync` may not find it. */
     syncUntil(isFound: () => boolean): Promise<void>;
+    /** Resolves once the rows are here, or could not be fetched. */
     sync(): Promise<void>;
+    /** Resolves once no `sync` is under way. */
+    settled(): Promise<void>;
     #private;
 }
 export type Row = import("../protocol.js").Row;

@@ -11,10 +11,15 @@ export class Names {
         store: import("../storage/store.js").Store;
         changed: () => void;
     });
+    /** Whether the last attempt to connect has failed. */
+    isUnreachable: boolean;
     /** What cannot be read is asked for again. */
     load(): Promise<void>;
     /** `undefined` while it is not known: then it is asked for. */
     of(userId: string): import("../schemas.generated.js").Profile | undefined;
+    /** Fetches an unknown name before it is shown, which may be offline. */
+    prefetch(userId: string | null | undefined): void;
+    isLoading(userId: string): boolean;
     /** What the app knows of a user, for as long as the server has no name. */
     suggest(profile: Profile): void;
     wipe(): void;

@@ -37,8 +37,9 @@ export class Outbox {
      * Refused for good: kept to be shown.
      * @param {Outgoing} item
      * @param {NonNullable<Outgoing["reason"]>} reason
+     * @param {number} [newestSeq] of its conversation
      */
-    fail(item: Outgoing, { code, message, moderation }: NonNullable<Outgoing["reason"]>): void;
+    fail(item: Outgoing, { code, message, detail, moderation }: NonNullable<Outgoing["reason"]>, newestSeq?: number): void;
     /** What was refused for good is tried as something new, with a `temp_id` of its own, after everything else. */
     retry(item: Outgoing): Outgoing;
     /**
@@ -98,6 +99,7 @@ export type Outgoing = {
     reason?: {
         code: string;
         message: string;
+        detail?: string;
         moderation?: import("../protocol.js").Moderation;
     } | undefined;
     /**
@@ -108,6 +110,10 @@ export type Outgoing = {
      * the conversation's newest event when it was written
      */
     afterSeq?: number | undefined;
+    /**
+     * the same when it failed
+     */
+    failedAfterSeq?: number | undefined;
     /**
      * while slow mode holds it back
      */

@@ -1,3 +1,4 @@
+export function signedOut(): CommandError;
 /** The platform's `AbortSignal`.
  * @typedef {typeof globalThis extends { AbortSignal: { prototype: infer S } } ? S : { aborted: boolean,
  *   addEventListener(type: "abort", listener: () => void): void,
@@ -38,3 +39,4 @@ export type Cancellation = typeof globalThis extends {
     addEventListener(type: "abort", listener: () => void): void;
     removeEventListener(type: "abort", listener: () => void): void;
 };
+import { CommandError } from "../errors.js";

@@ -9,6 +9,7 @@
  * @property {(item: Outgoing) => void} failed refused for good
  * @property {() => Promise<void>} reload brings the outbox up to date with its storage
  * @property {() => void} changed
+ * @property {(conversationId: string) => number | undefined} [newestSeq]
  * @property {() => number} [level] the cluster's
  * @property {(conversationId: string) => boolean} [mayBeSlow] whether it may be in slow mode
  */
@@ -51,6 +52,7 @@ export type SenderParts = {
      */
     reload: () => Promise<void>;
     changed: () => void;
+    newestSeq?: ((conversationId: string) => number | undefined) | undefined;
     /**
      * the cluster's
      */

@@ -9,14 +9,14 @@ export class Streams {
      */
     in(conversation: Conversation, thread?: string): import("../model/timeline.js").MessageItem[];
     /**
-     * Shows a text to the members as it comes, and then sends it as one message. If `chunks` throws or the server refuses,
-     * it takes the text back and rejects.
+     * Shows a text to the members as it comes, and then sends it as a message. A text beyond 16 KiB goes on in further
+     * messages; the result is the first. If `chunks` throws or the server refuses, it takes the unsent text back and rejects.
      * @param {Conversation} conversation
-     * @param {AsyncIterable<string>} chunks
+     * @param {import("./stream-writer.js").Chunks} chunks
      * @param {import("./stream-writer.js").StreamOptions} [options]
      * @returns {Promise<import("./outbox.js").Outgoing>}
      */
-    write(conversation: Conversation, chunks: AsyncIterable<string>, options?: import("./stream-writer.js").StreamOptions): Promise<import("./outbox.js").Outgoing>;
+    write(conversation: Conversation, chunks: import("./stream-writer.js").Chunks, options?: import("./stream-writer.js").StreamOptions): Promise<import("./outbox.js").Outgoing>;
     apply(delta: StreamDelta): void;
     end(name: StreamName): void;
     /** @param {string} [conversationId] all if left out */

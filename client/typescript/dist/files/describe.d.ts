@@ -6,6 +6,7 @@ export function describe(file: import("./types.js").NewFile): {
     height: number | undefined;
     duration_ms: number | undefined;
     placeholder: string | undefined;
+    waveform: string | undefined;
 };
 /** A new name in the store. It keeps only the extension, by which phones choose a viewer. */
 export function storeName(core: Core, name: string): string;

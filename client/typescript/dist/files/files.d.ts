@@ -5,6 +5,16 @@ export class Files {
     outgoing: OutgoingFiles;
     uploader: Uploader;
     /**
+     * Throws a `CommandError` with a `detail` if the server would refuse the file. The rules are those of the last
+     * connection; a cluster below level 14 has none.
+     * @param {{ name: string, content_type?: string, size?: number }} file
+     */
+    check(file: {
+        name: string;
+        content_type?: string;
+        size?: number;
+    }): void;
+    /**
      * A local URI of a message's file, which is downloaded if it is not cached. A link if the file cannot be cached.
      * @param {Event} message
      * @param {number} index among its attachments
@@ -33,6 +43,6 @@ export type Options = Required<import("./types.js").FilesOptions>;
 /**
  * what an app may use
  */
-export type ClientFiles = Pick<Files, "uri" | "peek" | "link" | "usedBytes" | "clearCache">;
+export type ClientFiles = Pick<Files, "check" | "uri" | "peek" | "link" | "usedBytes" | "clearCache">;
 import { OutgoingFiles } from "./outgoing.js";
 import { Uploader } from "./uploader.js";

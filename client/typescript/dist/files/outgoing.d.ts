@@ -12,12 +12,12 @@ export class OutgoingFiles {
     /**
      * Calls `add` once the files are copied. A text waits for earlier copies, so that it cannot overtake them.
      * @param {string} id of the conversation
-     * @param {import("../protocol.js").Content} content
+     * @param {import("../protocol.js").NewMessage} content
      * @param {NewFile[]} files
-     * @param {(uploads?: Upload[]) => Promise<Outgoing>} add
+     * @param {(content: object, uploads?: Upload[]) => Promise<Outgoing>} add
      * @returns {Promise<Outgoing>}
      */
-    queue(id: string, content: import("../protocol.js").Content, files: NewFile[], add: (uploads?: Upload[]) => Promise<Outgoing>): Promise<Outgoing>;
+    queue(id: string, content: import("../protocol.js").NewMessage, files: NewFile[], add: (content: object, uploads?: Upload[]) => Promise<Outgoing>): Promise<Outgoing>;
     /** Follows the outbox, which other windows change too. */
     review(): Promise<void[]>;
     sent({ data, uploads }: Outgoing, event: import("../protocol.js").Event): void;

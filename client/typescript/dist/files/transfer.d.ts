@@ -1,4 +1,3 @@
-export function failure(code: string, message: string, retryable?: boolean): CommandError;
 /**
  * Rejects as soon as the signal is aborted, whatever the work does.
  * @template T
@@ -20,7 +19,7 @@ export function watched<T>({ stallMs, signal, progress }: {
     progress?: (bytes: number) => void;
 }, start: (transfer: Omit<import("./types.js").Transfer, "url">) => Promise<T>): Promise<T>;
 export function newController(): Controller;
-export function cancelled(): CommandError;
+export function cancelled(): import("../errors.js").CommandError;
 export class Semaphore {
     constructor(count: number);
     /**
@@ -36,4 +35,3 @@ export type Controller = {
     signal: Cancellation;
     abort(): void;
 };
-import { CommandError } from "../errors.js";

@@ -10,13 +10,27 @@ export type FileDetails = {
      * a ThumbHash in base64, of at most 64 characters
      */
     placeholder?: string | undefined;
+    /**
+     * base64 of up to 64 levels from 0 to 255. It makes the file a voice message
+     */
+    waveform?: string | undefined;
+};
+export type FileSource = {
+    /**
+     * whatever the file store takes: a URI, a path, a `Blob` or bytes
+     */
+    source: unknown;
+    content_type?: string | undefined;
+    /**
+     * in bytes, if known: a file that is too large is then not copied
+     */
+    size?: number | undefined;
 };
 /**
- * A file to send. `source` is whatever the file store takes: a URI, a path, a `Blob` or bytes.
+ * A file to send. A video's `thumbnail` is sent as a further attachment.
  */
-export type NewFile = FileDetails & {
-    source: unknown;
-    content_type?: string;
+export type NewFile = FileDetails & FileSource & {
+    thumbnail?: FileDetails & FileSource;
 };
 export type UploadState = {
     /**
@@ -29,6 +43,10 @@ export type UploadState = {
      * of the copy
      */
     uri: string | null;
+    /**
+     * the index of the video that this picture stands for
+     */
+    thumbnail_of?: number | undefined;
     /**
      * from 0 to 1
      */

@@ -8,7 +8,8 @@ export class Uploader {
     review(): void;
     /** Resolves with the command's data. Rejects with `lost` if the next connection should go on with it. */
     upload(item: Outgoing): Promise<{
-        attachments: import("../protocol.js").Attachment[];
+        attachments: import("../protocol.js").Attachment[] | undefined;
+        link?: import("../schemas.generated.js").Link | undefined;
         content?: string | undefined;
         ciphertext?: string | undefined;
         nonce?: string | undefined;
@@ -21,6 +22,8 @@ export class Uploader {
         mentions_all?: boolean | undefined;
         forwarded_from?: import("../schemas.generated.js").ForwardedFrom | undefined;
         custom?: import("../schemas.generated.js").Custom | undefined;
+        app_data?: import("../schemas.generated.js").Custom | undefined;
+        media?: (import("../schemas.generated.js").Media | null)[] | undefined;
         thread?: string | undefined;
         temp_id: string;
         to?: string;

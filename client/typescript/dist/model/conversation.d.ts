@@ -61,8 +61,10 @@ export class Conversation {
     keptByServer: import("../schemas.generated.js").Kept;
     /** @type {import("./fields.js").Keeping | null} what the server does not have of `kept` yet */
     keeping: import("./fields.js").Keeping | null;
-    /** A draft that only this device has, because the conversation is encrypted. `kept` includes it. */
+    /** Text of the draft that only this device has: it is secret, too long, or met another device's. `kept` includes it. */
     localDraft: string;
+    /** @type {Record<string, import("./fields.js").DraftDetails | undefined>} by thread; that of the conversation is at "" */
+    draftDetails: Record<string, import("./fields.js").DraftDetails | undefined>;
     loadingOlder: boolean;
     repairing: boolean;
     /** @type {Event[]} messages from notifications, shown until the log has them */
@@ -96,8 +98,10 @@ export class Conversation {
     get unreadMentions(): number;
     /** How this user keeps it, with changes that are still on their way. */
     get kept(): import("../schemas.generated.js").Kept;
-    /** Whether the user hid it, and nothing has come since. */
+    /** Whether the user hid it and nothing has come since, or the back end hides it and the user has no draft in it. */
     get isHidden(): boolean;
+    /** Whether it has `hidden_until_message` and no message. Until its settings are known, an empty one counts too. */
+    get awaitsFirstMessage(): boolean;
     /** Whether there are events before the window that this user may read. */
     get hasOlder(): boolean;
     /** Whether one's role in the group is this one, or above it. No role counts in a closed group. */

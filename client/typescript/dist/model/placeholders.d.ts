@@ -5,12 +5,12 @@
  */
 export function isThumbHash(hash: unknown): hash is string;
 /**
- * A message's attachments, each with its placeholder if that is well-formed.
+ * A message's attachments, each with its `media`, and its placeholder if that is well-formed.
  * @returns {Content["attachments"]}
  */
-export function attachmentsOf({ attachments, placeholders }: Content): Content["attachments"];
+export function attachmentsOf({ attachments, placeholders, media }: Content): Content["attachments"];
 /**
- * A command's data as a cluster of this level takes it. A placeholder would reveal an encrypted picture.
+ * A command's data as a cluster of this level takes it. Beside ciphertext, these details would reveal what it hides.
  * @template {Content} Data
  * @param {Data} data
  * @param {number} level

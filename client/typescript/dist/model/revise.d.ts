@@ -25,10 +25,10 @@ export function emptied(message: Event, atMs: number): Event;
 export function withoutContent(event: Event): Event;
 /**
  * The content that stays when an edit replaces a message's text.
- * @param {Event} message
+ * @param {import("../protocol.js").Content} message
  * @returns {import("../protocol.js").Content}
  */
-export function keptByEdit(message: Event): import("../protocol.js").Content;
+export function keptByEdit(message: import("../protocol.js").Content): import("../protocol.js").Content;
 /**
  * The reactions after one more, or one less, in the order in which the server gives them.
  * @param {Reaction[]} reactions

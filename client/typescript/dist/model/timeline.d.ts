@@ -31,9 +31,10 @@ export function excerpt(events: Event[], conversation: Conversation, outgoing: O
  * @param {Conversation} conversation
  * @param {Outgoing[]} outgoing
  * @param {string} me
+ * @param {string[]} [formerIds]
  * @returns {LineItem | ChangeItem | MessageItem | null}
  */
-export function newestItem(conversation: Conversation, outgoing: Outgoing[], me: string): LineItem | ChangeItem | MessageItem | null;
+export function newestItem(conversation: Conversation, outgoing: Outgoing[], me: string, formerIds?: string[]): LineItem | ChangeItem | MessageItem | null;
 /** Whether an event has a place of its own; others show by what they change. */
 export function isShown(event: Event): boolean;
 /**
@@ -141,11 +142,22 @@ export type MessageItem = {
     attachments: import("../protocol.js").Content["attachments"] & {};
     reactions: import("../protocol.js").Reaction[];
     /**
-     * what it answers; without an event where that is not held
+     * as its sender wrote it
+     */
+    custom?: import("../schemas.generated.js").Custom | undefined;
+    /**
+     * only the back end can write it
+     */
+    appData?: import("../schemas.generated.js").Custom | undefined;
+    link?: import("../schemas.generated.js").Link | undefined;
+    /**
+     * what it answers; without an event where that is
+     * not held
      */
     quote: {
         id: string;
         event: Event | null;
+        seq?: number;
     } | null;
     /**
      * id of the message under which it is a reply

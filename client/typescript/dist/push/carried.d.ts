@@ -1,7 +1,13 @@
 export class Carried {
     constructor(core: import("../client/core.js").Core);
     load(): Promise<void>;
-    take({ type, conversationId: id, userId, eventId, seq, event }: import("./payload.js").PushData): void;
+    /**
+     * @param {import("./payload.js").PushData} data
+     * @param {string} [title]
+     */
+    take({ type, conversationId: id, userId, eventId, seq, event }: import("./payload.js").PushData, title?: string): void;
+    /** Only until the server has answered. */
+    titleOf(id: string): string | undefined;
     clear(): void;
     #private;
 }

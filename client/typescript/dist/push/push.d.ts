@@ -30,8 +30,13 @@ export class Push {
      * Takes in a notification, so that its conversation opens with its message, even offline. Returns `null` if the
      * notification is not Tertulia's, or is another user's.
      * @param {unknown} payload as for `parseNotification`
+     * @param {{ title?: string }} [shown] its title, which names the conversation until the client knows better
      */
-    take(payload: unknown): import("./payload.js").PushData | null;
+    take(payload: unknown, { title }?: {
+        title?: string;
+    }): import("./payload.js").PushData | null;
+    /** The title of a conversation's latest notification. Views show it while they have no other. */
+    titleOf(conversationId: string): string | undefined;
     /** Called by `client.wipe`. */
     wipe(): Promise<void>;
     #private;

@@ -1,4 +1,4 @@
-/** A message's text and the names of its files. */
+/** A message's text, the names of its files, and the text of its link card. */
 export function searchedText(event: import("../protocol.js").Event): string;
 /** Each word follows a space, so a substring that begins with a space matches the beginning of a word. */
 export function wordsOf(text: string): string;

@@ -3,7 +3,13 @@
 /** @typedef {import("./view.js").ExpireAt} ExpireAt */
 /** @typedef {ReturnType<typeof rowOf>} ConversationRow */
 /** @typedef {ReturnType<typeof infoOf>} ConversationInfo */
-/** @typedef {{ items: ConversationRow[], archivedCount: number, isLoading: boolean }} ConversationList */
+/**
+ * @typedef {object} ConversationList
+ * @property {ConversationRow[]} items
+ * @property {number} archivedCount
+ * @property {number} [archivedUnread] what the archived conversations add to the badge
+ * @property {boolean} isLoading
+ */
 /**
  * Pinned conversations first, then the most recent. Hidden ones are left out.
  * @param {Client} client
@@ -35,6 +41,10 @@ export type ConversationInfo = ReturnType<typeof infoOf>;
 export type ConversationList = {
     items: ConversationRow[];
     archivedCount: number;
+    /**
+     * what the archived conversations add to the badge
+     */
+    archivedUnread?: number | undefined;
     isLoading: boolean;
 };
 /**
@@ -43,7 +53,7 @@ export type ConversationList = {
  * @param {ExpireAt} expireAt
  */
 declare function rowOf(client: Client, conversation: Conversation, expireAt: ExpireAt): {
-    preview: import("../model/timeline.js").MessageItem | import("../model/timeline.js").LineItem | import("../model/timeline.js").ChangeItem | null;
+    preview: import("../model/timeline.js").LineItem | import("../model/timeline.js").ChangeItem | import("../model/timeline.js").MessageItem | null;
     atMs: number;
     unread: number;
     mentions: number;
@@ -51,12 +61,15 @@ declare function rowOf(client: Client, conversation: Conversation, expireAt: Exp
     draft: string;
     typing: string[];
     isOnline: boolean;
-    title: string | undefined;
+    hasFailures?: boolean;
     avatarUrl: string | undefined;
     type: string;
     isMuted: boolean;
     isPinned: boolean;
     isArchived: boolean;
+    title: string | undefined;
+    subtitle?: string;
+    isTitleLoading?: boolean;
     id: string;
     conversation: import("../model/conversation.js").Conversation;
     kind: "direct" | "group" | "large_group" | null;
@@ -71,27 +84,31 @@ declare function rowOf(client: Client, conversation: Conversation, expireAt: Exp
  */
 declare function infoOf(client: Client, conversation: Conversation, expireAt: ExpireAt): {
     may: {
+        mentionAll: boolean;
+        moderate: boolean;
+        pin?: boolean;
         write: boolean;
         add: boolean;
         change: boolean;
-        mentionAll: boolean;
-        moderate: boolean;
     };
     needsEncryption?: boolean;
+    appData?: import("../protocol.js").Custom;
     isBlocked: boolean;
-    readOnly: "left" | "merged" | "closed" | "role" | "blocked" | "not_opened" | null;
+    readOnly: "left" | "blocked" | "merged" | "closed" | "role" | "not_opened" | null;
     exists: boolean;
     isMember: boolean;
     role: import("../schemas.generated.js").RoleName | null;
     memberCount: number | null;
     settings: import("../schemas.generated.js").ConversationSettings;
     slowModeS: number;
-    title: string | undefined;
     avatarUrl: string | undefined;
     type: string;
     isMuted: boolean;
     isPinned: boolean;
     isArchived: boolean;
+    title: string | undefined;
+    subtitle?: string;
+    isTitleLoading?: boolean;
     id: string;
     conversation: import("../model/conversation.js").Conversation;
     kind: "direct" | "group" | "large_group" | null;

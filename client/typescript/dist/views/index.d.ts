@@ -1,12 +1,16 @@
+export { lookUpView } from "./look-up.js";
 export { messagesView } from "./messages.js";
+export { messageOf } from "./quotes.js";
 export { share } from "./share.js";
 export { showing } from "./showing.js";
 export { select } from "./view.js";
 export type ConversationInfo = import("./conversations.js").ConversationInfo;
 export type ConversationList = import("./conversations.js").ConversationList;
 export type ConversationRow = import("./conversations.js").ConversationRow;
+export type LookUpState = import("./look-up.js").LookUpState;
 export type Messages = import("./messages.js").Messages;
 export type MessageRow = import("./rows.js").MessageRow;
+export type Quoted = import("./rows.js").Quoted;
 export type RepliesRow = import("./rows.js").RepliesRow;
 export type Row = import("./rows.js").Row;
 export type View<T> = import("./view.js").View<T>;

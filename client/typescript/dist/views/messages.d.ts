@@ -9,7 +9,8 @@ export function messagesView(client: import("../client/client.js").Client, id: s
     dayOf?: (ms: number) => number;
 }): {
     loadOlder: () => Promise<void>;
-    reach: (messageId: string) => Promise<string | null>;
+    locate: (messageId: string) => Promise<number | null>;
+    reach: (messageId: string, knownSeq?: number, eventsMax?: number) => Promise<string | null>;
     /**
      * the listener is called when there is a new snapshot
      */

@@ -110,7 +110,8 @@ fn check_waveform(text: &str) -> Result<(), ErrorReply> {
     }
 }
 
-#[cfg(all(test, feature = "v0_4"))]
+#[cfg(test)]
+#[cfg(feature = "v0_4")]
 mod tests {
     use serde_json::{Value, json};
 

@@ -1,0 +1,49 @@
+export function quotesOf(client: Client, conversation: Conversation): Quotes;
+/**
+ * A message as an item, decrypted and with its unsent changes. `null` until it is fetched, and once it has disappeared.
+ * @param {Client} client
+ * @param {Conversation} conversation
+ * @param {string} id
+ * @param {() => void} [loaded] with this, a missing message is fetched, and it is called then
+ */
+export function messageOf(client: Client, conversation: Conversation, id: string, loaded?: () => void): import("../model/timeline.js").MessageItem | null;
+/**
+ * Fetches what these rows quote.
+ * @param {Client} client
+ * @param {Conversation} conversation
+ * @param {import("./rows.js").Row[]} rows
+ * @param {() => void} loaded
+ */
+export function loadQuotes(client: Client, conversation: Conversation, rows: import("./rows.js").Row[], loaded: () => void): void;
+export type Client = import("../client/client.js").Client;
+export type Conversation = import("../model/conversation.js").Conversation;
+export type Event = import("../protocol.js").Event;
+export type Entry = {
+    /**
+     * `null` if the user cannot read it, or it is not on the device
+     */
+    event: Event | null;
+    /**
+     * the window's events up to this one are applied to it
+     */
+    asOf: number;
+    /**
+     * the server has answered. Otherwise the next connection asks again
+     */
+    isConfirmed: boolean;
+};
+declare class Quotes {
+    constructor(client: Client, conversation: Conversation);
+    /** The message as it is now, if it is in the window or was fetched. */
+    find(id: string): import("../protocol.js").Event | null;
+    /**
+     * Fetches some of those that are missing, and then calls `loaded`, which should ask again.
+     * @param {string[]} ids
+     * @param {() => void} loaded
+     */
+    want(ids: string[], loaded: () => void): void;
+    /** Resolves with the message, from the disk or the server; with `null` if it cannot be had. */
+    load(id: string): Promise<import("../protocol.js").Event | null>;
+    #private;
+}
+export {};
