@@ -140,8 +140,12 @@ for (const [where, later] of [
     const items = client.outgoing(conversation);
     assert.deepEqual(await Promise.all(items.map(outcome)), ["encrypted", "encrypted"]);
     assert.equal(await outcome(await client.retry(items[1])), "encrypted");
-    await flushed(conversation);
     await client.stop();
+    // A draft waits for the list.
+    delete answers.sync;
+    const synced = await connect(await open());
+    await flushed(synced.direct(ANA));
+    await synced.stop();
     const again = await open();
     const texts = again.outgoing(conversation).map(({ data }) => data.content);
     assert.deepEqual([...texts, again.direct(ANA).kept.draft], ["secret message", "secret edit", "secret draft"]);

@@ -60,8 +60,9 @@ for (const [name, steps] of Object.entries(VECTORS)) {
       const wanted = { shows: step.shows, unread: step.unread, sent: step.sent ?? [] };
       const seen = () => {
         const items = client.conversation(ID) ? client.timeline(client.conversation(ID)) : [];
+        const messages = items.filter((it) => it.type === "message");
         return {
-          shows: items.filter((it) => it.type === "message").map(shown),
+          shows: messages.sort((a, b) => (a.state === "failed") - (b.state === "failed")).map(shown),
           unread: "unread" in step ? client.unreadTotal : undefined,
           sent: server.heardOf("dm:send").map(({ data }) => data.temp_id),
         };
