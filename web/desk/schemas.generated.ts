@@ -44,6 +44,10 @@ export type ConversationPreview = {
     unread_visible: number;
     /** How many of `unread_visible` mention the user, or all members. */
     unread_mentions: number;
+    /** From the conversation's settings. */
+    title?: string;
+    /** From the conversation's settings. */
+    hidden_until_message?: boolean;
 };
 
 /** One row of the conversation list. */
@@ -84,7 +88,7 @@ export type ConversationRow = {
     preview?: ConversationPreview;
 };
 
-/** A conversation's settings, shared by all members. A direct conversation uses only `pinned`, `custom`, its timer, its retention, `type`, `closed` and `closed_reason`. */
+/** A conversation's settings, shared by all members. A direct conversation uses only `pinned`, `custom`, its timer, its retention, `picture_url`, and those that only the back end sets. */
 export type ConversationSettings = {
     /** The event that last changed the settings. Of two copies, the one with the higher `seq` is newer. */
     seq: number;
@@ -100,7 +104,7 @@ export type ConversationSettings = {
     key?: string;
     /** The group's description: up to 2,048 bytes, which may have line breaks. */
     description: string;
-    /** The group's picture: an http or https URL of up to 2,048 bytes; empty for none. */
+    /** The picture: an http or https URL of up to 2,048 bytes; empty for none. In a direct conversation only the back end sets it. */
     picture_url: string;
     /** The lowest role that may send and edit. `admin` makes an announcement group; members can still react. */
     who_writes: RoleName;
@@ -132,6 +136,14 @@ export type ConversationSettings = {
     slow_mode_s: number;
     /** What those who join from now on can read: the events since they joined, or all. */
     history: HistoryAccess;
+    /** What a direct conversation is about: one line of up to 128 bytes. Only the back end sets it. */
+    title?: string;
+    /** Data that only the app's back end can write. */
+    app_data?: Custom;
+    /** Whether users can change no setting and no name. They can still pin. Only the back end sets it. */
+    locked?: boolean;
+    /** Whether lists leave the conversation out while its `last_message_no` is 0. Only the back end sets it. */
+    hidden_until_message?: boolean;
 };
 
 /** The app's own JSON object: up to 4,096 bytes, nested up to 8 deep. */
@@ -231,6 +243,12 @@ export type Event = {
     forwarded_from?: ForwardedFrom;
     /** The app's own data, stored and delivered unchanged. */
     custom?: Custom;
+    /** Data that only the app's back end can write. An edit without it keeps it. */
+    app_data?: Custom;
+    /** For each attachment, what a player needs to know about it, or null. Not with `ciphertext`. */
+    media?: (Media | null)[];
+    /** A card for a link. The server never fetches the page. Not with `ciphertext`. */
+    link?: Link;
     /** In `history`: when the message was last edited. It has its newest content. */
     edited_at_ms?: number;
     /** In `history`: when the message was deleted, disappeared or expired. It has no content. */
@@ -340,6 +358,18 @@ export type Kept = {
     cleared_seq: number;
 };
 
+/** A card for a link. */
+export type Link = {
+    /** An http or https URL of up to 2,048 bytes. Show its host, because the sender chooses the other fields freely. */
+    url: string;
+    /** One line of 1 to 256 bytes. */
+    title: string;
+    /** Up to 1,024 bytes. */
+    description?: string;
+    /** The index of the attachment that is the card's picture. */
+    picture?: number;
+};
+
 /** A sanction, and whether it is in force now. */
 export type ListedSanction = {
     sanction_id: string;
@@ -369,6 +399,14 @@ export type ListedSession = {
     connected: boolean;
     /** Whether it is the caller's own. */
     current: boolean;
+};
+
+/** What a player needs to know about an attachment. */
+export type Media = {
+    /** Base64 of up to 64 levels from 0 to 255. It makes the file a voice message. */
+    waveform?: string;
+    /** The index of the video that this picture stands for. */
+    thumbnail_of?: number;
 };
 
 export type MemberRole = {

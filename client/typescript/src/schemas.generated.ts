@@ -87,7 +87,7 @@ export type ConversationRow = {
     preview?: ConversationPreview;
 };
 
-/** A conversation's settings, shared by all members. A direct conversation uses only `pinned`, `custom`, its timer, its retention, `type`, `closed` and `closed_reason`. */
+/** A conversation's settings, shared by all members. A direct conversation uses only `pinned`, `custom`, its timer, its retention, `picture_url`, and those that only the back end sets. */
 export type ConversationSettings = {
     /** The event that last changed the settings. Of two copies, the one with the higher `seq` is newer. */
     seq: number;
@@ -103,7 +103,7 @@ export type ConversationSettings = {
     key?: string;
     /** The group's description: up to 2,048 bytes, which may have line breaks. */
     description: string;
-    /** The group's picture: an http or https URL of up to 2,048 bytes; empty for none. */
+    /** The picture: an http or https URL of up to 2,048 bytes; empty for none. In a direct conversation only the back end sets it. */
     picture_url: string;
     /** The lowest role that may send and edit. `admin` makes an announcement group; members can still react. */
     who_writes: RoleName;
@@ -135,13 +135,13 @@ export type ConversationSettings = {
     slow_mode_s: number;
     /** What those who join from now on can read: the events since they joined, or all. */
     history: HistoryAccess;
-    /** What a direct conversation is about. Only the back end sets it. */
+    /** What a direct conversation is about: one line of up to 128 bytes. Only the back end sets it. */
     title?: string;
     /** Data that only the app's back end can write. */
     app_data?: Custom;
     /** Whether users can change no setting and no name. They can still pin. Only the back end sets it. */
     locked?: boolean;
-    /** Whether lists leave the conversation out while it has no message. Only the back end sets it. */
+    /** Whether lists leave the conversation out while its `last_message_no` is 0. Only the back end sets it. */
     hidden_until_message?: boolean;
 };
 
@@ -149,6 +149,11 @@ export type ConversationSettings = {
 export type Custom = {
     [key: string]: unknown;
 };
+
+/**
+ * The error codes of this release. A later server may send others.
+ */
+export type ErrorCode = "bad_frame" | "bad_request" | "unknown_type" | "not_expected" | "unauthorized" | "token_expired" | "client_outdated" | "not_found" | "conflict" | "blocked" | "forbidden" | "no_change" | "limit_reached" | "rate_limited" | "overloaded" | "unavailable" | "internal";
 
 export type ErrorReply = {
     code: string;
@@ -206,9 +211,9 @@ export type Event = {
     custom?: Custom;
     /** Data that only the app's back end can write. An edit without it keeps it. */
     app_data?: Custom;
-    /** For each attachment, what a player needs to know about it, or null. */
+    /** For each attachment, what a player needs to know about it, or null. Not with `ciphertext`. */
     media?: (Media | null)[];
-    /** A card for a link. The server never fetches the page. */
+    /** A card for a link. The server never fetches the page. Not with `ciphertext`. */
     link?: Link;
     /** In `history`: when the message was last edited. It has its newest content. */
     edited_at_ms?: number;
@@ -347,6 +352,18 @@ export type KeptChange = {
     cleared_seq?: number;
 };
 
+/** A card for a link. */
+export type Link = {
+    /** An http or https URL of up to 2,048 bytes. Show its host, because the sender chooses the other fields freely. */
+    url: string;
+    /** One line of 1 to 256 bytes. */
+    title: string;
+    /** Up to 1,024 bytes. */
+    description?: string;
+    /** The index of the attachment that is the card's picture. */
+    picture?: number;
+};
+
 /** A sign-in that is connected, receives push notifications, or is the caller's own. */
 export type ListedSession = {
     /** Stays the same across connections, unlike the `session_id` of `welcome`. */
@@ -361,6 +378,14 @@ export type ListedSession = {
     connected: boolean;
     /** Whether it is the caller's own. */
     current: boolean;
+};
+
+/** What a player needs to know about an attachment. */
+export type Media = {
+    /** Base64 of up to 64 levels from 0 to 255. It makes the file a voice message. */
+    waveform?: string;
+    /** The index of the video that this picture stands for. */
+    thumbnail_of?: number;
 };
 
 /** A member and their watermarks. Others' watermarks are 0 in a large group, and between users with a block. */
@@ -418,9 +443,9 @@ export type MessageContent = {
     custom?: Custom;
     /** Data that only the app's back end can write. An edit without it keeps it. */
     app_data?: Custom;
-    /** For each attachment, what a player needs to know about it, or null. */
+    /** For each attachment, what a player needs to know about it, or null. Not with `ciphertext`. */
     media?: (Media | null)[];
-    /** A card for a link. The server never fetches the page. */
+    /** A card for a link. The server never fetches the page. Not with `ciphertext`. */
     link?: Link;
 };
 
@@ -519,6 +544,10 @@ export type ScheduledMessage = {
     failed?: string;
     /** The message, in a form that can be scheduled again. */
     message: SendMessage;
+    /** The message's `media`, which clients of 0.3.0 would refuse inside it. Put it back to schedule the message again. */
+    media?: (Media | null)[];
+    /** The message's `link`, likewise. */
+    link?: Link;
 };
 
 /** `dm:send`: sends a message. Give exactly one of `conversation_id` and `to`. Give either `content` or the five encryption fields; a message with attachments may have neither. */
@@ -557,9 +586,9 @@ export type SendMessage = {
     custom?: Custom;
     /** Data that only the app's back end can write. An edit without it keeps it. */
     app_data?: Custom;
-    /** For each attachment, what a player needs to know about it, or null. */
+    /** For each attachment, what a player needs to know about it, or null. Not with `ciphertext`. */
     media?: (Media | null)[];
-    /** A card for a link. The server never fetches the page. */
+    /** A card for a link. The server never fetches the page. Not with `ciphertext`. */
     link?: Link;
     /** The first message of the thread that this message replies in. Ignored in an edit. */
     thread?: string;
@@ -584,7 +613,7 @@ export type SessionLimits = {
 export type SettingsChange = {
     /** The group's description: up to 2,048 bytes, which may have line breaks. */
     description?: string;
-    /** The group's picture: an http or https URL of up to 2,048 bytes; empty for none. */
+    /** The picture: an http or https URL of up to 2,048 bytes; empty for none. In a direct conversation only the back end sets it. */
     picture_url?: string;
     /** The lowest role that may send and edit. `admin` makes an announcement group; members can still react. */
     who_writes?: RoleName;
@@ -616,13 +645,13 @@ export type SettingsChange = {
     slow_mode_s?: number;
     /** What those who join from now on can read: the events since they joined, or all. */
     history?: HistoryAccess;
-    /** What a direct conversation is about. Only the back end sets it. */
+    /** What a direct conversation is about: one line of up to 128 bytes. Only the back end sets it. */
     title?: string;
     /** Data that only the app's back end can write. */
     app_data?: Custom;
     /** Whether users can change no setting and no name. They can still pin. Only the back end sets it. */
     locked?: boolean;
-    /** Whether lists leave the conversation out while it has no message. Only the back end sets it. */
+    /** Whether lists leave the conversation out while its `last_message_no` is 0. Only the back end sets it. */
     hidden_until_message?: boolean;
 };
 
@@ -673,6 +702,14 @@ export type Timer = {
  */
 export type TimerStart = "sending" | "reading";
 
+/** What the server accepts as attachments. */
+export type UploadRules = {
+    /** The largest file. */
+    max_bytes: number;
+    /** Media types, and patterns such as `image/*`. */
+    content_types: string[];
+};
+
 export type Welcome = {
     /** The signed-in user. */
     user: Profile;
@@ -694,7 +731,7 @@ export type Welcome = {
     users_create_groups?: boolean;
     /** The cluster's level when the session began. A server refuses fields and commands that it does not know, so use those of level 8 only from 8 on. Servers up to 0.2.0 omit it. */
     level?: number;
-    /** What the server accepts as attachments. Absent if it stores none, or is older. */
+    /** What the server accepts as attachments. Absent if it stores none, and up to 0.3.0. */
     uploads?: UploadRules;
 };
 
@@ -702,29 +739,3 @@ export type Welcome = {
  * Who may add a user to groups. Blocked users never may, and the app's back end always may.
  */
 export type WhoAddsMe = "everybody" | "contacts" | "nobody";
-
-/** A card for a link. */
-export type Link = {
-    url: string;
-    title: string;
-    description?: string;
-    /** The index of the attachment that is the card's picture. */
-    picture?: number;
-};
-
-/** What a player needs to know about an attachment. */
-export type Media = {
-    /** Base64 of up to 64 levels from 0 to 255. It makes the file a voice message. */
-    waveform?: string;
-    /** The index of the video that this picture stands for. */
-    thumbnail_of?: number;
-};
-
-/** What the server accepts as attachments. */
-export type UploadRules = {
-    max_bytes: number;
-    content_types: string[];
-};
-
-/** The error codes of this release. A later server may send others. */
-export type ErrorCode = "bad_frame" | "bad_request" | "unknown_type" | "not_expected" | "unauthorized" | "token_expired" | "client_outdated" | "not_found" | "conflict" | "blocked" | "forbidden" | "no_change" | "limit_reached" | "rate_limited" | "overloaded" | "unavailable" | "internal";

@@ -221,6 +221,22 @@ class Invitation(TypedDict):
     expires_at_ms: int
 
 
+class _Link(TypedDict):
+    url: str
+    """An http or https URL of up to 2,048 bytes. Show its host, because the sender chooses the other fields freely."""
+    title: str
+    """One line of 1 to 256 bytes."""
+
+
+class Link(_Link, total=False):
+    """A card for a link."""
+
+    description: str
+    """Up to 1,024 bytes."""
+    picture: int
+    """The index of the attachment that is the card's picture."""
+
+
 class _ListedSession(TypedDict):
     sign_in_id: str
     """Stays the same across connections, unlike the `session_id` of `welcome`."""
@@ -239,6 +255,19 @@ class ListedSession(_ListedSession, total=False):
     """From `hello`, or from the push registration. Absent for a caller that only uses REST."""
     version: str
     """From the same source as `platform`."""
+
+
+class _Media(TypedDict):
+    pass
+
+
+class Media(_Media, total=False):
+    """What a player needs to know about an attachment."""
+
+    waveform: str
+    """Base64 of up to 64 levels from 0 to 255. It makes the file a voice message."""
+    thumbnail_of: int
+    """The index of the video that this picture stands for."""
 
 
 Merged = TypedDict(
@@ -447,7 +476,7 @@ class _ConversationSettings(TypedDict):
     description: str
     """The group's description: up to 2,048 bytes, which may have line breaks."""
     picture_url: str
-    """The group's picture: an http or https URL of up to 2,048 bytes; empty for none."""
+    """The picture: an http or https URL of up to 2,048 bytes; empty for none. In a direct conversation only the back end sets it."""
     who_writes: RoleName
     """The lowest role that may send and edit. `admin` makes an announcement group; members can still react."""
     who_adds: RoleName
@@ -481,7 +510,7 @@ class _ConversationSettings(TypedDict):
 
 
 class ConversationSettings(_ConversationSettings, total=False):
-    """A conversation's settings, shared by all members. A direct conversation uses only `pinned`, `custom`, its timer, its retention, `type`, `closed` and `closed_reason`."""
+    """A conversation's settings, shared by all members. A direct conversation uses only `pinned`, `custom`, its timer, its retention, `picture_url`, and those that only the back end sets."""
 
     had_read_timers: bool
     """Whether timers here have ever been counted from reading."""
@@ -489,6 +518,14 @@ class ConversationSettings(_ConversationSettings, total=False):
     """Set if a merge of accounts has closed this direct conversation: the one that continues it."""
     key: str
     """The key with which the back end has opened this direct conversation. Address it by its id, and not by `to`."""
+    title: str
+    """What a direct conversation is about: one line of up to 128 bytes. Only the back end sets it."""
+    app_data: dict[str, Any]
+    """Data that only the app's back end can write."""
+    locked: bool
+    """Whether users can change no setting and no name. They can still pin. Only the back end sets it."""
+    hidden_until_message: bool
+    """Whether lists leave the conversation out while its `last_message_no` is 0. Only the back end sets it."""
 
 
 class _Device(TypedDict):
@@ -702,6 +739,12 @@ class Event(_Event, total=False):
     """The sender and time of the original. The server does not check them."""
     custom: dict[str, Any]
     """The app's own data, stored and delivered unchanged."""
+    app_data: dict[str, Any]
+    """Data that only the app's back end can write. An edit without it keeps it."""
+    media: list[Media | None]
+    """For each attachment, what a player needs to know about it, or null. Not with `ciphertext`."""
+    link: Link
+    """A card for a link. The server never fetches the page. Not with `ciphertext`."""
     edited_at_ms: int
     """In `history`: when the message was last edited. It has its newest content."""
     deleted_at_ms: int
@@ -785,6 +828,10 @@ class ConversationPreview(_ConversationPreview, total=False):
     key: str
     """From the conversation's settings."""
     closed: bool
+    """From the conversation's settings."""
+    title: str
+    """From the conversation's settings."""
+    hidden_until_message: bool
     """From the conversation's settings."""
 
 

@@ -2,7 +2,12 @@
 
 use std::ops::Range;
 
-use ratatui::{Frame, layout::Rect, style::Style, text::Line};
+use ratatui::{
+    Frame,
+    layout::Rect,
+    style::Style,
+    text::{Line, Span},
+};
 use tertulia_client::{ClientEventKind, Message, MessageId};
 
 use super::{
