@@ -38,7 +38,10 @@ export function AccountProvider({ children }: { children: ReactNode }) {
   const account = useMemo(
     (): Account => ({
       user: user ?? null,
-      setUser: (to) => void (to ? Storage.setItem("user", to) : Storage.removeItem("user")).then(() => setUser(to)),
+      setUser(to) {
+        setUser(to);
+        void (to ? Storage.setItem("user", to) : Storage.removeItem("user"));
+      },
       async post(path, body = {}) {
         const headers = { "content-type": "application/json", authorization: `Bearer ${user}` };
         const response = await fetch(`${API}/api${path}`, { method: "POST", headers, body: JSON.stringify(body) });

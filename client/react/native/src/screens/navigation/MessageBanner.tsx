@@ -70,8 +70,9 @@ export function Banners({ onOpen }: { onOpen: OpenChat }) {
     setEvent(arrived);
   });
   useClientEvent("change", () => {
-    const isDeleted = event && chat?.conversation.log.find(event.id)?.deleted_at_ms !== undefined;
-    if (isDeleted || client.shown?.id === event?.conversation_id) setEvent(null);
+    if (!event) return;
+    const isDeleted = chat?.conversation.log.find(event.id)?.deleted_at_ms !== undefined;
+    if (isDeleted || client.shown?.id === event.conversation_id) setEvent(null);
   });
   useEffect(() => {
     const timer = event && setTimeout(() => setEvent(null), SHOWN_MS);
