@@ -35,7 +35,9 @@ test("the README's commands build it", { skip: Boolean(TERTULIA_KEEP_EXPORT) }, 
   await run(lines.slice(0, -1).join("\n"), APP, { npm_config_prefer_offline: "true", npm_config_audit: "false" });
   // Metro's cache would keep the address of an earlier run's cluster.
   appendFileSync(join(APP, "chat.tsx"), `// ${TERTULIA_URL}\n`);
-  await run(`npx tsc --noEmit; ${lines.at(-1)}`, APP, { EXPO_PUBLIC_TERTULIA_URL: TERTULIA_URL });
+  await run(`npx tsc --noEmit; npx tsc --noEmit --project server; ${lines.at(-1)}`, APP, {
+    EXPO_PUBLIC_TERTULIA_URL: TERTULIA_URL,
+  });
 });
 
 async function startBackEnd(t) {

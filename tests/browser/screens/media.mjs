@@ -21,6 +21,8 @@ export const scenes = {
     assert.ok(first.attachments[0].duration_ms >= 6000, "the cancelled one was not sent");
     assert.ok(new Set(Buffer.from(first.media[0].waveform, "base64")).size > 1, "the waveform has the beeps");
 
+    const play = phone.button(/^Play, Voice message/);
+    await play.waitFor();
     await phone.goOffline();
     await phone.tap("Record a voice message");
     await phone.page
@@ -34,7 +36,6 @@ export const scenes = {
     await phone.goOnline();
     await omar.event(ana, (it) => it.media && it.seq > first.seq);
 
-    const play = phone.button(/^Play, Voice message/);
     await play.nth(1).click();
     await phone.plays("audio");
     await phone.role("slider", "Position").first().click();

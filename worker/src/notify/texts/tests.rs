@@ -91,7 +91,7 @@ fn a_direct_conversation_shows_its_title_unless_previews_are_hidden() {
 #[test]
 fn markup_is_removed_before_the_text_is_cut_unless_that_is_turned_off() {
     let receipt = text(&format!("[Your receipt](https://example.org/{}) is **ready**", "x".repeat(200)));
-    assert_eq!(shown(&json!({}), None, Some("Ana"), Some(&receipt)), "Ana | Your receipt is ready");
+    assert_eq!(shown(&json!({}), None, Some("Ana"), Some(&receipt)), "Ana | Your receipt (example.org) is ready");
     assert_eq!(shown(&json!({ "plain_text": false }), None, Some("Ana"), Some(&text("**a**"))), "Ana | **a**");
 }
 
