@@ -54,7 +54,8 @@ async fn every_provider_is_reached_and_expos_receipts_outlive_a_worker() {
     let settled = async || cluster.metric(worker, "tertulia_worker_push_results_total").await;
     becomes("settled receipts", 4.0_f64, settled).await;
     assert_eq!(stage.devices(&bea).await, 5, "only the device that did not register again is retired");
-    let attempts = String::from_utf8(cluster.ctl(&["push", "attempts", &bea.user.to_string()]).stdout).unwrap();
-    assert!(attempts.contains("Expo: InvalidCredentials") && !attempts.contains("PushToken["), "{attempts}");
+    let attempts = || String::from_utf8(cluster.ctl(&["push", "attempts", &bea.user.to_string()]).stdout).unwrap();
+    becomes("the refusal's record", true, async || attempts().contains("Expo: InvalidCredentials")).await;
+    assert!(!attempts().contains("PushToken["));
     cluster.assert_no_errors();
 }
