@@ -14,10 +14,10 @@ export class OutgoingFiles {
      * @param {string} id of the conversation
      * @param {import("../protocol.js").NewMessage} content
      * @param {NewFile[]} files
-     * @param {(content: object, uploads?: Upload[]) => Promise<Outgoing>} add
+     * @param {(uploads?: Upload[], content?: object) => Promise<Outgoing>} add gets the content if it has changed
      * @returns {Promise<Outgoing>}
      */
-    queue(id: string, content: import("../protocol.js").NewMessage, files: NewFile[], add: (content: object, uploads?: Upload[]) => Promise<Outgoing>): Promise<Outgoing>;
+    queue(id: string, content: import("../protocol.js").NewMessage, files: NewFile[], add: (uploads?: Upload[], content?: object) => Promise<Outgoing>): Promise<Outgoing>;
     /** Follows the outbox, which other windows change too. */
     review(): Promise<void[]>;
     sent({ data, uploads }: Outgoing, event: import("../protocol.js").Event): void;

@@ -8,7 +8,7 @@ export class Uploader {
     review(): void;
     /** Resolves with the command's data. Rejects with `lost` if the next connection should go on with it. */
     upload(item: Outgoing): Promise<{
-        attachments: import("../protocol.js").Attachment[] | undefined;
+        attachments: import("../protocol.js").Attachment[];
         link?: import("../schemas.generated.js").Link | undefined;
         content?: string | undefined;
         ciphertext?: string | undefined;

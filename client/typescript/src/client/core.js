@@ -343,14 +343,14 @@ export class Core {
     const condition = ifLastMessageNo !== undefined && { if_last_message_no: ifLastMessageNo };
     const checked = withCheckedLink(message);
     const { files = [], ...content } = checked;
-    const add = (/** @type {object} */ fields, /** @type {import("../files/types.js").Upload[] | undefined} */ uploads = undefined) =>
-      this.add(conversation, "dm:send", { ...target, ...fields, ...condition }, tempId, undefined, uploads);
     // An encryption describes the files that it has uploaded in the same field.
     const isSealed = files.some((it) => "attachment_key" in it);
     const [fields, fresh] = isSealed ? [checked, []] : [content, [...files]];
+    const add = (/** @type {import("../files/types.js").Upload[] | undefined} */ uploads = undefined, /** @type {object} */ sent = fields) =>
+      this.add(conversation, "dm:send", { ...target, ...sent, ...condition }, tempId, undefined, uploads);
     if (this.files) return this.files.outgoing.queue(conversation.id, fields, fresh, add);
     if (fresh.length > 0 || typeof content.link?.picture === "object") throw new TypeError("files need the option `files`");
-    return add(fields);
+    return add();
   }
 
   /**

@@ -49,16 +49,14 @@ export class OutgoingFiles {
    * @param {string} id of the conversation
    * @param {import("../protocol.js").NewMessage} content
    * @param {NewFile[]} files
-   * @param {(content: object, uploads?: Upload[]) => Promise<Outgoing>} add
+   * @param {(uploads?: Upload[], content?: object) => Promise<Outgoing>} add gets the content if it has changed
    * @returns {Promise<Outgoing>}
    */
   queue(id, content, files, add) {
     const earlier = this.#copying.get(id);
     const hasFiles = files.length > 0 || typeof content.link?.picture === "object";
-    if (!earlier && !hasFiles) return add(content);
-    const queued = Promise.resolve(earlier).then(() =>
-      hasFiles ? this.#addWith(id, content, files, add) : add(content),
-    );
+    if (!earlier && !hasFiles) return add();
+    const queued = Promise.resolve(earlier).then(() => (hasFiles ? this.#addWith(id, content, files, add) : add()));
     const done = () => {
       if (this.#copying.get(id) === last) this.#copying.delete(id);
       this.#core.changed();
@@ -97,9 +95,9 @@ export class OutgoingFiles {
       if (link?.picture && typeof link.picture === "object") {
         content = { ...content, link: { ...link, picture: await decorate(link.picture) } };
       }
-      if (uploads.length === 0) return await add(content);
+      if (uploads.length === 0) return await add(undefined, content);
       check();
-      return await add(content, uploads);
+      return await add(uploads, content);
     } catch (error) {
       await Promise.all(uploads.map((it) => this.#cache.removeFile(it.id)));
       throw error;

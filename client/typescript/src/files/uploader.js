@@ -78,8 +78,7 @@ export class Uploader {
       const { placeholder, waveform, thumbnail_of } = more;
       return attachment ? { ...attachment, width, height, duration_ms, placeholder, waveform, thumbnail_of } : [];
     });
-    const attachments = [...(item.data.attachments ?? []), ...uploaded];
-    return { ...item.data, attachments: attachments.length > 0 ? attachments : undefined };
+    return { ...item.data, attachments: [...(item.data.attachments ?? []), ...uploaded] };
   }
 
   async #persist(/** @type {Job} */ job) {

@@ -1,4 +1,4 @@
-import { useEffect, useLayoutEffect, useMemo, useState, useSyncExternalStore, type ReactNode } from "react";
+import { useEffect, useLayoutEffect, useMemo, useState, useSyncExternalStore } from "react";
 import { ClientProvider } from "tertulia-react";
 
 import { Account, identityOf } from "./account";
@@ -13,7 +13,7 @@ const subscribeToNothing = () => noop;
 const noPush = () => NO_PUSH;
 
 /** Opens the user's client, and wires it to the phone's storage, app state, network and notifications. */
-export function TertuliaProvider(props: AnyProviderProps): ReactNode {
+export function TertuliaProvider(props: AnyProviderProps) {
   const account = useAccount(props);
   const { status, session } = useSyncExternalStore(account.subscribe, account.snapshot, account.snapshot);
   const pushState = useSyncExternalStore(
@@ -45,8 +45,8 @@ export function TertuliaProvider(props: AnyProviderProps): ReactNode {
 
   if (!props.embedded && !session) {
     const { error, retry } = status;
-    if (!error || !retry) return props.fallback;
-    if (props.renderError) return props.renderError(error, retry);
+    if (!error || !retry) return <>{props.fallback}</>;
+    if (props.renderError) return <>{props.renderError(error, retry)}</>;
     const texts = textsFor(locale, props.texts);
     return <Notice title={texts.unavailable} detail={error.message} action={texts.retry} onPress={retry} />;
   }

@@ -4,6 +4,8 @@ mod frames;
 mod fuzz;
 mod golden;
 mod hostile;
+#[cfg(feature = "v0_4")]
+mod media;
 mod profile_fields;
 mod round_trips;
 mod samples;
