@@ -15,6 +15,7 @@ import { english, Messenger, Text } from "tertulia-react-native/screens";
 
 import { Server, until } from "../../../../typescript/tests/support/server.mjs";
 import { NativeContext, SessionContext } from "../../src/provider/context";
+import { List } from "../../src/screens/ui/List";
 
 configure({ asyncUtilTimeout: 30_000 });
 
@@ -329,4 +330,15 @@ test("a user's own kind of message has its data while it is unsent, and bad data
   await screen.findByText("Tea or coffee");
   await labelled(/^You: A poll, .*Waiting to be sent$/);
   logged.mockRestore();
+});
+
+test("a row's layout that arrives after the row has left the list is ignored", async () => {
+  const list = (data) => <List data={data} renderItem={({ item }) => <Text>{item}</Text>} />;
+  await show(list(["Omar", "Mei"]));
+  let cell = await screen.findByText("Mei");
+  while (!cell.props.onLayout) cell = cell.parent;
+  const { onLayout } = cell.props;
+  screen.rerender(list(["Omar"]));
+  await waitFor(() => expect(screen.queryByText("Mei")).toBeNull());
+  expect(() => onLayout({ nativeEvent: { layout: { width: 400, height: 40 } } })).not.toThrow();
 });

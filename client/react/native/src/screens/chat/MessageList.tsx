@@ -1,4 +1,3 @@
-import { FlashList } from "@shopify/flash-list";
 import { memo, useCallback, useEffect, useImperativeHandle, useState, type Ref } from "react";
 import { Platform, View } from "react-native";
 import type { Event } from "tertulia-client";
@@ -9,6 +8,7 @@ import { Message } from "../message/Message";
 import { layout, themed } from "../style/theme";
 import { Button, IconButton } from "../ui/buttons";
 import { Waiting, useIsOffline } from "../ui/connection";
+import { List } from "../ui/List";
 import { useStable } from "../ui/stable";
 import { EmptyState, ErrorState, Loading } from "../ui/states";
 import { Badge, Text } from "../ui/Text";
@@ -120,7 +120,7 @@ function Rows({ ref, messages, startKey, unread = 0, onAtEnd, onSeen }: MessageL
   return (
     <View style={layout.fill}>
       <Older {...messages} />
-      <FlashList
+      <List
         {...listProps}
         testID="messages"
         data={rows}

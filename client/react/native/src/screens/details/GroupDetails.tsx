@@ -1,4 +1,3 @@
-import { FlashList } from "@shopify/flash-list";
 import { useState } from "react";
 import { View } from "react-native";
 import { useClient, useClientEvent, useConversation, useMembers, type ConversationInfo } from "tertulia-react";
@@ -14,6 +13,7 @@ import { Touch } from "../ui/buttons";
 import { useIsOffline } from "../ui/connection";
 import { Entries, useDialogs } from "../ui/dialogs";
 import { Icon } from "../ui/Icon";
+import { List } from "../ui/List";
 import { Divider, IconDisc, ListItem } from "../ui/ListItem";
 import { useOverlay } from "../ui/overlay";
 import { Header, Screen } from "../ui/Screen";
@@ -173,7 +173,7 @@ function Details({ chat, ...props }: GroupDetailsProps & { chat: ConversationInf
   );
   return (
     <Screen header={<Header title={t.details} onBack={onBack} />}>
-      <FlashList
+      <List
         data={shown}
         keyExtractor={(it) => it.userId}
         renderItem={({ item }) => <Member chat={chat} member={item} onOpen={onOpen} />}

@@ -1,4 +1,3 @@
-import { FlashList } from "@shopify/flash-list";
 import { useEffect, useMemo, useState } from "react";
 import { StyleSheet, View } from "react-native";
 import { useConversation, useMessages, type ConversationInfo } from "tertulia-react";
@@ -11,6 +10,7 @@ import { Visual } from "../message/Photo";
 import type { MediaItem } from "../message/PhotoViewer";
 import { layout } from "../style/theme";
 import { Button } from "../ui/buttons";
+import { List } from "../ui/List";
 import { Header, Screen } from "../ui/Screen";
 import { EmptyState, Loading } from "../ui/states";
 import { useTexts } from "../words/context";
@@ -78,7 +78,7 @@ function ChatMedia({ chat, onBack }: MediaProps & { chat: ConversationInfo }) {
       </View>
       {items.length > 0 && width > 0 ? (
         <MessageActionsProvider chat={chat} rows={rows}>
-          <FlashList
+          <List
             key={tab}
             data={items}
             numColumns={tab === "media" ? COLUMNS : 1}

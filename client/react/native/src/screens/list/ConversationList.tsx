@@ -1,4 +1,3 @@
-import { FlashList } from "@shopify/flash-list";
 import { useCallback } from "react";
 import { View } from "react-native";
 import { useClient, useClientValue, useConversations, type ConversationRow } from "tertulia-react";
@@ -10,6 +9,7 @@ import { Waiting } from "../ui/connection";
 import { useDialogs } from "../ui/dialogs";
 import { useFieldStyles } from "../ui/Field";
 import { Icon } from "../ui/Icon";
+import { List } from "../ui/List";
 import { ListItem } from "../ui/ListItem";
 import { Header, Screen } from "../ui/Screen";
 import { useStable } from "../ui/stable";
@@ -110,7 +110,7 @@ export function ConversationList({
     >
       {items.length > 0 || hasArchive ? (
         <>
-          <FlashList
+          <List
             data={items}
             keyExtractor={(it) => it.id}
             renderItem={renderItem}

@@ -1,4 +1,3 @@
-import { FlashList } from "@shopify/flash-list";
 import { useState } from "react";
 import { Text as Span, View } from "react-native";
 import { withoutControls } from "tertulia-client/text";
@@ -9,6 +8,7 @@ import { themed } from "../style/theme";
 import { ChatAvatar } from "../ui/Avatar";
 import { Button } from "../ui/buttons";
 import { Field } from "../ui/Field";
+import { List } from "../ui/List";
 import { ListItem } from "../ui/ListItem";
 import { Header, Screen } from "../ui/Screen";
 import { EmptyState, ErrorState, Loading } from "../ui/states";
@@ -93,7 +93,7 @@ export function Search({ conversationId, onOpen, onBack }: SearchProps) {
       {hits.length + chats.length === 0 ? (
         nothing()
       ) : (
-        <FlashList
+        <List
           data={hits}
           keyExtractor={(it) => it.message_id}
           renderItem={({ item }) => <Hit hit={item} onOpen={onOpen} />}
