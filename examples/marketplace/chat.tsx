@@ -6,7 +6,7 @@ import { View } from "react-native";
 import { useClient } from "tertulia-react";
 import { TertuliaProvider } from "tertulia-react-native";
 import { openChat } from "tertulia-react-native/expo-router";
-import { Button, IconButton, ListItem, ScreensProvider, Text, useDialogs } from "tertulia-react-native/screens";
+import { Button, ListItem, ScreensProvider, Text, useDialogs } from "tertulia-react-native/screens";
 import type { MessageBodyProps, Parts } from "tertulia-react-native/screens";
 
 import { euros, useAccount, type Item } from "./shop";
@@ -46,7 +46,7 @@ const parts: Parts = {
   ChatCard({ chat }) {
     const item = chat.appData?.item as Item | undefined;
     const open = () => router.push(`/item/${item?.id}`);
-    return item && <ListItem icon="tag" label={item.title} note={euros(item.price)} onPress={open} />;
+    return item && <ListItem icon="info" label={item.title} note={euros(item.price)} onPress={open} />;
   },
   ComposerButtons: function OfferButton({ chat }) {
     const [{ user, post }, { ask }, client] = [useAccount(), useDialogs(), useClient()];
@@ -57,7 +57,7 @@ const parts: Parts = {
         field: { label: "Amount in €", maxLength: 8, isNumber: true },
         run: (amount) => post("/chat/offer", { chat: chat.id, amount: Number(amount.replace(",", ".")), temp_id }),
       });
-    return chat.appData?.buyer === user && <IconButton icon="tag" label="Make an offer" onPress={offer} />;
+    return chat.appData?.buyer === user && <Button kind="link" label="Offer" onPress={offer} />;
   },
 };
 

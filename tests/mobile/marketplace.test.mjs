@@ -104,7 +104,7 @@ test("a guest buys a lamp", { timeout: 600_000 }, async (t) => {
 
   // A banner leads to the chat, by the callback that a notification's tap takes too.
   await ana.page.getByRole("tab", { name: "Browse" }).click();
-  await bruno.tap("Make an offer");
+  await bruno.tap("Offer");
   await bruno.type("95", "Amount in €");
   await bruno.see("market-make-offer");
   await bruno.tap("Send offer");

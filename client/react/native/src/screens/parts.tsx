@@ -24,6 +24,7 @@ export interface PartProps {
   LinkCard: import("./message/LinkCard").LinkCardProps;
   ListItem: import("./ui/ListItem").ListItemProps;
   Loading: object;
+  MediaIcon: import("./ui/Icon").MediaIconProps;
   Message: import("./message/context").MessageProps;
   MessageBanner: import("./navigation/MessageBanner").MessageBannerProps;
   MessageText: import("./message/MessageText").MessageTextProps;

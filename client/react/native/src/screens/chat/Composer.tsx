@@ -82,7 +82,7 @@ function PlainComposer({ chat, thread, onSend }: ComposerProps) {
         adding(() => pickMedia({ limit: Math.max(1, FILES_MAX - draft.files.length) })),
       ),
     takePhoto && entry("camera", "camera", adding(takePhoto)),
-    recordVideo && entry("recordVideo", "video", adding(recordVideo)),
+    recordVideo && entry("recordVideo", "camera", adding(recordVideo)),
     pickFiles && entry("file", "file", adding(pickFiles)),
   ]);
   const attaches = sources.length > 0 && !draft.editing;

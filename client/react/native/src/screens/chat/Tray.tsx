@@ -2,10 +2,11 @@ import { Image } from "expo-image";
 import { ScrollView, View } from "react-native";
 import type { Composer as Draft, ComposerFile } from "tertulia-react";
 
-import { iconOf, isPhoto } from "../message/files";
+import { FileIcon } from "../message/FileIcon";
+import { isPhoto } from "../message/files";
 import { layout, themed } from "../style/theme";
 import { Touch } from "../ui/buttons";
-import { Icon } from "../ui/Icon";
+import { Icon, MediaIcon } from "../ui/Icon";
 import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
 
@@ -32,7 +33,7 @@ function Tile({ file }: { file: ComposerFile }) {
   if (!picture.uri || !isPhoto(picture))
     return (
       <>
-        <Icon name={iconOf(file)} tone="accent" />
+        <FileIcon file={file} tone="accent" />
         <Text size="tiny" numberOfLines={1} maxFontSizeMultiplier={1.2}>
           {file.name}
         </Text>
@@ -43,7 +44,7 @@ function Tile({ file }: { file: ComposerFile }) {
       <Image source={{ uri: picture.uri }} cachePolicy="none" accessibilityLabel="" style={layout.cover} />
       {file.thumbnail && (
         <View style={styles.mark}>
-          <Icon name="video" size={14} tone="text" />
+          <MediaIcon name="video" size={14} tone="text" />
         </View>
       )}
     </>

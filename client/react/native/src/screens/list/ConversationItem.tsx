@@ -3,7 +3,8 @@ import type { Client } from "tertulia-client";
 import { truncate } from "tertulia-client/text";
 import { useClientValue, type ConversationRow } from "tertulia-react";
 
-import { filesOf, iconOf } from "../message/files";
+import { FileIcon } from "../message/FileIcon";
+import { filesOf } from "../message/files";
 import { Ticks } from "../message/Ticks";
 import { part } from "../parts";
 import { layout, themed } from "../style/theme";
@@ -79,7 +80,7 @@ export const ConversationItem = part("ConversationItem", function ConversationIt
         )}
         <View style={[layout.row, styles.second]}>
           {progress && <Ticks progress={progress} />}
-          {file && <Icon name={iconOf(file)} size={16} />}
+          {file && <FileIcon file={file} size={16} />}
           <Text tone={typing ? "accent" : "quiet"} numberOfLines={isLarge ? 2 : 1} style={styles.preview}>
             {!!draft && <Span style={styles.draft}>{t.draft}: </Span>}
             {text}

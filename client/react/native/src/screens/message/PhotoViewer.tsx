@@ -9,7 +9,7 @@ import { useNative } from "../../provider/context";
 import { part } from "../parts";
 import { COLORS } from "../style/design";
 import { ThemeContext, layout, useTheme } from "../style/theme";
-import { IconButton } from "../ui/buttons";
+import { IconButton, PlayButton } from "../ui/buttons";
 import { useEntrance } from "../ui/motion";
 import { useOverlay } from "../ui/overlay";
 import { Loading } from "../ui/states";
@@ -127,9 +127,7 @@ export const PhotoViewer = part("PhotoViewer", function PhotoViewer({ message: o
             <VideoPlayer message={message} file={file} />
           </View>
         ) : (
-          isVideo && (
-            <IconButton isFilled icon="play" label={t.play} onPress={() => setPlaysAt(at)} style={styles.play} />
-          )
+          isVideo && <PlayButton label={t.play} onPress={() => setPlaysAt(at)} style={styles.play} />
         )}
         <View style={[styles.bar, { paddingBottom: insets.bottom + 8, paddingHorizontal }]}>
           {!!(error || message.text) && (

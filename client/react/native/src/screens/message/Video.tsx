@@ -6,7 +6,7 @@ import { installed } from "../../provider/expo/installed";
 import { part } from "../parts";
 import { layout, themed } from "../style/theme";
 import { Touch } from "../ui/buttons";
-import { Icon } from "../ui/Icon";
+import { MediaIcon } from "../ui/Icon";
 import { Loading } from "../ui/states";
 import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
@@ -54,7 +54,9 @@ export const Video = part("Video", function Video({ message, file, width, height
       >
         <Thumbnail message={message} file={file} />
         {!isUploading && (
-          <View style={[layout.center, styles.disc]}>{isOpening ? <Loading /> : <Icon name="play" tone="text" />}</View>
+          <View style={[layout.center, styles.disc]}>
+            {isOpening ? <Loading /> : <MediaIcon name="play" tone="text" />}
+          </View>
         )}
         <Text size="tiny" maxFontSizeMultiplier={1.2} style={styles.length}>
           {file.duration_ms ? t.format.length(file.duration_ms) : t.format.size(file.size_bytes)}

@@ -5,7 +5,7 @@ import { useClient, useFile } from "tertulia-react";
 import { part } from "../parts";
 import { MEASURES } from "../style/design";
 import { layout, themed, useTheme } from "../style/theme";
-import { IconButton, Touch } from "../ui/buttons";
+import { PlayButton, Touch } from "../ui/buttons";
 import { useOverlay } from "../ui/overlay";
 import { Loading } from "../ui/states";
 import { Text } from "../ui/Text";
@@ -64,9 +64,8 @@ export const Voice = part("Voice", function Voice({ message, file }) {
           <Loading />
         </Touch>
       ) : (
-        <IconButton
-          isFilled
-          icon={isPlaying ? "pause" : "play"}
+        <PlayButton
+          isPlaying={isPlaying}
           label={`${isPlaying ? t.pause : t.play}, ${labelOf(t, file)}`}
           onPress={() => togglePlayback(track)}
         />

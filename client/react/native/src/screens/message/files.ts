@@ -1,8 +1,6 @@
 import type { Attachment, MessageItem } from "tertulia-client";
 import { withoutControls } from "tertulia-client/text";
 
-import type { IconName } from "../ui/Icon";
-
 /** An attachment, or a file that is being uploaded. `index` is its place among the message's. */
 export type ShownFile = Omit<Attachment, "key"> & { index: number; thumbnail?: ShownFile };
 
@@ -20,9 +18,6 @@ export function kindOf(file: Partial<Attachment>) {
 }
 
 export const isVisual = (file: ShownFile) => ["photo", "video"].includes(kindOf(file));
-
-const ICONS = { photo: "photo", video: "video", voice: "microphone", audio: "file", file: "file" } as const;
-export const iconOf = (file: Partial<Attachment>): IconName => ICONS[kindOf(file)];
 
 function allFilesOf({ attachments = [], uploads, isEncrypted }: Partial<MessageItem>): ShownFile[] {
   if (isEncrypted) return [];

@@ -12,13 +12,16 @@ const ALL = {
   next: { path: "M9 5l7 7-7 7", isDirected: true },
   photo: { path: "M4 5h16v14H4zM4 16l5-5 4 4 2.5-2.5L20 17M15.5 9v.1" },
   camera: { path: "M3.5 8h4L9 5.5h6L16.5 8h4v11h-17zM12 10a3 3 0 1 0 0 6 3 3 0 0 0 0-6z" },
-  video: { path: "M3.5 6.5h12v11h-12zM15.5 10.5l5-3v9l-5-3" },
-  microphone: { path: "M9 6a3 3 0 0 1 6 0v5.5a3 3 0 0 1-6 0zM5.5 11.5a6.5 6.5 0 0 0 13 0M12 18v3" },
-  tag: { path: "M4 4h8l8.5 8.5-8 8L4 12zM8.5 8.5v.1" },
-  play: { path: "M8.5 5.5v13l10-6.5z" },
-  pause: { path: "M9 6v12M15 6v12" },
   share: { path: "M12 15V4M8 7.5l4-4 4 4M5 12v8h14v-8" },
   offline: { path: "M3 9.5a13 13 0 0 1 18 0M6 13a8.5 8.5 0 0 1 12 0M9 16.3a4.3 4.3 0 0 1 6 0M12 19.5v.1M4 3.5l16 17" },
+};
+
+// Apps map every `IconName` to an icon of their own, so that set cannot grow.
+const MEDIA = {
+  video: { path: "M3.5 6.5h12v11h-12zM15.5 10.5l5-3v9l-5-3" },
+  microphone: { path: "M9 6a3 3 0 0 1 6 0v5.5a3 3 0 0 1-6 0zM5.5 11.5a6.5 6.5 0 0 0 13 0M12 18v3" },
+  play: { path: "M8.5 5.5v13l10-6.5z" },
+  pause: { path: "M9 6v12M15 6v12" },
 };
 
 export type IconName = keyof typeof ALL;
@@ -29,15 +32,24 @@ export interface IconProps {
   tone?: Tone;
 }
 
-export const Icon = part("Icon", function Icon({ name, size = 22, tone = "quiet" }) {
+export interface MediaIconProps extends Omit<IconProps, "name"> {
+  name: "video" | "microphone" | "play" | "pause";
+}
+
+export const Icon = part("Icon", ({ name, ...props }) => <Drawing {...ALL[name]} {...props} />);
+
+export const MediaIcon = part("MediaIcon", ({ name, ...props }) => <Drawing {...MEDIA[name]} {...props} />);
+
+type DrawingProps = Omit<IconProps, "name"> & { path: string; isDirected?: boolean };
+
+function Drawing({ path, isDirected, size = 22, tone = "quiet" }: DrawingProps) {
   const { colors, isRtl } = useTheme();
-  const icon = ALL[name];
   const side = size * Math.min(useTextScale(), 1.3);
   return (
-    <View aria-hidden style={isRtl && "isDirected" in icon && { transform: [{ scaleX: -1 }] }}>
+    <View aria-hidden style={isRtl && isDirected && { transform: [{ scaleX: -1 }] }}>
       <Svg width={side} height={side} viewBox="0 0 24 24">
         <Path
-          d={icon.path}
+          d={path}
           fill="none"
           stroke={colors[tone]}
           strokeWidth={1.8}
@@ -47,4 +59,4 @@ export const Icon = part("Icon", function Icon({ name, size = 22, tone = "quiet"
       </Svg>
     </View>
   );
-});
+}

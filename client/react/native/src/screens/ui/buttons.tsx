@@ -3,7 +3,7 @@ import { Pressable, type PressableProps, type StyleProp, type ViewStyle } from "
 import { part } from "../parts";
 import { MEASURES } from "../style/design";
 import { layout, themed, type Tone } from "../style/theme";
-import { Icon, type IconName } from "./Icon";
+import { Icon, MediaIcon, type IconName } from "./Icon";
 import { Text } from "./Text";
 
 export const LONG_PRESS_MS = 350;
@@ -72,6 +72,17 @@ export const IconButton = part(
     );
   },
 );
+
+type PlayButtonProps = Pick<IconButtonProps, "label" | "onPress" | "style"> & { isPlaying?: boolean };
+
+export function PlayButton({ isPlaying, label, onPress, style }: PlayButtonProps) {
+  const styles = useStyles();
+  return (
+    <Touch aria-label={label} onPress={() => onPress()} style={[styles.icon, styles.primary, style]}>
+      <MediaIcon name={isPlaying ? "pause" : "play"} tone="onAccent" />
+    </Touch>
+  );
+}
 
 const useStyles = themed(({ colors }) => ({
   button: { minHeight: 48, paddingHorizontal: 24, paddingVertical: 8, borderRadius: 24, justifyContent: "center" },

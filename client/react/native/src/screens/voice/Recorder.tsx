@@ -6,7 +6,7 @@ import type { Libraries } from "../../provider/expo/installed";
 import { MEASURES } from "../style/design";
 import { layout, themed, useTheme } from "../style/theme";
 import { IconButton } from "../ui/buttons";
-import { Icon } from "../ui/Icon";
+import { Icon, MediaIcon } from "../ui/Icon";
 import { useOverlay } from "../ui/overlay";
 import { Text } from "../ui/Text";
 import { useTexts } from "../words/context";
@@ -86,7 +86,7 @@ export function Recorder({ audio, onActive, onRecorded }: RecorderProps) {
         {...keys}
         style={[layout.center, styles.button, isHeld && styles.held]}
       >
-        <Icon name={progress && !isHeld ? "send" : "microphone"} tone="onAccent" />
+        {progress && !isHeld ? <Icon name="send" tone="onAccent" /> : <MediaIcon name="microphone" tone="onAccent" />}
       </View>
     </>
   );
