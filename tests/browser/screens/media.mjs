@@ -45,6 +45,15 @@ export const scenes = {
     await phone.see("voice");
     await play.first().click();
     await phone.page.waitForFunction(() => [...globalThis.players].some((it) => it.playbackRate === 1.5));
+
+    for (const interrupt of [() => play.first().click(), () => phone.tap(/Details$/, "Back")]) {
+      await phone.tap("Record a voice message");
+      await phone.page.getByRole("timer").getByText("0:01").waitFor();
+      await interrupt();
+      await phone.button(/^Remove voice/).waitFor();
+      await phone.see("recording-interrupted");
+      await phone.tap(/^Remove voice/);
+    }
   },
 
   async "a video is sent with its thumbnail, plays, and is in the gallery"({ ana, omar, photos, video, start }) {

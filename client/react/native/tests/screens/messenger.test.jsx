@@ -342,3 +342,19 @@ test("a row's layout that arrives after the row has left the list is ignored", a
   await waitFor(() => expect(screen.queryByText("Mei")).toBeNull());
   expect(() => onLayout({ nativeEvent: { layout: { width: 400, height: 40 } } })).not.toThrow();
 });
+
+test("an app's card that throws is left out, and a body is tried again with new data", async () => {
+  const order = server.write("omar", "ana", "Your order");
+  order.app_data = { type: "order" };
+  const logged = jest.spyOn(console, "error").mockImplementation(() => {});
+  const Body = ({ data }) => <Text>{data.items.join()}</Text>;
+  const ChatCard = ({ chat }) => <Text>{chat.appData.title}</Text>;
+  await show(<Messenger parts={{ ChatCard }} messageTypes={{ order: { Body, preview: () => "An order" } }} />);
+  await press(/^Omar/);
+  await screen.findByText("Your order");
+  const edit = { kind: "edit", message_id: order.id, message_seq: order.seq, content: "Your order" };
+  const conversation = server.conversation(order.conversation_id);
+  server.commit(conversation, "omar", { ...edit, app_data: { type: "order", items: ["Tea"] } });
+  await screen.findByText("Tea");
+  logged.mockRestore();
+});

@@ -7,7 +7,8 @@ import { Button, IconButton } from "../ui/buttons";
 import { useOverlay } from "../ui/overlay";
 import { Screen } from "../ui/Screen";
 import { useStable } from "../ui/stable";
-import { Loading } from "../ui/states";
+import { Loading, Optional } from "../ui/states";
+import { FocusContext } from "../voice/recording";
 import { useTexts } from "../words/context";
 import { ChatHeader } from "./ChatHeader";
 import { Composer } from "./Composer";
@@ -15,7 +16,7 @@ import { MessageActionsProvider } from "./MessageActions";
 import { MessageList, type MessageListHandle } from "./MessageList";
 import { Missing } from "./Missing";
 import { ReadOnlyNotice } from "./ReadOnlyNotice";
-import { eventOf, startsUnread, useAnnouncements } from "./rows";
+import { eventOf, isEmpty, startsUnread, useAnnouncements } from "./rows";
 
 /** With more unread messages than this, a chat opens at its end. */
 const UNREAD_ROWS_MAX = 300;
@@ -119,7 +120,9 @@ function OpenChat({ chat, at, focused = true, onBack, onDetails, onThread }: Cha
       surface="ground"
       header={<ChatHeader chat={chat} actions={actions} onBack={onBack} onDetails={onDetails} />}
     >
-      <ChatCard chat={chat} />
+      <Optional data={chat.appData}>
+        <ChatCard chat={chat} />
+      </Optional>
       {isSeeking || (at && start.turn === 0) ? (
         <Loading />
       ) : start.seq ? (
@@ -137,7 +140,13 @@ function OpenChat({ chat, at, focused = true, onBack, onDetails, onThread }: Cha
           />
         </MessageActionsProvider>
       )}
-      {chat.readOnly ? <ReadOnlyNotice chat={chat} reason={chat.readOnly} /> : <Composer chat={chat} onSend={toEnd} />}
+      {chat.readOnly ? (
+        <ReadOnlyNotice chat={chat} reason={chat.readOnly} />
+      ) : (
+        <FocusContext value={focused}>
+          <Composer chat={chat} onSend={toEnd} />
+        </FocusContext>
+      )}
     </Screen>
   );
 }
@@ -153,6 +162,15 @@ interface ExcerptProps extends Pick<ChatProps, "onThread"> {
 function Excerpt({ seq, onLeave, ...shared }: ExcerptProps) {
   const [t, messages] = [useTexts(), useMessagesAround(shared.chat.id, seq)];
   const startKey = messages.items.find((row) => eventOf(row)?.seq === seq)?.key;
+  const { toast } = useOverlay();
+  const leave = useStable(() => {
+    toast(t.notReached);
+    onLeave();
+  });
+  const isMissing = isEmpty(messages);
+  useEffect(() => {
+    if (isMissing) leave();
+  }, [isMissing, leave]);
   return (
     <MessageActionsProvider {...shared} rows={messages.items}>
       <MessageList key={startKey} messages={messages} startKey={startKey} />

@@ -21,7 +21,7 @@ import { IconButton } from "../ui/buttons";
 import { useDialogs } from "../ui/dialogs";
 import { useInputProps } from "../ui/Field";
 import { IconDisc, ListItem } from "../ui/ListItem";
-import { Loading } from "../ui/states";
+import { Loading, Optional } from "../ui/states";
 import { Text } from "../ui/Text";
 import { Recorder } from "../voice/Recorder";
 import { useTexts } from "../words/context";
@@ -140,11 +140,20 @@ function PlainComposer({ chat, thread, onSend }: ComposerProps) {
               onSelectionChange={({ nativeEvent }) => draft.setCursor(nativeEvent.selection.end)}
               style={[inputProps.style, styles.input, GROWING]}
             />
-            {!draft.editing && <ComposerButtons chat={chat} thread={thread} onSend={onSend} />}
+            {!draft.editing && (
+              <Optional data={chat.appData}>
+                <ComposerButtons chat={chat} thread={thread} onSend={onSend} />
+              </Optional>
+            )}
           </View>
         </View>
         {(isEmpty || isRecording) && installed.audio && client.files ? (
-          <Recorder audio={installed.audio} onActive={setRecording} onRecorded={sendRecording} />
+          <Recorder
+            audio={installed.audio}
+            onActive={setRecording}
+            onRecorded={sendRecording}
+            onInterrupted={(file) => draft.addFiles([file])}
+          />
         ) : (
           <IconButton
             isFilled

@@ -4,6 +4,8 @@ import { useConversation, useThread } from "tertulia-react";
 import { useVisibleChat } from "../../provider/context";
 import { useOverlay } from "../ui/overlay";
 import { Header, Screen } from "../ui/Screen";
+import { EmptyState } from "../ui/states";
+import { FocusContext } from "../voice/recording";
 import { useTexts } from "../words/context";
 import { titleOf } from "../words/sentences";
 import { Composer } from "./Composer";
@@ -11,7 +13,7 @@ import { MessageActionsProvider } from "./MessageActions";
 import { MessageList, type MessageListHandle } from "./MessageList";
 import { Missing } from "./Missing";
 import { ReadOnlyNotice } from "./ReadOnlyNotice";
-import { eventOf, useAnnouncements } from "./rows";
+import { eventOf, isEmpty, useAnnouncements } from "./rows";
 
 export interface ThreadProps {
   conversationId: string;
@@ -40,19 +42,24 @@ export function Thread({ conversationId, messageId, focused = true, onBack }: Th
     if (key) setStart({ turn: start.turn + 1, key });
     else overlay.toast(t.notReached);
   };
+  const header = <Header title={t.thread} subtitle={titleOf(t, chat)} onBack={onBack} />;
+  if (isEmpty(thread))
+    return (
+      <Screen header={header}>
+        <EmptyState icon="bubble" title={t.notReached} />
+      </Screen>
+    );
   return (
-    <Screen
-      key={messageId}
-      surface="ground"
-      header={<Header title={t.thread} subtitle={titleOf(t, chat)} onBack={onBack} />}
-    >
+    <Screen key={messageId} surface="ground" header={header}>
       <MessageActionsProvider chat={chat} rows={messages.items} thread={messageId} onReveal={reveal}>
         <MessageList key={start.turn} ref={list} messages={messages} startKey={start.key} />
       </MessageActionsProvider>
       {chat.readOnly ? (
         <ReadOnlyNotice chat={chat} reason={chat.readOnly} />
       ) : (
-        <Composer chat={chat} thread={messageId} onSend={() => list.current?.toEnd()} />
+        <FocusContext value={focused}>
+          <Composer chat={chat} thread={messageId} onSend={() => list.current?.toEnd()} />
+        </FocusContext>
       )}
     </Screen>
   );

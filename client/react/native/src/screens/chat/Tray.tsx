@@ -28,14 +28,14 @@ export function Tray({ draft }: { draft: Draft }) {
 }
 
 function Tile({ file }: { file: ComposerFile }) {
-  const styles = useStyles();
+  const [t, styles] = [useTexts(), useStyles()];
   const picture: ComposerFile = file.thumbnail ?? file;
   if (!picture.uri || !isPhoto(picture))
     return (
       <>
         <FileIcon file={file} tone="accent" />
         <Text size="tiny" numberOfLines={1} maxFontSizeMultiplier={1.2}>
-          {file.name}
+          {file.waveform ? t.format.length(file.duration_ms ?? 0) : file.name}
         </Text>
       </>
     );

@@ -1,6 +1,6 @@
 import { useMemo, useState } from "react";
 import { AccessibilityInfo } from "react-native";
-import { useClient, useClientEvent, type Row } from "tertulia-react";
+import { useClient, useClientEvent, type PagedMessages, type Row } from "tertulia-react";
 
 import { useTexts } from "../words/context";
 import { nameOf, summaryOfEvent } from "../words/sentences";
@@ -57,3 +57,7 @@ export function useAnnouncements(conversationId: string | null, thread?: string)
     AccessibilityInfo.announceForAccessibility(`${nameOf(client, t, sender)}: ${summaryOfEvent(t, event)}`);
   });
 }
+
+/** Whether there is no message, and none to wait for. */
+export const isEmpty = ({ items, isLoading, hasOlder, error }: PagedMessages) =>
+  items.length === 0 && !isLoading && !hasOlder && !error;

@@ -131,7 +131,7 @@ export const Bubble = part("Bubble", function Bubble({ message }) {
       {link && <LinkCard message={message} link={link} />}
       {typed && (
         <View style={styles.text}>
-          <Boundary key={message.key} fallback={<Text>{text}</Text>}>
+          <Boundary key={message.key} data={typed.data} fallback={<Text>{text}</Text>}>
             <typed.type.Body message={message} data={typed.data} />
           </Boundary>
         </View>

@@ -5,7 +5,7 @@ import { useFile } from "tertulia-react";
 import { installed, type Libraries } from "../../provider/expo/installed";
 import { layout } from "../style/theme";
 import { ErrorState, Loading } from "../ui/states";
-import { stopPlayback } from "../voice/playback";
+import { silence } from "../voice/playback";
 import type { MessageProps } from "./context";
 import type { ShownFile } from "./files";
 
@@ -21,7 +21,7 @@ function Player({ uri, library: { useVideoPlayer, VideoView } }: { uri: string; 
   const [hasFailed, setFailed] = useState(false);
   useEffect(() => {
     const subscription = player.addListener("statusChange", ({ status }) => setFailed(status === "error"));
-    stopPlayback();
+    silence();
     player.play();
     return () => subscription.remove();
   }, [player]);

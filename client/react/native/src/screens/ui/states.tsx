@@ -56,17 +56,37 @@ export function ErrorState({ error, onRetry }: { error: unknown; onRetry?: () =>
   );
 }
 
+interface BoundaryProps {
+  children: ReactNode;
+  fallback?: ReactNode;
+  /** What the children draw. They are tried again when it changes. */
+  data?: unknown;
+}
+
 /** Keeps a screen that fails to render from ending the app. React reports the error. */
-export class Boundary extends Component<{ children: ReactNode; fallback?: ReactNode }, { error: unknown }> {
+export class Boundary extends Component<BoundaryProps, { error: unknown }> {
   override state = { error: null };
 
   static getDerivedStateFromError = (error: unknown) => ({ error });
+
+  override componentDidUpdate({ data }: BoundaryProps) {
+    if (this.state.error && data !== this.props.data) this.setState({ error: null });
+  }
 
   override render() {
     const { error } = this.state;
     if (!error) return this.props.children;
     return this.props.fallback ?? <ErrorState error={error} onRetry={() => this.setState({ error: null })} />;
   }
+}
+
+/** Leaves out an app's own part while it throws, as it may for `data` of a shape that it does not know. */
+export function Optional({ data, children }: Omit<BoundaryProps, "fallback">) {
+  return (
+    <Boundary data={data} fallback={<></>}>
+      {children}
+    </Boundary>
+  );
 }
 
 const styles = StyleSheet.create({

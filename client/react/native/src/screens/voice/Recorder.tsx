@@ -22,15 +22,16 @@ interface RecorderProps {
   audio: Libraries["audio"];
   onActive: (isActive: boolean) => void;
   onRecorded: (file: NewFile) => unknown;
+  onInterrupted: (file: NewFile) => void;
 }
 
 /**
  * The microphone at the end of the composer's row, which it covers while it records. Hold it and release to send, or slide
  * away to cancel. After a tap, which is also how screen readers use it, buttons send and discard.
  */
-export function Recorder({ audio, onActive, onRecorded }: RecorderProps) {
+export function Recorder({ audio, onActive, onRecorded, onInterrupted }: RecorderProps) {
   const [t, styles, { isRtl }, { attempt }] = [useTexts(), useStyles(), useTheme(), useOverlay()];
-  const { progress, start, stop } = useRecording(audio);
+  const { progress, start, stop } = useRecording(audio, onInterrupted);
   const isActive = progress !== null;
   useEffect(() => onActive(isActive), [onActive, isActive]);
   const [isHeld, setHeld] = useState(false);

@@ -32,6 +32,7 @@ interface Loaded {
 
 let current: Loaded | null = null;
 let rate = RATES[0];
+const recorders = new Set<() => void>();
 const listeners = new Set<() => void>();
 
 function subscribe(listener: () => void) {
@@ -64,8 +65,20 @@ export function stopPlayback() {
   update({});
 }
 
-async function start(track: Track, positionMs: number) {
+/** Calls `stop` before anything is played. */
+export function beforeAudio(stop: () => void) {
+  recorders.add(stop);
+  return () => void recorders.delete(stop);
+}
+
+/** Stops whatever plays or records. */
+export function silence() {
   stopPlayback();
+  recorders.forEach((stop) => stop());
+}
+
+async function start(track: Track, positionMs: number) {
+  silence();
   const started: Loaded = { track, playback: { state: "loading", positionMs, durationMs: 0, rate } };
   current = started;
   update({});

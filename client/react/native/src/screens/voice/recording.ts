@@ -1,19 +1,22 @@
 // Records one voice message at a time, with expo-audio.
 
 import type { AudioRecorder, RecordingOptions } from "expo-audio";
-import { useEffect, useRef, useState } from "react";
+import { createContext, useContext, useEffect, useLayoutEffect, useRef, useState } from "react";
 import { Platform } from "react-native";
 import type { NewFile } from "tertulia-client";
 
 import { NativeError, useNative } from "../../provider/context";
 import type { Libraries } from "../../provider/expo/installed";
 import { useStable } from "../ui/stable";
-import { stopPlayback } from "./playback";
+import { beforeAudio, stopPlayback } from "./playback";
 import { encodeWaveform, levelOf } from "./waveform";
 
 const SAMPLE_MS = 100;
 /** At 48 kbit/s, half an hour is 11 MB. The recorder then pauses until the user sends or discards. */
 const LENGTH_MAX_MS = 30 * 60_000;
+
+/** Whether the composer's screen is the one on top. */
+export const FocusContext = createContext(true);
 
 export interface Progress {
   durationMs: number;
@@ -46,15 +49,18 @@ async function begin(audio: Libraries["audio"], recorder: AudioRecorder, permiss
 
 async function end(audio: Libraries["audio"], recorder: AudioRecorder) {
   try {
+    // Phones know it from the start, and may release the recorder before it has stopped.
+    const uri = Platform.OS !== "web" && recorder.uri;
     await recorder.stop();
-    return recorder.uri;
+    return uri || recorder.uri;
   } finally {
     // Or iOS plays everything through the earpiece.
     await audio.setAudioModeAsync({ allowsRecording: false, playsInSilentMode: true });
   }
 }
 
-export function useRecording(audio: Libraries["audio"]) {
+/** A recording ends when its screen is covered or left, or something is played. `onInterrupted` then gets it. */
+export function useRecording(audio: Libraries["audio"], onInterrupted: (file: NewFile) => void) {
   const { adoptFile, keepConnected = (work) => work() } = useNative();
   const recorder = audio.useAudioRecorder(optionsOf(audio));
   /** `null` unless it records. */
@@ -91,10 +97,8 @@ export function useRecording(audio: Libraries["audio"]) {
     running.current = null;
     clearInterval(run.timer);
     setProgress(null);
-    const uri = await run.began.then(
-      () => end(audio, recorder),
-      () => null,
-    );
+    const finish = () => end(audio, recorder);
+    const uri = await (run.timer ? finish() : run.began.then(finish, () => null));
     if (!uri) return null;
     const details = { duration_ms: Math.round(run.progress.durationMs), waveform: encodeWaveform(run.progress.levels) };
     if (Platform.OS !== "web")
@@ -105,7 +109,10 @@ export function useRecording(audio: Libraries["audio"]) {
     return { ...details, source, content_type, name: `voice.${content_type.slice(6).replace("mp4", "m4a")}` };
   });
 
-  // On phones the library has released the recorder by then.
-  useEffect(() => () => void stop().catch(() => {}), [stop]);
+  const interrupt = useStable(() => void stop().then((file) => file?.duration_ms && onInterrupted(file), console.warn));
+  const isFocused = useContext(FocusContext);
+  useEffect(() => beforeAudio(interrupt), [interrupt]);
+  // A layout effect ends before the library releases the recorder.
+  useLayoutEffect(() => (isFocused ? interrupt : undefined), [isFocused, interrupt]);
   return { progress, start, stop };
 }
