@@ -1,6 +1,7 @@
 // What the user is writing in one conversation or thread. It lives outside React, so a key press renders only the field.
 
 import type { Client, Content, Conversation, MessageItem, NewMessage } from "tertulia-client";
+import { linksOf, parse } from "tertulia-client/text";
 import { type View, messageOf, select } from "tertulia-client/views";
 
 import type { ComposerActions, ComposerError, ComposerExtras, ComposerFile, ComposerState } from "./composer-types.ts";
@@ -146,9 +147,9 @@ export class ComposerModel {
     const conversation = this.#conversation;
     if (conversation) this.#draft.load(conversation);
     const draft = this.#draft.input;
-    const restored = conversation && draft.storedTarget;
-    const found = restored && messageOf(this.#client, conversation, restored, () => this.view.refresh());
-    if (found) Object.assign(draft, { target: found, storedTarget: undefined });
+    const targetId = conversation && targetIdOf(draft);
+    const found = targetId && messageOf(this.#client, conversation, targetId, () => this.view.refresh());
+    if (found && found.event !== draft.target?.event) Object.assign(draft, { target: found, storedTarget: undefined });
     if (this.#goesAtMs(draft.target) <= Date.now()) draft.target = null;
     if (this.#goesAtMs(this.#edit?.target) <= Date.now()) this.#edit = null;
 
@@ -247,14 +248,16 @@ export class ComposerModel {
 }
 
 function errorOf(thrown: unknown): ComposerError {
-  const { name, code = "failed", message, detail } = thrown as Error & { code?: string; detail?: string };
-  return { code: name === "OutboxFull" ? "outbox_full" : code, message, ...(detail && { detail }) };
+  const { name, code = "failed", message, detail, fileName } = thrown as Error & Partial<ComposerError>;
+  const more = { ...(detail && { detail }), ...(code === "empty_file" && { fileName }) };
+  return { code: name === "OutboxFull" ? "outbox_full" : code, message, ...more };
 }
 
 /** An edit that takes an address out of the text removes its card too, and the card's picture, which is the last file. */
 function withoutRemovedLink({ link, text: before = "", attachments }: MessageItem, text: string): Content {
-  const address = link?.url.replace(/^https?:\/\/(www\.)?|\/$/gi, "");
-  if (!address || !before.includes(address) || text.includes(address)) return {};
-  const files = link?.picture === attachments.length - 1 ? attachments.slice(0, -1) : attachments;
+  const bare = (url = "") => url.replace(/^https?:\/\/(www\.)?|\/$/gi, "");
+  const hasAddress = (text: string) => linksOf(parse(text)).some((url) => bare(url) === bare(link?.url));
+  if (!link || !hasAddress(before) || hasAddress(text)) return {};
+  const files = link.picture === attachments.length - 1 ? attachments.slice(0, -1) : attachments;
   return { link: undefined, attachments: files.length > 0 ? files : undefined };
 }

@@ -108,7 +108,7 @@ test("an edit keeps a card while the text has its address", async (t) => {
     return [client.preview(conversation).link, client.preview(conversation).attachments.length];
   };
   assert.deepEqual(await edited("look at example.com"), [link, 1]);
-  assert.deepEqual(await edited("never mind"), [undefined, 0]);
+  assert.deepEqual(await edited("look at example.com/other"), [undefined, 0]);
   assert.deepEqual(await edited("never mind that"), [undefined, 0]);
 });
 
@@ -199,4 +199,13 @@ test("a mention means the longest name, and of namesakes the one that was picked
     [data.content, data.mentions, data.thread],
     ["@José and @Ana María, write to me@ana.example", ["j2", "am"], "T"],
   );
+});
+
+test("the message that a draft answers follows its edits", async (t) => {
+  const { server, client, conversation, field } = await writing(t);
+  const { id, seq } = server.commit(server.conversation(DIRECT), ME, { content: "ordered" });
+  await client.request("ping");
+  field.now.reply(client.preview(conversation));
+  server.commit(server.conversation(DIRECT), ME, { kind: "edit", message_id: id, message_seq: seq, content: "ready" });
+  await until("the new text", () => field.now.replyTo?.text === "ready");
 });

@@ -115,7 +115,8 @@ export class OutgoingFiles {
     try {
       const keep = async () => this.#store.keep(id, file.source, details.content_type);
       const size = await watched({ stallMs: COPY_TIMEOUT_MS }, keep).catch(unreadable);
-      if (!(size > 0)) throw failure("empty_file", `${details.name} is empty`);
+      if (!(size > 0))
+        throw Object.assign(failure("empty_file", `${details.name} is empty`), { fileName: details.name });
       checkFile(rules, { ...details, size });
       return { ...details, id, size_bytes: size, uri: await this.#store.uri(id).catch(unreadable), progress: 0 };
     } catch (error) {
