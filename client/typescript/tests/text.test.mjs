@@ -83,7 +83,7 @@ test("a link ends where it was meant to", () => {
     "HTTPS://example.org or example.de/a": ["https://example.org", "http://example.de/a"],
     "[docs](https://example.org/a) [me](mailto:a@example.org)": ["https://example.org/a", "mailto:a@example.org"],
     "write to ana@shop.example.": ["mailto:ana@shop.example"],
-    "main.py README.md react@19.1 e.g. 1.5 www. www.x ftp://a.example javascript:alert(1) `example.org`": [],
+    "main.py README.md ate.It react@19.1 e.g. 1.5 www. www.x ftp://a.example javascript:alert(1) `example.org`": [],
   };
   for (const [text, links] of Object.entries(others)) assert.deepEqual(linksOf(parse(text)), links, text);
 });

@@ -12,6 +12,8 @@ import { LinkifyIt } from "./vendor/linkify-it.js";
 const DOMAINS = ["app", "blog", "cloud", "dev", "online", "site", "store", "tech", "xyz"];
 /** Countries' domains that are more often the ending of a file's name. */
 const FILE_NAME = /^[^/]*\.(?:cc|md|mk|ml|mm|pm|ps|py|rs|sh|so|tf)$/i;
+/** A sentence that lacks the space before it, as in `He ate.It was good`. */
+const NEXT_SENTENCE = /^[^/]*\.[A-Z][a-z]+$/;
 /** Punctuation that titles have between their letters, and so the paths of encyclopedias. */
 const JOINERS = "–‐·’";
 
@@ -72,7 +74,8 @@ function addresses(/** @type {string} */ text) {
     while (isOneOf(":*", text[end - 1])) end--;
     const address = url.slice(0, -raw.length) + text.slice(index, end);
     // `react@19.1` is a version.
-    const isName = schema === "mailto:" ? /\.\d+$/.test(raw) : schema === "" && FILE_NAME.test(raw);
+    const isName =
+      schema === "mailto:" ? /\.\d+$/.test(raw) : schema === "" && (FILE_NAME.test(raw) || NEXT_SENTENCE.test(raw));
     if (isName || !hostOf(address)) return [];
     // Android opens a scheme only in lower case.
     return { start: index, end, url: address.replace(/^\w+:/, (scheme) => scheme.toLowerCase()) };

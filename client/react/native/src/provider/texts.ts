@@ -27,7 +27,10 @@ const SPANISH: ProviderTexts = {
   retry: "Reintentar",
 };
 
+export const withoutNulls = (texts: object = {}) =>
+  Object.fromEntries(Object.entries(texts).filter(([, text]) => text != null));
+
 export const textsFor = (locale: string, own?: Partial<ProviderTexts>): ProviderTexts => ({
   ...(/^es\b/i.test(locale) ? SPANISH : ENGLISH),
-  ...own,
+  ...withoutNulls(own),
 });

@@ -144,3 +144,9 @@ test("the reference of props is current: if not, run reference.cjs", () => {
   const text = execFileSync("node", ["-p", "require(process.argv[1]).text", require.resolve("./reference.cjs")]);
   expect(String(text)).toBe(`${read("../../../../../docs/reference/components.md")}\n`);
 });
+
+test("what a translation tool exports as null stays English", () => {
+  const t = wordsOf("de", { back: null, lastSeenToday: null, members: "", errors: { too_large: null }, chats: "" });
+  expect([t.back, t.members(2), t.errors.too_large, t.chats]).toEqual([en.back, "2 members", en.errors.too_large, ""]);
+  expect(t.lastSeenToday("9:00")).toContain("9:00");
+});

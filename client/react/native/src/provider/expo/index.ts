@@ -44,7 +44,7 @@ export function defaultModules(storageName: string, photos?: PhotoOptions): Nati
     openDatabase:
       sqlite &&
       (async (fileName) => {
-        const database = await sqlite.openDatabaseAsync(fileName);
+        const database = await sqlite.openDatabaseAsync(fileName).catch(explainOtherTab);
         const destroy = () => database.closeAsync().then(() => sqlite.deleteDatabaseAsync(fileName));
         return { driver: expoSqlite(database), destroy };
       }),
@@ -64,6 +64,12 @@ export function defaultModules(storageName: string, photos?: PhotoOptions): Nati
       await Promise.all([image?.Image.clearDiskCache(), image?.Image.clearMemoryCache()]);
     },
   };
+}
+
+/** On the web, one tab holds the database's files. A tab that has failed to get them cannot try again. */
+function explainOtherTab(cause: unknown): never {
+  if (!/NoModificationAllowedError|Access Handle|Invalid VFS state/.test(String(cause))) throw cause;
+  throw Object.assign(new Error("the database is open in another tab", { cause }), { code: "other_tab" });
 }
 
 /** Ignores whether the internet is reachable: the cluster may be in the local network. */

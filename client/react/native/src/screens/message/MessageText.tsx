@@ -41,9 +41,13 @@ export const MessageText = part("MessageText", function MessageText({ message, m
       onPress: () => actions.openLink(node.value ?? ""),
       onLongPress: () => actions.openMenu(message),
     };
+    // The groups of a phone number would otherwise be drawn in the order of the words around them.
+    const isIsolated = link && hasRightToLeft(text) && !hasRightToLeft(textOf(node));
     return (
       <Span key={key} style={styles[node.tag]} {...link}>
+        {isIsolated && "\u2066"}
         {node.children.map(inline)}
+        {isIsolated && "\u2069"}
       </Span>
     );
   };

@@ -4,6 +4,7 @@ import { IntlMessageFormat, type Formatters } from "intl-messageformat";
 import * as cardinals from "make-plural/cardinals";
 import type { ErrorCode, ReportReason, Role } from "tertulia-client";
 
+import { withoutNulls } from "../../provider/texts";
 import en from "./en.json";
 import es from "./es.json";
 
@@ -67,7 +68,7 @@ type Later =
   | ("noMedia" | "noRecentMedia" | "searchEmoji" | "emojiGroups" | "ban" | "banHint" | "bans" | "noBans" | "unban");
 type LaterError =
   | Exclude<ErrorCode, "blocked" | "forbidden" | "not_found" | "limit_reached" | "no_change" | "rate_limited">
-  | ("signed_out" | "file_type" | "cannot_play" | "cannot_record");
+  | ("signed_out" | "file_type" | "cannot_play" | "cannot_record" | "other_tab");
 type Lacking<All, Keys extends keyof All> = Omit<All, Keys> & Partial<Pick<All, Keys>>;
 
 /** All texts, those with arguments as functions. `errors.invalid_request` is the former name of `errors.bad_request`. */
@@ -116,10 +117,12 @@ function compile(key: keyof Values, message: string, locale: string, fallback?: 
 export function translated<Base extends Partial<AllTexts>>(base: Base, translation: Translation, locale: string) {
   const all: Record<string, unknown> = { ...base };
   for (const [key, text] of Object.entries(translation)) {
-    if (typeof text === "object") all[key] = { ...(all[key] as object), ...text };
+    // Translation tools export what is not translated as `null`, and a text with arguments cannot be meant to be empty.
+    if (text == null || (text === "" && key in VALUES)) continue;
+    if (typeof text === "object") all[key] = { ...(all[key] as object), ...withoutNulls(text) };
     else if (typeof text === "string" && key in VALUES)
       all[key] = compile(key as keyof Values, text, locale, all[key] as Sentence);
-    else all[key] = text ?? all[key];
+    else all[key] = text;
   }
   const texts = all as AllTexts & Texts;
   const { bad_request, invalid_request } = translation.errors ?? {};
