@@ -68,7 +68,7 @@ export class ConversationCalls {
      * @param {string} messageId
      * @param {import("./types.js").Content & ChangeOptions & { mentions?: readonly UserId[] }} message
      */
-    editMessage(conversationId: string, messageId: string, { as_user, temp_id, mentions, ...content }: import("./types.js").Content & ChangeOptions & {
+    editMessage(conversationId: string, messageId: string, message: import("./types.js").Content & ChangeOptions & {
         mentions?: readonly UserId[];
     }): Promise<import("./schemas.generated.js").Event>;
     /**

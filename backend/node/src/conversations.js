@@ -134,9 +134,9 @@ export class ConversationCalls {
    * @param {string} messageId
    * @param {import("./types.js").Content & ChangeOptions & { mentions?: readonly UserId[] }} message
    */
-  async editMessage(conversationId, messageId, fields) {
-    if (typeof fields === "string") throw new TypeError("pass the new text as a field: { content }");
-    const { as_user, temp_id, mentions, ...content } = fields;
+  async editMessage(conversationId, messageId, message) {
+    if (typeof message === "string") throw new TypeError("pass the new text as a field: { content }");
+    const { as_user, temp_id, mentions, ...content } = message;
     const body = { ...content, mentions: mentions && texts(mentions) };
     return this.#api.change("PUT", messagePath(conversationId, messageId), body, { as_user, temp_id });
   }
