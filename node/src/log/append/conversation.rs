@@ -10,6 +10,7 @@ use tertulia_wire::{
     EventKind, EventRecord, Open, Role,
     client::{Continuation, ConversationSettings},
     cluster::{Appended, ConversationView, GroupSize, Recipient, Refusal, Standing},
+    decode_message,
 };
 
 use super::slow_mode::LastMessages;
@@ -336,11 +337,15 @@ impl Conversation {
         senders
     }
 
-    /// The store answers retries of what is too large to be remembered, and of what has settings: those may be others' words, and
-    /// be erased meanwhile. Any other answer has only what the retry itself brings.
+    /// The store answers retries of what is too large to be remembered, of what has settings, and of edits with `app_data`: those may
+    /// have others' words, and be erased meanwhile. Any other answer has only what the retry itself brings.
     pub fn remember(&mut self, recent: Recent) {
-        let has_settings = |record: &EventRecord| matches!(record.kind, EventKind::Created | EventKind::Updated);
-        if recent.appended.record.as_ref().is_some_and(|it| it.body.len() > RECENT_BYTES_MAX || has_settings(it)) {
+        let has_others_words = |record: &EventRecord| match record.kind {
+            EventKind::Created | EventKind::Updated => true,
+            EventKind::Edit => decode_message(&record.body).is_ok_and(|body| body.app_data.is_some()),
+            _ => false,
+        };
+        if recent.appended.record.as_ref().is_some_and(|it| it.body.len() > RECENT_BYTES_MAX || has_others_words(it)) {
             return;
         }
         if self.recent.len() == RECENT {

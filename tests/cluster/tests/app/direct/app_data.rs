@@ -184,3 +184,20 @@ async fn an_offer_keeps_its_app_data_and_its_files_through_edits_and_is_forwarde
     ctl(cluster, &["verify"]);
     cluster.assert_no_errors();
 }
+
+#[tokio::test]
+async fn the_retry_of_a_change_of_app_data_has_no_text_that_was_deleted_since() {
+    let cluster = &start(true).await;
+    let (app, bea) = (Caller::app(cluster), Caller::user(cluster, "bea").await);
+    let messages = format!("{}/messages", path_of(&app.ok("PUT", "/direct/ana/bea", json!({})).await));
+    let sent = bea.ok("POST", &messages, json!({ "temp_id": "1", "content": "by mistake" })).await["message"].take();
+    let message = format!("{messages}/{}", sent["id"].as_str().unwrap());
+    let change = json!({ "temp_id": "2", "app_data": { "state": "seen" } });
+    let set = async || app.ok("PUT", &format!("{message}/app-data"), change.clone()).await["message"].take();
+
+    let edit = set().await;
+    assert_eq!(edit["content"], "by mistake");
+    bea.ok("DELETE", &format!("{message}?temp_id=3"), Value::Null).await;
+    let retry = set().await;
+    assert_eq!((&retry["id"], &retry["content"]), (&edit["id"], &Value::Null));
+}
