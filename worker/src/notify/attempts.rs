@@ -42,10 +42,11 @@ impl DeviceResult {
 }
 
 impl Notifier {
-    /// Tries once, because no push is worth repeating for its record. Below level 9 nothing is sent.
-    pub(super) async fn record(&self, user: UserId, subject: PushSubject, results: &[DeviceResult]) {
+    /// Tries once, because no push is worth repeating for its record. Below level 9 nothing is sent. Returns whether
+    /// the owner has taken it.
+    pub(super) async fn record(&self, user: UserId, subject: PushSubject, results: &[DeviceResult]) -> bool {
         if results.is_empty() {
-            return;
+            return true;
         }
         let at_ms = unix_ms();
         let attempt = |it: &DeviceResult| PushAttempt {
@@ -56,7 +57,7 @@ impl Notifier {
             detail: it.detail.clone(),
         };
         let record = call::notify::Record { user, attempts: results.iter().map(attempt).collect() };
-        let _ = self.routes.ask_once(Key::User(user), record, Instant::now() + RECORD_WITHIN, None).await;
+        self.routes.ask_once(Key::User(user), record, Instant::now() + RECORD_WITHIN, None).await.is_ok()
     }
 }
 

@@ -116,10 +116,10 @@ impl Notifier {
             }
             PushOutcome::Busy | PushOutcome::Ticket(_) => return false,
         };
-        if let Ok(subject) = serde_json::from_str(&awaited.note) {
-            self.record(user, subject, &[result]).await;
-        }
-        true
+        let Ok(subject) = serde_json::from_str(&awaited.note) else { return true };
+        // The record is all that comes of a refusal, and a worker that has just started cannot send it yet.
+        let is_refusal = result.detail.is_some();
+        self.record(user, subject, &[result]).await || !is_refusal
     }
 
     /// Whether another user has registered the device since this one did. As long as that is not known, nothing is shown there.

@@ -74,7 +74,8 @@ impl Notifier {
                 body,
                 image: image.clone(),
                 badge: if has_clients_badge(&options) { badge.total() } else { unread_total },
-                unread_here: badge.of(conversation).max(1),
+                // Below level 9 only the total is known.
+                unread_here: if is_counted { badge.of(conversation) } else { unread_total }.max(1),
                 is_direct: conversation.is_direct(),
                 user: user.clone(),
                 carried: carried.clone().filter(|_| options.events),
