@@ -10,7 +10,7 @@ server_pid() { cat /run/tertulia-server.pid; }
 step "installing starts nothing"
 prints "run tertulia-setup" apt install ./tertulia.deb
 equal "" "$(listeners)"
-has_contents / usr/share/doc/tertulia tokio aws-lc-sys marked
+has_contents / usr/share/doc/tertulia tokio aws-lc-sys linkify-it
 prints "usage: tertulia-from-slack" tertulia-from-slack --help
 prints "no symbols" nm /usr/bin/tertulia-server
 if command -v systemd-analyze >/dev/null; then

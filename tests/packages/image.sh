@@ -8,7 +8,7 @@ step "packing and loading"
 package image
 archive=$(echo tertulia-*.oci.tar)
 container=$(buildah from --quiet --pull-never "oci-archive:$archive")
-has_contents "$(buildah mount "$container")" usr/share/doc/tertulia tokio aws-lc-sys marked
+has_contents "$(buildah mount "$container")" usr/share/doc/tertulia tokio aws-lc-sys linkify-it
 mapfile -t entry_point < <(buildah inspect "$container" | jq -r '.OCIv1.config.Entrypoint[]')
 borrowed=()
 mkdir pki /var/log/tertulia

@@ -27,7 +27,7 @@ refuses CHANGELOG.md checkout/scripts/release check "v$VERSION"
 step "the tarball for macOS, with this system's programs"
 "$CHECKOUT/scripts/package-macos.py" --out packages
 tar -xf packages/*.tar.gz
-has_contents "tertulia-$VERSION" share/doc/tertulia tokio marked s3s
+has_contents "tertulia-$VERSION" share/doc/tertulia tokio linkify-it s3s
 equal tertulia-server "$(readlink "tertulia-$VERSION/bin/tertuliactl")"
 prints join-token "tertulia-$VERSION/bin/tertuliactl" --help
 

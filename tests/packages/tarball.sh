@@ -6,7 +6,7 @@ source "$(dirname "$0")/lib.sh"
 step "packing and unpacking"
 package tarball
 tar -C /usr/local --strip-components=1 -xf tertulia-*-glibc*.tar*
-has_contents /usr/local share/doc/tertulia tokio aws-lc-sys marked s3s
+has_contents /usr/local share/doc/tertulia tokio aws-lc-sys linkify-it s3s
 needed=$(objdump -T /usr/local/bin/tertulia{,ctl,-{node,router,worker,server}} | grep -o 'GLIBC_[0-9.]*' | sort -V | tail -n 1)
 compgen -G "tertulia-*-glibc${needed#GLIBC_}.tar*"
 prints /usr/local/bin/%p grep ExecStart /usr/local/lib/systemd/system/tertulia-server@.service
