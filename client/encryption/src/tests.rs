@@ -13,3 +13,4 @@ mod messages;
 mod phone;
 mod server;
 mod trust;
+mod vectors;

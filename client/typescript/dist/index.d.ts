@@ -1,4 +1,5 @@
 export { Client } from "./client/client.js";
+export { isThumbHash } from "./model/placeholders.js";
 export { readersOf } from "./model/progress.js";
 export type ClientEvents = import("./client/options.js").ClientEvents;
 export type ClientOptions = import("./client/options.js").ClientOptions;

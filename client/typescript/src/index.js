@@ -5,6 +5,7 @@ export { CommandError, OutboxFull, StorageError } from "./errors.js";
 export { Conversation, isGroupEvent } from "./model/conversation.js";
 export { APP_ID, directConversationId, internalUserId, isDirectBetween, newUlid } from "./model/ids.js";
 export { mentionsIn, mentionsUser } from "./model/mentions.js";
+export { isThumbHash } from "./model/placeholders.js";
 export { readersOf } from "./model/progress.js";
 export { isEditable, lastEditable } from "./model/timeline.js";
 export { asyncStorage, memoryStorage, webStorage } from "./storage/storage.js";

@@ -3,7 +3,7 @@
 import { isSameUser } from "./crypto/bytes.js";
 import { isSameNumber, safetyNumber } from "./crypto/numbers.js";
 import { codeOf, refused } from "./errors.js";
-import { contactOf } from "./rules/records.js";
+import { contactOf, isKnown } from "./rules/records.js";
 import * as trust from "./rules/trust.js";
 
 /** @typedef {import("./crypto/numbers.js").Half} Half */
@@ -40,6 +40,34 @@ export class Devices {
       return (await contactOf(tx, user)).devices.map(({ id, name, signingKey, state, seenAtMs }) => {
         return { id, name, signingKey, state, seenAtMs, isVerified: verified.includes(id) };
       });
+    });
+  }
+
+  /**
+   * Those of these users who have an unverified device that came after their first ones, and after `acknowledge`. It does
+   * not ask the server.
+   */
+  withNewDevices(/** @type {UserId[]} */ userIds) {
+    return this.#vault.transact(async (tx) => {
+      const users = [];
+      for (const user of userIds.map(String)) {
+        const { devices, acknowledgedAtMs } = await contactOf(tx, user);
+        const sinceMs = acknowledgedAtMs ?? Math.min(...devices.map((it) => it.seenAtMs));
+        const later = devices.filter((it) => isKnown(it) && it.seenAtMs > sinceMs);
+        const verified = later.length > 0 ? await trust.verifiedDevices(tx, user) : [];
+        if (later.some((it) => !verified.includes(it.id))) users.push(user);
+      }
+      return users;
+    });
+  }
+
+  /** Notes that the user has seen these users' new devices. */
+  acknowledge(/** @type {UserId[]} */ userIds) {
+    return this.#vault.transact(async (tx) => {
+      for (const user of userIds.map(String)) {
+        const contact = await contactOf(tx, user);
+        contact.acknowledgedAtMs = Math.max(0, ...contact.devices.map((it) => it.seenAtMs));
+      }
     });
   }
 

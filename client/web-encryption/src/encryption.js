@@ -10,12 +10,10 @@ import { Devices } from "./devices.js";
 import { isSameUser, isText } from "./crypto/bytes.js";
 import { CONTENT_BYTES, FILES_MAX } from "./crypto/franking.js";
 import { ENCRYPTED_FILE_TYPE, decryptFile, encryptFile, rangeOf } from "./crypto/files.js";
-import { compile } from "./crypto/vodozemac.js";
 import { refused } from "./errors.js";
 import { adderOf } from "./rules/additions.js";
 import { notInBackup } from "./rules/backup.js";
 import { isVerifiedDevice } from "./rules/trust.js";
-import { indexedDbStore } from "./storage/stores.js";
 import { Vault } from "./storage/vault.js";
 
 /** @typedef {import("tertulia-client").Content} Content */
@@ -24,47 +22,47 @@ import { Vault } from "./storage/vault.js";
 /** @typedef {import("./client/notices.js").EncryptionEvents} EncryptionEvents */
 
 /**
- * @typedef {object} EncryptionOptions
+ * @typedef {object} CommonOptions
  * @property {string | number} userId the same as the client's
  * @property {boolean} [alwaysEncrypt] encrypts all text, from the first message on
  * @property {string} [deviceName] shown in the user's list of devices; the server sees it
- * @property {import("./crypto/vodozemac.js").WasmSource} [wasm] where the module is, if not beside this package's sources
- * @property {import("./storage/stores.js").KeyStore} [store] in place of IndexedDB
+ * @property {boolean} [storesText] keeps drafts in the client's storage, and decrypted text if that is SQLite
+ * @property {boolean} [replacesLostKeys] becomes a new device if the stored keys cannot be decrypted, instead of failing
  * @property {typeof fetch} [fetch] in place of the global one
  */
 
-export class Encryption {
+export class PortableEncryption {
   #options;
+  #engine;
   #vault;
   #notices;
   #switches;
   /** @type {Parts | null} */
   #attached = null;
 
-  /** Loads this browser's device for the user, or creates one. Pass the result to `Client.open` as `encryption`. */
-  static async open(/** @type {EncryptionOptions} */ options) {
+  /**
+   * Loads the user's device from the store, or creates one.
+   * @param {CommonOptions} options
+   * @param {import("./storage/stores.js").KeyStore} store
+   * @param {import("./crypto/vodozemac.js").Engine} engine
+   */
+  static async openWith(options, store, engine) {
     const id = internalUserId(options.userId);
     const user = String(options.userId).toUpperCase() === id ? id : String(options.userId);
-    const store = options.store ?? indexedDbStore(`tertulia.keys.${id}`);
-    try {
-      const wasm = await compile(options.wasm);
-      const encryption = new Encryption({ ...options, wasm }, await Vault.open(store, user, wasm));
-      await encryption.#switches.load();
-      return encryption;
-    } catch (error) {
-      store.close();
-      throw error;
-    }
+    const encryption = new this(options, engine, await Vault.open(store, user, engine, options));
+    await encryption.#switches.load();
+    return encryption;
   }
 
   /**
-   * Use `Encryption.open`.
-   * @param {EncryptionOptions & { wasm: WebAssembly.Module }} options
+   * @param {CommonOptions} options
+   * @param {import("./crypto/vodozemac.js").Engine} engine
    * @param {Vault} vault
-   * @private
+   * @protected
    */
-  constructor(options, vault) {
+  constructor(options, engine, vault) {
     this.#options = options;
+    this.#engine = engine;
     this.#vault = vault;
     this.#notices = new Notices(vault.store);
     this.#switches = new Switches(vault.store, (error) => this.#notices.failed(error));
@@ -93,7 +91,7 @@ export class Encryption {
     await this.#vault.wipe();
     this.#notices.announce({ isErased: true });
     this.#switches = new Switches(store, (error) => this.#notices.failed(error));
-    this.#vault = await Vault.open(store, me.user, this.#options.wasm);
+    this.#vault = await Vault.open(store, me.user, this.#engine);
     this.devices = new Devices(this.#vault, () => this.#parts);
   }
 
@@ -153,7 +151,7 @@ export class Encryption {
 
   /** The same, once the keys that are here or wait at the server have been tried. */
   async decrypt(/** @type {Event} */ event) {
-    return readingOf(event, await this.#decrypted(event));
+    return readingOf(event, await this.#parts.decrypted(event));
   }
 
   /**
@@ -170,7 +168,7 @@ export class Encryption {
 
   /** What proves a message's content to the server; `null` if it is not encrypted or cannot be decrypted here. */
   async disclosure(/** @type {Event} */ event) {
-    const result = await this.#decrypted(event);
+    const result = await this.#parts.decrypted(event);
     return result?.state === "decrypted" ? structuredClone(result.disclosure) : null;
   }
 
@@ -184,17 +182,6 @@ export class Encryption {
     const disclosure = (await this.disclosure(event)) ?? undefined;
     const target = { conversation_id: event.conversation_id, message_id: event.id, disclosure };
     return this.#parts.shared.client.report(target, reason, options);
-  }
-
-  async #decrypted(/** @type {Event} */ event) {
-    if (event.ciphertext === undefined) return null;
-    const { exchange, notices, readings } = this.#parts.shared;
-    const result = await readings.settled(event);
-    if (result.state !== "key_missing") return result;
-    await exchange.fetch().catch((error) => notices.failed(error));
-    // Another tab may have taken the key from the queue, and its notice may still be on its way.
-    readings.keysArrived();
-    return readings.settled(event);
   }
 
   // --- files ---
@@ -238,9 +225,7 @@ export class Encryption {
    * @param {import("./crypto/files.js").FilePart} [part]
    */
   async download(event, index, part = "file") {
-    const key = event.attachments?.[index]?.key;
-    const described = (await this.disclosure(event))?.files.find((it) => it.attachment_key === key);
-    if (!described) throw refused("not_found", "the file is not encrypted, or cannot be decrypted on this device");
+    const described = await this.#parts.fileOf(event, index);
     const object = await this.#parts.shared.server.download(event, index, rangeOf(described, part).end);
     return decryptFile(described, part, object);
   }
@@ -251,15 +236,8 @@ export class Encryption {
    * @param {Event} event
    * @returns {Promise<import("tertulia-client").Outgoing>}
    */
-  async forward(conversation, event) {
-    const { client } = this.#parts.shared;
-    if (event.ciphertext === undefined) return client.forward(conversation, event);
-    const disclosure = await this.disclosure(event);
-    if (!disclosure) throw refused("not_found", "the message cannot be decrypted on this device");
-    const { content, files } = disclosure;
-    if (files.length === 0) return client.forward(conversation, event, content);
-    if (!this.isEncrypted(conversation)) throw refused("bad_request", "the conversation is not encrypted");
-    return client.forward(conversation, event, /** @type {Content} */ ({ content, files }));
+  forward(conversation, event) {
+    return this.#parts.shared.client.forward(conversation, event);
   }
 
   // --- the key backup: the first three need a connection ---

@@ -5,6 +5,7 @@ import { test } from "node:test";
 
 import { newUlid } from "tertulia-client";
 
+import { wasmEngine } from "../src/browser.js";
 import { commit } from "../src/crypto/franking.js";
 import { Encryption } from "../src/index.js";
 import { outboundOf } from "../src/rules/outbound.js";
@@ -14,7 +15,7 @@ import { Profile } from "./support/store.mjs";
 
 /** A modified client: encrypts other plaintexts with the next index of a message's session. */
 async function forger(app, sent) {
-  const vault = await Vault.open(app.profile.copy().tab(), app.user, wasm);
+  const vault = await Vault.open(app.profile.copy().tab(), app.user, wasmEngine(wasm));
   const { conversation_id, temp_id, sender_id, tag } = sent;
   return (fields, nonce = "1") =>
     vault.transact(async (tx) => {

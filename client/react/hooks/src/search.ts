@@ -18,9 +18,13 @@ export interface SearchResult {
 }
 
 const DELAY_MS = 250;
+const ENCRYPTED_HITS_MAX = 100;
 const PEOPLE_MAX = 50;
 
-/** Searches on the server. Where that fails, as it does offline, it searches what SQLite has on the device. */
+/**
+ * Searches on the server, and encrypted messages on the device. Where the server fails, as it does offline, it searches all
+ * that SQLite has on the device.
+ */
 export function useSearch(
   text: string,
   { conversationId, delayMs = DELAY_MS }: { conversationId?: string; delayMs?: number } = {},
@@ -42,15 +46,26 @@ export function useSearch(
 /** One search has its own state, so a late answer cannot show under another text. */
 function searching(client: Client, text: string, id?: string) {
   let hits: FoundMessage[] = [];
+  let encrypted: FoundMessage[] = [];
   let source: SearchResult["source"] = "server";
   let cursor: string | undefined;
   let error: Error | null = null;
   let [isNew, isBusy] = [text !== "", false];
 
+  const encryptedHits = (options: { conversation?: { id: string } }) =>
+    client.search.local(text, { ...options, onlyEncrypted: true, limit: ENCRYPTED_HITS_MAX }).then(
+      (page) => page.hits,
+      () => [],
+    );
+
   async function nextPage() {
     const options = { conversation: id ? { id } : undefined, cursor };
     try {
-      if (source === "server") return await client.search.messages(text, options);
+      if (source === "server") {
+        const page = await client.search.messages(text, options);
+        if (!cursor && client.search.hasLocal) encrypted = await encryptedHits(options);
+        return page;
+      }
     } catch (thrown) {
       if (cursor || !client.search.hasLocal) throw thrown;
     }
@@ -75,11 +90,14 @@ function searching(client: Client, text: string, id?: string) {
 
   const loadMore = () => void (isNew || load());
   const view = select(client, (): SearchResult => ({
-    hits: hits.filter((hit) => !isGone(client, hit)),
+    hits: merged(hits, encrypted).filter((hit) => !isGone(client, hit)),
     ...{ source, error, loadMore, isLoading: isNew || isBusy, hasMore: Boolean(cursor) },
   }));
   return { view, load };
 }
+
+const merged = (hits: FoundMessage[], more: FoundMessage[]) =>
+  more.length > 0 ? [...hits, ...more].sort((a, b) => b.created_at_ms - a.created_at_ms) : hits;
 
 function isGone(client: Client, { conversation_id, message_id: id, seq }: FoundMessage): boolean {
   const conversation = client.conversation(conversation_id);

@@ -148,6 +148,8 @@ export class Client extends ClientBase {
      * `encrypted`, and the draft stays on this device.
      */
     needsEncryption(conversation: Conversation): boolean;
+    /** Whether the server must not see what is written here, as far as this device knows. */
+    isEncrypted(conversation: Conversation): boolean;
     /**
      * @param {Conversation} conversation
      * @param {string | import("../protocol.js").NewMessage} content a text, or all fields of a message
@@ -170,7 +172,7 @@ export class Client extends ClientBase {
      * Sends a message of another conversation here, with its files, which are not uploaded again. `app_data` is not copied.
      * @param {Conversation} conversation
      * @param {Event} message
-     * @param {string | Content} [content] in place of its text: needed where either conversation is encrypted
+     * @param {string | Content} [content] in place of its text: needed if it is encrypted, and the client cannot decrypt
      * @param {{ tempId?: string }} [options] as for `send`
      */
     forward(conversation: Conversation, message: Event, content?: string | Content, options?: {

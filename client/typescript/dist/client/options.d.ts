@@ -36,13 +36,15 @@
  * @property {() => string | null} token that of the connection
  * @property {() => void} changed
  * @property {(type: string, data: object) => Promise<any>} request without retries
+ * @property {import("../sqlite/decrypted.js").DecryptedTexts} [texts] if the storage is SQLite
  */
 /**
  * What the client asks of an encryption.
  * @typedef {object} EncryptionHook
  * @property {(conversation: Conversation, type: string, data: any, message?: Event) => object} writing returns the data to
  *   keep in the outbox, or throws if the server must not see it. `message` is the one that the command is about
- * @property {(item: Outgoing) => Promise<Outgoing["data"]>} sending resolves with the data to send
+ * @property {(item: Outgoing, data?: Outgoing["data"]) => Promise<Outgoing["data"]>} sending resolves with the data to send.
+ *   `data` is the item's with its uploaded files
  * @property {(conversation: Conversation) => void} touched its events have changed
  * @property {(conversation: Conversation) => boolean} [mayStream] whether the server may see its text
  * @property {string} [deviceId]
@@ -50,6 +52,11 @@
  * @property {(deviceId: string) => void} keysWaiting
  * @property {(conversation: Conversation, items: (import("../model/timeline.js").TimelineItem | null)[]) => void} reveal
  *   puts decrypted texts into the items
+ * @property {(events: Event[]) => Promise<void>} [preload] reads the stored texts of events that are about to be shown
+ * @property {(events: Event[]) => Promise<void>} [stored] these events were written to SQLite
+ * @property {() => Promise<boolean>} [index] decrypts stored messages for a search. Resolves early with `false` if it takes long
+ * @property {(conversation: Conversation, event: Event) => Promise<object>} [forwarded] the content to forward
+ * @property {import("../files/types.js").FileCipher} [files]
  */
 /**
  * @typedef {{
@@ -173,6 +180,10 @@ export type EncryptionHost = {
      * without retries
      */
     request: (type: string, data: object) => Promise<any>;
+    /**
+     * if the storage is SQLite
+     */
+    texts?: import("../sqlite/decrypted.js").DecryptedTexts | undefined;
 };
 /**
  * What the client asks of an encryption.
@@ -184,9 +195,10 @@ export type EncryptionHook = {
      */
     writing: (conversation: Conversation, type: string, data: any, message?: Event) => object;
     /**
-     * resolves with the data to send
+     * resolves with the data to send.
+     * `data` is the item's with its uploaded files
      */
-    sending: (item: Outgoing) => Promise<Outgoing["data"]>;
+    sending: (item: Outgoing, data?: Outgoing["data"]) => Promise<Outgoing["data"]>;
     /**
      * its events have changed
      */
@@ -205,6 +217,23 @@ export type EncryptionHook = {
      *   puts decrypted texts into the items
      */
     reveal: (conversation: Conversation, items: (import("../model/timeline.js").TimelineItem | null)[]) => void;
+    /**
+     * reads the stored texts of events that are about to be shown
+     */
+    preload?: ((events: Event[]) => Promise<void>) | undefined;
+    /**
+     * these events were written to SQLite
+     */
+    stored?: ((events: Event[]) => Promise<void>) | undefined;
+    /**
+     * decrypts stored messages for a search. Resolves early with `false` if it takes long
+     */
+    index?: (() => Promise<boolean>) | undefined;
+    /**
+     * the content to forward
+     */
+    forwarded?: ((conversation: Conversation, event: Event) => Promise<object>) | undefined;
+    files?: import("../files/types.js").FileCipher | undefined;
 };
 /**
  * - `change`: anything that is shown may have changed; once for all changes of one turn.

@@ -8,9 +8,10 @@ export class Search {
     /** Whether `local` works: the storage is SQLite. */
     hasLocal: boolean;
     /**
-     * Finds stored messages that are not encrypted, the newest first, by the beginnings of their words. Works offline.
+     * Finds stored messages, the newest first, by the beginnings of their words. Works offline. Encrypted messages are found
+     * if the encryption stores their text, and `onlyEncrypted` finds what the server cannot.
      * @param {string} text
-     * @param {{ conversation?: { id: string }, cursor?: string, limit?: number }} [options]
+     * @param {{ conversation?: { id: string }, cursor?: string, limit?: number, onlyEncrypted?: boolean }} [options]
      * @returns {Promise<{ hits: FoundMessage[], next?: string, incomplete: boolean }>}
      */
     local(text: string, options?: {
@@ -19,6 +20,7 @@ export class Search {
         };
         cursor?: string;
         limit?: number;
+        onlyEncrypted?: boolean;
     }): Promise<{
         hits: FoundMessage[];
         next?: string;

@@ -10,9 +10,10 @@ export class Downloads {
      * @param {Event} message
      * @param {number} index
      * @param {Cancellation} [signal]
+     * @param {import("./types.js").SealedFile} [sealed]
      * @returns {Promise<string>}
      */
-    uri(message: Event, index: number, signal?: Cancellation): Promise<string>;
+    uri(message: Event, index: number, signal?: Cancellation, sealed?: import("./types.js").SealedFile): Promise<string>;
     #private;
 }
 export type Event = import("../protocol.js").Event;

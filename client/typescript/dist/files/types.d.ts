@@ -59,6 +59,15 @@ export type UploadState = {
      * once it is uploaded
      */
     attachment?: import("../protocol.js").Attachment | undefined;
+    /**
+     * its encrypted copy, which is uploaded in its
+     * place. `described` has the key
+     */
+    sealed?: {
+        id: string;
+        size_bytes: number;
+        described: object;
+    } | undefined;
 };
 /**
  * A file of a message in the outbox. It is replaced when it changes.
@@ -102,6 +111,36 @@ export type FileStore = {
     download: (name: string, transfer: Transfer & {
         contentType: string;
     }) => Promise<number>;
+    /**
+     * needed for encrypted files. `keep` must then take bytes too
+     */
+    read?: ((name: string) => Promise<Uint8Array>) | undefined;
+    /**
+     * writes or replaces
+     * the plain copy of an encrypted file, where backups do not reach. The system may remove it. `keep` if left out
+     */
+    keepPrivately?: ((name: string, bytes: Uint8Array, contentType: string) => Promise<unknown>) | undefined;
+};
+/**
+ * What an encryption does for files.
+ */
+export type FileCipher = {
+    encrypt: (file: FileDetails & {
+        content_type: string;
+        bytes: any;
+    }) => Promise<{
+        object: Uint8Array;
+        described: object;
+    }>;
+    /**
+     * rejects without its key
+     */
+    open: (message: import("../protocol.js").Event, index: number) => Promise<SealedFile>;
+};
+export type SealedFile = {
+    name: string;
+    content_type: string;
+    decrypt(object: any): Promise<Uint8Array>;
 };
 export type FilesOptions = {
     store: FileStore;

@@ -8,6 +8,10 @@ export class Uploader {
     review(): void;
     /** Resolves with the command's data. Rejects with `lost` if the next connection should go on with it. */
     upload(item: Outgoing): Promise<{
+        files?: {
+            attachment_key: string;
+        }[];
+        encrypts?: true;
         attachments: import("../protocol.js").Attachment[];
         link?: import("../schemas.generated.js").Link | undefined;
         content?: string | undefined;
@@ -37,10 +41,6 @@ export class Uploader {
         user_id?: string;
         role?: import("../protocol.js").Role;
         if_last_message_no?: number;
-        encrypts?: true;
-        files?: {
-            attachment_key: string;
-        }[];
     }>;
     #private;
 }

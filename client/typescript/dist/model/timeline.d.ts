@@ -135,10 +135,14 @@ export type MessageItem = {
     isEdited: boolean;
     isEncrypted: boolean;
     /**
-     * only with the option `encryption`, as is the next
+     * only with the option `encryption`, as are the next two
      */
     decryptState?: DecryptState | undefined;
     files?: MessageFile[] | undefined;
+    /**
+     * its conversation is encrypted, and it or one of its files is not
+     */
+    lacksEncryption?: boolean | undefined;
     attachments: import("../protocol.js").Content["attachments"] & {};
     reactions: import("../protocol.js").Reaction[];
     /**
@@ -186,6 +190,9 @@ export type MessageFile = {
     height?: number;
     duration_ms?: number;
     thumbnail_type?: string;
+    placeholder?: string;
+    waveform?: string;
+    thumbnail_of?: number;
     isEncrypted: boolean;
 };
 export type TimelineItem = DayItem | UnreadItem | LineItem | ChangeItem | MessageItem;

@@ -9,6 +9,7 @@ export class Archive {
         writer: import("./writer.js").Writer;
         failed: (error: unknown) => void;
     });
+    texts: DecryptedTexts;
     /** Whether it probably has the event before the window; without a window, events to begin one with. */
     continues({ id, log, isMember }: Conversation): boolean;
     /** The events just before the window, up to a gap; without a window, the newest. */
@@ -47,3 +48,4 @@ export class Archive {
 }
 export type Conversation = import("../model/conversation.js").Conversation;
 export type StoredLog = import("./stored-log.js").StoredLog;
+import { DecryptedTexts } from "./decrypted.js";

@@ -3,9 +3,10 @@
  * @param {number} user
  * @param {string} text
  * @param {SearchOptions} options
+ * @param {boolean} [hasDecrypted] whether there is a table of decrypted texts
  * @returns {Promise<{ hits: import("../client/search.js").FoundMessage[], next?: string }>}
  */
-export function search(database: import("./database.js").Database, user: number, text: string, { conversation, limit, cursor }: SearchOptions): Promise<{
+export function search(database: import("./database.js").Database, user: number, text: string, { conversation, limit, cursor, onlyEncrypted }: SearchOptions, hasDecrypted?: boolean): Promise<{
     hits: import("../client/search.js").FoundMessage[];
     next?: string;
 }>;
@@ -15,4 +16,5 @@ export type SearchOptions = {
     };
     limit?: number;
     cursor?: string;
+    onlyEncrypted?: boolean;
 };

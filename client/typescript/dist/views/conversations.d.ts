@@ -91,6 +91,7 @@ declare function infoOf(client: Client, conversation: Conversation, expireAt: Ex
         add: boolean;
         change: boolean;
     };
+    isEncrypted?: boolean;
     needsEncryption?: boolean;
     appData?: import("../protocol.js").Custom;
     isBlocked: boolean;

@@ -13,7 +13,7 @@ export function foldThreads(all: Row[]): Row[];
 export function localDayOf(ms: number): number;
 export type MessageItem = import("../model/timeline.js").MessageItem;
 export type TimelineItem = import("../model/timeline.js").TimelineItem;
-export type Quoted = Pick<MessageItem, "sender" | "text" | "isDeleted" | "attachments" | "custom" | "appData" | "link">;
+export type Quoted = Pick<MessageItem, "sender" | "text" | "isDeleted" | "attachments" | "custom" | "appData" | "link" | "files" | "decryptState">;
 export type MessageRow = MessageItem & {
     quoted: Quoted | null;
     replyCount: number;

@@ -62,7 +62,9 @@ export class Client extends ClientBase {
       token: () => core.connection.token,
       changed: () => core.changed(),
       request: (type, data) => core.connection.request(type, data),
+      texts: core.archive?.texts,
     });
+    await core.encryption?.preload?.(core.conversations.all.flatMap(({ log }) => log.events));
     return client;
   }
 
@@ -323,6 +325,11 @@ export class Client extends ClientBase {
     return this.#core.plaintext.needsEncryption(conversation);
   }
 
+  /** Whether the server must not see what is written here, as far as this device knows. */
+  isEncrypted(/** @type {Conversation} */ conversation) {
+    return this.#core.plaintext.isEncrypted(conversation.id);
+  }
+
   /**
    * @param {Conversation} conversation
    * @param {string | import("../protocol.js").NewMessage} content a text, or all fields of a message
@@ -349,12 +356,13 @@ export class Client extends ClientBase {
    * Sends a message of another conversation here, with its files, which are not uploaded again. `app_data` is not copied.
    * @param {Conversation} conversation
    * @param {Event} message
-   * @param {string | Content} [content] in place of its text: needed where either conversation is encrypted
+   * @param {string | Content} [content] in place of its text: needed if it is encrypted, and the client cannot decrypt
    * @param {{ tempId?: string }} [options] as for `send`
    */
   async forward(conversation, message, content, options) {
     if (message.ciphertext !== undefined && content === undefined) {
-      throw new TypeError("forwarding an encrypted message requires new content");
+      content = await this.#core.encryption?.forwarded?.(conversation, message);
+      if (!content) throw new TypeError("forwarding an encrypted message requires new content");
     }
     const { custom, link, sender_id, created_at_ms, forwarded_from = { sender_id, created_at_ms } } = message;
     const text = contentOf(content ?? { content: message.content });

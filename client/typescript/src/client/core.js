@@ -186,8 +186,8 @@ export class Core {
       prepare: async (item) => {
         // It would begin a conversation again that was deleted meanwhile.
         if (this.features.hasAppRules && item.afterSeq && isDirectId(item.conversationId)) await this.inbox.caughtUp();
-        if (item.uploads) return this.files?.uploader.upload(item) ?? item.data;
-        return this.encryption?.sending(item) ?? item.data;
+        const data = (item.uploads && (await this.files?.uploader.upload(item))) || item.data;
+        return this.encryption?.sending(item, data) ?? data;
       },
       check: (item, data) => this.plaintext.checkSend(conversations.ensure(item.conversationId), item.type, data),
       level: () => this.level,

@@ -42,6 +42,7 @@ import { globalWebSocket } from "../environment.js";
  * @property {() => string | null} token that of the connection
  * @property {() => void} changed
  * @property {(type: string, data: object) => Promise<any>} request without retries
+ * @property {import("../sqlite/decrypted.js").DecryptedTexts} [texts] if the storage is SQLite
  */
 
 /**
@@ -49,7 +50,8 @@ import { globalWebSocket } from "../environment.js";
  * @typedef {object} EncryptionHook
  * @property {(conversation: Conversation, type: string, data: any, message?: Event) => object} writing returns the data to
  *   keep in the outbox, or throws if the server must not see it. `message` is the one that the command is about
- * @property {(item: Outgoing) => Promise<Outgoing["data"]>} sending resolves with the data to send
+ * @property {(item: Outgoing, data?: Outgoing["data"]) => Promise<Outgoing["data"]>} sending resolves with the data to send.
+ *   `data` is the item's with its uploaded files
  * @property {(conversation: Conversation) => void} touched its events have changed
  * @property {(conversation: Conversation) => boolean} [mayStream] whether the server may see its text
  * @property {string} [deviceId]
@@ -57,6 +59,11 @@ import { globalWebSocket } from "../environment.js";
  * @property {(deviceId: string) => void} keysWaiting
  * @property {(conversation: Conversation, items: (import("../model/timeline.js").TimelineItem | null)[]) => void} reveal
  *   puts decrypted texts into the items
+ * @property {(events: Event[]) => Promise<void>} [preload] reads the stored texts of events that are about to be shown
+ * @property {(events: Event[]) => Promise<void>} [stored] these events were written to SQLite
+ * @property {() => Promise<boolean>} [index] decrypts stored messages for a search. Resolves early with `false` if it takes long
+ * @property {(conversation: Conversation, event: Event) => Promise<object>} [forwarded] the content to forward
+ * @property {import("../files/types.js").FileCipher} [files]
  */
 
 /**

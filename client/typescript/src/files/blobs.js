@@ -35,6 +35,11 @@ export function blobFiles(table) {
   };
   return {
     keep: async (name, source, contentType) => write(name, [await contentOf(source)], contentType),
+    async read(name) {
+      const blob = await table.get(name);
+      if (!blob) throw new Error("the file is missing");
+      return new Uint8Array(await blob.arrayBuffer());
+    },
     list: async () => [...(await table.keys())],
     async uri(name) {
       if (!(await table.has(name))) return null;

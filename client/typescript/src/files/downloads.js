@@ -4,6 +4,7 @@ import { fullJitterMs } from "../client/patience.js";
 import { CommandError, asError, failure } from "../errors.js";
 import { idOf } from "./cache.js";
 import { storeName } from "./describe.js";
+import { SEALED, cipherOf, unseal } from "./sealed.js";
 import { Semaphore, cancelled, newController, pause, unlessAborted, watched } from "./transfer.js";
 
 /** @typedef {import("../protocol.js").Event} Event */
@@ -17,6 +18,8 @@ const DOWNLOADS_AT_ONCE = 4;
 const DOWNLOADS_MAX = 500;
 const ATTEMPTS_MAX = 3;
 const WAIT_MAX_MS = 10_000;
+
+const noLink = () => failure("encrypted", "the file is encrypted: it has no link, and needs the option `encryption`");
 
 export class Downloads {
   #core;
@@ -43,14 +46,16 @@ export class Downloads {
   #find(/** @type {Event} */ message, /** @type {number} */ index) {
     const file = message.attachments?.[index];
     if (!file || this.#cache.isGone(message, file.key)) throw failure("not_found", "the message has no such file");
-    if (file.content_type === "application/vnd.tertulia.encrypted") {
-      throw failure("encrypted", "the file is encrypted: use the encryption's `download`");
-    }
     const conversation = this.#core.conversations.get(message.conversation_id);
     return { file, conversation, current: conversation?.log.find(message.id) ?? message };
   }
 
   async link(/** @type {Event} */ message, /** @type {number} */ index) {
+    if (this.#find(message, index).file.content_type === SEALED.content_type) throw noLink();
+    return this.#signedUrl(message, index);
+  }
+
+  async #signedUrl(/** @type {Event} */ message, /** @type {number} */ index) {
     const { file, current } = this.#find(message, index);
     const id = idOf(message, file.key);
     const known = this.#links.get(id);
@@ -69,19 +74,25 @@ export class Downloads {
    * @param {Event} message
    * @param {number} index
    * @param {Cancellation} [signal]
+   * @param {import("./types.js").SealedFile} [sealed]
    * @returns {Promise<string>}
    */
-  async uri(message, index, signal) {
+  async uri(message, index, signal, sealed) {
     const { file, conversation, current } = this.#find(message, index);
     const cache = this.#cache;
     let entry = cache.get(message, file.key);
     if (entry && !entry.download) return (await this.#cached(entry)) ?? this.uri(message, index, signal);
     if (!conversation || file.size_bytes > this.#options.maxBytes) return this.link(message, index);
+    if (!entry && !sealed && file.content_type === SEALED.content_type) {
+      const cipher = cipherOf(this.#core, this.#options.store);
+      if (!cipher) throw noLink();
+      return this.uri(message, index, signal, await cipher.open(message, index));
+    }
     if (!entry) {
       if (this.#running.size >= DOWNLOADS_MAX) throw failure("overloaded", "too many downloads at once", true);
       const download = newController();
-      entry = cache.add(current, file, { name: storeName(this.#core, file.name), download });
-      this.#running.set(entry, { uri: this.#download(entry, message, index, download.signal), callers: 0 });
+      entry = cache.add(current, file, { name: storeName(this.#core, (sealed ?? file).name), download });
+      this.#running.set(entry, { uri: this.#download(entry, message, index, download.signal, sealed), callers: 0 });
     }
     return (await this.#join(entry, signal)) ?? this.link(message, index);
   }
@@ -116,18 +127,20 @@ export class Downloads {
    * @param {Event} message
    * @param {number} index
    * @param {Cancellation} signal
+   * @param {import("./types.js").SealedFile} [sealed]
    */
-  async #download(entry, message, index, signal) {
+  async #download(entry, message, index, signal, sealed) {
     const { content_type } = this.#find(message, index).file;
     for (let attempt = 1; ; attempt++) {
       try {
-        const fetch = async () => this.#fetch(entry, await this.link(message, index), content_type, signal);
+        const fetch = async () =>
+          this.#fetch(entry, await this.#signedUrl(message, index), content_type, signal, sealed);
         return await this.#slots.run(signal, fetch);
       } catch (error) {
         this.#links.delete(idOf(message, entry.key));
         const { code, retryable, retryAfterMs = 0 } = asError(error);
         if (signal.aborted || retryable === false || code === "lost" || retryAfterMs > WAIT_MAX_MS) throw error;
-        if (attempt === ATTEMPTS_MAX && error instanceof CommandError) throw error;
+        if (attempt === ATTEMPTS_MAX && (sealed || error instanceof CommandError)) throw error;
         if (attempt === ATTEMPTS_MAX) return null;
         await this.#cache.removeFile(entry.name);
         // A stalled attempt may still write to the old name.
@@ -142,8 +155,9 @@ export class Downloads {
    * @param {string} url
    * @param {string} contentType
    * @param {Cancellation} signal
+   * @param {import("./types.js").SealedFile} [sealed]
    */
-  async #fetch(entry, url, contentType, signal) {
+  async #fetch(entry, url, contentType, signal, sealed) {
     const { store, stallMs } = this.#options;
     const { name } = entry;
     // The margin is for an error page in place of a small file.
@@ -155,6 +169,8 @@ export class Downloads {
     );
     if (status === 404) throw failure("not_found", "the file is no longer in the bucket");
     if (status !== 200) throw failure("unavailable", `the bucket answered ${status}`, true);
+    // A deletion meanwhile has removed only the encrypted file.
+    if (sealed) await unseal(store, name, sealed).finally(() => signal.aborted && this.#cache.removeFile(name));
     const uri = await store.uri(name);
     if (signal.aborted) throw cancelled();
     entry.uri = uri;

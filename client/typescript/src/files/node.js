@@ -1,7 +1,7 @@
-// `tertulia-client/files/node`: a file store in a directory. Files are streamed, and never held in memory.
+// `tertulia-client/files/node`: a file store in a directory. Files are streamed, unless they are encrypted.
 
 import { createReadStream } from "node:fs";
-import { mkdir, readdir, rm, stat, writeFile } from "node:fs/promises";
+import { mkdir, readFile, readdir, rm, stat, writeFile } from "node:fs/promises";
 import http from "node:http";
 import https from "node:https";
 import { resolve } from "node:path";
@@ -27,6 +27,7 @@ export function nodeFiles(directory) {
       await write(name, chunksOf(source));
       return (await stat(pathOf(name))).size;
     },
+    read: (name) => readFile(pathOf(name)),
     list: async () => (await readdir(root).catch(nullIfMissing)) ?? [],
     uri: (name) => stat(pathOf(name)).then(() => pathToFileURL(pathOf(name)).href, nullIfMissing),
     remove: (name) => rm(pathOf(name), { force: true }),

@@ -6,6 +6,7 @@ import { OutboxFull, asError, failure } from "../errors.js";
 import { userKey } from "../model/ids.js";
 import { describe, storeName } from "./describe.js";
 import { checkFile } from "./media-types.js";
+import { cipherOf, copiesOf, seal } from "./sealed.js";
 import { cancelled, watched } from "./transfer.js";
 
 /** @typedef {import("../client/outbox.js").Outgoing} Outgoing */
@@ -71,8 +72,10 @@ export class OutgoingFiles {
     const first = content.attachments?.length ?? 0;
     const count = first + files.length;
     if (count > FILES_MAX) throw failure("bad_request", `a message can have ${FILES_MAX} files, not ${count}`);
+    const isSealed = this.#core.plaintext.isEncrypted(id) && Boolean(cipherOf(this.#core, this.#store));
+    const maySend = () => content.ciphertext === undefined && (isSealed || !this.#core.plaintext.isEncrypted(id));
     const check = () => {
-      if (content.ciphertext !== undefined || this.#core.plaintext.isEncrypted(id)) throw encrypted();
+      if (!maySend()) throw encrypted();
       if (this.#core.outbox.isFull) throw new OutboxFull();
       if (this.#cache.isWiped) throw cancelled();
     };
@@ -82,12 +85,12 @@ export class OutgoingFiles {
     const uploads = [];
     /** A picture that only decorates is left out if it cannot be sent. Resolves with its index. */
     const decorate = async (/** @type {NewFile} */ picture, /** @type {Partial<Upload>} */ fields = {}) => {
-      const isPlain = content.ciphertext === undefined && !this.#core.plaintext.isEncrypted(id);
-      const upload = isPlain && first + uploads.length < FILES_MAX && (await this.#copy(picture).catch(() => null));
+      const hasRoom = first + uploads.length < FILES_MAX;
+      const upload = maySend() && hasRoom && (await this.#copy(picture, isSealed).catch(() => null));
       return upload ? first + uploads.push({ ...upload, ...fields }) - 1 : undefined;
     };
     try {
-      for (const file of files) uploads.push(await this.#copy(file));
+      for (const file of files) uploads.push(await this.#copy(file, isSealed));
       for (const [index, { thumbnail }] of files.entries()) {
         if (thumbnail) await decorate(thumbnail, { thumbnail_of: first + index });
       }
@@ -97,19 +100,22 @@ export class OutgoingFiles {
       }
       if (uploads.length === 0) return await add(undefined, content);
       check();
-      return await add(uploads, content);
+      // With `files`, the encryption takes the message even if it has no text.
+      return await add(uploads, isSealed ? { files: [], ...content } : content);
     } catch (error) {
-      await Promise.all(uploads.map((it) => this.#cache.removeFile(it.id)));
+      await Promise.all(uploads.flatMap(copiesOf).map((name) => this.#cache.removeFile(name)));
       throw error;
     }
   }
 
   /** @returns {Promise<Upload>} */
-  async #copy(/** @type {NewFile} */ file) {
+  async #copy(/** @type {NewFile} */ file, /** @type {boolean} */ isSealed) {
     const details = describe(file);
     const rules = this.#core.features.uploads;
     checkFile(rules, file);
     const id = storeName(this.#core, details.name);
+    /** @type {Upload} */
+    const upload = { ...details, id, size_bytes: 0, uri: null, progress: 0 };
     const unreadable = (/** @type {unknown} */ error) =>
       Promise.reject(failure("file_unreadable", `${details.name} could not be copied: ${asError(error).message}`));
     try {
@@ -118,9 +124,11 @@ export class OutgoingFiles {
       if (!(size > 0))
         throw Object.assign(failure("empty_file", `${details.name} is empty`), { fileName: details.name });
       checkFile(rules, { ...details, size });
-      return { ...details, id, size_bytes: size, uri: await this.#store.uri(id).catch(unreadable), progress: 0 };
+      upload.size_bytes = size;
+      if (isSealed) await seal(this.#core, this.#store, upload);
+      return { ...upload, uri: await this.#store.uri(id).catch(unreadable) };
     } catch (error) {
-      await this.#cache.removeFile(id);
+      for (const name of copiesOf(upload)) await this.#cache.removeFile(name);
       throw error;
     }
   }
@@ -136,7 +144,7 @@ export class OutgoingFiles {
       const events = conversations.get(item.conversationId)?.log.events;
       const event = events?.findLast((it) => it.temp_id === item.data.temp_id && it.sender_id === userId);
       if (event) this.sent(item, event);
-      work.push(this.removeUnused(item.uploads?.map((it) => it.id) ?? []));
+      work.push(this.removeUnused(item.uploads?.flatMap(copiesOf) ?? []));
     }
     return Promise.all(work);
   }
@@ -153,7 +161,7 @@ export class OutgoingFiles {
   async removeUnused(/** @type {string[]} */ names) {
     const { outbox, store, userId } = this.#core;
     const isUnused = (/** @type {string} */ name) =>
-      !this.#cache.hasFile(name) && !outbox.items.some((item) => item.uploads?.some((it) => it.id === name));
+      !this.#cache.hasFile(name) && !outbox.items.some((item) => item.uploads?.flatMap(copiesOf).includes(name));
     if (!names.some(isUnused)) return;
     const keys = await store.keys(`tertulia.outbox.${userKey(userId)}.`);
     const unknown = keys.filter((key) => !outbox.items.some((item) => item.key === key));

@@ -1,5 +1,7 @@
 // Takes a refused file out of its message, so that the message's other files are still sent.
 
+import { copiesOf } from "./sealed.js";
+
 /** @typedef {import("../client/outbox.js").Outgoing} Outgoing */
 /** @typedef {import("./types.js").Upload} Upload */
 
@@ -46,6 +48,6 @@ export async function setAside(core, item, id, { code = "", message, detail }) {
   }
   await core.outbox.update(item);
   core.changed();
-  await core.files?.outgoing.removeUnused(uploads.map((it) => it.id));
+  await core.files?.outgoing.removeUnused(uploads.flatMap(copiesOf));
   return true;
 }

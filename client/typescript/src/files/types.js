@@ -31,6 +31,8 @@
  * @property {number} progress from 0 to 1
  * @property {{ attachment_id: string, ticket: string }} [announced]
  * @property {import("../protocol.js").Attachment} [attachment] once it is uploaded
+ * @property {{ id: string, size_bytes: number, described: object }} [sealed] its encrypted copy, which is uploaded in its
+ *   place. `described` has the key
  */
 
 /** A file of a message in the outbox. It is replaced when it changes.
@@ -56,7 +58,18 @@
  *   sends it by `PUT`, and returns the HTTP status
  * @property {(name: string, transfer: Transfer & { contentType: string }) => Promise<number>} download
  *   writes the body of a `GET`, and returns the HTTP status
+ * @property {(name: string) => Promise<Uint8Array>} [read] needed for encrypted files. `keep` must then take bytes too
+ * @property {(name: string, bytes: Uint8Array, contentType: string) => Promise<unknown>} [keepPrivately] writes or replaces
+ *   the plain copy of an encrypted file, where backups do not reach. The system may remove it. `keep` if left out
  */
+
+/**
+ * What an encryption does for files.
+ * @typedef {object} FileCipher
+ * @property {(file: FileDetails & { content_type: string, bytes: any }) => Promise<{ object: Uint8Array, described: object }>} encrypt
+ * @property {(message: import("../protocol.js").Event, index: number) => Promise<SealedFile>} open rejects without its key
+ */
+/** @typedef {{ name: string, content_type: string, decrypt(object: any): Promise<Uint8Array> }} SealedFile */
 
 /**
  * @typedef {object} FilesOptions

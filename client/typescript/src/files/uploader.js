@@ -6,6 +6,7 @@ import { encrypted } from "../client/plaintext.js";
 import { CommandError, asError, failure, lost } from "../errors.js";
 import { checkFile, refusedFile } from "./media-types.js";
 import { setAside } from "./refused.js";
+import { SEALED } from "./sealed.js";
 import { Semaphore, newController, pause, watched } from "./transfer.js";
 
 /** @typedef {import("../client/core.js").Core} Core */
@@ -26,6 +27,23 @@ const FAILURES_MAX = 8;
 const RATE_LIMIT_WAIT_MAX_MS = 60_000;
 const PROGRESS_STEPS = 50;
 
+const isSealed = (/** @type {Outgoing} */ { uploads = [] }) => uploads.every((it) => it.sealed);
+
+/** What goes to the bucket. */
+const objectOf = (/** @type {Upload} */ upload) => (upload.sealed ? { ...SEALED, ...upload.sealed } : upload);
+
+/** The command's data with the uploaded files. Only an encryption may send what describes the encrypted ones. */
+function withAttachments(/** @type {Outgoing} */ { data, uploads = [] }) {
+  const [attachments, files] = [[...(data.attachments ?? [])], [...(data.files ?? [])]];
+  for (const { attachment, sealed, width, height, duration_ms, placeholder, waveform, thumbnail_of } of uploads) {
+    if (!attachment) continue;
+    const measures = !sealed && { width, height, duration_ms };
+    attachments.push({ ...attachment, ...measures, placeholder, waveform, thumbnail_of });
+    if (sealed) files.push({ ...sealed.described, attachment_key: attachment.key });
+  }
+  return { ...data, attachments, ...(files.length > 0 && { files, encrypts: /** @type {const} */ (true) }) };
+}
+
 export class Uploader {
   #core;
   #options;
@@ -44,11 +62,15 @@ export class Uploader {
 
   /** Aborts the uploads that must not go on. */
   review() {
-    const { background, connection, outbox, plaintext } = this.#core;
+    const { background, connection, outbox } = this.#core;
     for (const [item, controller] of this.#running) {
       const isWanted = (!connection.isStopped || background.allowsUploads) && outbox.items.includes(item);
-      if (!isWanted || plaintext.isEncrypted(item.conversationId)) controller.abort();
+      if (!isWanted || this.#wouldReveal(item)) controller.abort();
     }
+  }
+
+  #wouldReveal(/** @type {Outgoing} */ item) {
+    return !isSealed(item) && this.#core.plaintext.isEncrypted(item.conversationId);
   }
 
   /** Resolves with the command's data. Rejects with `lost` if the next connection should go on with it. */
@@ -58,7 +80,8 @@ export class Uploader {
     this.#running.set(item, controller);
     this.review();
     try {
-      await this.#core.plaintext.check(this.#core.conversations.ensure(item.conversationId), item.afterSeq);
+      const conversation = this.#core.conversations.ensure(item.conversationId);
+      if (!isSealed(item)) await this.#core.plaintext.check(conversation, item.afterSeq);
       for (let upload; (upload = item.uploads?.find((it) => !it.attachment));) {
         try {
           await this.#persist({ item, upload, signal, failures: 0 });
@@ -71,14 +94,10 @@ export class Uploader {
     } finally {
       this.#running.delete(item);
     }
-    if (this.#core.plaintext.isEncrypted(item.conversationId)) throw encrypted();
+    if (this.#wouldReveal(item)) throw encrypted();
     if (signal.aborted && this.#core.outbox.items.includes(item)) throw lost();
     this.#core.background.uploaded();
-    const uploaded = (item.uploads ?? []).flatMap(({ attachment, width, height, duration_ms, ...more }) => {
-      const { placeholder, waveform, thumbnail_of } = more;
-      return attachment ? { ...attachment, width, height, duration_ms, placeholder, waveform, thumbnail_of } : [];
-    });
-    return { ...item.data, attachments: [...(item.data.attachments ?? []), ...uploaded] };
+    return withAttachments(item);
   }
 
   async #persist(/** @type {Job} */ job) {
@@ -114,7 +133,8 @@ export class Uploader {
   }
 
   /** @returns {Promise<import("../protocol.js").Attachment | null>} `null` if the bytes are missing or the ticket has expired */
-  async #complete(/** @type {Job} */ { upload: { announced, name }, signal }) {
+  async #complete(/** @type {Job} */ { upload, signal }) {
+    const [{ announced }, { name }] = [upload, objectOf(upload)];
     if (!announced) return null;
     const path = `/v1/attachments/${announced.attachment_id}/complete`;
     try {
@@ -127,8 +147,8 @@ export class Uploader {
 
   async #put(/** @type {Job} */ job) {
     const { store, stallMs } = this.#options;
-    const { id, name, size_bytes } = job.upload;
-    if (!(await store.uri(id))) throw failure("file_missing", `${name} is no longer on this device`);
+    const { id, size_bytes } = objectOf(job.upload);
+    if (!(await store.uri(id))) throw failure("file_missing", `${job.upload.name} is no longer on this device`);
     const target = (job.target ??= await this.#announce(job));
     const progress = (/** @type {number} */ bytes) => {
       const share = Math.floor(Math.min(1, bytes / size_bytes) * PROGRESS_STEPS) / PROGRESS_STEPS;
@@ -143,7 +163,7 @@ export class Uploader {
   }
 
   async #announce(/** @type {Job} */ job) {
-    const { name: filename, content_type, size_bytes } = job.upload;
+    const { name: filename, content_type, size_bytes } = objectOf(job.upload);
     const file = { filename, content_type, size_bytes };
     checkFile(this.#core.features.uploads, { name: filename, content_type, size: size_bytes });
     const offer = await this.#core.rest.request("POST", "/v1/attachments", file, job.signal).catch((error) => {

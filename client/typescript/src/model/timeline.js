@@ -38,8 +38,9 @@ import { changeReactions } from "./revise.js";
  * @property {boolean} isDeleted
  * @property {boolean} isEdited
  * @property {boolean} isEncrypted
- * @property {DecryptState} [decryptState] only with the option `encryption`, as is the next
+ * @property {DecryptState} [decryptState] only with the option `encryption`, as are the next two
  * @property {MessageFile[]} [files]
+ * @property {boolean} [lacksEncryption] its conversation is encrypted, and it or one of its files is not
  * @property {import("../protocol.js").Content["attachments"] & {}} attachments
  * @property {import("../protocol.js").Reaction[]} reactions
  * @property {import("../protocol.js").Custom} [custom] as its sender wrote it
@@ -56,7 +57,8 @@ import { changeReactions } from "./revise.js";
 /**
  * A file of a message as its sender described it. `index` is its place among the attachments.
  * @typedef {{ index: number, name: string, content_type: string, size_bytes: number, width?: number, height?: number,
- *   duration_ms?: number, thumbnail_type?: string, isEncrypted: boolean }} MessageFile
+ *   duration_ms?: number, thumbnail_type?: string, placeholder?: string, waveform?: string, thumbnail_of?: number,
+ *   isEncrypted: boolean }} MessageFile
  */
 /** @typedef {DayItem | UnreadItem | LineItem | ChangeItem | MessageItem} TimelineItem */
 

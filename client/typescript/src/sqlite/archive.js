@@ -1,6 +1,7 @@
 // Reads stored events that are not in memory. A read that fails resolves with `null`, and the caller asks the server.
 
 import { timed } from "../model/disappear.js";
+import { DecryptedTexts } from "./decrypted.js";
 import { runAt } from "./runs.js";
 import { search } from "./search.js";
 import { floorOf } from "./writer.js";
@@ -22,6 +23,7 @@ export class Archive {
    */
   constructor(parts) {
     this.#parts = parts;
+    this.texts = new DecryptedTexts(parts);
   }
 
   /** Whether it probably has the event before the window; without a window, events to begin one with. */
@@ -34,9 +36,9 @@ export class Archive {
   }
 
   /** The events just before the window, up to a gap; without a window, the newest. */
-  page(/** @type {Conversation} */ conversation, /** @type {number} */ limit) {
+  async page(/** @type {Conversation} */ conversation, /** @type {number} */ limit) {
     const { firstSeq } = conversation.log;
-    return this.#read(conversation, async (log) => {
+    const page = await this.#read(conversation, async (log) => {
       const { runs } = log.state;
       const last = firstSeq ? firstSeq - 1 : runs[runs.length - 1]?.last;
       const run = runAt(runs, last);
@@ -48,6 +50,8 @@ export class Archive {
       for (const event of events) this.#parts.writer.seen.add(event);
       return { events, asOf: entries.map(({ asOf }) => Math.max(asOf, run.last)), last_seq: run.last };
     });
+    if (page) await this.#parts.core.encryption?.preload?.(page.events);
+    return page;
   }
 
   /** The events on both sides of one, up to a gap. */
@@ -91,15 +95,17 @@ export class Archive {
    * @param {import("./search.js").SearchOptions} [options]
    */
   async search(text, options = {}) {
-    const { database, writer, failed } = this.#parts;
+    const { core, database, writer, failed } = this.#parts;
     /** @type {Set<string>} a deletion may be among what could not be written */
     let behind = new Set();
     await writer.write().catch((error) => {
       behind = new Set(writer.unwritten.keys());
       failed(error);
     });
-    const { hits, ...rest } = await search(database, writer.user, text, options);
-    return { ...rest, hits: hits.filter((hit) => !behind.has(hit.conversation_id)), incomplete: behind.size > 0 };
+    const isIndexed = (await core.encryption?.index?.()) ?? true;
+    const { hits, ...rest } = await search(database, writer.user, text, options, this.texts.hasTable);
+    const incomplete = behind.size > 0 || !isIndexed;
+    return { ...rest, hits: hits.filter((hit) => !behind.has(hit.conversation_id)), incomplete };
   }
 
   /**

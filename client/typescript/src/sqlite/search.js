@@ -1,10 +1,11 @@
 // Searches the stored messages, the newest first. It scans their folded words, because FTS5 is missing from
 // expo-sqlite on the web and from op-sqlite's default build.
 
+import { decrypted } from "./decrypted.js";
 import { refold } from "./refold.js";
 import { excerptOf, searchedText, termsOf } from "./words.js";
 
-/** @typedef {{ conversation?: { id: string }, limit?: number, cursor?: string }} SearchOptions */
+/** @typedef {{ conversation?: { id: string }, limit?: number, cursor?: string, onlyEncrypted?: boolean }} SearchOptions */
 
 const HITS = 20;
 const HITS_MAX = 100;
@@ -22,20 +23,29 @@ const placeOf = (/** @type {any} */ row) => [row.at_ms, row.seq, row.log];
  * @param {number} user
  * @param {string} text
  * @param {SearchOptions} options
+ * @param {boolean} [hasDecrypted] whether there is a table of decrypted texts
  * @returns {Promise<{ hits: import("../client/search.js").FoundMessage[], next?: string }>}
  */
-export async function search(database, user, text, { conversation, limit = HITS, cursor }) {
+export async function search(
+  database,
+  user,
+  text,
+  { conversation, limit = HITS, cursor, onlyEncrypted },
+  hasDecrypted,
+) {
   const terms = termsOf(text);
-  if (terms.length === 0) return { hits: [] };
+  if (terms.length === 0 || (onlyEncrypted && !hasDecrypted)) return { hits: [] };
   const count = Math.max(1, Math.min(HITS_MAX, Math.floor(limit) || HITS));
   let from = cursor ? cursor.split(":").map(Number) : [EDGE, 0, 0];
   if (from.length !== 3 || !from.every(Number.isFinite)) {
     throw new TypeError("invalid cursor: pass the `next` of an earlier local search");
   }
   await refold(database);
-  const matching = `SELECT at_ms, seq, log, body ${BEFORE} AND (at_ms, seq, log) >= (?, ?, ?)
+  const words = !hasDecrypted ? "words" : onlyEncrypted ? decrypted("words") : `coalesce(words, ${decrypted("words")})`;
+  const columns = `at_ms, seq, log, body, ${hasDecrypted ? decrypted("text") : "NULL"} AS text`;
+  const matching = `SELECT ${columns} ${BEFORE} AND (at_ms, seq, log) >= (?, ?, ?)
     ${conversation ? "AND log = (SELECT l.log FROM tertulia_log l WHERE l.user = ? AND l.id = ?)" : ""}
-    ${"AND instr(words, ?) ".repeat(terms.length)} AND (due_ms IS NULL OR due_ms > ?) ${ORDER} LIMIT ?`;
+    ${`AND instr(${words}, ?) `.repeat(terms.length)} AND (due_ms IS NULL OR due_ms > ?) ${ORDER} LIMIT ?`;
   const wanted = [...(conversation ? [user, conversation.id] : []), ...terms, Date.now()];
   /** @type {any[]} */
   const rows = [];
@@ -47,12 +57,12 @@ export async function search(database, user, text, { conversation, limit = HITS,
       return to;
     });
   }
-  const hits = rows.slice(0, count).flatMap(({ body }) => hitOf(body, terms) ?? []);
+  const hits = rows.slice(0, count).flatMap((row) => hitOf(row, terms) ?? []);
   return rows.length > count ? { hits, next: placeOf(rows[count - 1]).join(":") } : { hits };
 }
 
 /** `null` for a damaged row. */
-function hitOf(/** @type {string} */ body, /** @type {string[]} */ terms) {
+function hitOf(/** @type {{ body: string, text: string | null }} */ { body, text }, /** @type {string[]} */ terms) {
   try {
     const event = JSON.parse(body);
     const { conversation_id, id: message_id, seq, sender_id, created_at_ms } = event;
@@ -62,7 +72,7 @@ function hitOf(/** @type {string} */ body, /** @type {string[]} */ terms) {
       seq,
       sender_id,
       created_at_ms,
-      excerpt: excerptOf(searchedText(event), terms),
+      excerpt: excerptOf(text ? JSON.parse(text) : searchedText(event), terms),
     };
   } catch {
     return null;

@@ -145,6 +145,7 @@ export class Writer {
       waiting.isVoid = false;
       for (const [seq, entry] of taken.entries) if (waiting.entries.get(seq) === entry) waiting.entries.delete(seq);
       if (waiting.version === taken.version) this.unwritten.delete(id);
+      void this.#core.encryption?.stored?.([...taken.entries.values()].map(({ event }) => event));
     }
   }
 

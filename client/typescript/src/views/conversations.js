@@ -154,8 +154,12 @@ function infoOf(client, conversation, expireAt) {
   const { exists, isMember, role, memberCount, settings, slowModeS, peerId } = conversation;
   const readOnly = whyReadOnly(client, conversation);
   // Apart from `readOnly`, because an app that passes `ciphertext` can still write. Optional for apps that build this type themselves.
-  /** @type {{ needsEncryption?: boolean, appData?: import("../protocol.js").Custom }} */
-  const optional = { needsEncryption: client.needsEncryption(conversation), appData: settings.app_data };
+  /** @type {{ isEncrypted?: boolean, needsEncryption?: boolean, appData?: import("../protocol.js").Custom }} */
+  const optional = {
+    isEncrypted: client.isEncrypted(conversation),
+    needsEncryption: client.needsEncryption(conversation),
+    appData: settings.app_data,
+  };
   const mayEdit = conversation.isGroup ? conversation.mayAs(settings.who_changes) : conversation.isActive;
   /** @type {{ pin?: boolean }} */
   const pinning = { pin: mayEdit };

@@ -6,7 +6,7 @@ import { messageOf, quotesOf } from "./quotes.js";
 
 /** @typedef {import("../model/timeline.js").MessageItem} MessageItem */
 /** @typedef {import("../model/timeline.js").TimelineItem} TimelineItem */
-/** @typedef {Pick<MessageItem, "sender" | "text" | "isDeleted" | "attachments" | "custom" | "appData" | "link">} Quoted */
+/** @typedef {Pick<MessageItem, "sender" | "text" | "isDeleted" | "attachments" | "custom" | "appData" | "link" | "files" | "decryptState">} Quoted */
 /** @typedef {MessageItem & { quoted: Quoted | null, replyCount: number, isPinned: boolean, mentionsMe: boolean }} MessageRow */
 /**
  * Consecutive replies in a thread whose first message is not right above them.
@@ -57,7 +57,8 @@ export function withUsualTypes(/** @type {MessageItem} */ item) {
   if (item.attachments.length === 0 && !item.uploads) return item;
   const attachments = item.attachments.map((file) => ({ ...file, content_type: usualType(file) }));
   const uploads = item.uploads?.map((file) => ({ ...file, content_type: usualType(file) }));
-  return { ...item, attachments, ...(uploads && { uploads }) };
+  const files = item.files?.map((file) => ({ ...file, content_type: usualType(file) }));
+  return { ...item, attachments, ...(uploads && { uploads }), ...(files && { files }) };
 }
 
 /**
@@ -67,8 +68,9 @@ export function withUsualTypes(/** @type {MessageItem} */ item) {
  */
 function quotedOf(item, event) {
   if (!item) return { sender: event.sender_id, text: undefined, isDeleted: true, attachments: [] };
-  const { sender, text, isDeleted, attachments, custom, appData, link } = withUsualTypes(item);
-  return { sender, text: isDeleted ? undefined : text, isDeleted, attachments, custom, appData, link };
+  const { sender, text, isDeleted, attachments, custom, appData, link, files, decryptState } = withUsualTypes(item);
+  const decrypted = decryptState && { files, decryptState };
+  return { sender, text: isDeleted ? undefined : text, isDeleted, attachments, custom, appData, link, ...decrypted };
 }
 
 /** Takes replies in threads out of the main column. A failed one stays, because it needs the user. */

@@ -68,7 +68,11 @@ export class Exchange {
         await this.#look(need.users);
       } else if (need.keys.length > 0) {
         const claimed = await this.#server.claim(need.keys);
-        await this.#vault.transact((tx) => beginSessions(tx, need.keys, claimed));
+        const total = need.keys.length;
+        const progress = (/** @type {number} */ done) => this.#notices.emit("progress", done, total);
+        await this.#vault
+          .transact((tx) => beginSessions(tx, need.keys, claimed, progress))
+          .finally(() => progress(total));
       }
       return need.users.length + need.keys.length > 0;
     });

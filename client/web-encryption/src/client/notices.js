@@ -7,6 +7,7 @@ import { codeOf } from "../errors.js";
  *   devices: [userId: string],
  *   unverified: [userId: string],
  *   waiting: [item: import("tertulia-client").Outgoing, reason: Error],
+ *   progress: [done: number, total: number],
  *   removed: [],
  *   backup: [state: "replaced" | "full"],
  *   error: [error: unknown],

@@ -1,14 +1,16 @@
 // Puts the parts together for one client, and is the hook that the client calls.
 
-import { ENCRYPTED_FILE_TYPE } from "../crypto/files.js";
+import { ENCRYPTED_FILE_TYPE, decryptFile, encryptFile } from "../crypto/files.js";
 import { refused } from "../errors.js";
 import { noteOwnAddition } from "../rules/additions.js";
+import { detailsOf, withMedia } from "../rules/details.js";
 import { Backups } from "./backups.js";
 import { Chores } from "./chores.js";
 import { Exchange } from "./exchange.js";
 import { Readings, readingOf } from "./readings.js";
 import { Sealer } from "./sealer.js";
 import { Server } from "./server.js";
+import { Texts } from "./texts.js";
 
 /** @typedef {import("tertulia-client").Conversation} Conversation */
 /** @typedef {import("tertulia-client").EncryptionHook} EncryptionHook */
@@ -29,15 +31,22 @@ import { Server } from "./server.js";
 /** The commands that add members to a group. */
 const ADDITIONS = ["conversation:create", "conversation:add", "conversation:join"];
 
+/** How long a search waits for stored messages to be decrypted. */
+const INDEX_WAIT_MS = 500;
+
 /** @implements {EncryptionHook} */
 export class Parts {
   #sealer;
+  #texts;
+  #storesText;
+  /** @type {Promise<boolean> | null} */
+  #indexing = null;
 
   /**
    * @param {GivenParts} given
-   * @param {{ deviceName?: string, fetch?: typeof fetch }} options
+   * @param {{ deviceName?: string, fetch?: typeof fetch, storesText?: boolean }} options
    */
-  constructor(given, { deviceName, fetch = globalThis.fetch }) {
+  constructor(given, { deviceName, fetch = globalThis.fetch, storesText = false }) {
     const { client, host, notices, vault } = given;
     const failed = (/** @type {unknown} */ error) => notices.failed(error);
     const server = new Server(host.url, () => (client.state === "online" ? host.token() : null), fetch);
@@ -47,7 +56,10 @@ export class Parts {
       if (isKeyMissing) this.chores.fetch();
       else this.chores.wake();
     };
-    const readings = new Readings(vault, { done, failed });
+    const texts = storesText && host.texts ? new Texts(host.texts, failed) : undefined;
+    const readings = new Readings(vault, { done, failed, texts });
+    this.#texts = texts;
+    this.#storesText = storesText;
     /** @type {SharedParts} */
     this.shared = { ...given, server, exchange, readings };
     this.backups = new Backups(this.shared);
@@ -61,14 +73,16 @@ export class Parts {
     };
     notices.onErased = () => {
       readings.clear();
+      void texts?.clear();
       host.changed();
     };
     client.on("connection", (state) => (state === "online" ? this.#connected() : this.chores.rest()));
     // So that its key is requested and backed up, whether the app shows it or not.
     client.on("message", (event) => event.ciphertext !== undefined && readings.peek(event));
     const ended = (/** @type {Outgoing} */ item) => {
-      if (item.data.encrypts) this.#sealer.forget(item).catch(failed);
-      if (item.data.encrypts || ADDITIONS.includes(item.type)) this.chores.wake();
+      const isSealed = item.data.encrypts || item.uploads?.some((it) => it.sealed);
+      if (isSealed) this.#sealer.forget(item).catch(failed);
+      if (isSealed || ADDITIONS.includes(item.type)) this.chores.wake();
     };
     client.on("acked", ended);
     client.on("failed", ended);
@@ -95,7 +109,7 @@ export class Parts {
     if (type === "schedule:set" && isEncrypted && data.ciphertext === undefined) {
       throw refused("bad_request", "messages cannot be scheduled in an encrypted conversation");
     }
-    if (type === "conversation:keep" && isEncrypted && data.draft) {
+    if (type === "conversation:keep" && isEncrypted && data.draft && !this.#storesText) {
       throw refused("bad_request", "the server can read drafts: keep those of an encrypted conversation elsewhere");
     }
     if ((type !== "dm:send" && type !== "dm:edit") || data.ciphertext !== undefined) return data;
@@ -104,6 +118,13 @@ export class Parts {
     const isKept = (/** @type {{ attachment_key: string }} */ file) =>
       data.attachments?.some((/** @type {{ key: string }} */ it) => it.key === file.attachment_key);
     const files = data.files ?? (before?.state === "decrypted" ? before.disclosure.files.filter(isKept) : undefined);
+    if (before?.state === "decrypted" && message) {
+      const known = withMedia(message, before.details) ?? [];
+      const attachments = data.attachments?.map(
+        (/** @type {any} */ it) => known.find(({ key }) => key === it.key) ?? it,
+      );
+      data = { link: before.details?.link, ...data, attachments };
+    }
     const hasEncryptedFile = data.attachments?.some((/** @type {any} */ it) => it.content_type === ENCRYPTED_FILE_TYPE);
     const hasText = data.content !== undefined && data.content !== null;
     if (hasEncryptedFile || data.files || (hasText && (isEncrypted || before)))
@@ -112,9 +133,9 @@ export class Parts {
   }
 
   /** @returns {Promise<Outgoing["data"]>} */
-  async sending(/** @type {Outgoing} */ item) {
-    const { type, data, conversationId: group, createdAtMs: atMs } = item;
-    if (data.encrypts) return this.#sealer.seal(item);
+  async sending(/** @type {Outgoing} */ item, data = item.data) {
+    const { type, conversationId: group, createdAtMs: atMs } = item;
+    if (data.encrypts) return this.#sealer.seal(item, data);
     if (ADDITIONS.includes(type)) {
       const addition = { group, tempId: data.temp_id, users: data.user_ids ?? [], atMs };
       await this.shared.vault
@@ -122,6 +143,73 @@ export class Parts {
         .catch((error) => this.shared.notices.failed(error));
     }
     return data;
+  }
+
+  /** The result, once the keys that are here or wait at the server have been tried. `null` if it is not encrypted. */
+  async decrypted(/** @type {Event} */ event) {
+    if (event.ciphertext === undefined) return null;
+    const { exchange, notices, readings } = this.shared;
+    const result = await readings.settled(event);
+    if (result.state !== "key_missing") return result;
+    await exchange.fetch().catch((error) => notices.failed(error));
+    // Another tab may have taken the key from the queue, and its notice may still be on its way.
+    readings.keysArrived();
+    return readings.settled(event);
+  }
+
+  /** The description and the key of an encrypted file. */
+  async fileOf(/** @type {Event} */ event, /** @type {number} */ index) {
+    const [result, key] = [await this.decrypted(event), event.attachments?.[index]?.key];
+    const described = result?.state === "decrypted" && result.disclosure.files.find((it) => it.attachment_key === key);
+    if (!described) throw refused("not_found", "the file is not encrypted, or cannot be decrypted on this device");
+    return described;
+  }
+
+  /** @type {NonNullable<EncryptionHook["files"]>} */
+  files = {
+    encrypt: encryptFile,
+    open: async (event, index) => {
+      const described = await this.fileOf(event, index);
+      const { name, file } = described;
+      return { name, content_type: file.content_type, decrypt: (object) => decryptFile(described, "file", object) };
+    },
+  };
+
+  /** Files are not uploaded again, and can go only to an encrypted conversation. */
+  async forwarded(/** @type {Conversation} */ conversation, /** @type {Event} */ event) {
+    const result = await this.decrypted(event);
+    if (result?.state !== "decrypted") throw refused("not_found", "the message cannot be decrypted on this device");
+    const [{ content, files }, link] = [result.disclosure, result.details?.link];
+    if (files.length === 0) return { content, link };
+    if (!this.shared.isEncrypted(conversation)) throw refused("bad_request", "the conversation is not encrypted");
+    return { content, link, files, attachments: withMedia(event, result.details) };
+  }
+
+  preload(/** @type {Event[]} */ events) {
+    return this.shared.readings.preload(events);
+  }
+
+  /** Those that are decrypted later are added then. */
+  async stored(/** @type {Event[]} */ events) {
+    await this.#texts?.add(events.flatMap((event) => this.shared.readings.finished(event) ?? []));
+  }
+
+  async index() {
+    if (!this.#texts) return true;
+    const { notices, readings } = this.shared;
+    this.#indexing ??= this.#texts
+      .fill((event) => readings.settled(event))
+      .then(
+        () => true,
+        (error) => (notices.failed(error), false),
+      )
+      .finally(() => (this.#indexing = null));
+    let timer;
+    /** @type {Promise<boolean>} */
+    const late = new Promise((resolve) => (timer = setTimeout(resolve, INDEX_WAIT_MS, false)));
+    const isComplete = await Promise.race([this.#indexing, late]);
+    clearTimeout(timer);
+    return isComplete;
   }
 
   touched(/** @type {Conversation} */ conversation) {
@@ -152,7 +240,7 @@ export class Parts {
    * @param {(import("tertulia-client").TimelineItem | null)[]} items
    */
   reveal(conversation, items) {
-    const outgoing = this.shared.client.outgoing(conversation);
+    const [outgoing, isOn] = [this.shared.client.outgoing(conversation), this.shared.isEncrypted(conversation)];
     for (const item of items) {
       if (item?.type !== "message") continue;
       const { event } = item;
@@ -161,13 +249,14 @@ export class Parts {
           ? type === "dm:edit" && state !== "failed" && data.message_id === event.id
           : item.key === `mine-${data.temp_id}`,
       );
-      const { state, text, files } = unsent ? readingOfUnsent(unsent) : this.read(event ?? { content: item.text });
-      Object.assign(item, {
-        decryptState: state,
-        isEncrypted: state !== "not_encrypted",
-        text,
-        files: item.isDeleted ? [] : files,
-      });
+      const { state, text, files, link } = unsent
+        ? readingOfUnsent(unsent)
+        : this.read(event ?? { content: item.text });
+      const isEncrypted = state !== "not_encrypted";
+      Object.assign(item, { decryptState: state, isEncrypted, text, files: item.isDeleted ? [] : files });
+      // A card beside ciphertext would be the server's.
+      if (isEncrypted) item.link = link;
+      if (isOn && !item.isDeleted && !(isEncrypted && files.every((it) => it.isEncrypted))) item.lacksEncryption = true;
     }
   }
 
@@ -183,5 +272,5 @@ export class Parts {
 function readingOfUnsent(/** @type {Outgoing} */ { data }) {
   if (!data.encrypts) return readingOf(data, data.ciphertext === undefined ? null : { state: "waiting" });
   const disclosure = { key: "", content: data.content ?? "", files: /** @type {any} */ (data.files ?? []) };
-  return readingOf(data, { state: "decrypted", disclosure });
+  return readingOf(data, { state: "decrypted", disclosure, details: detailsOf(data) });
 }

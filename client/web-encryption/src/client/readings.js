@@ -1,5 +1,5 @@
-// Decrypts events when they are asked for, and remembers the results in memory. Plaintext is never written to the
-// client's events, so it does not reach the client's cache, and the server cannot pass a field off as decrypted.
+// Decrypts events when they are asked for, and remembers the results. Plaintext is never written to the client's
+// events, so the server cannot pass a field off as decrypted.
 
 import { ENCRYPTED_FILE_TYPE } from "../crypto/files.js";
 import { codeOf } from "../errors.js";
@@ -8,7 +8,8 @@ import { claimsOf, decrypt } from "../rules/decrypt.js";
 /** @typedef {import("tertulia-client").Event} Event */
 /** @typedef {import("tertulia-client").MessageFile} MessageFile */
 /** @typedef {import("../rules/decrypt.js").Decryption | { state: "waiting" }} Result */
-/** @typedef {{ state: import("tertulia-client").DecryptState, text: string | undefined, files: MessageFile[] }} Reading */
+/** @typedef {{ state: import("tertulia-client").DecryptState, text: string | undefined, files: MessageFile[],
+ *   link?: import("tertulia-client").Link }} Reading */
 /**
  * `generation` is the one in which it was last tried, and `pending` resolves once the attempt in progress has ended.
  * @typedef {{ event: Event, result: Result, generation: number, pending: Promise<void> | null }} Entry
@@ -16,6 +17,8 @@ import { claimsOf, decrypt } from "../rules/decrypt.js";
 
 /** Events that are decrypted in one transaction. */
 const BATCH = 64;
+/** A slow engine ends its transaction after so long, so that messages appear and sends get their turn. */
+const SLICE_MS = 250;
 /** Results that are found again after the client has replaced an event's object, as it does for each reaction. */
 const REMEMBERED_MAX = 2_000;
 /** The pause after a failed transaction. */
@@ -45,7 +48,8 @@ export class Readings {
 
   /**
    * @param {import("../storage/vault.js").Vault} vault
-   * @param {{ done: (isKeyMissing: boolean) => void, failed: (error: unknown) => void }} parts
+   * @param {{ done: (isKeyMissing: boolean) => void, failed: (error: unknown) => void,
+   *   texts?: import("./texts.js").Texts }} parts
    */
   constructor(vault, parts) {
     this.#vault = vault;
@@ -61,12 +65,12 @@ export class Readings {
    * @param {import("../rules/outbound.js").Draft} draft
    * @param {string} ciphertext
    */
-  sealed({ conversation, tempId, messageId, content, files }, ciphertext) {
+  sealed({ conversation, tempId, messageId, content, files, details }, ciphertext) {
     const disclosure = { key: "", content, files: /** @type {any} */ (files) };
     remember(
       this.#own,
       `${conversation} ${messageId ?? tempId} ${ciphertext}`,
-      { conversation, tempId, ciphertext, result: { state: "decrypted", disclosure } },
+      { conversation, tempId, ciphertext, result: { state: "decrypted", disclosure, details } },
       BATCH,
     );
   }
@@ -105,9 +109,25 @@ export class Readings {
     this.clear();
   }
 
+  /** Takes the stored texts of these events, so that they are shown without waiting. */
+  async preload(/** @type {Event[]} */ all) {
+    const events = all.filter((event) => event.kind === "message" && event.ciphertext !== undefined);
+    const results = events.length > 0 ? await this.#parts.texts?.find(events) : [];
+    results?.forEach((result, place) => {
+      if (result)
+        this.#keep(events[place], { event: events[place], result, generation: this.#generation, pending: null });
+    });
+  }
+
   /** What is known now of an encrypted event. Starts decrypting it if that is due. */
   peek(/** @type {Event} */ event) {
     return this.#entryOf(event).result;
+  }
+
+  /** The event with its result, if it has been tried. It starts nothing. */
+  finished(/** @type {Event} */ event) {
+    const entry = event.ciphertext === undefined ? undefined : this.#byClaims.get(claimsOf(event));
+    return entry && entry.generation >= 0 ? { event, result: entry.result } : undefined;
   }
 
   /** The result, once the event has been tried with the keys that are here. */
@@ -119,15 +139,20 @@ export class Readings {
   }
 
   #entryOf(/** @type {Event} */ event) {
-    let entry = this.#byEvent.get(event);
-    if (!entry) {
-      const claims = claimsOf(event);
-      entry = this.#byClaims.get(claims) ?? { event, result: this.#foreseen(event), generation: -1, pending: null };
-      this.#byEvent.set(event, entry);
-      remember(this.#byClaims, claims, entry, REMEMBERED_MAX);
-    }
+    const entry =
+      this.#byEvent.get(event) ??
+      this.#keep(
+        event,
+        this.#byClaims.get(claimsOf(event)) ?? { event, result: this.#foreseen(event), generation: -1, pending: null },
+      );
     const isDue = entry.generation < 0 || (entry.result.state === "key_missing" && entry.generation < this.#generation);
     if (isDue && !entry.pending) this.#enqueue(entry);
+    return entry;
+  }
+
+  #keep(/** @type {Event} */ event, /** @type {Entry} */ entry) {
+    this.#byEvent.set(event, entry);
+    remember(this.#byClaims, claimsOf(event), entry, REMEMBERED_MAX);
     return entry;
   }
 
@@ -149,19 +174,49 @@ export class Readings {
 
   async #decrypt(/** @type {Entry[]} */ entries) {
     if (this.#batch?.entries === entries) this.#batch = null;
-    const generation = this.#generation;
-    /** @type {Result[]} */
-    let results = [];
+    const { texts } = this.#parts;
+    const stored = (await texts?.find(entries.map(({ event }) => event))) ?? [];
+    const found = entries.filter((_, place) => stored[place]);
+    const rest = entries.filter((_, place) => !stored[place]);
+    this.#settle(
+      found,
+      stored.filter((result) => result !== undefined),
+      this.#generation,
+    );
+    while (rest.length > 0) {
+      const generation = this.#generation;
+      const results = await this.#decryptSome(rest);
+      const done = rest.splice(0, results.length || rest.length);
+      this.#settle(done, results, generation);
+      await texts?.add(done);
+    }
+  }
+
+  /** The results of the first entries, or none if the transaction fails. */
+  async #decryptSome(/** @type {Entry[]} */ entries) {
     try {
-      results = await this.#vault.transact(async (tx) => {
-        const decrypted = [];
-        for (const { event } of entries) decrypted.push(await decrypt(tx, event));
-        return decrypted;
+      return await this.#vault.transact(async (tx) => {
+        /** @type {Result[]} */
+        const results = [];
+        for (const { event } of entries) {
+          results.push(await decrypt(tx, event));
+          if (Math.abs(Date.now() - tx.nowMs) > SLICE_MS) break;
+        }
+        return results;
       });
     } catch (error) {
       this.#parts.failed(error);
       if (codeOf(error) !== "keys_lost") this.#retryLater(entries);
+      return [];
     }
+  }
+
+  /**
+   * @param {Entry[]} entries
+   * @param {Result[]} results
+   * @param {number} generation
+   */
+  #settle(entries, results, generation) {
     let [isChanged, isKeyMissing] = [false, false];
     entries.forEach((entry, place) => {
       const result = results[place] ?? { state: "key_missing" };
@@ -207,7 +262,7 @@ function remember(map, key, value, max) {
  * @returns {Reading}
  */
 export function readingOf({ content, attachments = [] }, result) {
-  const disclosure = result?.state === "decrypted" ? result.disclosure : null;
+  const { disclosure, details } = result?.state === "decrypted" ? result : {};
   const files = attachments.flatMap((attachment, index) => {
     const described = disclosure?.files.find((it) => it.attachment_key === attachment.key);
     if (!described && attachment.content_type === ENCRYPTED_FILE_TYPE) return [];
@@ -215,9 +270,9 @@ export function readingOf({ content, attachments = [] }, result) {
     const { content_type, size_bytes, width, height } = described?.file ?? attachment;
     const measures = { width: width ?? undefined, height: height ?? undefined, duration_ms: duration_ms ?? undefined };
     const thumbnail_type = described?.thumbnail?.content_type;
-    return [
-      { index, name, content_type, size_bytes, ...measures, thumbnail_type, isEncrypted: described !== undefined },
-    ];
+    const [isEncrypted, media] = [described !== undefined, details?.media?.[index]];
+    return [{ index, name, content_type, size_bytes, ...measures, ...media, thumbnail_type, isEncrypted }];
   });
-  return { state: result?.state ?? "not_encrypted", text: result ? disclosure?.content || undefined : content, files };
+  const text = result ? disclosure?.content || undefined : content;
+  return { state: result?.state ?? "not_encrypted", text, files, ...(details?.link && { link: details.link }) };
 }

@@ -6,6 +6,7 @@ import { CommandError } from "tertulia-client";
 
 import { ENCRYPTED_FILE_TYPE } from "../crypto/files.js";
 import { offline, refused, unavailable } from "../errors.js";
+import { detailsOf } from "../rules/details.js";
 import { missingOf } from "../rules/inbound.js";
 import { requestsOf } from "../rules/missing.js";
 import { endSession, seal } from "../rules/outbound.js";
@@ -56,17 +57,19 @@ export class Sealer {
   }
 
   /**
-   * The command's data with ciphertext in place of its text and its files' keys.
+   * The command's data with ciphertext in place of its text and its files' keys. The client leaves the details out.
+   * @param {Outgoing} item
+   * @param {Outgoing["data"]} data
    * @returns {Promise<Outgoing["data"]>}
    */
-  async seal(/** @type {Outgoing} */ item) {
+  async seal(item, data) {
     const { client, exchange, notices, readings } = this.#parts;
-    const { encrypts: _, content, files, ...open } = item.data;
+    const { encrypts: _, content, files, ...open } = data;
     const conversation = client.conversation(item.conversationId);
     // Discarded while it waited. The client does not send it.
-    if (!conversation || !client.outgoing(conversation).includes(item)) return item.data;
+    if (!conversation || !client.outgoing(conversation).includes(item)) return data;
     const names = { conversation: conversation.id, tempId: open.temp_id, messageId: open.message_id };
-    const draft = { ...names, content: content ?? "", files: files ?? [] };
+    const draft = { ...names, content: content ?? "", files: files ?? [], details: detailsOf(data) };
     try {
       if (client.state !== "online") throw offline();
       const hasKey = (/** @type {{ key: string }} */ { key }) => files?.some((file) => file.attachment_key === key);
@@ -158,7 +161,7 @@ export class Sealer {
       if (peer !== undefined && (await readers(tx, peer)).length === 0) {
         (await contactOf(tx, peer)).isStale = true;
         const lack = (await policyOf(tx)).isVerifiedOnly ? "verified device" : "device with encryption keys yet";
-        return unavailable(`the other user has no ${lack}`);
+        return Object.assign(unavailable(`the other user has no ${lack}`), { detail: "no_device" });
       }
       const sealed = await seal(tx, draft, members);
       (await sealedOf(tx)).push({ conversation: conversation.id, tempId: draft.tempId, atMs: tx.nowMs, sealed });

@@ -204,12 +204,11 @@ export class Server {
   async #exchange(url, init, maxBytes) {
     const fetch = this.#fetch;
     try {
-      const { status, ok, body } = await fetch(url, {
-        ...init,
-        credentials: "omit",
-        redirect: "error",
-        cache: "no-store",
-      });
+      const response = await fetch(url, { ...init, credentials: "omit", redirect: "error", cache: "no-store" });
+      const { status, ok, body } = response;
+      // React Native's own `fetch` has no streams.
+      if (body === undefined)
+        return { status, ok, bytes: new Uint8Array(await response.arrayBuffer()).subarray(0, maxBytes) };
       const [reader, chunks] = [body?.getReader(), /** @type {Uint8Array[]} */ ([])];
       for (let length = 0; reader && length <= maxBytes;) {
         const { value } = await reader.read();

@@ -1,48 +1,38 @@
-// AES-256-GCM from WebCrypto.
+// AES-256-GCM.
 
 import { concat, fromBase64, randomBytes, toBase64, utf8 } from "./bytes.js";
+import { primitives } from "./primitives.js";
 
+/** @typedef {import("./primitives.js").AesKey} AesKey */
 /** @typedef {import("./bytes.js").Bytes} Bytes */
 
 export const NONCE_BYTES = 12;
 export const TAG_BYTES = 16;
 
-export function aesKey(/** @type {Bytes} */ secret) {
-  return crypto.subtle.importKey("raw", secret, "AES-GCM", false, ["encrypt", "decrypt"]);
-}
-
-/** A key whose bytes no script can read. */
-export function newHiddenKey() {
-  return crypto.subtle.generateKey({ name: "AES-GCM", length: 256 }, false, ["encrypt", "decrypt"]);
-}
+export const aesKey = (/** @type {Bytes} */ secret) => primitives.aesKey(secret);
 
 /**
- * @param {CryptoKey} key
+ * @param {AesKey} key
  * @param {{ nonce: Bytes, about: string }} context `about` is the associated data
  * @param {Bytes} bytes
  */
-export async function encrypt(key, { nonce, about }, bytes) {
-  return new Uint8Array(
-    await crypto.subtle.encrypt({ name: "AES-GCM", iv: nonce, additionalData: utf8(about) }, key, bytes),
-  );
+export function encrypt(key, { nonce, about }, bytes) {
+  return primitives.encrypt(key, { nonce, associatedData: utf8(about) }, bytes);
 }
 
 /**
  * `null` if the key, the context or any byte is wrong.
- * @param {CryptoKey} key
+ * @param {AesKey} key
  * @param {{ nonce: Bytes, about: string }} context
  * @param {Bytes} bytes
  */
 export function decrypt(key, { nonce, about }, bytes) {
-  return crypto.subtle.decrypt({ name: "AES-GCM", iv: nonce, additionalData: utf8(about) }, key, bytes).then(
-    (plain) => new Uint8Array(plain),
-    () => null,
-  );
+  return primitives.decrypt(key, { nonce, associatedData: utf8(about) }, bytes).catch(() => null);
 }
 
 /**
  * A random nonce and the ciphertext, in base64.
- * @param {CryptoKey} key
+ * @param {AesKey} key
  * @param {Bytes} bytes
  * @param {string} about
  */
@@ -52,7 +42,7 @@ export async function seal(key, bytes, about) {
 }
 
 /**
- * @param {CryptoKey} key
+ * @param {AesKey} key
  * @param {unknown} sealed
  * @param {string} about
  */

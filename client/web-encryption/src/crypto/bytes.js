@@ -2,21 +2,22 @@
 
 import { internalUserId } from "tertulia-client";
 
+import { primitives } from "./primitives.js";
+
 /** @typedef {Uint8Array<ArrayBuffer>} Bytes */
 
 export const CROCKFORD = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 
 export const utf8 = (/** @type {string} */ text) => new TextEncoder().encode(text);
 
-export const randomBytes = (/** @type {number} */ length) => crypto.getRandomValues(new Uint8Array(length));
-
-/**
- * @param {"SHA-256" | "SHA-512"} algorithm
- * @param {Bytes} bytes
- */
-export async function digest(algorithm, bytes) {
-  return new Uint8Array(await crypto.subtle.digest(algorithm, bytes));
+export function randomBytes(/** @type {number} */ length) {
+  const bytes = new Uint8Array(length);
+  primitives.fillRandom(bytes);
+  return bytes;
 }
+
+/** @type {import("./primitives.js").Primitives["digest"]} */
+export const digest = (algorithm, bytes) => primitives.digest(algorithm, bytes);
 
 export function concat(/** @type {Uint8Array[]} */ parts) {
   const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));

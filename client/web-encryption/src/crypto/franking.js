@@ -1,6 +1,7 @@
 // The commitment of a message to its content (ADR 37), as in `wire::franking`.
 
 import { bigEndian, framed, fromBase64, idBytes, isText, toBase64, userBytes } from "./bytes.js";
+import { primitives } from "./primitives.js";
 
 /**
  * A file's bytes, or its thumbnail. `sha256` is of the ciphertext, and `size_bytes` of the plaintext.
@@ -77,9 +78,12 @@ function macInput({ content, files }, { conversation, sender }) {
   return framed("tertulia/franking/v1", [idBytes(conversation), userBytes(sender), content, ...described]);
 }
 
-function macKey(/** @type {Disclosure} */ { key }) {
-  const bytes = fromBase64(key) ?? new Uint8Array();
-  return crypto.subtle.importKey("raw", bytes, { name: "HMAC", hash: "SHA-256" }, false, ["sign", "verify"]);
+/**
+ * @param {Disclosure} disclosure
+ * @param {Context} context
+ */
+async function commitmentOf(disclosure, context) {
+  return toBase64(await primitives.hmac(fromBase64(disclosure.key) ?? new Uint8Array(), macInput(disclosure, context)));
 }
 
 /**
@@ -89,8 +93,7 @@ function macKey(/** @type {Disclosure} */ { key }) {
  * @param {number} index
  */
 export async function commit(disclosure, context, index) {
-  const mac = await crypto.subtle.sign("HMAC", await macKey(disclosure), macInput(disclosure, context));
-  return `${index}${MARK}${toBase64(new Uint8Array(mac))}`;
+  return `${index}${MARK}${await commitmentOf(disclosure, context)}`;
 }
 
 /**
@@ -103,13 +106,7 @@ export async function franked({ content, franking_key: key = null, files = [] },
   const disclosure = checkedDisclosure({ key: key ?? toBase64(new Uint8Array(32)), content, files });
   if (!disclosure) return null;
   if (!nonce.includes(MARK)) return key === null && disclosure.files.length === 0 ? disclosure : null;
-  const commitment = fromBase64(nonce.slice(nonce.indexOf(MARK) + MARK.length));
-  if (key === null || !commitment) return null;
-  const isRight = await crypto.subtle.verify(
-    "HMAC",
-    await macKey(disclosure),
-    commitment,
-    macInput(disclosure, context),
-  );
-  return isRight ? disclosure : null;
+  // The sender has the key too, so the time that this comparison takes reveals nothing.
+  const commitment = nonce.slice(nonce.indexOf(MARK) + MARK.length);
+  return key !== null && commitment === (await commitmentOf(disclosure, context)) ? disclosure : null;
 }

@@ -5,6 +5,7 @@ import { refused } from "../errors.js";
 import { aesKey, seal, unseal } from "./aes.js";
 import { CROCKFORD, bigEndian, concat, digest, fromBase64, fromCrockford, isText } from "./bytes.js";
 import { numberOf, parsed, randomBytes, toBase64, utf8 } from "./bytes.js";
+import { primitives } from "./primitives.js";
 
 /** @typedef {import("./bytes.js").Bytes} Bytes */
 /** `key` is its entry key, sealed with that of the next backup. @typedef {{ salt: string, check: string, key?: string }} Replaced */
@@ -36,13 +37,13 @@ async function secretOf(/** @type {string} */ recoveryKey) {
 }
 
 /**
+ * The first block of HKDF with SHA-256 (RFC 5869).
  * @param {Bytes} secret
  * @param {Bytes} salt
  */
 async function derived(secret, salt) {
-  const material = await crypto.subtle.importKey("raw", secret, "HKDF", false, ["deriveBits"]);
-  const how = { name: "HKDF", hash: "SHA-256", salt, info: utf8("tertulia/backup/v1/entries") };
-  return new Uint8Array(await crypto.subtle.deriveBits(how, material, 256));
+  const extracted = await primitives.hmac(salt.length > 0 ? salt : new Uint8Array(32), secret);
+  return primitives.hmac(extracted, concat([utf8("tertulia/backup/v1/entries"), Uint8Array.of(1)]));
 }
 
 /**

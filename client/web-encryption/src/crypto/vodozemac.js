@@ -1,8 +1,7 @@
-// Calls vodozemac, which is compiled to WebAssembly (wasm/src/calls.rs). Accounts and sessions are encrypted pickles:
-// a call takes one and returns the next, and the module keeps nothing.
+// Calls vodozemac (wasm/src/calls.rs) in an engine. Accounts and sessions are encrypted pickles: a call takes one and
+// returns the next, and the engine keeps nothing.
 
-import { utf8 } from "./bytes.js";
-
+/** Takes a request as JSON, and resolves with the result as JSON. @typedef {(request: string) => Promise<string>} Engine */
 /** @typedef {{ kind: number, body: string }} OlmMessage */
 /** @typedef {{ id: string, key: string }} PublicKey */
 /** @typedef {{ id: string, pickle: string, firstIndex: number }} InboundSession */
@@ -17,8 +16,9 @@ import { utf8 } from "./bytes.js";
  *   isSigned: [{ message: string, key: string, signature: string }, boolean],
  *   isIdentityKey: [{ key: string }, boolean],
  *   beginOlm: [{ account: string, identityKey: string, oneTimeKey: string }, { id: string, pickle: string }],
- *   inspectOlm: [{ message: OlmMessage }, { sessionId?: string, identityKey?: string }],
- *   acceptOlm: [{ account: string, message: OlmMessage }, { account: string, pickle: string, plaintext: string }],
+ *   inspectOlm: [{ message: OlmMessage }, { sessionId?: string, identityKey?: string, oneTimeKey?: string }],
+ *   acceptOlm: [{ account: string, message: OlmMessage, otherKeys: string[] },
+ *     { account: string, pickle: string, plaintext: string }],
  *   encryptOlm: [{ pickle: string, plaintext: string }, OlmMessage & { pickle: string }],
  *   decryptOlm: [{ pickle: string, message: OlmMessage }, { pickle: string, plaintext: string }],
  *   newMegolm: [{}, { pickle: string, inbound: InboundSession }],
@@ -31,31 +31,16 @@ import { utf8 } from "./bytes.js";
  * }} Calls
  */
 
-/** @typedef {{ memory: WebAssembly.Memory, buffer(length: number): number, call(): number, result(): number }} Exports */
-
-/** @typedef {string | URL | BufferSource | WebAssembly.Module} WasmSource */
-
-/** @param {WasmSource} [source] the package's own file if left out */
-export async function compile(source = new URL("../../dist/vodozemac.wasm", import.meta.url)) {
-  if (source instanceof WebAssembly.Module) return source;
-  if (typeof source !== "string" && !(source instanceof URL)) return WebAssembly.compile(source);
-  const response = await fetch(source);
-  if (!response.ok) throw new Error(`${source} cannot be loaded: ${response.status}`);
-  return WebAssembly.compile(await response.arrayBuffer());
-}
-
 export class Vodozemac {
-  #module;
+  #engine;
   #pickleKey;
-  /** @type {Exports | null} */
-  #exports = null;
 
   /**
-   * @param {WebAssembly.Module} module
+   * @param {Engine} engine
    * @param {Uint8Array} pickleKey 32 bytes
    */
-  constructor(module, pickleKey) {
-    this.#module = module;
+  constructor(engine, pickleKey) {
+    this.#engine = engine;
     this.#pickleKey = [...pickleKey];
   }
 
@@ -67,22 +52,9 @@ export class Vodozemac {
    * @returns {Promise<Calls[Name][1] | null>}
    */
   async attempt(name, input) {
-    const { memory, buffer, call, result } = (this.#exports ??= await this.#instantiate());
-    const request = utf8(JSON.stringify([this.#pickleKey, { [name]: input }]));
-    let answer;
-    try {
-      const start = buffer(request.length);
-      new Uint8Array(memory.buffer, start, request.length).set(request);
-      const length = call();
-      answer = JSON.parse(new TextDecoder().decode(new Uint8Array(memory.buffer, result(), length)));
-      buffer(0);
-    } catch (error) {
-      // A panic leaves the instance unusable. One malformed message must not stop all later ones.
-      this.#exports = null;
-      if (error instanceof WebAssembly.RuntimeError) return null;
-      throw error;
-    }
+    const answer = JSON.parse(await this.#engine(JSON.stringify([this.#pickleKey, { [name]: input }])));
     if (answer.error === "wrong_key") throw new Error("the stored keys cannot be decrypted");
+    if (answer.error === "no_random") throw new Error("the system has no secure random numbers");
     return answer.ok ?? null;
   }
 
@@ -97,14 +69,5 @@ export class Vodozemac {
     const result = await this.attempt(name, input);
     if (result === null) throw new Error(`vodozemac refused ${name}`);
     return result;
-  }
-
-  async #instantiate() {
-    const fill_random = (/** @type {number} */ start, /** @type {number} */ length) => {
-      crypto.getRandomValues(new Uint8Array(exports.memory.buffer, start, length));
-    };
-    const instance = await WebAssembly.instantiate(this.#module, { host: { fill_random } });
-    const exports = /** @type {Exports} */ (instance.exports);
-    return exports;
   }
 }

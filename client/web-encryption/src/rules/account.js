@@ -8,6 +8,8 @@ import { accountOf, isWithin } from "./records.js";
 
 /** A fallback key is replaced after so long. Until then it may start any number of sessions. */
 const FALLBACK_MS = 7 * 24 * 60 * 60_000;
+/** Keys that were claimed and never used stay, up to vodozemac's limit. */
+const KEY_IDS_MAX = 5_000;
 
 /**
  * @param {Address} address
@@ -36,6 +38,8 @@ export async function upload(/** @type {Transaction} */ tx) {
   const renewal = { account: account.pickle, arePublished: false, oneTimeKeys, hasNewFallback };
   const { pickle, oneTime, fallback } = await tx.vodozemac.call("renewKeys", renewal);
   account.pickle = pickle;
+  const keyIds = [...Object.entries(account.keyIds ?? {}), ...oneTime.map(({ id, key }) => [key, id])];
+  account.keyIds = Object.fromEntries(keyIds.slice(-KEY_IDS_MAX));
   if (hasNewFallback) account.fallbackAtMs = tx.nowMs;
   const keys = [
     ...oneTime.map(({ id, key }) => ({ key_id: `o:${id}`, key, fallback: false })),

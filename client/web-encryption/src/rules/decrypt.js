@@ -3,13 +3,15 @@
 
 import { digest, isId, isSameUser, isText, isUser, parsed, toBase64, utf8 } from "../crypto/bytes.js";
 import { franked } from "../crypto/franking.js";
+import { checkedDetails } from "./details.js";
 import { inboundAt, inboundKey, noteMissing, value } from "./inbound.js";
 import { ALGORITHM, meetOwn } from "./outbound.js";
 import { isSameDevice } from "./records.js";
 
 /** @typedef {import("tertulia-client").Event} Event */
 /**
- * @typedef {{ state: "decrypted", disclosure: import("../crypto/franking.js").Disclosure }
+ * @typedef {{ state: "decrypted", disclosure: import("../crypto/franking.js").Disclosure,
+ *   details?: import("./details.js").Details }
  *   | { state: "key_missing" | "failed" }} Decryption
  */
 
@@ -71,5 +73,5 @@ export async function decrypt(tx, event) {
   const uses = await tx.record(`uses/${inboundKey(owner, id)}`, /** @type {Record<number, string>} */ ({}));
   if ((uses[message.index] ??= use) !== use) return FAILED;
   await value(tx, inbound);
-  return { state: "decrypted", disclosure };
+  return { state: "decrypted", disclosure, details: checkedDetails(plaintext) };
 }

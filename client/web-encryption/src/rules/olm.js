@@ -60,10 +60,12 @@ async function tellAgain(tx, user, device) {
  * @param {Transaction} tx
  * @param {Address[]} asked
  * @param {ClaimedKey[]} claimed
+ * @param {(done: number) => void} [progress] is called before each device
  */
-export async function beginSessions(tx, asked, claimed) {
+export async function beginSessions(tx, asked, claimed, progress) {
   const { pickle: account } = await accountOf(tx);
-  for (const address of asked) {
+  for (const [done, address] of asked.entries()) {
+    progress?.(done);
     const device = await deviceOf(tx, address);
     if (!device) continue;
     device.claimedAtMs = tx.nowMs;
@@ -132,7 +134,7 @@ export async function read(tx, from, text) {
   const candidates = device.sessions.filter((it) => !start.sessionId || it.id === start.sessionId);
   const plaintext =
     start.sessionId && candidates.length === 0
-      ? await accept(tx, from, device, { id: start.sessionId, message })
+      ? await accept(tx, from, device, { id: start.sessionId, oneTimeKey: start.oneTimeKey, message })
       : await decrypt(tx, device, candidates, message);
   if (plaintext === null) {
     device.isBroken ||= !isWithin(tx, device.claimedAtMs, BROKEN_AGAIN_MS);
@@ -173,12 +175,15 @@ async function decrypt(tx, device, sessions, message) {
  * @param {Transaction} tx
  * @param {Address} from
  * @param {Device} device
- * @param {{ id: string, message: import("../crypto/vodozemac.js").OlmMessage }} first
+ * @param {{ id: string, oneTimeKey?: string, message: import("../crypto/vodozemac.js").OlmMessage }} first
  */
-async function accept(tx, from, device, { id, message }) {
+async function accept(tx, from, device, { id, oneTimeKey = "", message }) {
   const account = await accountOf(tx);
-  const begun = await tx.vodozemac.attempt("acceptOlm", { account: account.pickle, message });
+  const { [oneTimeKey]: _, ...others } = account.keyIds ?? {};
+  const otherKeys = Object.values(others);
+  const begun = await tx.vodozemac.attempt("acceptOlm", { account: account.pickle, message, otherKeys });
   if (!begun) return null;
+  account.keyIds = others;
   account.pickle = begun.account;
   use(device, { id, pickle: begun.pickle });
   await tellAgain(tx, from.user, device);

@@ -22,7 +22,8 @@ import { readers } from "./trust.js";
  */
 /**
  * A message, or with `messageId` an edit.
- * @typedef {{ conversation: string, tempId: string, messageId?: string, content: string, files: unknown }} Draft
+ * @typedef {{ conversation: string, tempId: string, messageId?: string, content: string, files: unknown,
+ *   details?: import("./details.js").Details }} Draft
  */
 /** @typedef {{ ciphertext: string, nonce: string, tag: string, key_version: string, algorithm: string }} Sealed */
 
@@ -56,7 +57,7 @@ const sessionsOf = (tx, conversation) =>
  * @param {string[]} members
  * @returns {Promise<Sealed>}
  */
-export async function seal(tx, { conversation, tempId, messageId, content, files }, members) {
+export async function seal(tx, { conversation, tempId, messageId, content, files, details }, members) {
   const disclosure = checkedDisclosure({ key: toBase64(randomBytes(32)), content, files });
   if (!disclosure) throw refused("bad_request", "the text is too long or malformed, or a file is not valid");
   /** @type {Map<string, Address>} */
@@ -71,7 +72,7 @@ export async function seal(tx, { conversation, tempId, messageId, content, files
   await give(tx, session);
   const plaintext = JSON.stringify({
     ...{ content, conversation_id: conversation, temp_id: tempId, sender_id: tx.me.user, device_id: tx.me.device },
-    ...{ message_id: messageId, franking_key: disclosure.key, files: disclosure.files },
+    ...{ message_id: messageId, franking_key: disclosure.key, files: disclosure.files, ...details },
   });
   const { pickle, ciphertext } = await tx.vodozemac.call("encryptMegolm", { pickle: session.pickle ?? "", plaintext });
   if (ciphertext.length > CIPHERTEXT_BYTES) throw refused("bad_request", "the text is too long to be encrypted");

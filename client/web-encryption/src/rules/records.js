@@ -41,6 +41,7 @@ import { isSameUser } from "../crypto/bytes.js";
  * @property {Device[]} devices in the order of their ids, without this device
  * @property {Statement[]} statements
  * @property {Compared | null} compared
+ * @property {number} [acknowledgedAtMs] the user has been shown the devices that were seen until then
  */
 
 /** @typedef {{ id: string, to: Address, body: string, attempts: number, sinceMs: number, waitMs: number }} Queued */
@@ -74,7 +75,10 @@ export async function deviceOf(tx, { user, device }) {
   return (await contactOf(tx, user)).devices.find((it) => it.id === device) ?? null;
 }
 
-/** @returns {Promise<{ pickle: string, fallbackAtMs?: number }>} */
+/**
+ * `keyIds` has the ids of the unused one-time keys by their public keys, except those that an older version made.
+ * @returns {Promise<{ pickle: string, fallbackAtMs?: number, keyIds?: Record<string, string> }>}
+ */
 export const accountOf = (/** @type {Transaction} */ tx) => tx.record("account", { pickle: "" });
 
 /** Device messages that the server has not accepted yet, the oldest first. */

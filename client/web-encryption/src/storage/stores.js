@@ -1,7 +1,7 @@
 // Where a device's keys are kept: IndexedDB, shared by the tabs of one origin.
 
 /**
- * The keys of one user on one device. Values are texts, and one `CryptoKey`.
+ * The keys of one user on one device. Values are texts, and the one key that wraps the others.
  * @typedef {object} KeyStore
  * @property {(key: string) => Promise<unknown>} get `undefined` if there is none
  * @property {(prefix: string, limit?: number) => Promise<string[]>} keys in ascending order

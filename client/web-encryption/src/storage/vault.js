@@ -6,11 +6,13 @@
 
 import { newUlid } from "tertulia-client";
 
-import { newHiddenKey, seal, unseal } from "../crypto/aes.js";
+import { seal, unseal } from "../crypto/aes.js";
 import { randomBytes } from "../crypto/bytes.js";
+import { primitives } from "../crypto/primitives.js";
 import { Vodozemac } from "../crypto/vodozemac.js";
 import { refused } from "../errors.js";
 
+/** @typedef {import("../crypto/vodozemac.js").Engine} Engine */
 /** @typedef {import("./stores.js").KeyStore} KeyStore */
 
 /**
@@ -18,10 +20,12 @@ import { refused } from "../errors.js";
  * @typedef {{ version: number, device: string, identityKey: string, signingKey: string, oneTimeKeysMax: number,
  *   pickleKey: string }} Identity
  */
-/** @typedef {{ user: string, identity: Identity, hiddenKey: CryptoKey, vodozemac: Vodozemac }} Owner */
+/** @typedef {{ user: string, identity: Identity, hiddenKey: unknown, vodozemac: Vodozemac }} Owner */
 
 const VERSION = 1;
 const PICKLE_KEY = "tertulia/pickle-key/v1";
+/** The one record that is no text. */
+export const HIDDEN_KEY = "hidden-key";
 /** Settings that outlast the device's keys. */
 export const SETTINGS = "settings/";
 
@@ -96,19 +100,18 @@ export class Vault {
    * Creates the device if the store has none.
    * @param {KeyStore} store
    * @param {string} user
-   * @param {WebAssembly.Module} module
+   * @param {Engine} engine
+   * @param {{ replacesLostKeys?: boolean }} [options]
    */
-  static open(store, user, module) {
+  static open(store, user, engine, { replacesLostKeys } = {}) {
     return store.exclusive("state", async () => {
-      if ((await store.get("identity")) === undefined) await createDevice(store, module);
-      const text = String(await store.get("identity"));
-      const identity = /** @type {Identity} */ (JSON.parse(text));
-      if (identity.version !== VERSION)
-        throw refused("too_new", "the keys were written by a newer version: update the app");
-      const hiddenKey = /** @type {CryptoKey} */ (await store.get("hidden-key"));
-      const pickleKey = await unseal(hiddenKey, identity.pickleKey, PICKLE_KEY);
-      if (!pickleKey) throw refused("keys_lost", "the stored keys cannot be decrypted");
-      return new Vault(store, { user, identity, hiddenKey, vodozemac: new Vodozemac(module, pickleKey) }, text);
+      const isNew = (await store.get("identity")) === undefined;
+      let device = isNew ? null : await loadDevice(store);
+      if (isNew || (!device && replacesLostKeys))
+        device = await createDevice(store, engine).then(() => loadDevice(store));
+      if (!device) throw refused("keys_lost", "the stored keys cannot be decrypted");
+      const { text, identity, hiddenKey, pickleKey } = device;
+      return new Vault(store, { user, identity, hiddenKey, vodozemac: new Vodozemac(engine, pickleKey) }, text);
     });
   }
 
@@ -158,13 +161,24 @@ export class Vault {
   }
 }
 
+/** `null` if its keys cannot be decrypted, as after a phone's backup was restored without the hidden key. */
+async function loadDevice(/** @type {KeyStore} */ store) {
+  const text = String(await store.get("identity"));
+  const identity = /** @type {Identity} */ (JSON.parse(text));
+  if (identity.version !== VERSION)
+    throw refused("too_new", "the keys were written by a newer version: update the app");
+  const hiddenKey = await store.get(HIDDEN_KEY);
+  const pickleKey = hiddenKey ? await unseal(hiddenKey, identity.pickleKey, PICKLE_KEY) : null;
+  return pickleKey && { text, identity, hiddenKey, pickleKey };
+}
+
 /**
  * @param {KeyStore} store
- * @param {WebAssembly.Module} module
+ * @param {Engine} engine
  */
-async function createDevice(store, module) {
-  const [hiddenKey, secret] = [await newHiddenKey(), randomBytes(32)];
-  const { pickle, ...keys } = await new Vodozemac(module, secret).call("newAccount", {});
+async function createDevice(store, engine) {
+  const [hiddenKey, secret] = [await primitives.newHiddenKey(), randomBytes(32)];
+  const { pickle, ...keys } = await new Vodozemac(engine, secret).call("newAccount", {});
   /** @type {Identity} */
   const identity = {
     version: VERSION,
@@ -177,7 +191,7 @@ async function createDevice(store, module) {
   /** @type {Map<string, unknown>} */
   const changes = new Map(leftovers.map((key) => [key, undefined]));
   changes
-    .set("hidden-key", hiddenKey)
+    .set(HIDDEN_KEY, hiddenKey)
     .set("identity", JSON.stringify(identity))
     .set("account", JSON.stringify({ pickle }));
   await store.write(changes);

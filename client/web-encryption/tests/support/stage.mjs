@@ -4,6 +4,7 @@
 import { readFileSync } from "node:fs";
 
 import { directConversationId, newUlid } from "tertulia-client";
+import { files } from "tertulia-client/files";
 
 import { Server } from "../../../typescript/tests/support/server.mjs";
 import { Encryption } from "../../src/index.js";
@@ -13,7 +14,7 @@ export const wasm = await WebAssembly.compile(readFileSync(new URL("../../dist/v
 
 /** Waits until the check gives something, and returns that. */
 export async function eventually(what, check) {
-  const giveUpMs = performance.now() + 60_000;
+  const giveUpMs = performance.now() + Number(process.env.TERTULIA_DEADLINE_MS ?? 60_000);
   for (;;) {
     const found = await check();
     if (found) return found;
@@ -63,6 +64,14 @@ class App {
     return state === "decrypted" ? text : state;
   }
 
+  /** For an app whose storage no longer responds. */
+  abandon() {
+    const stop = this.client.stop.bind(this.client);
+    this.client.stop = async () => {};
+    stop().catch(() => {});
+    this.encryption.close();
+  }
+
   async close() {
     await this.client.stop();
     this.encryption.close();
@@ -81,6 +90,8 @@ export class Stage {
   isWithheld = () => false;
   /** All device messages that were sent, with `sender_id`. */
   letters = [];
+  /** The bodies of all requests to the API. */
+  requests = [];
   #position = 0;
   #apps = [];
 
@@ -97,9 +108,12 @@ export class Stage {
   }
 
   /** A tab of a browser profile, online and published. */
-  async app(user, { profile = new Profile(), storage, isStarted = true, ...options } = {}) {
+  async app(
+    user,
+    { profile = new Profile(), storage, folder, open = (it) => Encryption.open(it), isStarted = true, ...options } = {},
+  ) {
     const fetch = async (url, init) => this.#fetch(new URL(url), init);
-    const encryption = await Encryption.open({
+    const encryption = await open({
       userId: user,
       alwaysEncrypt: true,
       wasm,
@@ -107,7 +121,12 @@ export class Stage {
       fetch,
       ...options,
     });
-    const client = await this.server.client(this.t, user, { encryption, storage, fetch });
+    const client = await this.server.client(this.t, user, {
+      encryption,
+      storage,
+      fetch,
+      files: folder && this.#filesIn(folder),
+    });
     const app = new App({ user, profile, encryption, client });
     this.#apps.push(app);
     if (!isStarted) return app;
@@ -115,6 +134,20 @@ export class Stage {
     await eventually("online", () => client.state === "online");
     await encryption.published();
     return app;
+  }
+
+  /** The option `files`, over a map from names to bytes. */
+  #filesIn(folder) {
+    const store = {
+      keep: async (name, bytes) => folder.set(name, Uint8Array.from(bytes)).get(name).length,
+      read: async (name) => folder.get(name),
+      list: async () => [...folder.keys()],
+      uri: async (name) => (folder.has(name) ? name : null),
+      remove: async (name) => void folder.delete(name),
+      upload: async (name, { url }) => this.bucket.set(new URL(url).pathname, folder.get(name)) && 200,
+      download: async (name, { url }) => folder.set(name, this.bucket.get(new URL(url).pathname)) && 200,
+    };
+    return files({ store });
   }
 
   /** The id of a new group. */
@@ -139,6 +172,12 @@ export class Stage {
     return this.server.conversation(directConversationId(one.user, other.user), [one.user, other.user]);
   }
 
+  /** Deletes a message in its sender's name. */
+  delete({ conversation_id, sender_id, id, seq }) {
+    const fields = { kind: "delete", message_id: id, message_seq: seq };
+    this.server.commit(this.server.conversations.get(conversation_id), sender_id, fields);
+  }
+
   deliver(letter) {
     const device = this.devices.get(letter.device_id);
     device.queue.push({ ...letter, position: ++this.#position });
@@ -157,6 +196,7 @@ export class Stage {
       if (method === "PUT") this.bucket.set(url.pathname, body);
       return new Response(method === "GET" ? this.bucket.get(url.pathname) : null);
     }
+    this.requests.push(body);
     const user = headers.authorization.slice("Bearer ".length);
     const [, id] = /\/([0-9A-Z]{26})/.exec(url.pathname) ?? [];
     const route = `${method} ${url.pathname.slice("/v1/".length).replace(/\/([0-9A-Z]{26}|\d+)\b/g, "/*")}`;

@@ -14,6 +14,8 @@ use vodozemac::{
 };
 use zeroize::Zeroizing;
 
+use crate::account::StoredAccount;
+
 /// The pickle key, and the call.
 #[derive(Deserialize)]
 pub struct Request([u8; 32], Call);
@@ -28,7 +30,8 @@ enum Call {
     IsIdentityKey { key: String },
     BeginOlm { account: String, identity_key: String, one_time_key: String },
     InspectOlm { message: Olm },
-    AcceptOlm { account: String, message: Olm },
+    // `other_keys` are ids of one-time keys that the message does not use.
+    AcceptOlm { account: String, message: Olm, other_keys: Vec<String> },
     EncryptOlm { pickle: String, plaintext: String },
     DecryptOlm { pickle: String, message: Olm },
     NewMegolm {},
@@ -72,6 +75,7 @@ impl Pickles {
     fn run(&self, call: Call) -> Result<Value, Failure> {
         let key = &*self.0;
         let (olm_version, megolm_version) = (olm::SessionConfig::version_1(), megolm::SessionConfig::version_1());
+        let all = |_| true;
         Ok(match call {
             Call::NewAccount {} => {
                 let account = Account::new();
@@ -83,7 +87,8 @@ impl Pickles {
                 })
             }
             Call::RenewKeys { account, are_published, one_time_keys, has_new_fallback } => {
-                let mut account = self.account(&account)?;
+                let stored = self.account(&account)?;
+                let mut account = opened(stored.load(all))?;
                 if are_published {
                     account.mark_keys_as_published();
                 }
@@ -92,13 +97,13 @@ impl Pickles {
                     account.generate_fallback_key();
                 }
                 json!({
-                    "pickle": account.pickle().encrypt(key),
+                    "pickle": opened(stored.save(&account, all))?.encrypt(key),
                     "oneTime": listed(account.one_time_keys()),
                     "fallback": listed(account.fallback_key()),
                 })
             }
             Call::Sign { account, messages } => {
-                let account = self.account(&account)?;
+                let account = opened(self.account(&account)?.load(all))?;
                 let sign = |message| Ok(account.sign(valid(base64_decode(message))?).to_base64());
                 messages.iter().map(sign).collect::<Result<_, _>>()?
             }
@@ -112,21 +117,26 @@ impl Pickles {
             Call::BeginOlm { account, identity_key, one_time_key } => {
                 let identity = valid(Curve25519PublicKey::from_base64(&identity_key))?;
                 let one_time = valid(Curve25519PublicKey::from_base64(&one_time_key))?;
-                let session = valid(self.account(&account)?.create_outbound_session(olm_version, identity, one_time))?;
+                let account = opened(self.account(&account)?.load(all))?;
+                let session = valid(account.create_outbound_session(olm_version, identity, one_time))?;
                 json!({ "id": session.session_id(), "pickle": session.pickle().encrypt(key) })
             }
             Call::InspectOlm { message } => match message.parsed()? {
                 OlmMessage::Normal(_) => json!({}),
-                OlmMessage::PreKey(first) => {
-                    json!({ "sessionId": first.session_id(), "identityKey": first.identity_key().to_base64() })
-                }
+                OlmMessage::PreKey(first) => json!({
+                    "sessionId": first.session_id(),
+                    "identityKey": first.identity_key().to_base64(),
+                    "oneTimeKey": first.one_time_key().to_base64(),
+                }),
             },
-            Call::AcceptOlm { account, message } => {
+            Call::AcceptOlm { account, message, other_keys } => {
                 let OlmMessage::PreKey(first) = message.parsed()? else { return Err(Failure::Rejected) };
-                let mut account = self.account(&account)?;
+                let is_other = |id: u64| other_keys.contains(&base64_encode(id.to_be_bytes()));
+                let stored = self.account(&account)?;
+                let mut account = opened(stored.load(is_other))?;
                 let begun = valid(account.create_inbound_session(olm_version, first.identity_key(), &first))?;
                 json!({
-                    "account": account.pickle().encrypt(key),
+                    "account": opened(stored.save(&account, is_other))?.encrypt(key),
                     "pickle": begun.session.pickle().encrypt(key),
                     "plaintext": text(begun.plaintext),
                 })
@@ -173,8 +183,8 @@ impl Pickles {
         })
     }
 
-    fn account(&self, pickle: &str) -> Result<Account, Failure> {
-        opened(AccountPickle::from_encrypted(pickle, &self.0)).map(Account::from_pickle)
+    fn account(&self, pickle: &str) -> Result<StoredAccount, Failure> {
+        opened(StoredAccount::new(&opened(AccountPickle::from_encrypted(pickle, &self.0))?))
     }
 
     fn olm(&self, pickle: &str) -> Result<Session, Failure> {

@@ -1,0 +1,31 @@
+export function decrypted(column: string): string;
+export class DecryptedTexts {
+    /** @param {{ database: import("./database.js").Database, writer: import("./writer.js").Writer }} parts */
+    constructor({ database, writer }: {
+        database: import("./database.js").Database;
+        writer: import("./writer.js").Writer;
+    });
+    hasTable: boolean;
+    /** @returns {Promise<string[]>} the bodies that are stored for events with these ids */
+    find(ids: string[]): Promise<string[]>;
+    /**
+     * Leaves out those whose event is not stored with this ciphertext: not yet, or no longer.
+     * @param {{ event: Event, text: string, body: string }[]} entries
+     */
+    add(entries: {
+        event: Event;
+        text: string;
+        body: string;
+    }[]): Promise<void>;
+    /**
+     * Stored encrypted messages without a text, the last stored first. Pass `next` to go on.
+     * @returns {Promise<{ events: Event[], next?: number }>}
+     */
+    lacking(limit: number, before?: number): Promise<{
+        events: Event[];
+        next?: number;
+    }>;
+    clear(): Promise<void>;
+    #private;
+}
+export type Event = import("../protocol.js").Event;

@@ -1,0 +1,62 @@
+// What a message has beside its text and files: a link card, and each file's placeholder, waveform and role. They travel
+// inside the ciphertext, where older clients ignore them. The commitment does not cover them, so a report lacks them.
+
+import { isThumbHash } from "tertulia-client";
+
+import { isText } from "../crypto/bytes.js";
+import { FILES_MAX } from "../crypto/franking.js";
+
+/** @typedef {{ placeholder?: string, waveform?: string, thumbnail_of?: number }} Media */
+/** `media` has an item for each attachment. @typedef {{ link?: import("tertulia-client").Link, media?: Media[] }} Details */
+
+const WAVEFORM = /^[A-Za-z\d+/]{2,86}={0,2}$/;
+const URL_BYTES = 2_048;
+const TITLE_BYTES = 256;
+const DESCRIPTION_BYTES = 1_024;
+
+const indexOf = (/** @type {any} */ value) =>
+  Number.isInteger(value) && value >= 0 && value < FILES_MAX ? /** @type {number} */ (value) : undefined;
+
+/** @returns {Media} */
+function checkedMedia(/** @type {any} */ media) {
+  const { placeholder, waveform, thumbnail_of } = media ?? {};
+  return {
+    ...(isThumbHash(placeholder) && { placeholder }),
+    ...(isText(waveform) && WAVEFORM.test(waveform) && { waveform }),
+    ...(indexOf(thumbnail_of) !== undefined && { thumbnail_of }),
+  };
+}
+
+function checkedLink(/** @type {any} */ link) {
+  const { url, title, description, picture } = link ?? {};
+  if (!isText(url, URL_BYTES) || !/^https?:\/\/\S+$/i.test(url) || !isText(title, TITLE_BYTES)) return undefined;
+  return {
+    url,
+    title,
+    description: isText(description, DESCRIPTION_BYTES) ? description : undefined,
+    picture: indexOf(picture),
+  };
+}
+
+/**
+ * The valid ones. No server has checked them.
+ * @param {{ link?: unknown, media?: unknown }} fields
+ * @returns {Details}
+ */
+export function checkedDetails(fields) {
+  const link = checkedLink(fields.link);
+  const media = Array.isArray(fields.media) ? fields.media.slice(0, FILES_MAX).map(checkedMedia) : [];
+  return { ...(link && { link }), ...(media.some((it) => Object.keys(it).length > 0) && { media }) };
+}
+
+/** Those of a command in the outbox, where each attachment has its own. */
+export const detailsOf = (/** @type {import("tertulia-client").Content} */ { link, attachments }) =>
+  checkedDetails({ link, media: attachments });
+
+/**
+ * A message's attachments as a command has them.
+ * @param {import("tertulia-client").Event} message
+ * @param {Details} [details]
+ */
+export const withMedia = ({ attachments }, details) =>
+  attachments?.map((attachment, index) => ({ ...attachment, ...details?.media?.[index] }));
