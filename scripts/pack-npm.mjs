@@ -12,20 +12,24 @@ import { parseArgs } from "node:util";
 
 const USAGE = `Makes the tarballs of the npm packages, and prints their paths.
 
-  node scripts/pack-npm.mjs [--out DIR] [npm] [react]
+  node scripts/pack-npm.mjs [--out DIR] [npm] [react] [encryption]
 
   npm         the JavaScript client and back-end packages
   react       the JavaScript client, and the packages for React and React Native. The first run downloads their compiler,
               React Native and Expo into the checkout, about 850 MB
+  encryption  those of react, and the two for end-to-end encryption. Build their engines first: scripts/phone-encryption
   --out DIR   write them to this folder (default: target/packages in the checkout)
 
-The default is all of them.`;
+The default is npm and react.`;
 
 const ROOT = resolve(fileURLToPath(import.meta.url), "../..");
+const REACT = ["client/typescript", "client/react/hooks", "client/react/native"];
 const GROUPS = new Map([
   ["npm", ["client/typescript", "backend/node"]],
-  ["react", ["client/typescript", "client/react/hooks", "client/react/native"]],
+  ["react", REACT],
+  ["encryption", [...REACT, "client/web-encryption", "client/react/encryption"]],
 ]);
+const ENGINES = ["vodozemac.js", "android", "TertuliaVodozemac.xcframework"];
 
 /** @param {string | Buffer} content */
 const sha256 = (content) => createHash("sha256").update(content).digest("hex");
@@ -179,10 +183,10 @@ async function main() {
     allowPositionals: true,
   });
   if (values.help) return console.log(USAGE);
-  const groups = positionals.length > 0 ? positionals : [...GROUPS.keys()];
+  const groups = positionals.length > 0 ? positionals : ["npm", "react"];
   const folders = groups.flatMap((name) => {
     const group = GROUPS.get(name);
-    if (!group) throw new Error(`unknown package "${name}": expected npm or react`);
+    if (!group) throw new Error(`unknown package "${name}": expected npm, react or encryption`);
     return group;
   });
   // `npm run package` starts in the checkout, and names the caller's folder in INIT_CWD.
@@ -191,7 +195,12 @@ async function main() {
   createFolder(out);
   process.umask(0o022);
 
-  if (groups.includes("react")) {
+  if (
+    groups.includes("encryption") &&
+    !ENGINES.every((it) => existsSync(join(ROOT, "client/react/encryption/engine", it)))
+  )
+    throw new Error("the engines are not built: run scripts/phone-encryption, which needs Rust");
+  if (folders.includes("client/react/native")) {
     await lockCheckout();
     installReactTools();
   }

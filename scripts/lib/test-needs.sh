@@ -23,9 +23,11 @@ NEEDS=(
     'typescript' ' (clients|releases|edge::polling)::'
     'sqlite' ' releases::old_data::.*client_databases'
     'socketio_clients' '::docs (run|readme|bucket)::| (scenarios|edge|clients::five_clients|encryption::keys|messaging::user_ids|safety::moderation|operations::packages)::'
-    'browser' ' (web|clients::five_clients|edge::polling|encryption::web)::|::harness .*(click|browser)'
-    'react' ' (web::(mobile|screens)|clients::(hermes|typescript_random))::'
+    'browser' ' (web|clients::five_clients|edge::polling|encryption::(web|phones))::|::harness .*(click|browser)'
+    'react' ' (web::(mobile|screens)|clients::(hermes|typescript_random)|encryption::phones)::'
     'web_encryption' ' encryption::web::'
+    'phone_encryption javascript' ' (web::screens|encryption::phones)::'
+    'phone_encryption host kotlin' ' encryption::phones::'
     'backend' ' clients::backend::| web::mobile::the_provider| app::feed::the_sql_copy| releases::old_clients::'
     'bindings' ' (clients::(bindings|client_guide|five_clients)|operations::packages)::| releases::.*python'
     'schemathesis' ' edge::openapi::'
@@ -64,6 +66,7 @@ need_compose() { install_compose_tools; }
 need_api_server() { want openssl openssl && install_wanted && conda_tools kubernetes kubernetes-server kubernetes-client etcd; }
 need_conda_postgres() { conda_tools conda-postgres postgresql; }
 need_web_encryption() { "$ROOT/scripts/web-encryption"; }
+need_phone_encryption() { "$ROOT/scripts/phone-encryption" "$@"; }
 
 need_bindings() {
     local inputs

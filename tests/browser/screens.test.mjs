@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 
 import * as chatting from "./screens/chatting.mjs";
+import * as encrypting from "./screens/encrypting.mjs";
 import * as managing from "./screens/managing.mjs";
 import * as media from "./screens/media.mjs";
 import { samplePeople, samplePhotos, sampleVideo } from "./screens/people.mjs";
@@ -15,7 +16,8 @@ const browser = await launch(MICROPHONE);
 after(() => browser.close());
 const [photos, video] = await Promise.all([samplePhotos(browser), sampleVideo(browser)]);
 
-for (const [name, scene] of Object.entries({ ...chatting.scenes, ...managing.scenes, ...media.scenes })) {
+const scenes = { ...chatting.scenes, ...managing.scenes, ...media.scenes, ...encrypting.scenes };
+for (const [name, scene] of Object.entries(scenes)) {
   test(name, { timeout: 240_000 }, async (t) => {
     const people = await samplePeople();
     let phone;

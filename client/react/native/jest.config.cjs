@@ -28,6 +28,7 @@ module.exports = {
     ...preset.moduleNameMapper,
     "^tertulia-react$": "<rootDir>/../hooks/src",
     "^tertulia-react-native$": "<rootDir>/src/provider",
+    "^tertulia-react-native-encryption/core$": "<rootDir>/../encryption/src/core",
     "^tertulia-react-native/screens$": "<rootDir>/src/screens",
     "^tertulia-react-native/(routes|expo-router)$": "<rootDir>/src/screens/navigation/$1",
     "^(\\.{1,2}/.*)\\.js$": ["$1.js", "$1"],

@@ -1,10 +1,13 @@
 // The chat page's sample people, as clients in Node, and what they have written to Ana.
 
+import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 
 import { files, memoryFiles } from "../../../client/typescript/src/files/index.js";
 import { Client } from "../../../client/typescript/src/index.js";
 import { until as untilSoon } from "../../../client/typescript/tests/support/server.mjs";
+import { Encryption } from "../../../client/web-encryption/src/index.js";
+import { Profile } from "../../../client/web-encryption/tests/support/store.mjs";
 import { URL_OF_ROUTER, User } from "../support/stage.mjs";
 import { ROOT } from "./phone.mjs";
 
@@ -13,8 +16,7 @@ const WebSocket = createRequire(`${ROOT}client/typescript/`)("ws");
 export const until = (find) =>
   untilSoon(String(find), find, Number(process.env.TERTULIA_DEADLINE_MS ?? 60_000)).then(find);
 
-async function person(name) {
-  const user = await User.named(name);
+async function connected(user, options) {
   const client = await Client.open({
     url: URL_OF_ROUTER,
     userId: user.id,
@@ -23,6 +25,7 @@ async function person(name) {
     version: "1.0.0",
     WebSocket,
     files: files({ store: memoryFiles() }),
+    ...options,
   });
   client.start();
   await until(() => client.state === "online");
@@ -39,7 +42,26 @@ async function person(name) {
     const { data } = await client.send(await open(chat), content);
     return event(chat, (it) => it.temp_id === data.temp_id);
   };
-  return Object.assign(user, { client, open, event, say });
+  return { client, open, event, say };
+}
+
+async function person(name) {
+  const user = await User.named(name);
+  return Object.assign(user, await connected(user));
+}
+
+/** A further device of a person, which encrypts all that it writes. */
+export async function encryptingDevice(t, user, deviceName) {
+  const wasm = readFileSync(`${ROOT}client/web-encryption/dist/vodozemac.wasm`);
+  const options = { userId: user.id, alwaysEncrypt: true, deviceName, wasm, store: new Profile().tab() };
+  const encryption = await Encryption.open(options);
+  const device = await connected(user, { encryption });
+  t.after(() => device.client.stop().then(() => encryption.close()));
+  await encryption.published();
+  const items = (other) => device.client.timeline(device.client.direct(other.id));
+  const reads = (other, text) =>
+    device.open(other).then(() => until(() => items(other).some((it) => it.text === text)));
+  return { ...device, encryption, items, reads };
 }
 
 export async function samplePeople() {

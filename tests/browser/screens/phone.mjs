@@ -56,7 +56,7 @@ export class Phone {
   #held = null;
 
   /** The screens for a user, or the app at another `url`. */
-  static async open(browser, user, { hold, url = `${URL_OF_ROUTER}/phone/index.html`, ...options } = {}) {
+  static async open(browser, user, { hold, encrypts, url = `${URL_OF_ROUTER}/phone/index.html`, ...options } = {}) {
     const phone = new Phone();
     const context = await browser.newContext({
       viewport: SIZE,
@@ -73,7 +73,11 @@ export class Phone {
     context.setDefaultTimeout(DEADLINE_MS);
     await context.route("**", (route) => phone.#request(route));
     await context.routeWebSocket(/./, (socket) => phone.#connect(socket));
-    const globals = { account: user && { userId: user.id, token: user.account.token }, options: { theme: THEME } };
+    const globals = {
+      account: user && { userId: user.id, token: user.account.token },
+      encrypts,
+      options: { theme: THEME },
+    };
     await context.addInitScript((it) => Object.assign(globalThis, it), globals);
     await context.addInitScript(watchPlayers);
     const page = (phone.page = await context.newPage());

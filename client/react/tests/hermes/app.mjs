@@ -1,6 +1,6 @@
 // Runs in Hermes: a small app on all entry points of the client. run.mjs calls its steps and checks their results.
 
-import { ask, tell } from "./prelude.mjs";
+import { ask, serve } from "./prelude.mjs";
 
 import { Client } from "tertulia-client";
 import { files } from "tertulia-client/files";
@@ -78,10 +78,4 @@ const steps = {
   },
 };
 
-tell("ready", async (name, values) => {
-  try {
-    tell("done", await steps[name](...values));
-  } catch (error) {
-    console.error(error);
-  }
-});
+serve(steps);

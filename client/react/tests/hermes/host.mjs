@@ -1,4 +1,4 @@
-// Starts app.mjs in a Hermes VM, and stands in for the native side: timers, the network, SQLite and files.
+// Starts an app in a Hermes VM, and stands in for the native side: timers, the network, SQLite and files.
 
 import { spawn } from "node:child_process";
 import { EventEmitter, once } from "node:events";
@@ -14,15 +14,16 @@ import { WebSocket } from "ws";
 import Database from "../../../../tests/sqlite/index.cjs";
 
 const { resolve } = createRequire(import.meta.url);
-const STEP_LIMIT_MS = 60_000;
+const STEP_LIMIT_MS = 180_000;
 
 /** Bundles the app, and lowers its syntax with React Native's preset. */
-export function bundle() {
+export function bundle(app = "./app.mjs", more = {}) {
   const { outputFiles } = buildSync({
-    entryPoints: [resolve("./app.mjs")],
+    entryPoints: [resolve(app)],
     bundle: true,
     format: "iife",
     write: false,
+    ...more,
   });
   const options = {
     enableBabelRuntime: false,
@@ -43,8 +44,8 @@ export function bundle() {
 const ascii = (value) =>
   JSON.stringify(value).replace(/[\u007f-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`);
 
-/** One run of the app, with its data in `folder`. Any error in the VM ends this process. */
-export async function launch(code, folder, { hasNetwork }) {
+/** One run of the app, with its data in `folder`. `more` adds to the native side. Any error in the VM ends this process. */
+export async function launch(code, folder, { hasNetwork }, more = {}) {
   const vm = spawn(resolve("hermes-engine-cli/linux64-bin/hermes"), ["-w", "-prompt=", "-prompt2="]);
   const database = new Database(join(folder, "chat.db"));
   const store = nodeFiles(join(folder, "files"));
@@ -74,7 +75,8 @@ export async function launch(code, folder, { hasNetwork }) {
       return { ok: response.ok, status: response.status, text: await response.text() };
     },
     sql: async (method, sql, values) => database.prepare(sql)[method === "runAsync" ? "run" : "all"](...values),
-    files: (method, name, more) => store[method](name, more?.url ? { ...more, signal: undefined } : more),
+    files: (method, name, it) => store[method](name, it?.url ? { ...it, signal: undefined } : it),
+    ...more,
   };
   const decode = (_, value) =>
     value?.callback === undefined ? value : (...values) => evaluate(`turn(${value.callback}, ${ascii(values)})`);

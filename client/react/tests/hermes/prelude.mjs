@@ -15,6 +15,17 @@ export function ask(name, ...values) {
   return new Promise((resolve, reject) => tell("ask", resolve, (text) => reject(new Error(text)), name, ...values));
 }
 
+/** Lets the host call these functions. */
+export function serve(steps) {
+  tell("ready", async (name, values) => {
+    try {
+      tell("done", await steps[name](...values));
+    } catch (error) {
+      console.error(error);
+    }
+  });
+}
+
 class WebSocket {
   static #count = 0;
   #id = WebSocket.#count++;
@@ -51,7 +62,7 @@ Object.assign(globalThis, {
   },
   async fetch(url, { method, headers, body }) {
     const { ok, status, text } = await ask("fetch", url, { method, headers, body });
-    return { ok, status, text: async () => text };
+    return { ok, status, text: async () => text, arrayBuffer: async () => new TextEncoder().encode(text).buffer };
   },
   turn(callback, values) {
     try {

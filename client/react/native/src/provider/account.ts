@@ -38,6 +38,7 @@ export const identityOf = (props: AnyProviderProps) =>
     props.storage?.name,
     props.push === false,
     Boolean(props.embedded),
+    Boolean(props.encryption),
   ]);
 
 interface Snapshot {

@@ -14,6 +14,7 @@ export {
 } from "./context";
 export type { ChatStatus, LocalFile, Native, NotificationTap, PickedFile, PushState } from "./context";
 export { DevSignIn, storedDevAccount, type DevAccount } from "./dev-sign-in";
+export { EncryptionContext, type EncryptionSetup, type ProviderEncryption } from "./encryption";
 export type {
   Database,
   LocalNotification,

@@ -2,6 +2,7 @@ import type { ReactNode } from "react";
 import type { ClientOptions } from "tertulia-client";
 import type { SqliteOptions } from "tertulia-client/sqlite";
 
+import type { ProviderEncryption } from "./encryption";
 import type { ModuleOverrides, PhotoOptions, PushProvider } from "./modules";
 import type { ProviderTexts } from "./texts";
 
@@ -39,6 +40,8 @@ export interface TertuliaProviderProps {
   userId: string | number;
   /** A function is called again when its token expires or is refused. */
   token: string | ClientOptions["token"];
+  /** `encryption()` of `tertulia-react-native-encryption`. Pass it for every user, from the app's start. */
+  encryption?: ProviderEncryption;
   push?: PushOptions | false;
   photos?: PhotoOptions;
   storage?: StorageOptions;
@@ -70,5 +73,5 @@ export type AnyProviderProps = TertuliaProviderProps | EmbeddedProviderProps;
 /** The provider's props that a client needs to send without it. */
 export type BackgroundAccount = Pick<
   TertuliaProviderProps,
-  "url" | "userId" | "token" | "push" | "storage" | "modules" | "options" | "onError"
+  "url" | "userId" | "token" | "encryption" | "push" | "storage" | "modules" | "options" | "onError"
 >;

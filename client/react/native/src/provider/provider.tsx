@@ -3,6 +3,7 @@ import { ClientProvider } from "tertulia-react";
 
 import { Account, identityOf } from "./account";
 import { NativeContext, NO_PUSH, PushContext, SessionContext, StatusContext, type SessionActions } from "./context";
+import { EncryptionContext } from "./encryption";
 import { Notice } from "./notice";
 import type { AnyProviderProps } from "./props";
 import { useSettings } from "./settings";
@@ -56,7 +57,9 @@ export function TertuliaProvider(props: AnyProviderProps) {
       <StatusContext.Provider value={status}>
         <SessionContext.Provider value={actions}>
           <NativeContext.Provider value={native}>
-            <PushContext.Provider value={pushState}>{props.children}</PushContext.Provider>
+            <PushContext.Provider value={pushState}>
+              <EncryptionContext.Provider value={session?.encryption}>{props.children}</EncryptionContext.Provider>
+            </PushContext.Provider>
           </NativeContext.Provider>
         </SessionContext.Provider>
       </StatusContext.Provider>

@@ -8,6 +8,7 @@ import { push } from "tertulia-client/push";
 import { Alerts } from "./alerts";
 import { Background } from "./background";
 import { NO_PUSH, type Native } from "./context";
+import type { OpenEncryption } from "./encryption";
 import { defaultModules } from "./expo";
 import { overridden, type NativeModules, type Unsubscribe } from "./modules";
 import type { AnyProviderProps, TertuliaProviderProps } from "./props";
@@ -25,17 +26,26 @@ type Props = () => TertuliaProviderProps;
 export const reporter = (props: () => AnyProviderProps) => (error: unknown) =>
   (props().onError ?? console.warn)(asError(error));
 
-export function modulesOf({ modules, photos, storage }: AnyProviderProps) {
+export function modulesOf({ encryption, modules, photos, storage }: AnyProviderProps) {
   const name = storage?.name ?? DEFAULT_NAME;
   if (!/^\w[\w.-]{0,39}$/.test(name))
     throw new TypeError(`storage.name must be 1 to 40 letters, digits, dots or dashes: ${name}`);
-  return overridden(defaultModules(name, photos), modules);
+  const openDatabase = encryption && { openDatabase: encryption.openDatabase };
+  return overridden({ ...defaultModules(name, photos), ...openDatabase }, modules);
 }
 
 /** Ends the attempts to invalidate the push token of a user who signed out offline. */
 let stopInvalidating: Unsubscribe | undefined;
 
-async function openClient(props: Props, modules: NativeModules) {
+/** If this fails, the chat does not open: it must not go on without encryption. */
+async function openEncryption(props: Props, { openDatabase }: NativeModules) {
+  const { encryption, storage, userId } = props();
+  if (!encryption) return undefined;
+  if (!openDatabase) throw new TypeError("encryption needs a database: do not turn modules.openDatabase off");
+  return encryption.open({ userId, storageName: storage?.name ?? DEFAULT_NAME, openDatabase, report: reporter(props) });
+}
+
+async function openClient(props: Props, modules: NativeModules, encryption?: OpenEncryption) {
   const { url, userId, options, storage: storageOptions = {} } = props();
   const open = (storage?: ClientOptions["storage"]) =>
     Client.open({
@@ -46,6 +56,7 @@ async function openClient(props: Props, modules: NativeModules) {
       files: modules.fileStore && files({ store: modules.fileStore, maxBytes: storageOptions.maxFileBytes }),
       push: push(),
       ...options,
+      ...(encryption && { encryption }),
       storage,
       url,
       userId,
@@ -55,7 +66,9 @@ async function openClient(props: Props, modules: NativeModules) {
       },
     });
   const report = reporter(props);
-  if (modules.openDatabase && !options?.storage) return withStorage(modules.openDatabase, storageOptions, report, open);
+  if (modules.openDatabase && !options?.storage) {
+    return withStorage(modules.openDatabase, { ...storageOptions, isPrivate: Boolean(encryption) }, report, open);
+  }
   if (!options?.storage)
     report("Unsent messages will be lost when the app ends: install expo-sqlite, or pass modules.openDatabase");
   return open(options?.storage);
@@ -82,6 +95,7 @@ function nativeOf(client: Client, modules: NativeModules, { keepConnected }: Bac
 
 export class Session {
   readonly client;
+  readonly encryption;
   readonly modules;
   readonly native;
   readonly alerts?: Alerts;
@@ -98,11 +112,21 @@ export class Session {
     const modules = modulesOf(props());
     // iOS starts the app for a silent push, and may suspend it as soon as that is handled.
     const release = modules.keepAwake?.();
-    return new Session(await openClient(props, modules).finally(release), modules, props);
+    let encryption;
+    try {
+      encryption = await openEncryption(props, modules);
+      return new Session(await openClient(props, modules, encryption), modules, props, encryption);
+    } catch (error) {
+      encryption?.close();
+      throw error;
+    } finally {
+      release?.();
+    }
   }
 
-  private constructor(client: Client, modules: NativeModules, props: Props) {
+  private constructor(client: Client, modules: NativeModules, props: Props, device?: OpenEncryption) {
     this.client = client;
+    this.encryption = device && { device, screens: props().encryption?.screens };
     this.modules = modules;
     this.#props = props;
     const report = (this.#report = reporter(props));
@@ -172,7 +196,11 @@ export class Session {
 
   async close() {
     this.#unsubscribe();
-    await (this.#signingOut ?? this.client.stop());
+    try {
+      await (this.#signingOut ?? this.client.stop());
+    } finally {
+      this.encryption?.device.close();
+    }
   }
 
   signOut() {

@@ -9,14 +9,14 @@ import type { StorageOptions } from "./props";
 export const DEFAULT_NAME = "tertulia";
 const DAMAGED = "tertulia.damaged";
 
-const opened = new Map<string, Promise<{ database: Database; storage: KeyValueStorage }>>();
+const opened = new Map<string, Promise<{ database: Database; storage: KeyValueStorage; isPrivate?: boolean }>>();
 
 export const isCorrupt = (error: unknown) => (error as { code?: string } | null)?.code === "corrupt";
 
 /** Runs `work` on the storage. A corrupt database is replaced by an empty one; any other error leaves it as it is. */
 export async function withStorage<T>(
   openDatabase: NonNullable<NativeModules["openDatabase"]>,
-  { name = DEFAULT_NAME, maxBytes, previous }: StorageOptions,
+  { name = DEFAULT_NAME, maxBytes, previous, isPrivate }: StorageOptions & { isPrivate?: boolean },
   report: (error: unknown) => void,
   work: (storage: KeyValueStorage) => Promise<T>,
 ): Promise<T> {
@@ -25,11 +25,15 @@ export async function withStorage<T>(
       opened.get(name) ??
       openDatabase(`${name}.db`).then((database) => ({
         database,
+        isPrivate,
         storage: sqliteStorage(database.driver, { maxBytes, previous }),
       }));
     opened.set(name, opening);
     opening.catch(() => opened.delete(name));
-    return (await opening).storage;
+    const found = await opening;
+    if (isPrivate && !found.isPrivate)
+      throw new TypeError("the database was opened without `encryption`: pass it from the app's start");
+    return found.storage;
   };
   const storage = await open();
   try {

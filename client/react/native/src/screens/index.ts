@@ -15,6 +15,7 @@ export type { AppearanceOptions, ScreensOptions, ScreensProviderProps } from "./
 
 // For an app's own parts and texts
 export type { LinkPreview, MenuEntry, MenuSubject } from "./behavior";
+export type { EncryptionScreens } from "./encryption";
 export { useMessageActions, type MessageActions } from "./message/context";
 export type { MessageBodyProps, MessageType } from "./message/types";
 export type { PartProps, Parts } from "./parts";
@@ -29,4 +30,5 @@ export { useOverlay, type Overlay } from "./ui/overlay";
 export { Sheet } from "./ui/Sheet";
 export { Text } from "./ui/Text";
 export { useTexts } from "./words/context";
+export { errorText, useSender } from "./words/sentences";
 export { english, spanish, type Texts, type Translation } from "./words/texts";

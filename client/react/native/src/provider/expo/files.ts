@@ -1,4 +1,4 @@
-// The client's file store on expo-file-system. No file's bytes pass through JavaScript.
+// The client's file store on expo-file-system. Only the bytes of encrypted files pass through JavaScript.
 
 import { AppState } from "react-native";
 import type { FileStore } from "tertulia-client/files";
@@ -14,12 +14,24 @@ export function expoFiles(fs: Libraries["fileSystem"], folderName: string, tempo
   // Not the cache, which the system may purge while a file waits in the outbox.
   const folder = new fs.Directory(fs.Paths.document, folderName);
   const createFolder = () => folder.create({ intermediates: true, idempotent: true });
-  const fileOf = (name: string) => new fs.File(folder, name);
+  // Backups leave the cache out.
+  const privateFolder = new fs.Directory(fs.Paths.cache, folderName);
+  const placesOf = (name: string) => [new fs.File(folder, name), new fs.File(privateFolder, name)];
+  const fileOf = (name: string) => placesOf(name).find((file) => file.exists) ?? new fs.File(folder, name);
   /** A picker's copy goes with its message. After a refused `send`, which uploads nothing, the composer still needs it. */
   const sources = new Map<string, { uri: string; wasQueued: boolean }>();
 
+  function write(to: typeof folder, name: string, bytes: Uint8Array) {
+    to.create({ intermediates: true, idempotent: true });
+    const file = new fs.File(to, name);
+    file.create({ overwrite: true });
+    file.write(bytes);
+    return bytes.length;
+  }
+
   return {
     async keep(name, source) {
+      if (source instanceof Uint8Array) return write(folder, name, source);
       if (typeof source !== "string")
         throw new TypeError("a file's source must be a file:// or content:// URI, or a path");
       const uri = source.startsWith("/") ? `file://${source.split("/").map(encodeURIComponent).join("/")}` : source;
@@ -29,12 +41,20 @@ export function expoFiles(fs: Libraries["fileSystem"], folderName: string, tempo
       return fileOf(name).size;
     },
 
-    list: async () => (folder.exists ? folder.list().map((file) => file.name) : []),
+    read: (name) => fileOf(name).bytes(),
+
+    async keepPrivately(name, bytes) {
+      write(privateFolder, name, bytes);
+      const [backedUp] = placesOf(name);
+      if (backedUp.exists) backedUp.delete();
+    },
+
+    list: async () => [folder, privateFolder].flatMap((it) => (it.exists ? it.list().map((file) => file.name) : [])),
 
     uri: async (name) => (fileOf(name).exists ? fileOf(name).uri : null),
 
     async remove(name) {
-      if (fileOf(name).exists) fileOf(name).delete();
+      for (const file of placesOf(name)) if (file.exists) file.delete();
       const source = sources.get(name);
       sources.delete(name);
       if (source?.wasQueued) temporary?.remove(source.uri);

@@ -1,7 +1,15 @@
 import { useEffect, useRef, useState } from "react";
-import { useConversation, useMessages, useMessagesAround, useUnread, type ConversationInfo } from "tertulia-react";
+import {
+  useConversation,
+  useMessages,
+  useMessagesAround,
+  useUnread,
+  type ConversationInfo,
+  type Row,
+} from "tertulia-react";
 
 import { useVisibleChat } from "../../provider/context";
+import { useEncryption } from "../encryption";
 import { part } from "../parts";
 import { Button, IconButton } from "../ui/buttons";
 import { useOverlay } from "../ui/overlay";
@@ -62,6 +70,8 @@ interface Start {
   seq?: number;
 }
 
+const lacksKey = (row: Row) => row.type === "message" && row.decryptState === "key_missing";
+
 function OpenChat({ chat, at, focused = true, onBack, onDetails, onThread }: ChatProps & { chat: ConversationInfo }) {
   const [t, overlay, unread] = [useTexts(), useOverlay(), useUnread(chat.id)];
   const list = useRef<MessageListHandle>(null);
@@ -114,12 +124,14 @@ function OpenChat({ chat, at, focused = true, onBack, onDetails, onThread }: Cha
     <IconButton icon="pin" label={t.toPinned} onPress={() => reveal(pin.message_id, pin.message_seq)} />
   );
   const toEnd = () => (start.seq ? jump({}) : list.current?.toEnd());
+  const { screens: encryption } = useEncryption();
   const shared = { chat, onThread, onReveal: reveal };
   return (
     <Screen
       surface="ground"
       header={<ChatHeader chat={chat} actions={actions} onBack={onBack} onDetails={onDetails} />}
     >
+      {encryption && chat.isEncrypted && <encryption.Notice chat={chat} hasMissingKeys={items.some(lacksKey)} />}
       <Optional data={chat.appData}>
         <ChatCard chat={chat} />
       </Optional>

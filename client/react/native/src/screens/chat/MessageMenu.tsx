@@ -55,9 +55,9 @@ export function MessageMenu({ chat: { conversation, may, isMember }, message, ac
     event && reply && openThread && entry("replyInThread", "bubble", () => openThread(event.thread ?? event.id)),
     !!text && copyText && entry("copy", "copy", () => copyText(text).then(() => toast(t.copied))),
     event &&
-      !message.isEncrypted &&
+      (!message.isEncrypted || message.decryptState === "decrypted") &&
       !isTyped &&
-      entry("forward", "forward", () => open(<Forward event={event} />, key)),
+      entry("forward", "forward", () => open(<Forward event={event} message={message} />, key)),
     event &&
       isMember &&
       client.features.hasAppRules &&
@@ -75,7 +75,10 @@ export function MessageMenu({ chat: { conversation, may, isMember }, message, ac
     event &&
       (mine ? conversation.isActive : may.moderate) &&
       danger("delete", "trash", t.deleteTitle, t.deleteHint, () => client.erase(conversation, event)),
-    event && !mine && !message.fromApp && safety.report({ conversation_id: conversation.id, message_id: event.id }),
+    event &&
+      !mine &&
+      !message.fromApp &&
+      safety.report({ conversation_id: conversation.id, message_id: event.id }, message),
   ]);
   const pick = (emoji: string) => {
     close();
@@ -109,11 +112,14 @@ function Reactor({ id, emojis }: { id: string; emojis: string[] }) {
   return <ListItem label={useSender(id)} detail={emojis.join(" ")} picture={<UserAvatar id={id} />} />;
 }
 
-function Forward({ event }: { event: Event }) {
+function Forward({ event, message }: MessageProps & { event: Event }) {
   const [t, client, { close, attempt, toast }] = [useTexts(), useClient(), useDialogs()];
   const [text, setText] = useState("");
+  // Files are not uploaded again, so they stay as encrypted or as plain as they are.
+  const fits = (to: ConversationInfo["conversation"]) =>
+    message.attachments.length === 0 || client.isEncrypted(to) === message.isEncrypted;
   const chats = useChatsNamed(text).filter(
-    ({ conversation }) => conversation.isActive && !client.needsEncryption(conversation),
+    ({ conversation: to }) => to.isActive && !client.needsEncryption(to) && fits(to),
   );
   const forward = (to: ConversationInfo["conversation"]) => {
     close();

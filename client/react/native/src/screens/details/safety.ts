@@ -1,8 +1,9 @@
 // Menu entries for reporting and blocking.
 
-import type { ReportReason, ReportTarget } from "tertulia-client";
+import type { MessageItem, ReportReason, ReportTarget } from "tertulia-client";
 import { useClient } from "tertulia-react";
 
+import { useEncryption } from "../encryption";
 import { useDialogs } from "../ui/dialogs";
 import { useTexts } from "../words/context";
 import { isolated } from "../words/direction";
@@ -13,22 +14,26 @@ const COMMENT_MAX = 666;
 
 export function useSafety() {
   const [t, client, { ask, choose, danger, entry, toast }] = [useTexts(), useClient(), useDialogs()];
-  const explain = (target: ReportTarget, reason: ReportReason) => {
+  const { device } = useEncryption();
+  const explain = (target: ReportTarget, reason: ReportReason, message?: MessageItem) => {
     const temp_id = client.newTempId();
+    const disclosed = device && message?.decryptState === "decrypted" && message.event;
+    const send = (options: { comment: string; temp_id: string }) =>
+      disclosed ? device.report(disclosed, reason, options) : client.report(target, reason, options);
     ask({
       title: t.reasons[reason],
-      hint: t.reportHint,
+      hint: disclosed ? t.reportDiscloses : t.reportHint,
       action: t.reportSend,
       field: { label: t.reportComment, maxLength: COMMENT_MAX, isOptional: true },
-      run: (comment) => client.report(target, reason, { comment, temp_id }).then(() => toast(t.reported)),
+      run: (comment) => send({ comment, temp_id }).then(() => toast(t.reported)),
     });
   };
   return {
-    report(target: ReportTarget) {
+    report(target: ReportTarget, message?: MessageItem) {
       const reasons = Object.entries(t.reasons).map(([id, label]) => ({
         id,
         label,
-        run: () => explain(target, id as ReportReason),
+        run: () => explain(target, id as ReportReason, message),
       }));
       return { ...entry("report", "flag", () => choose(t.report, reasons)), isDanger: true };
     },

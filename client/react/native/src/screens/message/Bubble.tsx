@@ -79,7 +79,7 @@ export const Bubble = part("Bubble", function Bubble({ message }) {
   const progress = isDeleted ? null : message.progress;
   const time = joined(
     [
-      message.decryptState === "not_encrypted" && t.notEncrypted,
+      message.lacksEncryption && t.notEncrypted,
       message.isEdited && !isDeleted && !typed && t.edited,
       message.isStreaming ? t.writing : t.format.clock(message.atMs),
     ],
@@ -171,7 +171,7 @@ const useStyles = themed(({ colors, bubbleRadius }) => ({
   forwarded: { paddingHorizontal: 9, paddingTop: 4 },
   beside: { flexDirection: "row", flexWrap: "wrap", columnGap: 8 },
   placeholder: { fontStyle: "italic" },
-  meta: { flexDirection: "row", alignItems: "center", alignSelf: "flex-end", gap: 3 },
+  meta: { flexDirection: "row", alignItems: "center", alignSelf: "flex-end", marginStart: "auto", gap: 3 },
   onPhoto: {
     position: "absolute",
     end: 9,

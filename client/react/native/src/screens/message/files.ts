@@ -19,9 +19,11 @@ export function kindOf(file: Partial<Attachment>) {
 
 export const isVisual = (file: ShownFile) => ["photo", "video"].includes(kindOf(file));
 
-function allFilesOf({ attachments = [], uploads, isEncrypted }: Partial<MessageItem>): ShownFile[] {
-  if (isEncrypted) return [];
-  return (uploads ?? attachments).map((file, index) => ({ ...file, index, name: withoutControls(file.name) }));
+function allFilesOf(message: Partial<MessageItem>): ShownFile[] {
+  const { attachments = [], files = [], uploads, decryptState = "not_encrypted" } = message;
+  const isEncrypted = message.isEncrypted ?? decryptState !== "not_encrypted";
+  const all = uploads ?? (isEncrypted ? files : attachments);
+  return all.map((file, index) => ({ index, ...file, name: withoutControls(file.name) }));
 }
 
 /** The picture of the message's link card. */

@@ -7,7 +7,7 @@ import { useOverlay } from "../ui/overlay";
 import type { ShownFile } from "./files";
 
 /** Downloads a file, and hands it to the system's viewer. */
-export function useOpening({ event, uploads, key }: MessageRow, file: ShownFile) {
+export function useOpening({ event, uploads, key, isEncrypted }: MessageRow, file: ShownFile) {
   const [{ files }, { openFile }, { attempt }] = [useClient(), useNative(), useOverlay()];
   // Lists recycle their rows.
   const [openingKey, setOpeningKey] = useState<string>();
@@ -16,7 +16,7 @@ export function useOpening({ event, uploads, key }: MessageRow, file: ShownFile)
     if (!files || isOpening) return;
     setOpeningKey(key);
     await attempt(async () => {
-      if (!openFile) return event && Linking.openURL(await files.link(event, file.index));
+      if (!openFile) return event && Linking.openURL(await files[isEncrypted ? "uri" : "link"](event, file.index));
       const uri = event ? await files.uri(event, file.index) : uploads?.[file.index]?.uri;
       if (uri) await openFile({ ...file, uri });
     });

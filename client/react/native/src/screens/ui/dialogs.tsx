@@ -4,6 +4,7 @@ import { useState } from "react";
 import { View } from "react-native";
 
 import { useBehavior, type MenuEntry, type MenuSubject } from "../behavior";
+import { useEncryption } from "../encryption";
 import { layout } from "../style/theme";
 import { useTexts } from "../words/context";
 import type { Label } from "../words/texts";
@@ -83,7 +84,7 @@ function Ask({ title, hint, action, field, run }: Question) {
 
 /** The overlay, with `ask` for a confirmation or one field, and `choose` for a menu. */
 export function useDialogs() {
-  const [t, overlay, { menu }] = [useTexts(), useOverlay(), useBehavior()];
+  const [t, overlay, { menu }, { screens }] = [useTexts(), useOverlay(), useBehavior(), useEncryption()];
   const ask = (question: Question) => overlay.open(<Ask {...question} />, question.title);
   const entry = (id: Label, icon: IconName, run: () => unknown): MenuEntry => ({ id, label: t[id], icon, run });
   return {
@@ -98,6 +99,9 @@ export function useDialogs() {
     /** The entries that apply, as the app wants them. */
     offered(subject: MenuSubject, candidates: (MenuEntry | false | "" | null | undefined)[]) {
       const entries = candidates.filter((it) => !!it);
+      const firstDanger = entries.findIndex(({ isDanger }) => isDanger);
+      const added = screens?.entries(subject, { texts: t, overlay }) ?? [];
+      entries.splice(firstDanger < 0 ? entries.length : firstDanger, 0, ...added);
       return menu?.(entries, subject) ?? entries;
     },
     choose: (title: string, entries: MenuEntry[], hint?: string) =>

@@ -7,7 +7,7 @@ import { BUILT_IN, translated, type Translation } from "./texts";
 export function wordsOf(wanted: string, translation: Translation = {}, clock: Clock = {}, content: ContentRules = {}) {
   const locale = validLocale(wanted) ?? "en";
   const texts = translated(/^es($|-)/.test(locale) ? BUILT_IN.es : BUILT_IN.en, translation, locale);
-  return { ...texts, format: formatsOf(locale, texts, clock), content };
+  return { ...texts, locale, encryption: translation.encryption, format: formatsOf(locale, texts, clock), content };
 }
 
 export type Words = ReturnType<typeof wordsOf>;

@@ -64,6 +64,9 @@ export function typingText(client: Client, t: Words, { isGroup }: Titled, ids: r
 /** What stands in for a message that cannot be read. */
 export function placeholderOf(t: Words, message: Partial<MessageItem>) {
   if (message.isDeleted) return message.event?.timer ? t.disappeared : t.deleted;
+  if (message.decryptState === "key_missing") return t.keyMissing;
+  if (message.decryptState === "failed") return t.cannotDecrypt;
+  if (message.decryptState) return message.decryptState === "waiting" ? t.encrypted : "";
   return message.isEncrypted && !message.text ? t.encrypted : "";
 }
 

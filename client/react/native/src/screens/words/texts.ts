@@ -65,7 +65,8 @@ export type AllTexts = {
 type Later =
   | ("cannotEncrypt" | "signInTitle" | "video" | "voiceMessage" | "link" | "recordVideo" | "record" | "recording")
   | ("slideToCancel" | "play" | "pause" | "playbackPosition" | "playbackSpeed" | "media" | "files" | "mediaAndFiles")
-  | ("noMedia" | "noRecentMedia" | "searchEmoji" | "emojiGroups" | "ban" | "banHint" | "bans" | "noBans" | "unban");
+  | ("noMedia" | "noRecentMedia" | "searchEmoji" | "emojiGroups" | "ban" | "banHint" | "bans" | "noBans" | "unban")
+  | ("keyMissing" | "cannotDecrypt" | "reportDiscloses");
 type LaterError =
   | Exclude<ErrorCode, "blocked" | "forbidden" | "not_found" | "limit_reached" | "no_change" | "rate_limited">
   | ("signed_out" | "file_type" | "cannot_play" | "cannot_record" | "other_tab");
@@ -79,6 +80,9 @@ export type Texts = Lacking<Omit<AllTexts, "errors">, Later> & {
 /** Any of the texts, as in the JSON files. One with arguments can also be a function. */
 export type Translation = {
   [Key in keyof Texts]?: Key extends keyof Values ? Texts[Key] | string : Partial<Texts[Key]>;
+} & {
+  /** The texts of `tertulia-react-native-encryption`. */
+  encryption?: Record<string, string>;
 };
 
 /** The keys of the texts that take no arguments. */

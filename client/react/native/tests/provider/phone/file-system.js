@@ -37,6 +37,15 @@ export function fileSystem(root, phone) {
     get contentUri() {
       return `content://app${this.path}`;
     }
+    create({ overwrite }) {
+      fs.writeFileSync(this.path, "", { flag: overwrite ? "w" : "wx" });
+    }
+    write(bytes) {
+      fs.writeFileSync(this.path, bytes);
+    }
+    async bytes() {
+      return Uint8Array.from(fs.readFileSync(this.path));
+    }
     open(mode) {
       const descriptor = fs.openSync(this.path, { rw: "r+" }[mode]);
       return {

@@ -2,7 +2,7 @@
 
 import { afterAll, beforeEach, jest } from "@jest/globals";
 import { configure } from "@testing-library/react-native";
-import { randomBytes, randomFillSync } from "node:crypto";
+import { randomBytes } from "node:crypto";
 import fs from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
@@ -10,6 +10,7 @@ import { fileURLToPath } from "node:url";
 import { AppState, Platform } from "react-native";
 
 import Database from "../../../../../../tests/sqlite/index.cjs";
+import expoCrypto from "../../../../encryption/tests/native/expo-crypto.cjs";
 import { fileSystem } from "./file-system";
 import { media } from "./media";
 import { notifications, subscribe } from "./notifications";
@@ -24,6 +25,9 @@ export { PLACEHOLDER } from "./media";
 
 export const phone = {
   root,
+  secrets: new Map(),
+  /** Native modules besides the kit's own, by name. */
+  modules: {},
   setAppState(state) {
     AppState.currentState = state;
     for (const listener of appStates) listener(state);
@@ -71,8 +75,8 @@ globalThis.WebSocket = function (url, protocols) {
   return socket;
 };
 
-async function openDatabaseAsync(name) {
-  const database = new Database(path.join(root, name));
+async function openDatabaseAsync(name, _, folder = root) {
+  const database = new Database(path.join(folder, name));
   const run = async (sql, values = []) => {
     const statement = database.prepare(sql);
     return statement.reader ? statement.all(...values) : (statement.run(...values), []);
@@ -89,7 +93,7 @@ const libraries = {
   ...os.libraries,
   "expo-application": { getIosPushNotificationServiceEnvironmentAsync: async () => "production" },
   "expo-constants": { default: { expoConfig: { version: "4.2.0-beta", extra: { eas: { projectId: "project" } } } } },
-  "expo-crypto": { getRandomValues: randomFillSync },
+  "expo-crypto": expoCrypto,
   "expo-document-picker": {
     /** As in Expo Go on Android, where the project cannot read the picker's own copy. */
     async getDocumentAsync({ copyToCacheDirectory }) {
@@ -102,6 +106,19 @@ const libraries = {
   "expo-network": { addNetworkStateListener: (listener) => subscribe(networks, listener) },
   "expo-notifications": push.library,
   "expo-sharing": { shareAsync: async (uri) => (phone.shared = path.relative(root, fileURLToPath(uri))) },
-  "expo-sqlite": { openDatabaseAsync, deleteDatabaseAsync: async (name) => fs.rmSync(path.join(root, name)) },
+  "expo-secure-store": {
+    AFTER_FIRST_UNLOCK_THIS_DEVICE_ONLY: "this device",
+    getItemAsync: async (name) => phone.secrets.get(name)?.value ?? null,
+    async setItemAsync(name, value, options) {
+      if (!/^[\w.-]+$/.test(name)) throw new Error("Invalid key provided to SecureStore");
+      phone.secrets.set(name, { value, ...options });
+    },
+    deleteItemAsync: async (name) => void phone.secrets.delete(name),
+  },
+  "expo-sqlite": {
+    defaultDatabaseDirectory: root,
+    openDatabaseAsync,
+    deleteDatabaseAsync: async (name, folder = root) => fs.rmSync(path.join(folder, name)),
+  },
 };
 for (const [name, library] of Object.entries(libraries)) jest.doMock(name, () => library);

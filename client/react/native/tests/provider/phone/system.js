@@ -17,7 +17,7 @@ export function system(phone, defined) {
   const libraries = {
     expo: {
       isRunningInExpoGo: () => phone.isExpoGo,
-      requireOptionalNativeModule: (name) => (name === "Tertulia" ? ownModule : null),
+      requireOptionalNativeModule: (name) => (name === "Tertulia" ? ownModule : (phone.modules[name] ?? null)),
     },
     "expo-background-task": {
       BackgroundTaskResult: { Success: 1 },

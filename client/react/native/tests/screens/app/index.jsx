@@ -1,8 +1,9 @@
-// The app that tests/browser/screens drives. The test sets `account`, may set `linkPreview`, and calls `setOptions`.
+// The app that tests/browser/screens drives. The test sets `account`, may set `linkPreview` and `encrypts`, and calls `setOptions`.
 
 import { registerRootComponent } from "expo";
 import { useState } from "react";
 import { TertuliaProvider } from "tertulia-react-native";
+import { encryption } from "tertulia-react-native-encryption";
 import { Failure, Messenger, Starting } from "tertulia-react-native/screens";
 
 const onSignIn = () => (document.title = "Sign in");
@@ -13,7 +14,12 @@ function App() {
   globalThis.setOptions = setOptions;
   if (error) return <Failure {...options} error={error} onRetry={() => setOptions(options)} />;
   return (
-    <TertuliaProvider url={location.origin} {...globalThis.account} fallback={<Starting />}>
+    <TertuliaProvider
+      url={location.origin}
+      {...globalThis.account}
+      encryption={globalThis.encrypts && encryption()}
+      fallback={<Starting />}
+    >
       <Messenger banners={false} {...options} linkPreview={linkPreview} onSignIn={onSignIn} />
     </TertuliaProvider>
   );

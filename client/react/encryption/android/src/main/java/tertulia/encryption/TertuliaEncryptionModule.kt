@@ -1,0 +1,23 @@
+// src/native-module.ts is the other side. This file has never been compiled, because Expo's SDK needs Android's.
+
+package tertulia.encryption
+
+import expo.modules.kotlin.exception.Exceptions
+import expo.modules.kotlin.modules.Module
+import expo.modules.kotlin.modules.ModuleDefinition
+import java.io.File
+
+class TertuliaEncryptionModule : Module() {
+  override fun definition() = ModuleDefinition {
+    Name("TertuliaEncryption")
+
+    AsyncFunction("call") { request: String -> Engine.call(request) }
+
+    AsyncFunction("privateFolderWith") { name: String, usualFolder: String ->
+      val context = appContext.reactContext ?: throw Exceptions.ReactContextLost()
+      val folder = File(context.noBackupFilesDir, "tertulia")
+      moveDatabase(name, File(usualFolder), folder)
+      folder.canonicalPath
+    }
+  }
+}

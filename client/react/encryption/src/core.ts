@@ -1,0 +1,58 @@
+// `tertulia-react-native-encryption/core`: the encryption without screens.
+
+import { useContext } from "react";
+import { Platform } from "react-native";
+import { EncryptionContext, type EncryptionSetup, type ProviderEncryption } from "tertulia-react-native";
+import { PortableEncryption, usePrimitives } from "tertulia-web-encryption/portable";
+
+import { chooseEngine, type EngineKind } from "./engines";
+import { expoPrimitives } from "./primitives";
+import { checkPrimitives } from "./self-check";
+import { openKeyStore, openPrivateDatabase } from "./storage";
+
+export interface EncryptionOptions {
+  /** Encrypts every conversation. Otherwise the back end, the user or an encrypted message turns it on. */
+  always?: boolean;
+  /** Shown in the user's list of devices. The server sees it. */
+  deviceName?: string;
+}
+
+/** The calls of `tertulia-web-encryption`, and which engine runs them. */
+export type Encryption = PortableEncryption & { readonly engine: EngineKind };
+
+const DEVICE_NAMES: Partial<Record<string, string>> = { ios: "iOS", android: "Android", web: "Web" };
+
+let starting: ReturnType<typeof chooseEngine> | undefined;
+
+async function start(report: EncryptionSetup["report"]) {
+  if (Platform.OS !== "web") {
+    await checkPrimitives(expoPrimitives).catch((cause: Error) => {
+      throw new Error(`expo-crypto cannot be used for encryption: ${cause.message}`, { cause });
+    });
+    usePrimitives(expoPrimitives);
+  }
+  return chooseEngine(report);
+}
+
+async function open(setup: EncryptionSetup, options: EncryptionOptions): Promise<Encryption> {
+  starting ??= start(setup.report);
+  const { kind, engine } = await starting.catch((error) => {
+    starting = undefined;
+    throw error;
+  });
+  const { always: alwaysEncrypt, deviceName = DEVICE_NAMES[Platform.OS] } = options;
+  const settings = { userId: setup.userId, alwaysEncrypt, deviceName, storesText: true, replacesLostKeys: true };
+  const device = await PortableEncryption.openWith(settings, await openKeyStore(setup), engine);
+  device.on("error", setup.report);
+  return Object.assign(device, { engine: kind });
+}
+
+/** For the prop `encryption` of `TertuliaProvider`. */
+export function encryption(options: EncryptionOptions = {}): ProviderEncryption {
+  return { openDatabase: openPrivateDatabase, open: (setup) => open(setup, options) };
+}
+
+/** The user's encryption, or `null` unless the chat is ready and the provider has `encryption`. */
+export function useEncryption(): Encryption | null {
+  return (useContext(EncryptionContext)?.device as Encryption | undefined) ?? null;
+}

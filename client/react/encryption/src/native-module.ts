@@ -1,0 +1,11 @@
+// This package's own module, in ios/ and android/. Expo Go and the web lack it.
+
+import { requireOptionalNativeModule } from "expo";
+
+interface TertuliaEncryptionModule {
+  call(request: string): Promise<string>;
+  /** Resolves with a folder that backups leave out, after moving the database there if the usual folder has it. */
+  privateFolderWith(databaseName: string, usualFolder: string): Promise<string>;
+}
+
+export const nativeModule = requireOptionalNativeModule<TertuliaEncryptionModule>("TertuliaEncryption") ?? undefined;

@@ -1,0 +1,54 @@
+// Random numbers, hashes and AES from expo-crypto, which Expo Go has too.
+
+import * as crypto from "expo-crypto";
+import type { Primitives } from "tertulia-web-encryption/portable";
+
+type Bytes = Uint8Array<ArrayBuffer>;
+
+const HMAC_BLOCK_BYTES = 64;
+const TAG_BYTES = 16;
+
+/** The native side is not promised to respect a view's offset. */
+const whole = (bytes: Bytes) => (bytes.byteLength === bytes.buffer.byteLength ? bytes : bytes.slice());
+
+const digest: Primitives["digest"] = async (algorithm, bytes) =>
+  new Uint8Array(await crypto.digest(algorithm as crypto.CryptoDigestAlgorithm, whole(bytes)));
+
+/** RFC 2104, which expo-crypto lacks. */
+async function hmac(secret: Bytes, bytes: Bytes) {
+  const key = secret.length > HMAC_BLOCK_BYTES ? await digest("SHA-256", secret) : secret;
+  const hash = (pad: number, message: Bytes) => {
+    const input = new Uint8Array(HMAC_BLOCK_BYTES + message.length);
+    for (let at = 0; at < HMAC_BLOCK_BYTES; at++) input[at] = (key[at] ?? 0) ^ pad;
+    input.set(message, HMAC_BLOCK_BYTES);
+    return digest("SHA-256", input);
+  };
+  return hash(0x5c, await hash(0x36, bytes));
+}
+
+/** Not `getRandomBytes`, which falls back to `Math.random` in development. */
+function fillRandom(bytes: Bytes) {
+  crypto.getRandomValues(bytes);
+  if (bytes.length >= 16 && bytes.every((byte) => byte === 0)) throw new Error("the system gave no random numbers");
+  return bytes;
+}
+
+/** A key is its 32 bytes, which the secure store can keep. */
+export const expoPrimitives: Primitives = {
+  fillRandom,
+  digest,
+  hmac,
+  aesKey: async (secret) => secret,
+  newHiddenKey: async () => fillRandom(new Uint8Array(32)),
+  async encrypt(secret: Bytes, { nonce, associatedData }, bytes) {
+    const key = await crypto.AESEncryptionKey.import(whole(secret));
+    const options = { nonce: { bytes: nonce }, additionalData: associatedData };
+    const sealed = await crypto.aesEncryptAsync(whole(bytes), key, options);
+    return (await sealed.ciphertext({ includeTag: true })) as Bytes;
+  },
+  async decrypt(secret: Bytes, { nonce, associatedData }, bytes) {
+    const key = await crypto.AESEncryptionKey.import(whole(secret));
+    const sealed = crypto.AESSealedData.fromParts(whole(nonce), whole(bytes), TAG_BYTES);
+    return (await crypto.aesDecryptAsync(sealed, key, { additionalData: associatedData })) as Bytes;
+  },
+};

@@ -1,0 +1,132 @@
+// The line above an encrypted chat: the lock, or the most important thing that the user should know.
+
+import { useEffect, useState, type ComponentProps } from "react";
+import { Pressable, View } from "react-native";
+import { useClient, useClientValue, useMembers } from "tertulia-react";
+import { Button, Icon, IconButton, Text, useOverlay, useSender, useTheme } from "tertulia-react-native/screens";
+import type { EncryptionScreens } from "tertulia-react-native/screens";
+
+import { useEncryption } from "../core";
+import { About } from "./About";
+import { Devices } from "./Devices";
+import { useLoaded } from "./forms";
+import { Recovery } from "./Recovery";
+import { SafetyNumber } from "./SafetyNumber";
+import { useWords } from "./words";
+
+/** A missing key usually arrives by itself, and a quick set-up needs no progress. */
+const SETTLE_MS = 1_500;
+
+/** Whether it has been true for a moment. */
+function useLasting(isTrue: boolean, ms = SETTLE_MS) {
+  const [hasLasted, setLasted] = useState(false);
+  useEffect(() => {
+    const timer = setTimeout(() => setLasted(isTrue), isTrue ? ms : 0);
+    return () => clearTimeout(timer);
+  }, [isTrue, ms]);
+  return isTrue && hasLasted;
+}
+
+/** Why this device cannot encrypt, whom it is setting up, and whether this chat's outbox waits for the other user. */
+function useSending(conversationId: string) {
+  const [encryption, state] = [useEncryption(), useClientValue((client) => client.state)];
+  const [refusal, setRefusal] = useState<unknown>(null);
+  const [progress, setProgress] = useState({ done: 0, total: 0 });
+  const [waitingId, setWaitingId] = useState<string>();
+  useEffect(() => {
+    if (!encryption) return;
+    const check = () =>
+      encryption.published().then(
+        () => setRefusal(null),
+        (error) => setRefusal(error?.retryable === false ? error : null),
+      );
+    if (state === "online") void check();
+    const stops = [
+      encryption.on("removed", () => setRefusal({ code: "device_removed" })),
+      encryption.on("devices", check),
+      encryption.on("progress", (done, total) => setProgress({ done, total })),
+      encryption.on(
+        "waiting",
+        ({ data }, reason) => "detail" in reason && reason.detail === "no_device" && setWaitingId(data.temp_id),
+      ),
+    ];
+    return () => stops.forEach((stop) => stop());
+  }, [encryption, state]);
+  const isWaiting = useClientValue((client) => {
+    const conversation = client.conversation(conversationId);
+    return (
+      !!conversation &&
+      client.outgoing(conversation).some((it) => it.state === "pending" && it.data.temp_id === waitingId)
+    );
+  });
+  return { refusal, progress, isWaiting };
+}
+
+export function Notice({ chat, hasMissingKeys }: ComponentProps<EncryptionScreens["Notice"]>) {
+  const [{ text, explain }, { userId: me }, { open }] = [useWords(), useClient(), useOverlay()];
+  const { refusal, progress, isWaiting } = useSending(chat.id);
+  const members = useMembers(chat.id).items.map(({ userId }) => userId);
+  const users = [...new Set([me, chat.peerId ?? me, ...members])];
+  const { value: changed = [], run } = useLoaded(({ devices }) => devices.withNewDevices(users), users.join());
+  const name = useSender(isWaiting ? (chat.peerId ?? me) : (changed[0] ?? me));
+  const [isDismissed, setDismissed] = useState(false);
+  const [isPreparing, lacksKeys] = [useLasting(progress.done < progress.total, 300), useLasting(hasMissingKeys)];
+  const acknowledge = (users: string[]) => () => run(({ devices }) => devices.acknowledge(users));
+  const review = { label: text("review"), onPress: () => open(<Devices />) };
+
+  if (refusal) return <Line icon="warning" text={explain(refusal)} action={review} />;
+  if (isPreparing) return <Line icon="clock" text={text("preparing", progress)} />;
+  if (isWaiting) return <Line icon="clock" text={text("waiting", { name })} />;
+  if (changed[0] === me)
+    return <Line icon="shield" text={text("ownNewDevice")} action={review} onDismiss={acknowledge([me])} />;
+  if (changed.length > 0) {
+    const [userId] = changed;
+    const verify = { label: text("verify"), onPress: () => open(<SafetyNumber userId={userId} />) };
+    return changed.length > 1 ? (
+      <Line icon="shield" text={text("newDevices")} onDismiss={acknowledge(changed)} />
+    ) : (
+      <Line icon="shield" text={text("newDevice", { name })} action={verify} onDismiss={acknowledge(changed)} />
+    );
+  }
+  if (lacksKeys && !isDismissed) {
+    const restore = { label: text("restore"), onPress: () => open(<Recovery isForRestoring />) };
+    return <Line icon="lock" text={text("missingKeys")} action={restore} onDismiss={() => setDismissed(true)} />;
+  }
+  return (
+    <Pressable role="button" onPress={() => open(<About conversationId={chat.id} />)}>
+      <Line icon="lock" text={text("encrypted")} isQuiet />
+    </Pressable>
+  );
+}
+
+interface LineProps {
+  icon: "warning" | "clock" | "shield" | "lock";
+  text: string;
+  action?: { label: string; onPress: () => void };
+  onDismiss?: () => void;
+  isQuiet?: boolean;
+}
+
+function Line({ icon, text, action, onDismiss, isQuiet }: LineProps) {
+  const [words, { colors }] = [useWords(), useTheme()];
+  const style = isQuiet
+    ? ({ justifyContent: "center", paddingEnd: 16, gap: 6 } as const)
+    : { paddingEnd: 4, gap: 10, minHeight: 44, backgroundColor: colors.selected };
+  return (
+    <View
+      role={isQuiet ? undefined : "status"}
+      style={[{ flexDirection: "row", alignItems: "center", paddingStart: 16 }, style]}
+    >
+      <Icon name={icon} size={isQuiet ? 14 : 18} tone={icon === "warning" ? "bad" : isQuiet ? "quiet" : "accent"} />
+      <Text
+        size={isQuiet ? "tiny" : "small"}
+        tone={isQuiet ? "quiet" : "text"}
+        style={[{ paddingVertical: 6 }, isQuiet ? { flexShrink: 1 } : { flex: 1 }]}
+      >
+        {text}
+      </Text>
+      {action && <Button kind="link" {...action} />}
+      {onDismiss && <IconButton icon="close" label={words.text("dismiss")} onPress={onDismiss} />}
+    </View>
+  );
+}

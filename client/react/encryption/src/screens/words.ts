@@ -1,0 +1,23 @@
+import { errorText, useTexts } from "tertulia-react-native/screens";
+
+import en from "./texts/en.json";
+import es from "./texts/es.json";
+
+type KitTexts = ReturnType<typeof useTexts>;
+
+/** English or Spanish, under the section `encryption` of the app's translation. */
+export function wordsOf(kit: KitTexts) {
+  const texts = { ...(/^es($|-)/.test(kit.locale) ? (es satisfies typeof en) : en), ...kit.encryption };
+  const text = (key: keyof typeof en, values: Record<string, string | number> = {}) =>
+    texts[key].replace(/\{(\w+)\}/g, (placeholder, name) => String(values[name] ?? placeholder));
+  const explain = (error: unknown) => {
+    const code = (error as { code?: string } | null)?.code;
+    if (code === "device_removed" || code === "keys_lost") return text("removed");
+    return code === "wrong_recovery_key" || code === "mismatch" || code === "limit_reached"
+      ? text(code)
+      : errorText(kit, error);
+  };
+  return { text, explain, kit };
+}
+
+export const useWords = () => wordsOf(useTexts());

@@ -1,0 +1,33 @@
+// No phone has run this code, so it compares the native side with known answers before it trusts it.
+
+import type { Engine, Primitives } from "tertulia-web-encryption/portable";
+
+import known from "./known-answers.json";
+
+const bytesOf = (base64: string) => Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+
+function expectBytes(what: string, bytes: Uint8Array, base64: string) {
+  if (bytes.join() !== bytesOf(base64).join()) throw new Error(`${what} gave a wrong result`);
+}
+
+export async function checkPrimitives({ digest, hmac, aesKey, encrypt, decrypt }: Primitives) {
+  const { primitives: it } = known;
+  const [secret, plain] = [bytesOf(it.key), bytesOf(it.plain)];
+  const [key, context] = [await aesKey(secret), { nonce: bytesOf(it.nonce), associatedData: plain }];
+  expectBytes("SHA-256", await digest("SHA-256", plain), it.sha256);
+  expectBytes("SHA-512", await digest("SHA-512", plain), it.sha512);
+  expectBytes("HMAC", await hmac(secret, plain), it.hmac);
+  expectBytes("AES encryption", await encrypt(key, context, plain), it.aes_gcm);
+  expectBytes("AES decryption", await decrypt(key, context, bytesOf(it.aes_gcm)), it.plain);
+  const forged = bytesOf(it.aes_gcm).map((byte, at) => (at === 0 ? byte ^ 1 : byte));
+  if (await decrypt(key, context, forged).catch(() => null)) throw new Error("AES accepted a forged message");
+}
+
+export async function checkEngine(engine: Engine) {
+  const call = (input: object) => engine(JSON.stringify([[...bytesOf(known.pickle_key)], input]));
+  for (const { input, result } of known.calls) {
+    const { ok } = JSON.parse(await call(input));
+    if (JSON.stringify(ok) !== JSON.stringify(result)) throw new Error(`${Object.keys(input)} gave a wrong result`);
+  }
+  if ((await call({ newMegolm: {} })) === (await call({ newMegolm: {} }))) throw new Error("its keys are not random");
+}

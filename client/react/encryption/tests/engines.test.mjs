@@ -1,0 +1,63 @@
+// The engines and the phone's primitives against the shared vectors.
+
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+
+import { moduleEngine, usePrimitives } from "tertulia-web-encryption/portable";
+
+import { runVectors } from "../../../web-encryption/tests/support/vectors.mjs";
+import { nativeEngine } from "./native/engine.cjs";
+import { checkEngine, checkPrimitives, expoPrimitives } from "./sources.mjs";
+
+const read = (path) => readFileSync(new URL(path, import.meta.url), "utf8");
+const vectors = JSON.parse(read("../../../vectors/encryption.json"));
+const { instantiate, isTrap } = await import(
+  `data:text/javascript,${encodeURIComponent(read("../engine/vodozemac.js"))}`
+);
+const javascript = () => ({ call: moduleEngine(instantiate, isTrap), stop() {} });
+usePrimitives(expoPrimitives);
+
+for (const [name, start] of Object.entries({
+  C: nativeEngine,
+  Kotlin: () => nativeEngine("kotlin"),
+  JavaScript: javascript,
+})) {
+  test(`the engine gives the vectors through ${name}, and survives bad requests`, async (t) => {
+    const { call, stop } = start();
+    t.after(stop);
+    for (const request of ["", "[", '[[1],{"newAccount":{}}]'])
+      assert.equal(await call(request), '{"error":"bad_call"}');
+    await checkEngine(call);
+    assert.deepEqual(...(await runVectors(vectors, call)));
+  });
+}
+
+test("the answers that phones check at start are the vectors'", () => {
+  const { primitives, pickle_key, calls } = vectors;
+  assert.deepEqual(JSON.parse(read("../src/known-answers.json")), { primitives, pickle_key, calls });
+});
+
+test("the check at start notices a mangled text, keys that are not random, and AES that does not authenticate", async (t) => {
+  const { call, stop } = nativeEngine();
+  t.after(stop);
+  await assert.rejects(
+    checkEngine(async (request) => (await call(request)).replaceAll("🐈", "??")),
+    /acceptOlm gave a wrong/,
+  );
+  const answers = new Map();
+  await assert.rejects(
+    checkEngine((it) => answers.get(it) ?? answers.set(it, call(it)).get(it)),
+    /not random/,
+  );
+
+  await checkPrimitives(expoPrimitives);
+  const decrypt = async () => Buffer.from(vectors.primitives.plain, "base64");
+  await assert.rejects(checkPrimitives({ ...expoPrimitives, decrypt }), /forged/);
+});
+
+test("without random numbers from the system, the JavaScript engine makes no key", async (t) => {
+  usePrimitives({ ...expoPrimitives, fillRandom: () => assert.fail("no source") });
+  t.after(() => usePrimitives(expoPrimitives));
+  await assert.rejects(javascript().call(JSON.stringify([Array(32).fill(0), { newAccount: {} }])), /no source/);
+});

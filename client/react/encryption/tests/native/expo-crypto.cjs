@@ -1,0 +1,22 @@
+// What the encryption uses of expo-crypto, on Node's cryptography.
+
+const node = require("node:crypto");
+
+const copy = (bytes) => Uint8Array.from(bytes);
+
+module.exports = {
+  getRandomValues: node.randomFillSync,
+  digest: async (algorithm, bytes) => copy(node.createHash(algorithm).update(bytes).digest()).buffer,
+  AESEncryptionKey: { import: async (secret) => ({ secret }) },
+  AESSealedData: { fromParts: (iv, bytes, tagLength) => ({ iv, bytes, tagLength }) },
+  async aesEncryptAsync(plain, { secret }, { nonce, additionalData }) {
+    const cipher = node.createCipheriv("aes-256-gcm", secret, nonce.bytes).setAAD(additionalData);
+    const parts = [cipher.update(plain), cipher.final(), cipher.getAuthTag()];
+    return { ciphertext: async ({ includeTag }) => copy(Buffer.concat(parts.slice(0, includeTag ? 3 : 2))) };
+  },
+  async aesDecryptAsync({ iv, bytes, tagLength }, { secret }, { additionalData }) {
+    const cipher = node.createDecipheriv("aes-256-gcm", secret, iv).setAAD(additionalData);
+    cipher.setAuthTag(bytes.subarray(-tagLength));
+    return copy(Buffer.concat([cipher.update(bytes.subarray(0, -tagLength)), cipher.final()]));
+  },
+};

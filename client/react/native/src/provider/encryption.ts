@@ -1,0 +1,31 @@
+// Where `tertulia-react-native-encryption` plugs in. This package has no cryptography, so that other apps do not carry it.
+
+import { createContext } from "react";
+import type { ClientOptions, Event, ReportReason } from "tertulia-client";
+
+import type { Database } from "./modules";
+
+/** One user's device. */
+export type OpenEncryption = NonNullable<ClientOptions["encryption"]> & {
+  report(event: Event, reason: ReportReason, options?: { comment?: string; temp_id?: string }): Promise<string>;
+  close(): void;
+};
+
+export interface EncryptionSetup {
+  userId: string | number;
+  /** `storage.name` of the provider. */
+  storageName: string;
+  openDatabase: (fileName: string) => Promise<Database>;
+  report: (error: unknown) => void;
+}
+
+/** What `encryption()` of `tertulia-react-native-encryption` returns. */
+export interface ProviderEncryption {
+  /** Opens a database where the phone's backups do not reach. */
+  openDatabase: EncryptionSetup["openDatabase"];
+  open(setup: EncryptionSetup): Promise<OpenEncryption>;
+  /** An `EncryptionScreens`. */
+  screens?: object;
+}
+
+export const EncryptionContext = createContext<{ device: OpenEncryption; screens?: object } | undefined>(undefined);

@@ -1,0 +1,7 @@
+// tests/cluster/tests/encryption/phones.rs runs this file.
+
+import { test } from "node:test";
+
+import { jest } from "./commands.mjs";
+
+test("the provider with encryption", () => jest("provider/encryption.cluster"));
