@@ -2,7 +2,7 @@
 // version. It is no API for apps.
 
 export { moduleEngine } from "./crypto/module-engine.js";
-export { usePrimitives } from "./crypto/primitives.js";
+export { setPrimitives } from "./crypto/primitives.js";
 export { PortableEncryption } from "./encryption.js";
 export { indexedDbStore } from "./storage/stores.js";
 export { HIDDEN_KEY } from "./storage/vault.js";

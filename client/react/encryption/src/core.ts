@@ -3,7 +3,7 @@
 import { useContext } from "react";
 import { Platform } from "react-native";
 import { EncryptionContext, type EncryptionSetup, type ProviderEncryption } from "tertulia-react-native";
-import { PortableEncryption, usePrimitives } from "tertulia-web-encryption/portable";
+import { PortableEncryption, setPrimitives } from "tertulia-web-encryption/portable";
 
 import { chooseEngine, type EngineKind } from "./engines";
 import { expoPrimitives } from "./primitives";
@@ -29,7 +29,7 @@ async function start(report: EncryptionSetup["report"]) {
     await checkPrimitives(expoPrimitives).catch((cause: Error) => {
       throw new Error(`expo-crypto cannot be used for encryption: ${cause.message}`, { cause });
     });
-    usePrimitives(expoPrimitives);
+    setPrimitives(expoPrimitives);
   }
   return chooseEngine(report);
 }

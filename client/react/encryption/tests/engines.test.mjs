@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 
-import { moduleEngine, usePrimitives } from "tertulia-web-encryption/portable";
+import { moduleEngine, setPrimitives } from "tertulia-web-encryption/portable";
 
 import { runVectors } from "../../../web-encryption/tests/support/vectors.mjs";
 import { nativeEngine } from "./native/engine.cjs";
@@ -16,7 +16,7 @@ const { instantiate, isTrap } = await import(
   `data:text/javascript,${encodeURIComponent(read("../engine/vodozemac.js"))}`
 );
 const javascript = () => ({ call: moduleEngine(instantiate, isTrap), stop() {} });
-usePrimitives(expoPrimitives);
+setPrimitives(expoPrimitives);
 
 for (const [name, start] of Object.entries({
   C: nativeEngine,
@@ -57,7 +57,7 @@ test("the check at start notices a mangled text, keys that are not random, and A
 });
 
 test("without random numbers from the system, the JavaScript engine makes no key", async (t) => {
-  usePrimitives({ ...expoPrimitives, fillRandom: () => assert.fail("no source") });
-  t.after(() => usePrimitives(expoPrimitives));
+  setPrimitives({ ...expoPrimitives, fillRandom: () => assert.fail("no source") });
+  t.after(() => setPrimitives(expoPrimitives));
   await assert.rejects(javascript().call(JSON.stringify([Array(32).fill(0), { newAccount: {} }])), /no source/);
 });

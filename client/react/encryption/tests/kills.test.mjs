@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 
 import { nodeSqlite, sqliteStorage } from "tertulia-client/sqlite";
-import { PortableEncryption, usePrimitives } from "tertulia-web-encryption/portable";
+import { PortableEncryption, setPrimitives } from "tertulia-web-encryption/portable";
 
 import Database from "../../../../tests/sqlite/index.cjs";
 import { Stage, eventually } from "../../../web-encryption/tests/support/stage.mjs";
@@ -13,7 +13,7 @@ import { KeyDatabase, expoPrimitives } from "./sources.mjs";
 
 const engine = nativeEngine();
 after(engine.stop);
-usePrimitives(expoPrimitives);
+setPrimitives(expoPrimitives);
 
 const never = new Promise(() => {});
 

@@ -1,4 +1,4 @@
-// The platform's random numbers, hashes and AES. Browsers have WebCrypto; a phone passes its own to `usePrimitives`.
+// The platform's random numbers, hashes and AES. Browsers have WebCrypto; a phone passes its own to `setPrimitives`.
 
 /** @typedef {import("./bytes.js").Bytes} Bytes */
 /** Whatever the platform's AES takes as a key. @typedef {unknown} AesKey */
@@ -36,6 +36,6 @@ export let primitives = {
 };
 
 /** For the whole process. Call it before an encryption is opened. */
-export function usePrimitives(/** @type {Primitives} */ platform) {
+export function setPrimitives(/** @type {Primitives} */ platform) {
   primitives = platform;
 }
