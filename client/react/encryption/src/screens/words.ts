@@ -5,10 +5,16 @@ import es from "./texts/es.json";
 
 type KitTexts = ReturnType<typeof useTexts>;
 
+interface Words {
+  text: (key: keyof typeof en, values?: Record<string, string | number>) => string;
+  explain: (error: unknown) => string;
+  kit: KitTexts;
+}
+
 /** English or Spanish, under the section `encryption` of the app's translation. */
-export function wordsOf(kit: KitTexts) {
+export function wordsOf(kit: KitTexts): Words {
   const texts = { ...(/^es($|-)/.test(kit.locale) ? (es satisfies typeof en) : en), ...kit.encryption };
-  const text = (key: keyof typeof en, values: Record<string, string | number> = {}) =>
+  const text: Words["text"] = (key, values = {}) =>
     texts[key].replace(/\{(\w+)\}/g, (placeholder, name) => String(values[name] ?? placeholder));
   const explain = (error: unknown) => {
     const code = (error as { code?: string } | null)?.code;
