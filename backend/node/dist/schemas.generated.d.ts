@@ -104,6 +104,8 @@ export type ConversationPreview = {
     title?: string;
     /** From the conversation's settings. */
     hidden_until_message?: boolean;
+    /** From the conversation's settings. */
+    encrypted?: boolean;
 };
 /** One row of the conversation list. */
 export type ConversationRow = {
@@ -198,6 +200,8 @@ export type ConversationSettings = {
     locked?: boolean;
     /** Whether lists leave the conversation out while its `last_message_no` is 0. Only the back end sets it. */
     hidden_until_message?: boolean;
+    /** Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500 members. The back end sets it, or a user who creates a group. */
+    encrypted?: boolean;
 };
 /** A conversation in the list of all. */
 export type ConversationSummary = {
@@ -818,6 +822,8 @@ export type SettingsChange = {
     locked?: boolean;
     /** Whether lists leave the conversation out while its `last_message_no` is 0. Only the back end sets it. */
     hidden_until_message?: boolean;
+    /** Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500 members. The back end sets it, or a user who creates a group. */
+    encrypted?: boolean;
 };
 /** A part of a message that is being written. */
 export type StreamDelta = {

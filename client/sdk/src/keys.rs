@@ -44,7 +44,8 @@ impl Client {
 
     /// Turns encryption of this conversation's texts and [files](Self::send_files) on or off. They are encrypted for
     /// the devices of all members; mentions and reply targets stay visible to the server. Encryption turns on
-    /// automatically when an encrypted message arrives, even an unreadable one. Only this method turns it off.
+    /// automatically when an encrypted message arrives, even an unreadable one. Only this method turns it off, unless the
+    /// conversation's settings require encryption.
     ///
     /// # Errors
     /// If the database cannot be written.

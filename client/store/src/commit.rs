@@ -352,7 +352,8 @@ impl Commit<'_> {
     }
 
     fn settings(&mut self, id: ConversationId, settings: &ConversationSettings) -> Result<(), StoreError> {
-        let newer = "UPDATE conversations SET settings = ?2, direct_key = coalesce(direct_key, ?2 ->> 'key') \
+        let newer = "UPDATE conversations SET settings = ?2, direct_key = coalesce(direct_key, ?2 ->> 'key'), \
+                         encrypts = encrypts OR ?2 ->> 'encrypted' IS 1 \
                      WHERE conversation_id = ?1 AND coalesce(settings ->> 'seq', 0) < ?3 AND deleted_seq < ?3";
         self.transaction.prepare_cached(newer)?.execute((Id(id), Json(settings), count(settings.seq)))?;
         self.touched.conversation(id);

@@ -39,14 +39,12 @@ use tertulia_shard_map::UserId;
 pub use commit::Touched;
 pub use files::{NewFile, NewThumbnail, OUTBOX_FILE_BYTES_MAX, QueuedFile, Uploaded, Uploading};
 pub use message::{Content, DecryptState, Message, MessageId, MessageStatus};
-pub use outbox::{
-    Draft, ENCRYPTED_FILE_TYPE, FailedCommand, OUTBOX_MAX, SaidError, is_encrypted_file, keep_sealed,
-    remember_encrypted,
-};
+pub use outbox::{Draft, FailedCommand, OUTBOX_MAX, SaidError, is_encrypted_file, keep_sealed, remember_encrypted};
 pub use push::{PushChange, PushStatus};
 pub use query::{ConversationSummary, PAGE_MAX, membership};
 pub use search::Hit;
 pub use sql::Id;
+pub use tertulia_wire::ENCRYPTED_FILE_TYPE;
 
 /// How long a statement waits for another process's, or another connection's, lock.
 const BUSY: Duration = Duration::from_secs(5);

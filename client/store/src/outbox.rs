@@ -4,7 +4,7 @@ use rusqlite::{OptionalExtension, Transaction, TransactionBehavior, named_params
 use tertulia_client_engine::{Order, OutboxCommand, Payload};
 use tertulia_shard_map::{ConversationId, EventId, UserId};
 use tertulia_wire::{
-    ReactionChange,
+    ENCRYPTED_FILE_TYPE, ReactionChange,
     client::{
         ClientEventKind, Command, ConversationKind, ErrorReply, FileAttachment, Format, SendMessage, decode_commands,
         encode_commands,
@@ -22,8 +22,6 @@ use crate::{
 
 /// The most commands in the outbox, including failed ones.
 pub const OUTBOX_MAX: u64 = 10_000;
-/// The media type under which encrypted files are uploaded.
-pub const ENCRYPTED_FILE_TYPE: &str = "application/vnd.tertulia.encrypted";
 
 /// A command of the user's that has no `temp_id` yet.
 #[derive(Debug, Clone, PartialEq)]
@@ -179,8 +177,8 @@ impl Store {
     ) -> Result<(), StoreError> {
         let kind = if conversation.is_direct() { ConversationKind::Direct } else { ConversationKind::Group };
         let set = "INSERT INTO conversations (conversation_id, kind, peer_id, listed, encrypts) VALUES (?1, ?2, ?3, 0, ?4) \
-                   ON CONFLICT (conversation_id) DO UPDATE SET encrypts = excluded.encrypts, plain_seq = held_seq, \
-                       peer_id = coalesce(peer_id, excluded.peer_id)";
+                   ON CONFLICT (conversation_id) DO UPDATE SET encrypts = excluded.encrypts OR settings ->> 'encrypted' IS 1, \
+                       plain_seq = held_seq, peer_id = coalesce(peer_id, excluded.peer_id)";
         let values = (Id(conversation), conversation_kind_column(kind), peer.map(Id), encrypts);
         self.connection.prepare_cached(set)?.execute(values)?;
         Ok(())
@@ -227,6 +225,7 @@ impl Store {
         };
         let pending = "UPDATE messages SET status = ?3 WHERE conversation_id = ?1 AND temp_id = ?2 AND seq IS NULL";
         transaction.execute(pending, (Id(conversation), &temp_id, PENDING))?;
+        let sealed = sealed && !encrypt_again(&transaction, (conversation, &temp_id), order, &from_text(&command)?)?;
         let payload = payload(&command, sealed)?;
         transaction.commit()?;
         Ok(Some(OutboxCommand { order: Order(order), conversation, temp_id, payload }))
@@ -310,6 +309,23 @@ pub fn keep_sealed(transaction: &Transaction<'_>, Order(order): Order, command: 
     Ok(())
 }
 
+/// Has a failed plain text encrypted, if its conversation requires that by now. Returns whether it does.
+fn encrypt_again(
+    transaction: &Transaction<'_>,
+    (conversation, temp_id): (ConversationId, &str),
+    order: i64,
+    command: &Command,
+) -> Result<bool, StoreError> {
+    let unseal = "UPDATE outbox SET sealed = 0 WHERE place = ?1 \
+                  AND (SELECT settings ->> 'encrypted' FROM conversations WHERE conversation_id = ?2) IS 1";
+    if !has_content(command) || transaction.execute(unseal, (order, Id(conversation)))? == 0 {
+        return Ok(false);
+    }
+    let shown = "UPDATE messages SET decrypt_state = ?3 WHERE conversation_id = ?1 AND temp_id = ?2 AND seq IS NULL";
+    transaction.execute(shown, (Id(conversation), temp_id, DecryptState::Decrypted.column()))?;
+    Ok(true)
+}
+
 fn begin(
     transaction: &Transaction<'_>,
     conversation: ConversationId,
@@ -325,6 +341,10 @@ fn begin(
     };
     let values = (Id(conversation), conversation_kind_column(kind), peer.map(Id), name, now_ms);
     transaction.prepare_cached(BEGIN)?.execute(values)?;
+    // As JSON, because the field depends on a feature of another crate.
+    if matches!(command, Command::Create(create) if serde_json::json!(create.settings)["encrypted"] == true) {
+        remember_encrypted(transaction, conversation)?;
+    }
     Ok(())
 }
 

@@ -41,6 +41,8 @@ export type ConversationPreview = {
     title?: string;
     /** From the conversation's settings. */
     hidden_until_message?: boolean;
+    /** From the conversation's settings. */
+    encrypted?: boolean;
 };
 /** One row of the conversation list. */
 export type ConversationRow = {
@@ -135,6 +137,8 @@ export type ConversationSettings = {
     locked?: boolean;
     /** Whether lists leave the conversation out while its `last_message_no` is 0. Only the back end sets it. */
     hidden_until_message?: boolean;
+    /** Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500 members. The back end sets it, or a user who creates a group. */
+    encrypted?: boolean;
 };
 /** The app's own JSON object: up to 4,096 bytes, nested up to 8 deep. */
 export type Custom = {
@@ -610,6 +614,8 @@ export type SettingsChange = {
     locked?: boolean;
     /** Whether lists leave the conversation out while its `last_message_no` is 0. Only the back end sets it. */
     hidden_until_message?: boolean;
+    /** Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500 members. The back end sets it, or a user who creates a group. */
+    encrypted?: boolean;
 };
 export type SignOutScope = "this" | "others" | "everywhere";
 export type Signal = {
@@ -682,6 +688,8 @@ export type Welcome = {
     level?: number;
     /** What the server accepts as attachments. Absent if it stores none, and up to 0.3.0. */
     uploads?: UploadRules;
+    /** `false` if only the back end creates groups with the setting `encrypted`; otherwise absent. */
+    users_require_encryption?: boolean;
 };
 /**
  * Who may add a user to groups. Blocked users never may, and the app's back end always may.

@@ -30,6 +30,7 @@ export const defaultSettings = () => ({
   app_data: {},
   locked: false,
   hidden_until_message: false,
+  encrypted: false,
 });
 
 /** @returns {import("./schemas.generated.js").Kept} */

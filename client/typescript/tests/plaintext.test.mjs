@@ -284,3 +284,14 @@ test("with the option encryption, messages are left to it, and a draft that wait
     [false, "secret", false],
   );
 });
+
+test("the setting `encrypted` counts before any ciphertext, also against `allowPlaintext`", async (t) => {
+  const { show, hasLeaked } = await chat(t, { kind: "updated", settings: { seq: 1, encrypted: true } });
+  const { client, conversation } = await show({ allowPlaintext: true });
+  await assert.rejects(client.send(conversation, "secret"), REFUSED);
+  await client.keep(conversation, { draft: "secret" });
+  await flushed(conversation);
+  const group = await client.groups.create("Us", [ANA], { encrypted: true });
+  await assert.rejects(client.send(group, "secret"), REFUSED);
+  assert.equal(hasLeaked(), false);
+});

@@ -88,3 +88,21 @@ test("an encrypted answer has no deltas, and those of others are marked as plain
   const item = await eventually("the stream", () => ana.client.streams.in(conversation)[0]);
   assert.deepEqual([item.text, item.decryptState], ["plain", "not_encrypted"]);
 });
+
+test("the setting `encrypted` turns encryption on for good, also for a text that is waiting", async (t) => {
+  const { stage, ana, other: bea, held } = await begun(t, BEA, { alwaysEncrypt: false });
+  const conversation = bea.client.conversation(KEYED);
+  await bea.client.stop();
+  await bea.client.send(conversation, "secret");
+  const settings = { seq: 2, key: "order-17", encrypted: true };
+  stage.server.commit(held, APP_ID, { kind: "updated", settings });
+  conversation.applySettings(settings);
+  bea.client.start();
+  await eventually("the message", () => held.events.length === 3);
+  assert.deepEqual([held.events[2].content, await ana.read(held.events[2])], [undefined, "secret"]);
+
+  await bea.encryption.setEncrypted(conversation, false);
+  assert.equal(bea.encryption.isEncrypted(conversation), true);
+  conversation.applySettings({ ...settings, seq: 9, encrypted: false });
+  assert.equal(bea.encryption.isEncrypted(conversation), true);
+});

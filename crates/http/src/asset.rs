@@ -60,6 +60,7 @@ fn content_type(path: &str) -> &'static str {
         Some((_, "html")) => "text/html; charset=utf-8",
         Some((_, "css")) => "text/css; charset=utf-8",
         Some((_, "js")) => "text/javascript; charset=utf-8",
+        Some((_, "wasm")) => "application/wasm",
         Some((_, "svg")) => "image/svg+xml",
         _ => "application/octet-stream",
     }

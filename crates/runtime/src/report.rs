@@ -63,6 +63,7 @@ pub(crate) fn shared_settings(name: PeerName, config: &Config) -> BTreeMap<Strin
         PeerName::Node(_) => vec![
             receivers,
             ("cluster.level_max", cluster.level_max.map_or_else(|| "not set".to_owned(), |it| it.to_string())),
+            ("conversations.users_require_encryption", conversations.users_require_encryption.to_string()),
             ("push.enabled", config.push.enabled.to_string()),
             ("retention.days", retention.days.to_string()),
             ("retention.messages", retention.messages.to_string()),

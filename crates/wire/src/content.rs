@@ -233,7 +233,17 @@ macro_rules! content_and_body {
 
 content_fields!(content_and_body! {});
 
+/// The media type under which encrypted files are uploaded.
+pub const ENCRYPTED_FILE_TYPE: &str = "application/vnd.tertulia.encrypted";
+
 impl MessageBody {
+    /// Whether its text and all its files are encrypted, as far as a server can see.
+    pub fn is_fully_encrypted(&self) -> bool {
+        self.encrypted.is_some()
+            && self.content.is_none()
+            && self.attachments.iter().all(|file| file.content_type == ENCRYPTED_FILE_TYPE)
+    }
+
     pub fn has_placeholders(&self) -> bool {
         self.attachments.iter().any(|file| file.placeholder.is_some())
     }

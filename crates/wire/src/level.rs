@@ -18,7 +18,8 @@ use tertulia_shard_map::Level;
 /// - 12: [`PROBES`].
 /// - 13: [`IDLE_SESSIONS`], [`SCHEDULED_CONDITIONS`], [`BANS`] and [`DIRECTORY`].
 /// - 14: [`APP_DATA`] and [`MEDIA`].
-pub const LEVEL: Level = APP_DATA;
+/// - 15: [`REQUIRED_ENCRYPTION`].
+pub const LEVEL: Level = REQUIRED_ENCRYPTION;
 
 /// The level of settings, kept state, threads, forwarding, mentions of all, scheduled messages, and `custom`.
 pub const OPEN_FIELDS: Level = Level::new(2);
@@ -73,3 +74,6 @@ pub const APP_DATA: Level = Level::new(14);
 
 /// The level of a message's `media` and `link`.
 pub const MEDIA: Level = Level::new(14);
+
+/// The level of a conversation's `encrypted`.
+pub const REQUIRED_ENCRYPTION: Level = Level::new(15);

@@ -35,7 +35,7 @@ mod trace;
 mod unix_ms;
 pub mod words;
 
-pub use content::{Attachment, Encrypted, MessageBody};
+pub use content::{Attachment, ENCRYPTED_FILE_TYPE, Encrypted, MessageBody};
 pub use custom::Custom;
 pub use encoding::BodyError;
 pub use event::{

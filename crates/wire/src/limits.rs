@@ -75,6 +75,8 @@ client_limits! {
     GROUP_CHANGE_USERS_MAX: usize = 1000;
     /// Most members of a group.
     GROUP_MEMBERS_MAX: u64 = 100_000;
+    /// Most members of an encrypted group. A message's key may have to go to all their devices.
+    ENCRYPTED_MEMBERS_MAX: u64 = 500;
     /// Most members in one page, and what a query without `limit` gets.
     MEMBERS_PAGE_MAX: u32 = 500;
     MEMBERS_PAGE_DEFAULT: u32 = 100;

@@ -85,6 +85,9 @@ fields! {
     locked: bool = false, since crate::level::APP_DATA, in "v0_4";
     /// Whether lists leave the conversation out while its `last_message_no` is 0. Only the back end sets it.
     hidden_until_message: bool = false, since crate::level::APP_DATA, in "v0_4";
+    /// Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500
+    /// members. The back end sets it, or a user who creates a group.
+    encrypted: bool = false, since crate::level::REQUIRED_ENCRYPTION, in "v0_4";
 }
 
 /// What a new member of a group can read.
@@ -138,6 +141,8 @@ impl SettingsChange {
                 locked: _,
             #[cfg(feature = "v0_4")]
                 hidden_until_message: _,
+            #[cfg(feature = "v0_4")]
+                encrypted: _,
         } = self;
         who_writes.is_some()
             || who_adds.is_some()
@@ -150,10 +155,10 @@ impl SettingsChange {
             || history.is_some()
     }
 
-    /// Whether only the app's back end may make the change.
+    /// Whether only the app's back end may make the change in a conversation that exists.
     pub const fn needs_back_end(&self) -> bool {
         #[cfg(feature = "v0_4")]
-        if self.has_app_data() {
+        if self.has_app_data() || self.encrypted.is_some() {
             return true;
         }
         self.r#type.is_some() || self.closed.is_some() || self.closed_reason.is_some()

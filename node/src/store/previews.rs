@@ -110,6 +110,7 @@ fn preview(row: &Row, user: UserId, span: &UnreadSpan) -> Result<PreviewRecord, 
         fields: Open::new(PreviewFields {
             title: set(settings.title),
             hidden_until_message: settings.hidden_until_message,
+            encrypted: settings.encrypted,
         }),
     })
 }

@@ -227,7 +227,7 @@ fn preview(record: PreviewRecord, user: UserId) -> ConversationPreview {
         unread_mentions,
         fields,
     } = record;
-    let PreviewFields { title, hidden_until_message } = fields.value();
+    let PreviewFields { title, hidden_until_message, encrypted } = fields.value();
     let last_message = last_message.map(|mut message| {
         message.reveal(Reader::Member(user));
         shown(&message)
@@ -242,6 +242,7 @@ fn preview(record: PreviewRecord, user: UserId) -> ConversationPreview {
         unread_mentions,
         title,
         hidden_until_message,
+        encrypted,
     }
 }
 

@@ -8,10 +8,11 @@ use tertulia_wire::{
     client::{Invitation, Kept, KeptChange, WhoAddsMe},
     cluster::{
         Action, Answer, Append, Appended, Authority, Call, ConversationRead, Keep, Mark, Mute, OPEN_FIELDS,
-        ProfileRecord, Reader, Refusal, ScheduleChange, SetNotifications, ThreadRead, ThreadRecord, ThreadsRead,
-        WhoAdds, WhoAddsRead,
+        ProfileRecord, REQUIRED_ENCRYPTION, Reader, Refusal, ScheduleChange, SetNotifications, ThreadRead,
+        ThreadRecord, ThreadsRead, WhoAdds, WhoAddsRead,
         call::{self, Request},
     },
+    decode_message,
     limits::PROFILES_MAX,
     sanctions::Writing,
 };
@@ -165,6 +166,9 @@ impl Steps<'_> {
     /// The row of a conversation follows its first event: for a member it is waited for.
     async fn keep(&self, keep: Keep) -> Result<Open<Kept>, Failure> {
         let Keep { user, conversation, .. } = keep;
+        if keep.change.get().and_then(|it| it.draft.as_ref()).is_some_and(|draft| !draft.is_empty()) {
+            self.allow_plain_text(user, conversation).await?;
+        }
         // The conversation's owner withholds what is cleared, and the row tells the devices. A former member has only the row.
         if let Some(cleared) = keep.change.get().and_then(|it| it.cleared_seq).filter(|seq| seq.get() > 0) {
             let mark = Mark { conversation, user, origin: None, delivered: cleared, read: cleared, cleared };
@@ -202,7 +206,28 @@ impl Steps<'_> {
             let membership = ConversationRead { conversation, reader: Reader::Member(sender) };
             self.ask(Key::Conversation(conversation), membership).await?;
         }
+        if let ScheduleChange::Set { append: Append { conversation, sender, action, .. }, .. } = change
+            && !matches!(action, Action::Message { body } if decode_message(body).is_ok_and(|it| it.is_fully_encrypted()))
+        {
+            self.allow_plain_text(*sender, *conversation).await?;
+        }
         self.ask(Key::User(change.user()), change.clone()).await
+    }
+
+    /// For text that is stored in the user's slot, whose owner does not know whether the conversation requires encryption.
+    async fn allow_plain_text(&self, user: UserId, conversation: ConversationId) -> Result<(), Failure> {
+        self.routes.wait_for_map(self.deadline).await;
+        if self.routes.level() < REQUIRED_ENCRYPTION {
+            return Ok(());
+        }
+        let read = ConversationRead { conversation, reader: Reader::Member(user) };
+        match self.ask(Key::Conversation(conversation), read).await {
+            Ok(found) if found.settings.get().is_some_and(|it| it.encrypted) => {
+                Err(Failure::Refused(Refusal::not_encrypted()))
+            }
+            Ok(_) | Err(Failure::Refused(Refusal::NotFound)) => Ok(()),
+            Err(failure) => Err(failure),
+        }
     }
 
     /// A mute is part of the kept state too. It holds without, for a conversation that the user does not have yet.

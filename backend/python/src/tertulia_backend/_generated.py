@@ -526,6 +526,8 @@ class ConversationSettings(_ConversationSettings, total=False):
     """Whether users can change no setting and no name. They can still pin. Only the back end sets it."""
     hidden_until_message: bool
     """Whether lists leave the conversation out while its `last_message_no` is 0. Only the back end sets it."""
+    encrypted: bool
+    """Whether the server refuses users' plain text, files and drafts. It cannot be turned off, and limits a group to 500 members. The back end sets it, or a user who creates a group."""
 
 
 class _Device(TypedDict):
@@ -832,6 +834,8 @@ class ConversationPreview(_ConversationPreview, total=False):
     title: str
     """From the conversation's settings."""
     hidden_until_message: bool
+    """From the conversation's settings."""
+    encrypted: bool
     """From the conversation's settings."""
 
 

@@ -72,6 +72,9 @@ pub struct ConversationSettings {
     /// The list leaves the conversation out while it has no message.
     #[uniffi(default = false)]
     pub hidden_until_message: bool,
+    /// The server refuses plain text here, and this client encrypts.
+    #[uniffi(default = false)]
+    pub encrypted: bool,
 }
 
 /// A message pinned for all members.
@@ -119,6 +122,7 @@ impl From<tertulia_client::ConversationSettings> for ConversationSettings {
             app_data,
             locked,
             hidden_until_message,
+            encrypted,
         } = it;
         let pinned =
             pinned.iter().map(|it| PinnedMessage { event_id: it.message_id.to_string(), seq: it.message_seq.get() });
@@ -154,6 +158,7 @@ impl From<tertulia_client::ConversationSettings> for ConversationSettings {
             app_data: app_data.as_json().to_owned(),
             locked,
             hidden_until_message,
+            encrypted,
         }
     }
 }
@@ -200,6 +205,9 @@ pub struct ConversationChange {
     pub slow_mode_s: Option<u32>,
     #[uniffi(default = None)]
     pub history_all: Option<bool>,
+    /// Requires encryption, for good. Only for `create_group_with`.
+    #[uniffi(default = None)]
+    pub encrypted: Option<bool>,
 }
 
 impl ConversationChange {
@@ -221,6 +229,7 @@ impl ConversationChange {
             retention_messages: self.retention_messages,
             slow_mode_s: self.slow_mode_s,
             history: self.history_all.map(|all| if all { HistoryAccess::All } else { HistoryAccess::Joined }),
+            encrypted: self.encrypted,
             // Only the back end sets these.
             r#type: None,
             closed: None,

@@ -21,6 +21,8 @@ pub fn welcome(user: UserId, rev: u64) -> Reply {
         level: None,
         #[cfg(feature = "v0_4")]
         uploads: None,
+        #[cfg(feature = "v0_4")]
+        users_require_encryption: None,
         users_open_direct: None,
         users_create_groups: None,
         slots: Some(SlotCount::DEFAULT),

@@ -7,12 +7,14 @@ use std::{
 
 use tertulia_client_engine::{AskFailure, Change, Input, Ticket};
 use tertulia_shard_map::{ConversationId, UserId};
-use tertulia_wire::client::{ClientEventKind, Command, ErrorCode, ErrorReply, MembersQuery, Reply};
+use tertulia_wire::{
+    client::{ClientEventKind, Command, ErrorCode, ErrorReply, MembersQuery, Reply},
+    limits::ENCRYPTED_MEMBERS_MAX,
+};
 
 /// How long a member list is cached, unless an event changes it.
 const FRESH: Duration = Duration::from_secs(5 * 60);
-/// The most members of an encrypted conversation. A message's key may have to go to all their devices.
-pub const MEMBERS_MAX: usize = 500;
+pub const MEMBERS_MAX: usize = ENCRYPTED_MEMBERS_MAX as usize;
 const PAGE: u32 = 500;
 /// The number of cached member lists.
 const REMEMBERED_MAX: usize = 256;

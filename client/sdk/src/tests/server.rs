@@ -151,6 +151,8 @@ fn welcome() -> Welcome {
         level: None,
         #[cfg(feature = "v0_4")]
         uploads: None,
+        #[cfg(feature = "v0_4")]
+        users_require_encryption: None,
         users_open_direct: None,
         users_create_groups: None,
         slots: None,

@@ -9,6 +9,8 @@ export class Features {
     /** Whether users may start direct conversations. */
     opensDirect: boolean;
     createsGroups: boolean;
+    /** Whether users may create groups with the setting `encrypted`. */
+    createsEncrypted: boolean;
     /** @type {import("../protocol.js").UploadRules | undefined} which files it takes, if it says so */
     uploads: import("../protocol.js").UploadRules | undefined;
     load(): Promise<void>;

@@ -3,6 +3,7 @@
 import { failure } from "../errors.js";
 
 const APP_RULES_LEVEL = 8;
+const REQUIRED_ENCRYPTION_LEVEL = 15;
 
 export class Features {
   #key;
@@ -12,6 +13,8 @@ export class Features {
   /** Whether users may start direct conversations. */
   opensDirect = true;
   createsGroups = true;
+  /** Whether users may create groups with the setting `encrypted`. */
+  createsEncrypted = false;
   /** @type {import("../protocol.js").UploadRules | undefined} which files it takes, if it says so */
   uploads;
 
@@ -37,6 +40,8 @@ export class Features {
     this.hasAppRules = (welcome.level ?? 0) >= APP_RULES_LEVEL;
     this.opensDirect = welcome.users_open_direct !== false;
     this.createsGroups = welcome.users_create_groups !== false;
+    this.createsEncrypted =
+      (welcome.level ?? 0) >= REQUIRED_ENCRYPTION_LEVEL && welcome.users_require_encryption !== false;
     this.uploads = welcome.uploads;
     if (JSON.stringify(this) !== before) void this.#store?.set(this.#key, JSON.stringify(this));
   }

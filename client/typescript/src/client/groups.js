@@ -36,6 +36,8 @@ export class Groups {
     const nowMs = Date.now();
     const conversation = ensure(newUlid(nowMs, random));
     Object.assign(conversation, { kind: "group", name, lastAtMs: nowMs });
+    // What is written before the server answers must already be encrypted.
+    if (settings?.encrypted) conversation.settings = { ...conversation.settings, encrypted: true };
     const data = { conversation_id: conversation.id, name, user_ids: users, ...(settings && { settings }) };
     await add(conversation, "conversation:create", data);
     return conversation;

@@ -1,6 +1,6 @@
 // Keeps plain text and plain files out of encrypted conversations.
 //
-// The server has no flag for encryption. A conversation is encrypted once this device has seen ciphertext in it, and stays
+// A conversation is encrypted once this device has seen ciphertext or the setting `encrypted` in it, and stays
 // so: a later plain message, which anybody can send, does not undo that. A write is checked when the app makes it, and
 // again before each attempt to send it, after a look at the recent events that the client does not hold.
 //
@@ -26,7 +26,8 @@ export const encrypted = () =>
     retryable: false,
   });
 
-const hasCiphertext = (/** @type {Event | undefined} */ event) => event?.ciphertext !== undefined;
+const showsEncryption = (/** @type {Event | undefined} */ event) =>
+  event?.ciphertext !== undefined || event?.settings?.encrypted === true;
 
 /** Events up to this one need no look: they were checked, are too old, or cannot be read. */
 function floorOf(/** @type {Conversation} */ conversation, /** @type {number} */ newestSeq) {
@@ -50,7 +51,8 @@ export class PlaintextGuard {
     this.#prefix = `tertulia.encrypted.${userKey(core.userId)}.`;
     // No client encrypts a large group, and one member must not be able to silence it.
     this.#isAllowed = (/** @type {Conversation} */ it) =>
-      it.kind === "large_group" || (typeof allowed === "function" ? allowed(it) : allowed) === true;
+      !it.settings.encrypted &&
+      (it.kind === "large_group" || (typeof allowed === "function" ? allowed(it) : allowed) === true);
   }
 
   /** Rejects with a `StorageError`. */
@@ -64,8 +66,9 @@ export class PlaintextGuard {
    * @param {Event} [message] one more, which the app has
    */
   observe(conversation, message) {
-    const { id, log, summary } = conversation;
-    if (log.events.some(hasCiphertext) || hasCiphertext(summary?.message) || hasCiphertext(message)) this.#remember(id);
+    const { id, log, settings, summary } = conversation;
+    if (settings.encrypted || [summary?.message, message].some(showsEncryption) || log.events.some(showsEncryption))
+      this.#remember(id);
     if (log.firstSeq <= floorOf(conversation, log.knownSeq) + 1) {
       conversation.checkedSeq = Math.max(conversation.checkedSeq, log.lastSeq);
     }
@@ -77,7 +80,7 @@ export class PlaintextGuard {
     const conversation = conversations.get(id);
     if (!conversation) return this.#ids.has(id);
     if (encryption) return !encryption.mayStream?.(conversation);
-    return this.#ids.has(id) && !this.#isAllowed(conversation);
+    return (this.#ids.has(id) || conversation.settings.encrypted === true) && !this.#isAllowed(conversation);
   }
 
   /** Whether it is encrypted, and this client cannot encrypt. */
@@ -141,7 +144,7 @@ export class PlaintextGuard {
   async #lookBack(conversation, ignoredSeq) {
     const { cache, connection, inbox } = this.#core;
     const { id, log } = conversation;
-    const isEncrypted = (/** @type {Event} */ it) => it.seq > ignoredSeq && hasCiphertext(it);
+    const isEncrypted = (/** @type {Event} */ it) => it.seq > ignoredSeq && showsEncryption(it);
     let [newestSeq, beforeSeq] = [log.knownSeq, log.knownSeq + 1];
     // Asking for this conversation is quicker than waiting for the whole list.
     if (!connection.isOnline || !inbox.isComplete || inbox.isSyncing) {

@@ -29,7 +29,8 @@ export function applyPreview(conversation, row) {
   conversation.summary = { readSeq, lastSeq, gone: row.unread - preview.unread_visible, mentions, message };
   if (!conversation.hasStaleSettings) return;
   const { type = "", title = "", picture_url = "", closed = false, hidden_until_message = false } = preview;
-  conversation.settings = { ...conversation.settings, type, title, picture_url, closed, hidden_until_message, key };
+  const shown = { type, title, picture_url, closed, hidden_until_message, key, encrypted: preview.encrypted === true };
+  conversation.settings = { ...conversation.settings, ...shown };
 }
 
 /** Drops the copy of the newest message once it is cleared, or the window knows better. */

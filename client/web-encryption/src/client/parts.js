@@ -80,7 +80,8 @@ export class Parts {
     // So that its key is requested and backed up, whether the app shows it or not.
     client.on("message", (event) => event.ciphertext !== undefined && readings.peek(event));
     const ended = (/** @type {Outgoing} */ item) => {
-      const isSealed = item.data.encrypts || item.uploads?.some((it) => it.sealed);
+      const isRequired = client.conversation(item.conversationId)?.settings.encrypted;
+      const isSealed = isRequired || item.data.encrypts || item.uploads?.some((it) => it.sealed);
       if (isSealed) this.#sealer.forget(item).catch(failed);
       if (isSealed || ADDITIONS.includes(item.type)) this.chores.wake();
     };
@@ -135,6 +136,10 @@ export class Parts {
   /** @returns {Promise<Outgoing["data"]>} */
   async sending(/** @type {Outgoing} */ item, data = item.data) {
     const { type, conversationId: group, createdAtMs: atMs } = item;
+    const conversation = this.shared.client.conversation(group);
+    // It may be older than the setting, and the server would refuse it.
+    if (conversation?.settings.encrypted && !data.encrypts && !data.attachments?.length)
+      data = /** @type {typeof data} */ (this.writing(conversation, type, data));
     if (data.encrypts) return this.#sealer.seal(item, data);
     if (ADDITIONS.includes(type)) {
       const addition = { group, tempId: data.temp_id, users: data.user_ids ?? [], atMs };

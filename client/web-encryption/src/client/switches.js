@@ -1,5 +1,6 @@
 // Which conversations are encrypted. An encrypted message turns its conversation's switch on, whether this device can
-// read it or not. Only the app turns it off, and then only a later message turns it on again.
+// read it or not. Only the app turns it off, and then only a later message turns it on again. The setting `encrypted`
+// turns it on too, and it stays on if a server drops that setting.
 
 import { SETTINGS } from "../storage/vault.js";
 
@@ -31,10 +32,11 @@ export class Switches {
   }
 
   /** Looks at the held events too. */
-  isOn(/** @type {Conversation} */ { id, log, summary }) {
+  isOn(/** @type {Conversation} */ { id, log, settings, summary }) {
     const { isOn, plainSeq } = this.#all.get(id) ?? { isOn: false, plainSeq: 0 };
     const held = summary?.message ? [...log.events, summary.message] : log.events;
-    if (isOn || !held.some((event) => event.ciphertext !== undefined && event.seq > plainSeq)) return isOn;
+    const isLater = (/** @type {(typeof held)[number]} */ it) => it.ciphertext !== undefined && it.seq > plainSeq;
+    if (isOn || !(settings.encrypted || held.some(isLater))) return isOn;
     this.set(id, { isOn: true, plainSeq }).catch(this.#failed);
     return true;
   }

@@ -37,6 +37,10 @@ pub struct ConversationPreview {
     #[cfg(feature = "v0_4")]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub hidden_until_message: bool,
+    /// From the conversation's settings.
+    #[cfg(feature = "v0_4")]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub encrypted: bool,
 }
 
 /// `badge:get`: returns the number for the app's icon.

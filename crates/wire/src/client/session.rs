@@ -66,6 +66,10 @@ pub struct Welcome {
     #[cfg(feature = "v0_4")]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uploads: Option<UploadRules>,
+    /// `false` if only the back end creates groups with the setting `encrypted`; otherwise absent.
+    #[cfg(feature = "v0_4")]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub users_require_encryption: Option<bool>,
 }
 
 /// What the server accepts as attachments.

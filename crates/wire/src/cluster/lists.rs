@@ -70,6 +70,8 @@ pub struct PreviewRecord {
 pub struct PreviewFields {
     pub title: Option<String>,
     pub hidden_until_message: bool,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub encrypted: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

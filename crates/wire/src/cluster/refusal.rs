@@ -55,6 +55,11 @@ pub enum Refusal {
 }
 
 impl Refusal {
+    /// Of plain content, where the setting `encrypted` is on.
+    pub fn not_encrypted() -> Self {
+        Self::NotAllowed("the conversation requires encryption: it takes no plain text, files or drafts".into())
+    }
+
     /// The error of a command, and of a scheduled or held message, that is refused so.
     pub const fn code(&self) -> ErrorCode {
         match self {

@@ -72,10 +72,10 @@ pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
         name.clear();
     }
     if !conversation.settings.is_empty() {
-        // The `seq` replaces the copies on devices. What a merge has closed stays closed.
-        let continued_in = conversation.continuation();
+        // The `seq` replaces the copies on devices. What a merge has closed stays closed, and encryption stays required.
+        let (continued_in, encrypted) = (conversation.continuation(), conversation.requires_encryption());
         conversation.settings =
-            Open::new(ConversationSettings { seq, continued_in, ..ConversationSettings::default() });
+            Open::new(ConversationSettings { seq, continued_in, encrypted, ..ConversationSettings::default() });
     }
     scene.draft.conversation(conversation.written(id));
     past::write(scene, PastChange::Deleted(seq));

@@ -33,6 +33,7 @@ pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
         Action::Message { body } => {
             scene.conversation.require_open()?;
             allow_writing(scene, append)?;
+            scene.conversation.allow_body(append, append.sender, body)?;
             check_condition(scene, append)?;
             match wait_ms(scene, append) {
                 None => return Ok(Decision::Later),
@@ -52,6 +53,8 @@ pub(super) fn decide(scene: &mut Scene<'_, '_>, append: &Append, payload_hash: i
         // An imported edit says what it said then.
         Action::Edit { message, body } if append.is_imported() => edit(scene, append, *message, body.clone())?,
         Action::Edit { message, body } => {
+            let author = scene.details.target(scene.id, *message).map_or(append.sender, |it| it.sender);
+            scene.conversation.allow_body(append, author, body)?;
             let body = app_data::kept(scene.details.body(scene.id, *message), body);
             edit(scene, append, *message, body)?
         }

@@ -14,6 +14,7 @@ use super::{
     bans,
     commit::{Audience, NewEvent, commit},
     conversation::{Kind, Member},
+    encryption,
     log::{Decision, Scene},
     past,
     rights::{APP, Right},
@@ -83,7 +84,8 @@ fn create(scene: &mut Scene<'_, '_>, append: &Append, name: &str, users: &[UserI
     if members.is_empty() {
         return Err(Refusal::Invalid("a group needs at least one member".into()));
     }
-    let body = GroupBody { name: Some(name.to_owned()), members, ..update::begin(scene, append)? };
+    let first = update::begin(scene, append, members.len() as u64)?;
+    let body = GroupBody { name: Some(name.to_owned()), members, ..first };
     Ok(join(scene, EventKind::Created, body))
 }
 
@@ -138,7 +140,11 @@ fn enter(scene: &mut Scene<'_, '_>, append: &Append) -> Result<NewEvent, Refusal
 }
 
 fn grow(scene: &mut Scene<'_, '_>, members: Vec<GroupMember>) -> Result<NewEvent, Refusal> {
-    if scene.conversation.member_count + members.len() as u64 > GROUP_MEMBERS_MAX {
+    let count = scene.conversation.member_count + members.len() as u64;
+    if scene.conversation.requires_encryption() {
+        encryption::allow_members(count)?;
+    }
+    if count > GROUP_MEMBERS_MAX {
         return Err(Refusal::LimitReached(format!("a group can have at most {GROUP_MEMBERS_MAX} members")));
     }
     let settings_seq = scene.conversation.settings.get().map(|settings| settings.seq);

@@ -100,7 +100,7 @@ pub(super) struct Scene<'a, 'm> {
     /// The time of its event: now, unless it is imported.
     pub at_ms: i64,
     pub fanout_limit: u64,
-    config: ConversationsConfig,
+    pub config: ConversationsConfig,
     owned: &'a mut OwnedSlot,
 }
 

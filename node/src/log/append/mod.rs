@@ -16,6 +16,7 @@ mod details;
 mod direct;
 mod draft;
 mod driver;
+mod encryption;
 mod event;
 mod expiry;
 mod group;

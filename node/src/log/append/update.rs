@@ -10,7 +10,7 @@ use tertulia_wire::{
 use super::{
     commit::{Audience, commit},
     conversation::{Conversation, Kind},
-    direct,
+    direct, encryption,
     event::target,
     expiry::{self, Cause},
     group,
@@ -31,6 +31,13 @@ pub(super) fn decide(
     match scene.conversation.kind {
         Kind::Direct(_) => allow_in_direct(scene.conversation, append, change)?,
         Kind::Group { .. } => allow_in_group(scene.conversation, append, change)?,
+    }
+    match change.settings.as_ref().and_then(|settings| settings.encrypted) {
+        Some(true) => encryption::allow_members(scene.conversation.member_count)?,
+        Some(false) if scene.conversation.requires_encryption() => {
+            return Err(Refusal::NotAllowed("`encrypted` cannot be turned off".into()));
+        }
+        _ => {}
     }
     let opens = direct::open(scene, append);
     let mut before = scene.conversation.settings.value();
@@ -76,7 +83,7 @@ fn allow_settings(append: &Append, change: &SettingsChange) -> Result<(), Refusa
     if append.authority == Authority::Member && change.needs_back_end() {
         return Err(Refusal::NotAllowed(
             "only the app's back end sets `type`, `closed`, `closed_reason`, `title`, `app_data`, `locked` and \
-             `hidden_until_message`"
+             `hidden_until_message`, and `encrypted` after a group's creation"
                 .into(),
         ));
     }
@@ -95,7 +102,7 @@ fn allow_in_direct(conversation: &Conversation, append: &Append, change: &Conver
         (others.retention_days, others.retention_messages) = (None, None);
         (others.r#type, others.closed, others.closed_reason) = (None, None, None);
         (others.title, others.picture_url, others.app_data) = (None, None, None);
-        (others.locked, others.hidden_until_message) = (None, None);
+        (others.locked, others.hidden_until_message, others.encrypted) = (None, None, None);
     }
     if name.is_some() || invite.is_some() || withdraw.is_some() || !others.is_empty() {
         return Err(Refusal::NotAllowed(
@@ -124,9 +131,15 @@ fn allow_in_group(conversation: &Conversation, append: &Append, change: &Convers
 }
 
 /// Gives a new group its settings, and returns their part of its first event.
-pub(super) fn begin(scene: &mut Scene<'_, '_>, append: &Append) -> Result<GroupBody, Refusal> {
+pub(super) fn begin(scene: &mut Scene<'_, '_>, append: &Append, member_count: u64) -> Result<GroupBody, Refusal> {
     let mut change = append.first_settings().cloned().unwrap_or_default();
-    allow_settings(append, &change)?;
+    allow_settings(append, &SettingsChange { encrypted: None, ..change.clone() })?;
+    if change.encrypted == Some(true) {
+        if append.authority == Authority::Member && !scene.config.users_require_encryption {
+            return Err(Refusal::NotAllowed("only the app's back end can require encryption".into()));
+        }
+        encryption::allow_members(member_count)?;
+    }
     change.history = change.history.or(append.terms.get().map(|terms| terms.default_history));
     let mut settings = scene.conversation.settings.value();
     let changed = Vec::from_iter(change.apply(&mut settings).into_iter().map(str::to_owned));

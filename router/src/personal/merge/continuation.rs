@@ -28,6 +28,7 @@ impl Merge<'_> {
             app_data: Some(was.app_data).filter(|it| !it.is_empty()),
             locked: was.locked.then_some(true),
             hidden_until_message: was.hidden_until_message.then_some(true),
+            encrypted: was.encrypted.then_some(true),
             ..SettingsChange::default()
         };
         let has_apps_settings = was.closed || !was.r#type.is_empty() || !given.is_empty();

@@ -160,6 +160,7 @@ impl Core {
             uploads: self.shared.attachments.as_ref().map(crate::attachments::Attachments::rules),
             users_open_direct: (!conversations.users_open_direct).then_some(false),
             users_create_groups: (!conversations.users_create_groups).then_some(false),
+            users_require_encryption: (!conversations.users_require_encryption).then_some(false),
             token_expires_in_ms: Some(identity.expires_in_ms(now.unix_ms)),
             limits: SessionLimits {
                 frame_bytes: limits::CLIENT_FRAME_BYTES as u64,

@@ -1,6 +1,7 @@
 //! Who may talk to whom: `docs/build/direct.md`.
 
 mod app_data;
+mod encrypted;
 mod keyed;
 mod strangers;
 

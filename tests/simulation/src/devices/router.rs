@@ -94,6 +94,7 @@ fn welcome(user: UserId, rev: Rev, slots: SlotCount) -> Welcome {
     Welcome {
         level: None,
         uploads: None,
+        users_require_encryption: None,
         user: Profile::bare(user),
         session_id: SessionId::from_u128(1),
         rev,

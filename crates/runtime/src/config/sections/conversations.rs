@@ -9,12 +9,19 @@ pub struct ConversationsConfig {
     /// If off, users also reach and look up only those with whom they share a conversation.
     pub users_open_direct: bool,
     pub users_create_groups: bool,
+    /// Whether a user can create a group with the setting `encrypted`.
+    pub users_require_encryption: bool,
     /// The setting `history` of a group that is created without it.
     pub history: HistoryAccess,
 }
 
 impl Default for ConversationsConfig {
     fn default() -> Self {
-        Self { users_open_direct: true, users_create_groups: true, history: HistoryAccess::Joined }
+        Self {
+            users_open_direct: true,
+            users_create_groups: true,
+            users_require_encryption: true,
+            history: HistoryAccess::Joined,
+        }
     }
 }

@@ -89,6 +89,8 @@ fn a_reply() -> impl Strategy<Value = Reply> {
             level: None,
             #[cfg(feature = "v0_4")]
             uploads: None,
+            #[cfg(feature = "v0_4")]
+            users_require_encryption: None,
             user,
             session_id: SessionId::from_u128(session),
             rev: Rev::new(rev),
