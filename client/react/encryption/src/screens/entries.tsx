@@ -22,3 +22,8 @@ export const entries: EncryptionScreens["entries"] = (subject, { texts, overlay 
   const isOffered = subject.type === "details" && subject.conversation.isActive;
   return isOffered ? [entry("encryption", "lock", <About conversationId={subject.conversation.id} />)] : [];
 };
+
+export const groupOption: EncryptionScreens["groupOption"] = (texts) => {
+  const { text } = wordsOf(texts);
+  return { label: text("require"), detail: text("requireHint") };
+};

@@ -11,6 +11,8 @@ import type { Words } from "./words/context";
 export interface EncryptionScreens {
   /** Above the messages of an encrypted chat. */
   Notice: ComponentType<{ chat: ConversationInfo; hasMissingKeys: boolean }>;
+  /** The words of the checkbox with which a new group requires encryption. */
+  groupOption(texts: Words): { label: string; detail: string };
   /** More entries for a menu. */
   entries(subject: MenuSubject, context: { texts: Words; overlay: Overlay }): MenuEntry[];
 }

@@ -2,6 +2,7 @@ import { useState } from "react";
 import { useClient, useClientValue } from "tertulia-react";
 
 import { NAME_MAX, checkedName } from "../details/names";
+import { useEncryption } from "../encryption";
 import { useDialogs } from "../ui/dialogs";
 import { IconDisc, ListItem } from "../ui/ListItem";
 import { useBackButton } from "../ui/overlay";
@@ -19,6 +20,7 @@ export interface NewConversationProps {
 export function NewConversation({ onOpen, onBack }: NewConversationProps) {
   const [t, client, { ask, attempt }] = [useTexts(), useClient(), useDialogs()];
   const [opensDirect, createsGroups] = useClientValue(({ features }) => [features.opensDirect, features.createsGroups]);
+  const { screens: encryption } = useEncryption();
   const [wantsGroup, setWantsGroup] = useState(false);
   useBackButton(wantsGroup, () => setWantsGroup(false));
   const askForName = (userIds: string[]) =>
@@ -27,8 +29,9 @@ export function NewConversation({ onOpen, onBack }: NewConversationProps) {
       hint: namesOf(client, t, userIds),
       action: t.create,
       field: { label: t.groupName, maxLength: NAME_MAX },
-      async run(name) {
-        const { id } = await client.groups.create(checkedName(name), userIds);
+      option: client.features.createsEncrypted ? encryption?.groupOption(t) : undefined,
+      async run(name, encrypted) {
+        const { id } = await client.groups.create(checkedName(name), userIds, encrypted ? { encrypted } : undefined);
         setWantsGroup(false);
         onOpen(id);
       },

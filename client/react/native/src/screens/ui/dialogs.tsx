@@ -34,13 +34,16 @@ interface Question {
   action: string;
   /** Without one, it only asks for confirmation. */
   field?: { label: string; value?: string; maxLength: number; isOptional?: boolean; isNumber?: boolean };
-  run: (text: string) => unknown;
+  /** A checkbox below the field. */
+  option?: { label: string; detail: string };
+  run: (text: string, isChecked: boolean) => unknown;
 }
 
 /** Stays open until its action has worked, so that nothing typed is lost. */
-function Ask({ title, hint, action, field, run }: Question) {
+function Ask({ title, hint, action, field, option, run }: Question) {
   const [t, overlay] = [useTexts(), useOverlay()];
   const [text, setText] = useState(field?.value ?? "");
+  const [isChecked, setChecked] = useState(false);
   const [isBusy, setBusy] = useState(false);
   const [error, setError] = useState<unknown>(null);
   const disabled = isBusy || (field && !field.isOptional && !text.trim());
@@ -48,7 +51,7 @@ function Ask({ title, hint, action, field, run }: Question) {
     if (disabled) return;
     setBusy(true);
     try {
-      await run(text.trim());
+      await run(text.trim(), isChecked);
       overlay.close(title);
     } catch (thrown) {
       setError(thrown);
@@ -69,6 +72,11 @@ function Ask({ title, hint, action, field, run }: Question) {
             onChangeText={setText}
             onSubmitEditing={submit}
           />
+        )}
+        {option && (
+          <View style={{ marginHorizontal: -16 }}>
+            <ListItem {...option} isChecked={isChecked} onPress={() => setChecked(!isChecked)} />
+          </View>
         )}
         {!!error && (
           <Text role="alert" size="small" tone="bad">
