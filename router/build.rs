@@ -15,10 +15,13 @@ const PAGES: [&str; 2] = ["../web/chat", "../web/desk"];
 /// Entry points of the client that the chat page does not import.
 const NOT_IMPORTED: [&str; 4] =
     ["tertulia-client/files", "tertulia-client/push", "tertulia-client/sqlite", "tertulia-client/views"];
+/// How the encryption imports the client, and how a browser finds it.
+const CLIENT_IMPORTS: [&str; 2] = [r#"from "tertulia-client";"#, r#"from "/tertulia-client/index.js";"#];
 
 fn main() -> io::Result<()> {
-    // The chat page has the client as a link.
+    // The chat page has these as links.
     println!("cargo::rerun-if-changed=../client/typescript/src");
+    println!("cargo::rerun-if-changed=../client/web-encryption/src");
     let mut files = Vec::new();
     for page in PAGES {
         println!("cargo::rerun-if-changed={page}");
@@ -30,7 +33,9 @@ fn main() -> io::Result<()> {
         let path = file.strip_prefix(WEB).expect("it was found there").to_string_lossy();
         let mut bytes = fs::read(file)?;
         if (path.ends_with(".js") || path.ends_with(".css")) && !path.starts_with("chat/vendor/") {
-            bytes = stripped(&String::from_utf8_lossy(&bytes)).into_bytes();
+            // An import map would need an inline script, which the page's policy forbids.
+            let source = String::from_utf8_lossy(&bytes).replace(CLIENT_IMPORTS[0], CLIENT_IMPORTS[1]);
+            bytes = stripped(&source).into_bytes();
         }
         let mut gzip = GzEncoder::new(Vec::new(), Compression::best());
         gzip.write_all(&bytes)?;

@@ -23,6 +23,8 @@ VENDORED = {
     "uc.micro": "client/typescript/src/text/vendor/uc.micro.js",
     "unicode-emoji-json": "web/chat/vendor/emoji.js",
 }
+# Not in the workspace. The router has it as WebAssembly, for the chat page.
+ENGINE, ENGINE_MANIFEST = "tertulia-vodozemac", "--manifest-path=client/web-encryption/wasm/Cargo.toml"
 RULE = "=" * 79
 
 MIT = """\
@@ -51,10 +53,11 @@ def run(*command):
 def linked_crates(packages):
     """Cargo's metadata of each linked crate, ours included."""
     selection = [word if word.startswith("--") else f"--package={word}" for word in packages]
-    tree = run("cargo", "tree", "--locked", "--quiet", "--edges=normal,no-proc-macro", "--prefix=none", *selection)
+    options = ["--locked", "--quiet", *([ENGINE_MANIFEST] if ENGINE in packages else [])]
+    tree = run("cargo", "tree", *options, "--edges=normal,no-proc-macro", "--prefix=none", *selection)
     linked = {tuple(line.split()[:2]) for line in tree.splitlines() if line}
     host = re.search(r"^host: (.*)$", run("rustc", "-vV"), re.MULTILINE)[1]
-    metadata = json.loads(run("cargo", "metadata", "--locked", "--quiet", "--format-version=1", f"--filter-platform={host}"))
+    metadata = json.loads(run("cargo", "metadata", *options, "--format-version=1", f"--filter-platform={host}"))
     known = {(crate["name"], "v" + crate["version"]): crate for crate in metadata["packages"]}
     return [known[crate] for crate in sorted(linked)]
 
@@ -86,13 +89,16 @@ def standard_text(crate):
 
 def main(list_file, notices_file, *packages):
     crates = linked_crates(packages)
+    has_router = any(crate["name"] == "tertulia-router" for crate in crates)
+    if has_router:
+        crates = list({(crate["name"], crate["version"]): crate for crate in crates + linked_crates([ENGINE])}.values())
     rust = run("rustc", "--version").split()[1]
     rows = [(crate["name"], crate["version"], crate["license"]) for crate in crates]
     rows.append(("Rust standard library", rust, "MIT OR Apache-2.0"))
     texts = [(f"Rust standard library {rust}", f"Copyright (c) The Rust Project Contributors\n\n{MIT}")]
     for crate in (crate for crate in crates if crate["source"]):
         texts += [(f"{crate['name']} {crate['version']}", text) for text in list(licence_texts(crate)) or [standard_text(crate)]]
-    if any(crate["name"] == "tertulia-router" for crate in crates):
+    if has_router:
         locked = json.loads((ROOT / "web/package-lock.json").read_text())["packages"]
         for name, path in VENDORED.items():
             package = locked[f"node_modules/{name}"]

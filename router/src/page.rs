@@ -71,8 +71,9 @@ fn serve<S: Clone + Send + Sync + 'static>(
 fn policy(file_origins: &[String]) -> HeaderValue {
     let files = file_origins.join(" ");
     let policy = format!(
-        "default-src 'self'; connect-src 'self' ws: wss: {files}; img-src 'self' data: blob: {files}; \
-         media-src 'self' {files}; object-src 'none'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
+        "default-src 'self'; script-src 'self' 'wasm-unsafe-eval'; connect-src 'self' ws: wss: {files}; \
+         img-src 'self' data: blob: {files}; media-src 'self' blob: {files}; object-src 'none'; base-uri 'none'; \
+         form-action 'self'; frame-ancestors 'none'"
     );
     HeaderValue::from_str(&policy).expect("origins are written in visible ASCII")
 }
@@ -122,25 +123,29 @@ mod tests {
     }
 
     /// Only `import()` loads these. `tests/browser/app.test.mjs` weighs the first load in a browser.
-    const ON_DEMAND: [&str; 6] = [
+    const ON_DEMAND: [&str; 8] = [
         "chat/samples/",
         "chat/vendor/emoji.js",
         "chat/view/emoji-picker.js",
+        "chat/view/encryption-dialog.js",
         "chat/view/reactors-dialog.js",
         "chat/view/report-dialog.js",
+        "chat/view/settings-dialog.js",
         "chat/view/timer-dialog.js",
     ];
+    /// Only a browser in which the user has turned encryption on loads these.
+    const ENCRYPTION: [&str; 3] = ["chat/model/encryption.js", "chat/tertulia-encryption/", "chat/vendor/vodozemac"];
 
     #[test]
     fn the_first_load_is_below_150_kilobytes_compressed() {
         let (later, first): (Vec<_>, Vec<_>) = FILES
             .iter()
-            .filter(|file| !file.is_of_desk())
+            .filter(|file| !file.is_of_desk() && !ENCRYPTION.iter().any(|start| file.path.starts_with(start)))
             .partition(|file| ON_DEMAND.iter().any(|start| file.path.starts_with(start)));
         assert!(first.iter().any(|file| file.path == "chat/tertulia-client/index.js"));
         let [first, later] = [first, later].map(|files| files.iter().map(|file| file.gzip.len()).sum::<usize>());
         assert!(first < 150_000, "{first} bytes");
-        assert!(later < 25_000, "{later} bytes on demand");
+        assert!(later < 30_000, "{later} bytes on demand");
     }
 
     #[test]

@@ -237,6 +237,11 @@ use_wasm_toolchain() {
     PATH=$to/bin:$PATH
 }
 
+# Prints flags for rustc. Without them, the messages of panics have the folders that this machine keeps crates in.
+without_local_paths() {
+    printf -- '--remap-path-prefix=%s=crates ' "${CARGO_HOME:-$HOME/.cargo}"/registry/src/*
+}
+
 fetch_wasm_toolchain() {
     rm -rf "$2"
     micromamba create --quiet --yes --prefix "$2" -c conda-forge "rust=$1" "rust-std-wasm32-unknown-unknown=$1" >/dev/null ||

@@ -1,6 +1,6 @@
 // Entry point: shows the sign-in, or puts the chat together for the user who is signed in.
 
-import { AppAccounts, DevAccounts, NoSignIn, Session } from "./model/accounts.js";
+import { AppAccounts, DevAccounts, NoSignIn, Session, encryptionFlag } from "./model/accounts.js";
 import { Drafts } from "./model/drafts.js";
 import { Files } from "./model/files.js";
 import { notifyOfMessages } from "./model/notifications.js";
@@ -32,12 +32,25 @@ function showSignIn(message = "") {
   devAccounts.idOf("a").catch((error) => error instanceof NoSignIn && view.replaceWith(signInView(message)));
 }
 
+/** If it fails, encrypted conversations are read-only. */
+function openEncryption(/** @type {string} */ userId) {
+  return import("./model/encryption.js")
+    .then(({ PageEncryption }) => PageEncryption.open(userId))
+    .catch(() => void toast("Encryption could not be started. Reload the page to try again."));
+}
+
 async function showChat(/** @type {import("./model/accounts.js").Account} */ account) {
   const accounts = account.login === "" ? appAccounts : devAccounts;
   const token = accounts.tokensOf(account, () => session.save(account));
+  const userId = account.user.user_id;
+  const flag = encryptionFlag(userId);
+  // The windows share the outbox, so all of them encrypt or none does.
+  onstorage = ({ key }) => key === flag && location.reload();
+  const encryption = localStorage.getItem(flag) ? await openEncryption(userId) : undefined;
   const client = await Client.open({
     url: location.origin,
-    userId: account.user.user_id,
+    userId,
+    encryption: encryption?.device,
     // A new token would undo a sign-out.
     token: (refused) => (refused === "unauthorized" ? null : token(refused)),
     platform: "web",
@@ -52,17 +65,21 @@ async function showChat(/** @type {import("./model/accounts.js").Account} */ acc
   /** @type {App} */
   const app = {
     client,
+    encryption,
     files,
     preferences,
     isDevelopment: accounts === devAccounts,
     drafts: new Drafts(client, sessionStorage),
     people: new People(client, accounts),
-    uploads: new Uploads(files, client),
+    uploads: new Uploads(files, client, encryption),
     go: (conversation, place) => view.go(hashOf(conversation?.id, place)),
   };
   const signOut = async (message = "") => {
     view.close();
+    // A sign-in that has only ended keeps its keys.
+    if (encryption && !message) await client.signOutAndWipe().finally(() => localStorage.removeItem(flag));
     await client.stop();
+    encryption?.device.close();
     session.clear();
     if (message) return showSignIn(message);
     // Whoever comes next finds no message of this user: neither in the window's storage, nor in a new page's memory.

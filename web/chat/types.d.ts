@@ -4,6 +4,7 @@ type Client = import("./tertulia-client/index.js").Client;
 type Conversation = import("./tertulia-client/index.js").Conversation;
 type ChatEvent = import("./tertulia-client/index.js").Event;
 type Attachment = import("./tertulia-client/index.js").Attachment;
+type MessageFile = import("./tertulia-client/index.js").MessageFile;
 type Content = import("./tertulia-client/index.js").Content;
 type MessageItem = import("./tertulia-client/index.js").MessageItem;
 type TimelineItem = import("./tertulia-client/index.js").TimelineItem;
@@ -15,6 +16,8 @@ type Role = import("./tertulia-client/index.js").Role;
 interface App {
   client: Client;
   drafts: import("./model/drafts.js").Drafts;
+  /** Present if the user has turned it on in this browser. */
+  encryption?: import("./model/encryption.js").PageEncryption;
   files: import("./model/files.js").Files;
   /** Whether the user came by the development sign-in, which the sample people need too. */
   isDevelopment: boolean;

@@ -6,7 +6,14 @@ import { wasmEngine } from "../src/browser.js";
 import { wasm } from "./support/stage.mjs";
 import { runVectors } from "./support/vectors.mjs";
 
+const read = (path) => readFileSync(new URL(path, import.meta.url));
+const vectors = JSON.parse(read("../../vectors/encryption.json"));
+
 test("WebAssembly and WebCrypto give the shared vectors", async () => {
-  const vectors = JSON.parse(readFileSync(new URL("../../vectors/encryption.json", import.meta.url)));
   assert.deepEqual(...(await runVectors(vectors, wasmEngine(wasm))));
+});
+
+test("so does the chat page's copy of the module", async () => {
+  const copy = await WebAssembly.compile(read("../../../web/chat/vendor/vodozemac.wasm"));
+  assert.deepEqual(...(await runVectors(vectors, wasmEngine(copy))));
 });

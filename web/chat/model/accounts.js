@@ -138,3 +138,6 @@ async function request(method, path, body, token) {
   if (!response.ok) throw new Error(`The server answered ${response.status}. Try again in a moment.`);
   return response.json();
 }
+
+/** The key in `localStorage` that is set while the user has encryption in this browser. */
+export const encryptionFlag = (/** @type {string} */ userId) => `tertulia.encrypts.${userId}`;

@@ -74,7 +74,7 @@ export class Files {
 }
 
 /** With its size known, a picture has its place before it has loaded. */
-async function sizeOf(/** @type {File} */ file) {
+export async function sizeOf(/** @type {File} */ file) {
   const bitmap = file.type.startsWith("image/") ? await createImageBitmap(file).catch(() => null) : null;
   if (!bitmap) return {};
   const { width, height } = bitmap;

@@ -5,10 +5,17 @@ import { refusalText } from "../words/refusals.js";
 /** The protocol's limit for one message. */
 export const FILES_MAX = 10;
 
+/** An encrypted file has `described`. @typedef {Attachment & { described?: object }} Uploaded */
+/**
+ * @typedef {object} Uploader
+ * @property {(...file: Parameters<import("./files.js").Files["upload"]>) => Promise<Uploaded>} upload
+ * @property {() => boolean} [isEncrypted]
+ */
+
 export class Upload {
   /** From 0 to 1. */
   progress = 0;
-  /** @type {Attachment | null} once it is done */
+  /** @type {Uploaded | null} once it is done */
   attachment = null;
   /** Why it failed, for people. */
   failure = "";
@@ -23,7 +30,7 @@ export class Upload {
 
 /**
  * A message that the user has sent, and whose files are not all uploaded.
- * @typedef {{ text: string, send: (attachments: Attachment[]) => void, failed: () => void }} Waiting
+ * @typedef {{ text: string, send: (files: Content) => void, failed: () => void }} Waiting
  */
 
 /** The files of one composer. */
@@ -36,7 +43,7 @@ export class Tray {
   /** Set by the view that shows it. */
   changed = () => {};
 
-  constructor(/** @type {Pick<import("./files.js").Files, "upload">} */ files) {
+  constructor(/** @type {Uploader} */ files) {
     this.#files = files;
   }
 
@@ -61,7 +68,7 @@ export class Tray {
       Object.assign(upload, change);
       this.changed();
     };
-    update({ progress: 0, failure: "" });
+    update({ progress: 0, failure: "", attachment: null });
     try {
       const options = {
         signal: upload.abort.signal,
@@ -94,9 +101,14 @@ export class Tray {
   }
 
   #sendIfDone() {
-    const attachments = this.uploads.flatMap(({ attachment }) => attachment ?? []);
-    if (!this.waiting || attachments.length < this.uploads.length) return;
-    this.waiting.send(attachments);
+    const done = this.uploads.flatMap(({ attachment }) => attachment ?? []);
+    if (!this.waiting || done.length < this.uploads.length) return;
+    // Encryption may have begun since a file was uploaded.
+    const plain = this.#files.isEncrypted?.() && this.uploads.find((it) => !it.attachment?.described);
+    if (plain) return void this.start(plain);
+    const files = done.flatMap(({ described }) => described ?? []);
+    const attachments = done.map(({ described: _, ...attachment }) => attachment);
+    this.waiting.send({ attachments, ...(files.length > 0 && { files }) });
     for (const upload of this.uploads) this.remove(upload);
   }
 }
@@ -104,14 +116,17 @@ export class Tray {
 export class Uploads {
   #files;
   #client;
+  #encryption;
   /** @type {Map<string, Tray>} */
   #trays = new Map();
 
   /**
    * @param {Pick<import("./files.js").Files, "upload">} files
    * @param {Client} client
+   * @param {App["encryption"]} [encryption]
    */
-  constructor(files, client) {
+  constructor(files, client, encryption) {
+    this.#encryption = encryption;
     this.#files = files;
     this.#client = client;
   }
@@ -128,7 +143,12 @@ export class Uploads {
    */
   trayOf(conversation, thread = "") {
     const id = conversation.id + thread;
-    const tray = this.#trays.get(id) ?? new Tray({ upload: (...file) => this.#upload(conversation, ...file) });
+    const tray =
+      this.#trays.get(id) ??
+      new Tray({
+        upload: (...file) => this.#upload(conversation, ...file),
+        isEncrypted: () => this.#client.isEncrypted(conversation),
+      });
     this.#trays.set(id, tray);
     return tray;
   }
@@ -151,16 +171,18 @@ export class Uploads {
   }
 
   /**
-   * Files are uploaded before their message is sent, so the upload itself must stop in an encrypted conversation.
+   * Files are uploaded before their message is sent, so a plain upload must stop in an encrypted conversation.
    * @param {Conversation} conversation
    * @param {File} file
    * @param {{ signal?: AbortSignal, progress?: (fraction: number) => void }} [options]
    */
   async #upload(conversation, file, { signal, progress } = {}) {
     const client = this.#client;
+    if (this.#encryption && client.isEncrypted(conversation))
+      return this.#encryption.upload(this.#files, file, { signal, progress });
     const abort = new AbortController();
     signal?.addEventListener("abort", () => abort.abort());
-    const unsubscribe = client.on("change", () => client.needsEncryption(conversation) && abort.abort());
+    const unsubscribe = client.on("change", () => client.isEncrypted(conversation) && abort.abort());
     try {
       await client.checkPlaintext(conversation).catch((error) => Promise.reject(new Error(refusalText(error))));
       const attachment = await this.#files.upload(file, { signal: abort.signal, progress });

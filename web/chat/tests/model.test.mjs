@@ -108,9 +108,9 @@ test("a draft that is too long for the server stays in the window", () => {
 
 test("a message waits for its files, and is not sent without one that was removed", async () => {
   const finish = new Map();
-  const tray = new Tray({ upload: ({ name }) => new Promise((resolve) => finish.set(name, () => resolve(name))) });
+  const tray = new Tray({ upload: ({ name }) => new Promise((resolve) => finish.set(name, () => resolve({ name }))) });
   const sent = [];
-  const message = { text: "See the files", send: (attachments) => sent.push(attachments) };
+  const message = { text: "See the files", send: ({ attachments }) => sent.push(attachments.map((it) => it.name)) };
   const finished = (name) => (finish.get(name)(), new Promise(setImmediate));
   tray.add(["a", "b", "c"].map((name) => ({ name, type: "text/plain" })));
   tray.sendWith(message);
@@ -132,7 +132,7 @@ test("no file is uploaded for an encrypted conversation, and its message keeps i
   let [isEncrypted, changed] = [false, () => {}];
   const client = {
     on: (_, listener) => ((changed = listener), () => {}),
-    needsEncryption: () => isEncrypted,
+    isEncrypted: () => isEncrypted,
     checkPlaintext: async () => isEncrypted && Promise.reject({ code: "encrypted" }),
   };
   const signals = [];

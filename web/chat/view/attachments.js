@@ -13,18 +13,23 @@ const PICTURE = /^image\/(avif|gif|jpeg|png|svg\+xml|webp)$/;
 const [RATIO_MIN, RATIO_MAX] = [0.6, 2.5];
 
 /** @typedef {(() => Promise<string>) | null} Link `null` until the message is sent */
+/** @typedef {Omit<MessageFile, "isEncrypted"> & { isEncrypted?: boolean }} ShownFile */
 
 /**
  * A video's thumbnail and a card's picture are attachments too, and are left out.
  * @param {App} app
  * @param {MessageItem} item
  */
-export function attachmentsView({ files }, { event: message, attachments, link: card }) {
-  const views = attachments.flatMap((given, index) => {
-    if (given.thumbnail_of !== undefined || index === card?.picture) return [];
-    const attachment = { ...given, name: withoutControls(given.name) };
-    const link = message && (() => files.link(message, index));
-    return PICTURE.test(attachment.content_type) ? picture(attachment, link) : file(attachment, link);
+export function attachmentsView({ files, encryption }, item) {
+  const { event: message, link: card } = item;
+  /** @type {ShownFile[]} */
+  const all = item.isEncrypted ? (item.files ?? []) : item.attachments.map((it, index) => ({ ...it, index }));
+  const views = all.flatMap((given) => {
+    if (given.thumbnail_of !== undefined || given.index === card?.picture) return [];
+    const shown = { ...given, name: withoutControls(given.name) };
+    const link =
+      message && (() => (given.isEncrypted && encryption?.link(message, given)) || files.link(message, given.index));
+    return PICTURE.test(shown.content_type) ? picture(shown, link) : file(shown, link);
   });
   return [...views, card && linkCard(card)];
 }
@@ -40,7 +45,7 @@ function linkCard(/** @type {{ url: string, title: string }} */ { url, title }) 
 
 /**
  * It has its size from the start, and is fetched when it comes into view.
- * @param {Attachment} attachment
+ * @param {ShownFile} attachment
  * @param {Link} link
  */
 function picture(attachment, link) {
@@ -76,14 +81,15 @@ async function view(name, link) {
 }
 
 /**
- * @param {Attachment} attachment
+ * @param {ShownFile} attachment
  * @param {Link} link
  */
-function file({ name, content_type: type, size_bytes: bytes }, link) {
+function file({ name, content_type: type, size_bytes: bytes, isEncrypted }, link) {
   const player = /** @type {"video" | "audio" | undefined} */ (/^(video|audio)\//.exec(type)?.[1]);
   const activate = async () => {
     if (!link) return;
-    if (!player || !h(player).canPlayType(type)) return openTab(link);
+    if (!player || !h(player).canPlayType(type))
+      return isEncrypted ? h("a", { href: await link(), download: name }).click() : openTab(link);
     // Its link expires. The button gets a new one.
     const onerror = () => media.replaceWith(element);
     const media = h(player, { src: await link(), controls: true, autoplay: true, "aria-label": name, onerror });

@@ -18,7 +18,7 @@ import { TrayView } from "./tray.js";
 const CONTENT_BYTES_MAX = 16 * 1024;
 /** A text that nobody continues for so long is not being typed. */
 const TYPING_PAUSE_MS = 5_000;
-const CANNOT_ENCRYPT = "This conversation is end-to-end encrypted. To write here, use an app that has the keys.";
+const CANNOT_ENCRYPT = "This conversation is end-to-end encrypted, and this browser has no keys.";
 
 export class Composer {
   #app;
@@ -31,6 +31,7 @@ export class Composer {
   #about = h("div", { class: "about", testid: "about" });
   #error = errorLine("composer-error");
   #pace = h("p", { class: "pace", testid: "slow-mode" });
+  #lock = h("p", { class: "pace" });
   #withheld = h("div", { class: "withheld", testid: "withheld", hidden: true });
   #notice = h("div", { class: "notice", role: "status", testid: "notice" });
   /** @type {{ kind: "reply" | "edit", event: ChatEvent } | null} */
@@ -79,7 +80,15 @@ export class Composer {
       send,
     );
     const box = h("div", { class: "composer-box" }, this.#mentions.element, this.#about, this.#tray.element, line);
-    this.#form = h("form", { onsubmit: (event) => this.#submit(event) }, this.#error, this.#pace, box, chooser);
+    this.#form = h(
+      "form",
+      { onsubmit: (event) => this.#submit(event) },
+      this.#error,
+      this.#pace,
+      this.#lock,
+      box,
+      chooser,
+    );
     this.element = h("div", { class: "composer" }, this.#form, this.#withheld, this.#notice);
     this.#setMode(null);
   }
@@ -94,13 +103,22 @@ export class Composer {
     redraw(this.#notice, reason, () => [
       reason,
       isBlocked && button({ class: "link", testid: "unblock", onclick: unblock }, "Unblock"),
+      reason === CANNOT_ENCRYPT && this.#encryptionLink("Set up"),
     ]);
+    const isEncrypted = client.isEncrypted(this.#conversation);
+    redraw(this.#lock, isEncrypted, () => [isEncrypted && this.#encryptionLink("End-to-end encrypted")]);
     redraw(this.#pace, slowModeS, () => [
       slowModeS > 0 && `Slow mode: ${durationText(slowModeS)} between your messages`,
     ]);
     this.#form.hidden = reason !== "";
     this.#field.render(this.#options.thread ? "Reply in the thread" : `Message ${title}`);
     if (client.needsEncryption(this.#conversation)) this.#showWithheld();
+  }
+
+  #encryptionLink(/** @type {string} */ text) {
+    const open = async () =>
+      (await import("./encryption-dialog.js")).openEncryptionDialog(this.#app, this.#conversation);
+    return button({ class: "link", onclick: () => attempt(open()) }, text);
   }
 
   /** What was typed before the conversation was known to be encrypted can still be read and copied. */
@@ -181,7 +199,7 @@ export class Composer {
         "span",
         { class: "titles" },
         h("strong", { class: "accent" }, title),
-        h("span", {}, messageText(mode.event)),
+        h("span", {}, messageText(this.#app.encryption?.readable(mode.event) ?? mode.event)),
       );
       return [words, iconButton("Cancel", icons.close, { testid: "cancel-mode", onclick: () => this.#setMode(null) })];
     });
@@ -254,12 +272,11 @@ export class Composer {
       return this.#setMode(null);
     }
     const message = { ...content, reply_to: this.#mode?.event.id, thread: this.#options.thread };
-    const send = (/** @type {Attachment[] | undefined} */ attachments) =>
-      attempt(client.send(this.#conversation, { ...message, attachments }));
+    const send = (/** @type {Content} */ files) => attempt(client.send(this.#conversation, { ...message, ...files }));
     const failed = () =>
       toast(`A file for ${isolated(titleOf(client, this.#conversation))} was not uploaded. Its message waits.`);
     if (hasFiles) tray.sendWith({ text, send, failed });
-    else send(undefined);
+    else send({});
     clearTimeout(this.#typingTimer);
     this.#setMode(null);
     this.#field.clear();

@@ -2,7 +2,7 @@
 
 import { openDialog } from "../ui/dialog.js";
 import { h, setText } from "../ui/dom.js";
-import { errorLine, field } from "../ui/fields.js";
+import { errorLine, field, setting, toggle } from "../ui/fields.js";
 import { refusalText } from "../words/refusals.js";
 import { PeopleInput } from "./people-input.js";
 
@@ -21,13 +21,19 @@ export const nameInput = (/** @type {string} */ testid) =>
 export function openGroupDialog(/** @type {App} */ app) {
   const name = nameInput("group-name");
   const people = new PeopleInput(app, { label: "Members", testid: "group-member" });
+  const encrypts = toggle(false, () => {});
+  const option = app.encryption && app.client.features.createsEncrypted && setting("Require encryption", encrypts);
   const error = errorLine();
   const onsubmit = async (/** @type {Event} */ event) => {
     event.preventDefault();
     const userIds = people.take();
     if (!userIds) return;
     try {
-      const group = await app.client.groups.create(name.value.trim(), userIds);
+      const group = await app.client.groups.create(
+        name.value.trim(),
+        userIds,
+        encrypts.checked ? { encrypted: true } : undefined,
+      );
       dialog.close();
       app.go(group);
     } catch (refusal) {
@@ -35,7 +41,15 @@ export function openGroupDialog(/** @type {App} */ app) {
     }
   };
   const create = h("button", { class: "primary", testid: "group-create" }, "Create group");
-  const form = h("form", { class: "form", onsubmit }, field("Name of the group", name), people.element, error, create);
+  const form = h(
+    "form",
+    { class: "form", onsubmit },
+    field("Name of the group", name),
+    people.element,
+    option,
+    error,
+    create,
+  );
   const dialog = openDialog({ title: "New group", testid: "group-dialog" }, form);
   name.focus();
 }

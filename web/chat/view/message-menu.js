@@ -50,13 +50,15 @@ export function openMessageMenu(surroundings, item, anchor) {
     !item.isEncrypted && menuItem("Forward", icons.forward, forward),
     may(conversation, "pin") && menuItem(pinned ? "Unpin" : "Pin", icons.pin, pin),
     composer &&
-      isEditable(event, client.userId, client.user.former_ids) &&
+      (isEditable(event, client.userId, client.user.former_ids) || (mine && item.decryptState === "decrypted")) &&
       menuItem("Edit", icons.pencil, () => composer.edit(event), { testid: "menu-edit" }),
     (mine ? conversation.isActive : conversation.mayAs("admin")) &&
       menuItem("Delete", icons.trash, () => askToErase(surroundings, event), { danger: true, testid: "menu-delete" }),
     !mine &&
       !item.fromApp &&
-      reportItem(client, "Report this message", { conversation_id: conversation.id, message_id: event.id }),
+      reportItem(client, "Report this message", { conversation_id: conversation.id, message_id: event.id }, () =>
+        app.encryption?.device.disclosure(event),
+      ),
     readers.length > 0 &&
       h(
         "p",
@@ -79,9 +81,16 @@ export function openReactionMenu(surroundings, item, anchor) {
  * @param {Client} client
  * @param {string} title
  * @param {import("../tertulia-client/index.js").ReportTarget} target
+ * @param {() => Promise<object | null> | undefined} [disclose] what proves the content of an encrypted message
  */
-export function reportItem(client, title, target) {
-  const open = async () => (await import("./report-dialog.js")).openReportDialog(client, title, target);
+export function reportItem(client, title, target, disclose) {
+  const open = async () => {
+    const disclosure = await disclose?.();
+    (await import("./report-dialog.js")).openReportDialog(client, title, {
+      ...target,
+      ...(disclosure && { disclosure }),
+    });
+  };
   return menuItem(title, icons.flag, () => attempt(open()), { danger: true, testid: "menu-report" });
 }
 

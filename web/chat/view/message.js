@@ -17,7 +17,12 @@ import { markupView } from "./markup.js";
 import { openMessageMenu, openReactionMenu, toggleReaction } from "./message-menu.js";
 import { tick } from "./tick.js";
 
-const ENCRYPTED = "Encrypted message: open it in an app that has the keys";
+/** @type {Record<string, string>} by the state of an encrypted message that cannot be read */
+const UNREADABLE = {
+  waiting: "Encrypted message",
+  key_missing: "Encrypted message: this browser has no key for it",
+  failed: "This message cannot be decrypted",
+};
 
 let count = 0;
 
@@ -132,7 +137,7 @@ export class MessageView {
     const { app, reveal } = this.#in;
     const from = event?.forwarded_from && nameOf(app.client, event.forwarded_from.sender_id);
     const [who, what] = quote?.event
-      ? [nameOf(app.client, quote.event.sender_id), messageText(quote.event)]
+      ? [nameOf(app.client, quote.event.sender_id), messageText(app.encryption?.readable(quote.event) ?? quote.event)]
       : ["", "An earlier message"];
     redraw(this.#origin, [from, quote?.id, who, what], () => [
       from && h("p", { class: "forwarded" }, icons.forward(), h("span", {}, `Forwarded from ${isolated(from)}`)),
@@ -148,8 +153,8 @@ export class MessageView {
 
   #drawContent(/** @type {MessageItem} */ item) {
     const { app } = this.#in;
-    const { event, text, attachments } = item;
-    const placeholder = item.isDeleted ? messageText(item) : item.isEncrypted && ENCRYPTED;
+    const { event, text, attachments, decryptState = "key_missing" } = item;
+    const placeholder = item.isDeleted ? messageText(item) : item.isEncrypted && UNREADABLE[decryptState];
     const mentioned = [
       ...(event?.mentions ?? []).map((id) => nameOf(app.client, id)),
       ...(event?.mentions_all ? ["all"] : []),
@@ -157,17 +162,20 @@ export class MessageView {
     redraw(this.#text, [placeholder, text, mentioned], () =>
       placeholder ? [h("i", {}, placeholder)] : markupView(parse(text ?? "", { mentions: mentioned })),
     );
-    redraw(this.#files, [event?.id, attachments.map(({ key }) => key), item.link], () => attachmentsView(app, item));
+    redraw(this.#files, [event?.id, decryptState, attachments.map(({ key }) => key), item.link], () =>
+      attachmentsView(app, item),
+    );
     const isAlone = !placeholder && this.#files.hidden && this.#origin.hidden;
     this.#bubble.classList.toggle("lone-emoji", Boolean(isAlone && text && isLoneEmoji(text)));
     const endsInProse = this.#text.lastChild?.nodeName === "P" && !hasRightToLeft(text ?? "");
     this.#bubble.classList.toggle("tucked", endsInProse && !this.#bubble.matches(".lone-emoji"));
   }
 
-  #drawMeta(/** @type {MessageItem} */ { event, atMs, progress, isEdited, isDeleted, isStreaming }) {
+  #drawMeta(/** @type {MessageItem} */ { event, atMs, progress, isEdited, isDeleted, isStreaming, lacksEncryption }) {
     const pinned = event !== null && isPinned(this.#in.conversation, event);
     const timer = event?.timer && `Disappears after ${durationText(event.timer.after_s)}`;
-    redraw(this.#meta, [atMs, progress, isEdited, isDeleted, pinned, timer], () => [
+    redraw(this.#meta, [atMs, progress, isEdited, isDeleted, pinned, timer, lacksEncryption], () => [
+      lacksEncryption && h("span", {}, "not encrypted"),
       timer && h("span", { role: "img", "aria-label": timer, title: timer, testid: "timer" }, icons.timer()),
       pinned && h("span", { role: "img", "aria-label": "Pinned", title: "Pinned" }, icons.pin()),
       isEdited && !isDeleted && h("span", {}, "edited"),

@@ -50,7 +50,9 @@ export function openReportDialog(client, title, target) {
       send.disabled = false;
     }
   };
-  const shared = target.message_id ? "this message and a few around it" : "the newest messages here";
+  const message =
+    "disclosure" in target ? "this message, decrypted, and its files" : "this message and a few around it";
+  const shared = target.message_id ? message : "the newest messages here";
   const dialog = openDialog(
     { title, testid: "report-dialog" },
     h("p", {}, `Moderators will see ${shared}. Nobody else is told.`),

@@ -2,33 +2,43 @@
 
 import { canNotify } from "../model/notifications.js";
 import { toast } from "../ui/announce.js";
-import { openDialog } from "../ui/dialog.js";
+import { confirmed, openDialog } from "../ui/dialog.js";
 import { button, h, setText } from "../ui/dom.js";
 import { errorLine, field, select, setting, toggle } from "../ui/fields.js";
 import * as icons from "../ui/icons.js";
 import { refusalText } from "../words/refusals.js";
+import { openEncryptionDialog } from "./encryption-dialog.js";
 import { nameInput } from "./group-dialog.js";
 
 /**
  * @param {App} app
  * @param {() => void} signOut
  */
-export function openSettingsDialog({ client, preferences }, signOut) {
+export function openSettingsDialog(app, signOut) {
+  const { client, preferences } = app;
+  const warning = {
+    title: "Sign out?",
+    text: "This browser's keys are erased. To read encrypted messages here again, you need your recovery key.",
+    action: "Sign out",
+  };
+  const leaving = (/** @type {() => void} */ leave) => () => (app.encryption ? confirmed(warning, leave) : leave());
   const out = button(
-    { class: "menu-item danger", testid: "sign-out", onclick: () => signOut() },
+    { class: "menu-item danger", testid: "sign-out", onclick: leaving(signOut) },
     icons.signOut(),
     "Sign out",
   );
   const error = errorLine();
-  const onclick = () =>
+  const onclick = leaving(() =>
     client.signOut("everywhere").then(
       () => signOut(),
       (it) => setText(error, refusalText(it)),
-    );
+    ),
+  );
   openDialog(
     { title: "Settings", testid: "settings-dialog" },
     profileSection(client),
     browserSection(preferences),
+    button({ class: "menu-item", onclick: () => openEncryptionDialog(app) }, icons.lock(), "End-to-end encryption"),
     out,
     button({ class: "menu-item danger", testid: "sign-out-all", onclick }, icons.signOut(), "Sign out everywhere"),
     error,

@@ -1,6 +1,7 @@
 // The side of the page: the user, the search, and the conversations or their archive.
 
 import { shelves } from "../model/listing.js";
+import { attempt } from "../ui/announce.js";
 import { avatar, setAvatar } from "../ui/avatar.js";
 import { button, h, iconButton, redraw, setText } from "../ui/dom.js";
 import * as icons from "../ui/icons.js";
@@ -8,7 +9,6 @@ import { nameOf } from "../words/names.js";
 import { ConversationList } from "./conversation-list.js";
 import { openGroupDialog } from "./group-dialog.js";
 import { openPalette } from "./palette.js";
-import { openSettingsDialog } from "./settings-dialog.js";
 
 const STATES = { online: "Online", connecting: "Connecting…", offline: "Offline" };
 
@@ -39,13 +39,14 @@ export class Sidebar {
       testid: "new-group",
       onclick: () => openGroupDialog(app),
     });
+    const openSettings = async () => (await import("./settings-dialog.js")).openSettingsDialog(app, signOut);
     const bar = h(
       "div",
       { class: "bar" },
       this.#avatar,
       h("div", { class: "titles" }, this.#name, this.#connection),
       this.#newGroup,
-      iconButton("Settings", icons.sliders, { testid: "settings", onclick: () => openSettingsDialog(app, signOut) }),
+      iconButton("Settings", icons.sliders, { testid: "settings", onclick: () => attempt(openSettings()) }),
     );
     this.element = h(
       "nav",

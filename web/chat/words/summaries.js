@@ -23,11 +23,12 @@ export function sizeText(/** @type {number} */ bytes) {
 export function messageText(/** @type {Partial<ChatEvent> & Partial<MessageItem>} */ message) {
   if (message.isDeleted || message.deleted_at_ms)
     return (message.event ?? message).timer ? "Message disappeared" : "Message deleted";
-  if (message.isEncrypted || message.ciphertext) return "Encrypted message";
+  const isDecrypted = message.decryptState === "decrypted";
+  if (!isDecrypted && (message.isEncrypted || message.ciphertext)) return "Encrypted message";
   const text = message.text ?? message.content;
   if (text) return cut(plainText(text));
   if (message.link) return cut(message.link.title);
-  const [attachment] = message.attachments ?? [];
+  const [attachment] = (isDecrypted ? message.files : message.attachments) ?? [];
   if (!attachment) return "";
   return `${attachment.content_type.startsWith("image/") ? "Picture" : "File"}: ${attachment.name}`;
 }

@@ -65,10 +65,19 @@ async fn unexpected_errors(page: &Page) -> Vec<String> {
 
 #[tokio::test]
 async fn the_tests_of_tests_browser_pass() {
+    run_tests("chat.test.mjs").await;
+}
+
+#[tokio::test]
+async fn the_tests_of_its_encryption_pass() {
+    run_tests("chat-encryption.test.mjs").await;
+}
+
+async fn run_tests(file: &str) {
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).slots(16).with_bucket();
     let cluster = builder.set("search.people", true).set("limits.enabled", false).patient().start().await;
     cluster.wait_for_level().await;
-    browser::run_tests("chat.test.mjs", &[("TERTULIA_URL", &cluster.router_url(1))]).await;
+    browser::run_tests(file, &[("TERTULIA_URL", &cluster.router_url(1))]).await;
     cluster.assert_no_errors();
 }
 
@@ -191,7 +200,7 @@ async fn an_encrypted_message_has_its_place_in_the_page_which_has_no_keys() {
     bruno.try_send(sealed).await.expect("an ack");
     bruno.send(to, "t2", "and one in the open").await;
     open(&ana, "bruno").await;
-    shows(&ana, &["Encrypted message: open it in an app that has the keys", "and one in the open"]).await;
+    shows(&ana, &["Encrypted message: this browser has no key for it", "and one in the open"]).await;
     ana.screenshot(&picture("page-encrypted.png")).await;
     assert_eq!(unexpected_errors(&ana).await, Vec::<String>::new());
 }
