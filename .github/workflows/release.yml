@@ -71,7 +71,10 @@ jobs:
         with: {persist-credentials: false}
       - uses: actions/setup-node@53b83947a5a98c8d113130e565377fae1a50d02f # v6.3.0
         with: {node-version: 20, package-manager-cache: false}
-      - run: node scripts/pack-npm.mjs
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476
+        with: {init-shell: none, generate-run-shell: false}
+      - run: scripts/phone-encryption
+      - run: node scripts/pack-npm.mjs npm encryption
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with: {name: packages-npm, path: target/packages/tertulia*, overwrite: true, if-no-files-found: error}
 

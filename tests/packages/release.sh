@@ -68,10 +68,10 @@ listens "$npm_config_registry"
 GITHUB_SERVER_URL=https://git.example GITHUB_REPOSITORY=owner/chat node "$CHECKOUT/scripts/pack-npm.mjs" --out packages npm
 refuses "there is no $PWD/packages/tertulia-react-$VERSION.tgz" release npm
 # Only their manifests, because compiling them writes to the checkout. The mobile guide's test packs the real ones.
-(cd packages && npm pack --silent --offline --ignore-scripts "$CHECKOUT"/client/react/{hooks,native})
+(cd packages && npm pack --silent --offline --ignore-scripts "$CHECKOUT"/client/{react/{hooks,native,encryption},web-encryption})
 refuses "the first upload fails" release npm
 prints "tertulia-backend@$VERSION is already published" release npm
-equal 4 "$(release npm | grep -c 'already published')"
+equal 6 "$(release npm | grep -c 'already published')"
 equal git+https://git.example/owner/chat.git "$(npm view tertulia-client repository.url)"
 
 step "the GitHub release"
