@@ -51,10 +51,15 @@ test("a group requires encryption, and another browser reads it with the recover
   await choose(other, "A secret", "Reply");
   await write(other, "Understood");
   await page.getByTestId("quote").getByText("A secret").waitFor();
+  await page.getByText("Bruno: Understood").nth(1).waitFor({ state: "attached" });
   await see(page, "encrypted-chat");
   await page.reload();
   await messageWith(page, "Understood").waitFor();
   assert.equal(await page.getByTestId("composer").inputValue(), "A secret draft");
+  await press(page, "Search in this conversation");
+  await page.getByTestId("search-text").fill("secret");
+  await page.getByText("This conversation is encrypted").waitFor();
+  await page.keyboard.press("Escape");
   assert.deepEqual(
     [sent.some((it) => it?.includes("ciphertext")), sent.filter((it) => it?.includes("secret"))],
     [true, []],

@@ -96,7 +96,9 @@ test("the setting `encrypted` turns encryption on for good, also for a text that
   await bea.client.send(conversation, "secret");
   const settings = { seq: 2, key: "order-17", encrypted: true };
   stage.server.commit(held, APP_ID, { kind: "updated", settings });
-  conversation.applySettings(settings);
+  stage.server.intercept = (type) =>
+    type === "conversation:get" ? { reply: ["conversation", { settings }] } : undefined;
+  conversation.settingsSeq = settings.seq;
   bea.client.start();
   await eventually("the message", () => held.events.length === 3);
   assert.deepEqual([held.events[2].content, await ana.read(held.events[2])], [undefined, "secret"]);

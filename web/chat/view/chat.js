@@ -144,9 +144,11 @@ export class ChatView {
    * @param {ChatEvent} message
    * @param {Conversation} conversation
    */
-  #arrived(message, conversation) {
-    const { client } = this.#app;
-    if (conversation === client.shown) announce(`${nameOf(client, message.sender_id)}: ${messageText(message)}`);
+  async #arrived(message, conversation) {
+    const { client, encryption } = this.#app;
+    if (conversation !== client.shown) return;
+    await encryption?.device.decrypt(message).catch(() => {});
+    announce(`${nameOf(client, message.sender_id)}: ${messageText(encryption?.readable(message) ?? message)}`);
   }
 
   #cameIntoView() {

@@ -144,10 +144,13 @@ class Palette {
    */
   async #findMessages(found, text, cursor) {
     if (!/[\p{L}\p{N}]/u.test(text)) return;
+    const { within } = this.#mode;
+    // The words would show the server what the conversation is about.
+    if (within && this.#app.client.isEncrypted(within)) throw new Error("This conversation is encrypted");
     const earlier = found.messages;
     for (let tries = 1; found === this.#found && this.#dialog.open; tries++) {
       const page = await this.#app.client.search.messages(text, {
-        conversation: this.#mode.within,
+        conversation: within,
         limit: HITS,
         cursor,
       });

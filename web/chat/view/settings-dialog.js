@@ -18,7 +18,7 @@ export function openSettingsDialog(app, signOut) {
   const { client, preferences } = app;
   const warning = {
     title: "Sign out?",
-    text: "This browser's keys are erased. To read encrypted messages here again, you need your recovery key.",
+    text: "This browser's keys and unsent messages are erased. Without a recovery key or another device, you can never read your encrypted messages again. Create one under “End-to-end encryption”.",
     action: "Sign out",
   };
   const leaving = (/** @type {() => void} */ leave) => () => (app.encryption ? confirmed(warning, leave) : leave());

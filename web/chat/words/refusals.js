@@ -15,6 +15,7 @@ const TEXTS = {
   no_change: "That is already so.",
   too_large: "It is too long.",
   encrypted: "This conversation is encrypted, and this page cannot encrypt.",
+  keys_lost: "This browser's keys were erased. Reload the page.",
   wrong_recovery_key: "That is not your recovery key.",
   rate_limited: "That was too much at once. Try again in a moment.",
   lost: "There is no connection. Try again when it is back.",

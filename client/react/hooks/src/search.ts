@@ -60,8 +60,11 @@ function searching(client: Client, text: string, id?: string) {
 
   async function nextPage() {
     const options = { conversation: id ? { id } : undefined, cursor };
+    const within = id ? client.conversation(id) : undefined;
+    // The words would show the server what the conversation is about.
+    const isSecret = !cursor && client.search.hasLocal && within && client.isEncrypted(within);
     try {
-      if (source === "server") {
+      if (source === "server" && !isSecret) {
         const page = await client.search.messages(text, options);
         if (!cursor && client.search.hasLocal) encrypted = await encryptedHits(options);
         return page;

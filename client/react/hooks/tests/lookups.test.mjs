@@ -34,6 +34,17 @@ test("search pages on the server, drops what is deleted, and uses the device off
   assert.deepEqual(await found(), ["device", 1]);
 });
 
+test("the words of a search in an encrypted conversation stay on the device", async (t) => {
+  const { server, open, connect } = await stage(t);
+  server.write(ANA, ME, "café");
+  const client = await connect(await open({ storage: sqliteStorage(nodeSqlite(new Database(":memory:"))) }));
+  await until("the conversation", () => client.conversation(DIRECT));
+  client.conversation(DIRECT).applySettings({ seq: 1, encrypted: true });
+  const search = hook(t, client, (text) => useSearch(text, { conversationId: DIRECT, delayMs: 0 }), "café");
+  await until("the answer", () => !search.now.isLoading);
+  assert.deepEqual([search.now.source, server.heardOf("search:messages")], ["device", []]);
+});
+
 test("members, presence, people and blocks", async (t) => {
   const { server, showing, answers, push } = await stage(t);
   server.commit(server.conversation(CONVERSATION, [ME, ANA, BRUNO]), ANA, { content: "group" });

@@ -7,7 +7,8 @@ use std::{
 
 use anyhow::Context as _;
 use tertulia_client::{
-    ClientError, ClientEvent, Connection, Message, MessageId, MessageNo, MessageStatus, SendMessage, Stage,
+    ClientError, ClientEvent, Connection, DecryptState, Message, MessageId, MessageNo, MessageStatus, SendMessage,
+    Stage,
 };
 
 use super::{KEPT, LOOK_EVERY, Misuse, ScriptSession, files, next, print_json, print_line, words};
@@ -55,7 +56,19 @@ pub fn send(account: &AccountArgs, arguments: &SendArgs) -> anyhow::Result<ExitC
         Err(error) => return Err(error.into()),
     };
     client.set_stage(Stage::Foreground);
-    let message = wait(&session, id, changes, Duration::from_secs(arguments.wait.timeout))?;
+    let timeout = Duration::from_secs(arguments.wait.timeout);
+    let mut message = wait(&session, id, changes, timeout)?;
+    // This device may not have known yet that the conversation requires encryption.
+    if (message.status, message.decrypt_state) == (MessageStatus::Failed, DecryptState::NotEncrypted)
+        && session.flush(arguments.wait)
+        && client.conversation(conversation)?.is_some_and(|it| it.settings.encrypted)
+        && let Some(order) = client.order_of(id)?
+    {
+        let changes = client.changes();
+        client.retry(order)?;
+        client.set_stage(Stage::Foreground);
+        message = wait(&session, id, changes, timeout)?;
+    }
     let is_json = arguments.output.json;
     if is_json {
         print_json(&EventLine::of(&message, client.user(), session.names.of(message.sender)))?;

@@ -185,7 +185,11 @@ export class Core {
       reload: () => this.#reloadOutbox(),
       prepare: async (item) => {
         // It would begin a conversation again that was deleted meanwhile.
-        if (this.features.hasAppRules && item.afterSeq && isDirectId(item.conversationId)) await this.inbox.caughtUp();
+        const mayReopen = this.features.hasAppRules && item.afterSeq && isDirectId(item.conversationId);
+        // The conversation may require encryption by now.
+        const isPlain = this.encryption && item.data.content && !item.data.encrypts;
+        if (mayReopen || isPlain) await this.inbox.caughtUp();
+        if (isPlain) await this.settings.current(conversations.ensure(item.conversationId));
         const data = (item.uploads && (await this.files?.uploader.upload(item))) || item.data;
         return this.encryption?.sending(item, data) ?? data;
       },

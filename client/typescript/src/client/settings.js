@@ -28,6 +28,12 @@ export class SettingsLoader {
     if (conversation.hasStaleSettings) this.load();
   }
 
+  /** Resolves once what a preview would have of the settings is known, or cannot be fetched now. */
+  async current(/** @type {Conversation} */ conversation) {
+    const isKnown = conversation.summary || !conversation.hasStaleSettings;
+    if (!isKnown && this.#parts.connection.isOnline) await this.#fetch(conversation);
+  }
+
   async load() {
     if (this.#isLoading) return;
     const { connection, conversations } = this.#parts;

@@ -27,3 +27,5 @@ export const groupOption: EncryptionScreens["groupOption"] = (texts) => {
   const { text } = wordsOf(texts);
   return { label: text("require"), detail: text("requireHint") };
 };
+
+export const signOutHint: EncryptionScreens["signOutHint"] = (texts) => wordsOf(texts).text("signOutHint");

@@ -13,6 +13,8 @@ export interface EncryptionScreens {
   Notice: ComponentType<{ chat: ConversationInfo; hasMissingKeys: boolean }>;
   /** The words of the checkbox with which a new group requires encryption. */
   groupOption(texts: Words): { label: string; detail: string };
+  /** What a user must know before signing out. */
+  signOutHint(texts: Words): string;
   /** More entries for a menu. */
   entries(subject: MenuSubject, context: { texts: Words; overlay: Overlay }): MenuEntry[];
 }

@@ -3,6 +3,7 @@ import { ScrollView } from "react-native";
 import { useClient, useClientValue, useConnection } from "tertulia-react";
 
 import { usePush, useSignOut } from "../../provider/context";
+import { useEncryption } from "../encryption";
 import { UserAvatar } from "../ui/Avatar";
 import { Entries, useDialogs } from "../ui/dialogs";
 import { ListItem } from "../ui/ListItem";
@@ -44,12 +45,13 @@ export function Settings({ onBack, onSignedOut }: SettingsProps) {
   const { attempt, danger, entry, offered } = useDialogs();
   const name = useClientValue(() => nameOf(client, t, client.userId));
   const shares = useClientValue(() => client.user.shares_presence !== false);
+  const warning = `${t.signOutHint} ${useEncryption().screens?.signOutHint(t) ?? ""}`.trim();
   const entries = offered({ type: "settings" }, [
     ["undetermined", "denied", "failed"].includes(status) && {
       ...entry("notifications", "bell", enable),
       detail: status === "failed" ? t.notificationsFailed : undefined,
     },
-    onSignedOut && danger("signOut", "signOut", t.signOutTitle, t.signOutHint, () => signOut().then(onSignedOut)),
+    onSignedOut && danger("signOut", "signOut", t.signOutTitle, warning, () => signOut().then(onSignedOut)),
   ]);
   return (
     <Screen header={<Header title={t.settings} onBack={onBack} />}>
