@@ -28,6 +28,7 @@ NEEDS=(
     'web_encryption' ' encryption::web::'
     'phone_encryption javascript' ' (web::screens|encryption::phones)::'
     'phone_encryption host kotlin' ' encryption::phones::'
+    'phone_encryption ios android' ' encryption::phones::the_example_app'
     'backend' ' clients::backend::| web::mobile::the_provider| app::feed::the_sql_copy| releases::old_clients::'
     'bindings' ' (clients::(bindings|client_guide|five_clients)|operations::packages)::| releases::.*python'
     'schemathesis' ' edge::openapi::'

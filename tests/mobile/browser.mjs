@@ -14,7 +14,7 @@ import { ROOT } from "./commands.mjs";
 const TYPES = { ".html": "text/html", ".js": "text/javascript", ".css": "text/css", ".wasm": "application/wasm" };
 const LOCATION = "40.4168N 3.7038W";
 
-async function serve(test, folder) {
+export async function serve(test, folder) {
   const server = createServer(async (request, response) => {
     const path = new URL(request.url, "http://app").pathname.replace(/\/$/, "/index.html");
     const body = await readFile(join(folder, path)).catch(() => null);
@@ -28,7 +28,7 @@ async function serve(test, folder) {
 }
 
 /** Runs in the page, where expo-sqlite's worker answers each call with one message. */
-function countSqliteCalls() {
+export function countSqliteCalls() {
   globalThis.Worker = class extends globalThis.Worker {
     constructor(...values) {
       super(...values);
@@ -40,6 +40,16 @@ function countSqliteCalls() {
       super.postMessage(...values);
     }
   };
+}
+
+/** Leaves the app, and ends it once it has stored everything. It needs `countSqliteCalls`. */
+export async function restart(page) {
+  await page.evaluate(() => {
+    Object.defineProperty(document, "visibilityState", { value: "hidden" });
+    document.dispatchEvent(new Event("visibilitychange"));
+  });
+  await page.waitForFunction(() => globalThis.sqliteCalls === 0);
+  await page.reload();
 }
 
 async function signIn(browser, origin, name, errors) {
@@ -85,15 +95,7 @@ async function signIn(browser, origin, name, errors) {
       await Promise.all(sockets.splice(0).map((it) => it.close()));
       await page.evaluate((name) => globalThis.dispatchEvent(new Event(name)), value ? "online" : "offline");
     },
-    /** Leaves the app, and ends it once it has stored everything. */
-    async restart() {
-      await page.evaluate(() => {
-        Object.defineProperty(document, "visibilityState", { value: "hidden" });
-        document.dispatchEvent(new Event("visibilitychange"));
-      });
-      await page.waitForFunction(() => globalThis.sqliteCalls === 0);
-      await page.reload();
-    },
+    restart: () => restart(page),
     /** Waits for the photo, upright and scaled down, and returns its bytes. */
     async photo() {
       const source = await page.waitForFunction(

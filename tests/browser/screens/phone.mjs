@@ -54,10 +54,16 @@ export class Phone {
   #isOffline = false;
   #sockets = [];
   #held = null;
+  #installedAt;
 
-  /** The screens for a user, or the app at another `url`. */
-  static async open(browser, user, { hold, encrypts, url = `${URL_OF_ROUTER}/phone/index.html`, ...options } = {}) {
+  /** The screens for a user, or the app at another `url`. If that `isInstalled`, it loads offline too. */
+  static async open(
+    browser,
+    user,
+    { hold, encrypts, isInstalled, script, url = `${URL_OF_ROUTER}/phone/index.html`, ...options } = {},
+  ) {
     const phone = new Phone();
+    phone.#installedAt = isInstalled && new URL(url).origin;
     const context = await browser.newContext({
       viewport: SIZE,
       isMobile: true,
@@ -80,6 +86,7 @@ export class Phone {
     };
     await context.addInitScript((it) => Object.assign(globalThis, it), globals);
     await context.addInitScript(watchPlayers);
+    if (script) await context.addInitScript(script);
     const page = (phone.page = await context.newPage());
     page.on("pageerror", (error) => phone.problems.push(error.stack));
     page.on(
@@ -95,10 +102,10 @@ export class Phone {
   }
 
   #request(route) {
-    const { hostname, pathname } = new URL(route.request().url());
+    const { hostname, origin, pathname } = new URL(route.request().url());
     if (hostname !== new URL(URL_OF_ROUTER).hostname) return route.abort();
     if (pathname.startsWith("/phone/")) return route.fulfill({ path: pathname.replace("/phone", EXPORT) });
-    return this.#isOffline ? route.abort() : route.continue();
+    return this.#isOffline && origin !== this.#installedAt ? route.abort() : route.continue();
   }
 
   #connect(socket) {

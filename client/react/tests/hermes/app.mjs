@@ -7,7 +7,9 @@ import { files } from "tertulia-client/files";
 import { push } from "tertulia-client/push";
 import { expoSqlite, sqliteStorage } from "tertulia-client/sqlite";
 import { linksOf, parse, plainText, truncate } from "tertulia-client/text";
-import { listView, messagesView, select } from "tertulia-client/views";
+import { listView, messagesView } from "tertulia-client/views";
+
+import { until } from "./until.mjs";
 
 const lent = (object, methods) =>
   Object.fromEntries(methods.map((method) => [method, (...values) => ask(object, method, ...values)]));
@@ -15,15 +17,6 @@ const lent = (object, methods) =>
 let client, chat, view;
 
 const messages = () => view.getSnapshot().items.filter((row) => row.type === "message");
-
-function until(isReached) {
-  const state = select(client, () => Boolean(isReached()));
-  return new Promise((resolve) => {
-    const check = () => state.getSnapshot() && resolve();
-    state.subscribe(check);
-    check();
-  });
-}
 
 const steps = {
   async open({ url, userId, token, peerId }) {
@@ -47,18 +40,18 @@ const steps = {
   register: (registration) => client.push.register(registration),
   async connect() {
     client.start();
-    await until(() => client.push.state !== "pending" && client.outgoing(chat).length === 0);
+    await until(client, () => client.push.state !== "pending" && client.outgoing(chat).length === 0);
     return client.push.state;
   },
   async rows(count) {
-    await until(() => messages().length === count && !view.getSnapshot().isLoadingOlder);
+    await until(client, () => messages().length === count && !view.getSnapshot().isLoadingOlder);
     return messages().map(({ text, attachments, uploads }) => ({ text, attachments, uploads }));
   },
   /** Which rows are the same objects after a reaction to one of them. */
   async react(index, emoji) {
     const before = messages();
     await client.react(chat, before[index].event, emoji);
-    await until(() => client.outgoing(chat).length === 0);
+    await until(client, () => client.outgoing(chat).length === 0);
     return messages().map((row, at) => row === before[at]);
   },
   previews: () =>

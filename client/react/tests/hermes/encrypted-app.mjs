@@ -4,23 +4,15 @@ import "./expo.mjs";
 
 import { Client } from "tertulia-client";
 import { sqliteStorage } from "tertulia-client/sqlite";
-import { messagesView, select } from "tertulia-client/views";
+import { messagesView } from "tertulia-client/views";
 
 import { runVectors } from "../../../web-encryption/tests/support/vectors.mjs";
 import { encryption } from "../../encryption/src/core";
 import { chooseEngine } from "../../encryption/src/engines";
 import { serve } from "./prelude.mjs";
+import { until } from "./until.mjs";
 
 let client, device;
-
-function until(isReached) {
-  const state = select(client, () => Boolean(isReached()));
-  return new Promise((resolve) => {
-    const check = () => state.getSnapshot() && resolve();
-    state.subscribe(check);
-    check();
-  });
-}
 
 serve({
   /** Resolves with the engine, and with what was reported. */
@@ -42,24 +34,24 @@ serve({
   vectors: async (vectors) => runVectors(vectors, (await chooseEngine(() => {})).engine),
   async connect() {
     client.start();
-    await until(() => client.state === "online" && client.isSynced);
+    await until(client, () => client.state === "online" && client.isSynced);
     await device.published();
   },
   async send(id, texts, { isEncrypted = true } = {}) {
-    await until(() => client.conversation(id));
+    await until(client, () => client.conversation(id));
     const chat = client.conversation(id);
     await device.setEncrypted(chat, isEncrypted);
     for (const text of texts) await client.send(chat, text);
-    await until(() => client.state !== "online" || client.outgoing(chat).length === 0);
+    await until(client, () => client.state !== "online" || client.outgoing(chat).length === 0);
   },
   /** Opens a chat, and resolves with its texts once it shows so many. */
   async read(id, count) {
-    await until(() => client.conversation(id));
+    await until(client, () => client.conversation(id));
     client.show(client.conversation(id));
     const view = messagesView(client, id);
     const stop = view.subscribe(() => {});
     const texts = () => view.getSnapshot().items.flatMap((row) => row.text ?? []);
-    await until(() => texts().length >= count);
+    await until(client, () => texts().length >= count);
     stop();
     return texts();
   },

@@ -1,4 +1,4 @@
-//! `tertulia-react-native-encryption`: its engines, Hermes, and the provider beside the terminal chat.
+//! `tertulia-react-native-encryption`: its engines, Hermes, and the provider beside the terminal chat and the page.
 
 use std::process::Command;
 
@@ -38,8 +38,18 @@ async fn both_engines_run_in_hermes_with_the_same_keys() {
 
 #[tokio::test]
 async fn a_phone_and_terminals_share_a_group_and_the_cluster_has_none_of_its_text() {
+    leaves_no_text("encryption.test.mjs").await;
+}
+
+#[tokio::test]
+async fn the_example_app_the_chat_page_and_terminals_share_a_group() {
+    leaves_no_text("encrypted-example.test.mjs").await;
+}
+
+async fn leaves_no_text(story: &str) {
     let expo = FakeExpo::start().await;
     let builder = Cluster::builder().nodes(1).routers(1).workers(1).stores(1).slots(4).with_bucket().patient();
+    let builder = builder.set("router.allowed_origins", "*");
     let cluster = expo.settings().into_iter().fold(builder, |it, (key, value)| it.set(&key, value)).start().await;
     cluster.wait_for_level().await;
 
@@ -50,7 +60,7 @@ async fn a_phone_and_terminals_share_a_group_and_the_cluster_has_none_of_its_tex
         ("TERTULIA_TERMINAL", &terminal),
         ("TERTULIA_CANARY", CANARY),
     ];
-    browser::run_tests("../mobile/encryption.test.mjs", &variables).await;
+    browser::run_tests(&format!("../mobile/{story}"), &variables).await;
 
     assert!(!tables_with(&cluster, 1, "Trip").await.is_empty(), "the search finds what is not encrypted");
     let mut found = tables_with(&cluster, 1, CANARY).await;

@@ -5,16 +5,15 @@ import { phone } from "./phone";
 
 import { afterAll, expect, test } from "@jest/globals";
 import { act, waitFor } from "@testing-library/react-native";
-import { execFile } from "node:child_process";
 import fs from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { env } from "node:process";
 import { fileURLToPath } from "node:url";
-import { promisify } from "node:util";
 
 import { nativeEngine } from "../../../encryption/tests/native/engine.cjs";
-import { account, pushed, url } from "./cluster";
+import { terminalOf } from "../../../encryption/tests/terminal.cjs";
+import { account, pushed } from "./cluster";
 import { becomes, mount, textsOf } from "./mount";
 
 const secret = (what) => `${env.TERTULIA_CANARY} ${what}`;
@@ -36,22 +35,7 @@ const { encryption } = require("tertulia-react-native-encryption/core");
 
 async function terminal(prefix) {
   const { name, userId } = await account(prefix);
-  const options = [
-    "--router",
-    `${url.replace("http", "ws")}/v1/ws`,
-    "--as",
-    name,
-    "--data",
-    path.join(terminals, name),
-  ];
-  const run = async (...words) => (await promisify(execFile)(env.TERTULIA_TERMINAL, [...options, ...words])).stdout;
-  await run("sync");
-  const texts = async (id) =>
-    (await run("tail", "--conversation", id, "--json"))
-      .trim()
-      .split("\n")
-      .flatMap((line) => JSON.parse(line).content || []);
-  return { userId, run, texts };
+  return { userId, ...(await terminalOf(name, terminals)) };
 }
 
 async function start(props) {

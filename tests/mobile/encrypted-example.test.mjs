@@ -1,0 +1,138 @@
+// Gives examples/expo encryption as docs/build/encryption-mobile.md says, and has it talk to the chat page and the terminal.
+// tests/cluster/tests/encryption/phones.rs then searches the cluster for TERTULIA_CANARY.
+// With TERTULIA_KEEP_EXPORT, the app in target/mobile/encrypted is used as it is.
+
+/* global document */
+
+import assert from "node:assert/strict";
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { test } from "node:test";
+import { setTimeout as pause } from "node:timers/promises";
+
+import { terminalOf } from "../../client/react/encryption/tests/terminal.cjs";
+import { samplePhotos } from "../browser/screens/people.mjs";
+import { MICROPHONE, Phone } from "../browser/screens/phone.mjs";
+import { launch } from "../browser/support/chromium.mjs";
+import { encryptingPage } from "../browser/support/encrypting-page.mjs";
+import { User, messageWith, openConversation, unique, write } from "../browser/support/stage.mjs";
+import { countSqliteCalls, restart, serve } from "./browser.mjs";
+import { ROOT, run, WORK } from "./commands.mjs";
+
+const APP = join(WORK, "encrypted");
+const PACKAGE = "tertulia-react-native-encryption";
+const { TERTULIA_CANARY, TERTULIA_KEEP_EXPORT, TERTULIA_URL } = process.env;
+
+const read = (...path) => readFileSync(join(...path), "utf8");
+const secret = (what) => `${TERTULIA_CANARY} ${what}`;
+
+test("the packages install, are linked, and bundle", { skip: Boolean(TERTULIA_KEEP_EXPORT) }, async () => {
+  const guide = read(ROOT, "docs/build/encryption-mobile.md");
+  const [commands, app] = [...guide.matchAll(/encrypted-example.test.mjs -->\n```\w+\n(.*?)```/gs)].map((it) => it[1]);
+  rmSync(APP, { recursive: true, force: true });
+  cpSync(join(ROOT, "examples/expo"), APP, { recursive: true });
+  await run(commands, APP, { npm_config_prefer_offline: "true", npm_config_audit: "false" });
+  // Metro's cache would keep the address of an earlier run's cluster.
+  writeFileSync(join(APP, "App.tsx"), `${app}// ${TERTULIA_URL}\n`);
+  await run("npx tsc --noEmit; npx expo export --max-workers 1", APP, { EXPO_PUBLIC_TERTULIA_URL: TERTULIA_URL });
+
+  for (const platform of ["android", "apple"]) {
+    await run(`npx expo-modules-autolinking resolve --platform ${platform} --json >modules.json`, APP);
+    assert.ok(
+      JSON.parse(read(APP, "modules.json")).modules.some((it) => it.packageName === PACKAGE),
+      platform,
+    );
+  }
+  for (const file of ["android/arm64-v8a/libtertulia_vodozemac.a", "TertuliaVodozemac.xcframework/Info.plist"])
+    assert.ok(existsSync(join(APP, "node_modules", PACKAGE, "engine", file)), file);
+});
+
+async function reads(terminal, id, text) {
+  while (!(await terminal.texts(id)).includes(text)) await pause(200);
+}
+
+test("a group lasts through an offline restart, a removed member and a new phone", { timeout: 600_000 }, async (t) => {
+  const [url, browser] = [await serve(t, join(APP, "dist")), await launch(MICROPHONE)];
+  const [folder, phones] = [mkdtempSync(join(tmpdir(), "terminals-")), []];
+  t.after(async () => {
+    await phones.at(-1)?.picture("light", join(ROOT, "target/test-logs/encrypted-example.png"));
+    await browser.close();
+    rmSync(folder, { recursive: true });
+  });
+  const [ana, bruno, carla, dora] = await Promise.all(
+    ["Ana", "Bruno", "Carla", "Dora"].map((name) => User.named(`${name} ${unique()}`)),
+  );
+  const newPhone = async () => {
+    const phone = await Phone.open(browser, null, { url, isInstalled: true, script: countSqliteCalls });
+    phones.push(phone);
+    await phone.type(ana.account.login, "Name");
+    await phone.tap("Sign in");
+    return phone;
+  };
+  const [brunos, carlas] = await Promise.all([bruno, carla].map((it) => terminalOf(it.account.login, folder)));
+  const [page, [photo]] = [await encryptingPage(browser, dora), await samplePhotos(browser)];
+  for (const other of [bruno, carla, dora]) await other.write(ana, "Hello");
+
+  const phone = await newPhone();
+  await phone.tap("New chat", "New group");
+  for (const { name } of [bruno, carla, dora]) await phone.role("checkbox", name).click();
+  await phone.tap("Next");
+  await phone.type("Trip", "Group name");
+  await phone.role("checkbox", /^Require encryption/).click();
+  await phone.see("encryption-new-group");
+  await phone.tap("Create", /^Only the people/, "Recovery key", "Create a recovery key");
+  const recoveryKey = await phone.role("group", "Recovery key").innerText();
+  await phone.tap("I have saved it");
+  await openConversation(page, "Trip");
+  const { conversations } = await dora.call("GET", "/v1/conversations");
+  const id = conversations.find((it) => it.name === "Trip").conversation_id;
+  const plain = { temp_id: "plain", content: secret("plain") };
+  await assert.rejects(bruno.call("POST", `/v1/conversations/${id}/messages`, plain), /requires encryption/);
+
+  await phone.goOffline();
+  await phone.attach("Photos", { ...photo, name: `${TERTULIA_CANARY}.jpg` });
+  await phone.write(secret("first"));
+  await phone.holdToRecord("0:01");
+  await phone.page.mouse.up();
+  await phone.message(/Voice message/).waitFor();
+  await phone.type(secret("draft"));
+  await restart(phone.page);
+  await phone.tap(/^Trip/);
+  await phone.message(/first/).waitFor();
+  await phone.goOnline();
+
+  await messageWith(page, secret("first")).waitFor();
+  await page.waitForFunction(() => document.querySelector("[data-testid=picture]")?.naturalWidth > 100);
+  await page.getByTestId("file").click();
+  await page.waitForFunction(() => document.querySelector("audio")?.currentTime > 0);
+  await Promise.all([brunos, carlas].map((it) => reads(it, id, secret("first"))));
+  await page.getByTestId("file-input").setInputFiles(photo);
+  await write(page, secret("from the page"));
+  await brunos.run("send", "--in", id, secret("from the terminal"));
+  for (const text of ["from the page", "from the terminal"]) await phone.message(new RegExp(text)).waitFor();
+  await phone.photosLoaded(2);
+  await messageWith(page, secret("from the terminal")).waitFor();
+
+  await phone.tap(/Details$/, new RegExp(`^${carla.name}`), "Remove from the group", "Remove from the group", "Back");
+  await phone.write(secret("without Carla"));
+  await Promise.all([reads(brunos, id, secret("without Carla")), messageWith(page, "without Carla").waitFor()]);
+  const { events } = await dora.call("GET", `/v1/conversations/${id}/messages`);
+  const sessions = events.filter((it) => it.sender_id === ana.id && it.ciphertext).map((it) => it.key_version);
+  assert.deepEqual([sessions.length, new Set(sessions).size], [3, 2]);
+  assert.ok(!(await carlas.texts(id)).includes(secret("without Carla")));
+
+  await phone.goOffline();
+  const next = await newPhone();
+  await next.tap(/^Trip/, "Restore");
+  await next.type(recoveryKey, "Recovery key");
+  await next.role("dialog").getByRole("button", { name: "Restore" }).click();
+  await next.message(/from the terminal/).waitFor();
+  await next.photosLoaded(2);
+  await next.tap(/^Play, Voice message/);
+  await next.plays("audio");
+  assert.deepEqual(
+    phones.flatMap((it) => it.problems),
+    [],
+  );
+});
