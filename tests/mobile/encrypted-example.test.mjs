@@ -5,7 +5,7 @@
 /* global document */
 
 import assert from "node:assert/strict";
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -21,6 +21,8 @@ import { countSqliteCalls, restart, serve } from "./browser.mjs";
 import { ROOT, run, WORK } from "./commands.mjs";
 
 const APP = join(WORK, "encrypted");
+/** Replaced after the export, so that Metro's cache serves every run. */
+const ROUTER = "http://router.invalid";
 const PACKAGE = "tertulia-react-native-encryption";
 const { TERTULIA_CANARY, TERTULIA_KEEP_EXPORT, TERTULIA_URL } = process.env;
 
@@ -33,9 +35,10 @@ test("the packages install, are linked, and bundle", { skip: Boolean(TERTULIA_KE
   rmSync(APP, { recursive: true, force: true });
   cpSync(join(ROOT, "examples/expo"), APP, { recursive: true });
   await run(commands, APP, { npm_config_prefer_offline: "true", npm_config_audit: "false" });
-  // Metro's cache would keep the address of an earlier run's cluster.
-  writeFileSync(join(APP, "App.tsx"), `${app}// ${TERTULIA_URL}\n`);
-  await run("npx tsc --noEmit; npx expo export --max-workers 1", APP, { EXPO_PUBLIC_TERTULIA_URL: TERTULIA_URL });
+  writeFileSync(join(APP, "App.tsx"), app);
+  await run("npx tsc --noEmit; npx expo export --platform android --platform web --no-minify", APP, {
+    EXPO_PUBLIC_TERTULIA_URL: ROUTER,
+  });
 
   for (const platform of ["android", "apple"]) {
     await run(`npx expo-modules-autolinking resolve --platform ${platform} --json >modules.json`, APP);
@@ -53,8 +56,11 @@ async function reads(terminal, id, text) {
 }
 
 test("a group lasts through an offline restart, a removed member and a new phone", { timeout: 600_000 }, async (t) => {
-  const [url, browser] = [await serve(t, join(APP, "dist")), await launch(MICROPHONE)];
-  const [folder, phones] = [mkdtempSync(join(tmpdir(), "terminals-")), []];
+  const [folder, phones] = [mkdtempSync(join(tmpdir(), "example-")), []];
+  cpSync(join(APP, "dist"), folder, { recursive: true });
+  for (const file of readdirSync(folder, { recursive: true }).filter((it) => it.endsWith(".js")))
+    writeFileSync(join(folder, file), read(folder, file).replaceAll(ROUTER, TERTULIA_URL));
+  const [url, browser] = [await serve(t, folder), await launch(MICROPHONE)];
   t.after(async () => {
     await phones.at(-1)?.picture("light", join(ROOT, "target/test-logs/encrypted-example.png"));
     await browser.close();

@@ -88,6 +88,7 @@ export class MessageView {
         conversation.isMember,
         conversation.settings,
       ],
+      ...[item.decryptState, item.lacksEncryption, quote?.event && app.encryption?.device.read(quote.event).state],
       event?.replies && unreadReplies?.(event),
       ...people.map((id) => id && app.client.nameOf(id)),
     ];
