@@ -9,6 +9,8 @@ export class SettingsLoader {
     /** @param {SettingsParts} parts */
     constructor(parts: SettingsParts);
     want(conversation: Conversation): void;
+    /** Resolves once what a preview would have of the settings is known, or cannot be fetched now. */
+    current(conversation: Conversation): Promise<void>;
     load(): Promise<void>;
     #private;
 }
