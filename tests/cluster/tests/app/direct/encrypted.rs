@@ -153,8 +153,8 @@ async fn the_rust_client_encrypts_by_itself_also_what_was_refused() {
     // The terminal retries by itself, here on a device that has never connected.
     let carla = cluster.login("carla").await.user;
     ana.client.add_members(group, vec![carla]).unwrap();
-    becomes("the members", json!(3), async || app.get(&format!("/conversations/{group}")).await["member_count"].take())
-        .await;
+    let members = format!("/conversations/{group}/members");
+    becomes("the members", 3, async || each(&app.get(&members).await["members"], "user_id").len()).await;
     let sent = terminal::run(terminal::script(cluster, "carla", &["send", "--in", &group.to_string(), "hello"])).await;
     assert!(sent.status.success(), "{}", String::from_utf8_lossy(&sent.stderr));
     bea.shows(group, &[CANARY, "reply", "hello"]).await;
