@@ -11,7 +11,7 @@ use std::{
 use anyhow::Context as _;
 use tertulia_client::{DecryptState, FILE_BYTES_MAX, FilePart, NewFile, Seq};
 
-use super::{LOOK_EVERY, Misuse, ScriptSession, next};
+use super::{LOOK_EVERY, ScriptSession, next};
 use crate::arguments::{AccountArgs, DownloadArgs};
 
 /// Media types by extension. A cluster refuses most others unless they are encrypted.
@@ -42,9 +42,9 @@ pub fn read(path: &Path) -> anyhow::Result<NewFile> {
 pub fn download(account: &AccountArgs, arguments: &DownloadArgs) -> anyhow::Result<ExitCode> {
     let session = ScriptSession::open(account)?;
     let client = session.client();
+    let (conversation, _) = session.conversation(&arguments.conversation, arguments.wait)?;
     let mut changes = client.changes();
     anyhow::ensure!(session.connect(arguments.wait), "not connected");
-    let (conversation, _) = session.account.people.conversation(&arguments.conversation).map_err(Misuse)?;
     client.show(conversation);
     let seq = Seq::new(arguments.seq);
     let until = Instant::now() + std::time::Duration::from_secs(arguments.wait.timeout);

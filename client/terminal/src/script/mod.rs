@@ -17,7 +17,7 @@ use std::{
 use anyhow::Context as _;
 use jiff::tz::TimeZone;
 use serde::Serialize;
-use tertulia_client::{Changes, Client, ClientEvent, Connection, Stage, UserId};
+use tertulia_client::{Changes, Client, ClientEvent, Connection, ConversationId, Stage, UserId};
 
 pub use files::download;
 pub use keys::keys;
@@ -71,6 +71,21 @@ impl ScriptSession {
     fn problem(&self) -> Option<String> {
         let problem = self.problem.lock().unwrap_or_else(PoisonError::into_inner).clone();
         problem.or_else(|| self.client().connection_problem())
+    }
+
+    /// The conversation that `name` means, and the other user if it names one. A group that this device has not fetched
+    /// yet would be taken for a user, so an unknown name is looked up again after a sync.
+    fn conversation(&self, name: &str, wait: WaitArgs) -> anyhow::Result<(ConversationId, Option<UserId>)> {
+        let people = &self.account.people;
+        if let Ok((id, peer)) = people.conversation(name)
+            && (peer.is_none() || self.client().conversation(id)?.is_some())
+        {
+            return Ok((id, peer));
+        }
+        if !self.flush(wait) && name.parse::<ConversationId>().is_ok() {
+            anyhow::bail!("there is no conversation {name} on this device, and the list could not be fetched");
+        }
+        Ok(people.conversation(name).map_err(Misuse)?)
     }
 
     /// Connects; whether that was done in time.

@@ -32,7 +32,7 @@ pub fn send(account: &AccountArgs, arguments: &SendArgs) -> anyhow::Result<ExitC
             let user = session.account.people.user(to).map_err(Misuse)?;
             (client.direct(user), Some(user))
         }
-        (None, Some(name)) => session.account.people.conversation(name).map_err(Misuse)?,
+        (None, Some(name)) => session.conversation(name, arguments.wait)?,
         (None, None) => return Err(Misuse("no recipient: pass --to USER or --in CONVERSATION".into()).into()),
     };
     match peer {

@@ -1,7 +1,7 @@
 //! The setting `encrypted`: `docs/build/encryption.md`.
 
 use tertulia_client::{DecryptState, Reachability, SettingsChange};
-use tertulia_test_support::becomes;
+use tertulia_test_support::{becomes, terminal};
 use tertulia_wire::{ENCRYPTED_FILE_TYPE, limits::ENCRYPTED_MEMBERS_MAX};
 
 use super::*;
@@ -149,6 +149,15 @@ async fn the_rust_client_encrypts_by_itself_also_what_was_refused() {
     ana.has_sent_all(chat).await;
     let sent = ana.client.messages(chat, None, 9).unwrap().into_iter().find(|it| it.content.text.is_some()).unwrap();
     assert_eq!(sent.decrypt_state, DecryptState::Decrypted);
+
+    // A terminal that has never connected finds the group, and encrypts.
+    let carla = cluster.login("carla").await.user;
+    ana.client.add_members(group, vec![carla]).unwrap();
+    let members = format!("/conversations/{group}/members");
+    becomes("the members", 3, async || each(&app.get(&members).await["members"], "user_id").len()).await;
+    let sent = terminal::run(terminal::script(cluster, "carla", &["send", "--in", &group.to_string(), "hello"])).await;
+    assert!(sent.status.success(), "{}", String::from_utf8_lossy(&sent.stderr));
+    bea.shows(group, &[CANARY, "reply", "hello"]).await;
     assert_eq!(tables_with(cluster, 1, CANARY).await, [""; 0]);
     cluster.assert_no_errors();
 }
