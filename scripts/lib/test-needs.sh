@@ -124,6 +124,8 @@ need_package_tests() {
     need_sandbox
     want buildah buildah && want_node && install_wanted
     install_package_tests
+    # The router's licence notices include these crates, and the sandbox has no network.
+    cargo fetch --locked --quiet --manifest-path "$ROOT/client/web-encryption/wasm/Cargo.toml"
 }
 
 need_baseline() {

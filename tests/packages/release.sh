@@ -93,6 +93,6 @@ FAIL=yes refuses "" release github
 equal true "$(jq '.[0].isDraft' releases.json)"
 release github
 equal false "$(jq '.[0].isDraft' releases.json)"
-(cd assets && sha256sum --check --quiet SHA256SUMS && equal 7 "$(wc -l <SHA256SUMS)")
+(cd assets && sha256sum --check --quiet SHA256SUMS && equal 9 "$(wc -l <SHA256SUMS)")
 prints "already published" release github
 step "done"
