@@ -23,6 +23,8 @@ use crate::{
 
 const STORE_WITHIN: Duration = Duration::from_secs(8);
 const WORKER_WITHIN: Duration = Duration::from_secs(5);
+/// After a longer first attempt, a second would not end before `tertuliactl` gives up.
+const REDIS_RETRY_WITHIN: Duration = Duration::from_secs(3);
 const DISK_WITHIN: Duration = Duration::from_secs(5);
 /// A healthy disk takes a few milliseconds.
 const SYNC_SLOW: Duration = Duration::from_millis(250);
@@ -63,9 +65,10 @@ impl Shared {
     }
 
     async fn check_queue(&self, queue: QueueName, depth: Depth) -> Option<Check> {
-        let (subject, prober) = (format!("queue {queue}"), Prober::new(self.redis.clone(), queue));
+        let subject = format!("queue {queue}");
         let has_worker = self.directory.listings().keys().any(|name| matches!(name, PeerName::Worker(_)));
-        let checking = async {
+        let attempt = || async {
+            let prober = Prober::new(self.redis.clone(), queue);
             let waiting = prober.waiting().await?;
             Ok::<_, QueueError>(match (has_worker, depth) {
                 // The queue of notifications exists also where no device was ever registered.
@@ -92,12 +95,21 @@ impl Shared {
                 }
             })
         };
-        let check = checking.await.unwrap_or_else(|error| {
+        let check = with_retry(attempt).await.unwrap_or_else(|error| {
             let fix = "bring Redis back, or the shard that has this queue, and see that it has free memory";
             Some(Check::problem(&subject, clock::chain(&error).to_string(), fix))
         })?;
         // People can chat without the queues.
         Some(if depth == Depth::Look { Check { severity: Severity::Warning, ..check } } else { check })
+    }
+}
+
+/// A check opens new connections, and has a second for each. One that is slow, as on a busy machine, is no outage.
+async fn with_retry<T, F: Future<Output = Result<T, QueueError>>>(attempt: impl Fn() -> F) -> Result<T, QueueError> {
+    let began = Instant::now();
+    match attempt().await {
+        Err(QueueError::Away(_)) if began.elapsed() < REDIS_RETRY_WITHIN => attempt().await,
+        outcome => outcome,
     }
 }
 
@@ -173,4 +185,23 @@ fn probe_disk(folder: &Path) -> io::Result<(Duration, u64)> {
 
 fn takes_no_writes(store: StoreId, cause: &str, fix: &str) -> Check {
     Check::problem(format!("store {store}"), format!("takes no writes: {cause}"), fix)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn redis_counts_as_unavailable_only_after_a_second_failure() {
+        for (failures, is_available) in [(1, true), (2, false)] {
+            let attempts = Cell::new(0);
+            let attempt = || async {
+                let timeout = QueueError::Away(io::Error::from(io::ErrorKind::TimedOut).into());
+                if attempts.replace(attempts.get() + 1) < failures { Err(timeout) } else { Ok(()) }
+            };
+            assert_eq!(with_retry(attempt).await.is_ok(), is_available);
+        }
+    }
 }
