@@ -1,12 +1,16 @@
 // Encodings, and checks of values that come from the server or from other devices.
 
-import { internalUserId } from "tertulia-client";
+import { internalUserId as deriveUserId } from "tertulia-client";
 
 import { primitives } from "./primitives.js";
 
 /** @typedef {Uint8Array<ArrayBuffer>} Bytes */
 
 export const CROCKFORD = "0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+
+/** Engines limit the number of a call's arguments. */
+const ARGUMENTS_MAX = 4_096;
+const CACHED_IDS_MAX = 2_000;
 
 export const utf8 = (/** @type {string} */ text) => new TextEncoder().encode(text);
 
@@ -31,7 +35,10 @@ export function concat(/** @type {Uint8Array[]} */ parts) {
 
 /** Without padding. */
 export function toBase64(/** @type {Uint8Array} */ bytes) {
-  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join("")).replace(/=+$/, "");
+  let binary = "";
+  for (let start = 0; start < bytes.length; start += ARGUMENTS_MAX)
+    binary += Reflect.apply(String.fromCharCode, null, bytes.subarray(start, start + ARGUMENTS_MAX));
+  return btoa(binary).replace(/=+$/, "");
 }
 
 /** Accepts only what `toBase64` writes, as the server does in a disclosure. */
@@ -46,7 +53,10 @@ export function fromBase64(/** @type {unknown} */ text) {
  * @param {number} length in bytes
  */
 export function bigEndian(number, length) {
-  return Uint8Array.from({ length }, (_, place) => Number((BigInt(number) >> BigInt(8 * (length - 1 - place))) & 255n));
+  const bytes = new Uint8Array(length);
+  for (let place = length - 1, rest = BigInt(number); place >= 0 && rest !== 0n; place--, rest >>= 8n)
+    bytes[place] = Number(rest & 255n);
+  return bytes;
 }
 
 export const numberOf = (/** @type {Uint8Array} */ bytes) =>
@@ -58,6 +68,17 @@ export function fromCrockford(/** @type {string} */ text) {
 }
 
 export const idBytes = (/** @type {string} */ ulid) => bigEndian(fromCrockford(ulid), 16);
+
+/** @type {Map<string, string>} */
+const internalIds = new Map();
+
+/** The client's, cached: it hashes in JavaScript, and each message needs it several times for every member. */
+export function internalUserId(/** @type {string} */ user) {
+  const id = internalIds.get(user) ?? deriveUserId(user);
+  if (internalIds.size >= CACHED_IDS_MAX) internalIds.clear();
+  internalIds.set(user, id);
+  return id;
+}
 
 export const userBytes = (/** @type {string} */ user) => idBytes(internalUserId(user));
 

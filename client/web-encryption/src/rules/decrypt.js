@@ -43,20 +43,34 @@ function names(plaintext, event) {
 }
 
 /**
+ * What names an event's key, or `null` if it is malformed. A message of this device shows whether its storage is an
+ * older copy.
+ * @param {import("./records.js").Transaction} tx
+ * @param {Event} event
+ */
+export async function inspect(tx, event) {
+  const { conversation_id: conversation, sender_id: sender, ciphertext, nonce = "", tag, key_version: id } = event;
+  const hasIds =
+    isId(conversation) && isUser(sender) && isId(tag) && isId(messageOf(event)) && isText(id, SESSION_ID_BYTES);
+  if (!hasIds || event.algorithm !== ALGORITHM || !isText(ciphertext) || !isText(nonce)) return null;
+  const message = await tx.vodozemac.attempt("inspectMegolm", { ciphertext });
+  if (!message) return null;
+  const owner = { user: sender, device: tag };
+  if (isSameDevice(owner, tx.me)) await meetOwn(tx, { id, index: message.index, conversation });
+  return { owner, id, index: message.index, ciphertext, nonce };
+}
+
+/**
  * A missing session is noted, to be requested.
  * @param {import("./records.js").Transaction} tx
  * @param {Event} event
  * @returns {Promise<Decryption>}
  */
 export async function decrypt(tx, event) {
-  const { conversation_id: conversation, sender_id: sender, ciphertext, nonce = "", tag, key_version: id } = event;
-  const hasIds =
-    isId(conversation) && isUser(sender) && isId(tag) && isId(messageOf(event)) && isText(id, SESSION_ID_BYTES);
-  if (!hasIds || event.algorithm !== ALGORITHM || !isText(ciphertext) || !isText(nonce)) return FAILED;
-  const message = await tx.vodozemac.attempt("inspectMegolm", { ciphertext });
+  const message = await inspect(tx, event);
   if (!message) return FAILED;
-  const owner = { user: sender, device: tag };
-  if (isSameDevice(owner, tx.me)) await meetOwn(tx, { id, index: message.index, conversation });
+  const { owner, id, ciphertext, nonce } = message;
+  const { conversation_id: conversation, sender_id: sender } = event;
   const inbound = await inboundAt(tx, inboundKey(owner, id));
   if (inbound && inbound.conversation !== conversation) return FAILED;
   const opened = inbound ? await tx.vodozemac.attempt("decryptMegolm", { pickle: inbound.pickle, ciphertext }) : {};

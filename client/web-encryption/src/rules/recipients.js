@@ -4,10 +4,8 @@
 // server that adds a reader must therefore do so visibly. Where the log does not continue from what was read the last
 // time, the list counts, and all members are announced anew.
 
-import { internalUserId } from "tertulia-client";
-
-import { isSameUser, isUser } from "../crypto/bytes.js";
-import { decrypt } from "./decrypt.js";
+import { internalUserId, isSameUser, isUser } from "../crypto/bytes.js";
+import { inspect } from "./decrypt.js";
 import { endSession } from "./outbound.js";
 import { isWith } from "./pairs.js";
 
@@ -58,8 +56,8 @@ export async function readLog(tx, conversation, listed, { events, isContinued, e
     await endSession(tx, conversation);
     progress.members = Object.fromEntries(listed.map((user) => [internalUserId(user), false]));
   }
-  // Decrypting its own messages is how a device notices that it is an older copy.
-  for (const event of news) if (event.tag === tx.me.device) await decrypt(tx, event);
+  // Its own messages are how a device notices that it is an older copy.
+  for (const event of news) if (event.tag === tx.me.device) await inspect(tx, event);
   if (isDirect(conversation)) return { users: listed, fresh: [] };
   const { members } = progress;
   for (const { kind, members: changed = [] } of news) {

@@ -1,8 +1,6 @@
 // The records that several rules share. Others are described where they are used.
 
-import { internalUserId } from "tertulia-client";
-
-import { isSameUser } from "../crypto/bytes.js";
+import { internalUserId, isSameUser } from "../crypto/bytes.js";
 
 /** @typedef {import("../storage/vault.js").Transaction} Transaction */
 /** A device of a user. @typedef {{ user: string, device: string }} Address */
