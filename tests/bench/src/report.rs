@@ -40,7 +40,7 @@ pub struct LoadReport {
 #[serde(untagged)]
 enum Senders {
     Pairs { pairs: u32 },
-    Profile { profile: String, marks: u64, mark_ms: Percentiles },
+    Profile { profile: String, marks: u64, mark_ms: Percentiles, fetched: u64 },
 }
 
 #[derive(Debug, Clone, Copy, Serialize)]
@@ -94,8 +94,9 @@ impl LoadReport {
         }
     }
 
-    pub fn of_profile(self, profile: String, mark_us: &Histogram<u64>) -> Self {
-        Self { senders: Senders::Profile { profile, marks: mark_us.len(), mark_ms: Percentiles::of(mark_us) }, ..self }
+    pub fn of_profile(self, profile: String, mark_us: &Histogram<u64>, fetched: u64) -> Self {
+        let senders = Senders::Profile { profile, marks: mark_us.len(), mark_ms: Percentiles::of(mark_us), fetched };
+        Self { senders, ..self }
     }
 
     pub fn faults(&self) -> u64 {
@@ -167,6 +168,9 @@ impl fmt::Display for LoadReport {
             "  lost {}   duplicated {}   out of order {}   errors {}   resyncs {}",
             self.lost, self.duplicated, self.out_of_order, self.errors, self.resyncs
         )?;
+        if let Senders::Profile { fetched: fetched @ 1.., .. } = &self.senders {
+            writeln!(f, "  fetched after a gap in the pushes {fetched}")?;
+        }
         writeln!(f, "  acked/s {:.0}   delivered/s {:.0}", self.acked_per_s, self.delivered_per_s)?;
         writeln!(f, "  ack ms      {}", self.ack_ms)?;
         writeln!(f, "  deliver ms  {}", self.deliver_ms)?;

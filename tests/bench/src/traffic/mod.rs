@@ -2,6 +2,7 @@
 //! second later, and sessions that come and go.
 
 mod crowd;
+mod gaps;
 mod phone;
 mod record;
 
@@ -16,7 +17,11 @@ use tertulia_bench::{
     processes::Processes,
     profile::{OPEN_MARKS_PER_USER, Population, Profile},
 };
-use tertulia_wire::client::{Command, SetTyping};
+use tertulia_shard_map::Seq;
+use tertulia_wire::{
+    client::{Command, HistoryQuery, SetTyping},
+    limits::HISTORY_PAGE_MAX,
+};
 use tokio::{
     sync::{Notify, mpsc},
     task::JoinSet,
@@ -76,7 +81,7 @@ pub async fn run(options: &Options, profile: Profile) -> anyhow::Result<LoadRepo
 
     let record = shared.record.borrow();
     let report = LoadReport::new(&record.tally, options, &cpu_before, &cpu_after);
-    Ok(report.of_profile(population.name(), &record.mark_us))
+    Ok(report.of_profile(population.name(), &record.mark_us, record.fetched))
 }
 
 impl Driver {
@@ -102,6 +107,7 @@ impl Driver {
         while start.elapsed() < duration {
             let seconds = start.elapsed().as_secs_f64();
             self.send_reads();
+            self.fetch_gaps();
             match pace {
                 Pace::ClosedLoop => {
                     while self.has_room() {
@@ -132,7 +138,8 @@ impl Driver {
 
     fn has_room(&self) -> bool {
         let (record, population) = (self.shared.record.borrow(), self.crowd.population);
-        record.open < population.in_flight && record.open_marks < OPEN_MARKS_PER_USER * population.users
+        let in_flight = if record.gaps.is_some() && record.tally.counts.acked == 0 { 1 } else { population.in_flight };
+        record.open < in_flight && record.open_marks < OPEN_MARKS_PER_USER * population.users
     }
 
     fn send_reads(&self) {
@@ -141,6 +148,19 @@ impl Driver {
         record.open_marks += due;
         for (_, user, mark) in record.reads.drain(..due) {
             self.send(user, Command::Read(mark));
+        }
+    }
+
+    fn fetch_gaps(&self) {
+        let Some(gaps) = &mut self.shared.record.borrow_mut().gaps else { return };
+        for (user, gap) in gaps.to_fetch.drain(..) {
+            let query = HistoryQuery {
+                conversation_id: self.crowd.conversations[0],
+                after_seq: Some(Seq::new(gap.start - 1)),
+                before_seq: None,
+                limit: Some((gap.end - gap.start).min(HISTORY_PAGE_MAX.into()) as u32),
+            };
+            self.send(user, Command::History(query));
         }
     }
 

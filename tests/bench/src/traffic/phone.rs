@@ -64,6 +64,12 @@ impl Phone {
                 let (seq, sent) = id.and_then(|id| self.marks.remove(&id)).context("a reply to no mark")?;
                 record.marked(seq, marked.delivered_seq, sent, now - sent)?;
             }
+            Outbound::Reply { reply: Reply::HistoryPage(page), .. } => {
+                for event in &page.events {
+                    let is_new = record.delivered(self.user, event, now)?;
+                    record.fetched += u64::from(is_new);
+                }
+            }
             Outbound::Push(Push::Receipt(receipt)) => record.receipt(self.user, &receipt),
             Outbound::Push(Push::Resync(_)) => record.tally.counts.resyncs += 1,
             Outbound::Push(Push::Typing(_) | Push::ConversationChanged(_))

@@ -1,4 +1,5 @@
 //! Checks a run: each message reaches every other member once, in order and unaltered, and each mark is confirmed.
+//! In the large group a message may instead be fetched, after a later one has revealed the gap.
 
 use std::{
     collections::{HashMap, VecDeque},
@@ -14,6 +15,7 @@ use tertulia_bench::{
 use tertulia_shard_map::{ConversationId, Seq};
 use tertulia_wire::client::{Event, Mark, Receipt, SendMessage};
 
+use super::gaps::Gaps;
 use crate::load::Tally;
 
 struct Message {
@@ -37,6 +39,10 @@ pub struct Record {
     bodies: Bodies,
     messages: Vec<Message>,
     seen: HashMap<(usize, ConversationId), Seen>,
+    /// Only in the profile `large`.
+    pub gaps: Option<Gaps>,
+    /// Deliveries by a page of history.
+    pub fetched: u64,
     pub tally: Tally,
     /// Messages that lack their ack or a delivery.
     pub open: usize,
@@ -55,6 +61,8 @@ impl Record {
             bodies,
             messages: Vec::new(),
             seen: HashMap::new(),
+            gaps: (population.profile == Profile::Large).then(|| Gaps::new(population.users)),
+            fetched: 0,
             mark_us: tally.ack_us.clone(),
             tally,
             open: 0,
@@ -81,6 +89,9 @@ impl Record {
         self.tally.counts.acked += 1;
         self.tally.ack_took(message.due, now);
         self.seen.entry((user, event.conversation_id)).or_default().own = event.seq.get();
+        if let Some(gaps) = &mut self.gaps {
+            gaps.receive(user, event.seq.get());
+        }
         Ok(())
     }
 
@@ -89,8 +100,12 @@ impl Record {
         let Some(number) = self.number_of(event)? else { return Ok(false) };
         let (conversation, sender) = self.population.turn(number);
         let seen = self.seen.entry((user, event.conversation_id)).or_default();
-        // A message that was overtaken also counts as lost.
-        if event.seq.get() <= seen.pushed || self.population.member(conversation, sender) == user {
+        let is_new = match &mut self.gaps {
+            Some(gaps) => gaps.receive(user, event.seq.get()),
+            // A message that was overtaken also counts as lost.
+            None => event.seq.get() > seen.pushed,
+        };
+        if !is_new || self.population.member(conversation, sender) == user {
             self.tally.counts.duplicated += 1;
             return Ok(false);
         }
