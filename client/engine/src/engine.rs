@@ -214,7 +214,10 @@ impl Engine {
             Input::Closed { code } => self.closed(code, step),
             Input::Woken => {}
             Input::Network(reachability) => self.network(reachability, step),
-            Input::Stage(stage) => self.staged(stage, step),
+            Input::Stage(stage) => {
+                self.marks.resume_all();
+                self.staged(stage, step);
+            }
             Input::Idle(is_idle) => self.marks.set_idle(is_idle),
             Input::Said(command) => self.queue(command, step),
             Input::Sealed { order, command } => self.outbox.sealed(order, command),
@@ -222,7 +225,10 @@ impl Engine {
             Input::KeysUnderway(keys_underway) => self.keys_underway = keys_underway,
             Input::Withdrawn(order) => self.outbox.withdraw(order),
             Input::Shown(conversation) => self.shown(conversation),
-            Input::Hidden(conversation) => self.repair.hide(conversation),
+            Input::Hidden(conversation) => {
+                self.repair.hide(conversation);
+                self.marks.resume(conversation);
+            }
             Input::WantsOlder(conversation) => self.wants_older(conversation),
             Input::Seen { conversation, seq } => self.seen(conversation, seq),
             Input::Typing { conversation, is_typing } => self.typing(conversation, is_typing, step),
@@ -338,6 +344,9 @@ impl Engine {
         window.take(event, user, &mut step.changes);
         self.repair.wait_for_overtaken(window, step.now);
         self.marks.consider(window);
+        if event.sender_id != user && self.repair.on_screen().any(|id| id == event.conversation_id) {
+            self.marks.expect_read(event.conversation_id, step.now);
+        }
         if is_about_me && event.first_seq.is_some() {
             self.wants_older(event.conversation_id);
         }

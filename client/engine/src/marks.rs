@@ -1,5 +1,6 @@
 //! Sends delivery and read receipts, only the highest of each. Read receipts go out once the list is up to date, and
-//! delivery receipts once nothing is being fetched.
+//! delivery receipts once nothing is being fetched. Each conversation pauses between its receipts, because each costs the server
+//! about as much as a message.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,6 +14,9 @@ use crate::{
 };
 
 const MARKS_MAX: usize = 4;
+const INTERVAL_MS: u64 = 400;
+/// Only the user's other devices see a large group's receipts.
+const LARGE_GROUP_INTERVAL_MS: u64 = 5_000;
 /// After a delivery that was held back. It doubles, up to about a minute.
 const HELD_PAUSE_MS: u64 = 1_000;
 const HELD_DOUBLINGS_MAX: u32 = 6;
@@ -22,6 +26,8 @@ pub struct Marks {
     read: BTreeSet<ConversationId>,
     arrived: BTreeSet<ConversationId>,
     asked: BTreeSet<ConversationId>,
+    /// The conversations that send no receipt before then.
+    paused: BTreeMap<ConversationId, Moment>,
     not_before: Option<Moment>,
     attempt: u32,
     is_idle: bool,
@@ -37,7 +43,26 @@ impl Marks {
     }
 
     pub fn due_at(&self) -> Option<Moment> {
-        if self.read.is_empty() && self.arrived.is_empty() { None } else { self.not_before }
+        if self.read.is_empty() && self.arrived.is_empty() {
+            return None;
+        }
+        let waiting = self.paused.iter().filter(|(id, _)| self.read.contains(id) || self.arrived.contains(id));
+        self.not_before.or_else(|| waiting.map(|(_, until)| *until).min())
+    }
+
+    /// An event has arrived on screen. Its read receipt is about to follow, and makes the delivery receipt needless.
+    pub fn expect_read(&mut self, id: ConversationId, now: Moment) {
+        self.paused.entry(id).or_insert(now + INTERVAL_MS);
+    }
+
+    /// The user has left the conversation's screen.
+    pub fn resume(&mut self, id: ConversationId) {
+        self.paused.remove(&id);
+    }
+
+    /// The app may be suspended soon.
+    pub fn resume_all(&mut self) {
+        self.paused.clear();
     }
 
     /// Checks whether this conversation needs a receipt.
@@ -65,6 +90,7 @@ impl Marks {
     /// The connection has ended.
     pub fn unanswered(&mut self, windows: &BTreeMap<ConversationId, Window>) {
         self.is_session_idle = false;
+        self.resume_all();
         for id in std::mem::take(&mut self.asked) {
             if let Some(window) = windows.get(&id) {
                 self.consider(window);
@@ -74,14 +100,14 @@ impl Marks {
 }
 
 impl Window {
-    /// The next receipt for this conversation. A read receipt implies delivery.
+    /// The next receipt for this conversation. A read receipt implies delivery, and a large group shows no deliveries.
     fn next_mark(&self) -> Option<Command> {
         let mark = |seq| Mark { conversation_id: self.conversation, seq };
         if !self.is_member {
             None
         } else if self.seen > self.read {
             Some(Command::Read(mark(self.seen)))
-        } else if self.heard > self.delivered.max(self.read) {
+        } else if self.heard > self.delivered.max(self.read) && !self.is_large {
             Some(Command::Delivered(mark(self.last())))
         } else {
             None
@@ -103,7 +129,8 @@ impl Engine {
             self.ask(Command::Idle(tertulia_wire::client::SetIdle::new(self.marks.is_idle)), Asked::Ephemeral, step);
         }
         self.marks.not_before = self.marks.not_before.filter(|at| *at > step.now);
-        // First what people wait for. What is read on screen is said at once.
+        self.marks.paused.retain(|_, until| *until > step.now);
+        // The list comes first, because people wait for it.
         if self.marks.not_before.is_some() || !self.inbox.is_settled() {
             return;
         }
@@ -111,7 +138,11 @@ impl Engine {
             && self.has_room()
             && let Some(id) = self.next_to_mark()
         {
-            if let Some(command) = self.windows.get(&id).and_then(Window::next_mark) {
+            if let Some(window) = self.windows.get(&id)
+                && let Some(command) = window.next_mark()
+            {
+                let interval_ms = if window.is_large { LARGE_GROUP_INTERVAL_MS } else { INTERVAL_MS };
+                self.marks.paused.insert(id, step.now + interval_ms);
                 self.marks.asked.insert(id);
                 self.ask(command, Asked::Mark(id), step);
             }
@@ -119,11 +150,13 @@ impl Engine {
     }
 
     fn next_to_mark(&mut self) -> Option<ConversationId> {
-        if let Some(read) = self.marks.read.pop_first() {
+        let Marks { read, arrived, paused, .. } = &mut self.marks;
+        let first = |due: &mut BTreeSet<_>| due.extract_if(.., |id| !paused.contains_key(id)).next();
+        if let Some(read) = first(read) {
             return Some(read);
         }
         // After a long absence there are as many of these as pages to fetch, and they cost the server as much.
-        if self.repair.is_fetching() { None } else { self.marks.arrived.pop_first() }
+        if self.repair.is_fetching() { None } else { first(arrived) }
     }
 
     pub(crate) fn marked(&mut self, id: ConversationId, reply: Reply, step: &mut Step<'_>) {

@@ -2,6 +2,7 @@
 
 mod app_rules;
 mod gone_back;
+mod marks;
 mod outbox;
 mod renewal;
 mod samples;

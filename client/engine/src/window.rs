@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use tertulia_shard_map::{ConversationId, EventId, Seq, UserId};
-use tertulia_wire::client::{ConversationRow, Event, HistoryPage};
+use tertulia_wire::client::{ConversationKind, ConversationRow, Event, HistoryPage};
 
 use crate::{Change, LoadedConversation, Moment, Place, TakenEvents};
 
@@ -16,6 +16,8 @@ pub struct Window {
     pub peer: Option<UserId>,
     joined: Seq,
     pub is_member: bool,
+    /// As of the last row. Every sync has the rows of large groups.
+    pub is_large: bool,
     /// The newest event known to be there.
     newest: Seq,
     pub last_at_ms: i64,
@@ -48,6 +50,7 @@ impl Window {
             peer: None,
             joined: Seq::ZERO,
             is_member: true,
+            is_large: false,
             newest: Seq::ZERO,
             last_at_ms: 0,
             first: Seq::ZERO,
@@ -146,6 +149,7 @@ impl Window {
     pub fn take_row(&mut self, row: &ConversationRow, changes: &mut Vec<Change>) {
         self.peer = row.peer_id;
         self.is_member = row.left_seq.is_none();
+        self.is_large = row.kind == ConversationKind::LargeGroup;
         self.last_at_ms = row.last_at_ms;
         self.not_before = None;
         if self.is_doubted && !self.is_confirmed_by(row) {
@@ -186,6 +190,7 @@ impl Window {
             peer: self.peer,
             joined: self.joined,
             is_member: self.is_member,
+            is_large: self.is_large,
             last_at_ms: self.last_at_ms,
             cleared: self.cleared,
             deleted: self.deleted,

@@ -7,6 +7,8 @@ import { report } from "./patience.js";
 /** @typedef {import("../model/conversation.js").Conversation} Conversation */
 
 const INTERVAL_MS = 400;
+/** Only the user's other devices see a large group's receipts. */
+const LARGE_GROUP_INTERVAL_MS = 5_000;
 const COMMANDS_AT_ONCE = 4;
 const RETRY_MS = 2_000;
 /** The pause after a delivery that was held back doubles up to this. */
@@ -18,6 +20,8 @@ export class Marker {
   #marks = new Watermarks();
   /** @type {ReturnType<typeof setTimeout> | null} */
   #timer = null;
+  /** @type {Map<string, number>} when each large group's last read receipt was confirmed */
+  #largeGroups = new Map();
   #isAway = false;
   #isIdle = false;
   /** The pause after the last round, if the server held a delivery back because its notification was pending. */
@@ -51,7 +55,9 @@ export class Marker {
    */
   read(conversation, seq) {
     if (!conversation.isMember) return;
-    this.#marks.read(conversation.id, seq);
+    const { id, kind } = conversation;
+    if (kind === "large_group" && !this.#largeGroups.has(id)) this.#largeGroups.set(id, -Infinity);
+    this.#marks.read(id, seq);
     this.#endHeldPause();
     this.#arm(INTERVAL_MS);
   }
@@ -116,19 +122,23 @@ export class Marker {
 
   async #flush() {
     // Without a connection it waits: `welcomed` begins anew.
-    const commands = this.#connection.isOnline ? this.#marks.due(COMMANDS_AT_ONCE, this.#isAway) : [];
+    const { isOnline } = this.#connection;
+    const isPaused = (/** @type {string} */ id) =>
+      !this.#isAway && Math.abs(Date.now() - (this.#largeGroups.get(id) ?? -Infinity)) < LARGE_GROUP_INTERVAL_MS;
+    const commands = isOnline ? this.#marks.due(COMMANDS_AT_ONCE, this.#isAway, isPaused) : [];
     const lastHeldMs = this.#heldMs;
     this.#heldMs = 0;
     const results = await Promise.all(commands.map((command) => this.#tell(command)));
     this.#timer = null;
     const isHeld = commands.some(({ data }) => this.#marks.told(data.conversation_id).deliveredSeq < data.seq);
     if (this.#isIdle && isHeld) this.#heldMs = Math.min(2 * lastHeldMs || RETRY_MS, HELD_PAUSE_MAX_MS);
-    if (commands.length > 0) this.#arm(this.#heldMs || (results.every(Boolean) ? INTERVAL_MS : RETRY_MS));
+    if (commands.length > 0 || (isOnline && this.hasReads)) this.#arm(this.#heldMs || (results.every(Boolean) ? INTERVAL_MS : RETRY_MS));
   }
 
   async #tell(/** @type {{ type: string, data: { conversation_id: string, seq: number } }} */ { type, data }) {
     try {
       const marked = await this.#connection.request(type, data);
+      if (this.#largeGroups.has(data.conversation_id)) this.#largeGroups.set(data.conversation_id, Date.now());
       this.known(data.conversation_id, { deliveredSeq: marked.delivered_seq, readSeq: marked.read_seq });
       return true;
     } catch (thrown) {

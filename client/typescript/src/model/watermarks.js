@@ -44,11 +44,12 @@ export class Watermarks {
   }
 
   /** Up to `count` commands that tell what is not told yet, as `{ type, data }`. Reading implies delivery. */
-  due(/** @type {number} */ count, onlyReads = false) {
+  due(/** @type {number} */ count, onlyReads = false, skips = (/** @type {string} */ _conversationId) => false) {
     /** @type {{ type: "dm:read" | "dm:delivered", data: { conversation_id: string, seq: number } }[]} */
     const commands = [];
     for (const [conversationId, { deliveredSeq, readSeq }] of this.#wanted) {
       if (commands.length === count) break;
+      if (skips(conversationId)) continue;
       const told = entry(this.#told, conversationId);
       const mark = (/** @type {"dm:read" | "dm:delivered"} */ type, /** @type {number} */ seq) =>
         commands.push({ type, data: { conversation_id: conversationId, seq } });
