@@ -5,6 +5,7 @@
 
 use std::{
     future::Future,
+    num::NonZero,
     pin::Pin,
     process::ExitCode,
     sync::Arc,
@@ -154,9 +155,13 @@ impl Roles {
     fn start(config: &Config, named: Vec<(Part, (PeerName, Launch))>) -> anyhow::Result<Self> {
         let neighbours =
             Neighbours::new(named.iter().map(|(_, (name, _))| *name).filter(|it| matches!(it, PeerName::Node(_))));
+        let cores = thread::available_parallelism().map_or(1, usize::from);
+        let share = share_of_cores(cores, named.iter().map(|(part, _)| part.role));
         let (mut running, one_has_ended) = (Vec::new(), CancellationToken::new());
         for (part, launch) in named {
-            let started = Running::start(part, launch, config, &neighbours, running.is_empty(), &one_has_ended);
+            let threads = NonZero::new(part.role.worker_threads(config)).map_or(share, usize::from);
+            let started =
+                Running::start((part, threads), launch, config, &neighbours, running.is_empty(), &one_has_ended);
             running.push(started?);
         }
         Ok(Self { running, one_has_ended })
@@ -175,6 +180,11 @@ impl Roles {
     }
 }
 
+/// A role's threads unless it has a setting. More would only compete for the cores. Workers mostly wait, so they do not count.
+fn share_of_cores(cores: usize, roles: impl Iterator<Item = Role>) -> usize {
+    (cores / roles.filter(|role| !matches!(role, Role::Worker)).count().max(1)).max(1)
+}
+
 fn end(roles: Vec<Running>) -> Vec<Ended> {
     roles.iter().for_each(|role| role.told.cancel());
     roles.into_iter().map(Running::ended).collect()
@@ -188,7 +198,7 @@ struct Running {
 
 impl Running {
     fn start(
-        part: Part,
+        (part, threads): (Part, usize),
         (name, launch): (PeerName, Launch),
         config: &Config,
         neighbours: &Neighbours,
@@ -214,7 +224,7 @@ impl Running {
             // However it ends.
             let _tells = has_ended.drop_guard();
             join();
-            let runtime = build_runtime(part.role.worker_threads(&config), join)?;
+            let runtime = build_runtime(threads, join)?;
             launch.run(
                 runtime,
                 Start { name, joined: None, config, metrics, traces, supervisor, neighbours },
@@ -230,5 +240,17 @@ impl Running {
             Ok(ended) => ended.with_context(|| self.name.to_string()),
             Err(_panic) => anyhow::bail!("{} panicked", self.name),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_and_a_router_in_one_process_divide_the_cores() {
+        let all = || [Role::Node, Role::Router, Role::Worker].into_iter();
+        assert_eq!([1, 2, 8].map(|cores| share_of_cores(cores, all())), [1, 1, 4]);
+        assert_eq!([Role::Node, Role::Worker].map(|role| share_of_cores(8, [role].into_iter())), [8, 8]);
     }
 }
