@@ -10,9 +10,8 @@ use tertulia_wire::{
     limits::GROUP_CHANGE_USERS_MAX,
 };
 use tokio::time::{sleep, timeout};
-use tokio_postgres::NoTls;
 
-use crate::load::MESSAGE_LIMIT;
+use crate::{load::MESSAGE_LIMIT, writes::Stores};
 
 const DELIVERED_WITHIN: Duration = Duration::from_secs(600);
 const LOOK_EVERY: Duration = Duration::from_millis(250);
@@ -55,9 +54,7 @@ pub async fn create_with(session: &mut Session, peer: UserId, name: &str, others
 /// Waits until all members have their groups in their mailboxes. That work is no part of what a message costs.
 pub async fn delivered(stores: &[String]) -> anyhow::Result<()> {
     let waiting = async {
-        for dsn in stores {
-            let (client, connection) = tokio_postgres::connect(dsn, NoTls).await.with_context(|| dsn.clone())?;
-            tokio::spawn(connection);
+        for client in Stores::connect(stores).await?.clients() {
             while client.query_one(IS_BEHIND, &[]).await?.try_get(0)? {
                 sleep(LOOK_EVERY).await;
             }

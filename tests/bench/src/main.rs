@@ -12,6 +12,7 @@ mod old;
 mod reads;
 mod report;
 mod traffic;
+mod writes;
 
 use std::{net::SocketAddr, path::PathBuf, process::ExitCode, time::Duration};
 
@@ -44,6 +45,9 @@ pub struct Options {
     /// With --profile: send neither marks nor typing.
     #[arg(long, requires = "profile")]
     no_receipts: bool,
+    /// With --profile apps: measure from the first message on. Run the profile once, and restart the nodes to empty their caches.
+    #[arg(long, requires = "profile")]
+    cold: bool,
     /// With --profile: further sessions a second that connect, sync and leave.
     #[arg(long, value_name = "PER_SECOND", default_value_t = 20, requires = "profile", value_parser = clap::value_parser!(u32).range(..=1000))]
     churn: u32,
@@ -81,7 +85,7 @@ pub struct Options {
     /// With --reads: what is read.
     #[arg(long, value_enum, default_value = "both", requires = "reads")]
     read: reads::Wanted,
-    /// With --old and --members: where the stores are, as libpq has it; repeat it.
+    /// With --old, --members and --profile: where the stores are, as libpq has it; repeat it.
     #[arg(long = "store", value_name = "DSN")]
     stores: Vec<String>,
     /// Each pair chats in a group of N, whose others are away.

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use tertulia_bench::{processes::Kind, profile::Profile};
 
-use crate::{Options, Verdict, load::Tally, reads};
+use crate::{Options, Verdict, load::Tally, reads, writes::WrittenEach};
 
 #[derive(Debug, Serialize)]
 pub struct LoadReport {
@@ -34,6 +34,8 @@ pub struct LoadReport {
     pub ack_ms: Percentiles,
     deliver_ms: Percentiles,
     cpu_us_per_message: CpuEach,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub written_per_message: Option<WrittenEach>,
 }
 
 #[derive(Debug, Serialize)]
@@ -91,6 +93,7 @@ impl LoadReport {
             ack_ms: Percentiles::of(&tally.ack_us),
             deliver_ms: Percentiles::of(&tally.deliver_us),
             cpu_us_per_message: CpuEach::of(cpu_before, cpu_after, tally.acked_in_window),
+            written_per_message: None,
         }
     }
 
@@ -176,6 +179,9 @@ impl fmt::Display for LoadReport {
         writeln!(f, "  deliver ms  {}", self.deliver_ms)?;
         if let Senders::Profile { marks: 1.., mark_ms, .. } = &self.senders {
             writeln!(f, "  mark ms     {mark_ms}")?;
+        }
+        if let Some(written) = &self.written_per_message {
+            writeln!(f, "  rows a message:   {written}")?;
         }
         writeln!(f, "  cpu us a message: {}", self.cpu_us_per_message)
     }

@@ -12,6 +12,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use anyhow::ensure;
 use tertulia_bench::{
     body::Bodies,
     processes::Processes,
@@ -33,6 +34,7 @@ use crate::{
     Options,
     load::{MESSAGE_LIMIT, Tally, WARM_UP, Window},
     report::LoadReport,
+    writes::Stores,
 };
 
 const TICK: Duration = Duration::from_millis(1);
@@ -67,20 +69,30 @@ pub async fn run(options: &Options, profile: Profile) -> anyhow::Result<LoadRepo
     let mut driver = Driver::start(options, population).await?;
     let shared = driver.shared.clone();
 
-    // Creating or loading a conversation costs more than a message, and is not measured.
-    while shared.record.borrow().tally.counts.acked < population.conversations as u64 {
-        driver.drive(Pace::ClosedLoop, LOOK_EVERY).await?;
-    }
+    let stores = Stores::connect(&options.stores).await?;
     let pace = options.rate.map_or(Pace::ClosedLoop, Pace::PerSecond);
-    driver.drive(pace, WARM_UP).await?;
+    if !options.cold {
+        // Creating or loading a conversation costs more than a message, and is not measured.
+        while shared.record.borrow().tally.counts.acked < population.conversations as u64 {
+            driver.drive(Pace::ClosedLoop, LOOK_EVERY).await?;
+        }
+        driver.drive(pace, WARM_UP).await?;
+    }
+    let written_before = stores.written().await?;
     let (cpu_before, start) = (processes.cpu()?, Instant::now());
     shared.record.borrow_mut().tally.window = Window { start, end: start + options.duration() };
     driver.drive(pace, options.duration()).await?;
-    let cpu_after = processes.cpu()?;
+    let (cpu_after, written_after) = (processes.cpu()?, stores.written().await?);
     driver.settle().await?;
 
     let record = shared.record.borrow();
-    let report = LoadReport::new(&record.tally, options, &cpu_before, &cpu_after);
+    let is_warm = record.tally.counts.sent > population.conversations as u64;
+    ensure!(
+        !(options.cold && is_warm),
+        "some conversations got a second message: use fewer --seconds, or more --users"
+    );
+    let mut report = LoadReport::new(&record.tally, options, &cpu_before, &cpu_after);
+    report.written_per_message = written_after.since(&written_before, record.tally.acked_in_window);
     Ok(report.of_profile(population.name(), &record.mark_us, record.fetched))
 }
 

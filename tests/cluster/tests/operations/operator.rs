@@ -253,6 +253,8 @@ async fn the_bench_makes_the_traffic_of_apps_and_every_mark_is_confirmed() {
     for (profile, others) in [("apps", 1), ("groups", 49), ("large", 59)] {
         let report = bench_of_some(&cluster, "marks", &["--profile", profile, "--users", "60", "--churn", "3"]).await;
         assert_eq!(report["delivered"], report["sent"].as_u64().unwrap() * others, "{report}");
+        let has_measured = report["acked_per_s"].as_f64() > Some(0.0);
+        assert_eq!(report["written_per_message"]["wal_bytes"].as_f64() > Some(0.0), has_measured, "{report}");
     }
     let verified = cluster.ctl(&["verify"]);
     assert!(verified.status.success(), "{}", stdout(&verified));
