@@ -1,18 +1,28 @@
 //! A lane's waiting commands, and how many of them fit in the next batch.
+//!
+//! A conversation gets a part of each batch and of the queue, so that a crowded room neither delays nor displaces the others. Its
+//! marks count apart from its other commands, which therefore pass them.
 
-use std::{collections::VecDeque, mem};
+use std::mem;
 
 use tertulia_runtime::{rpc::Responder, telemetry::traces::Step};
-use tertulia_shard_map::Slot;
+use tertulia_shard_map::{ConversationId, Slot};
 use tertulia_wire::cluster::Append;
 
-use super::{Request, handle::Queued};
+use super::{
+    Request,
+    fair_queue::{FairQueue, Keyed},
+    handle::Queued,
+};
 use crate::store::DuplicateKey;
 
 /// A command that this often could neither be committed nor found is given up.
 const MAX_ATTEMPTS: u8 = 5;
 /// A batch takes no further command once it has so much, as the queue counts it.
 const BATCH_BYTES_MAX: usize = 2 * 1024 * 1024;
+/// One [`Flow`] may fill this part of a batch, and this part of the queue's bytes.
+const BATCH_SHARES: usize = 4;
+const QUEUE_SHARES: usize = 3;
 
 pub(super) struct Command {
     pub slot: Slot,
@@ -44,9 +54,34 @@ impl From<Queued> for Command {
     }
 }
 
+/// Commands that stay in order among themselves.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(super) enum Flow {
+    Commands(ConversationId),
+    Marks(ConversationId),
+    Imports,
+}
+
+impl Keyed for Command {
+    type Key = Flow;
+
+    fn queue_key(&self) -> Flow {
+        match &self.request {
+            Request::Import(_) => Flow::Imports,
+            request if request.is_plain_mark() => Flow::Marks(request.conversation()),
+            request => Flow::Commands(request.conversation()),
+        }
+    }
+
+    fn bytes(&self) -> usize {
+        self.request.cost()
+    }
+}
+
 pub(super) struct Backlog {
-    commands: VecDeque<Command>,
+    commands: FairQueue<Command>,
     batch_max: usize,
+    flow_bytes_max: usize,
     /// Set after the store refused a whole batch: commands go one by one until this many are through, so that a bad one
     /// fails alone.
     one_by_one: usize,
@@ -56,16 +91,23 @@ pub(super) struct Backlog {
 }
 
 impl Backlog {
-    pub fn new(batch_max: usize) -> Self {
-        Self { commands: VecDeque::new(), batch_max, one_by_one: 0, settling: 0 }
+    pub fn new(batch_max: usize, queue_bytes: usize) -> Self {
+        let commands = FairQueue::new(batch_max.div_ceil(BATCH_SHARES));
+        Self { commands, batch_max, flow_bytes_max: queue_bytes / QUEUE_SHARES, one_by_one: 0, settling: 0 }
     }
 
     pub fn is_empty(&self) -> bool {
-        self.commands.is_empty()
+        self.commands.in_line() == 0
     }
 
-    pub fn len(&self) -> usize {
-        self.commands.len()
+    /// Whether more than a batch is waiting.
+    pub fn is_congested(&self) -> bool {
+        self.commands.in_line() > self.batch_max
+    }
+
+    /// Whether the command's flow has used less than its part of the queue.
+    pub fn has_room_for(&self, command: &Command) -> bool {
+        self.commands.bytes_of(command.queue_key()) < self.flow_bytes_max
     }
 
     pub fn push(&mut self, command: Command) {
@@ -82,9 +124,11 @@ impl Backlog {
                 1
             }
         };
-        let (mut batch, mut passed) = (Vec::with_capacity(bound.min(self.commands.len())), Vec::new());
+        // What joins the line meanwhile has had its share of this batch.
+        let in_line = self.commands.in_line();
+        let (mut batch, mut passed) = (Vec::with_capacity(bound.min(in_line)), Vec::new());
         let (mut bytes, mut has_import) = (0, false);
-        while batch.len() < bound && bytes < BATCH_BYTES_MAX {
+        while batch.len() < bound && batch.len() + passed.len() < in_line && bytes < BATCH_BYTES_MAX {
             let Some(command) = self.commands.pop_front() else { break };
             if matches!(command.request, Request::Import(_)) && mem::replace(&mut has_import, true) {
                 passed.push(command);
@@ -124,13 +168,11 @@ impl Backlog {
         self.try_again(commands)
     }
 
-    pub fn take_slot(&mut self, slot: Slot) -> VecDeque<Command> {
-        let (gone, kept) = self.commands.drain(..).partition(|command| command.slot == slot);
-        self.commands = kept;
-        gone
+    pub fn take_slot(&mut self, slot: Slot) -> Vec<Command> {
+        self.commands.extract_if(|command| command.slot == slot)
     }
 
-    pub fn take_all(&mut self) -> VecDeque<Command> {
-        mem::take(&mut self.commands)
+    pub fn take_all(&mut self) -> Vec<Command> {
+        self.commands.extract_if(|_| true)
     }
 }

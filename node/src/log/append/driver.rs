@@ -10,7 +10,7 @@ use std::{
 };
 
 use rand::Rng;
-use tertulia_shard_map::{EventId, Seq, Slot};
+use tertulia_shard_map::{EventId, Slot};
 use tertulia_wire::cluster::{Answer, DeliverTyping, Refusal};
 use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
@@ -99,12 +99,12 @@ pub async fn run(
     outlets: Outlets,
     stop: CancellationToken,
 ) -> anyhow::Result<()> {
-    let LaneInputs { mut queue, mut control, cursors_waiting, queued_bytes } = inputs;
+    let LaneInputs { mut queue, mut control, cursors_waiting, queued_bytes, max_bytes } = inputs;
     let settler = Settler::new(lane.store().clone(), queued_bytes);
     let mut committer = Committer {
         lane,
         log: Log::new(settings.fanout_limit).configured(settings.conversations),
-        backlog: Backlog::new(settings.batch_max),
+        backlog: Backlog::new(settings.batch_max, max_bytes),
         marks: WaitingMarks::new(settings.mark_interval, settings.batch_max, Instant::now()),
         cursors: Cursors::default(),
         settler,
@@ -144,12 +144,9 @@ pub async fn run(
         {
             committer.lane.close();
         }
-        while committer.backlog.len() + received.len() < settings.batch_max
-            && let Ok(queued) = queue.try_recv()
-        {
-            received.push(queued);
-        }
-        for queued in received.drain(..) {
+        // All that waits: in the channel, a crowded room's commands would be ahead of the others'.
+        let waiting = (0..queue.len()).map_while(|_| queue.try_recv().ok());
+        for queued in received.drain(..).chain(waiting) {
             committer.accept(queued);
         }
         for command in committer.marks.take_due(Instant::now()) {
@@ -176,16 +173,19 @@ pub async fn run(
 impl Committer {
     fn accept(&mut self, queued: Queued) {
         match &queued.request {
-            Request::Mark(mark) if mark.cleared == Seq::ZERO => self.marks.push(queued.into()),
+            request if request.is_plain_mark() => self.marks.push(queued.into()),
+            Request::Typing(_) if self.backlog.is_congested() => self.answer(queued.into(), Ok(Answer::Typing)),
             _ => self.enqueue(queued.into()),
         }
     }
 
     fn enqueue(&mut self, command: Command) {
-        if self.log.epoch(command.slot).is_some() {
+        if self.log.epoch(command.slot).is_none() {
+            self.answer(command, Err(Refusal::NotServing));
+        } else if self.backlog.has_room_for(&command) {
             self.backlog.push(command);
         } else {
-            self.answer(command, Err(Refusal::NotServing));
+            self.answer(command, Err(Refusal::Overloaded { retry_after_ms: RETRY_AFTER_MS }));
         }
     }
 

@@ -6,7 +6,7 @@ use std::sync::{
 };
 
 use tertulia_runtime::{rpc::Responder, telemetry::traces::Step};
-use tertulia_shard_map::{ConversationId, Epoch, EventId, Slot, UserId};
+use tertulia_shard_map::{ConversationId, Epoch, EventId, Seq, Slot, UserId};
 use tertulia_wire::cluster::{Answer, Append, Block, Import, ImportEntry, LiveCall, Mark, Refusal, Typing};
 use tokio::sync::mpsc;
 
@@ -76,6 +76,11 @@ impl Request {
         }
     }
 
+    /// A mark that clears no history. It can wait, and be overtaken.
+    pub(super) fn is_plain_mark(&self) -> bool {
+        matches!(self, Self::Mark(mark) if mark.cleared == Seq::ZERO)
+    }
+
     pub(super) fn cost(&self) -> usize {
         if let Self::Import(import) = self {
             return import.entries.iter().map(ImportEntry::weight).sum();
@@ -121,6 +126,7 @@ pub struct LaneInputs {
     pub(super) control: mpsc::UnboundedReceiver<Control>,
     pub(super) cursors_waiting: Arc<AtomicUsize>,
     pub(super) queued_bytes: Arc<AtomicUsize>,
+    pub(super) max_bytes: usize,
 }
 
 impl LaneHandle {
@@ -133,6 +139,7 @@ impl LaneHandle {
             control: told,
             cursors_waiting: cursors_waiting.clone(),
             queued_bytes: queued_bytes.clone(),
+            max_bytes,
         };
         (Self { queue: sender, control, cursors_waiting, queued_bytes, max_bytes }, inputs)
     }

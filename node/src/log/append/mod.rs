@@ -19,6 +19,7 @@ mod driver;
 mod encryption;
 mod event;
 mod expiry;
+mod fair_queue;
 mod group;
 mod hand_over;
 mod handle;

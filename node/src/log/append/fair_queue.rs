@@ -1,0 +1,156 @@
+//! A queue in which no key can hold up the others. Pure.
+//!
+//! It is first in, first out, but only a share of each key's items is in line. The rest wait aside, in order, and join the end of
+//! the line as those before them leave it.
+
+use std::{
+    collections::{HashMap, VecDeque, hash_map::Entry},
+    hash::Hash,
+    mem,
+};
+
+pub(super) trait Keyed {
+    type Key: Eq + Hash + Copy;
+
+    fn queue_key(&self) -> Self::Key;
+
+    fn bytes(&self) -> usize;
+}
+
+pub(super) struct FairQueue<T: Keyed> {
+    line: VecDeque<T>,
+    keys: HashMap<T::Key, KeyLoad<T>>,
+    share: usize,
+}
+
+/// What one key has queued. `aside` is empty unless its share is in line.
+struct KeyLoad<T> {
+    in_line: usize,
+    aside: VecDeque<T>,
+    bytes: usize,
+}
+
+impl<T: Keyed> FairQueue<T> {
+    pub fn new(share: usize) -> Self {
+        Self { line: VecDeque::new(), keys: HashMap::new(), share }
+    }
+
+    /// The items in line. It is 0 only if the queue is empty.
+    pub fn in_line(&self) -> usize {
+        self.line.len()
+    }
+
+    pub fn bytes_of(&self, key: T::Key) -> usize {
+        self.keys.get(&key).map_or(0, |load| load.bytes)
+    }
+
+    pub fn push_back(&mut self, item: T) {
+        let share = self.share;
+        let load = self.count(&item);
+        if load.in_line < share {
+            load.in_line += 1;
+            self.line.push_back(item);
+        } else {
+            load.aside.push_back(item);
+        }
+    }
+
+    /// Returns an item that was taken. It may exceed its key's share.
+    pub fn push_front(&mut self, item: T) {
+        self.count(&item).in_line += 1;
+        self.line.push_front(item);
+    }
+
+    fn count(&mut self, item: &T) -> &mut KeyLoad<T> {
+        let new = || KeyLoad { in_line: 0, aside: VecDeque::new(), bytes: 0 };
+        let load = self.keys.entry(item.queue_key()).or_insert_with(new);
+        load.bytes += item.bytes();
+        load
+    }
+
+    pub fn pop_front(&mut self) -> Option<T> {
+        let item = self.line.pop_front()?;
+        if let Entry::Occupied(mut entry) = self.keys.entry(item.queue_key()) {
+            let load = entry.get_mut();
+            load.in_line -= 1;
+            load.bytes -= item.bytes();
+            if load.in_line < self.share
+                && let Some(next) = load.aside.pop_front()
+            {
+                load.in_line += 1;
+                self.line.push_back(next);
+            }
+            if load.in_line == 0 {
+                entry.remove();
+            }
+        }
+        Some(item)
+    }
+
+    /// Removes the items that match. Each key's stay in order.
+    pub fn extract_if(&mut self, matches: impl Fn(&T) -> bool) -> Vec<T> {
+        let aside = mem::take(&mut self.keys).into_values().flat_map(|load| load.aside);
+        let (gone, kept): (Vec<T>, Vec<T>) = mem::take(&mut self.line).into_iter().chain(aside).partition(matches);
+        kept.into_iter().for_each(|item| self.push_back(item));
+        gone
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    /// A key, and a number that grows.
+    impl Keyed for (u8, usize) {
+        type Key = u8;
+
+        fn queue_key(&self) -> u8 {
+            self.0
+        }
+
+        fn bytes(&self) -> usize {
+            10
+        }
+    }
+
+    fn drain(queue: &mut FairQueue<(u8, usize)>) -> Vec<(u8, usize)> {
+        std::iter::from_fn(|| queue.pop_front()).collect()
+    }
+
+    #[test]
+    fn a_newcomer_waits_only_for_one_share_of_a_crowd() {
+        let mut queue = FairQueue::new(3);
+        (0..1000).for_each(|number| queue.push_back((1, number)));
+        queue.push_back((2, 1000));
+        assert_eq!((queue.in_line(), queue.bytes_of(1), queue.bytes_of(2)), (4, 10_000, 10));
+        assert_eq!(drain(&mut queue)[..5], [(1, 0), (1, 1), (1, 2), (2, 1000), (1, 3)]);
+    }
+
+    proptest! {
+        #[test]
+        fn each_key_keeps_its_order_and_nothing_is_lost(steps in prop::collection::vec((0..10_u8, 0..4_u8), 0..300)) {
+            let (mut queue, mut left, mut pushed) = (FairQueue::<(u8, usize)>::new(2), Vec::new(), Vec::new());
+            for (number, (step, key)) in steps.into_iter().enumerate() {
+                match step {
+                    0 => left.extend(queue.extract_if(|item| item.0 == key)),
+                    1 => left.extend(queue.pop_front()),
+                    2 => {
+                        let taken: Vec<_> = (0..3).filter_map(|_| queue.pop_front()).collect();
+                        taken.into_iter().rev().for_each(|item| queue.push_front(item));
+                    }
+                    _ => {
+                        queue.push_back((key, number));
+                        pushed.push((key, number));
+                    }
+                }
+            }
+            left.extend(drain(&mut queue));
+            left.sort_by_key(|(key, _)| *key);
+            pushed.sort_unstable();
+            prop_assert_eq!(left, pushed);
+            prop_assert!(queue.keys.is_empty());
+        }
+    }
+}
