@@ -267,7 +267,7 @@ fn describe_slots() {
     describe_gauge!(
         DELIVERY_LAG_SECONDS,
         Unit::Seconds,
-        "Age of the oldest event in this node's slots that a mailbox has not acknowledged; 0 if there is none"
+        "Age of the oldest event in this node's slots that a mailbox has not acknowledged, less the time that its inbox row may wait; 0 if there is none"
     );
     describe_gauge!(
         STREAMS_BEHIND,

@@ -138,15 +138,20 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
     let outlets =
         Outlets { committed, typing, live, meter: meter.clone(), losses: losses.clone(), expiring: expiring.clone() };
     let lanes = Lanes::start(&config, &stores, outlets);
-    let backlog = Backlog::default();
+    let settings = InboxWriterSettings {
+        interval: Duration::from_millis(tuning.fold_interval_ms),
+        delay: Duration::from_millis(tuning.inbox_delay_ms),
+    };
+    let backlog = Backlog::new(settings.interval + settings.delay);
     let load = Load { meter, lanes: lanes.clone(), backlog: backlog.clone() };
-    let settings = InboxWriterSettings { interval: Duration::from_millis(tuning.fold_interval_ms) };
+    let (flushes, flush_requests) = notify::flush_channel();
     let notify = notify::start(
         NotifyParts {
             stores: stores.clone(),
             peers: peers.clone(),
             redis: redis.clone(),
             tracker: is_notifying(&config).then(|| pending_settings(&config)),
+            flushes,
         },
         &supervisor,
     );
@@ -175,6 +180,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
         cache: cache.clone(),
         losses: losses.clone(),
         traces: traces.clone(),
+        flush_requests,
         settings,
     };
     let mailboxes = mailbox::start(parts, &supervisor);

@@ -2,7 +2,7 @@
 
 use tertulia_node::store::{
     BlockKey, DeviceState, FoldBatch, InboxKey, Lane, LaneId, Layout, MailboxHead, NameFrom, NoticeBatch, Sight, Stamp,
-    Store, StoreError, StoredBlock, StoredDevice, StoredInboxRow, StoredProfile, Writer, WrittenNotice,
+    Store, StoreError, StoredBlock, StoredDevice, StoredInboxRow, StoredProfile, SyncPlan, Writer, WrittenNotice,
 };
 use tertulia_shard_map::{
     ClusterId, ConversationId, DeviceId, DirectPair, Epoch, EventId, Incarnation, MessageNo, NodeId, Rev, Seq, Slot,
@@ -103,7 +103,7 @@ async fn rows_are_read_as_they_were_folded() {
 
     let heads = store.load_mailboxes(&[(SLOT, ANA), (SLOT, BEA)]).await.expect("the store answers");
     let large_ones = vec![(large.conversation, Seq::new(2))];
-    assert_eq!(heads, [MailboxHead { rev: Rev::new(5), large: large_ones }, MailboxHead::default()]);
+    assert_eq!(heads, [MailboxHead { rev: Rev::new(5), large: large_ones, rows: 4 }, MailboxHead::default()]);
 
     let page = store.sync_page(SLOT, EPOCH, ANA, Rev::new(1), 2).await.expect("the store answers");
     let revs: Vec<u64> = page.rows.iter().map(|row| row.rev.get()).collect();
@@ -114,6 +114,62 @@ async fn rows_are_read_as_they_were_folded() {
     assert_eq!(page.rows[0].row, gone_large, "who is no longer in it is not told of it anew");
     let nobody = store.sync_page(SLOT, EPOCH, CARO, Rev::ZERO, 2).await.expect("the store answers");
     assert_eq!((nobody.rows.len(), nobody.large.len(), nobody.rev, nobody.unread), (0, 0, Rev::ZERO, 0));
+}
+
+/// Ana's rows of 150 groups, all at this position.
+fn many_rows(last_seq: u64) -> FoldBatch {
+    let row = |number: u64| {
+        let conversation = ConversationId::from_u128(number.into());
+        stored(InboxRow { conversation, ..direct_row(BEA, last_seq, last_seq as i64) }, 1_000 * last_seq + number)
+    };
+    FoldBatch { rows: (1..=150).map(row).collect(), rows_only_advance: last_seq > 1, ..batch() }
+}
+
+#[tokio::test]
+async fn rows_that_only_advance_are_written_whole_and_only_by_the_owner() {
+    let cluster = Cluster::builder().start_servers().await;
+    let (first, mut lane) = owner(&cluster).await;
+    let all = async || first.sync_page(SLOT, EPOCH, ANA, Rev::ZERO, 200).await.expect("the store answers").rows;
+    let sql = cluster.sql(1).await;
+    for last_seq in 1..=3 {
+        let batch = many_rows(last_seq);
+        lane.fold(&batch).await.expect("folds");
+        assert_eq!(all().await, Vec::from_iter(batch.rows.into_iter().map(|(.., row)| row)));
+        if last_seq == 2 {
+            sql.batch_execute("DELETE FROM inbox WHERE rev = 2007").await.expect("a row is lost");
+        }
+    }
+    store(&cluster, 2).take_slots(&[(SLOT, Epoch::new(2))]).await.expect("the store answers");
+    let refused = lane.fold(&many_rows(4)).await;
+    assert!(matches!(refused, Err(StoreError::SlotsFenced(_))), "{refused:?}");
+    assert_eq!(sql.query_one("SELECT max(last_seq) FROM inbox", &[]).await.expect("a row").get::<_, i64>(0), 3);
+}
+
+#[tokio::test]
+async fn a_planned_page_is_the_page_that_a_scan_finds_or_none() {
+    let cluster = Cluster::builder().start_servers().await;
+    let (store, mut lane) = owner(&cluster).await;
+    let (gone, large) = (group_row(20, GroupSize::Large, Some(9), 7), group_row(21, GroupSize::Large, None, 8));
+    let rows = vec![stored(gone, 1), stored(large.clone(), 2), stored(direct_row(BEA, 4, 5), 3)];
+    let expected: Vec<_> = rows.iter().filter_map(|(.., it)| Some((it.row.conversation, it.summary()?))).collect();
+    lane.fold(&FoldBatch { rows, ..batch() }).await.expect("folds");
+    let mut summaries = store.load_row_summaries(SLOT, ANA).await.expect("the store answers");
+    summaries.sort_by_key(|(_, summary)| summary.rev);
+    assert_eq!(summaries, expected);
+
+    let plan = SyncPlan {
+        rows: summaries.iter().map(|(conversation, summary)| (*conversation, summary.rev)).collect(),
+        has_more: false,
+        large: vec![large.conversation],
+        rev: Rev::new(3),
+        unread: summaries.iter().map(|(_, summary)| summary.unread).sum(),
+    };
+    let planned = async |epoch| store.planned_page(SLOT, epoch, ANA, plan.clone()).await;
+    let scanned = store.sync_page(SLOT, EPOCH, ANA, Rev::ZERO, 9).await.expect("the store answers");
+    assert_eq!(planned(EPOCH).await.expect("the store answers"), Some(scanned));
+    assert!(matches!(planned(Epoch::new(2)).await, Err(StoreError::NotOwner)));
+    lane.fold(&one_row(5)).await.expect("folds");
+    assert_eq!(planned(EPOCH).await.expect("the store answers"), None);
 }
 
 #[tokio::test]

@@ -71,6 +71,7 @@ async fn check_all(layout: Layout) {
             "reactions" => &[ID, ID, "0", ID, ID, "'+'", "50"],
             "show presence" => &[IDS, ID],
             "sync" => &[ID, "1", "10"],
+            "planned sync" => &[ID, IDS],
             "inbox from the top" => &[ID, "10"],
             "inbox below" => &[ID, "1", ID, "10"],
             "devices" | "backup header" => &[ID],
@@ -79,13 +80,17 @@ async fn check_all(layout: Layout) {
             "key messages" => &[ID, ID, "0", "50"],
             "backup entries" => &[ID, "''", "50"],
             "conversations" | "members" | "mailboxes" => &[IDS],
-            "newest events" => &[IDS, "32"],
+            "newest events" => &[IDS, "'{32}'"],
             "duplicates" => &[IDS, IDS, "'{key}'"],
             "rows" => &[IDS, IDS],
             _ => panic!("what are the values of {name}?"),
         };
         let claim = if reads.concat().contains(&(name, statement)) { &CLAIM[..] } else { &CLAIM[..1] };
-        sql.batch_execute(&format!("PREPARE it (int) AS {}", layout.of_slot(statement, 5))).await.expect("a statement");
+        let (claim, prepared) = match layout.across_slots(statement) {
+            Some(statement) => (&["'{5}'"][..], format!("PREPARE it AS {statement}")),
+            None => (claim, format!("PREPARE it (int) AS {}", layout.of_slot(statement, 5))),
+        };
+        sql.batch_execute(&prepared).await.expect("a statement");
         check(&sql, layout, name, &format!("EXPLAIN EXECUTE it({})", [claim, rest].concat().join(","))).await;
         sql.batch_execute("DEALLOCATE it").await.expect("it is there");
     }

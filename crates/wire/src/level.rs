@@ -19,7 +19,8 @@ use tertulia_shard_map::Level;
 /// - 13: [`IDLE_SESSIONS`], [`SCHEDULED_CONDITIONS`], [`BANS`] and [`DIRECTORY`].
 /// - 14: [`APP_DATA`] and [`MEDIA`].
 /// - 15: [`REQUIRED_ENCRYPTION`].
-pub const LEVEL: Level = REQUIRED_ENCRYPTION;
+/// - 16: [`WRITE_BEHIND`].
+pub const LEVEL: Level = WRITE_BEHIND;
 
 /// The level of settings, kept state, threads, forwarding, mentions of all, scheduled messages, and `custom`.
 pub const OPEN_FIELDS: Level = Level::new(2);
@@ -77,3 +78,6 @@ pub const MEDIA: Level = Level::new(14);
 
 /// The level of a conversation's `encrypted`.
 pub const REQUIRED_ENCRYPTION: Level = Level::new(15);
+
+/// The level at which a busy node may write inbox rows seconds after it has folded them.
+pub const WRITE_BEHIND: Level = Level::new(16);

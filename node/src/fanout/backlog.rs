@@ -8,16 +8,20 @@ use std::{
     time::Duration,
 };
 
-use super::tail::Tail;
+use tertulia_shard_map::EventId;
+
+use super::tail::{Priority, Tail};
 use crate::clock;
 
 /// The backlog as fan-out last measured it. Cheap to clone.
-#[derive(Clone, Default)]
+#[derive(Clone)]
 pub struct Backlog(Arc<Counts>);
 
 #[derive(Default)]
 struct Counts {
-    /// When the oldest event was made that a mailbox has not acknowledged, in Unix milliseconds; 0 where there is none.
+    /// How long a mailbox may hold a send that can wait.
+    allowed_ms: i64,
+    /// Since when an acknowledgement is overdue, in Unix milliseconds; 0 if none is.
     oldest_ms: AtomicI64,
     /// Its age then.
     measured_lag_ms: AtomicI64,
@@ -25,19 +29,26 @@ struct Counts {
 }
 
 impl Backlog {
+    /// `allowed` is how long a mailbox may hold a send that can wait. That time is no lag.
+    pub fn new(allowed: Duration) -> Self {
+        Self(Arc::new(Counts { allowed_ms: allowed.as_millis() as i64, ..Counts::default() }))
+    }
+
     pub(super) fn look<'a>(&self, tails: impl Iterator<Item = &'a Tail>) {
-        let (mut oldest, mut behind) = (None, 0);
+        let (now_ms, mut oldest_ms, mut behind) = (clock::unix_ms(), None, 0);
+        let made_ms = |event: EventId| (event.to_u128() >> 80) as i64;
         for tail in tails {
-            oldest = oldest.into_iter().chain(tail.oldest_unacknowledged()).min();
+            let urgent = tail.oldest_unacknowledged(Priority::Urgent).map(made_ms);
+            let waiting = tail.oldest_unacknowledged(Priority::MayWait).map(|it| made_ms(it) + self.0.allowed_ms);
+            oldest_ms = [oldest_ms, urgent, waiting.filter(|due_ms| *due_ms < now_ms)].into_iter().flatten().min();
             behind += tail.streams_behind();
         }
-        let oldest_ms = oldest.map_or(0, |event| (event.to_u128() >> 80) as i64);
-        self.0.oldest_ms.store(oldest_ms, Ordering::Relaxed);
-        self.0.measured_lag_ms.store(oldest.map_or(0, |_| clock::unix_ms() - oldest_ms), Ordering::Relaxed);
+        self.0.oldest_ms.store(oldest_ms.unwrap_or_default(), Ordering::Relaxed);
+        self.0.measured_lag_ms.store(oldest_ms.map_or(0, |oldest_ms| now_ms - oldest_ms), Ordering::Relaxed);
         self.0.streams_behind.store(behind, Ordering::Relaxed);
     }
 
-    /// How old the oldest event is that a mailbox has not acknowledged. `None` where there is none.
+    /// How late the oldest missing acknowledgement of a mailbox is. `None` if none is late.
     pub fn lag(&self) -> Option<Duration> {
         let oldest_ms = self.0.oldest_ms.load(Ordering::Relaxed);
         let lag_ms = u64::try_from(clock::unix_ms() - oldest_ms).unwrap_or_default();

@@ -18,7 +18,7 @@ use std::{
 use futures_util::{FutureExt, StreamExt, future::BoxFuture, stream::FuturesUnordered};
 use tertulia_backoff::Backoff;
 use tertulia_runtime::{
-    rpc::CallOptions,
+    rpc::{CALLS_IN_FLIGHT_MAX, CallOptions},
     telemetry::traces::{Step, Traces},
 };
 use tertulia_shard_map::{ConversationId, Epoch, NodeId, ShardMap, Slot, StoreId};
@@ -44,6 +44,8 @@ use tail::{Effect, PAGE_ENTRIES, Purpose, SEND_BYTES_MAX, SendId, SendOutcome, T
 
 /// Longest time from a send to the commit of the inbox rows at its receiver.
 const DELIVER_DEADLINE: Duration = Duration::from_secs(10);
+/// With more sends unanswered, the next ones are urgent, so that they leave room on their connection for other calls.
+const WAITING_SENDS_MAX: usize = CALLS_IN_FLIGHT_MAX / 2;
 /// After a failed send or read.
 const BACKOFF: Backoff = Backoff::from_millis(100, 1_600);
 /// Outcomes that are taken before the next commits are.
@@ -315,11 +317,11 @@ impl Driver {
         let mut unreachable = Vec::new();
         for effect in effects.drain(..) {
             match effect {
-                Effect::Send { id, previous, items } => {
+                Effect::Send { id, previous, items, priority } => {
                     let owner = self.current_map.as_ref().and_then(|map| map.owner(id.to));
                     let to = owner.map(|owner| (owner.node, owner.store));
                     let of_store = outgoing.entry(to).or_default();
-                    of_store.add(id, previous, items);
+                    of_store.add(id, previous, items, priority);
                     if of_store.bytes > SEND_BYTES_MAX {
                         let full = std::mem::take(of_store);
                         self.under_way.push(self.send(to.map(|(node, _)| node), full));
@@ -402,6 +404,7 @@ impl Driver {
 
     fn send(&self, owner: Option<NodeId>, outgoing: Outgoing) -> BoxFuture<'static, Done> {
         let Outgoing { sends, mut deliver, .. } = outgoing;
+        deliver.may_wait &= self.under_way.len() < WAITING_SENDS_MAX;
         deliver.lower_to(self.fanout.peers.level());
         let mut steps = owner.map_or_else(Vec::new, |owner| self.follow(owner, &mut deliver));
         let answer: BoxFuture<'static, Option<Vec<StreamResult>>> = match owner {

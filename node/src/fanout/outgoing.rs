@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use tertulia_shard_map::EventId;
 use tertulia_wire::cluster::{Deliver, DeliverStream, Delivery};
 
-use super::tail::{Addressed, RECIPIENT_BYTES, SendId};
+use super::tail::{Addressed, Priority, RECIPIENT_BYTES, SendId};
 
 /// What an entry adds to a send beyond the body, in bytes.
 const ENTRY_BYTES: usize = 256;
@@ -19,13 +19,14 @@ pub struct Outgoing {
 
 impl Default for Outgoing {
     fn default() -> Self {
-        let deliver = Deliver { entries: Vec::new(), streams: Vec::new() };
+        let deliver = Deliver { entries: Vec::new(), streams: Vec::new(), may_wait: true };
         Self { sends: Vec::new(), deliver, bytes: 0, places: HashMap::new() }
     }
 }
 
 impl Outgoing {
-    pub fn add(&mut self, id: SendId, previous: Option<EventId>, items: Vec<Addressed>) {
+    pub fn add(&mut self, id: SendId, previous: Option<EventId>, items: Vec<Addressed>, priority: Priority) {
+        self.deliver.may_wait &= priority == Priority::MayWait;
         let mut deliveries = Vec::with_capacity(items.len());
         for Addressed { entry, recipients } in items {
             let (entries, bytes) = (&mut self.deliver.entries, &mut self.bytes);

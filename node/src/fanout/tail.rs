@@ -6,6 +6,7 @@
 //!   buffered for it, and other streams do not wait.
 //! - Streams usually fall behind together. They take turns reading, and a page feeds every stream that needs part of
 //!   it.
+//! - A busy mailbox acknowledges seconds late, unless the send is [urgent](Priority::Urgent).
 //! - The cursor is the id up to which every stream has acknowledged everything.
 
 use std::{
@@ -14,7 +15,7 @@ use std::{
 };
 
 use tertulia_shard_map::{Epoch, EventId, Slot, SlotCount};
-use tertulia_wire::cluster::Recipient;
+use tertulia_wire::cluster::{DeliverEntry, Recipient};
 
 use crate::{
     known_faults::KnownFault,
@@ -55,12 +56,21 @@ pub struct Addressed {
     pub recipients: Vec<Recipient>,
 }
 
+/// Whether a send needs its acknowledgement soon.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Priority {
+    MayWait,
+    /// Its stream is catching up or nearly full, or an import waits for it.
+    Urgent,
+}
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Effect {
     Send {
         id: SendId,
         previous: Option<EventId>,
         items: Vec<Addressed>,
+        priority: Priority,
     },
     Read {
         slot: Slot,
@@ -140,6 +150,7 @@ struct Sent {
     first: EventId,
     last: EventId,
     entries: usize,
+    priority: Priority,
     acknowledged: Ack,
 }
 
@@ -272,9 +283,12 @@ impl Tail {
         self.streams.iter().filter(|(_, stream)| paused(stream)).map(|(&to, _)| to).collect()
     }
 
-    /// The oldest unacknowledged entry, if any.
-    pub fn oldest_unacknowledged(&self) -> Option<EventId> {
-        self.streams.values().filter_map(Stream::acknowledged_up_to).chain(self.unread).min()
+    /// Just before the oldest unacknowledged entry of this priority, if any. What is still to be read from the log is urgent.
+    pub fn oldest_unacknowledged(&self, priority: Priority) -> Option<EventId> {
+        let is_open = |sent: &&Sent| sent.priority == priority && sent.acknowledged == Ack::Open;
+        let sent = self.streams.values().filter_map(|stream| stream.unacked.iter().find(is_open));
+        let unsent = self.streams.values().filter_map(|stream| Some(stream.behind.as_ref()?.after)).chain(self.unread);
+        sent.map(|sent| sent_before(sent.first)).chain(unsent.filter(|_| priority == Priority::Urgent)).min()
     }
 
     /// The number of streams that are fed from the log.
@@ -390,16 +404,21 @@ impl Tail {
         self.sends += 1;
         let stream = self.streams.entry(to).or_default();
         let previous = stream.unacked.back().map(|sent| sent.last);
+        stream.entries += items.len();
+        let is_urgent = stream.behind.is_some()
+            || stream.entries > STREAM_ENTRIES_MAX / 2
+            || items.iter().any(|item| is_imported(&item.entry));
+        let priority = if is_urgent { Priority::Urgent } else { Priority::MayWait };
         stream.unacked.push_back(Sent {
             number: self.sends,
             first,
             last,
             entries: items.len(),
+            priority,
             acknowledged: Ack::Open,
         });
-        stream.entries += items.len();
         let id = SendId { from: self.slot, epoch: self.epoch, to, number: self.sends };
-        effects.push(Effect::Send { id, previous, items });
+        effects.push(Effect::Send { id, previous, items, priority });
     }
 
     fn read_stream(&mut self, to: Slot, effects: &mut Vec<Effect>) {
@@ -467,6 +486,10 @@ impl Tail {
 /// The greatest id below `event`: whether an entry has it does not matter to a cursor.
 fn sent_before(event: EventId) -> EventId {
     EventId::from_u128(event.to_u128().saturating_sub(1))
+}
+
+fn is_imported(entry: &LogEntry) -> bool {
+    matches!(&entry.entry, DeliverEntry::Event(event) if event.record.is_imported())
 }
 
 fn by_mailbox_slot(entries: Vec<LogEntry>, slots: SlotCount) -> BTreeMap<Slot, Vec<Addressed>> {

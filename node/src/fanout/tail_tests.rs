@@ -11,7 +11,7 @@ use tertulia_wire::{
     cluster::{ConversationView, DeliverEntry, DeliverEvent, DeliverStanding, Standing},
 };
 
-use super::tail::{Effect, PAGE_ENTRIES, Purpose, SendId, SendOutcome, Tail};
+use super::tail::{Effect, PAGE_ENTRIES, Priority, Purpose, SendId, SendOutcome, Tail};
 use crate::{
     log::append::Committed,
     store::{
@@ -156,7 +156,7 @@ impl World {
         let Some(effect) = self.under_way.remove(place) else { return };
         let mut effects = Vec::new();
         match effect {
-            Effect::Send { id, previous, items } => {
+            Effect::Send { id, previous, items, .. } => {
                 let ids: Vec<EventId> = items.iter().map(|item| item.entry.id()).collect();
                 let outcome = match fate {
                     Fate::Good => self.receive(id, previous, &ids),
@@ -260,9 +260,9 @@ fn a_stream_that_does_not_keep_up_is_fed_from_the_log_and_the_others_do_not_wait
     let sender = &world.mailboxes[&slots().of_user(SENDER)].1;
     assert_eq!(sender.len(), world.log.len(), "the others have everything");
     assert_eq!(world.tail.streams_behind(), 1);
-    assert_eq!(world.tail.oldest_unacknowledged().map(|event| event < world.log[0].id()), Some(true));
+    assert_eq!(world.tail.oldest_unacknowledged(Priority::MayWait).map(|event| event < world.log[0].id()), Some(true));
     world.heal();
-    assert_eq!((world.tail.streams_behind(), world.tail.oldest_unacknowledged()), (0, None));
+    assert_eq!((world.tail.streams_behind(), world.tail.oldest_unacknowledged(Priority::Urgent)), (0, None));
 }
 
 /// Every stream has failed, each from another entry of the log on.
@@ -276,6 +276,30 @@ fn all_streams_behind(entries_of_each: u8) -> World {
     }
     assert!(world.tail.streams_behind() >= 12);
     world
+}
+
+fn priorities(world: &World) -> Vec<Priority> {
+    let of_send = |effect: &Effect| if let Effect::Send { priority, .. } = effect { Some(*priority) } else { None };
+    world.under_way.iter().filter_map(of_send).collect()
+}
+
+#[test]
+fn a_stream_asks_for_acknowledgements_before_it_is_full() {
+    let mut world = World::new();
+    (0..5).for_each(|_| world.commit(200, 0, Notified::Yes));
+    assert!(!priorities(&world).contains(&Priority::Urgent));
+    assert_eq!(world.tail.oldest_unacknowledged(Priority::Urgent), None);
+    world.commit(200, 0, Notified::Yes);
+    assert_eq!((priorities(&world).last(), world.tail.streams_behind()), (Some(&Priority::Urgent), 0));
+}
+
+#[test]
+fn a_stream_that_catches_up_does_not_wait_for_a_busy_mailbox() {
+    let mut world = all_streams_behind(2);
+    while priorities(&world).is_empty() {
+        world.settle(0, Fate::Good);
+    }
+    assert!(!priorities(&world).contains(&Priority::MayWait));
 }
 
 #[test]

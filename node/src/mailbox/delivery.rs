@@ -34,6 +34,10 @@ impl Budget {
         let bytes = u32::try_from(bytes.min(BYTES_MAX)).unwrap_or(u32::MAX);
         self.0.clone().try_acquire_many_owned(bytes).ok()
     }
+
+    pub fn is_half_used(&self) -> bool {
+        self.0.available_permits() < BYTES_MAX / 2
+    }
 }
 
 pub(super) fn delivery_bytes(deliver: &Deliver) -> usize {

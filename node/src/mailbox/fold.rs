@@ -387,3 +387,26 @@ pub fn keep(row: &InboxRow, keep: &Keep) -> Option<InboxRow> {
     fields.decides_mute |= change.muted_until_ms.is_some();
     (fields != row.fields.value()).then(|| InboxRow { fields: Open::new(fields), ..row.clone() })
 }
+
+/// Whether `new` differs from `old` only in the positions that each message and each mark moves.
+pub fn only_advances(old: &InboxRow, new: &InboxRow) -> bool {
+    let InboxRow {
+        conversation,
+        peer,
+        name,
+        size,
+        joined_seq,
+        left_seq,
+        fields,
+        last_seq: _,
+        last_event_id: _,
+        last_at_ms: _,
+        last_message_no: _,
+        read_seq: _,
+        read_message_no: _,
+        others_delivered_seq: _,
+        others_read_seq: _,
+    } = new;
+    (conversation, peer, name, size) == (&old.conversation, &old.peer, &old.name, &old.size)
+        && (joined_seq, left_seq, fields) == (&old.joined_seq, &old.left_seq, &old.fields)
+}

@@ -3,7 +3,7 @@
 //! Each of these tasks owns its state:
 //! - [`sessions`] receives every delivery, pushes it to the attached sessions and passes it on. It never waits.
 //! - A [`inbox_writer`] per store folds deliveries into inbox rows, mirrors blocks and stores profiles. A delivery is
-//!   acknowledged after its commit. So a push never waits for a commit, and an acknowledgement always does.
+//!   acknowledged after its commit, on a busy node seconds later. Pushes and notifications do not wait for that.
 //! - [`interest`] tells the owners of large groups that members are attached here, and fetches missed events.
 //! - [`presence`] tracks who is online, and publishes it to permitted watchers and to Redis.
 //!
@@ -42,6 +42,7 @@ use tertulia_wire::{
     sanctions::SanctionChange,
 };
 use tokio::sync::{mpsc, oneshot, watch};
+use tokio_util::sync::CancellationToken;
 
 use self::{
     delivery::{Budget, DeliverReply, announcement_bytes, delivery_bytes},
@@ -53,12 +54,15 @@ use self::{
 };
 use crate::{
     cluster::{losses::Losses, peers::Peers},
-    jobs::{notify::NotifyHandle, webhooks::WebhooksHandle},
+    jobs::{
+        notify::{FlushRequest, NotifyHandle},
+        webhooks::WebhooksHandle,
+    },
     metrics as names,
     store::{Lane, LaneId, PerStore, Stores, cache::Cache},
 };
 
-pub use inbox_writer::{InboxWriterHandle, InboxWriterSettings, SignOutJob, SignOutTarget};
+pub use inbox_writer::{FlushScope, Flushed, InboxWriterHandle, InboxWriterSettings, SignOutJob, SignOutTarget};
 
 /// Deliveries and attachments that wait; beyond, deliveries are to be sent again and sessions are told `Overloaded`.
 const CHANNEL: usize = 8192;
@@ -80,6 +84,7 @@ pub struct MailboxParts {
     pub cache: Cache,
     pub losses: Losses,
     pub traces: Traces,
+    pub flush_requests: mpsc::Receiver<FlushRequest>,
     pub settings: InboxWriterSettings,
 }
 
@@ -97,7 +102,8 @@ pub struct MailboxHandle {
 
 /// Starts the tasks.
 pub fn start(parts: MailboxParts, supervisor: &Supervisor) -> MailboxHandle {
-    let MailboxParts { stores, peers, map, presence_redis, notify, webhooks, cache, losses, traces, settings } = parts;
+    let MailboxParts { stores, peers, map, presence_redis, notify, webhooks, cache, losses, .. } = parts;
+    let MailboxParts { traces, flush_requests, settings, .. } = parts;
     let token = supervisor.token();
     let (news, told) = mpsc::channel(NEWS);
     let (presence, presence_inputs) = PresenceHandle::new();
@@ -111,6 +117,8 @@ pub fn start(parts: MailboxParts, supervisor: &Supervisor) -> MailboxHandle {
         tasks.spawn(TaskSpec::fatal(format!("inbox writer of store {}", store.id())), task);
         handle
     });
+    let flushes = flush_on_request(flush_requests, inbox_writers.clone(), token.clone());
+    supervisor.spawn(TaskSpec::fatal("flushes for notifications"), flushes);
 
     let (redis_handle, redis_inputs) = RedisHandle::new();
     if let Some(redis) = presence_redis {
@@ -139,6 +147,24 @@ pub fn start(parts: MailboxParts, supervisor: &Supervisor) -> MailboxHandle {
     };
     supervisor.spawn(TaskSpec::fatal("sessions"), sessions::run(parts, token));
     MailboxHandle { inputs, control, passing, arrivals: Budget::new(), inbox_writers, presence, attached }
+}
+
+async fn flush_on_request(
+    mut requests: mpsc::Receiver<FlushRequest>,
+    inbox_writers: PerStore<InboxWriterHandle>,
+    stop: CancellationToken,
+) -> anyhow::Result<()> {
+    while let Some(Some(FlushRequest { store, slot, done })) = stop.run_until_cancelled(requests.recv()).await {
+        if let Some(inbox_writer) = inbox_writers.get(&store)
+            && inbox_writer.flush(slot, FlushScope::Slot).await.is_some()
+        {
+            // The load may have been cancelled.
+            let _ = done.send(());
+        }
+    }
+    // The channel is closed from the start if notifications are off.
+    stop.cancelled().await;
+    Ok(())
 }
 
 impl MailboxHandle {

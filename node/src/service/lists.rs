@@ -71,7 +71,7 @@ async fn answer(shared: &Shared, slot: Slot, serving: Serving, call: ListCall) -
     let (store, at) = (shared.store(serving)?, (slot, serving.epoch));
     match call {
         ListCall::Unread { user } => {
-            flush(shared, slot, serving.store).await?;
+            flush(shared, slot, serving.store, user).await?;
             let mut spans =
                 store.unread_spans(at, user, clock::unix_ms()).await.map_err(|error| shared.refusal(&error))?;
             let further = spans.iter().skip(LIST_ITEMS_MAX).map(|span| span.unread).sum();

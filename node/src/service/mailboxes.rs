@@ -2,7 +2,7 @@
 
 use std::{collections::HashMap, sync::Arc, time::Duration};
 
-use tertulia_shard_map::{ConversationId, Rev, Seq, Slot, StoreId};
+use tertulia_shard_map::{ConversationId, Rev, Seq, Slot, StoreId, UserId};
 use tertulia_wire::{
     cluster::{
         BlocksPage, BlocksRead, Head, InboxPosition, InboxRead, InboxRow, InboxRows, ProfileRecord, Refusal,
@@ -15,6 +15,7 @@ use tokio::time::timeout;
 use super::{NodeService, Shared};
 use crate::{
     cluster::slots::Serving,
+    mailbox::{FlushScope, Flushed},
     store::{InboxPage, cache::At},
 };
 
@@ -47,13 +48,14 @@ pub(super) fn check_profile(change: &SetProfile) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// What was delivered before this call is part of its answer.
-pub(super) async fn flush(shared: &Shared, slot: Slot, store: StoreId) -> Result<(), Refusal> {
+/// Writes the user's inbox rows, so that a read sees all that was delivered before.
+pub(super) async fn flush(shared: &Shared, slot: Slot, store: StoreId, user: UserId) -> Result<(), Refusal> {
+    flush_for(shared, slot, store, FlushScope::User(user)).await.map(drop)
+}
+
+async fn flush_for(shared: &Shared, slot: Slot, store: StoreId, scope: FlushScope) -> Result<Flushed, Refusal> {
     let inbox_writer = shared.mailboxes.inbox_writer(store).ok_or(Refusal::Internal)?;
-    match timeout(FLUSH_TIMEOUT, inbox_writer.flush(slot)).await {
-        Ok(true) => Ok(()),
-        Ok(false) | Err(_) => Err(Refusal::StoreUnavailable),
-    }
+    timeout(FLUSH_TIMEOUT, inbox_writer.flush(slot, scope)).await.ok().flatten().ok_or(Refusal::StoreUnavailable)
 }
 
 pub(super) async fn sync(
@@ -63,16 +65,23 @@ pub(super) async fn sync(
     read: SyncRead,
 ) -> Result<SyncRows, Refusal> {
     let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
-    flush(&shared, slot, serving.store).await?;
-    let limit = read.limit.clamp(1, SYNC_PAGE_MAX);
+    let (user, epoch, limit) = (read.user, serving.epoch, read.limit.clamp(1, SYNC_PAGE_MAX));
     let map = shared.map.borrow().clone().ok_or(Refusal::NotServing)?;
     let after = match read.after {
         Rev::ZERO => Rev::ZERO,
         // Of a history that has ended: as one that lies in the future.
         told => map.own_rev(told).unwrap_or(Rev::new(u64::MAX)),
     };
-    let page = store.sync_page(slot, serving.epoch, read.user, after, limit).await;
-    let page = page.map_err(|error| shared.refusal(&error))?;
+    let flushed = flush_for(&shared, slot, serving.store, FlushScope::Sync { user, epoch, after, limit }).await?;
+    let reading = async {
+        if let Some(plan) = flushed.plan
+            && let Some(page) = store.planned_page(slot, epoch, user, plan).await?
+        {
+            return Ok(page);
+        }
+        store.sync_page(slot, epoch, user, after, limit).await
+    };
+    let page = reading.await.map_err(|error| shared.refusal(&error))?;
     let rev = match page.rows.last() {
         Some(last) if page.has_more => last.rev,
         _ => page.rev,
@@ -95,7 +104,7 @@ pub(super) async fn inbox(
     read: InboxRead,
 ) -> Result<InboxRows, Refusal> {
     let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
-    flush(&shared, slot, serving.store).await?;
+    flush(&shared, slot, serving.store, read.user).await?;
     let limit = read.limit.clamp(1, SYNC_PAGE_MAX);
     let page = store.inbox_page(slot, serving.epoch, read.user, read.before, limit).await;
     let InboxPage { rows, has_more, mut large, unread: of_others, .. } =
@@ -186,7 +195,7 @@ pub(super) async fn blocks(
     read: BlocksRead,
 ) -> Result<BlocksPage, Refusal> {
     let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
-    flush(&shared, slot, serving.store).await?;
+    flush(&shared, slot, serving.store, read.user).await?;
     let limit = read.limit.clamp(1, BLOCKS_PAGE_MAX);
     let page = store.blocks_page(slot, serving.epoch, read.user, read.after, limit).await;
     page.map_err(|error| shared.refusal(&error))
@@ -208,7 +217,7 @@ pub(super) async fn profiles(
 
 #[cfg(test)]
 mod tests {
-    use tertulia_shard_map::{EventId, MessageNo, UserId};
+    use tertulia_shard_map::{EventId, MessageNo};
     use tertulia_wire::cluster::GroupSize;
 
     use super::*;

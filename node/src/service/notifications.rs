@@ -100,10 +100,17 @@ pub(super) async fn notification(
 ) -> Result<Notification, Refusal> {
     let NotificationRead { user, conversation, seq, sender, mentioned, revived } = read;
     let unneeded = |why| Ok(Notification::Unneeded(why));
+    let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
+    // What was read by now is in the row that is asked for.
+    flush(&shared, slot, serving.store, user).await?;
+    let facts = store.notice_facts(slot, serving.epoch, user, conversation, sender).await;
+    let facts = facts.map_err(|error| shared.refusal(&error))?;
+    // Two kinds of job are needed without being pending: one that was given up and is revived, and one that a former owner queued
+    // before it had written the row, until the message is delivered here again.
+    let may_be_unknown = shared.notify.is_on() && (revived || facts.last_seq < seq);
     match shared.notify.wants(Item { slot, user, conversation, seq }).await {
         Some(Wish::Wanted) => {}
-        // To be told of no more, since the job was given up once.
-        Some(Wish::Unneeded) if !(revived && shared.notify.is_on()) => return unneeded(Unneeded::Seen),
+        Some(Wish::Unneeded) if !may_be_unknown => return unneeded(Unneeded::Seen),
         Some(Wish::Unneeded | Wish::Unsure) => {
             if is_acknowledged(&shared, &read).await? {
                 return unneeded(Unneeded::Seen);
@@ -111,11 +118,6 @@ pub(super) async fn notification(
         }
         None => return Err(Refusal::NotServing),
     }
-    let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
-    // What was read by now is in the row that is asked for.
-    flush(&shared, slot, serving.store).await?;
-    let facts = store.notice_facts(slot, serving.epoch, user, conversation, sender).await;
-    let facts = facts.map_err(|error| shared.refusal(&error))?;
     if facts.read_seq >= seq {
         return unneeded(Unneeded::Seen);
     }
@@ -178,6 +180,7 @@ mod tests {
             blocked: false,
             disabled: false,
             read_seq: Seq::ZERO,
+            last_seq: Seq::ZERO,
             hides_previews: false,
         };
         let muted = NoticeFacts { muted_until_ms: 100, ..open };

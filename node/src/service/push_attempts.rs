@@ -82,8 +82,8 @@ impl About {
             NotifyCall::Attempts { .. } => Ok(NotifyAnswer::Attempts(self.stored().await?.attempts)),
             NotifyCall::Explain { .. } => self.explain().await.map(NotifyAnswer::Explained),
             NotifyCall::FirstPending { user, conversation } => {
-                // Sessions get a message before its row is committed, which is when its notification becomes pending.
-                flush(&self.shared, self.slot, self.serving.store).await?;
+                // Sessions get a message before it is folded, which is when its notification becomes pending.
+                flush(&self.shared, self.slot, self.serving.store, user).await?;
                 let first = self.shared.notify.first_pending(self.slot, user, conversation).await;
                 first.map(NotifyAnswer::FirstPending).ok_or(Refusal::NotServing)
             }

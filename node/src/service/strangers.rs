@@ -27,7 +27,7 @@ pub(super) async fn find(
         return Err(Refusal::Invalid(format!("expected at most {GROUP_CHANGE_USERS_MAX} users")));
     }
     // A client may ask as soon as a push has told it of a conversation.
-    flush(&shared, slot, serving.store).await?;
+    flush(&shared, slot, serving.store, read.user).await?;
     let candidates = shared.store(serving)?.candidates((slot, serving.epoch), read.user, &read.others).await;
     let mut candidates = candidates.map_err(|error| shared.refusal(&error))?;
     if read.approach == Approach::LookUp {

@@ -16,7 +16,7 @@ pub(super) async fn check(
 ) -> Result<StillUnread, Refusal> {
     let UnreadCheck { user, conversation, seq, sender } = check;
     let store = shared.stores.get(&serving.store).ok_or(Refusal::Internal)?;
-    flush(&shared, slot, serving.store).await?;
+    flush(&shared, slot, serving.store, user).await?;
     let rows = store.load_inbox_rows(&[InboxKey { slot, user, conversation }]).await;
     let row = rows.map_err(|error| shared.refusal(&error))?.pop().flatten().map(|stored| stored.row);
     // After the row, because this read checks the fence.

@@ -15,10 +15,10 @@ use super::{
     slot_column, user_column,
 };
 
-/// Reads one slot, by primary key.
+/// By primary key.
 const LOAD: &str = "SELECT want.ord, b.by_user, b.by_other \
      FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (user_id, other_id, ord) \
-     JOIN block b ON b.slot = $1 AND b.user_id = want.user_id AND b.other_id = want.other_id";
+     CROSS JOIN LATERAL (SELECT * FROM block x WHERE x.slot = $1 AND x.user_id = want.user_id AND x.other_id = want.other_id LIMIT 1) b";
 /// One snapshot decides that this node owns the slot and what is stored. By the primary key's (slot, user_id).
 const PAGE: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                            AND f.incarnation = $4) AS owner, b.other_id \

@@ -2,38 +2,42 @@
 //!
 //! These reads may be stale; the fence then rejects the write.
 
-use futures_util::future::{try_join, try_join_all, try_join3};
+use futures_util::future::try_join3;
 use tertulia_shard_map::{ConversationId, DirectPair, MessageNo, Seq, Slot, UserId};
 use tertulia_wire::{EventKind, Open, Role, client::ConversationSettings};
-use tokio_postgres::{Row, types::ToSql};
+use tokio_postgres::Row;
 use uuid::Uuid;
 
 use super::{
-    DIRECT, GROUP, MemberPast, Store, StoreError, WrittenKind, conversation_column, conversation_from, counter,
-    look_up::places_by_slot, record::open, slot_column, user_from,
+    DIRECT, GROUP, MemberPast, Store, StoreError, WrittenKind, conversation_column, counter, look_up::column_of,
+    record::open, user_from,
 };
 
-/// Conversations of one slot by primary key.
-const LOAD: &str = "SELECT c.id, c.kind, c.direct_lo, c.direct_hi, c.name, c.large, c.members, c.created_by, c.created_at_ms, c.settings, \
-            c.deleted_seq \
-     FROM conversation c WHERE c.slot = $1 AND c.id = ANY ($2)";
+/// By primary key.
+const LOAD: &str = "SELECT want.ord, c.kind, c.direct_lo, c.direct_hi, c.name, c.large, c.members, c.created_by, c.created_at_ms, \
+            c.settings, c.deleted_seq \
+     FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) \
+     CROSS JOIN LATERAL (SELECT * FROM conversation x WHERE x.slot = $1 AND x.id = want.id LIMIT 1) c";
 /// The ends of their logs, newest first, by the leaf's (conversation_id, seq).
-const NEWEST: &str = "SELECT want.id, e.seq, e.message_no, e.kind, e.sender_id FROM unnest($2::uuid[]) AS want (id) \
+const NEWEST: &str = "SELECT want.ord, e.seq, e.message_no, e.kind, e.sender_id \
+     FROM unnest($2::uuid[], $3::bigint[]) WITH ORDINALITY AS want (id, events, ord) \
      CROSS JOIN LATERAL (SELECT * FROM event x WHERE x.slot = $1 AND x.conversation_id = want.id \
-                         ORDER BY x.seq DESC LIMIT $3) e";
+                         ORDER BY x.seq DESC LIMIT want.events) e";
 /// All present members of those that are not large, by primary key. A deleted direct conversation needs its last ones for blocks.
-const MEMBERS: &str = "SELECT m.conversation_id, m.user_id, m.role, m.joined_seq, m.delivered_seq, m.read_seq, m.read_message_no, \
+const MEMBERS: &str = "SELECT want.ord, m.user_id, m.role, m.joined_seq, m.delivered_seq, m.read_seq, m.read_message_no, \
             m.blocks_peer, m.first_seq, m.cleared_seq \
-     FROM conversation c JOIN member m ON m.slot = $1 AND m.conversation_id = c.id \
-         AND (m.left_seq IS NULL OR c.kind = 1 AND m.left_seq = c.deleted_seq) \
-     WHERE c.slot = $1 AND c.id = ANY ($2) AND NOT c.large";
+     FROM unnest($2::uuid[]) WITH ORDINALITY AS want (id, ord) \
+     CROSS JOIN LATERAL (SELECT * FROM conversation x WHERE x.slot = $1 AND x.id = want.id AND NOT x.large LIMIT 1) c \
+     CROSS JOIN LATERAL (SELECT * FROM member y WHERE y.slot = $1 AND y.conversation_id = c.id \
+                         AND (y.left_seq IS NULL OR c.kind = 1 AND y.left_seq = c.deleted_seq) OFFSET 0) m";
 
 /// What is asked for each conversation that is not remembered: a test explains each.
 pub const HOT_CONVERSATION_STATEMENTS: [(&str, &str); 3] =
     [("conversations", LOAD), ("newest events", NEWEST), ("members", MEMBERS)];
 
-/// Events at the end of a log that are loaded with its conversation.
+/// The events at the end of its log that are loaded and cached with a group, and with a direct conversation.
 pub const NEWEST_EVENTS: usize = 32;
+pub const NEWEST_DIRECT_EVENTS: usize = 4;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub struct ConversationKey {
@@ -48,7 +52,7 @@ pub struct StoredConversation {
     pub member_count: u64,
     pub created_by: UserId,
     pub created_at_ms: i64,
-    /// Up to [`NEWEST_EVENTS`], newest first.
+    /// Up to [`NEWEST_EVENTS`] or [`NEWEST_DIRECT_EVENTS`], newest first.
     pub newest: Vec<StoredPosition>,
     /// All current members; empty for a large group.
     pub members: Vec<StoredMember>,
@@ -82,50 +86,34 @@ impl Store {
     /// Loads those of the conversations that exist.
     pub async fn load_conversations(&self, keys: &[ConversationKey]) -> Result<Vec<StoredConversation>, StoreError> {
         let client = self.loader().await?;
-        let of_slot = |(slot, places): (Slot, Vec<usize>)| {
-            let client = &client;
-            async move {
-                let ids: Vec<Uuid> = places.iter().map(|&place| conversation_column(keys[place].id)).collect();
-                let (slot, limit) = (slot_column(slot), NEWEST_EVENTS as i64);
-                let planning = try_join3(
-                    self.layout().planned(client, LOAD, slot),
-                    self.layout().planned(client, NEWEST, slot),
-                    self.layout().planned(client, MEMBERS, slot),
-                );
-                let (load, newest, members) = planning.await?;
-                let of_ids: [&(dyn ToSql + Sync); 2] = [&slot, &ids];
-                let of_ends: [&(dyn ToSql + Sync); 3] = [&slot, &ids, &limit];
-                let rest = try_join(client.query(&newest, &of_ends), client.query(&members, &of_ids));
-                try_join(client.query(&load, &of_ids), rest).await
-            }
-        };
-        let mut found = Vec::with_capacity(keys.len());
-        for (rows, (newest, members)) in
-            try_join_all(places_by_slot(keys, |key| key.slot).into_iter().map(of_slot)).await?
-        {
-            let first = found.len();
-            for row in &rows {
-                found.push(conversation(row)?);
-            }
-            let of_slot: &mut [StoredConversation] = &mut found[first..];
-            for row in &newest {
-                let id = conversation_from(row.try_get(0)?);
-                if let Some(conversation) = of_slot.iter_mut().find(|it| it.id == id) {
-                    conversation.newest.push(position(row, 1)?);
-                }
-            }
-            for row in &members {
-                let id = conversation_from(row.try_get(0)?);
-                if let Some(conversation) = of_slot.iter_mut().find(|it| it.id == id) {
-                    conversation.members.push(member(row, 1)?);
-                }
+        let ids = |keys: &[&ConversationKey]| column_of(keys, |key| conversation_column(key.id));
+        let events =
+            |key: &ConversationKey| if key.id.is_direct() { NEWEST_DIRECT_EVENTS } else { NEWEST_EVENTS } as i64;
+        let (conversations, newest, members) = try_join3(
+            self.rows_of_keys(&client, LOAD, keys, |key| key.slot, |keys| vec![ids(keys)]),
+            self.rows_of_keys(&client, NEWEST, keys, |key| key.slot, |keys| vec![ids(keys), column_of(keys, events)]),
+            self.rows_of_keys(&client, MEMBERS, keys, |key| key.slot, |keys| vec![ids(keys)]),
+        )
+        .await?;
+        let mut found = vec![None; keys.len()];
+        for (place, row) in conversations {
+            found[place] = Some(conversation(keys[place].id, &row)?);
+        }
+        for (place, row) in newest {
+            if let Some(conversation) = &mut found[place] {
+                conversation.newest.push(position(&row, 1)?);
             }
         }
-        Ok(found)
+        for (place, row) in members {
+            if let Some(conversation) = &mut found[place] {
+                conversation.members.push(member(&row, 1)?);
+            }
+        }
+        Ok(found.into_iter().flatten().collect())
     }
 }
 
-fn conversation(row: &Row) -> Result<StoredConversation, StoreError> {
+fn conversation(id: ConversationId, row: &Row) -> Result<StoredConversation, StoreError> {
     let kind = match row.try_get::<_, i16>(1)? {
         DIRECT => {
             let user = |column| -> Result<UserId, StoreError> {
@@ -139,7 +127,7 @@ fn conversation(row: &Row) -> Result<StoredConversation, StoreError> {
         _ => return Err(StoreError::Unreadable("conversation.kind")),
     };
     Ok(StoredConversation {
-        id: conversation_from(row.try_get(0)?),
+        id,
         kind,
         member_count: counter(row.try_get(6)?),
         created_by: user_from(row.try_get(7)?),

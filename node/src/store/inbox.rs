@@ -3,6 +3,8 @@
 //! [`Store::sync_page`] and [`Store::inbox_page`] return the rows of the user's large groups separately from the page.
 //! Their newest event is out of date, and the caller derives the current one.
 
+use std::collections::HashMap;
+
 use tertulia_shard_map::{ConversationId, Epoch, EventId, MessageNo, Rev, Seq, Slot, UserId};
 use tertulia_wire::{
     Open,
@@ -12,7 +14,8 @@ use tokio_postgres::Row;
 use uuid::Uuid;
 
 use super::{
-    Store, StoreError, conversation_column, counter, look_up::column_of, meter::Query, record::open, user_column,
+    Store, StoreError, conversation_column, counter, look_up::column_of, meter::Query, record::open, slot_column,
+    user_column,
 };
 
 macro_rules! row_columns {
@@ -23,21 +26,33 @@ macro_rules! row_columns {
 }
 pub(super) use row_columns;
 
-/// Reads one slot, by primary key.
+/// By primary key.
 const ROWS: &str = concat!(
     "SELECT want.ord, ",
     row_columns!(),
     " FROM unnest($2::uuid[], $3::uuid[]) WITH ORDINALITY AS want (user_id, conversation_id, ord) \
-     JOIN inbox i ON i.slot = $1 AND i.user_id = want.user_id AND i.conversation_id = want.conversation_id"
+     CROSS JOIN LATERAL (SELECT * FROM inbox x WHERE x.slot = $1 AND x.user_id = want.user_id \
+                         AND x.conversation_id = want.conversation_id LIMIT 1) i"
 );
-/// Reads one slot, by the primary key's (slot, user_id). It reads all of a user's rows, once per loaded mailbox.
-const MAILBOXES: &str = "SELECT want.ord, m.rev, m.large, m.joined, m.fields \
+/// By the primary key's (slot, user_id). It reads all of a user's rows, once per loaded mailbox.
+const MAILBOXES: &str = "SELECT want.ord, m.rev, m.large, m.joined, m.fields, m.rows \
      FROM unnest($2::uuid[]) WITH ORDINALITY AS want (user_id, ord) \
-     JOIN LATERAL (SELECT max(x.rev) AS rev, \
+     CROSS JOIN LATERAL (SELECT max(x.rev) AS rev, count(*) AS rows, \
                           array_agg(x.conversation_id) FILTER (WHERE x.large AND x.left_seq IS NULL) AS large, \
                           array_agg(x.joined_seq) FILTER (WHERE x.large AND x.left_seq IS NULL) AS joined, \
                           array_agg(x.fields) FILTER (WHERE x.large AND x.left_seq IS NULL) AS fields \
-                   FROM inbox x WHERE x.slot = $1 AND x.user_id = want.user_id) m ON true";
+                   FROM inbox x WHERE x.slot = $1 AND x.user_id = want.user_id) m";
+/// By the primary key's (slot, user_id). [`StoredInboxRow::summary`] has the same rule.
+const SUMMARIES: &str = "SELECT x.conversation_id, x.rev, \
+            CASE WHEN x.left_seq IS NULL THEN greatest(x.last_message_no - x.read_message_no, 0) ELSE 0 END \
+     FROM inbox x WHERE x.slot = $1 AND x.user_id = $2 AND NOT (x.large AND x.left_seq IS NULL)";
+/// Checks the fence, and reads rows by primary key.
+const PLANNED: &str = concat!(
+    "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 AND f.incarnation = $4), ",
+    row_columns!(),
+    " FROM (VALUES (1)) one LEFT JOIN (unnest($6::uuid[]) AS want (id) \
+         CROSS JOIN LATERAL (SELECT * FROM inbox x WHERE x.slot = $1 AND x.user_id = $5 AND x.conversation_id = want.id LIMIT 1) i) ON true"
+);
 
 /// One snapshot decides that this node owns the slot and what there is. By the primary key's (slot, user_id). The columns
 /// before the row's: whether this node is the owner, the mailbox's rev, the messages to read of all rows but those of
@@ -72,8 +87,8 @@ const INBOX_BELOW: &str =
     page!("(x.last_at_ms, x.conversation_id) < ($6, $7) ORDER BY x.last_at_ms DESC, x.conversation_id DESC LIMIT $8");
 
 /// What clients ask all the time, by name: a test explains each.
-pub const HOT_INBOX_STATEMENTS: [(&str, &str); 3] =
-    [("sync", SYNC), ("inbox from the top", INBOX_FROM_TOP), ("inbox below", INBOX_BELOW)];
+pub const HOT_INBOX_STATEMENTS: [(&str, &str); 4] =
+    [("sync", SYNC), ("planned sync", PLANNED), ("inbox from the top", INBOX_FROM_TOP), ("inbox below", INBOX_BELOW)];
 /// What each load of mailboxes asks: a test explains them too.
 pub const HOT_LOAD_STATEMENTS: [(&str, &str); 2] = [("rows", ROWS), ("mailboxes", MAILBOXES)];
 
@@ -90,12 +105,43 @@ pub struct StoredInboxRow {
     pub rev: Rev,
 }
 
+impl StoredInboxRow {
+    /// `None` for one of the user's large groups.
+    pub fn summary(&self) -> Option<RowSummary> {
+        let row = &self.row;
+        let unread = match (row.left_seq, row.size) {
+            (None, GroupSize::Large) => return None,
+            (None, GroupSize::Small) => row.last_message_no.get().saturating_sub(row.read_message_no.get()),
+            (Some(_), _) => 0,
+        };
+        Some(RowSummary { rev: self.rev, unread })
+    }
+}
+
+/// What a sync needs to know of a row without reading it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct RowSummary {
+    pub rev: Rev,
+    pub unread: u64,
+}
+
+/// An [`InboxPage`] whose rows are still to be read.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SyncPlan {
+    pub rows: Vec<(ConversationId, Rev)>,
+    pub has_more: bool,
+    pub large: Vec<ConversationId>,
+    pub rev: Rev,
+    pub unread: u64,
+}
+
 /// What a mailbox's owner keeps in mind of all its rows.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct MailboxHead {
     pub rev: Rev,
     /// The large groups that the user is in, and since which event.
     pub large: Vec<(ConversationId, Seq)>,
+    pub rows: u64,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -137,10 +183,54 @@ impl Store {
             Ok(MailboxHead {
                 rev: rev(row.try_get(1)?),
                 large: large.into_iter().flatten().map(conversation).zip(firsts).collect(),
+                rows: counter(row.try_get(5)?),
             })
         };
         let found = self.look_up(MAILBOXES, users, |(slot, _)| *slot, columns, read).await?;
         Ok(found.into_iter().map(Option::unwrap_or_default).collect())
+    }
+
+    /// All rows of a mailbox except the user's large groups.
+    pub async fn load_row_summaries(
+        &self,
+        slot: Slot,
+        user: UserId,
+    ) -> Result<Vec<(ConversationId, RowSummary)>, StoreError> {
+        let (client, slot) = (self.loader().await?, slot_column(slot));
+        let statement = self.layout().planned(&client, SUMMARIES, slot).await?;
+        let read = |row: &Row| {
+            let summary = RowSummary { rev: rev(row.try_get(1)?), unread: counter(row.try_get(2)?) };
+            Ok((conversation(row.try_get(0)?), summary))
+        };
+        client.query(&statement, &[&slot, &user_column(user)]).await?.iter().map(read).collect()
+    }
+
+    /// Reads the rows of a plan. `None` if one has changed since, so that the plan's total and rev may not fit it.
+    pub async fn planned_page(
+        &self,
+        slot: Slot,
+        epoch: Epoch,
+        user: UserId,
+        plan: SyncPlan,
+    ) -> Result<Option<InboxPage>, StoreError> {
+        let ids = plan.rows.iter().map(|(id, _)| id).chain(&plan.large);
+        let ids: Vec<Uuid> = ids.copied().map(conversation_column).collect();
+        let (claim, of) = (self.claim(slot, epoch), user_column(user));
+        let found = self.ask_for(Some(user), Query::Sync, PLANNED, &claim.and(&[&of, &ids])).await?;
+        if !found.first().ok_or(StoreError::Unreadable("inbox"))?.try_get::<_, bool>(0)? {
+            return Err(StoreError::NotOwner);
+        }
+        let mut stored = HashMap::with_capacity(found.len());
+        for row in &found {
+            if let Some(id) = row.try_get(1)? {
+                stored.insert(conversation(id), inbox_row(row, 1)?);
+            }
+        }
+        let rows: Option<_> = plan.rows.iter().map(|(id, rev)| stored.remove(id).filter(|it| it.rev == *rev)).collect();
+        let large: Option<_> =
+            plan.large.iter().map(|id| Some(stored.remove(id).filter(|it| it.rev <= plan.rev)?.row)).collect();
+        let SyncPlan { has_more, rev, unread, .. } = plan;
+        Ok(rows.zip(large).map(|(rows, large)| InboxPage { rows, has_more, large, rev, unread }))
     }
 
     /// The rows of a mailbox that changed after `after`, least recently changed first.

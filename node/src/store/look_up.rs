@@ -1,15 +1,16 @@
-//! Look-ups of many keys at once: one statement for each slot, all of them in one pipeline.
+//! Look-ups of many keys at once, in one pipeline.
 //!
-//! Each statement names one slot, so that Postgres prunes the other partitions when it plans. A statement over several
-//! slots would plan and lock all partitions.
+//! A statement names one slot, so that Postgres prunes the other partitions when it plans. A statement over several slots would
+//! plan and lock all partitions. Where its tables have none, [`Layout::across_slots`] makes it serve all slots at once.
 
 use std::collections::BTreeMap;
 
+use deadpool_postgres::Object;
 use futures_util::future::try_join_all;
 use tertulia_shard_map::Slot;
 use tokio_postgres::{Row, types::ToSql};
 
-use super::{Store, StoreError, slot_column};
+use super::{Layout, Store, StoreError, slot_column};
 
 pub(super) type Column = Box<dyn ToSql + Sync + Send>;
 
@@ -51,23 +52,61 @@ impl Store {
         if keys.is_empty() {
             return Ok(found);
         }
-        let client = self.loader().await?;
-        let of_slot = |(slot, places): (Slot, Vec<usize>)| {
+        for (place, row) in self.rows_of_keys(&self.loader().await?, sql, keys, slot, columns).await? {
+            found[place] = Some(read(&row)?);
+        }
+        Ok(found)
+    }
+
+    /// As [`look_up`](Self::look_up), for any number of rows per key. Each row comes with the place of its key.
+    pub(super) async fn rows_of_keys<K>(
+        &self,
+        client: &Object,
+        sql: &str,
+        keys: &[K],
+        slot: impl Fn(&K) -> Slot,
+        columns: impl Fn(&[&K]) -> Vec<Column>,
+    ) -> Result<Vec<(usize, Row)>, StoreError> {
+        let across_slots = self.layout().across_slots(sql);
+        let parts = match across_slots {
+            Some(_) => vec![(0..keys.len()).collect()],
+            None => Vec::from_iter(places_by_slot(keys, &slot).into_values()),
+        };
+        let of_part = |places: Vec<usize>| {
             let wanted: Vec<&K> = places.iter().map(|&place| &keys[place]).collect();
-            let (client, columns) = (&client, columns(&wanted));
+            let slots: Vec<i32> = wanted.iter().map(|key| slot_column(slot(key))).collect();
+            let (across_slots, columns) = (&across_slots, columns(&wanted));
             async move {
-                let slot = slot_column(slot);
-                let mut params: Vec<&(dyn ToSql + Sync)> = vec![&slot];
+                let (statement, first): (_, &(dyn ToSql + Sync)) = match across_slots {
+                    Some(sql) => (client.prepare_cached(sql).await?, &slots),
+                    None => (self.layout().planned(client, sql, slots[0]).await?, &slots[0]),
+                };
+                let mut params = vec![first];
                 params.extend(columns.iter().map(|column| &**column as &(dyn ToSql + Sync)));
-                let rows = client.query(&self.layout().planned(client, sql, slot).await?, &params).await?;
-                Ok::<_, StoreError>((places, rows))
+                Ok::<_, StoreError>((places, client.query(&statement, &params).await?))
             }
         };
-        for (places, rows) in try_join_all(places_by_slot(keys, slot).into_iter().map(of_slot)).await? {
-            for row in &rows {
-                found[wanted_at(&places, row.try_get(0)?)?] = Some(read(row)?);
+        let mut found = Vec::with_capacity(keys.len());
+        for (places, rows) in try_join_all(parts.into_iter().map(of_part)).await? {
+            for row in rows {
+                found.push((wanted_at(&places, row.try_get(0)?)?, row));
             }
         }
         Ok(found)
+    }
+}
+
+impl Layout {
+    /// The form of a look-up whose first parameter has a slot for each key, if it has one in this layout.
+    ///
+    /// Only a statement that reads its tables in a `CROSS JOIN LATERAL` after the keys has that form. Its subquery must end with
+    /// `LIMIT`, `OFFSET` or an aggregate: a plain join that was planned for a small table might scan all of it for each key.
+    pub fn across_slots(self, sql: &str) -> Option<String> {
+        const KEYS_END: &str = "ord) CROSS JOIN LATERAL";
+        (self == Self::Shared && sql.contains(KEYS_END) && !sql.contains(" event ")).then(|| {
+            sql.replacen("unnest($2", "unnest($1::int[], $2", 1)
+                .replacen("AS want (", "AS want (slot, ", 1)
+                .replace("slot = $1", "slot = want.slot")
+        })
     }
 }

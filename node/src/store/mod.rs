@@ -80,7 +80,8 @@ use uuid::Uuid;
 pub use adopt::{Estate, Holdings};
 pub use blocks::{BlockKey, Sight, StoredBlock};
 pub use conversations::{
-    ConversationKey, HOT_CONVERSATION_STATEMENTS, NEWEST_EVENTS, StoredConversation, StoredMember, StoredPosition,
+    ConversationKey, HOT_CONVERSATION_STATEMENTS, NEWEST_DIRECT_EVENTS, NEWEST_EVENTS, StoredConversation,
+    StoredMember, StoredPosition,
 };
 pub use cursors::{Consumer, PageReach, StoredCursors, WebhookItem, WebhookPage, WebhookSubject};
 pub use details::{MemberKey, PositionKey, Senior, StoredTarget, TargetKey};
@@ -91,7 +92,9 @@ pub use feed::FeedEnds;
 pub use fence::TakenSlot;
 pub use history::{FoundHistory, HOT_HISTORY_STATEMENTS, OwnReaction, Sight as ReaderSight, page_bytes};
 pub use imported::{FoundEvent, SoughtEvent, SoughtReaction};
-pub use inbox::{HOT_INBOX_STATEMENTS, HOT_LOAD_STATEMENTS, InboxKey, InboxPage, MailboxHead, StoredInboxRow};
+pub use inbox::{
+    HOT_INBOX_STATEMENTS, HOT_LOAD_STATEMENTS, InboxKey, InboxPage, MailboxHead, RowSummary, StoredInboxRow, SyncPlan,
+};
 pub use keys::HOT_KEY_STATEMENTS;
 pub use lane::{
     AppendBatch, Claimed, DIRECT, EndingJob, ExpiryStep, Filed, Filing, FoldBatch, GROUP, JobWebhooks, KeyWriteRefused,

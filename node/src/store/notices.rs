@@ -43,7 +43,8 @@ const FACTS: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1
             (SELECT i.read_seq FROM inbox i WHERE i.slot = $1 AND i.user_id = $5 AND i.conversation_id = $6), \
             EXISTS (SELECT 1 FROM profile p WHERE p.slot = $1 AND p.user_id = $5 AND p.disabled), \
             (SELECT i.fields FROM inbox i WHERE i.slot = $1 AND i.user_id = $5 AND i.conversation_id = $6), \
-            (SELECT p.fields FROM profile p WHERE p.slot = $1 AND p.user_id = $5), a.time_zone, a.previews IS FALSE \
+            (SELECT p.fields FROM profile p WHERE p.slot = $1 AND p.user_id = $5), a.time_zone, a.previews IS FALSE, \
+            (SELECT i.last_seq FROM inbox i WHERE i.slot = $1 AND i.user_id = $5 AND i.conversation_id = $6) \
      FROM (VALUES (1)) one LEFT JOIN notice a ON a.slot = $1 AND a.user_id = $5 AND a.conversation_id = $8";
 /// Who of a slot has a device: all of the leaf, once per take-over.
 const USERS: &str = "SELECT DISTINCT d.user_id FROM device d WHERE d.slot = $1 AND d.state = 1";
@@ -190,6 +191,8 @@ pub struct NoticeFacts {
     /// The app's back end has disabled the user, or a sanction bars the user from signing in.
     pub disabled: bool,
     pub read_seq: Seq,
+    /// The newest event that has reached the user's inbox row.
+    pub last_seq: Seq,
     pub hides_previews: bool,
 }
 
@@ -281,11 +284,12 @@ impl Store {
         check_owner(&rows)?;
         let row = rows.first().ok_or(StoreError::Unreadable("notice"))?;
         let muted_until_ms = kept_mute(row, 8)?.or(row.try_get(1)?).unwrap_or(0);
-        let read_seq = Seq::new(counter(row.try_get::<_, Option<i64>>(6)?.unwrap_or(0)));
+        let seq = |column| row.try_get::<_, Option<i64>>(column).map(|seq| Seq::new(counter(seq.unwrap_or(0))));
+        let (read_seq, last_seq) = (seq(6)?, seq(12)?);
         let is_banned = open::<ProfileFields>(row, 9)?.value().sanctions.ban(clock::unix_ms()).is_some();
         let (blocked, disabled) = (row.try_get(5)?, is_banned || row.try_get(7)?);
         let (quiet, hides_previews) = (quiet(row, 2, row.try_get(10)?)?, row.try_get(11)?);
-        Ok(NoticeFacts { muted_until_ms, quiet, blocked, disabled, read_seq, hides_previews })
+        Ok(NoticeFacts { muted_until_ms, quiet, blocked, disabled, read_seq, last_seq, hides_previews })
     }
 
     /// The slot's users who have a device.

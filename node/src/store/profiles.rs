@@ -24,12 +24,12 @@ const PROFILES: &str = concat!(
 /// By primary key.
 const OWNS: &str = "SELECT EXISTS (SELECT 1 FROM slot_fence f WHERE f.slot = $1 AND f.epoch = $2 AND f.node = $3 \
                                    AND f.incarnation = $4)";
-/// Reads one slot, by primary key.
+/// By primary key.
 const LOAD: &str = concat!(
     "SELECT want.ord, p.own_name, ",
     profile_columns!(),
     " FROM unnest($2::uuid[]) WITH ORDINALITY AS want (user_id, ord) \
-     JOIN profile p ON p.slot = $1 AND p.user_id = want.user_id"
+     CROSS JOIN LATERAL (SELECT * FROM profile x WHERE x.slot = $1 AND x.user_id = want.user_id LIMIT 1) p"
 );
 
 /// A profile, with whose word its name is.

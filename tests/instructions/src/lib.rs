@@ -153,7 +153,7 @@ fn decide_batch(times: u32) {
 
 fn pass_on(times: u32) {
     let event = DeliverEvent { record: message(7), view: view(), origin: None, trace: None };
-    let deliver = Deliver { entries: vec![DeliverEntry::Event(event)], streams: Vec::new() };
+    let deliver = Deliver { entries: vec![DeliverEntry::Event(event)], streams: Vec::new(), may_wait: true };
     let frame = Frame::Call { id: 1, trace: None, call: Call::Deliver(deliver) };
     let mut bytes = BytesMut::new();
     for _ in 0..times {

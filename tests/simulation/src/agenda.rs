@@ -66,6 +66,7 @@ pub enum Message {
         by: Process,
         previous: Option<EventId>,
         items: Vec<tail::Addressed>,
+        priority: tail::Priority,
     },
     Delivered {
         id: tail::SendId,
@@ -85,6 +86,8 @@ pub enum Message {
     /// Look again whether everything is as the map says.
     Follow,
     FlushCursors(StoreId),
+    /// The inbox writer's delay is over.
+    WriteRows(StoreId),
     Elected,
     Deposed,
     /// The controller looks around.

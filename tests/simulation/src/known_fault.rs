@@ -6,6 +6,8 @@ use std::{fmt, str::FromStr};
 pub enum KnownFault {
     /// A message is acked as soon as it has a place, and committed then.
     AckBeforeCommit,
+    /// The commit of one reader's inbox rows acknowledges all deliveries, also those whose rows are still in memory.
+    AckBeforeRows,
     /// A device encrypts a message anew whenever it sends it.
     CiphertextNotKept,
     /// The cursor of fan-out passes what was sent, and not only what was taken.
@@ -30,8 +32,9 @@ pub enum KnownFault {
 }
 
 impl KnownFault {
-    pub const ALL: [Self; 11] = [
+    pub const ALL: [Self; 12] = [
         Self::AckBeforeCommit,
+        Self::AckBeforeRows,
         Self::CiphertextNotKept,
         Self::CursorBeforeDelivery,
         Self::DroppedInSilence,
@@ -52,6 +55,7 @@ impl KnownFault {
     pub const fn name(self) -> &'static str {
         match self {
             Self::AckBeforeCommit => "ack-before-commit",
+            Self::AckBeforeRows => "ack-before-rows",
             Self::CiphertextNotKept => "ciphertext-not-kept",
             Self::CursorBeforeDelivery => "cursor-before-delivery",
             Self::DroppedInSilence => "dropped-in-silence",

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use tertulia_shard_map::{ConversationId, EventId, KeyDeviceId, Level, MessageNo, Seq, SessionId, Slot, UserId};
 
-use super::{BlockChange, ConversationView, GroupSize, ON_BEHALF, Presence, ProfileRecord, Typing};
+use super::{BlockChange, ConversationView, GroupSize, ON_BEHALF, Presence, ProfileRecord, Typing, WRITE_BEHIND};
 use crate::{EventKind, EventRecord, Open, Trace, client::Kept};
 
 /// Committed entries of the log for the mailboxes of one node.
@@ -11,6 +11,9 @@ use crate::{EventKind, EventRecord, Open, Trace, client::Kept};
 pub struct Deliver {
     pub entries: Vec<DeliverEntry>,
     pub streams: Vec<DeliverStream>,
+    /// Whether the answer may take `node.inbox_delay_ms` longer, because nothing waits for it but the cursor. Since level 16.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub may_wait: bool,
 }
 
 /// An entry of a slot's log, in id order: an event, or a member's newest standing.
@@ -99,6 +102,7 @@ impl Membership {
 impl Deliver {
     /// Leaves out what the nodes of a cluster at this level may not understand.
     pub fn lower_to(&mut self, level: Level) {
+        self.may_wait &= level >= WRITE_BEHIND;
         if level >= ON_BEHALF {
             return;
         }

@@ -2,6 +2,7 @@
 
 use std::{collections::HashMap, time::Duration};
 
+use futures_util::TryFutureExt;
 use tertulia_queue::JobStatus;
 use tertulia_shard_map::{ConversationId, Epoch, Seq, Slot, StoreId, UserId};
 use tertulia_wire::WithdrawalJob;
@@ -13,7 +14,7 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    load::{Loaded, load},
+    load::{FlushRequest, Loaded, flush, load},
     pending::{Due, Fact, Handled, Item, PendingNotifications, PendingSettings, Wish},
     shown::ShownNotifications,
     writer::Write,
@@ -32,7 +33,7 @@ use crate::{
 /// Lots of facts that are taken together.
 const LOTS_AT_ONCE: usize = 64;
 /// Slots that are loaded at the same time.
-const LOADS_AT_ONCE: usize = 2;
+pub(super) const LOADS_AT_ONCE: usize = 2;
 /// After a load that failed.
 const PAUSE_MS: i64 = 1_000;
 /// Marks that a store is given together, and how often.
@@ -91,6 +92,7 @@ pub(super) struct DriverParts {
     pub stores: Stores,
     pub peers: Peers,
     pub writers: BatchWriterHandle<Write>,
+    pub flushes: mpsc::Sender<FlushRequest>,
 }
 
 struct Driver {
@@ -101,6 +103,7 @@ struct Driver {
     stores: Stores,
     peers: Peers,
     writers: BatchWriterHandle<Write>,
+    flushes: mpsc::Sender<FlushRequest>,
     loads: JoinSet<(Slot, Epoch, Option<Loaded>)>,
     /// Slots that are being loaded, or not to be loaded before then.
     loading: HashMap<Slot, (Epoch, i64)>,
@@ -108,7 +111,7 @@ struct Driver {
 
 /// Runs until `stop`.
 pub(super) async fn run(parts: DriverParts, stop: CancellationToken) -> anyhow::Result<()> {
-    let DriverParts { settings, mut facts, mut told, enqueuer, mut outcomes, stores, peers, writers } = parts;
+    let DriverParts { settings, mut facts, mut told, enqueuer, mut outcomes, stores, peers, writers, flushes } = parts;
     let mut driver = Driver {
         tracker: PendingNotifications::new(settings),
         shown: ShownNotifications::new(settings.items_max),
@@ -117,6 +120,7 @@ pub(super) async fn run(parts: DriverParts, stop: CancellationToken) -> anyhow::
         stores,
         peers,
         writers,
+        flushes,
         loads: JoinSet::new(),
         loading: HashMap::new(),
     };
@@ -126,8 +130,8 @@ pub(super) async fn run(parts: DriverParts, stop: CancellationToken) -> anyhow::
             biased;
             () = stop.cancelled() => return Ok(()),
             Some(told) = told.recv() => {
-                // Its answer must know of all that was committed before.
-                if matches!(told, NotifyInput::FirstPending { .. }) {
+                // Its answer must know of all that was folded before.
+                if matches!(told, NotifyInput::FirstPending { .. } | NotifyInput::Wants { .. }) {
                     driver.learn((0..facts.len()).map_while(|_| facts.try_recv().ok()));
                 }
                 driver.told(told);
@@ -249,9 +253,10 @@ impl Driver {
             self.loading.insert(slot, (epoch, i64::MAX));
             self.tracker.loads(slot);
             let PendingSettings { expires_ms, items_max, .. } = self.settings;
-            let (peers, since_ms) = (self.peers.clone(), now_ms - expires_ms);
+            let (peers, flushes, since_ms) = (self.peers.clone(), self.flushes.clone(), now_ms - expires_ms);
             self.loads.spawn(async move {
-                let loaded = load(&store, &peers, slot, since_ms, items_max).await;
+                let flushed = flush(&flushes, store.id(), slot);
+                let loaded = flushed.and_then(|()| load(&store, &peers, slot, since_ms, items_max)).await;
                 if let Err(error) = &loaded {
                     tracing::debug!(%slot, error = %clock::chain(&**error), "failed to load pending notifications; will retry");
                 }

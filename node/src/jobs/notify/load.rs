@@ -2,12 +2,19 @@
 
 use std::time::Duration;
 
+use anyhow::Context;
 use futures_util::{StreamExt, TryStreamExt, stream};
-use tertulia_shard_map::{Slot, UserId};
+use tertulia_shard_map::{Slot, StoreId, UserId};
 use tertulia_wire::cluster::Reader;
-use tokio::time::sleep;
+use tokio::{
+    sync::{mpsc, oneshot},
+    time::sleep,
+};
 
-use super::pending::{Due, Item};
+use super::{
+    driver::LOADS_AT_ONCE,
+    pending::{Due, Item},
+};
 use crate::{
     cluster::peers::Peers,
     store::{Store, StoredShown, Untold, UntoldEvent},
@@ -31,6 +38,24 @@ pub(super) struct Loaded {
     pub shown: Vec<StoredShown>,
     /// Whether that is all.
     pub is_whole: bool,
+}
+
+/// Asks the mailboxes to write a slot's inbox rows. They drop `done` if they cannot.
+pub struct FlushRequest {
+    pub store: StoreId,
+    pub slot: Slot,
+    pub done: oneshot::Sender<()>,
+}
+
+pub fn flush_channel() -> (mpsc::Sender<FlushRequest>, mpsc::Receiver<FlushRequest>) {
+    mpsc::channel(LOADS_AT_ONCE)
+}
+
+/// Must precede a [`load`]: a message that did not fit into memory is found by its inbox row, which may not be written yet.
+pub(super) async fn flush(mailboxes: &mpsc::Sender<FlushRequest>, store: StoreId, slot: Slot) -> anyhow::Result<()> {
+    let (done, flushed) = oneshot::channel();
+    mailboxes.send(FlushRequest { store, slot, done }).await.ok().context("the mailboxes have stopped")?;
+    flushed.await.context("the inbox rows could not be written")
 }
 
 /// What was sent after `since_ms`: all of it, or as much as makes `enough` items.

@@ -1,6 +1,6 @@
 //! Push notifications: users' devices, their preferences, and pending notifications.
 //!
-//! - [`pending`] (pure) receives what mailboxes commit and decides what is due. Due items are offered to the queue. Before
+//! - [`pending`] (pure) receives what mailboxes fold and decides what is due. Due items are offered to the queue. Before
 //!   a worker pushes, it asks here whether the notification is still needed.
 //! - [`shown`] (pure) decides which notifications to withdraw.
 //! - One [`writer`] per store writes devices and notices in its own fenced lane.
@@ -29,11 +29,14 @@ use tertulia_wire::{
 };
 use tokio::sync::{mpsc, oneshot};
 
-pub use self::pending::{Fact, Item, PendingSettings, Wish};
 use self::{
     driver::{NotifyInput, Offer, run},
     pending::Due,
     writer::{NoticeWriter, Write},
+};
+pub use self::{
+    load::{FlushRequest, flush_channel},
+    pending::{Fact, Item, PendingSettings, Wish},
 };
 use crate::{
     cluster::{peers::Peers, slots::Serving},
@@ -74,6 +77,7 @@ pub struct NotifyParts {
     pub redis: RedisClient,
     /// `None` if notifications are off. Devices can still be registered.
     pub tracker: Option<PendingSettings>,
+    pub flushes: mpsc::Sender<FlushRequest>,
 }
 
 /// The handle of the notification service. Cheap to clone. Reports are consumed at once.
@@ -92,7 +96,7 @@ struct Tell {
 
 /// Starts the tasks.
 pub fn start(parts: NotifyParts, supervisor: &Supervisor) -> NotifyHandle {
-    let NotifyParts { stores, peers, redis, tracker } = parts;
+    let NotifyParts { stores, peers, redis, tracker, flushes } = parts;
     let token = supervisor.token();
     let (facts, received) = mpsc::channel(LOTS);
     let (control, told) = mpsc::unbounded_channel();
@@ -109,6 +113,7 @@ pub fn start(parts: NotifyParts, supervisor: &Supervisor) -> NotifyHandle {
             stores,
             peers,
             writers: writers.clone(),
+            flushes,
         };
         supervisor.spawn(TaskSpec::fatal("notifications"), run(parts, token));
         Tell { facts, control }
@@ -145,7 +150,7 @@ impl NotifyHandle {
         self.tell(NotifyInput::Left { slot, user });
     }
 
-    /// Committed, in this order.
+    /// In this order. Their inbox rows may not be written yet.
     pub fn facts(&self, facts: Vec<Fact>) {
         let Some(told) = &self.told else { return };
         if facts.is_empty() {

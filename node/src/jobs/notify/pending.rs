@@ -38,7 +38,7 @@ pub struct Item {
     pub seq: Seq,
 }
 
-/// What a mailbox has committed.
+/// What a mailbox has folded.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Fact {
     /// A message by somebody else.

@@ -15,12 +15,10 @@ use tertulia_wire::{
 
 use super::slow_mode::LastMessages;
 use crate::store::{
-    MemberPast, NEWEST_EVENTS, StoredConversation, StoredMember, StoredPosition, WrittenConversation, WrittenKind,
-    both, entry::staying,
+    MemberPast, NEWEST_DIRECT_EVENTS, NEWEST_EVENTS, StoredConversation, StoredMember, StoredPosition,
+    WrittenConversation, WrittenKind, both, entry::staying,
 };
 
-/// Positions at the end of a direct conversation's log that are remembered; of a group's, all that are loaded.
-const DIRECT_NEWEST: usize = 4;
 /// Newest commits of a conversation that are remembered, so that the retry of a lost ack needs no look into the store.
 const RECENT: usize = 4;
 /// Largest body of an event that is remembered for that.
@@ -361,7 +359,7 @@ impl Conversation {
 
 const fn newest_max(kind: &Kind) -> usize {
     match kind {
-        Kind::Direct(_) => DIRECT_NEWEST,
+        Kind::Direct(_) => NEWEST_DIRECT_EVENTS,
         Kind::Group { .. } => NEWEST_EVENTS,
     }
 }

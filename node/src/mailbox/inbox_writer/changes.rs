@@ -12,10 +12,11 @@ use crate::{
 };
 
 pub(super) type RowKey = (UserId, ConversationId);
+pub(super) type Rows = BTreeMap<RowKey, (Slot, InboxRow)>;
 
 #[derive(Default)]
 pub(super) struct Changes {
-    pub rows: BTreeMap<RowKey, (Slot, InboxRow)>,
+    pub rows: Rows,
     pub blocks: BTreeMap<BlockKey, ChangedBlock>,
     pub profiles: BTreeMap<UserId, (Slot, ChangedProfile)>,
     /// Direct conversations that have begun, or were closed, deleted or opened again.
@@ -68,11 +69,11 @@ impl Changes {
         memory: &mut Memory,
         slots: &HashMap<Slot, Epoch>,
     ) -> (FoldBatch, HashSet<Slot>) {
-        let mut batch = FoldBatch::default();
+        let mut batch = FoldBatch { rows_only_advance: true, ..FoldBatch::default() };
         let mut lost = HashSet::new();
         let mut revs: HashMap<UserId, Rev> = HashMap::new();
         let mut touched: HashSet<Slot> = acknowledged.into_iter().collect();
-        for ((user, _), (slot, row)) in std::mem::take(&mut self.rows) {
+        for (key @ (user, _), (slot, row)) in std::mem::take(&mut self.rows) {
             let newest = match revs.get(&user) {
                 Some(rev) => *rev,
                 None => match memory.head(user) {
@@ -86,6 +87,7 @@ impl Changes {
             let rev = newest.next();
             revs.insert(user, rev);
             touched.insert(slot);
+            batch.rows_only_advance &= memory.only_advances(&key, &row);
             batch.rows.push((slot, user, StoredInboxRow { row, rev }));
         }
         for (key, change) in self.blocks.iter().filter(|(_, change)| change.now != change.before) {

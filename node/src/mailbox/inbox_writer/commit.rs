@@ -125,5 +125,6 @@ fn take_slot(batch: &mut FoldBatch, slot: Slot) -> FoldBatch {
         rows: batch.rows.extract_if(.., |(of, ..)| *of == slot).collect(),
         blocks: batch.blocks.extract_if(.., |(key, _)| key.slot == slot).collect(),
         profiles: batch.profiles.extract_if(.., |(of, _)| *of == slot).collect(),
+        rows_only_advance: batch.rows_only_advance,
     }
 }

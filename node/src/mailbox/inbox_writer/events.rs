@@ -51,7 +51,7 @@ impl InboxWriter {
 
     /// The row as this round has left it. `None` where it is not known.
     fn row<'a>(&'a mut self, changes: &'a Changes, key: &RowKey) -> Option<Option<&'a InboxRow>> {
-        match changes.rows.get(key) {
+        match changes.rows.get(key).or_else(|| self.unwritten.row(key)) {
             Some((_, row)) => Some(Some(row)),
             None => self.memory.row(key),
         }

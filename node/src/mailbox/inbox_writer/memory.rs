@@ -2,26 +2,33 @@
 
 use std::collections::HashSet;
 
-use tertulia_shard_map::{Generations, Slot, UserId};
+use futures_util::future::try_join_all;
+use tertulia_shard_map::{Generations, Rev, Slot, UserId};
 use tertulia_wire::cluster::{ConversationView, GroupSize, InboxRow};
 
 use super::{
     changes::{BlockSeen, Changes, RowKey},
     queue::{FoldEntry, FoldItem, PersonWork, Round},
+    rev_index::RevIndex,
 };
 use crate::{
-    mailbox::fold::peer_of,
-    store::{BlockKey, FoldBatch, InboxKey, MailboxHead, Store, StoreError, StoredBlock, StoredProfile},
+    mailbox::fold::{only_advances, peer_of},
+    store::{BlockKey, FoldBatch, InboxKey, MailboxHead, Store, StoreError, StoredBlock, StoredProfile, SyncPlan},
 };
 
 /// What is remembered, per generation of each cache.
 const REMEMBERED: usize = 64 * 1024;
 /// So many bytes of open fields count as one more entry.
 const FIELD_BYTES_PER_WEIGHT: usize = 2048;
+/// A mailbox with so many rows gets a [`RevIndex`] at its first sync. The store reads a smaller one in about a millisecond.
+const INDEXED_ROWS_MIN: u64 = 256;
+/// The rows of all indexes, per generation.
+const INDEXED_ROWS_MAX: usize = 256 * 1024;
 
 pub(super) struct Memory {
     rows: Generations<RowKey, (Slot, Option<InboxRow>)>,
     heads: Generations<UserId, (Slot, MailboxHead)>,
+    indexes: Generations<UserId, (Slot, RevIndex)>,
     blocks: Generations<BlockKey, (StoredBlock, BlockSeen)>,
     profiles: Generations<UserId, (Slot, Option<StoredProfile>)>,
 }
@@ -39,6 +46,7 @@ impl Memory {
         Self {
             rows: Generations::new(REMEMBERED),
             heads: Generations::new(REMEMBERED),
+            indexes: Generations::new(INDEXED_ROWS_MAX),
             blocks: Generations::new(REMEMBERED),
             profiles: Generations::new(REMEMBERED),
         }
@@ -47,6 +55,7 @@ impl Memory {
     pub fn forget_slot(&mut self, slot: Slot) {
         self.rows.retain(|_, (of, _)| *of != slot);
         self.heads.retain(|_, (of, _)| *of != slot);
+        self.indexes.retain(|_, (of, _)| *of != slot);
         self.blocks.retain(|key, _| key.slot != slot);
         self.profiles.retain(|_, (of, _)| *of != slot);
     }
@@ -54,6 +63,17 @@ impl Memory {
     /// `None` where it is not known whether there is one.
     pub fn row(&mut self, key: &RowKey) -> Option<Option<&InboxRow>> {
         self.rows.get_mut(key).map(|(_, row)| row.as_ref())
+    }
+
+    /// Whether the committed row is known, and `row` differs from it only in its positions.
+    pub fn only_advances(&mut self, key: &RowKey, row: &InboxRow) -> bool {
+        self.row(key).flatten().is_some_and(|committed| only_advances(committed, row))
+    }
+
+    /// The rows of a sync's next page, if the mailbox has an index.
+    pub fn plan_sync(&mut self, user: UserId, after: Rev, limit: u32) -> Option<SyncPlan> {
+        let ((_, index), (_, head)) = (self.indexes.get_mut(&user)?, self.heads.get_mut(&user)?);
+        Some(index.plan(head, after, limit as usize))
     }
 
     pub fn head(&mut self, user: UserId) -> Option<&MailboxHead> {
@@ -81,11 +101,14 @@ impl Memory {
         self.profiles.get_mut(&user).map(|(_, profile)| profile.as_ref())
     }
 
-    /// What the round touches and is not here.
+    /// What the round and these users' syncs touch and is not here.
     ///
     /// What is here counts as used now, so that loading the others does not push it out.
-    pub async fn load(&mut self, store: &Store, round: &Round) -> Result<(), StoreError> {
+    pub async fn load(&mut self, store: &Store, round: &Round, syncs: &[(Slot, UserId)]) -> Result<(), StoreError> {
         let mut wanted = Wanted::default();
+        for &(slot, user) in syncs {
+            self.want_head(slot, user, &mut wanted);
+        }
         for fold in &round.folds {
             for item in &fold.items {
                 self.want(fold.slot, item, &mut wanted);
@@ -122,6 +145,18 @@ impl Memory {
         }
         for ((slot, user), profile) in wanted.profiles.into_iter().zip(profiles) {
             self.remember_profile(user, slot, profile);
+        }
+        self.load_indexes(store, syncs).await
+    }
+
+    async fn load_indexes(&mut self, store: &Store, syncs: &[(Slot, UserId)]) -> Result<(), StoreError> {
+        let is_large = |user| self.heads.peek(user).is_some_and(|(_, head)| head.rows >= INDEXED_ROWS_MIN);
+        let wanted: HashSet<_> =
+            syncs.iter().filter(|(_, user)| is_large(user) && !self.indexes.contains(user)).collect();
+        let loaded = try_join_all(wanted.iter().map(|(slot, user)| store.load_row_summaries(*slot, *user))).await?;
+        for (&(slot, user), rows) in wanted.into_iter().zip(loaded) {
+            let weight = rows.len();
+            self.indexes.insert_weighed(user, (slot, RevIndex::new(rows)), weight);
         }
         Ok(())
     }
@@ -167,8 +202,13 @@ impl Memory {
     /// What a batch holds is committed.
     pub fn committed(&mut self, batch: FoldBatch) {
         for (slot, user, stored) in batch.rows {
+            if let Some((_, index)) = self.indexes.get_mut(&user) {
+                index.set(stored.row.conversation, stored.summary());
+                self.indexes.reweigh(&user, |(_, index)| index.rows());
+            }
             let row = stored.row;
             if let Some((_, head)) = self.heads.get_mut(&user) {
+                head.rows += u64::from(matches!(self.rows.peek(&(user, row.conversation)), Some((_, None))));
                 head.rev = head.rev.max(stored.rev);
                 head.large.retain(|(conversation, _)| *conversation != row.conversation);
                 if row.size == GroupSize::Large && row.left_seq.is_none() {

@@ -2,7 +2,8 @@
 //! missing state, folds, commits in one round trip and acknowledges.
 //!
 //! The cache holds only committed state. A round collects its results in [`Changes`], which enter the cache after the
-//! commit.
+//! commit. Rows whose positions alone have changed can wait in [`Unwritten`] for a later round, and so do all acknowledgements.
+//! Whoever reads positions from the store must [flush](InboxWriterHandle::flush) first.
 
 mod changes;
 mod commit;
@@ -11,7 +12,9 @@ mod kept;
 mod memory;
 mod people;
 mod queue;
+mod rev_index;
 mod sign_out;
+mod unwritten;
 
 use std::{
     collections::{HashMap, HashSet},
@@ -19,7 +22,7 @@ use std::{
     time::Duration,
 };
 
-use tertulia_shard_map::{Epoch, ShardMap, Slot};
+use tertulia_shard_map::{Epoch, ShardMap, Slot, UserId};
 use tertulia_wire::cluster::{BlockChange, Refusal, SAFETY};
 use tokio::{
     sync::{mpsc, watch},
@@ -30,7 +33,8 @@ use tokio_util::sync::CancellationToken;
 use self::{
     changes::{Changes, ProfileStanding},
     memory::Memory,
-    queue::{Control, Next, Round},
+    queue::{Control, FlushJob, Next, Round},
+    unwritten::{FoldedDelivery, Unwritten},
 };
 use super::{news::News, presence::PresenceHandle};
 use crate::{
@@ -40,15 +44,16 @@ use crate::{
     store::{Lane, Sight, cache::Cache},
 };
 
+pub use queue::{FlushScope, Flushed, InboxWriterHandle, InboxWriterInputs};
 pub(super) use queue::{FoldEntry, FoldItem, FoldJob, PersonJob, PersonReply, PersonWork, Start};
-pub use queue::{InboxWriterHandle, InboxWriterInputs};
 pub use sign_out::{SignOutJob, SignOutTarget};
 
 #[derive(Debug, Clone, Copy)]
 pub struct InboxWriterSettings {
-    /// Shortest time between two commits, unless somebody waits for one, or a block begins or ends: a row that changes often
-    /// is written once.
+    /// Shortest time between two rounds, unless somebody waits for one, or a block begins or ends.
     pub interval: Duration,
+    /// The longest that a busy writer keeps a folded row in memory.
+    pub delay: Duration,
 }
 
 /// What an inbox writer works with.
@@ -77,6 +82,7 @@ struct InboxWriter {
     news: mpsc::Sender<News>,
     slots: HashMap<Slot, Epoch>,
     memory: Memory,
+    unwritten: Unwritten,
     /// Streams of which a job was given back: what follows on it has a hole, until the stream starts afresh.
     broken: HashSet<(Slot, Slot)>,
 }
@@ -100,12 +106,14 @@ pub async fn run(
         news,
         slots: HashMap::new(),
         memory: Memory::new(),
+        unwritten: Unwritten::new(settings.delay, Instant::now()),
         broken: HashSet::new(),
     };
     let mut not_before = Instant::now();
     let mut gathering = Round::default();
     loop {
-        match inputs.next(&mut gathering, &inbox_writer.memory, not_before, &stop).await {
+        let write_at = inbox_writer.unwritten.due_at();
+        match inputs.next(&mut gathering, &inbox_writer.memory, not_before, write_at, &stop).await {
             Next::Control(told) => inbox_writer.control(told),
             Next::Round(round) => {
                 inbox_writer.cycle(round, &mut inputs, &stop).await?;
@@ -145,6 +153,7 @@ impl InboxWriter {
             return;
         }
         self.memory.forget_slot(slot);
+        self.unwritten.forget_slot(slot, Instant::now());
         self.broken.retain(|(_, to)| *to != slot);
     }
 
@@ -154,7 +163,54 @@ impl InboxWriter {
         inputs: &mut InboxWriterInputs,
         stop: &CancellationToken,
     ) -> anyhow::Result<()> {
-        // Dropping a ticket unmarked sends its stream again; dropping a responder would be an internal error.
+        let received = round.folds.len();
+        self.drop_stale(&mut round);
+        let syncs: Vec<(Slot, UserId)> = round.flushes.iter().filter_map(|flush| self.syncing(flush)).collect();
+        if let Err(error) = self.memory.load(self.lane.store(), &round, &syncs).await {
+            tracing::warn!(store = %self.lane.store_id(), error = %clock::chain(&error), "failed to load mailboxes");
+            self.broken.extend(round.folds.iter().map(|fold| (fold.from, fold.slot)));
+            self.unwritten.write_by(Instant::now());
+            round.refuse(&Refusal::StoreUnavailable);
+            return Ok(());
+        }
+        let mut changes = Changes::default();
+        self.fold(&mut round, &mut changes).await;
+        // The sender of a dropped stream learns of it only with the answer to its whole call.
+        round.writes_all |= round.folds.len() < received;
+        let deliveries = self.choose_rows(&mut round, &mut changes);
+        let first_seen_ms = self.map.borrow().as_ref().is_some_and(|map| map.level() >= SAFETY).then(clock::unix_ms);
+        let decide = |person: &mut PersonJob| !people::decide(&mut self.memory, &mut changes, person, first_seen_ms);
+        let refused: Vec<PersonJob> = round.people.extract_if(.., decide).collect();
+        for person in refused {
+            self.refuse(person).await;
+        }
+        // An attachment tells what was loaded, and so acknowledges it.
+        let acknowledged = deliveries.iter().map(|it| it.slot).chain(round.people.iter().map(|person| person.slot));
+        let (batch, lost) = changes.batch(acknowledged, &mut self.memory, &self.slots);
+        let mut failed = self.commit(batch, inputs, stop).await?;
+        failed.extend(lost);
+
+        self.acknowledge(deliveries, &failed);
+        changes.drop_slots(&failed);
+        self.memory.note_blocks(&changes);
+        for person in round.people {
+            self.answer(person, &changes, &failed).await;
+        }
+        self.tell(changes).await;
+        for flush in round.flushes {
+            let plan = match flush.scope {
+                FlushScope::Sync { user, after, limit, .. } if self.syncing(&flush).is_some() => {
+                    self.memory.plan_sync(user, after, limit)
+                }
+                _ => None,
+            };
+            let _ = flush.done.send(Flushed { plan });
+        }
+        Ok(())
+    }
+
+    /// Dropping a ticket unmarked sends its stream again; dropping a responder would be an internal error.
+    fn drop_stale(&mut self, round: &mut Round) {
         round.folds.retain(|fold| {
             let stream = (fold.from, fold.slot);
             if fold.start == Start::Afresh {
@@ -165,48 +221,48 @@ impl InboxWriter {
         for stale in round.people.extract_if(.., |person| self.slots.get(&person.slot) != Some(&person.epoch)) {
             stale.reply.refuse(Refusal::NotServing);
         }
-
-        if let Err(error) = self.memory.load(self.lane.store(), &round).await {
-            tracing::warn!(store = %self.lane.store_id(), error = %clock::chain(&error), "failed to load mailboxes");
-            self.broken.extend(round.folds.iter().map(|fold| (fold.from, fold.slot)));
-            round.refuse(&Refusal::StoreUnavailable);
-            return Ok(());
-        }
-        let mut changes = Changes::default();
-        self.fold(&mut round, &mut changes).await;
-        let first_seen_ms = self.map.borrow().as_ref().is_some_and(|map| map.level() >= SAFETY).then(clock::unix_ms);
-        let decide = |person: &mut PersonJob| !people::decide(&mut self.memory, &mut changes, person, first_seen_ms);
-        let refused: Vec<PersonJob> = round.people.extract_if(.., decide).collect();
-        for person in refused {
-            self.refuse(person).await;
-        }
-        // An attachment tells what was loaded, and so acknowledges it.
-        let acknowledged =
-            round.folds.iter().map(|fold| fold.slot).chain(round.people.iter().map(|person| person.slot));
-        let (batch, lost) = changes.batch(acknowledged, &mut self.memory, &self.slots);
-        let mut failed = self.commit(batch, inputs, stop).await?;
-        failed.extend(lost);
-
-        for fold in round.folds {
-            if failed.contains(&fold.slot) {
-                self.broken.insert((fold.from, fold.slot));
-            } else {
-                fold.ticket.commit(fold.stream);
-            }
-        }
-        changes.drop_slots(&failed);
-        self.memory.note_blocks(&changes);
-        for person in round.people {
-            self.answer(person, &changes, &failed).await;
-        }
-        self.tell(changes).await;
-        for done in round.flushes {
-            let _ = done.send(());
-        }
-        Ok(())
     }
 
-    /// Tells of what is committed. The sessions never wait for an inbox writer, so that it can wait for them.
+    /// The mailbox that a sync is about to read, if the cache is of the sync's epoch.
+    fn syncing(&self, flush: &FlushJob) -> Option<(Slot, UserId)> {
+        let FlushScope::Sync { user, epoch, .. } = flush.scope else { return None };
+        (self.slots.get(&flush.slot) == Some(&epoch)).then_some((flush.slot, user))
+    }
+
+    /// Leaves in `changes` the rows to write now. Returns the deliveries that their commit completes.
+    fn choose_rows(&mut self, round: &mut Round, changes: &mut Changes) -> Vec<FoldedDelivery> {
+        let (now, rows, jobs) = (Instant::now(), &mut changes.rows, std::mem::take(&mut round.folds));
+        self.unwritten.add(jobs, rows, |key, row| self.memory.only_advances(key, row), now);
+        if round.writes_all {
+            self.unwritten.write_by(now);
+        }
+        for person in &round.people {
+            self.unwritten.take_user(person.user, rows);
+        }
+        for flush in &round.flushes {
+            match flush.scope {
+                FlushScope::Slot => self.unwritten.take_slot(flush.slot, rows),
+                FlushScope::User(user) | FlushScope::Sync { user, .. } => self.unwritten.take_user(user, rows),
+            }
+        }
+        self.unwritten.take_due(rows, now)
+    }
+
+    /// A failed slot may have lost rows that earlier deliveries wait for, so all of its streams are sent again.
+    fn acknowledge(&mut self, mut deliveries: Vec<FoldedDelivery>, failed: &HashSet<Slot>) {
+        for slot in failed {
+            deliveries.extend(self.unwritten.forget_slot(*slot, Instant::now()));
+        }
+        for delivery in deliveries {
+            if failed.contains(&delivery.slot) {
+                self.broken.insert((delivery.from, delivery.slot));
+            } else {
+                delivery.acknowledge();
+            }
+        }
+    }
+
+    /// Publishes the round's results. The sessions never wait for an inbox writer, so that it can wait for them.
     async fn tell(&mut self, changes: Changes) {
         self.notify.facts(changes.facts);
         for (_, sight) in changes.begun {

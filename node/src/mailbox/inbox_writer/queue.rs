@@ -3,7 +3,7 @@
 use std::{collections::HashSet, sync::Arc};
 
 use tertulia_runtime::rpc::Responder;
-use tertulia_shard_map::{Epoch, SessionId, Slot, UserId};
+use tertulia_shard_map::{Epoch, Rev, SessionId, Slot, UserId};
 use tertulia_wire::{
     SignIn,
     cluster::{Answer, DeliverStanding, ImportProfile, Keep, Membership, MergedProfile, Refusal, SetProfile},
@@ -24,6 +24,7 @@ use super::{
     memory::Memory,
     sign_out::SignOutJob,
 };
+use crate::store::SyncPlan;
 
 /// Jobs that wait; beyond, deliveries are to be sent again and sessions are told `Overloaded`. What deliveries hold in bytes
 /// is bounded by their tickets.
@@ -34,7 +35,35 @@ const ITEMS_MAX: usize = 8192;
 pub enum Job {
     Fold(FoldJob),
     Person(PersonJob),
-    Flush(Slot, oneshot::Sender<()>),
+    Flush(FlushJob),
+    /// The next round is to write all rows, because a sender waits for its acknowledgement.
+    WriteSoon,
+}
+
+pub struct FlushJob {
+    pub slot: Slot,
+    pub scope: FlushScope,
+    pub done: oneshot::Sender<Flushed>,
+}
+
+/// The rows that a reader needs in the store.
+#[derive(Debug, Clone, Copy)]
+pub enum FlushScope {
+    Slot,
+    User(UserId),
+    /// As `User`, for a page of at most `limit` rows that changed after a rev.
+    Sync {
+        user: UserId,
+        epoch: Epoch,
+        after: Rev,
+        limit: u32,
+    },
+}
+
+#[derive(Debug)]
+pub struct Flushed {
+    /// For the sync of a large mailbox.
+    pub plan: Option<SyncPlan>,
 }
 
 /// Opens and closes slots. Senders never wait, because changes of the map bound this queue.
@@ -165,6 +194,16 @@ impl InboxWriterHandle {
         self.budget.take(bytes)
     }
 
+    /// Whether deliveries hold so many bytes that they should wait no longer.
+    pub(in super::super) fn is_half_full(&self) -> bool {
+        self.budget.is_half_used()
+    }
+
+    /// Acknowledges all that is queued with the next round. If the queue is full, that takes up to the configured delay.
+    pub(in super::super) fn write_soon(&self) {
+        let _ = self.jobs.try_send(Job::WriteSoon);
+    }
+
     /// False where the queue is full: the job is dropped, and its stream sent again.
     pub(in super::super) fn fold(&self, job: FoldJob) -> bool {
         self.jobs.try_send(Job::Fold(job)).is_ok()
@@ -187,11 +226,12 @@ impl InboxWriterHandle {
         let _ = self.control.send(Control::Close(slot));
     }
 
-    /// True once everything that was delivered to the slot before is committed, or given back to its sender. False where the store is
+    /// Returns once all that was delivered before is committed to these rows, or given back to its sender. `None` if the store is
     /// away.
-    pub async fn flush(&self, slot: Slot) -> bool {
+    pub async fn flush(&self, slot: Slot, scope: FlushScope) -> Option<Flushed> {
         let (done, flushed) = oneshot::channel();
-        self.jobs.send(Job::Flush(slot, done)).await.is_ok() && flushed.await.is_ok()
+        self.jobs.send(Job::Flush(FlushJob { slot, scope, done })).await.ok()?;
+        flushed.await.ok()
     }
 }
 
@@ -200,7 +240,8 @@ impl InboxWriterHandle {
 pub(super) struct Round {
     pub folds: Vec<FoldJob>,
     pub people: Vec<PersonJob>,
-    pub flushes: Vec<oneshot::Sender<()>>,
+    pub flushes: Vec<FlushJob>,
+    pub writes_all: bool,
     items: usize,
     /// The slots for which somebody waits, or in which a block begins or ends.
     urgent: HashSet<Slot>,
@@ -221,10 +262,11 @@ impl Round {
                 self.urgent.insert(person.slot);
                 self.people.push(person);
             }
-            Job::Flush(slot, done) => {
-                self.urgent.insert(slot);
-                self.flushes.push(done);
+            Job::Flush(flush) => {
+                self.urgent.insert(flush.slot);
+                self.flushes.push(flush);
             }
+            Job::WriteSoon => self.writes_all = true,
         }
     }
 
@@ -239,13 +281,14 @@ impl Round {
         self.folds = std::mem::take(&mut taken.folds);
         taken.folds = self.folds.extract_if(.., |fold| taken.urgent.contains(&fold.slot)).collect();
         self.items = self.folds.iter().map(FoldJob::weight).sum();
+        self.writes_all = std::mem::take(&mut taken.writes_all);
         taken
     }
 }
 
 pub(super) enum Next {
     Round(Round),
-    /// A part of the round, ahead of the rest.
+    /// A part of the round, ahead of the rest. It is empty if only the unwritten rows are due.
     Urgent(Round),
     Control(Control),
     Stopped,
@@ -259,6 +302,7 @@ impl InboxWriterInputs {
         round: &mut Round,
         memory: &Memory,
         not_before: Instant,
+        write_at: Option<Instant>,
         stop: &CancellationToken,
     ) -> Next {
         loop {
@@ -279,7 +323,8 @@ impl InboxWriterInputs {
                         return Next::Urgent(round.take_urgent());
                     }
                 }
-                () = sleep_until(not_before), if round.items > 0 => return Next::Round(std::mem::take(round)),
+                () = sleep_until(not_before), if round.items > 0 || round.writes_all => return Next::Round(std::mem::take(round)),
+                () = sleep_until(write_at.unwrap_or(not_before)), if write_at.is_some() => return Next::Urgent(Round::default()),
             }
         }
     }
@@ -308,7 +353,7 @@ impl InboxWriterInputs {
                         broken.insert((fold.from, fold.slot));
                     }
                     Job::Person(person) => person.reply.refuse(Refusal::StoreUnavailable),
-                    Job::Flush(_, done) => drop(done),
+                    Job::Flush(_) | Job::WriteSoon => {}
                 },
             }
         }
@@ -341,13 +386,15 @@ mod tests {
             let (epoch, start, ticket) = (Epoch::new(1), Start::Following, ticket.clone());
             assert!(handle.fold(FoldJob { from: slot, slot, epoch, start, items: Vec::new(), ticket, stream }));
         }
-        assert!(handle.jobs.try_send(Job::Flush(Slot::new(1), oneshot::channel().0)).is_ok());
+        let flush = FlushJob { slot: Slot::new(1), scope: FlushScope::Slot, done: oneshot::channel().0 };
+        handle.write_soon();
+        assert!(handle.jobs.try_send(Job::Flush(flush)).is_ok());
         let (mut round, memory, stop) = (Round::default(), Memory::new(), CancellationToken::new());
         let streams = |round: &Round| Vec::from_iter(round.folds.iter().map(|fold| fold.stream));
-        let early = inputs.next(&mut round, &memory, Instant::now() + Duration::from_secs(3600), &stop).await;
+        let early = inputs.next(&mut round, &memory, Instant::now() + Duration::from_secs(3600), None, &stop).await;
         assert!(matches!(early, Next::Urgent(it) if streams(&it) == [0, 2] && it.flushes.len() == 1));
-        let rest = inputs.next(&mut round, &memory, Instant::now(), &stop).await;
-        assert!(matches!(rest, Next::Round(it) if streams(&it) == [1]));
+        let rest = inputs.next(&mut round, &memory, Instant::now(), None, &stop).await;
+        assert!(matches!(rest, Next::Round(it) if streams(&it) == [1] && it.writes_all));
     }
 
     #[tokio::test]
@@ -359,7 +406,7 @@ mod tests {
         let (from, slot) = (Slot::new(1), Slot::new(2));
         let (epoch, start) = (Epoch::new(1), Start::Following);
         assert!(handle.fold(FoldJob { from, slot, epoch, start, items: Vec::new(), ticket, stream: 0 }));
-        let flushing = tokio::spawn(async move { handle.flush(slot).await });
+        let flushing = tokio::spawn(async move { handle.flush(slot, FlushScope::Slot).await.is_some() });
 
         let mut broken = HashSet::new();
         let soon = Instant::now() + Duration::from_millis(20);

@@ -24,35 +24,50 @@ use crate::clock;
 
 impl Sessions {
     pub(super) fn deliver(&mut self, deliver: Deliver, reply: DeliverReply, bytes: usize, pushes: &mut Pushes) {
-        let Deliver { mut entries, streams } = deliver;
+        let Deliver { mut entries, streams, mut may_wait } = deliver;
         // Fan-out sends what is for one store.
         let mailboxes = streams.iter().find_map(|stream| self.slots.get(&stream.to));
         let inbox_writer = mailboxes.and_then(|mailboxes| self.inbox_writers.get(&mailboxes.store));
-        let Some(bytes) = inbox_writer.and_then(|inbox_writer| inbox_writer.reserve(bytes)) else {
+        let Some((bytes, inbox_writer)) = inbox_writer.and_then(|it| Some((it.reserve(bytes)?, it))) else {
             return reply.retry(streams.len());
         };
         let steps = self.follow(&mut entries);
         let ticket = Ticket::new(streams.len(), reply, bytes, steps);
         let shared: Vec<Arc<FoldEntry>> = entries.iter().map(|entry| Arc::new(fold_entry(entry))).collect();
         for (place, stream) in streams.iter().enumerate() {
-            let Some(mailboxes) = self.slots.get(&stream.to) else { continue };
-            // Out of order, because what was sent before was lost with a connection: the sender will start again there.
-            if stream.previous.is_some() && mailboxes.streams.get(&stream.from).copied() != stream.previous {
-                continue;
-            }
-            let epoch = mailboxes.epoch;
-            let Some(inbox_writer) = self.inbox_writers.get(&mailboxes.store) else { continue };
-            let items = self.take(stream, &entries, &shared, pushes);
-            let start = if stream.previous.is_none() { Start::Afresh } else { Start::Following };
-            let (from, slot) = (stream.from, stream.to);
-            let job = FoldJob { from, slot, epoch, start, items, ticket: ticket.clone(), stream: place };
-            if !inbox_writer.fold(job)
-                && let Some(mailboxes) = self.slots.get_mut(&slot)
-            {
-                // Nothing is promised for this stream, so what follows on it must not be taken either.
-                mailboxes.streams.remove(&from);
-            }
+            // A stream that is refused stands still until its sender has the answer.
+            may_wait &= self.pass_on(stream, (&ticket, place), (&entries, &shared), pushes);
         }
+        if !may_wait || inbox_writer.is_half_full() {
+            inbox_writer.write_soon();
+        }
+    }
+
+    /// Pushes a stream's entries and queues them for their inbox writer. False if the stream must be sent again.
+    fn pass_on(
+        &mut self,
+        stream: &DeliverStream,
+        (ticket, place): (&Arc<Ticket>, usize),
+        (entries, shared): (&[DeliverEntry], &[Arc<FoldEntry>]),
+        pushes: &mut Pushes,
+    ) -> bool {
+        let (from, slot) = (stream.from, stream.to);
+        let Some(mailboxes) = self.slots.get(&slot) else { return false };
+        // Out of order, because what was sent before was lost with a connection: the sender will start again there.
+        if stream.previous.is_some() && mailboxes.streams.get(&from).copied() != stream.previous {
+            return false;
+        }
+        let epoch = mailboxes.epoch;
+        let Some(inbox_writer) = self.inbox_writers.get(&mailboxes.store) else { return false };
+        let items = self.take(stream, entries, shared, pushes);
+        let start = if stream.previous.is_none() { Start::Afresh } else { Start::Following };
+        let is_queued =
+            inbox_writer.fold(FoldJob { from, slot, epoch, start, items, ticket: ticket.clone(), stream: place });
+        if !is_queued && let Some(mailboxes) = self.slots.get_mut(&slot) {
+            // Nothing is promised for this stream, so what follows on it must not be taken either.
+            mailboxes.streams.remove(&from);
+        }
+        is_queued
     }
 
     /// The steps of those events that come straight from their commit, until the rows that they touch are committed.

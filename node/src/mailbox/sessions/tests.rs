@@ -30,7 +30,7 @@ fn sessions() -> (Sessions, [InboxWriterInputs; 2]) {
 fn deliver(sessions: &mut Sessions, to: u16, bytes: usize) -> oneshot::Receiver<Vec<StreamResult>> {
     let (reply, answer) = oneshot::channel();
     let stream = DeliverStream { from: Slot::new(9), to: Slot::new(to), previous: None, deliveries: Vec::new() };
-    let deliver = Deliver { entries: Vec::new(), streams: vec![stream] };
+    let deliver = Deliver { entries: Vec::new(), streams: vec![stream], may_wait: true };
     sessions.deliver(deliver, DeliverReply::Local(reply), bytes, &mut Pushes::default());
     answer
 }

@@ -20,7 +20,7 @@ use std::{collections::HashMap, time::Instant};
 use tertulia_backoff::Backoff;
 use tertulia_runtime::telemetry::{Recurring, Trouble};
 use tertulia_shard_map::{Epoch, Slot, StoreId};
-use tokio_postgres::{Row, Statement, types::ToSql};
+use tokio_postgres::{Row, Statement, ToStatement, types::ToSql};
 
 use super::{PLANNING, REPLY_TIMEOUT, Store, StoreError, column, idle::LaneClient, slot_column};
 pub use append::{
@@ -183,12 +183,20 @@ impl Lane {
     }
 
     async fn run(&self, statement: &Statement, params: &[&(dyn ToSql + Sync)]) -> Result<(), StoreError> {
+        self.execute(statement, params).await.map(drop)
+    }
+
+    /// Returns the number of rows that the statement changed.
+    async fn execute(
+        &self,
+        statement: &(impl ToStatement + Sync + ?Sized),
+        params: &[&(dyn ToSql + Sync)],
+    ) -> Result<u64, StoreError> {
         let open = self.open.as_ref().ok_or(StoreError::Unavailable(None))?;
         let client = open.client.get()?;
         let query = client.execute(statement, params);
         let outcome = tokio::time::timeout(REPLY_TIMEOUT, query).await.map_err(|_| StoreError::Unavailable(None))?;
-        outcome.inspect_err(|error| self.store.note_refusal(error))?;
-        Ok(())
+        Ok(outcome.inspect_err(|error| self.store.note_refusal(error))?)
     }
 
     /// A statement that answers rows.

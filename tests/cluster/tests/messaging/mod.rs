@@ -2,6 +2,7 @@
 
 pub mod cache;
 pub mod chat;
+pub mod inbox;
 pub mod large_group;
 pub mod presence;
 pub mod push;

@@ -45,8 +45,8 @@ impl World {
     pub(super) fn perform(&mut self, at: Process, effects: Vec<Effect>) {
         for effect in effects {
             match effect {
-                Effect::Send { id, previous, items } => {
-                    self.deliver(at, id, Message::Deliver { id, by: at, previous, items });
+                Effect::Send { id, previous, items, priority } => {
+                    self.deliver(at, id, Message::Deliver { id, by: at, previous, items, priority });
                 }
                 Effect::Read { slot, purpose, after } => self.read(at, slot, purpose, after),
                 Effect::Pause { slot, purpose, number } => self.pause(at, slot, purpose, number),

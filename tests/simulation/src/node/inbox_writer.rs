@@ -1,4 +1,5 @@
 //! Mailboxes: `tertulia_node::mailbox::fold` folds, this takes deliveries in the order of their streams and commits rows.
+//! Like a busy node, it keeps folded rows in memory for a while, and writes one user's early as if for a reader.
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
@@ -7,7 +8,7 @@ use std::{
 };
 
 use tertulia_node::{
-    fanout::tail::{Addressed, SendId, SendOutcome},
+    fanout::tail::{Addressed, Priority, SendId, SendOutcome},
     mailbox::fold::{EventFacts, Folded, fold, is_told, stand},
 };
 use tertulia_shard_map::{ConversationId, Epoch, EventId, Seq, Slot, StoreId, UserId};
@@ -17,10 +18,17 @@ use tertulia_wire::cluster::{DeliverEntry, InboxRow, Recipient};
 use super::link::{Link, Next};
 use crate::{
     agenda::{Answer, Ask, Message, Ticket},
+    known_fault::KnownFault,
     network::Fate,
     store::{Batch, FoldBatch, LaneKind, NotCommitted},
+    time::Span,
     world::{Process, World},
 };
+
+/// The longest that folded rows stay in memory. It is well within the deadline of a delivery.
+const DELAY_MS: u64 = 300;
+/// How often a round writes the rows of one user.
+const READER_PER_MILLE: u64 = 300;
 
 /// The mailboxes of a slot that this process serves.
 pub struct Mailbox {
@@ -42,6 +50,10 @@ pub struct InboxWriter {
     link: Link,
     waiting: VecDeque<Job>,
     under_way: Option<UnderWay>,
+    unwritten: Changes,
+    /// The jobs that wait for the unwritten rows.
+    folded: Vec<Job>,
+    is_due: bool,
     /// Streams of which a job was given back: what follows on it has a hole, until the stream starts afresh.
     broken: BTreeSet<(Slot, Slot)>,
     /// Committed rows.
@@ -54,6 +66,8 @@ struct Job {
     epoch: Epoch,
     start: Start,
     items: Vec<Addressed>,
+    priority: Priority,
+    gaps: Vec<Gap>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -66,7 +80,6 @@ struct UnderWay {
     batch: Rc<FoldBatch>,
     /// Who is told once it is committed.
     jobs: Vec<Job>,
-    gaps: Vec<Gap>,
 }
 
 /// What is acknowledged is committed, and a stream is in order: between events that come and the row that its slot's owner
@@ -81,12 +94,13 @@ struct Gap {
 
 impl InboxWriter {
     pub fn is_idle(&self) -> bool {
-        self.waiting.is_empty() && self.under_way.is_none()
+        self.waiting.is_empty() && self.folded.is_empty() && self.under_way.is_none()
     }
 
     /// Of a slot that is not open nothing is remembered.
     pub fn forget(&mut self, slot: Slot) {
         self.rows.retain(|(of, ..), _| *of != slot);
+        self.unwritten.retain(|(of, ..), _| *of != slot);
         self.broken.retain(|(_, to)| *to != slot);
     }
 }
@@ -98,10 +112,10 @@ impl World {
     pub(super) fn take_delivery(
         &mut self,
         at: Process,
-        id: SendId,
-        by: Process,
+        (id, by): (SendId, Process),
         previous: Option<EventId>,
         items: Vec<Addressed>,
+        priority: Priority,
     ) {
         let Some(node) = self.process(at) else { return };
         let Some(mailbox) = node.mailboxes.get_mut(&id.to) else { return self.fail(by, id) };
@@ -114,7 +128,8 @@ impl World {
         }
         let (store, epoch) = (mailbox.store, mailbox.epoch);
         let start = if previous.is_none() { Start::Afresh } else { Start::Following };
-        node.inbox_writers.entry(store).or_default().waiting.push_back(Job { id, by, epoch, start, items });
+        let job = Job { id, by, epoch, start, items, priority, gaps: Vec::new() };
+        node.inbox_writers.entry(store).or_default().waiting.push_back(job);
         self.fold_round(at, store);
     }
 
@@ -126,27 +141,58 @@ impl World {
         Some(self.process(at)?.inbox_writers.entry(store).or_default())
     }
 
-    /// Folds whatever waits, and commits it together.
-    fn fold_round(&mut self, at: Process, store: StoreId) {
-        let Some(inbox_writer) = self.inbox_writer(at, store) else { return };
-        if inbox_writer.under_way.is_some() || inbox_writer.waiting.is_empty() {
-            return;
+    pub(super) fn rows_are_due(&mut self, at: Process, store: StoreId) {
+        if let Some(inbox_writer) = self.inbox_writer(at, store) {
+            inbox_writer.is_due = true;
+            self.fold_round(at, store);
         }
-        let (mut jobs, mut changes, mut gaps) = (Vec::new(), Changes::new(), Vec::new());
-        for job in mem::take(&mut inbox_writer.waiting) {
-            if self.may_fold(at, store, &job) && self.fold_job(at, store, &job, &mut changes, &mut gaps) {
+    }
+
+    /// Folds whatever waits, and commits what is due.
+    fn fold_round(&mut self, at: Process, store: StoreId) {
+        let Some(inbox_writer) = self.inbox_writer(at, store).filter(|it| it.under_way.is_none()) else { return };
+        let (mut changes, mut jobs) = (mem::take(&mut inbox_writer.unwritten), mem::take(&mut inbox_writer.folded));
+        let (waiting, mut is_due) = (mem::take(&mut inbox_writer.waiting), mem::take(&mut inbox_writer.is_due));
+        let has_timer = !jobs.is_empty();
+        for mut job in waiting {
+            if self.may_fold(at, store, &job) && self.fold_job(at, store, &mut job, &mut changes) {
+                is_due |= job.priority == Priority::Urgent;
                 jobs.push(job);
             } else {
                 self.give_back(at, store, &job);
             }
         }
-        let slots: BTreeMap<Slot, Epoch> = jobs.iter().map(|job| (job.id.to, job.epoch)).collect();
-        let rows = changes.into_iter().map(|((slot, user, _), row)| (slot, user, row)).collect();
-        let batch = Rc::new(FoldBatch { slots: slots.into_iter().collect(), rows });
-        if let Some(inbox_writer) = self.inbox_writer(at, store).filter(|_| !jobs.is_empty()) {
-            inbox_writer.under_way = Some(UnderWay { batch, jobs, gaps });
+        if is_due {
+            return self.commit_rows(at, store, changes, jobs);
+        }
+        if !has_timer && !jobs.is_empty() {
+            let delay = Span::millis(self.dice.within(0..DELAY_MS));
+            self.tell_after(delay, at, Message::WriteRows(store));
+        }
+        let reader = changes.keys().next().map(|(_, user, _)| *user).filter(|_| self.dice.happens(READER_PER_MILLE));
+        let read: Changes = changes.extract_if(.., |(_, user, _), _| Some(*user) == reader).collect();
+        let is_acked_early = reader.is_some() && self.has(KnownFault::AckBeforeRows);
+        let acknowledged = if is_acked_early { mem::take(&mut jobs) } else { Vec::new() };
+        if let Some(inbox_writer) = self.inbox_writer(at, store) {
+            (inbox_writer.unwritten, inbox_writer.folded) = (changes, jobs);
+        }
+        self.commit_rows(at, store, read, acknowledged);
+    }
+
+    /// Commits the rows, and then acknowledges the jobs. Those of a slot that was closed meanwhile have lost their rows.
+    fn commit_rows(&mut self, at: Process, store: StoreId, rows: Changes, jobs: Vec<Job>) {
+        let Some(node) = self.process(at) else { return };
+        let epoch_of = |slot: Slot| node.mailboxes.get(&slot).map(|mailbox| mailbox.epoch);
+        let (jobs, stale): (Vec<Job>, Vec<Job>) = jobs.into_iter().partition(|it| epoch_of(it.id.to) == Some(it.epoch));
+        let slots: BTreeSet<Slot> = rows.keys().map(|key| key.0).chain(jobs.iter().map(|job| job.id.to)).collect();
+        let slots: Vec<_> = slots.into_iter().filter_map(|slot| Some((slot, epoch_of(slot)?))).collect();
+        if !slots.is_empty() {
+            let rows = rows.into_iter().map(|((slot, user, _), row)| (slot, user, row)).collect();
+            let batch = Rc::new(FoldBatch { slots, rows });
+            node.inbox_writers.entry(store).or_default().under_way = Some(UnderWay { batch, jobs });
             self.write_fold(at, store);
         }
+        stale.into_iter().for_each(|job| self.fail(job.by, job.id));
     }
 
     fn may_fold(&mut self, at: Process, store: StoreId, job: &Job) -> bool {
@@ -169,7 +215,7 @@ impl World {
     }
 
     /// False where its rows cannot be had.
-    fn fold_job(&mut self, at: Process, store: StoreId, job: &Job, changes: &mut Changes, gaps: &mut Vec<Gap>) -> bool {
+    fn fold_job(&mut self, at: Process, store: StoreId, job: &mut Job, changes: &mut Changes) -> bool {
         job.items.iter().all(|item| {
             let entry = &item.entry.entry;
             item.recipients.iter().all(|recipient| {
@@ -177,7 +223,7 @@ impl World {
                 let Some(row) = self.row(at, store, (key, job.epoch), changes) else { return false };
                 match folded(row, recipient, entry) {
                     Ok(changed) => changes.extend(changed.map(|row| (key, row))),
-                    Err(gap) => gaps.push(gap),
+                    Err(gap) => job.gaps.push(gap),
                 }
                 true
             })
@@ -237,9 +283,9 @@ impl World {
                 self.write_fold(at, store);
             }
             Answer::Committed => {
-                let Some(UnderWay { batch, jobs, gaps }) = inbox_writer.under_way.take() else { return };
+                let Some(UnderWay { batch, jobs }) = inbox_writer.under_way.take() else { return };
                 self.remember(at, store, &batch);
-                for Gap { conversation, user, after, seq } in gaps {
+                for Gap { conversation, user, after, seq } in jobs.iter().flat_map(|job| &job.gaps) {
                     self.violate(Invariant::InboxIsTheFold, || {
                         format!("fan-out brought seq {seq} of {conversation} to {user}, who has had seq {after}")
                     });
@@ -252,7 +298,9 @@ impl World {
                 self.fold_round(at, store);
             }
             Answer::NotCommitted(_) => {
-                let Some(UnderWay { jobs, .. }) = inbox_writer.under_way.take() else { return };
+                let Some(UnderWay { mut jobs, .. }) = inbox_writer.under_way.take() else { return };
+                inbox_writer.unwritten.clear();
+                jobs.append(&mut inbox_writer.folded);
                 inbox_writer.broken.extend(jobs.iter().map(|job| (job.id.from, job.id.to)));
                 for job in jobs {
                     self.fail(job.by, job.id);

@@ -112,7 +112,9 @@ impl World {
     pub fn hears(&mut self, at: Process, message: Message) {
         match message {
             Message::Command(command) => self.take_command(at, command),
-            Message::Deliver { id, by, previous, items } => self.take_delivery(at, id, by, previous, items),
+            Message::Deliver { id, by, previous, items, priority } => {
+                self.take_delivery(at, (id, by), previous, items, priority);
+            }
             Message::Delivered { id, outcome } => self.delivered(at, id, outcome),
             Message::Resume { slot, epoch, purpose, number } => self.resume(at, slot, epoch, purpose, number),
             Message::Answer(Ticket::Lane(store, LaneKind::Append), answer) => self.lane_hears(at, store, answer),
@@ -125,6 +127,7 @@ impl World {
             Message::ReportStart => self.report_start(at),
             Message::Follow => self.follow(at),
             Message::FlushCursors(store) => self.cycle(at, store),
+            Message::WriteRows(store) => self.rows_are_due(at, store),
             Message::Elected => self.elected(at),
             Message::Deposed => self.deposed(at),
             Message::Tick => self.tick(at),

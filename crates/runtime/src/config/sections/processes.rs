@@ -150,7 +150,7 @@ pub struct RedisConfig {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct NodeTuning {
-    /// Threads that run tasks; 0: one per core.
+    /// Threads that run tasks; 0: its share of the process's cores.
     pub worker_threads: usize,
     /// Committers per store: each has a connection, and a fixed part of the store's slots.
     pub append_lanes_per_store: usize,
@@ -161,8 +161,10 @@ pub struct NodeTuning {
     /// Above this many members a group is large: its messages are announced to interested nodes instead of updating
     /// every member's row.
     pub fanout_limit: u64,
-    /// The longest that a mailbox collects row changes before it writes them.
+    /// The longest that a mailbox collects deliveries before it applies them.
     pub fold_interval_ms: u64,
+    /// The longest that a busy node keeps the positions of inbox rows in memory before it writes them.
+    pub inbox_delay_ms: u64,
     /// The longest that a busy committer collects watermarks before it writes them.
     pub mark_interval_ms: u64,
     /// Whether to keep a key in Redis for each user who is online.
@@ -194,6 +196,7 @@ impl Default for NodeTuning {
             append_queue_bytes: 16 * 1024 * 1024,
             fanout_limit: 500,
             fold_interval_ms: 200,
+            inbox_delay_ms: 3_000,
             mark_interval_ms: 100,
             presence_in_redis: true,
             pool_size: 4,
@@ -213,7 +216,7 @@ impl Default for NodeTuning {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct RouterTuning {
-    /// Threads that run tasks; 0: one per core.
+    /// Threads that run tasks; 0: its share of the process's cores.
     pub worker_threads: usize,
     /// With these two PEM files, clients must use TLS.
     pub tls_cert_file: Option<PathBuf>,
@@ -287,7 +290,7 @@ pub struct WorkerConfig {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct WorkerTuning {
-    /// Threads that run tasks; 0: one per core.
+    /// Threads that run tasks; 0: its share of the process's cores.
     pub worker_threads: usize,
     /// The concurrent jobs per queue on one worker.
     pub jobs_at_once: usize,

@@ -90,7 +90,7 @@ fn deliver() -> impl Strategy<Value = Deliver> {
             }
         });
     let entry = prop_oneof![event, prop::sample::select(samples::entries())];
-    (vec(entry, 0..3), vec(stream, 0..3)).prop_map(|(entries, streams)| Deliver { entries, streams })
+    (vec(entry, 0..3), vec(stream, 0..3)).prop_map(|(entries, streams)| Deliver { entries, streams, may_wait: false })
 }
 
 fn call() -> impl Strategy<Value = Call> {

@@ -344,3 +344,23 @@ async fn two_minutes_without_fcm_cost_lateness_only() {
     telling.stage.nothing_more(&PHONES, telling.expected.len()).await;
     telling.stage.cluster.assert_no_errors();
 }
+
+/// A busy node queues the job before it writes the row. Here the message is never delivered again, which in life only takes a while.
+#[tokio::test]
+async fn a_job_is_sent_although_the_next_owner_has_not_got_its_message_yet() {
+    let mut telling = Telling::begin(|bare| bare.nodes(1).stores(1)).await;
+    assert!(telling.stage.cluster.terminate(WORKERS[0]).await.success());
+    telling.tell_bea("1").await;
+    let (cluster, node) = (&telling.stage.cluster, Member::Node(1));
+    let sql = cluster.sql(1).await;
+    eventually("the job, and the cursor past its message", async || {
+        let passed = sql.query("SELECT FROM slot_cursor k JOIN event e ON k.event_id = e.id", &[]).await.unwrap();
+        let offered = cluster.metric(node, "tertulia_node_notifications_offered_total").await;
+        (offered > 0.0 && !passed.is_empty()).then_some(())
+    })
+    .await;
+    sql.batch_execute("DELETE FROM inbox").await.unwrap();
+    cluster.restart(node).await;
+    cluster.start(WORKERS[0]);
+    telling.all_is_told_within(AFTER_RETRIES).await;
+}
