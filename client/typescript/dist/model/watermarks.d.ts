@@ -22,7 +22,7 @@ export class Watermarks {
      */
     known(conversationId: string, { deliveredSeq, readSeq }: Partial<Marks>): void;
     /** Up to `count` commands that tell what is not told yet, as `{ type, data }`. Reading implies delivery. */
-    due(count: number, onlyReads?: boolean): {
+    due(count: number, onlyReads?: boolean, skips?: (/** @type {string} */ _conversationId: string) => boolean): {
         type: "dm:read" | "dm:delivered";
         data: {
             conversation_id: string;
