@@ -7,7 +7,10 @@ use tokio::sync::watch;
 use crate::stage::Stage;
 
 pub const HALF_AN_HOUR_S: i64 = 1_800;
-const WAIT: Duration = Duration::from_secs(3_600);
+pub const AN_HOUR_S: i64 = 3_600;
+/// Timers end in the first part, and scheduled messages come due in the second. Nodes do not get a new time at the same moment: a
+/// message that one sends to another can be dated before the advance, and its timer would not outlast a whole hour.
+const PARTS: [Duration; 2] = [Duration::from_mins(45), Duration::from_mins(15)];
 
 #[derive(Default)]
 pub struct Clock {
@@ -33,7 +36,9 @@ impl Clock {
     pub async fn end_world(&self, stage: &Stage) {
         self.running.update(|it| it - 1);
         if self.running.get() == 0 && self.waiting.get() > 0 {
-            tokio::join!(stage.cluster.advance_clock(WAIT), stage.copy.advance_clock(WAIT));
+            for part in PARTS {
+                tokio::join!(stage.cluster.advance_clock(part), stage.copy.advance_clock(part));
+            }
             self.running.set(self.waiting.take());
             self.advanced.send_modify(|hours| *hours += 1);
         }

@@ -16,7 +16,7 @@ use tokio_postgres::{Row, types::ToSql};
 
 use crate::{
     canary::World,
-    clock::{Clock, HALF_AN_HOUR_S},
+    clock::{AN_HOUR_S, Clock},
     disturbances::Disturbances,
     driver::Driver,
     failure::Failure,
@@ -146,7 +146,7 @@ impl Stage {
     pub async fn hold_if_postponed(&self, temp_id: &str) -> bool {
         let update = "UPDATE schedule SET due_at_ms = $2, send_at_ms = $2 \
             WHERE temp_id = $1 AND state = 'waiting' AND due_at_ms > send_at_ms AND slot_is_here(slot) RETURNING slot";
-        !self.in_stores(update, &[&temp_id, &(self.cluster.now_ms() + HALF_AN_HOUR_S * 1000)]).await.is_empty()
+        !self.in_stores(update, &[&temp_id, &(self.cluster.now_ms() + AN_HOUR_S * 1000)]).await.is_empty()
     }
 
     /// `None` while a scheduled message is on its way. Its sender may be unable to ask.

@@ -242,7 +242,7 @@ pub enum Change {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Time {
     Yesterday,
-    /// In half an hour. Only for a scheduled message.
+    /// In an hour. Only for a scheduled message.
     Soon,
     Tomorrow,
     /// Tomorrow, in the wrong unit.

@@ -5,7 +5,7 @@ use tertulia_wire::client::Invitation;
 
 use super::{Driver, text, transport::Request};
 use crate::{
-    clock::HALF_AN_HOUR_S,
+    clock::{AN_HOUR_S, HALF_AN_HOUR_S},
     steps::{Action, Change, Chat, Extra, No, Step, TempId, Time, Timer, User, Via},
 };
 
@@ -227,7 +227,7 @@ impl Driver<'_> {
         let now_ms = self.stage.cluster.now_ms();
         match time {
             Time::Yesterday => now_ms - DAY_MS,
-            Time::Soon => now_ms + HALF_AN_HOUR_S * 1000,
+            Time::Soon => now_ms + AN_HOUR_S * 1000,
             Time::Tomorrow => now_ms + DAY_MS,
             Time::InSeconds => (now_ms + DAY_MS) / 1000,
         }
