@@ -15,13 +15,14 @@ END $$;
 
 -- Has whoever changes owners or seals wait, until the transaction ends, for all that could still write under the old ones:
 -- first the slots' fences (against another taker), then every lane of the owners found there. After this their batches in
--- flight are over, and the next ones read the new epochs.
+-- flight are over, and the next ones read the new epochs. Their journals are applied, so that the slots' own tables have everything.
 CREATE OR REPLACE FUNCTION lock_owners(p_slots integer[]) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
     PERFORM 1 FROM slot_fence f WHERE f.slot = ANY (p_slots) ORDER BY f.slot FOR UPDATE;
     PERFORM 1 FROM lane l
         WHERE l.node IN (SELECT f.node FROM slot_fence f WHERE f.slot = ANY (p_slots))
         ORDER BY l.node, l.lane FOR UPDATE;
+    PERFORM apply_journal(ARRAY(SELECT DISTINCT f.node FROM slot_fence f WHERE f.slot = ANY (p_slots)), NULL);
 END $$;
 
 -- Changes the owner of slots. The order of the locks is what makes a deposed owner harmless: first the slots' fences
@@ -80,6 +81,8 @@ BEGIN
         EXECUTE format('SELECT greatest((SELECT e.id FROM event_s%1$s e ORDER BY e.id DESC LIMIT 1), '
                        '(SELECT m.standing_id FROM member m WHERE m.slot = %1$s AND m.standing_id IS NOT NULL '
                        'ORDER BY m.standing_id DESC LIMIT 1))', slot) INTO last_entry;
+        last_entry := greatest(last_entry, (SELECT j.standing_id FROM journaled_marks(slot) j WHERE j.key > last_entry
+                                            ORDER BY j.key DESC, j.place DESC LIMIT 1));
         SELECT k.event_id INTO mailbox_cursor FROM slot_cursor k
             WHERE k.slot = slot_ends.slot AND k.consumer = 'mailbox';
         RETURN NEXT;

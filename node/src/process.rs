@@ -137,7 +137,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
     let expiring = Expiring::default();
     let outlets =
         Outlets { committed, typing, live, meter: meter.clone(), losses: losses.clone(), expiring: expiring.clone() };
-    let lanes = Lanes::start(&config, &stores, outlets);
+    let lanes = Lanes::start(&config, &stores, outlets, peers.clone());
     let settings = InboxWriterSettings {
         interval: Duration::from_millis(tuning.fold_interval_ms),
         delay: Duration::from_millis(tuning.inbox_delay_ms),

@@ -4,6 +4,7 @@
 
 mod store;
 mod store_cache;
+mod store_journal;
 mod store_keys;
 mod store_layout;
 mod store_mailboxes;

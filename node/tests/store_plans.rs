@@ -65,7 +65,7 @@ async fn check_all(layout: Layout) {
             "history after" | "history before" => &[ID, ID, "0", "7", "50"],
             "history batch" => &[IDS, ID, "0", "'{7}'", "50", "1000"],
             "thread" => &[ID, ID, "0", "7", "50", ID],
-            "threads" => &[ID, ID, "0", "'{1}'", "'{2}'", "0", "100", "50"],
+            "threads" => &[ID, ID, "0", "'{1}'", "'{2}'", "0", "100", "50", "0"],
             "previews" => &[IDS, ID, "0", "'{1}'", "'{7}'", "1000", "true"],
             "unread" => &[ID, "10"],
             "reactions" => &[ID, ID, "0", ID, ID, "'+'", "50"],

@@ -165,7 +165,8 @@ impl Exporter {
         self.so_far.left_out.count_rows(snapshot).await?;
         let mut starts = Starts::default();
         for part in Part::ALL {
-            let declare = format!("DECLARE exported NO SCROLL CURSOR FOR {}", of_slot(part.statement(), snapshot.slot));
+            let statement = of_slot(&snapshot.with_journal(part.statement()), snapshot.slot);
+            let declare = format!("DECLARE exported NO SCROLL CURSOR FOR {statement}");
             snapshot.client.batch_execute(&declare).await?;
             loop {
                 let rows = snapshot.client.query(FETCH, &[]).await?;

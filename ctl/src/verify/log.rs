@@ -173,7 +173,8 @@ const MARKS: &str = "WITH newest AS (SELECT conversation_id, max(seq) AS seq FRO
 const CURSORS: &str = "SELECT NULL::uuid, NULL::uuid, format('the cursor of %L is above the newest entry of the log', k.consumer) \
      FROM slot_cursor k WHERE k.slot = {slot} AND k.event_id > coalesce(greatest( \
         (SELECT e.id FROM event_s{slot} e ORDER BY e.id DESC LIMIT 1), \
-        (SELECT m.standing_id FROM {member} m WHERE m.standing_id IS NOT NULL ORDER BY m.standing_id DESC LIMIT 1)), \
+        (SELECT m.standing_id FROM {member} m WHERE m.standing_id IS NOT NULL ORDER BY m.standing_id DESC LIMIT 1), \
+        (SELECT j.standing_id FROM {journal} j ORDER BY j.standing_id DESC LIMIT 1)), \
         '00000000-0000-0000-0000-000000000000')";
 
 /// Delta sync would miss one of them.

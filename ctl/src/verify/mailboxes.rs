@@ -59,16 +59,16 @@ macro_rules! dues {
                     greatest(coalesce((to_jsonb(m) ->> 'first_seq')::bigint, m.joined_seq), gone.deleted_seq) AS joined_seq, \
                     CASE WHEN m.left_seq IS NOT NULL THEN greatest(m.left_seq, gone.deleted_seq) END AS left_seq, \
                     greatest(coalesce(m.left_seq, n.seq), gone.deleted_seq) AS last_seq, \
-                    greatest(m.read_seq, own.seq, gone.deleted_seq, \
+                    greatest(mark.read_seq, own.seq, gone.deleted_seq, \
                         CASE WHEN c.kind = 2 OR gone.deleted_seq IS NOT NULL THEN m.joined_seq END) AS read_seq, \
                     c.kind = 1 AND NOT bool_or(m.blocks_peer OR m.left_seq IS NOT NULL) OVER w AND gone.deleted_seq IS NULL \
                         AND substring(uuid_send(c.id) FROM 2) = substring(sha256('tertulia/direct/v1'::bytea \
                             || uuid_send(c.direct_lo) || uuid_send(c.direct_hi)) FROM 2 FOR 15) AS exact, \
-                    CASE c.kind WHEN 1 THEN (sum(m.delivered_seq) OVER w)::bigint - m.delivered_seq \
-                        ELSE max(m.delivered_seq) OVER w END AS others_delivered_seq, \
-                    CASE c.kind WHEN 1 THEN (sum(m.read_seq) OVER w)::bigint - m.read_seq \
-                        ELSE max(m.read_seq) OVER w END AS others_read_seq \
-                FROM {member} m \
+                    CASE c.kind WHEN 1 THEN (sum(mark.delivered_seq) OVER w)::bigint - mark.delivered_seq \
+                        ELSE max(mark.delivered_seq) OVER w END AS others_delivered_seq, \
+                    CASE c.kind WHEN 1 THEN (sum(mark.read_seq) OVER w)::bigint - mark.read_seq \
+                        ELSE max(mark.read_seq) OVER w END AS others_read_seq \
+                FROM {member} m {marks of m} \
                 JOIN {conversation} c ON c.slot = {slot} AND c.id = m.conversation_id \
                 JOIN newest n ON n.conversation_id = m.conversation_id \
                 LEFT JOIN {retention} gone ON gone.id = m.conversation_id \
@@ -343,7 +343,8 @@ async fn sights(snapshot: &Snapshot<'_>, rows: &[(RowKey, Option<Row>)]) -> anyh
     let mut nows: HashMap<RowKey, Due> = HashMap::new();
     let wanted: HashMap<RowKey, Option<Row>> = rows.iter().copied().collect();
     let parameters: [&(dyn ToSql + Sync); 1] = [&distinct];
-    let mut dues = pin!(snapshot.client.query_raw(&of_slot(DUES_OF, snapshot.slot), parameters).await?);
+    let mut dues =
+        pin!(snapshot.client.query_raw(&of_slot(&snapshot.with_journal(DUES_OF), snapshot.slot), parameters).await?);
     while let Some(row) = dues.try_next().await? {
         let now = due(&row)?;
         if wanted.contains_key(&now.key) {

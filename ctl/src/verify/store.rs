@@ -160,6 +160,8 @@ pub struct Snapshot<'a> {
     pub client: &'a Client,
     pub slot: Slot,
     pub fence: StoredFence,
+    /// A store of the release before has none.
+    has_journal: bool,
 }
 
 impl<'a> Snapshot<'a> {
@@ -175,16 +177,24 @@ impl<'a> Snapshot<'a> {
             Err(error) => Err(error.into()),
         };
         if let Ok(Some(fence)) = fence {
-            return Ok(Some(Self { client, slot, fence }));
+            let has_journal = client.query_one(HAS_JOURNAL, &[]).await?.try_get(0)?;
+            return Ok(Some(Self { client, slot, fence, has_journal }));
         }
         client.batch_execute("ROLLBACK").await?;
         fence.map(|_| None)
     }
 
+    /// Fills in `{journal}`, the slot's marks that may not be in `member` yet, and `{marks of m}`, which joins the current ones of
+    /// the member `m` as `mark`.
+    pub fn with_journal(&self, statement: &str) -> String {
+        let journal = if self.has_journal { "journaled_marks({slot})" } else { NO_JOURNAL };
+        statement.replace("{marks of m}", MARKS_OF_M).replace("{journal}", journal)
+    }
+
     /// Rows one after the other, however many there are.
     pub async fn rows(&self, statement: &str) -> anyhow::Result<RowStream> {
         let none: [&(dyn ToSql + Sync); 0] = [];
-        Ok(self.client.query_raw(&of_slot(statement, self.slot), none).await?)
+        Ok(self.client.query_raw(&of_slot(&self.with_journal(statement), self.slot), none).await?)
     }
 
     pub async fn end(self) -> anyhow::Result<()> {
@@ -204,6 +214,13 @@ async fn fence(client: &Client, slot: Slot) -> anyhow::Result<Option<StoredFence
 
 /// The tables that the checks of a snapshot read, beside the log.
 const CHECKED: [&str; 6] = ["conversation", "member", "reaction", "inbox", "block", "profile"];
+
+const HAS_JOURNAL: &str = "SELECT to_regproc('journaled_marks') IS NOT NULL";
+const NO_JOURNAL: &str = "(SELECT * FROM member WHERE false)";
+const MARKS_OF_M: &str = "LEFT JOIN (SELECT conversation_id, user_id, max(delivered_seq) AS delivered_seq, max(read_seq) AS read_seq \
+            FROM {journal} j GROUP BY 1, 2) ahead ON ahead.conversation_id = m.conversation_id AND ahead.user_id = m.user_id \
+     CROSS JOIN LATERAL (SELECT greatest(m.delivered_seq, ahead.delivered_seq) AS delivered_seq, \
+            greatest(m.read_seq, ahead.read_seq) AS read_seq) mark";
 
 const RETENTION: &str = "(SELECT id, (j ->> 'floor_seq')::bigint AS floor_seq, (j ->> 'removed_seq')::bigint AS removed_seq, \
             nullif((j ->> 'deleted_seq')::bigint, 0) AS deleted_seq, (j ->> 'purged_seq')::bigint AS purged_seq \

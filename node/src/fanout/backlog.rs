@@ -8,10 +8,10 @@ use std::{
     time::Duration,
 };
 
-use tertulia_shard_map::EventId;
-
 use super::tail::{Priority, Tail};
 use crate::clock;
+
+use crate::store::entry::made_ms;
 
 /// The backlog as fan-out last measured it. Cheap to clone.
 #[derive(Clone)]
@@ -36,7 +36,6 @@ impl Backlog {
 
     pub(super) fn look<'a>(&self, tails: impl Iterator<Item = &'a Tail>) {
         let (now_ms, mut oldest_ms, mut behind) = (clock::unix_ms(), None, 0);
-        let made_ms = |event: EventId| (event.to_u128() >> 80) as i64;
         for tail in tails {
             let urgent = tail.oldest_unacknowledged(Priority::Urgent).map(made_ms);
             let waiting = tail.oldest_unacknowledged(Priority::MayWait).map(|it| made_ms(it) + self.0.allowed_ms);

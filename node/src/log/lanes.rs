@@ -6,7 +6,10 @@ use tertulia_runtime::{config::Config, tasks::TaskSpec};
 use tertulia_shard_map::{Slot, StoreId};
 
 use super::append::{self, LaneHandle, LaneSettings, Outlets};
-use crate::store::{Lane, LaneId, PerStore, Stores};
+use crate::{
+    cluster::peers::Peers,
+    store::{Lane, LaneId, PerStore, Stores},
+};
 
 /// The append lanes of every store. Cheap to clone.
 #[derive(Clone)]
@@ -15,7 +18,7 @@ pub struct Lanes {
 }
 
 impl Lanes {
-    pub fn start(config: &Config, stores: &Stores, outlets: Outlets) -> Self {
+    pub fn start(config: &Config, stores: &Stores, outlets: Outlets, peers: Peers) -> Self {
         let (tuning, conversations) = (config.node.clone(), config.conversations);
         let by_store = stores.each(move |store, tasks| {
             let start = |index: usize| {
@@ -23,11 +26,12 @@ impl Lanes {
                 let settings = LaneSettings {
                     batch_max: tuning.append_batch_max,
                     mark_interval: Duration::from_millis(tuning.mark_interval_ms),
+                    journal_delay: Duration::from_millis(tuning.inbox_delay_ms),
                     fanout_limit: tuning.fanout_limit,
                     conversations,
                 };
                 let lane = Lane::new(store.clone(), LaneId::append(index as u8));
-                let task = append::run(lane, settings, inputs, outlets.clone(), tasks.token());
+                let task = append::run(lane, settings, inputs, outlets.clone(), peers.clone(), tasks.token());
                 tasks.spawn(TaskSpec::fatal(format!("append lane {index} of store {}", store.id())), task);
                 handle
             };

@@ -85,6 +85,7 @@ pub struct StoredMember {
 impl Store {
     /// Loads those of the conversations that exist.
     pub async fn load_conversations(&self, keys: &[ConversationKey]) -> Result<Vec<StoredConversation>, StoreError> {
+        let ahead = self.unwritten_marks.of_conversations(keys.iter().map(|key| (key.slot, key.id)));
         let client = self.loader().await?;
         let ids = |keys: &[&ConversationKey]| column_of(keys, |key| conversation_column(key.id));
         let events =
@@ -106,7 +107,9 @@ impl Store {
         }
         for (place, row) in members {
             if let Some(conversation) = &mut found[place] {
-                conversation.members.push(member(&row, 1)?);
+                let mut member = member(&row, 1)?;
+                ahead.apply(conversation.id, &mut member);
+                conversation.members.push(member);
             }
         }
         Ok(found.into_iter().flatten().collect())

@@ -115,7 +115,7 @@ pub struct Senior {
     pub joined_seq: Seq,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct MemberKey {
     pub slot: Slot,
     pub conversation: ConversationId,
@@ -178,7 +178,12 @@ impl Store {
                 column_of(keys, |key| user_column(key.user)),
             ]
         };
-        self.look_up(MEMBERS_OF, keys, |key| key.slot, columns, |row| member(row, 1)).await
+        let ahead = self.unwritten_marks.of_members(keys);
+        let mut members = self.look_up(MEMBERS_OF, keys, |key| key.slot, columns, |row| member(row, 1)).await?;
+        for (key, member) in keys.iter().zip(&mut members) {
+            member.iter_mut().for_each(|member| ahead.apply(key.conversation, member));
+        }
+        Ok(members)
     }
 
     /// For each key, in order, `message_no` at that seq.

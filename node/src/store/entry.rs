@@ -71,3 +71,8 @@ pub fn mentions(kind: EventKind, body: &[u8]) -> Mentions {
 pub fn staying(users: impl IntoIterator<Item = UserId>) -> Arc<[Recipient]> {
     users.into_iter().map(|user| Recipient { user, membership: Membership::Stays }).collect()
 }
+
+/// The Unix time at which an entry was decided, which is the first part of its id.
+pub const fn made_ms(id: EventId) -> i64 {
+    (id.to_u128() >> 80) as i64
+}

@@ -28,8 +28,8 @@ use super::{
 };
 use crate::store::entry::{LogEntry, Mentions, Reach, mentions, staying};
 
-/// One snapshot of both, so that neither hides an entry of the other: by the leaves' (id) and (standing_id); conversations
-/// and blocks by primary key. Only a merge or a deletion makes a user leave a direct conversation, which then counts as blocked.
+/// One snapshot of events, members and the journal, so that none hides an entry of another: by the leaves' (id) and (standing_id); the
+/// rest by primary key. Only a merge or a deletion makes a user leave a direct conversation, which then counts as blocked.
 const LOG: &str = concat!(
     "SELECT e.standing, e.user_id, e.delivered_seq, e.read_seq, e.read_message_no, e.blocks_peer, \
             c.kind, c.direct_lo, c.direct_hi, c.name, c.large, \
@@ -48,7 +48,15 @@ const LOG: &str = concat!(
             UNION ALL \
             (SELECT true, m.user_id, m.delivered_seq, m.read_seq, m.read_message_no, m.blocks_peer, \
                     m.standing_id, m.conversation_id, 0, 0, 0::smallint, m.user_id, 0, '', ''::bytea, NULL, NULL, NULL, NULL, NULL, false, false \
-             FROM member m WHERE m.slot = $1 AND m.standing_id > $2 ORDER BY m.standing_id LIMIT $3)) e \
+             FROM member m WHERE m.slot = $1 AND m.standing_id > $2 ORDER BY m.standing_id LIMIT $3) \
+            UNION ALL \
+            (SELECT true, j.user_id, greatest(j.delivered_seq, m.delivered_seq), greatest(j.read_seq, m.read_seq), \
+                    greatest(j.read_message_no, m.read_message_no), m.blocks_peer, \
+                    j.standing_id, j.conversation_id, 0, 0, 0::smallint, j.user_id, 0, '', ''::bytea, NULL, NULL, NULL, NULL, NULL, false, false \
+             FROM journaled_marks($1) j CROSS JOIN LATERAL (SELECT * FROM member y WHERE y.slot = $1 \
+                 AND y.conversation_id = j.conversation_id AND y.user_id = j.user_id LIMIT 1) m \
+             WHERE j.key > $2 AND j.standing_id > $2 AND (m.standing_id < j.standing_id) IS NOT FALSE \
+             ORDER BY j.key, j.place LIMIT $3)) e \
      JOIN conversation c ON c.slot = $1 AND c.id = e.conversation_id ORDER BY e.id LIMIT $3"
 );
 /// Every member that groups have now or had, by primary key.

@@ -19,6 +19,7 @@ mod direct;
 mod directory;
 mod duplicates;
 pub mod entry;
+mod error;
 mod external_ids;
 mod feed;
 mod fence;
@@ -55,6 +56,7 @@ mod standby;
 mod threads;
 mod turns;
 mod unread;
+mod unwritten_marks;
 
 use std::{
     sync::{Arc, atomic::AtomicBool},
@@ -70,11 +72,7 @@ use tertulia_runtime::{config::StoreConfig, reload::Live};
 use tertulia_shard_map::{ClusterId, ConversationId, EventId, Incarnation, NodeId, Slot, SlotCount, StoreId, UserId};
 use tertulia_wire::cluster::Check;
 use tokio::{task::JoinHandle, time::timeout};
-use tokio_postgres::{
-    Client,
-    config::TargetSessionAttrs,
-    error::{Severity, SqlState},
-};
+use tokio_postgres::{Client, config::TargetSessionAttrs};
 use uuid::Uuid;
 
 pub use adopt::{Estate, Holdings};
@@ -88,6 +86,7 @@ pub use details::{MemberKey, PositionKey, Senior, StoredTarget, TargetKey};
 pub use direct::Candidate;
 pub use directory::{Directory, DirectoryIds};
 pub use duplicates::{DuplicateKey, HOT_DUPLICATE_STATEMENTS, StoredEvent};
+pub use error::StoreError;
 pub use feed::FeedEnds;
 pub use fence::TakenSlot;
 pub use history::{FoundHistory, HOT_HISTORY_STATEMENTS, OwnReaction, Sight as ReaderSight, page_bytes};
@@ -97,10 +96,10 @@ pub use inbox::{
 };
 pub use keys::HOT_KEY_STATEMENTS;
 pub use lane::{
-    AppendBatch, Claimed, DIRECT, EndingJob, ExpiryStep, Filed, Filing, FoldBatch, GROUP, JobWebhooks, KeyWriteRefused,
-    KeysKept, Lane, LaneId, MemberPast, Milestones, NewEvent, NewReport, NoticeBatch, PastChange, Recovery,
-    RetentionRules, Settled, Superseded, WorkEnd, WrittenConversation, WrittenExpiry, WrittenKind, WrittenMember,
-    WrittenPast, WrittenReaction, WrittenStanding,
+    AppendBatch, Claimed, DIRECT, EndingJob, ExpiryStep, Filed, Filing, FoldBatch, GROUP, JOURNAL_ROW_MARKS,
+    JobWebhooks, JournalStep, KeyWriteRefused, KeysKept, Lane, LaneId, MemberPast, Milestones, NewEvent, NewReport,
+    NoticeBatch, PastChange, Recovery, RetentionRules, Settled, Superseded, WorkEnd, WrittenConversation,
+    WrittenExpiry, WrittenKind, WrittenMember, WrittenPast, WrittenReaction, WrittenStanding,
 };
 pub use lists::HOT_LIST_STATEMENTS;
 pub use log::both;
@@ -122,6 +121,7 @@ pub use sign::SignOfLife;
 use standby::Standbys;
 pub use threads::HOT_THREAD_STATEMENTS;
 use turns::{Turn, Turns};
+pub use unwritten_marks::{MarksAhead, UnwrittenMarks};
 
 /// A statement that takes longer is cancelled by Postgres; its outcome is then known: not committed.
 const STATEMENT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -143,78 +143,6 @@ const POOL_TIMEOUT: Duration = Duration::from_secs(2);
 /// What a role or a database may say otherwise: a crash of Postgres, or of its machine, would undo what was acknowledged.
 const DURABLE: &str = "SELECT set_config('synchronous_commit', 'on', false) \
      WHERE current_setting('synchronous_commit') NOT IN ('on', 'remote_apply')";
-
-#[derive(Debug, thiserror::Error)]
-pub enum StoreError {
-    /// The lane was opened by a newer incarnation or token: this one never writes again.
-    #[error("a newer writer has taken over the lane")]
-    LaneFenced,
-    /// These slots are not, or no longer, ours. Nothing of the batch was written.
-    #[error("slots {0:?} are fenced")]
-    SlotsFenced(Vec<Slot>),
-    /// An event of the batch is a duplicate or its seq stale. Nothing of the batch was written.
-    #[error("the batch contains a duplicate or a stale seq")]
-    Duplicate,
-    /// The partitions are another move's, or another filling's, or closed, or somebody's who serves them.
-    #[error("this move cannot copy into the partitions: {0}")]
-    FillRefused(String),
-    /// The reader is not the owner of the slot at this epoch.
-    #[error("not the owner of the slot at this epoch")]
-    NotOwner,
-    /// The store belongs to another cluster, or is another store, or was made for another number of slots.
-    #[error("the store was initialised for {0}; check the [stores] configuration")]
-    Foreign(String),
-    /// No answer: a write may or may not be committed.
-    #[error("the store does not answer")]
-    Unavailable(#[source] Option<tokio_postgres::Error>),
-    #[error("no free connection to the store")]
-    Pool(#[source] PoolError),
-    #[error("the migrations failed")]
-    Migration(#[source] refinery_core::Error),
-    /// The store refused a statement: a defect, or its disk is full.
-    #[error("the store refused the statement")]
-    Rejected(#[source] tokio_postgres::Error),
-    #[error("unexpected data or state in the store: {0}")]
-    Unreadable(&'static str),
-}
-
-impl From<tokio_postgres::Error> for StoreError {
-    fn from(error: tokio_postgres::Error) -> Self {
-        let Some(db) = error.as_db_error() else { return Self::Unavailable(Some(error)) };
-        // The session has ended with it. A commit that could not be synced may still be found when the store recovers.
-        if matches!(db.parsed_severity(), Some(Severity::Fatal | Severity::Panic)) {
-            return Self::Unavailable(Some(error));
-        }
-        match db.code().code() {
-            "TT001" => Self::LaneFenced,
-            "TT002" => Self::Duplicate,
-            "TT003" => Self::SlotsFenced(
-                db.detail().unwrap_or_default().split(',').filter_map(|s| s.parse().ok().map(Slot::new)).collect(),
-            ),
-            "TT004" => Self::FillRefused(db.message().to_owned()),
-            // Shutdown, crash and recovery of Postgres, and a terminated backend: the outcome is open.
-            code if code.starts_with("08") || code.starts_with("57P") || code == "40003" => {
-                Self::Unavailable(Some(error))
-            }
-            _ => Self::Rejected(error),
-        }
-    }
-}
-
-impl From<PoolError> for StoreError {
-    fn from(error: PoolError) -> Self {
-        match error {
-            PoolError::Backend(error) => error.into(),
-            other => Self::Pool(other),
-        }
-    }
-}
-
-impl StoreError {
-    fn is_lock_timeout(&self) -> bool {
-        matches!(self, Self::Rejected(e) if e.code() == Some(&SqlState::LOCK_NOT_AVAILABLE))
-    }
-}
 
 /// A process's identity towards its stores.
 #[derive(Debug, Clone, Copy)]
@@ -253,6 +181,7 @@ pub struct Store {
     standbys: Option<Arc<Standbys>>,
     meter: Arc<StoreMeter>,
     feed_ends: Arc<FeedEnds>,
+    unwritten_marks: UnwrittenMarks,
     lane_clients: Arc<idle::LaneClients>,
     has_shared_tables: Arc<AtomicBool>,
     copies_wanted: Live<u32>,
@@ -303,6 +232,7 @@ impl Store {
             standbys,
             meter,
             feed_ends: Arc::default(),
+            unwritten_marks: UnwrittenMarks::default(),
             lane_clients: Arc::default(),
             last_shortage: Arc::default(),
             has_shared_tables: Arc::default(),
@@ -367,6 +297,10 @@ impl Store {
 
     pub fn meter(&self) -> &StoreMeter {
         &self.meter
+    }
+
+    pub fn unwritten_marks(&self) -> &UnwrittenMarks {
+        &self.unwritten_marks
     }
 
     /// Looks which of the store's hosts is the primary, and whether a standby answers, for as long as it is polled.

@@ -119,6 +119,7 @@ impl Store {
         let after = read.after.map_or(Uuid::nil(), user_column);
         let limit = i64::from(read.limit) + 1;
         let query = (Query::Members, MEMBERS);
+        let ahead = self.unwritten_marks.of_conversations([(slot, read.conversation)]);
         let rows = self.read_as(query, (slot, epoch), read.conversation, read.reader, &[&after, &limit]).await?;
         let head = owned(&rows)?;
         if !head.try_get::<_, bool>(1)? {
@@ -132,16 +133,17 @@ impl Store {
         let mut members = Vec::with_capacity(rows.len());
         for row in &rows {
             let Some(user) = row.try_get::<_, Option<Uuid>>(3)?.map(user_from) else { break };
-            let mark = |place| -> Result<Seq, StoreError> {
-                let seq = Seq::new(counter(row.try_get(place)?));
+            let ahead = ahead.get(read.conversation, user);
+            let mark = |place, ahead: Option<Seq>| -> Result<Seq, StoreError> {
+                let seq = Seq::new(counter(row.try_get(place)?)).max(ahead.unwrap_or(Seq::ZERO));
                 Ok(if hidden && own != Some(user) { Seq::ZERO } else { seq })
             };
             members.push(MemberRecord {
                 user,
                 role: role(row.try_get(4)?)?,
                 joined_seq: Seq::new(counter(row.try_get(5)?)),
-                delivered_seq: mark(6)?,
-                read_seq: mark(7)?,
+                delivered_seq: mark(6, ahead.map(|it| it.delivered_seq))?,
+                read_seq: mark(7, ahead.map(|it| it.read_seq))?,
             });
         }
         let has_more = members.len() > read.limit as usize;

@@ -30,6 +30,7 @@ const MIGRATIONS: &[(&str, &str)] = &migrations!(
     "V21__shared_tables"
     "V22__topology"
     "V23__level_13"
+    "V24__mark_journal"
 );
 
 macro_rules! functions {
@@ -44,7 +45,7 @@ macro_rules! functions {
 const FUNCTIONS: &str = functions!(
     "partitions" "fences" "commits" "moves" "comparison" "keys" "external_ids" "personal"
     "audit" "schedule" "reports" "webhooks" "emptying" "past" "retention" "feed" "search" "involvements" "layout"
-    "bans" "directory"
+    "bans" "directory" "journal"
 );
 
 /// The store's newest migration, and the hash of the script that its functions are from.
@@ -194,6 +195,6 @@ mod tests {
     #[test]
     fn other_functions_come_with_a_new_migration() {
         let hash = format!("{:016x}", xxh3_64(FUNCTIONS.as_bytes()));
-        assert_eq!((MIGRATIONS.len(), &*hash), (23, "01c7233ca586e653"), "the hash may change only with the number");
+        assert_eq!((MIGRATIONS.len(), &*hash), (24, "9cee803672e5fffe"), "the hash may change only with the number");
     }
 }

@@ -9,7 +9,7 @@ use tertulia_wire::{
 };
 
 use super::{
-    Store, StoreError, column, counter, event_column,
+    MemberKey, Store, StoreError, column, counter, event_column,
     history::{
         SIGHT_COLUMNS, found_history, history, owned, owner, page_bytes, ranged, responses, shown, sight, sight_of,
     },
@@ -35,7 +35,7 @@ const THREAD_BEFORE: &str = history!(thread!(), "e.seq < $8 ORDER BY e.seq DESC"
 /// The newest `$11` events and the first messages by the leaf's (conversation_id, seq), replies by its (conversation_id, target_seq).
 /// `$8` and `$9` are the reader's marks, `$10` is what counts without one. A deleted message without a sender stands in for a first
 /// message that the reader may not read.
-/// An imported reply is read with its conversation, because an import has no marks for threads.
+/// An imported reply is read with its conversation, because an import has no marks for threads. `$13` is that mark if `member` lacks it.
 const THREADS: &str = concat!(
     "SELECT head.owner, head.first_seq, head.last_seq, head.log_seq, head.log_id, head.emptyings, ",
     record_columns!(),
@@ -53,7 +53,7 @@ const THREADS: &str = concat!(
                  committed_at_ms(lately.target_id), '', '', NULL, NULL, NULL, committed_at_ms(lately.target_id), NULL, false, false \
              WHERE lately.target_seq < head.first_seq LIMIT 1) f \
          CROSS JOIN LATERAL (SELECT array_agg(y.seq) FILTER (WHERE y.sender_id <> $6 AND NOT y.silent AND NOT (ascii(y.temp_id) = 1 AND y.seq <= \
-                                        (SELECT m.read_seq FROM member m WHERE m.slot = $1 AND m.conversation_id = $5 AND m.user_id = $6))) AS of_others, \
+                                        (SELECT greatest(m.read_seq, $13) FROM member m WHERE m.slot = $1 AND m.conversation_id = $5 AND m.user_id = $6))) AS of_others, \
                                     bool_or(y.sender_id = $6) AS has_own, \
                                     max(y.seq) FILTER (WHERE y.sender_id = $6 AND NOT y.on_behalf) AS read FROM event y \
                              WHERE y.slot = $1 AND y.conversation_id = $5 AND y.target_seq = f.seq AND y.kind = 1 \
@@ -95,8 +95,16 @@ impl Store {
         let floor = column(ThreadMark::floor(&read.marks).get());
         let (events, limit) = (i64::from(THREADS_EVENTS_MAX), THREADS_MAX as i64);
         let (query, reader) = ((Query::Threads, THREADS), Reader::Member(read.user));
+        let ahead = self.unwritten_marks.get(MemberKey { slot, conversation: read.conversation, user: read.user });
+        let ahead = ahead.map_or(0, |(_, it)| column(it.standing.read_seq.get()));
         let rows = self
-            .read_as(query, (slot, epoch), read.conversation, reader, &[&firsts, &marks, &floor, &events, &limit])
+            .read_as(
+                query,
+                (slot, epoch),
+                read.conversation,
+                reader,
+                &[&firsts, &marks, &floor, &events, &limit, &ahead],
+            )
             .await?;
         if sight_of(owned(&rows)?)?.is_none() {
             return Ok(None);

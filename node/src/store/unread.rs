@@ -6,6 +6,7 @@ use uuid::Uuid;
 use super::{
     Store, StoreError,
     cursors::{PageReach, WebhookPage, WebhookSubject, item},
+    entry::made_ms,
     event_from, user_from,
 };
 
@@ -41,6 +42,8 @@ impl Store {
         limit: u32,
         until_ms: i64,
     ) -> Result<WebhookPage, StoreError> {
+        // An event is judged only when `member` has the marks that came before it.
+        let until_ms = self.unwritten_marks.oldest(owned.0).map(made_ms).unwrap_or(i64::MAX).min(until_ms);
         let (mut page, rows) =
             self.webhook_rows(PAGE, owned, after, limit, &[&until_ms, &RUN_GAP_MS, &RUN_GAP_EVENTS]).await?;
         let mut read_to = after;

@@ -85,7 +85,8 @@ pub enum Message {
     ReportStart,
     /// Look again whether everything is as the map says.
     Follow,
-    FlushCursors(StoreId),
+    /// A lane may have cursors, or rows of its journal, to write.
+    Flush(StoreId),
     /// The inbox writer's delay is over.
     WriteRows(StoreId),
     Elected,

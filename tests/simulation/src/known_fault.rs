@@ -19,6 +19,8 @@ pub enum KnownFault {
     EpochReused,
     /// Who takes a slot over, or seals it, does not wait for the batch in flight, which has passed the fence.
     FenceByJoin,
+    /// Who takes a slot over, or seals it, does not apply the old owner's journal of marks.
+    JournalLeftBehind,
     /// A move copies events, and leaves behind the keys under which they were sent.
     KeysLeftBehind,
     /// Partitions are dropped without a look at whose they are by now.
@@ -32,7 +34,7 @@ pub enum KnownFault {
 }
 
 impl KnownFault {
-    pub const ALL: [Self; 12] = [
+    pub const ALL: [Self; 13] = [
         Self::AckBeforeCommit,
         Self::AckBeforeRows,
         Self::CiphertextNotKept,
@@ -40,6 +42,7 @@ impl KnownFault {
         Self::DroppedInSilence,
         Self::EpochReused,
         Self::FenceByJoin,
+        Self::JournalLeftBehind,
         Self::KeysLeftBehind,
         Self::LateDriverDrops,
         Self::RevBeforeRows,
@@ -61,6 +64,7 @@ impl KnownFault {
             Self::DroppedInSilence => "dropped-in-silence",
             Self::EpochReused => "epoch-reused",
             Self::FenceByJoin => "fence-by-join",
+            Self::JournalLeftBehind => "journal-left-behind",
             Self::KeysLeftBehind => "keys-left-behind",
             Self::LateDriverDrops => "late-driver-drops",
             Self::RevBeforeRows => "rev-before-rows",

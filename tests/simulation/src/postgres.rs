@@ -50,7 +50,7 @@ impl World {
                 Answer::Unknown
             }
             Ask::LogAfter(slot, epoch, after) if store.may_read(by, *slot, *epoch) => {
-                let entries = store.partition(*slot).map(|partition| partition.entries_after(*after));
+                let entries = store.with_journal(*slot).map(|partition| partition.entries_after(*after));
                 Answer::Page(entries.unwrap_or_default().into_iter().take(PAGE_ENTRIES).collect())
             }
             Ask::LogAfter(..) => Answer::Unknown,

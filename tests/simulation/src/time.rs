@@ -21,6 +21,10 @@ impl Time {
     pub const fn millis(self) -> u64 {
         self.micros / 1_000
     }
+
+    pub const fn since_start(self) -> std::time::Duration {
+        std::time::Duration::from_micros(self.micros)
+    }
 }
 
 impl Span {

@@ -11,7 +11,7 @@ use std::{
 
 use rand::Rng;
 use tertulia_shard_map::{EventId, Slot};
-use tertulia_wire::cluster::{Answer, DeliverTyping, Refusal};
+use tertulia_wire::cluster::{Answer, DeliverTyping, Refusal, WRITE_BEHIND};
 use tokio::time::{Instant, sleep, sleep_until};
 use tokio_util::sync::CancellationToken;
 
@@ -21,12 +21,14 @@ use super::{
     cursors::Cursors,
     draft::Draft,
     handle::{Control, Queued, RETRY_AFTER_MS},
+    journal::{Journal, JournalSettings},
     log::{Decision, Due, Log, Moment, appended},
     settle::{Refused, Settler, answer_known},
     waiting_marks::WaitingMarks,
 };
 use crate::{
     clock,
+    cluster::peers::Peers,
     known_faults::KnownFault,
     store::{AppendBatch, Lane, StoreError},
 };
@@ -44,6 +46,8 @@ pub struct LaneSettings {
     pub batch_max: usize,
     /// The longest that a watermark waits for others.
     pub mark_interval: Duration,
+    /// The longest that a member's row follows the journal.
+    pub journal_delay: Duration,
     /// A group with more members than this becomes large, permanently.
     pub fanout_limit: u64,
     pub conversations: tertulia_runtime::config::ConversationsConfig,
@@ -83,6 +87,11 @@ struct Committer {
     backlog: Backlog,
     marks: WaitingMarks<Command>,
     cursors: Cursors,
+    journal: Journal,
+    /// The journal's times count from here.
+    started: Instant,
+    /// For the cluster's level.
+    peers: Peers,
     settler: Settler,
     cursors_due: Instant,
     outlets: Outlets,
@@ -97,11 +106,16 @@ pub async fn run(
     settings: LaneSettings,
     inputs: LaneInputs,
     outlets: Outlets,
+    peers: Peers,
     stop: CancellationToken,
 ) -> anyhow::Result<()> {
     let LaneInputs { mut queue, mut control, cursors_waiting, queued_bytes, max_bytes } = inputs;
     let settler = Settler::new(lane.store().clone(), queued_bytes);
+    let journal = JournalSettings::new(settings.journal_delay, settings.batch_max);
     let mut committer = Committer {
+        journal: Journal::new(journal, lane.store().unwritten_marks().clone()),
+        started: Instant::now(),
+        peers,
         lane,
         log: Log::new(settings.fanout_limit).configured(settings.conversations),
         backlog: Backlog::new(settings.batch_max, max_bytes),
@@ -119,7 +133,7 @@ pub async fn run(
         }
         let mut only_cursors = false;
         if committer.backlog.is_empty() {
-            let marks_due = committer.marks.due_at();
+            let marks_due = committer.marks.due_at().into_iter().chain(committer.journal_due()).min();
             tokio::select! {
                 // A slot is opened before its first command.
                 biased;
@@ -152,7 +166,8 @@ pub async fn run(
         for command in committer.marks.take_due(Instant::now()) {
             committer.enqueue(command);
         }
-        if (!committer.backlog.is_empty() || only_cursors)
+        let is_journal_due = committer.journal_due().is_some_and(|at| at <= Instant::now());
+        if (!committer.backlog.is_empty() || only_cursors || is_journal_due)
             && let Err(deposed) = committer.cycle(&stop).await
         {
             break Err(deposed);
@@ -171,6 +186,10 @@ pub async fn run(
 }
 
 impl Committer {
+    fn journal_due(&self) -> Option<Instant> {
+        self.journal.due_at().map(|at| self.started + at)
+    }
+
     fn accept(&mut self, queued: Queued) {
         match &queued.request {
             request if request.is_plain_mark() => self.marks.push(queued.into()),
@@ -194,6 +213,7 @@ impl Committer {
             Control::Open { taken, new_consumers } => {
                 self.retries_until = Instant::now() + RETRIES_COME_FOR;
                 self.log.open_slot(&taken);
+                self.journal.close(taken.slot);
                 for consumer in new_consumers {
                     self.cursors.begin(taken.slot, taken.epoch, consumer, taken.last_entry);
                 }
@@ -211,6 +231,7 @@ impl Committer {
     fn close_slot(&mut self, slot: Slot) {
         self.log.close_slot(slot);
         self.cursors.close(slot);
+        self.journal.close(slot);
         for command in self.backlog.take_slot(slot) {
             self.answer(command, Err(Refusal::NotServing));
         }
@@ -255,6 +276,8 @@ impl Committer {
         if cursors_go {
             self.cursors.go_with(&mut draft.batch);
         }
+        let may_add = self.peers.level() >= WRITE_BEHIND;
+        self.journal.go_with(&mut draft.batch, self.started.elapsed(), may_add, |slot| self.log.epoch(slot));
 
         // What the conversations have no part in is answered at once; what must wait goes back to the front.
         let mut awaiting = Vec::with_capacity(commands.len());
@@ -355,6 +378,7 @@ impl Committer {
             Ok(()) => {
                 record_commit(&awaiting, batch.events.len(), started.elapsed());
                 self.log.confirm(batch);
+                self.journal.confirm(batch, self.started.elapsed());
                 let slots = batch.events.iter().map(|event| event.slot);
                 self.outlets.meter.committed(self.lane.store_id(), slots, started.elapsed());
                 self.hand_over(draft, &previous, awaiting).await;
@@ -370,6 +394,7 @@ impl Committer {
             }
         } else {
             self.log.forget(batch);
+            self.journal.doubt(batch);
             self.have_log_read(batch).await;
         }
         self.cursors.take_back(batch);

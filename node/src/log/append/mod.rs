@@ -3,7 +3,8 @@
 //!
 //! Commands wait in a [`backlog`]. [`log`] (pure) decides each from memory and from what [`details`] looked up, and
 //! collects the writes in a [`draft`]. The [`driver`] reads and writes the store, answers, and passes the batch to
-//! fan-out. Fan-out's progress ([`cursors`]) is written with later batches.
+//! fan-out. Fan-out's progress ([`cursors`]) is written with later batches, and so are the marks that a busy lane has
+//! committed to its [`journal`].
 
 mod app_data;
 mod backlog;
@@ -25,6 +26,7 @@ mod hand_over;
 mod handle;
 mod hash;
 mod import;
+mod journal;
 mod live;
 mod log;
 mod past;
@@ -47,6 +49,7 @@ pub use draft::Draft;
 pub use driver::{LaneSettings, run};
 pub use handle::{LaneHandle, LaneInputs, Request};
 pub use hash::{check, payload_hash};
+pub use journal::{Journal, JournalSettings};
 pub use log::{Decision, Due, Log, Moment, answer_duplicate, appended};
 pub use rights::APP;
 

@@ -79,6 +79,7 @@ pub(super) fn block(scene: &mut Scene<'_, '_>, block: &Block) -> Result<Decision
         return Ok(Decision::Commit(Due::Answer(Answer::Block)));
     }
     own.blocks_peer = blocks;
+    scene.draft.batch.block_changes.push(scene.id);
     scene.conversation.set_standing(own);
     let both = scene.conversation.everybody();
     stamp(scene, own, both, block.origin);

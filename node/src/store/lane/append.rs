@@ -4,13 +4,14 @@ use tertulia_shard_map::{ConversationId, DirectPair, Epoch, EventId, Seq, Slot, 
 use tertulia_wire::{EventRecord, Open, Role, client::ConversationSettings, cluster::Standing};
 use tokio_postgres::{error::SqlState, types::ToSql};
 
-use super::{Lane, StoreError, WrittenExpiry, WrittenPast, collect, fence_columns};
-use crate::store::{Consumer, column, conversation_column, event_column, slot_column, user_column};
+use super::{JournalStep, Lane, StoreError, WrittenExpiry, WrittenPast, collect, fence_columns};
+use crate::store::{Consumer, MemberKey, column, conversation_column, event_column, slot_column, user_column};
 
 pub(super) const STATEMENT: &str = "SELECT commit_events($1,$2,$3,$4,$5,$6, $7,$8,$9,$10,$11,$12,$13,$14,$15,$16, \
      $17,$18,$19,$20,$21,$22, $23,$24,$25,$26,$27,$28,$29,$30,$31,$32,$33,$34,$35, $36,$37,$38,$39,$40,$41, \
      $42,$43,$44,$45,$46,$47,$48,$49, $50,$51,$52, $53), \
-     CASE WHEN 0 < ANY ($54::smallint[]) THEN flag_events($23, $24, $25, $54) END";
+     CASE WHEN 0 < ANY ($54::smallint[]) THEN flag_events($23, $24, $25, $54) END, \
+     CASE WHEN $55::bool IS NOT NULL THEN commit_journal($1, $2, $55, $56, $57, $58,$59,$60,$61,$62,$63,$64) END";
 
 /// New messages and nothing else, as most batches are. A unique index stops what is there already.
 pub(super) const MESSAGES: &str = "INSERT INTO event (slot, conversation_id, seq, id, message_no, kind, sender_id, created_at_ms, \
@@ -87,6 +88,22 @@ pub struct WrittenStanding {
     pub standing: Standing,
 }
 
+impl WrittenStanding {
+    pub const fn member(&self) -> MemberKey {
+        MemberKey { slot: self.slot, conversation: self.conversation, user: self.standing.user }
+    }
+
+    /// With the marks of an older one where those are higher, as they are after a member has left and joined again.
+    #[must_use]
+    pub fn at_least(mut self, older: Self) -> Self {
+        let (own, older) = (&mut self.standing, older.standing);
+        own.delivered_seq = own.delivered_seq.max(older.delivered_seq);
+        own.read_seq = own.read_seq.max(older.read_seq);
+        own.read_message_no = own.read_message_no.max(older.read_message_no);
+        self
+    }
+}
+
 /// One group commit. At most one entry for each conversation, member and standing.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct AppendBatch {
@@ -97,6 +114,9 @@ pub struct AppendBatch {
     pub events: Vec<NewEvent>,
     pub reactions: Vec<WrittenReaction>,
     pub standings: Vec<WrittenStanding>,
+    /// The conversations in which one of `standings` blocks or unblocks.
+    pub block_changes: Vec<ConversationId>,
+    pub journal: Option<JournalStep>,
     /// The positions of the consumers of slots' logs.
     pub cursors: Vec<(Slot, Consumer, EventId)>,
     /// One for each conversation that has rules of its own, or an event with a timer.
@@ -107,16 +127,34 @@ pub struct AppendBatch {
 impl AppendBatch {
     /// A batch that only touches slots is not empty: committing it confirms their ownership.
     pub fn is_empty(&self) -> bool {
-        self.slots.is_empty()
+        self.slots.is_empty() && self.journal.is_none()
+    }
+
+    /// The standings that go to `member`.
+    pub fn written_standings(&self) -> &[WrittenStanding] {
+        self.journal.as_ref().map_or(&self.standings, |step| &step.written)
     }
 
     /// Whether [`MESSAGES`] writes all of it.
     fn has_messages_alone(&self) -> bool {
-        let Self { slots: _, conversations, members, events, reactions, standings, cursors, expiries, pasts } = self;
+        let Self {
+            slots: _,
+            conversations,
+            members,
+            events,
+            reactions,
+            standings,
+            block_changes: _,
+            journal,
+            cursors,
+            expiries,
+            pasts,
+        } = self;
         let has_others = !conversations.is_empty()
             || !members.is_empty()
             || !reactions.is_empty()
             || !standings.is_empty()
+            || journal.is_some()
             || !cursors.is_empty()
             || !pasts.is_empty()
             || !expiries.is_empty();
@@ -139,7 +177,9 @@ impl Lane {
             };
         }
         let (slots, epochs) = fence_columns(&batch.slots);
-        let AppendBatch { conversations, members, events, reactions, standings, cursors, .. } = batch;
+        let AppendBatch { conversations, members, events, reactions, cursors, .. } = batch;
+        let (standings, no_step) = (batch.written_standings(), JournalStep::default());
+        let JournalStep { added, keys, trimmed, .. } = batch.journal.as_ref().unwrap_or(&no_step);
         let ((node, incarnation), lane, token) = (self.store.writer_columns(), self.id.0, self.token);
         let pair = |kind: &WrittenKind, of: fn(DirectPair) -> UserId| match kind {
             WrittenKind::Direct(pair) => Some(user_column(of(*pair))),
@@ -149,7 +189,7 @@ impl Lane {
             WrittenKind::Direct(_) => None,
             WrittenKind::Group { name, .. } => Some(name.clone()),
         };
-        let params: [&(dyn ToSql + Sync); 54] = [
+        let params: [&(dyn ToSql + Sync); 64] = [
             &node,
             &lane,
             &incarnation,
@@ -204,6 +244,16 @@ impl Lane {
             &collect(cursors, |k| event_column(k.2)),
             &collect(conversations, |c| c.settings.bytes()),
             &collect(events, NewEvent::flags),
+            &batch.journal.as_ref().map(|step| step.applies_all),
+            &collect(trimmed, |key| event_column(*key)),
+            &collect(keys, |key| event_column(*key)),
+            &collect(added, |s| slot_column(s.slot)),
+            &collect(added, |s| conversation_column(s.conversation)),
+            &collect(added, |s| user_column(s.standing.user)),
+            &collect(added, |s| event_column(s.id)),
+            &collect(added, |s| column(s.standing.delivered_seq.get())),
+            &collect(added, |s| column(s.standing.read_seq.get())),
+            &collect(added, |s| column(s.standing.read_message_no.get())),
         ];
         if !batch.expiries.is_empty() || !batch.pasts.is_empty() {
             // Boxed: the size of this future is paid for every batch.

@@ -5,6 +5,7 @@ mod append;
 mod audit;
 mod external_ids;
 mod fold;
+mod journal;
 mod keys;
 mod notices;
 mod past;
@@ -28,6 +29,7 @@ pub use append::{
     WrittenStanding,
 };
 pub use fold::FoldBatch;
+pub use journal::{JOURNAL_ROW_MARKS, JournalStep};
 pub use keys::{KeyWriteRefused, KeysKept};
 pub use notices::NoticeBatch;
 pub use past::{MemberPast, PastChange, WrittenPast};

@@ -15,7 +15,7 @@ const SETTLE: &str = "SELECT settle_files($1,$2,$3,$4,$5,$6, $7,$8,$9,$10)";
 
 /// Postgres calls the functions in this order.
 static APPEND: LazyLock<String> =
-    LazyLock::new(|| format!("{}, commit_expiry($55,$56,$57,$58,$59, $60,$61,$62,$63,$64,$65)", append::STATEMENT));
+    LazyLock::new(|| format!("{}, commit_expiry($65,$66,$67,$68,$69, $70,$71,$72,$73,$74,$75)", append::STATEMENT));
 
 /// About so many events go in one step. Meanwhile the slot's edits, reactions and disappearing messages wait.
 const STEP_EVENTS: i32 = 500;

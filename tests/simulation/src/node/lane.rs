@@ -4,13 +4,15 @@ use std::{
     collections::{BTreeMap, VecDeque},
     mem,
     rc::Rc,
+    time::Duration,
 };
 
 use tertulia_node::{
     log::append::{
-        Committed, Cursors, Decision, Details, Draft, Due, Log, Moment, Request, answer_duplicate, appended,
+        Committed, Cursors, Decision, Details, Draft, Due, Journal, JournalSettings, Log, Moment, Request,
+        answer_duplicate, appended,
     },
-    store::{AppendBatch, Consumer, TakenSlot, entry::LogEntry},
+    store::{AppendBatch, Consumer, TakenSlot, UnwrittenMarks, entry::LogEntry},
 };
 use tertulia_shard_map::{Epoch, EventId, Slot, StoreId};
 use tertulia_wire::cluster::{Answer as NodeAnswer, Refusal};
@@ -32,6 +34,9 @@ const BATCH_MAX: usize = 4;
 const ATTEMPTS_MAX: u32 = 5;
 const FANOUT_LIMIT: u64 = 500;
 const CURSOR_INTERVAL: Span = Span::millis(100);
+/// Each mark goes to the journal, and the bounds are reached.
+const JOURNAL: JournalSettings =
+    JournalSettings { delay: Duration::from_millis(300), marks_min: 1, step_members: 2, members_max: 4, rows_max: 6 };
 
 pub struct Lane {
     log: Log,
@@ -41,6 +46,10 @@ pub struct Lane {
     settling: usize,
     controls: Vec<Control>,
     cursors: Cursors,
+    journal: Journal,
+    unwritten: UnwrittenMarks,
+    /// When the lane is woken for the journal.
+    flush_at: Option<Duration>,
     under_way: Option<UnderWay>,
 }
 
@@ -81,7 +90,11 @@ enum Verdict {
 
 impl Default for Lane {
     fn default() -> Self {
+        let unwritten = UnwrittenMarks::default();
         Self {
+            journal: Journal::new(JOURNAL, unwritten.clone()),
+            unwritten,
+            flush_at: None,
             log: Log::new(FANOUT_LIMIT),
             link: Link::default(),
             backlog: VecDeque::new(),
@@ -98,6 +111,10 @@ impl Lane {
         self.backlog.is_empty() && self.controls.is_empty() && self.cursors.is_empty() && self.under_way.is_none()
     }
 
+    pub fn has_unwritten_marks(&self) -> bool {
+        self.journal.due_at().is_some()
+    }
+
     /// Takes effect between two batches.
     pub fn told(&mut self, control: Control) {
         self.controls.push(control);
@@ -107,7 +124,10 @@ impl Lane {
     fn obey(&mut self) -> Vec<Command> {
         for control in mem::take(&mut self.controls) {
             match control {
-                Control::Open(taken) => self.log.open_slot(&taken),
+                Control::Open(taken) => {
+                    self.log.open_slot(&taken);
+                    self.journal.close(taken.slot);
+                }
                 Control::Close(slot) => self.close_slot(slot),
                 Control::Cursor { slot, epoch, event } if self.log.epoch(slot) == Some(epoch) => {
                     self.cursors.advance(slot, epoch, Consumer::Mailbox, event);
@@ -125,6 +145,7 @@ impl Lane {
     fn close_slot(&mut self, slot: Slot) {
         self.log.close_slot(slot);
         self.cursors.close(slot);
+        self.journal.close(slot);
     }
 
     fn back(&mut self, commands: impl DoubleEndedIterator<Item = Command>) {
@@ -165,7 +186,7 @@ impl World {
         let was_idle = lane.is_idle();
         lane.told(Control::Cursor { slot, epoch, event });
         if was_idle {
-            self.tell_after(CURSOR_INTERVAL, at, Message::FlushCursors(store));
+            self.tell_after(CURSOR_INTERVAL, at, Message::Flush(store));
         }
     }
 
@@ -178,7 +199,11 @@ impl World {
             return;
         }
         let homeless = lane.obey();
-        if lane.backlog.is_empty() && lane.cursors.is_empty() {
+        let (now, journal_due) = (self.now.since_start(), lane.journal.due_at());
+        if lane.backlog.is_empty() && lane.cursors.is_empty() && journal_due.is_none_or(|at| at > now) {
+            if let Some(due) = journal_due.filter(|due| lane.flush_at.replace(*due) != Some(*due)) {
+                self.tell_after(Span::micros(due.saturating_sub(now).as_micros() as u64), at, Message::Flush(store));
+            }
             return self.refuse(homeless, &Refusal::NotServing);
         }
         let bound = match mem::take(&mut lane.settling) {
@@ -191,7 +216,7 @@ impl World {
         let pairs: Vec<(Slot, &Request)> =
             commands.iter().zip(&requests).map(|(command, request)| (command.slot, request.as_ref())).collect();
         let held = &self.stores[&store];
-        let mut details = look_up(&mut lane.log, &pairs, held);
+        let mut details = look_up(&mut lane.log, &lane.unwritten, &pairs, held);
         let previous: BTreeMap<Slot, EventId> =
             pairs.iter().filter_map(|&(slot, _)| Some((slot, lane.log.last_entry(slot)?))).collect();
         let dice = &mut self.dice;
@@ -199,6 +224,7 @@ impl World {
         let (decisions, draft) = lane.log.assign(&pairs, &mut details, Moment { now_ms, entropy: &mut entropy });
         let Draft { mut batch, entries, .. } = draft;
         lane.cursors.go_with(&mut batch);
+        lane.journal.go_with(&mut batch, now, true, |slot| lane.log.epoch(slot));
         let (mut awaiting, mut later, mut rejected) = (Vec::new(), Vec::new(), Vec::new());
         for (command, decision) in commands.into_iter().zip(decisions) {
             match decision {
@@ -248,6 +274,7 @@ impl World {
     }
 
     pub(super) fn lane_hears(&mut self, at: Process, store: StoreId, answer: Answer) {
+        let now = self.now.since_start();
         let Some(lane) = self.lane(at, store) else { return };
         match answer {
             Answer::LaneIsOpen => {
@@ -265,6 +292,7 @@ impl World {
             Answer::Committed => {
                 let Some(under_way) = lane.under_way.take() else { return };
                 lane.log.confirm(&under_way.batch);
+                lane.journal.confirm(&under_way.batch, now);
                 self.hand_over(at, store, under_way);
                 self.cycle(at, store);
             }
@@ -287,6 +315,7 @@ impl World {
             CommitAttempt::First => lane.log.take_back(&batch, &previous),
             CommitAttempt::Again => {
                 lane.log.forget(&batch);
+                lane.journal.doubt(&batch);
                 self.have_log_read(at, store, &batch);
             }
         }
@@ -380,9 +409,11 @@ impl World {
 }
 
 /// Everything that deciding these commands needs from the store. Read before the batch is written, so it may be stale.
-fn look_up(log: &mut Log, pairs: &[(Slot, &Request)], store: &Store) -> Details {
+fn look_up(log: &mut Log, unwritten: &UnwrittenMarks, pairs: &[(Slot, &Request)], store: &Store) -> Details {
     for key in log.missing(pairs.iter().copied()) {
-        if let Some(stored) = store.partition(key.slot).and_then(|partition| partition.conversation(key.id)) {
+        if let Some(mut stored) = store.partition(key.slot).and_then(|partition| partition.conversation(key.id)) {
+            let ahead = unwritten.of_conversations([(key.slot, key.id)]);
+            stored.members.iter_mut().for_each(|member| ahead.apply(key.id, member));
             log.load(key.slot, stored);
         }
     }

@@ -101,6 +101,9 @@ impl Node {
         if self.lanes.values().any(|lane| !lane.is_idle()) {
             unrest.push(format!("node {} has commands to commit", self.id));
         }
+        if self.lanes.values().any(Lane::has_unwritten_marks) {
+            unrest.push(format!("node {} has marks in its journal", self.id));
+        }
         if self.inbox_writers.values().any(|inbox_writer| !inbox_writer.is_idle()) {
             unrest.push(format!("node {} has rows to commit", self.id));
         }
@@ -126,7 +129,7 @@ impl World {
             Message::Answer(Ticket::Move(id, turn), answer) => self.driver_hears(at, id, turn, answer),
             Message::ReportStart => self.report_start(at),
             Message::Follow => self.follow(at),
-            Message::FlushCursors(store) => self.cycle(at, store),
+            Message::Flush(store) => self.cycle(at, store),
             Message::WriteRows(store) => self.rows_are_due(at, store),
             Message::Elected => self.elected(at),
             Message::Deposed => self.deposed(at),

@@ -72,12 +72,18 @@ impl Store {
         if self.has(KnownFault::FenceByJoin) {
             return BTreeSet::new();
         }
-        let owners: BTreeSet<NodeId> = slots.filter_map(|slot| Some(self.fence(slot)?.owner.node)).collect();
-        owners.into_iter().flat_map(|node| [(node, LaneKind::Append), (node, LaneKind::Fold)]).collect()
+        self.owners(slots).into_iter().flat_map(|node| [(node, LaneKind::Append), (node, LaneKind::Fold)]).collect()
+    }
+
+    fn owners(&self, slots: impl Iterator<Item = Slot>) -> BTreeSet<NodeId> {
+        slots.filter_map(|slot| Some(self.fence(slot)?.owner.node)).collect()
     }
 
     /// Which of the slots are owned as wanted. Only call it where no batch of [`lanes_of`](Self::lanes_of) is in flight.
     pub fn take(&mut self, wanted: &[Wanted]) -> Vec<TakenSlot> {
+        if !self.has(KnownFault::JournalLeftBehind) {
+            self.apply_journal(&self.owners(wanted.iter().map(|it| it.slot)));
+        }
         for &Wanted { slot, epoch, owner, seal } in wanted {
             if self.fence(slot).is_none_or(|fence| fence.epoch < epoch) {
                 self.fences.insert(slot, Fence { epoch, owner, seal });

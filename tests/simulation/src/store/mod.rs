@@ -7,6 +7,7 @@
 
 mod fence;
 mod filling;
+mod journal;
 mod partition;
 #[cfg(test)]
 mod tests;
@@ -16,7 +17,7 @@ use std::{
     rc::Rc,
 };
 
-use tertulia_node::store::AppendBatch;
+use tertulia_node::store::{AppendBatch, WrittenStanding};
 use tertulia_shard_map::{Epoch, EventId, Incarnation, MoveId, NodeId, Slot, UserId};
 use tertulia_wire::cluster::InboxRow;
 
@@ -104,6 +105,7 @@ pub struct Store {
     lanes: BTreeMap<(NodeId, LaneKind), (Incarnation, Token)>,
     partitions: BTreeMap<Slot, Partition>,
     cursors: BTreeMap<Slot, EventId>,
+    journal: BTreeMap<(NodeId, EventId), Vec<WrittenStanding>>,
     /// Everything that was committed in a slot, in order: what replication reads.
     commits: BTreeMap<Slot, Vec<Row>>,
     in_flight: BTreeMap<Transaction, InFlight>,
@@ -122,6 +124,7 @@ impl Store {
             lanes: BTreeMap::new(),
             partitions: BTreeMap::new(),
             cursors: BTreeMap::new(),
+            journal: BTreeMap::new(),
             commits: BTreeMap::new(),
             in_flight: BTreeMap::new(),
             begun: Transaction::default(),
@@ -169,7 +172,8 @@ impl Store {
     /// # Panics
     /// Where the batch is not in flight.
     pub fn commit(&mut self, transaction: Transaction) -> Result<(), NotCommitted> {
-        let InFlight { batch, .. } = self.in_flight.remove(&transaction).expect("only what is in flight is committed");
+        let InFlight { batch, writer, .. } =
+            self.in_flight.remove(&transaction).expect("only what is in flight is committed");
         if let Batch::Append(batch) = &batch {
             if !partition::places_are_free(&self.partitions, batch) {
                 return Err(NotCommitted::Duplicate);
@@ -179,10 +183,19 @@ impl Store {
             }
         }
         for (slot, row) in batch.rows() {
-            self.partitions.entry(slot).or_default().put(row.clone());
-            self.commits.entry(slot).or_default().push(row);
+            self.write(slot, row);
+        }
+        if let Batch::Append(batch) = &batch
+            && let Some(step) = &batch.journal
+        {
+            self.commit_journal(writer.process.node, step);
         }
         Ok(())
+    }
+
+    fn write(&mut self, slot: Slot, row: Row) {
+        self.partitions.entry(slot).or_default().put(row.clone());
+        self.commits.entry(slot).or_default().push(row);
     }
 
     /// It was not committed: its backend is gone.

@@ -83,6 +83,12 @@ impl Partition {
             || self.events.values().any(|it| it.record.id == record.id)
     }
 
+    /// Whether the member's row has an older standing than this.
+    pub fn lacks(&self, mark: &WrittenStanding) -> bool {
+        let member = self.members.get(&(mark.conversation, mark.standing.user));
+        member.is_some_and(|member| member.standing.is_none_or(|(id, _)| id < mark.id))
+    }
+
     pub fn put(&mut self, row: Row) {
         match row {
             Row::Conversation(it) => drop(self.conversations.insert(it.id, it)),
@@ -281,7 +287,7 @@ pub fn rows_of(batch: &AppendBatch) -> Vec<(Slot, Row)> {
     let conversations = batch.conversations.iter().map(|it| (it.slot, Row::Conversation(it.clone())));
     let members = batch.members.iter().map(|it| (it.slot, Row::Member(*it)));
     let events = batch.events.iter().map(|it| (it.slot, Row::Event(Rc::new(it.clone()))));
-    let standings = batch.standings.iter().map(|it| (it.slot, Row::Standing(*it)));
+    let standings = batch.written_standings().iter().map(|it| (it.slot, Row::Standing(*it)));
     conversations.chain(members).chain(events).chain(standings).collect()
 }
 

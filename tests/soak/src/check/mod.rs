@@ -24,7 +24,7 @@ use crate::{records::Record, world::World};
 
 /// Conversations, or mailboxes, that are looked at together.
 const AT_ONCE: usize = 4;
-/// Inbox rows follow the log within moments: when they must have.
+/// Members' and inbox rows follow the log within moments: when they must have.
 const FOLD_LIMIT: Duration = Duration::from_secs(30);
 const FOLD_POLL: Duration = Duration::from_millis(500);
 /// Members of each conversation who read it, each through another router.
@@ -47,6 +47,10 @@ pub async fn run(stores: &[String], world: &World) -> anyhow::Result<Violations>
         expected: RefCell::default(),
     };
     check.owners().await?;
+    let deadline = Instant::now() + FOLD_LIMIT;
+    while check.stores.has_unwritten_marks().await? && Instant::now() < deadline {
+        sleep(FOLD_POLL).await;
+    }
     let conversations = stream::iter(0..world.conversations.len() as u32).map(|number| check.conversation(number));
     conversations.buffer_unordered(AT_ONCE).try_collect::<()>().await?;
     // One for all: where many rows never follow, each is not waited for as long.

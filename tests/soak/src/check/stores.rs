@@ -12,6 +12,8 @@ use xxhash_rust::xxh3::xxh3_64;
 
 const SLOTS: &str = "SELECT slots FROM store_identity";
 const OWN_SLOTS: &str = "SELECT slot FROM slot_fence WHERE node > 0";
+const HAS_JOURNAL: &str = "SELECT to_regclass('mark_journal') IS NOT NULL";
+const IS_JOURNAL_USED: &str = "SELECT EXISTS (SELECT 1 FROM mark_journal)";
 const EVENTS: &str = "SELECT seq, id, kind, sender_id, temp_id, message_no, target_seq, body FROM event \
      WHERE slot = $1 AND conversation_id = $2 ORDER BY seq";
 /// Without rows that were written again: messages that were edited or deleted, and events that were emptied.
@@ -63,6 +65,17 @@ impl Stores {
         let count = *counts.first().context("no stores")?;
         ensure!(counts.iter().all(|other| *other == count), "the stores belong to different clusters");
         Ok(Self { clients, slots: count.try_into()?, own })
+    }
+
+    /// Whether `member` may lack marks. A store of the release before has no journal.
+    pub async fn has_unwritten_marks(&self) -> anyhow::Result<bool> {
+        for client in &self.clients {
+            let is = async |query| client.query_one(query, &[]).await?.try_get::<_, bool>(0);
+            if is(HAS_JOURNAL).await? && is(IS_JOURNAL_USED).await? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// The slots of each store that were ever owned by somebody.

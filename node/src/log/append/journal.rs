@@ -1,0 +1,187 @@
+//! Decides which marks go to the store's journal, and when their members' rows follow (ADR 59). Pure.
+//!
+//! A journal row is deleted in the commit that writes the last of its marks to `member`. Whenever this memory may differ from
+//! the journal, the store is asked to apply the journal itself.
+
+#[cfg(test)]
+mod tests;
+
+use std::{
+    collections::{BTreeMap, HashSet, VecDeque},
+    time::Duration,
+};
+
+use tertulia_shard_map::{ConversationId, Epoch, EventId, Slot};
+
+use crate::store::{AppendBatch, JOURNAL_ROW_MARKS, JournalStep, MemberKey, UnwrittenMarks, WrittenStanding};
+
+/// Rows that are due wait so long for a batch that has standings anyway. A failed step is repeated after this time too.
+const SLACK: Duration = Duration::from_millis(250);
+
+#[derive(Debug, Clone, Copy)]
+pub struct JournalSettings {
+    /// How long a member's first mark waits for later ones. Zero turns the journal off.
+    pub delay: Duration,
+    /// A batch with fewer marks writes them to `member` at once.
+    pub marks_min: usize,
+    /// The members that one commit writes, give or take a row.
+    pub step_members: usize,
+    /// Beyond either, the oldest rows are due at once. They bound what the next owner has to apply before it serves.
+    pub members_max: usize,
+    pub rows_max: usize,
+}
+
+impl JournalSettings {
+    pub const fn new(delay: Duration, step_members: usize) -> Self {
+        Self { delay, marks_min: 8, step_members, members_max: 16_384, rows_max: 640 }
+    }
+}
+
+/// A row of the journal.
+struct Row {
+    key: EventId,
+    due: Duration,
+    /// Those whose first unwritten mark is here, with its id. The other marks are written with an earlier row's.
+    members: Vec<(MemberKey, EventId)>,
+}
+
+/// One lane's part of the journal. Times count from any fixed moment.
+pub struct Journal {
+    settings: JournalSettings,
+    unwritten: UnwrittenMarks,
+    rows: VecDeque<Row>,
+    /// In all `rows`.
+    members: usize,
+    last_key: EventId,
+    /// The store's journal may have marks that are not in `unwritten`.
+    is_in_doubt: bool,
+    not_before: Duration,
+}
+
+impl Journal {
+    pub fn new(settings: JournalSettings, unwritten: UnwrittenMarks) -> Self {
+        Self {
+            settings,
+            unwritten,
+            rows: VecDeque::new(),
+            members: 0,
+            last_key: EventId::from_u128(0),
+            is_in_doubt: false,
+            not_before: Duration::ZERO,
+        }
+    }
+
+    /// When it needs a commit, even one without commands.
+    pub fn due_at(&self) -> Option<Duration> {
+        if self.is_in_doubt || self.is_over(self.rows.len(), self.members) {
+            return Some(self.not_before);
+        }
+        self.rows.front().map(|row| self.not_before.max(row.due + SLACK))
+    }
+
+    const fn is_over(&self, rows: usize, members: usize) -> bool {
+        rows > self.settings.rows_max || members > self.settings.members_max
+    }
+
+    /// The slot is closed, or opened at a new epoch. Its marks can no longer pass the fence, and may still be in the journal.
+    pub fn close(&mut self, slot: Slot) {
+        self.is_in_doubt |= self.unwritten.remove_slot(slot);
+    }
+
+    /// Adds the journal's step to a batch that is decided. `epoch` has those of the open slots.
+    pub fn go_with(
+        &mut self,
+        batch: &mut AppendBatch,
+        now: Duration,
+        may_add: bool,
+        epoch: impl Fn(Slot) -> Option<Epoch>,
+    ) {
+        if batch.standings.is_empty() && self.due_at().is_none_or(|at| at > now) {
+            return;
+        }
+        let mut step = JournalStep { applies_all: self.is_in_doubt, ..JournalStep::default() };
+        let mut written = BTreeMap::new();
+        if !self.is_in_doubt {
+            step.trimmed = self.take_due(now, &mut written);
+        }
+        for slot in written.keys().map(|key| key.slot) {
+            if !batch.slots.iter().any(|&(it, _)| it == slot) {
+                batch.slots.extend(epoch(slot).map(|epoch| (slot, epoch)));
+            }
+        }
+        let may_add = may_add && !self.settings.delay.is_zero() && batch.standings.len() >= self.settings.marks_min;
+        let urgent = if may_add { urgent(batch) } else { HashSet::new() };
+        for &standing in &batch.standings {
+            let key = standing.member();
+            if may_add && !urgent.contains(&key.conversation) && !written.contains_key(&key) {
+                step.added.push(standing);
+            } else {
+                written.insert(key, self.unwritten.get(key).map_or(standing, |(_, older)| standing.at_least(older)));
+            }
+        }
+        step.written = written.into_values().collect();
+        step.added.sort_unstable_by_key(|it| it.id);
+        for last in step.added.chunks(JOURNAL_ROW_MARKS).filter_map(<[_]>::last) {
+            self.last_key = last.id.max(EventId::from_u128(self.last_key.to_u128() + 1));
+            step.keys.push(self.last_key);
+        }
+        if step.applies_all || !step.added.is_empty() || !self.rows.is_empty() {
+            batch.journal = Some(step);
+            self.not_before = now + SLACK;
+        }
+    }
+
+    /// Returns the keys of the rows that go, and collects what must be written for that.
+    fn take_due(&self, now: Duration, written: &mut BTreeMap<MemberKey, WrittenStanding>) -> Vec<EventId> {
+        let (mut keys, mut members) = (Vec::new(), self.members);
+        for row in &self.rows {
+            let is_due = row.due <= now || self.is_over(self.rows.len() - keys.len(), members);
+            if !is_due || written.len() >= self.settings.step_members {
+                break;
+            }
+            for &(key, first) in &row.members {
+                // Otherwise it was written meanwhile.
+                if let Some((_, newest)) = self.unwritten.get(key).filter(|(since, _)| *since == first) {
+                    written.insert(key, newest);
+                }
+            }
+            members -= row.members.len();
+            keys.push(row.key);
+        }
+        keys
+    }
+
+    /// The batch is committed.
+    pub fn confirm(&mut self, batch: &AppendBatch, now: Duration) {
+        let Some(step) = &batch.journal else { return };
+        self.not_before = Duration::ZERO;
+        step.written.iter().for_each(|it| self.unwritten.remove(it.member()));
+        let gone = if step.applies_all { self.rows.len() } else { step.trimmed.len() };
+        for row in self.rows.drain(..gone) {
+            self.members -= row.members.len();
+            if step.applies_all {
+                row.members.iter().for_each(|&(key, _)| self.unwritten.remove(key));
+            }
+        }
+        self.is_in_doubt &= !step.applies_all;
+        for (&key, marks) in step.keys.iter().zip(step.added.chunks(JOURNAL_ROW_MARKS)) {
+            let firsts = marks.iter().filter(|mark| self.unwritten.add(**mark));
+            let members = Vec::from_iter(firsts.map(|mark| (mark.member(), mark.id)));
+            self.members += members.len();
+            self.rows.push_back(Row { key, due: now + self.settings.delay, members });
+        }
+    }
+
+    /// The batch has failed, but an earlier attempt of it may be committed.
+    pub const fn doubt(&mut self, batch: &AppendBatch) {
+        self.is_in_doubt |= batch.journal.is_some();
+    }
+}
+
+/// The conversations whose standings cannot wait: SQL reads their blocks, or their marks for timers, merges and cleared histories.
+fn urgent(batch: &AppendBatch) -> HashSet<ConversationId> {
+    let members = batch.members.iter().map(|it| it.conversation);
+    let pasts = batch.pasts.iter().map(|it| it.conversation);
+    let timers = batch.expiries.iter().filter(|it| it.read_at_ms.is_some()).map(|it| it.conversation);
+    members.chain(pasts).chain(timers).chain(batch.block_changes.iter().copied()).collect()
+}
