@@ -105,6 +105,11 @@ impl Backlog {
         self.commands.in_line() > self.batch_max
     }
 
+    /// Whether the next batch is to have only commands of one that has failed.
+    pub const fn is_retrying(&self) -> bool {
+        self.one_by_one > 0 || self.settling > 0
+    }
+
     /// Whether the command's flow has used less than its part of the queue.
     pub fn has_room_for(&self, command: &Command) -> bool {
         self.commands.bytes_of(command.queue_key()) < self.flow_bytes_max

@@ -12,7 +12,10 @@ use std::{
 use rand::Rng;
 use tertulia_shard_map::{EventId, Slot};
 use tertulia_wire::cluster::{Answer, DeliverTyping, Refusal, WRITE_BEHIND};
-use tokio::time::{Instant, sleep, sleep_until};
+use tokio::{
+    task::JoinSet,
+    time::{Instant, sleep, sleep_until},
+};
 use tokio_util::sync::CancellationToken;
 
 use super::{
@@ -23,6 +26,7 @@ use super::{
     handle::{Control, Queued, RETRY_AFTER_MS},
     journal::{Journal, JournalSettings},
     log::{Decision, Due, Log, Moment, appended},
+    parked::Parked,
     settle::{Refused, Settler, answer_known},
     waiting_marks::WaitingMarks,
 };
@@ -85,6 +89,10 @@ struct Committer {
     lane: Lane,
     log: Log,
     backlog: Backlog,
+    parked: Parked<Command>,
+    /// For the parked commands; one at a time.
+    loads: JoinSet<look_up::Loaded>,
+    batch_max: usize,
     marks: WaitingMarks<Command>,
     cursors: Cursors,
     journal: Journal,
@@ -119,6 +127,9 @@ pub async fn run(
         lane,
         log: Log::new(settings.fanout_limit).configured(settings.conversations),
         backlog: Backlog::new(settings.batch_max, max_bytes),
+        parked: Parked::new(),
+        loads: JoinSet::new(),
+        batch_max: settings.batch_max,
         marks: WaitingMarks::new(settings.mark_interval, settings.batch_max, Instant::now()),
         cursors: Cursors::default(),
         settler,
@@ -132,13 +143,16 @@ pub async fn run(
             break Ok(());
         }
         let mut only_cursors = false;
+        let mut loaded = None;
         if committer.backlog.is_empty() {
+            committer.parked.forget_loaded();
             let marks_due = committer.marks.due_at().into_iter().chain(committer.journal_due()).min();
             tokio::select! {
                 // A slot is opened before its first command.
                 biased;
                 () = stop.cancelled() => break Ok(()),
                 Some(told) = control.recv() => committer.told(told, &cursors_waiting),
+                Some(load) = committer.loads.join_next() => loaded = Some(load),
                 count = queue.recv_many(&mut received, settings.batch_max) => if count == 0 { break Ok(()) },
                 () = sleep_until(marks_due.unwrap_or(committer.cursors_due)), if marks_due.is_some() => {}
                 () = sleep_until(committer.cursors_due) => {
@@ -148,6 +162,11 @@ pub async fn run(
                     }
                 }
             }
+        } else if !committer.backlog.is_retrying() {
+            loaded = committer.loads.try_join_next();
+        }
+        if let Some(loaded) = loaded {
+            committer.release(loaded?);
         }
         while let Ok(told) = control.try_recv() {
             committer.told(told, &cursors_waiting);
@@ -178,7 +197,8 @@ pub async fn run(
     while let Some(queued) = queue.recv().await {
         committer.accept(queued);
     }
-    for command in committer.backlog.take_all().into_iter().chain(committer.marks.take_all()) {
+    let waiting = [committer.parked.close(|_| true), committer.backlog.take_all(), committer.marks.take_all()];
+    for command in waiting.into_iter().flatten() {
         committer.answer(command, Err(Refusal::NotServing));
     }
     committer.settler.finish().await;
@@ -214,6 +234,7 @@ impl Committer {
                 self.retries_until = Instant::now() + RETRIES_COME_FOR;
                 self.log.open_slot(&taken);
                 self.journal.close(taken.slot);
+                self.backlog.back(self.parked.close(|slot| slot == taken.slot));
                 for consumer in new_consumers {
                     self.cursors.begin(taken.slot, taken.epoch, consumer, taken.last_entry);
                 }
@@ -232,7 +253,7 @@ impl Committer {
         self.log.close_slot(slot);
         self.cursors.close(slot);
         self.journal.close(slot);
-        for command in self.backlog.take_slot(slot) {
+        for command in self.parked.close(|it| it == slot).into_iter().chain(self.backlog.take_slot(slot)) {
             self.answer(command, Err(Refusal::NotServing));
         }
     }
@@ -247,7 +268,7 @@ impl Committer {
         if cursors_go {
             self.cursors_due = Instant::now() + CURSOR_INTERVAL;
         }
-        let mut commands = self.backlog.take();
+        let mut commands = self.take_ready();
         if Instant::now() < self.retries_until {
             let (store, answer) = (self.lane.store(), |command, result| self.answer(command, result));
             let asked = commands.len();
@@ -261,10 +282,7 @@ impl Committer {
         let mut details = match self.look_up(&commands).await {
             Ok(details) => details,
             Err(error) => {
-                tracing::warn!(store = %self.lane.store_id(), error = %clock::chain(&error), "failed to load conversations");
-                for command in commands {
-                    self.answer(command, Err(Refusal::StoreUnavailable));
-                }
+                self.failed_to_load(commands, &error);
                 return Ok(());
             }
         };

@@ -177,6 +177,10 @@ impl Log {
         ends.iter().find(is_lost).map(|(slot, _)| *slot)
     }
 
+    pub(super) fn has(&self, id: ConversationId) -> bool {
+        self.conversations.contains(&id)
+    }
+
     /// Which conversations must be loaded before these commands can be decided.
     ///
     /// What is here counts as used now, and stays until the commands are decided.

@@ -1,7 +1,8 @@
 //! The append path. A store's slots are divided among lanes. Each lane has one committer, so within a slot commit order
 //! is log order.
 //!
-//! Commands wait in a [`backlog`]. [`log`] (pure) decides each from memory and from what [`details`] looked up, and
+//! Commands wait in a [`backlog`], and are [`parked`] while their conversation is loaded.
+//! [`log`] (pure) decides each from memory and from what [`details`] looked up, and
 //! collects the writes in a [`draft`]. The [`driver`] reads and writes the store, answers, and passes the batch to
 //! fan-out. Fan-out's progress ([`cursors`]) is written with later batches, and so are the marks that a busy lane has
 //! committed to its [`journal`].
@@ -29,6 +30,7 @@ mod import;
 mod journal;
 mod live;
 mod log;
+mod parked;
 mod past;
 mod rights;
 mod settle;

@@ -3,6 +3,7 @@
 pub mod cache;
 pub mod chat;
 pub mod inbox;
+pub mod lanes;
 pub mod large_group;
 pub mod presence;
 pub mod push;

@@ -4,14 +4,71 @@ use std::collections::HashMap;
 
 use futures_util::future::try_join4;
 use tertulia_shard_map::MessageNo;
+use tertulia_wire::cluster::Refusal;
 
 use super::Committer;
 use crate::{
+    clock,
     log::append::{Details, Log, Request, Wanted, backlog::Command, import::Past},
-    store::{StoreError, StoredMember, StoredTarget},
+    store::{ConversationKey, StoreError, StoredConversation, StoredMember, StoredTarget},
 };
 
+/// The end of a load for parked commands.
+pub(super) type Loaded = (Vec<ConversationKey>, Result<Vec<StoredConversation>, StoreError>);
+
 impl Committer {
+    /// The backlog's next batch, without the commands whose conversations have to be loaded first.
+    pub(super) fn take_ready(&mut self) -> Vec<Command> {
+        let may_park = !self.backlog.is_retrying();
+        let ready = |command: Command| {
+            if matches!(command.request, Request::Import(_)) {
+                return Some(command);
+            }
+            let key = ConversationKey { slot: command.slot, id: command.request.conversation() };
+            self.parked.offer(key, command, may_park && !self.log.has(key.id))
+        };
+        let commands = self.backlog.take().into_iter().filter_map(ready).collect();
+        self.start_load();
+        commands
+    }
+
+    fn start_load(&mut self) {
+        let keys = if self.loads.is_empty() { self.parked.start_load(self.batch_max) } else { Vec::new() };
+        if !keys.is_empty() {
+            let store = self.lane.store().clone();
+            self.loads.spawn(async move {
+                let stored = store.load_conversations(&keys).await;
+                (keys, stored)
+            });
+        }
+    }
+
+    pub(super) fn release(&mut self, (keys, stored): Loaded) {
+        match stored {
+            Ok(stored) => self.backlog.back(self.parked.end_load(&keys, Some(stored))),
+            Err(error) => {
+                let commands = self.parked.end_load(&keys, None);
+                self.failed_to_load(commands, &error);
+            }
+        }
+        self.start_load();
+    }
+
+    pub(super) fn failed_to_load(&self, commands: Vec<Command>, error: &StoreError) {
+        tracing::warn!(store = %self.lane.store_id(), error = %clock::chain(error), "failed to load conversations");
+        for command in commands {
+            self.answer(command, Err(Refusal::StoreUnavailable));
+        }
+    }
+
+    async fn load(&mut self, keys: &[ConversationKey]) -> Result<Vec<StoredConversation>, StoreError> {
+        let (mut stored, rest) = self.parked.take_loaded(keys);
+        if !rest.is_empty() {
+            stored.extend(self.lane.store().load_conversations(&rest).await?);
+        }
+        Ok(stored)
+    }
+
     /// Everything that deciding these commands needs from the store.
     pub(super) async fn look_up(&mut self, commands: &[Command]) -> Result<Details, StoreError> {
         let mut details = Details::default();
@@ -27,7 +84,7 @@ impl Committer {
         pairs.extend(imported.iter().map(|(slot, request)| (*slot, request)));
         let missing = self.log.missing(pairs.iter().copied());
         if !missing.is_empty() {
-            let stored = self.lane.store().load_conversations(&missing).await?;
+            let stored = self.load(&missing).await?;
             let slots: HashMap<_, _> = missing.iter().map(|key| (key.id, key.slot)).collect();
             for conversation in stored {
                 self.log.load(slots[&conversation.id], conversation);
@@ -36,7 +93,7 @@ impl Committer {
         let plain = self.log.missing_pairs(pairs.iter().copied());
         if !plain.is_empty() {
             let keys = Vec::from_iter(plain.keys().copied());
-            let stored = self.lane.store().load_conversations(&keys).await?;
+            let stored = self.load(&keys).await?;
             self.log.load_pairs(plain, stored);
         }
         let wanted = self.log.wanted(pairs.iter().copied());

@@ -1,0 +1,96 @@
+//! What a lane does apart from its commits: it keeps a journal of marks, and loads conversations.
+
+use futures_util::future::join_all;
+use serde_json::Value;
+use tertulia_shard_map::{ConversationId, Seq};
+use tertulia_test_support::{
+    Cluster, Member,
+    actor::{Actor, Transport},
+    eventually,
+};
+
+const READERS: usize = 40;
+
+/// All read one new message after another, until `member` lacks the last reads. Returns that message's seq.
+async fn leave_unwritten(cluster: &Cluster, sender: &mut Actor, readers: &mut [Actor], group: ConversationId) -> Seq {
+    let sql = cluster.sql(1).await;
+    let mut seq = sender.history(group).await.last().expect("its creation").seq;
+    eventually("the lane to be busy", async || {
+        seq = sender.send_in(group, &format!("after {seq}"), "hello").await.seq;
+        join_all(readers.iter_mut().map(|reader| reader.read(group, seq))).await;
+        let written = sql.query_one("SELECT count(*) FROM member WHERE read_seq = $1", &[&(seq.get() as i64)]).await;
+        (written.unwrap().get::<_, i64>(0) < READERS as i64 / 2).then_some(seq)
+    })
+    .await
+}
+
+/// The members whose read mark is `seq`, as a client is told.
+async fn listed_at(cluster: &Cluster, group: ConversationId, seq: Seq) -> usize {
+    let (token, path) = (cluster.token("ana").await, format!("/v1/conversations/{group}/members?limit=100"));
+    let page = cluster.ask_as(&token, Member::Router(1), "GET", &path, None).await.expect("the router answers").json();
+    page["members"].as_array().expect("members").iter().filter(|it| it["read_seq"] == seq.get()).count()
+}
+
+fn ctl(cluster: &Cluster, command: &str) -> String {
+    let output = cluster.ctl(&[command]);
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).expect("text")
+}
+
+#[tokio::test]
+async fn marks_in_the_journal_are_listed_and_exported_and_survive_a_crash() {
+    let builder = Cluster::builder().nodes(1).routers(1).stores(1).set("limits.enabled", false);
+    let cluster = builder.set("node.inbox_delay_ms", 5_000).set("node.mark_interval_ms", 500).start().await;
+    cluster.wait_for_level().await;
+    let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
+    let mut readers = Vec::new();
+    for number in 0..READERS {
+        readers.push(Actor::connect(&cluster, 1, &format!("reader{number}"), Transport::NativeJson).await);
+    }
+    let group = ana.create("g", "us", &Vec::from_iter(readers.iter().map(Actor::user))).await.conversation_id;
+
+    let seq = leave_unwritten(&cluster, &mut ana, &mut readers, group).await;
+    assert_eq!(listed_at(&cluster, group, seq).await, READERS);
+    let lines = Vec::from_iter(ctl(&cluster, "export").lines().map(|it| serde_json::from_str::<Value>(it).unwrap()));
+    let newest = &lines.iter().rfind(|line| line["type"] == "message").expect("a message")["id"];
+    assert_eq!(lines.iter().filter(|line| line["type"] == "mark" && line["read"] == *newest).count(), READERS);
+
+    leave_unwritten(&cluster, &mut ana, &mut readers, group).await;
+    ctl(&cluster, "verify");
+
+    let seq = leave_unwritten(&cluster, &mut ana, &mut readers, group).await;
+    cluster.kill(Member::Node(1));
+    cluster.start(Member::Node(1));
+    cluster.wait_ready(Member::Node(1)).await;
+    ctl(&cluster, "verify");
+    assert_eq!(listed_at(&cluster, group, seq).await, READERS);
+
+    leave_unwritten(&cluster, &mut ana, &mut readers, group).await;
+    let sql = cluster.sql(1).await;
+    let is_empty = async || sql.query("SELECT 1 FROM mark_journal", &[]).await.unwrap().is_empty().then_some(());
+    eventually("an idle lane to empty its journal", is_empty).await;
+    cluster.assert_no_errors();
+}
+
+#[tokio::test]
+async fn a_slow_load_of_one_conversation_does_not_delay_another() {
+    let cluster = Cluster::builder().nodes(1).routers(1).stores(1).start().await;
+    let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
+    let mut bea = Actor::connect(&cluster, 1, "bea", Transport::NativeJson).await;
+    let cai = Actor::connect(&cluster, 1, "cai", Transport::NativeJson).await.user();
+    ana.send(cai, "1", "loaded now").await;
+
+    let (locker, sql) = (cluster.sql(1).await, cluster.sql(1).await);
+    locker.batch_execute("BEGIN; LOCK TABLE conversation").await.unwrap();
+    let waiting = "SELECT 1 FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE '%c.direct_lo%want%'";
+    let is_loading = async || sql.query(waiting, &[]).await.unwrap().first().map(drop);
+    let meanwhile = async {
+        eventually("the load to wait", is_loading).await;
+        ana.send(cai, "2", "passes").await;
+        assert!(is_loading().await.is_some(), "it was acknowledged before the load ended");
+        locker.batch_execute("COMMIT").await.unwrap();
+    };
+    let (first, ()) = tokio::join!(bea.send(cai, "1", "not loaded"), meanwhile);
+    assert_eq!(first.seq, Seq::new(1));
+    cluster.assert_no_errors();
+}
