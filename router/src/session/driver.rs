@@ -33,7 +33,7 @@ use tokio_tungstenite::{
 use super::{
     closing::{Closing, READS_PER_POLL, fault},
     core::{Core, Effect, Job, Now, Shared},
-    delay::Output,
+    delay::{DELAYED_BYTES_MAX, Output, Urgency},
     encoding::{encoded_push, encoded_reply, resync_name},
     fragments::Fragments,
     lanes::Ticket,
@@ -44,8 +44,6 @@ use crate::{commands::Outcome, metrics::RESYNCS, pipe::Carrier};
 
 /// A message with several envelopes is not made larger than this.
 const FRAME_BYTES: usize = 64 * 1024;
-/// Far below the smallest `router.session_queue_bytes`, so that what waits never keeps a session from reading.
-const DELAYED_BYTES_MAX: usize = 8 * 1024;
 
 /// Boxed, because [`FuturesUnordered`] keeps room for one future even where it has none.
 type Running<F> = FuturesUnordered<Pin<Box<F>>>;
@@ -64,6 +62,7 @@ pub(super) struct Driver<S, F> {
     /// The times of the events that are in a frame which the socket has not taken yet.
     unwritten: Vec<NonZeroI64>,
     output: Output,
+    next_crowd_turn: Instant,
     /// What was taken out of them last.
     fragments: Fragments,
     ping: bool,
@@ -102,6 +101,7 @@ where
             out_bytes: 0,
             unwritten: Vec::new(),
             output: Output::Nothing,
+            next_crowd_turn: now.instant,
             fragments: Fragments::default(),
             ping: false,
             unflushed: false,
@@ -145,7 +145,13 @@ where
         let taken = self.push_queue.take(room, &mut self.out);
         self.out_bytes += self.out.iter().skip(before).map(|it| it.envelope.len()).sum::<usize>();
         if self.out.len() > before {
-            if taken.has_only_receipts { self.delay(0) } else { self.output = Output::Due }
+            match taken.urgency {
+                Urgency::Receipt => self.delay(0),
+                Urgency::Crowd if self.out_bytes < DELAYED_BYTES_MAX => {
+                    self.output.add_for_crowd(&mut self.next_crowd_turn, &self.shared.pace, Instant::now());
+                }
+                Urgency::Crowd | Urgency::Now => self.output = Output::Due,
+            }
         }
         if let Some(reason) = taken.resync {
             metrics::counter!(RESYNCS, "reason" => resync_name(reason)).increment(1);
@@ -465,6 +471,9 @@ where
         }
         if this.blocked.is_none() && this.next_kind().is_some() {
             cx.waker().wake_by_ref();
+        }
+        if let Some(urgency) = this.output.sleeps_through() {
+            this.push_queue.sleep_through(urgency);
         }
         // Room for four of them is a third of what an idle session has.
         this.effects = Vec::new();

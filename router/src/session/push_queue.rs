@@ -26,6 +26,7 @@ use tertulia_wire::{
 
 use super::{
     core::ProfileFlags,
+    delay::{DELAYED_BYTES_MAX, Urgency},
     drain::Leave,
     watches::{TooManyWatched, Watches},
 };
@@ -51,8 +52,10 @@ pub struct PushQueue {
 struct State {
     pushes: VecDeque<Queued>,
     queued_bytes: usize,
-    /// Whether one of the pushes is no receipt.
-    has_urgent: bool,
+    /// Of the most urgent push.
+    urgency: Urgency,
+    /// Such pushes do not wake the session's task: its timer will.
+    sleeps_through: Option<Urgency>,
     resync: Option<ResyncReason>,
     /// Until the session's task has taken it.
     leave: Option<Box<Leave>>,
@@ -108,7 +111,7 @@ pub enum Pushed {
 /// What the session's task takes out.
 #[derive(Default)]
 pub struct Taken {
-    pub has_only_receipts: bool,
+    pub urgency: Urgency,
     pub resync: Option<ResyncReason>,
     pub leave: Option<Box<Leave>>,
     pub flags: Option<ProfileFlags>,
@@ -127,15 +130,12 @@ impl PushQueue {
     }
 
     pub fn push(&self, push: impl Into<Queued>) -> Pushed {
-        self.queue(push.into(), true)
+        self.push_with(push, Urgency::Now)
     }
 
-    /// A receipt may [wait for the next write](super::delay).
-    pub fn push_receipt(&self, envelope: Bytes) -> Pushed {
-        self.queue(envelope.into(), false)
-    }
-
-    fn queue(&self, push: Queued, is_urgent: bool) -> Pushed {
+    /// A less urgent push may [wait for the next write](super::delay).
+    pub fn push_with(&self, push: impl Into<Queued>, urgency: Urgency) -> Pushed {
+        let push = push.into();
         let cost = push.envelope.len() + PUSH_OVERHEAD_BYTES;
         let outcome = {
             let mut state = self.state();
@@ -145,8 +145,11 @@ impl PushQueue {
                 Pushed::Dropped
             } else {
                 state.queued_bytes += cost;
-                state.has_urgent |= is_urgent;
+                state.urgency = state.urgency.max(urgency);
                 state.pushes.push_back(push);
+                if Some(urgency) <= state.sleeps_through && state.queued_bytes < DELAYED_BYTES_MAX {
+                    return Pushed::Queued;
+                }
                 Pushed::Queued
             }
         };
@@ -193,7 +196,7 @@ impl PushQueue {
             return Pushed::Dropped;
         }
         state.queued_bytes += cost;
-        state.has_urgent = true;
+        state.urgency = Urgency::Now;
         state.pushes.push_back(envelope.into());
         Pushed::Queued
     }
@@ -379,6 +382,11 @@ impl PushQueue {
         self.waker.register(waker);
     }
 
+    /// The session's task has a timer for delayed output. Holds until the next [`take`](Self::take).
+    pub fn sleep_through(&self, urgency: Urgency) {
+        self.state().sleeps_through = Some(urgency);
+    }
+
     /// Moves up to `bytes_max` of pushes into `into`, at least one where there is any and room at all. `resync` is given out
     /// only when everything before it has been, and there is room; the other words always.
     pub fn take(&self, bytes_max: usize, into: &mut VecDeque<Queued>) -> Taken {
@@ -390,8 +398,8 @@ impl PushQueue {
             taken_bytes += push.envelope.len();
             into.push_back(push);
         }
-        let has_only_receipts = !state.has_urgent;
-        state.has_urgent &= !state.pushes.is_empty();
+        let urgency = if state.pushes.is_empty() { std::mem::take(&mut state.urgency) } else { state.urgency };
+        state.sleeps_through = None;
         let resync = if bytes_max > 0 && state.pushes.is_empty() {
             // A burst must not hold its memory for as long as the session lives.
             state.pushes.shrink_to(IDLE_CAPACITY);
@@ -399,7 +407,7 @@ impl PushQueue {
         } else {
             None
         };
-        Taken { has_only_receipts, resync, leave: state.leave.take(), flags: state.flags.take().map(|it| *it) }
+        Taken { urgency, resync, leave: state.leave.take(), flags: state.flags.take().map(|it| *it) }
     }
 
     fn state(&self) -> MutexGuard<'_, State> {

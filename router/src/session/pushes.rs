@@ -26,6 +26,7 @@ use tokio::sync::mpsc;
 
 use super::{
     deferred_pushes::{DeferredPush, DeferredPushes},
+    delay::{CROWD_SESSIONS, Urgency},
     push_queue::{PushQueue, Pushed},
     registry::Registry,
 };
@@ -76,6 +77,7 @@ impl RouterInbox {
             let Some(item) = items.get_mut(place) else { continue };
             let trace = batch.traces.get(place).copied().flatten();
             let _step = trace.map(|trace| self.follow(trace, item.item, target.sessions.len()));
+            let urgency = if target.sessions.len() >= CROWD_SESSIONS { Urgency::Crowd } else { Urgency::Now };
             let mut behind = Vec::new();
             // A session that is not found just ended: the node will hear of it.
             for push_queue in target.sessions.iter().filter_map(|session| self.registry.get(*session)) {
@@ -84,7 +86,7 @@ impl RouterInbox {
                 }
                 let envelope = item.encoded(push_queue.format);
                 if item.missing.is_empty() && !push_queue.is_behind() {
-                    self.hand_over(item.item, trace, envelope, &push_queue);
+                    self.hand_over((item.item, trace), envelope, urgency, &push_queue);
                 } else {
                     push_queue.fall_behind();
                     behind.push(push_queue);
@@ -103,7 +105,7 @@ impl RouterInbox {
         let mut item = Lazy::new(&push.item, self.receipts.as_ref());
         for push_queue in push.sessions {
             if !matches!(&push.item, PushItem::Presence(presence) if !push_queue.is_news(presence)) {
-                self.hand_over(&push.item, push.trace, item.encoded(push_queue.format), &push_queue);
+                self.hand_over((&push.item, push.trace), item.encoded(push_queue.format), Urgency::Now, &push_queue);
             }
             push_queue.catch_up();
         }
@@ -149,17 +151,24 @@ impl RouterInbox {
         }
     }
 
-    fn hand_over(&self, item: &PushItem, trace: Option<Trace>, envelope: Bytes, push_queue: &PushQueue) {
+    /// `urgency` is for an event.
+    fn hand_over(
+        &self,
+        (item, trace): (&PushItem, Option<Trace>),
+        envelope: Bytes,
+        urgency: Urgency,
+        push_queue: &PushQueue,
+    ) {
         let (pushed, dropped) = match item {
             PushItem::Presence(presence) => (push_queue.push_presence(presence, envelope), &self.ephemeral_dropped),
             PushItem::Typing(_) | PushItem::KeysWaiting(_) | PushItem::Live(_) => {
                 (push_queue.push_ephemeral(envelope), &self.ephemeral_dropped)
             }
-            PushItem::Receipt { .. } => (push_queue.push_receipt(envelope), &self.dropped),
+            PushItem::Receipt { .. } => (push_queue.push_with(envelope, Urgency::Receipt), &self.dropped),
             PushItem::Event(record) => {
                 // An event that was read from the log again, or has passed an older release, counts from its commit.
                 let since_ms = trace.and_then(|it| it.received_at_ms).or(NonZeroI64::new(record.created_at_ms));
-                (push_queue.push(super::Queued { envelope, since_ms }), &self.dropped)
+                (push_queue.push_with(super::Queued { envelope, since_ms }, urgency), &self.dropped)
             }
             _ => (push_queue.push(envelope), &self.dropped),
         };

@@ -106,3 +106,26 @@ fn a_word_to_the_session_is_given_out_once() {
     let taken = slot.take(1000, &mut out);
     assert!(taken.leave.is_none() && taken.resync.is_none());
 }
+
+#[test]
+fn a_session_with_a_timer_is_woken_only_by_what_is_more_urgent_or_too_much() {
+    struct Wakes(AtomicU32);
+    impl std::task::Wake for Wakes {
+        fn wake(self: std::sync::Arc<Self>) {
+            self.0.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+    let (slot, wakes) = (push_queue(256 * 1024), std::sync::Arc::new(Wakes(AtomicU32::new(0))));
+    let wakes_for = |envelope: Bytes, urgency| {
+        slot.register(&wakes.clone().into());
+        slot.push_with(envelope, urgency);
+        wakes.0.swap(0, Ordering::Relaxed) == 1
+    };
+    slot.sleep_through(Urgency::Receipt);
+    assert_eq!([Urgency::Receipt, Urgency::Crowd].map(|it| wakes_for(envelope(), it)), [false, true]);
+    slot.sleep_through(Urgency::Crowd);
+    assert_eq!([Urgency::Crowd, Urgency::Now].map(|it| wakes_for(envelope(), it)), [false, true]);
+    assert!(wakes_for(vec![0; DELAYED_BYTES_MAX].into(), Urgency::Receipt));
+    assert_eq!(slot.take(usize::MAX, &mut VecDeque::new()).urgency, Urgency::Now);
+    assert!(wakes_for(envelope(), Urgency::Receipt), "the timer may be over");
+}
