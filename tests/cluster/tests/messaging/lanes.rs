@@ -24,7 +24,7 @@ async fn leave_unwritten(cluster: &Cluster, sender: &mut Actor, readers: &mut [A
     .await
 }
 
-/// The members whose read mark is `seq`, as a client is told.
+/// How many members the REST API lists with the read mark `seq`.
 async fn listed_at(cluster: &Cluster, group: ConversationId, seq: Seq) -> usize {
     let (token, path) = (cluster.token("ana").await, format!("/v1/conversations/{group}/members?limit=100"));
     let page = cluster.ask_as(&token, Member::Router(1), "GET", &path, None).await.expect("the router answers").json();
