@@ -140,7 +140,7 @@ async fn run(start: Start) -> anyhow::Result<ExitReason> {
     let lanes = Lanes::start(&config, &stores, outlets, peers.clone());
     let settings = InboxWriterSettings {
         interval: Duration::from_millis(tuning.fold_interval_ms),
-        delay: Duration::from_millis(tuning.inbox_delay_ms),
+        delay: Duration::from_millis(tuning.write_behind_ms),
     };
     let backlog = Backlog::new(settings.interval + settings.delay);
     let load = Load { meter, lanes: lanes.clone(), backlog: backlog.clone() };

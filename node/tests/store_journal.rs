@@ -35,7 +35,7 @@ impl Busy {
     async fn commit(&mut self, standings: Vec<WrittenStanding>) -> AppendBatch {
         let epoch = self.owner.epoch;
         let mut batch = AppendBatch { slots: vec![(SLOT, epoch)], standings, ..AppendBatch::default() };
-        self.journal.go_with(&mut batch, self.now, true, |_| Some(epoch));
+        self.journal.go_with(&mut batch, self.now, |_| Some(epoch));
         self.owner.lane.append(&batch).await.expect("a commit");
         self.journal.confirm(&batch, self.now);
         batch

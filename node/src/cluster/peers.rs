@@ -12,7 +12,7 @@ use tertulia_runtime::{
     PeerName,
     rpc::{CallError, CallOptions, Class, Client, Endpoint, NoInbox, PeerAddress},
 };
-use tertulia_shard_map::{ConversationId, Level, NodeId, Seq, ShardMap, Slot, UserId};
+use tertulia_shard_map::{ConversationId, Level, MoveStep, NodeId, Seq, ShardMap, Slot, StoreId, UserId};
 use tertulia_wire::{
     EventRecord,
     cluster::{
@@ -204,6 +204,16 @@ impl Peers {
     /// The cluster's level, by the newest map.
     pub fn level(&self) -> Level {
         self.inner.map.borrow().as_ref().map_or(Level::ZERO, |map| map.level())
+    }
+
+    /// Whether one of this node's slots in the store is about to be sealed for a move, or is sealed.
+    pub fn is_moving_out_of(&self, store: StoreId) -> bool {
+        let map = self.inner.map.borrow();
+        let Some(map) = &*map else { return false };
+        let is_own = |slot: &Slot| map.slot(*slot).owner.map(PeerName::Node) == Some(self.inner.endpoint.name());
+        map.moves().any(|(_, it)| {
+            it.source == store && matches!(it.step, MoveStep::Copying | MoveStep::Sealed) && it.slots.iter().any(is_own)
+        })
     }
 
     /// Changes with the map.

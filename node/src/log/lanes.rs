@@ -26,7 +26,7 @@ impl Lanes {
                 let settings = LaneSettings {
                     batch_max: tuning.append_batch_max,
                     mark_interval: Duration::from_millis(tuning.mark_interval_ms),
-                    journal_delay: Duration::from_millis(tuning.inbox_delay_ms),
+                    journal_delay: Duration::from_millis(tuning.write_behind_ms),
                     fanout_limit: tuning.fanout_limit,
                     conversations,
                 };

@@ -124,7 +124,7 @@ impl Config {
         check.range("node.append_queue_bytes", node.append_queue_bytes, 65_536..=1_073_741_824)?;
         check.range("node.fanout_limit", node.fanout_limit, 2..=1_000)?;
         check.range("node.fold_interval_ms", node.fold_interval_ms, 0..=10_000)?;
-        check.range("node.inbox_delay_ms", node.inbox_delay_ms, 0..=5_000)?;
+        check.range("node.write_behind_ms", node.write_behind_ms, 0..=5_000)?;
         check.range("node.mark_interval_ms", node.mark_interval_ms, 0..=500)?;
         check.range("node.pool_size", node.pool_size, 1..=256)?;
         check.range("node.node_timeout_ms", node.node_timeout_ms, 200..=600_000)?;

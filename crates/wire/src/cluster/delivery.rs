@@ -11,7 +11,7 @@ use crate::{EventKind, EventRecord, Open, Trace, client::Kept};
 pub struct Deliver {
     pub entries: Vec<DeliverEntry>,
     pub streams: Vec<DeliverStream>,
-    /// Whether the answer may take `node.inbox_delay_ms` longer, because nothing waits for it but the cursor. Since level 16.
+    /// Whether the answer may take `node.write_behind_ms` longer, because nothing waits for it but the cursor. Since level 16.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_wait: bool,
 }

@@ -24,7 +24,7 @@ use super::{
     cursors::Cursors,
     draft::Draft,
     handle::{Control, Queued, RETRY_AFTER_MS},
-    journal::{Journal, JournalSettings},
+    journal::{Intake, Journal, JournalSettings},
     log::{Decision, Due, Log, Moment, appended},
     parked::Parked,
     settle::{Refused, Settler, answer_known},
@@ -98,7 +98,7 @@ struct Committer {
     journal: Journal,
     /// The journal's times count from here.
     started: Instant,
-    /// For the cluster's level.
+    /// For the cluster's level and moves.
     peers: Peers,
     settler: Settler,
     cursors_due: Instant,
@@ -185,6 +185,7 @@ pub async fn run(
         for command in committer.marks.take_due(Instant::now()) {
             committer.enqueue(command);
         }
+        committer.journal.set_intake(committer.journal_intake());
         let is_journal_due = committer.journal_due().is_some_and(|at| at <= Instant::now());
         if (!committer.backlog.is_empty() || only_cursors || is_journal_due)
             && let Err(deposed) = committer.cycle(&stop).await
@@ -208,6 +209,12 @@ pub async fn run(
 impl Committer {
     fn journal_due(&self) -> Option<Instant> {
         self.journal.due_at().map(|at| self.started + at)
+    }
+
+    /// A seal applies all of this node's journal in the store, and has no time for a full one.
+    fn journal_intake(&self) -> Intake {
+        let may_add = self.peers.level() >= WRITE_BEHIND && !self.peers.is_moving_out_of(self.lane.store_id());
+        if may_add { Intake::Open } else { Intake::Closed }
     }
 
     fn accept(&mut self, queued: Queued) {
@@ -294,8 +301,7 @@ impl Committer {
         if cursors_go {
             self.cursors.go_with(&mut draft.batch);
         }
-        let may_add = self.peers.level() >= WRITE_BEHIND;
-        self.journal.go_with(&mut draft.batch, self.started.elapsed(), may_add, |slot| self.log.epoch(slot));
+        self.journal.go_with(&mut draft.batch, self.started.elapsed(), |slot| self.log.epoch(slot));
 
         // What the conversations have no part in is answered at once; what must wait goes back to the front.
         let mut awaiting = Vec::with_capacity(commands.len());

@@ -37,6 +37,14 @@ impl JournalSettings {
     }
 }
 
+/// Whether the journal takes marks.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Intake {
+    Open,
+    /// It takes none, and all its rows are due.
+    Closed,
+}
+
 /// A row of the journal.
 struct Row {
     key: EventId,
@@ -48,6 +56,7 @@ struct Row {
 /// One lane's part of the journal. Times count from any fixed moment.
 pub struct Journal {
     settings: JournalSettings,
+    intake: Intake,
     unwritten: UnwrittenMarks,
     rows: VecDeque<Row>,
     /// In all `rows`.
@@ -62,6 +71,7 @@ impl Journal {
     pub fn new(settings: JournalSettings, unwritten: UnwrittenMarks) -> Self {
         Self {
             settings,
+            intake: Intake::Open,
             unwritten,
             rows: VecDeque::new(),
             members: 0,
@@ -69,6 +79,10 @@ impl Journal {
             is_in_doubt: false,
             not_before: Duration::ZERO,
         }
+    }
+
+    pub const fn set_intake(&mut self, intake: Intake) {
+        self.intake = intake;
     }
 
     /// When it needs a commit, even one without commands.
@@ -80,7 +94,10 @@ impl Journal {
     }
 
     const fn is_over(&self, rows: usize, members: usize) -> bool {
-        rows > self.settings.rows_max || members > self.settings.members_max
+        match self.intake {
+            Intake::Open => rows > self.settings.rows_max || members > self.settings.members_max,
+            Intake::Closed => rows > 0,
+        }
     }
 
     /// The slot is closed, or opened at a new epoch. Its marks can no longer pass the fence, and may still be in the journal.
@@ -89,13 +106,7 @@ impl Journal {
     }
 
     /// Adds the journal's step to a batch that is decided. `epoch` has those of the open slots.
-    pub fn go_with(
-        &mut self,
-        batch: &mut AppendBatch,
-        now: Duration,
-        may_add: bool,
-        epoch: impl Fn(Slot) -> Option<Epoch>,
-    ) {
+    pub fn go_with(&mut self, batch: &mut AppendBatch, now: Duration, epoch: impl Fn(Slot) -> Option<Epoch>) {
         if batch.standings.is_empty() && self.due_at().is_none_or(|at| at > now) {
             return;
         }
@@ -109,7 +120,8 @@ impl Journal {
                 batch.slots.extend(epoch(slot).map(|epoch| (slot, epoch)));
             }
         }
-        let may_add = may_add && !self.settings.delay.is_zero() && batch.standings.len() >= self.settings.marks_min;
+        let is_open = self.intake == Intake::Open && !self.settings.delay.is_zero();
+        let may_add = is_open && batch.standings.len() >= self.settings.marks_min;
         let urgent = if may_add { urgent(batch) } else { HashSet::new() };
         for &standing in &batch.standings {
             let key = standing.member();

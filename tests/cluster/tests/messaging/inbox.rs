@@ -32,7 +32,7 @@ async fn leave_unwritten(cluster: &Cluster, sender: &mut Actor, to: UserId, pref
 
 #[tokio::test]
 async fn unwritten_rows_are_part_of_a_sync_and_survive_a_crash() {
-    let cluster = Cluster::builder().nodes(1).routers(1).stores(1).set("node.inbox_delay_ms", 5_000).start().await;
+    let cluster = Cluster::builder().nodes(1).routers(1).stores(1).start().await;
     cluster.wait_for_level().await;
     let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
     let mut bea = cluster.connect(1, "bea").await;

@@ -11,6 +11,18 @@ use tertulia_test_support::{
 
 const READERS: usize = 40;
 
+/// Ana, the readers and their group.
+async fn gather(cluster: &Cluster) -> (Actor, Vec<Actor>, ConversationId) {
+    cluster.wait_for_level().await;
+    let mut ana = Actor::connect(cluster, 1, "ana", Transport::NativeJson).await;
+    let mut readers = Vec::new();
+    for number in 0..READERS {
+        readers.push(Actor::connect(cluster, 1, &format!("reader{number}"), Transport::NativeJson).await);
+    }
+    let group = ana.create("g", "us", &Vec::from_iter(readers.iter().map(Actor::user))).await.conversation_id;
+    (ana, readers, group)
+}
+
 /// All read one new message after another, until `member` lacks the last reads. Returns that message's seq.
 async fn leave_unwritten(cluster: &Cluster, sender: &mut Actor, readers: &mut [Actor], group: ConversationId) -> Seq {
     let sql = cluster.sql(1).await;
@@ -40,14 +52,8 @@ fn ctl(cluster: &Cluster, command: &str) -> String {
 #[tokio::test]
 async fn marks_in_the_journal_are_listed_and_exported_and_survive_a_crash() {
     let builder = Cluster::builder().nodes(1).routers(1).stores(1).set("limits.enabled", false);
-    let cluster = builder.set("node.inbox_delay_ms", 5_000).set("node.mark_interval_ms", 500).start().await;
-    cluster.wait_for_level().await;
-    let mut ana = Actor::connect(&cluster, 1, "ana", Transport::NativeJson).await;
-    let mut readers = Vec::new();
-    for number in 0..READERS {
-        readers.push(Actor::connect(&cluster, 1, &format!("reader{number}"), Transport::NativeJson).await);
-    }
-    let group = ana.create("g", "us", &Vec::from_iter(readers.iter().map(Actor::user))).await.conversation_id;
+    let cluster = builder.set("node.mark_interval_ms", 500).start().await;
+    let (mut ana, mut readers, group) = gather(&cluster).await;
 
     let seq = leave_unwritten(&cluster, &mut ana, &mut readers, group).await;
     assert_eq!(listed_at(&cluster, group, seq).await, READERS);
@@ -92,5 +98,41 @@ async fn a_slow_load_of_one_conversation_does_not_delay_another() {
     };
     let (first, ()) = tokio::join!(bea.send(cai, "1", "not loaded"), meanwhile);
     assert_eq!(first.seq, Seq::new(1));
+    cluster.assert_no_errors();
+}
+
+#[tokio::test]
+async fn a_node_uses_no_journal_while_one_of_its_slots_is_copied() {
+    let builder = Cluster::builder().nodes(1).routers(1).stores(2).set("limits.enabled", false);
+    let cluster = builder.set("node.mark_interval_ms", 500).start().await;
+    let (mut ana, mut readers, group) = gather(&cluster).await;
+    let slot_in = async |store| cluster.sql(store).await.query_opt("SELECT slot FROM conversation", &[]).await.unwrap();
+    let (store, target) = if slot_in(1).await.is_some() { (1, 2) } else { (2, 1) };
+    let slot: i32 = slot_in(store).await.expect("the group").get(0);
+    let (source, locker) = (cluster.sql(store).await, cluster.sql(target).await);
+    let journal_rows = async || source.query("SELECT 1 FROM mark_journal", &[]).await.unwrap().len();
+    let mut seq = Seq::ZERO;
+    let mut all_read = async || {
+        seq = ana.send_in(group, &format!("after {seq}"), "hello").await.seq;
+        join_all(readers.iter_mut().map(|reader| reader.read(group, seq))).await;
+        journal_rows().await
+    };
+    eventually("the lane to use its journal", async || (all_read().await > 0).then_some(())).await;
+
+    // The copy waits for this lock.
+    locker.batch_execute("BEGIN; LOCK TABLE member").await.unwrap();
+    let mut command = tokio::process::Command::from(cluster.binary("tertuliactl"));
+    let moving = command.args(["move", &slot.to_string(), "--to", &target.to_string()]).output();
+    let meanwhile = async {
+        eventually("the journal to empty under load", async || (all_read().await == 0).then_some(())).await;
+        for _ in 0..5 {
+            assert_eq!(all_read().await, 0);
+        }
+        locker.batch_execute("COMMIT").await.unwrap();
+    };
+    let (moved, ()) = tokio::join!(moving, meanwhile);
+    assert!(moved.as_ref().is_ok_and(|it| it.status.success()), "{moved:?}");
+    assert_eq!(listed_at(&cluster, group, seq).await, READERS);
+    ctl(&cluster, "verify");
     cluster.assert_no_errors();
 }

@@ -224,7 +224,7 @@ impl World {
         let (decisions, draft) = lane.log.assign(&pairs, &mut details, Moment { now_ms, entropy: &mut entropy });
         let Draft { mut batch, entries, .. } = draft;
         lane.cursors.go_with(&mut batch);
-        lane.journal.go_with(&mut batch, now, true, |slot| lane.log.epoch(slot));
+        lane.journal.go_with(&mut batch, now, |slot| lane.log.epoch(slot));
         let (mut awaiting, mut later, mut rejected) = (Vec::new(), Vec::new(), Vec::new());
         for (command, decision) in commands.into_iter().zip(decisions) {
             match decision {

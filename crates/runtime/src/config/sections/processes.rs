@@ -163,8 +163,8 @@ pub struct NodeTuning {
     pub fanout_limit: u64,
     /// The longest that a mailbox collects deliveries before it applies them.
     pub fold_interval_ms: u64,
-    /// The longest that a busy node keeps the positions of inbox rows in memory before it writes them.
-    pub inbox_delay_ms: u64,
+    /// The longest that a busy node waits before it writes the positions in inbox rows, and the marks in `member`.
+    pub write_behind_ms: u64,
     /// The longest that a busy committer collects watermarks before it writes them.
     pub mark_interval_ms: u64,
     /// Whether to keep a key in Redis for each user who is online.
@@ -196,7 +196,7 @@ impl Default for NodeTuning {
             append_queue_bytes: 16 * 1024 * 1024,
             fanout_limit: 500,
             fold_interval_ms: 200,
-            inbox_delay_ms: 3_000,
+            write_behind_ms: 5_000,
             mark_interval_ms: 100,
             presence_in_redis: true,
             pool_size: 4,

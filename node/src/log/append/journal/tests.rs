@@ -34,7 +34,7 @@ impl Lane {
     }
 
     fn attempt(&mut self, mut batch: AppendBatch) -> AppendBatch {
-        self.journal.go_with(&mut batch, self.now, true, |_| Some(EPOCH));
+        self.journal.go_with(&mut batch, self.now, |_| Some(EPOCH));
         batch
     }
 
@@ -87,13 +87,24 @@ fn a_members_marks_become_one_row_and_the_journal_is_trimmed_behind_it() {
 }
 
 #[test]
-fn a_quiet_lane_an_older_cluster_and_a_delay_of_zero_use_no_journal() {
+fn a_quiet_lane_and_a_delay_of_zero_use_no_journal() {
     let mut lane = Lane::new(SETTINGS);
     assert_eq!(lane.commit_reads([1], 5).journal, None);
-    let mut batch = lane.reads([1, 2], 6);
-    lane.journal.go_with(&mut batch, lane.now, false, |_| Some(EPOCH));
-    assert_eq!(batch.journal, None);
     assert_eq!(Lane::new(JournalSettings { delay: Duration::ZERO, ..SETTINGS }).commit_reads([1, 2], 5).journal, None);
+}
+
+#[test]
+fn a_closed_journal_is_emptied_at_once_and_takes_no_marks() {
+    let mut lane = Lane::new(JournalSettings { step_members: 2, ..SETTINGS });
+    lane.commit_reads([1, 2], 5);
+    lane.commit_reads([3, 4], 5);
+    lane.journal.set_intake(Intake::Closed);
+    assert_eq!(written(&lane.commit_reads([5, 6], 5)), [(1, 5), (2, 5), (5, 5), (6, 5)]);
+    assert_eq!(written(&lane.commit_what_is_due()), [(3, 5), (4, 5)]);
+    assert!(lane.is_empty() && lane.now.is_zero());
+    assert_eq!(lane.commit_reads([1, 2], 6).journal, None);
+    lane.journal.set_intake(Intake::Open);
+    assert_eq!(written(&lane.commit_reads([1, 2], 7)), []);
 }
 
 #[test]
