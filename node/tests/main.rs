@@ -8,6 +8,7 @@ mod store_journal;
 mod store_keys;
 mod store_layout;
 mod store_mailboxes;
+mod store_moves;
 mod store_plans;
 mod store_reports;
 mod store_retention;

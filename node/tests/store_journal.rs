@@ -133,3 +133,14 @@ async fn a_taker_a_seal_and_a_lane_in_doubt_apply_the_journal() {
         assert_eq!(noted.len(), usize::from(layout == Layout::Shared), "the move's last comparison covers it");
     }
 }
+
+#[tokio::test]
+async fn a_message_is_not_found_unread_while_its_read_is_only_in_the_journal() {
+    let cluster = Cluster::builder().start_servers().await;
+    let mut busy = Busy::start(&cluster, Layout::Shared).await;
+    let (store, owned) = (busy.owner.store.clone(), (SLOT, busy.owner.epoch));
+    let unread = async || store.unread_page(owned, EventId::from_u128(0), 10, i64::MAX).await.unwrap().items.len();
+    assert_eq!(unread().await, 1);
+    busy.commit(vec![read(2001, BEA, 3)]).await;
+    assert_eq!((busy.stored().await, unread().await), ((0, 1), 0));
+}
